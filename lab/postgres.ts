@@ -31,6 +31,9 @@ const programs = (): string => {
   throw new Error('PostgreSQL is missing: apt-get install postgresql');
 };
 
+/** The path of one of PostgreSQL's programs, such as `pg_dump`. */
+export const postgresProgram = (name: string): string => join(programs(), name);
+
 /** PostgreSQL refuses to run as root: `nobody` then. */
 const user = process.getuid?.() === 0 ? { uid: 65_534, gid: 65_534 } : {};
 

@@ -35,8 +35,13 @@ export const timeOfRelease = (name: string): NodeJS.ProcessEnv => ({
 });
 
 /** @returns the path of the release's program, below `dir`. */
-export const programOfRelease = (name: string, program: 'agent.cjs' | 'skep.cjs', dir: string): string => {
-  const path = join(dir, program);
+export const programOfRelease = (
+  name: string,
+  program: 'agent.cjs' | 'skep.cjs' | 'client.js' | 'documents.js',
+  dir: string,
+): string => {
+  // The client is an ES module, and `dir` has no package.json to say so.
+  const path = join(dir, program.replace(/\.js$/, '.mjs'));
   writeFileSync(path, brotliDecompressSync(readFileSync(fileOfRelease(name, `${program}.br`))));
   return path;
 };

@@ -1,5 +1,5 @@
 // Agents and the command line of earlier releases with today's server, on SIMULATED engines; and what they keep, with today's.
-import { mkdtempSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -7,7 +7,7 @@ import { type AgentProcess, startAgent } from '../../lab/processes.ts';
 import { at } from '../support/at.ts';
 import { listNodes } from '../support/docker.ts';
 import { engineOf } from '../support/engine-api.ts';
-import { programOfRelease, releases } from '../support/releases.ts';
+import { aboutRelease, fileOfRelease, programOfRelease, releases } from '../support/releases.ts';
 import { createService } from '../support/services.ts';
 import { createSkep, type Skep, skepOf } from '../support/skep.ts';
 import { type System, startSystem } from '../support/system.ts';
@@ -53,12 +53,13 @@ describe.each(releases)('agents and skep of %s with today’s server', (name) =>
     expect(await type('service ls')).toMatch(/^ID +NAME .*\n\w+ +web +replicated +\d\/1 +bb:1/);
   });
 
-  it('says how to get what these agents do not have yet', async () => {
-    const today = skepOf(system);
-    await until(async () => / 1\/1 /.test(await type('service ls')), 'web runs');
-    for (const line of ['service logs web', 'exec web.1 ps', `host df ${worker}`, `host prune ${worker}`])
-      expect((await today(line)).err, line).toMatch(/too old for [\s\S]*skep host update /);
-  });
+  if (name === 'fb85647')
+    it('says how to get what these agents do not have yet', async () => {
+      const today = skepOf(system);
+      await until(async () => / 1\/1 /.test(await type('service ls')), 'web runs');
+      for (const line of ['service logs web', 'exec web.1 ps', `host df ${worker}`, `host prune ${worker}`])
+        expect((await today(line)).err, line).toMatch(/too old for [\s\S]*skep host update /);
+    });
 
   it('changes a label, and a dry run changes nothing', async () => {
     await type(`node update --label-add zone=a ${worker}`);
@@ -85,6 +86,45 @@ describe.each(releases)('agents and skep of %s with today’s server', (name) =>
       TaskTemplate: { ContainerSpec: { Env: ['A=secret'], Mounts: [{ Source: 'data' }] } },
     });
   });
+
+  if (aboutRelease(name).stack)
+    it('deploys a stack twice and rolls it back', async () => {
+      const read = async () =>
+        (await engineOf(at(system.members, 0).host).get('/services/shop_web')).Spec.TaskTemplate
+          .ContainerSpec;
+      const file = join(dir, 'stack.yml');
+      for (const version of [1, 2]) {
+        writeFileSync(join(dir, 'key.txt'), `key ${version}`);
+        writeFileSync(
+          file,
+          `services: {web: {image: "bb:${version}", secrets: [key], deploy: {update_config: {monitor: 10ms}}}}\nsecrets: {key: {file: key.txt}}`,
+        );
+        await type(`stack deploy -c ${file} --resolve-image never shop`);
+      }
+      expect(await read()).toMatchObject({ Image: 'bb:2', Secrets: [{ SecretName: 'shop_key-v2' }] });
+      await type('stack rollback shop');
+      expect(await read()).toMatchObject({ Image: 'bb:1', Secrets: [{ SecretName: 'shop_key' }] });
+    });
+
+  if (existsSync(fileOfRelease(name, 'client.js.br')))
+    it('serves its TypeScript client, whose exports today’s client still has', async () => {
+      const client = await import(programOfRelease(name, 'client.js', dir));
+      const documents = await import(programOfRelease(name, 'documents.js', dir));
+      expect(Object.keys(await import('../../client/client.ts'))).toEqual(
+        expect.arrayContaining(Object.keys(client)),
+      );
+      expect(Object.keys(await import('../../client/generated/documents.ts'))).toEqual(
+        expect.arrayContaining(Object.keys(documents)),
+      );
+      const api = client.createSkepClient({ url: system.server.url, key: system.server.adminKey });
+      const { nodes } = await api.request(documents.nodes, { first: 10 });
+      expect(nodes.edges).toHaveLength(2);
+      const input = { nodes: [worker], set: [{ key: 'zone', value: 'a' }] };
+      expect((await api.perform(documents.updateNodeLabels, { input })).updateNodeLabels.state).toBe(
+        'SUCCEEDED',
+      );
+      await api.close();
+    });
 
   it('ends with the exit codes that scripts know', async () => {
     await type('node inspect nowhere', 1);
