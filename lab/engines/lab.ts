@@ -4,10 +4,11 @@ import type { Server } from 'node:net';
 import { join, resolve } from 'node:path';
 import { busyboxArchive } from './busybox-image.ts';
 import { createLabHost, type LabHost } from './host.ts';
+import { imageStoreFlags } from './image-store.ts';
 import { claimPrefix, claimsFolder, removeLab } from './lab-claims.ts';
 import { type ForwardedPort, forwardIntoNetns, listenInNetns } from './lab-door.ts';
 import { addSwitch } from './lab-network.ts';
-import { raiseWatcherLimit, storageDriverFor } from './machine-limits.ts';
+import { raiseWatcherLimit, type StorageDriver, storageDriverFor } from './machine-limits.ts';
 import { netnsPath } from './net-namespaces.ts';
 import { type EngineVersion, prepareEngine } from './packages.ts';
 
@@ -83,11 +84,11 @@ export function createLab({ dir, prefix, subnet, onProgress, keep = false }: Lab
   const address = `${subnet}.254`;
   const taken = new Set<number>();
   const adding = new Set<Promise<unknown>>();
-  let opening: Promise<string> | null = null;
+  let opening: Promise<StorageDriver> | null = null;
   let isClaimed = false;
 
   /** Claims the lab and makes its network; gives the storage driver that fits its disk. */
-  async function open(root: string): Promise<string> {
+  async function open(root: string): Promise<StorageDriver> {
     await claimPrefix(prefix, dir, keep);
     isClaimed = true;
     const folder = join(dir, 'labs', prefix);
@@ -132,7 +133,7 @@ export function createLab({ dir, prefix, subnet, onProgress, keep = false }: Lab
       netnsName: `${prefix}${index}`,
       lab: { netnsName: switchName, root },
       dockerdFlags: [
-        `--storage-driver=${driver}`,
+        ...imageStoreFlags(version, driver),
         // A group of the lab's own, so that what a crash leaves is found.
         `--cgroup-parent=/skep-${prefix}/${index}`,
         `--swarm-default-advertise-addr=${hostAddress}`,

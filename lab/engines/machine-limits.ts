@@ -2,8 +2,10 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { runCommand } from './run-command.ts';
 
+export type StorageDriver = 'overlay2' | 'vfs';
+
 /** overlay2 needs a file system that can be the upper layer of an overlay; that of a container often cannot. */
-export async function storageDriverFor(folder: string): Promise<'overlay2' | 'vfs'> {
+export async function storageDriverFor(folder: string): Promise<StorageDriver> {
   const attempt = `
     set -e; work=$(mktemp -d -p "$1"); trap 'rm -rf "$work"' EXIT; cd "$work"; mkdir lower upper work merged
     mount -t overlay overlay -o lowerdir=lower,upperdir=upper,workdir=work merged; umount merged; cd /`;
