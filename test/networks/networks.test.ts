@@ -136,7 +136,8 @@ describe(`networks (${enginesNote})`, () => {
     const ipv6 = subnet.includes(':');
     const done = await perform('createNetwork', { cluster, name: 'odd', ipv6, subnets: [{ subnet }] });
     const theirs = (await swarmNetworks()).find(({ Name }) => Name === 'odd');
-    if (ipv6 && engines.version === '28.5') {
+    // From 28 on, a manager registers an IPv6 pool as an IPv4 one: https://github.com/moby/moby/issues/52469
+    if (ipv6 && Number.parseInt(engines.version, 10) >= 28) {
       expect(done).toMatchObject({
         state: 'FAILED',
         failure: { code: 'NOT_OBSERVED' },
