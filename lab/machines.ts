@@ -6,14 +6,17 @@ import { whyNoRealEngines } from './engines/can-run.ts';
 import { createLab, labFolder } from './engines/lab.ts';
 import { type EngineVersion, prepareEngine } from './engines/packages.ts';
 import type { LabHost } from './host.ts';
-import type { EngineVersion as SimulatedVersion } from './simulated/engine-versions.ts';
+import {
+  isEngineVersion as isSimulatedVersion,
+  type EngineVersion as SimulatedVersion,
+} from './simulated/engine-versions.ts';
 import { createWorld } from './simulated/world.ts';
 
 type World = ReturnType<typeof createWorld>;
 
 export type EngineKind =
   | { kind: 'real'; version: EngineVersion }
-  | { kind: 'simulated'; version: SimulatedVersion; speed?: number };
+  | { kind: 'simulated'; version: SimulatedVersion | 'newest'; speed?: number };
 
 export type Machines = {
   kind: EngineKind['kind'];
@@ -30,17 +33,32 @@ export type Machines = {
 
 export { whyNoRealEngines };
 
-/** @param prefix names the lab on this machine: letters, at most 8 (engines/lab.ts). */
+/** The simulated engine that the contract tests compare with the newest real one. */
+const newestSimulated = '28.5';
+
+/** @throws Error when no engine of that version is simulated. */
+export const toSimulatedVersion = (version: EngineVersion): SimulatedVersion => {
+  if (version === 'newest') return newestSimulated;
+  if (isSimulatedVersion(version)) return version;
+  throw new Error(`There is no simulated Docker Engine ${version}`);
+};
+
+/**
+ * @param prefix names the lab on this machine: letters, at most 8 (engines/lab.ts).
+ * @param hostnamePrefix precedes each host's index in its hostname; `prefix` by default.
+ */
 export const startMachines = async ({
   engines,
   count,
   prefix,
+  hostnamePrefix = prefix,
   subnet = '10.88.0',
   onProgress,
 }: {
   engines: EngineKind;
   count: number;
   prefix: string;
+  hostnamePrefix?: string;
   subnet?: string;
   onProgress?: (line: string) => void;
 }): Promise<Machines> => {
@@ -48,7 +66,7 @@ export const startMachines = async ({
   if (engines.kind === 'real') {
     const dir = labFolder();
     await prepareEngine({ dir, version: engines.version, ...(onProgress ? { onProgress } : {}) });
-    const lab = createLab({ dir, prefix, subnet, ...(onProgress ? { onProgress } : {}) });
+    const lab = createLab({ dir, prefix, hostnamePrefix, subnet, ...(onProgress ? { onProgress } : {}) });
     const addHost: Machines['addHost'] = async (version = engines.version) => {
       const host = await lab.addHost({ version });
       hosts.push(host);
@@ -72,17 +90,17 @@ export const startMachines = async ({
     };
   }
   const folder = mkdtempSync(join(tmpdir(), 'skep-sim-'));
-  const { version, speed = 1 } = engines;
+  const { speed = 1 } = engines;
   const since = Date.now();
-  const world = createWorld({ version, speed, since });
-  const addHost = async (version: SimulatedVersion = engines.version): Promise<LabHost> => {
+  const world = createWorld({ version: toSimulatedVersion(engines.version), speed, since });
+  const addHost = async (version: EngineVersion = engines.version): Promise<LabHost> => {
     const index = hosts.length + 1;
-    const hostname = `${prefix}${index}`;
+    const hostname = `${hostnamePrefix}${index}`;
     const host = await world.addEngine({
       hostname,
       address: `10.99.${Math.floor(index / 250)}.${(index % 250) + 1}`,
       socketPath: join(folder, `${hostname}.sock`),
-      version,
+      version: toSimulatedVersion(version),
     });
     hosts.push(host);
     return host;

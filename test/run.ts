@@ -6,9 +6,10 @@ import { join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { z } from 'zod';
 import { whyNoRealEngines } from '../lab/engines/can-run.ts';
+import type { ImageStore } from '../lab/engines/image-store.ts';
 import { labFolder } from '../lab/engines/lab.ts';
 import { sweep } from '../lab/engines/lab-claims.ts';
-import { type EngineVersion, prepareEngine } from '../lab/engines/packages.ts';
+import { type EngineVersion, prepareEngine, stableVersion, versionOfRoot } from '../lab/engines/packages.ts';
 import { whyNoBrowser } from './support/browser.ts';
 
 const say = (line: string): void => console.log(`test: ${line}`);
@@ -22,6 +23,8 @@ type Part = {
   exclude?: readonly string[];
   /** @default SQLite */
   database?: 'postgres';
+  /** @default what SKEP_IMAGE_STORE says */
+  imageStore?: ImageStore;
   /** Files that run at once. @default see vitest.config.ts */
   workers?: number;
 };
@@ -29,13 +32,21 @@ type Part = {
 const slow = '**/*.slow.test.ts';
 const real = '**/*.real.test.ts';
 const contract = 'test/contract/**';
+const mainJob = 'test/main-job.real.test.ts';
+const diskAndImages = ['test/usage/usage.real.test.ts', 'test/usage/images.real.test.ts'];
 const oldest = '20.10';
-const newest = '28.5';
 
 const quick: readonly Part[] = [
   { name: 'simulated engines', engines: 'simulated', files: [], exclude: [slow, real, contract] },
-  { name: `Docker Engine ${newest}`, engines: newest, files: ['test/main-job.real.test.ts'] },
+  { name: `Docker Engine ${stableVersion}`, engines: stableVersion, files: [mainJob] },
 ];
+
+const containerdStore: Part = {
+  name: 'newest Docker Engine, containerd image store',
+  engines: 'newest',
+  files: diskAndImages,
+  imageStore: 'containerd',
+};
 
 /** What `.ci/run` has after `npm test`. */
 const slowOnes: readonly Part[] = [
@@ -62,14 +73,25 @@ const realOnes: readonly Part[] = [
     files: ['.real.test.ts', 'test/contract/'],
     workers: 3,
   },
-  { name: `Docker Engine ${newest}`, engines: newest, files: ['test/contract/'], workers: 3 },
+  {
+    name: 'newest Docker Engine',
+    engines: 'newest',
+    files: ['test/contract/', mainJob, 'test/networks/networks.test.ts', ...diskAndImages],
+    workers: 3,
+  },
+  containerdStore,
 ];
 
 const everything: readonly Part[] = [
   { name: 'simulated engines', engines: 'simulated', files: [], exclude: [real] },
   { name: `Docker Engine ${oldest}`, engines: oldest, files: [] },
-  { name: 'Docker Engine 26.1', engines: '26.1', files: ['test/contract/', 'test/main-job.real.test.ts'] },
-  { name: `Docker Engine ${newest}`, engines: newest, files: ['.real.test.ts', 'test/contract/'] },
+  { name: `Docker Engine ${stableVersion}`, engines: stableVersion, files: ['test/contract/', mainJob] },
+  {
+    name: 'newest Docker Engine',
+    engines: 'newest',
+    files: ['.real.test.ts', 'test/contract/', 'test/networks/'],
+  },
+  containerdStore,
 ];
 
 /** What vitest's JSON reporter writes, as far as it is counted here. */
@@ -119,8 +141,12 @@ const runVitest = (args: readonly string[], env: NodeJS.ProcessEnv): Promise<num
 
 const reporters = ['default', fileURLToPath(new URL('tell-failed.ts', import.meta.url)), 'json'];
 
-const runPart = async ({ name, engines, files, exclude = [], database, workers }: Part): Promise<File[]> => {
-  say(name);
+/** Stands for a failure that no test reports. */
+const failureOf = (name: string): File => ({ name, seconds: 0, passed: 0, failed: 1, skipped: 0 });
+
+/** @param options.skip loads the files and reports each of their tests as skipped. */
+const runPart = async (part: Part, { skip = false } = {}): Promise<File[]> => {
+  const { name, engines, files, exclude = [], database, imageStore, workers } = part;
   const folder = mkdtempSync(join(tmpdir(), 'skep-test-'));
   const report = join(folder, 'report.json');
   try {
@@ -130,25 +156,42 @@ const runPart = async ({ name, engines, files, exclude = [], database, workers }
         `--outputFile.json=${report}`,
         ...exclude.map((pattern) => `--exclude=${pattern}`),
         ...(workers === undefined ? [] : [`--maxWorkers=${workers}`]),
+        // This pattern matches no name.
+        ...(skip ? ['--testNamePattern=(?!)'] : []),
         ...files,
       ],
-      { SKEP_ENGINES: engines, ...(database && { SKEP_TEST_DATABASE: database }) },
+      {
+        SKEP_ENGINES: engines,
+        ...(database && { SKEP_TEST_DATABASE: database }),
+        ...(imageStore && { SKEP_IMAGE_STORE: imageStore }),
+        ...(skip && { SKEP_TESTS_SKIPPED: 'yes' }),
+      },
     );
     const results = readReport(report);
     // Vitest also fails for errors outside of any test.
     const isLost = code !== 0 && results.every(({ failed }) => failed === 0);
-    return isLost ? [...results, { name, seconds: 0, passed: 0, failed: 1, skipped: 0 }] : results;
+    return isLost ? [...results, failureOf(name)] : results;
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }
 };
 
-/** The engines that the parts need, one after the other, while other tests already run. */
-const prepareEngines = async (versions: readonly EngineVersion[]): Promise<void> => {
-  const dir = labFolder();
-  const swept = await sweep({ dir });
+/** The version of a prepared engine, or why there is none. */
+type Preparation = { version: string } | { problem: string };
+
+const prepare = async (version: EngineVersion): Promise<Preparation> => {
+  const problem = whyNoRealEngines();
+  if (problem !== null) return { problem };
+  try {
+    return { version: versionOfRoot(await prepareEngine({ dir: labFolder(), version })) };
+  } catch (error) {
+    return { problem: error instanceof Error ? error.message : String(error) };
+  }
+};
+
+const removeAbandonedLabs = async (): Promise<void> => {
+  const swept = await sweep({ dir: labFolder() });
   if (swept.length > 0) say(`removed what interrupted runs had left: ${swept.join(', ')}`);
-  for (const version of versions) await prepareEngine({ dir, version });
 };
 
 const partsFor = (args: readonly string[]): readonly Part[] => {
@@ -163,27 +206,31 @@ const partsFor = (args: readonly string[]): readonly Part[] => {
 const main = async (): Promise<void> => {
   const began = performance.now();
   const parts = partsFor(process.argv.slice(2));
+  const isCI = process.env.CI === 'true';
   const why = whyNoRealEngines();
-  if (why !== null && process.env.CI === 'true') throw new Error(`CI needs real engines: ${why}`);
+  if (why !== null && isCI) throw new Error(`CI needs real engines: ${why}`);
+  if (why === null) await removeAbandonedLabs();
   if (whyNoBrowser !== null) say(`tests of the console are SKIPPED: ${whyNoBrowser}`);
-  const versions = parts.flatMap(({ engines }) => (engines === 'simulated' ? [] : [engines]));
-  const prepared = why === null ? prepareEngines(versions) : Promise.resolve();
-  // It is awaited before the first part that needs it.
-  prepared.catch(() => undefined);
+  // All downloads start now, so that they overlap the parts that need no engine.
+  const preparations = parts.map(({ engines }) => (engines === 'simulated' ? null : prepare(engines)));
   const files: File[] = [];
-  for (const part of parts) {
-    if (part.engines !== 'simulated') {
-      if (why !== null) {
-        say(`${part.name}: SKIPPED. ${why}`);
-        continue;
-      }
-      await prepared;
+  const notRun: string[] = [];
+  for (const [index, part] of parts.entries()) {
+    const preparation = await preparations[index];
+    if (preparation && 'problem' in preparation) {
+      notRun.push(
+        `${isCI ? '✗' : 'test:'} ${part.name}: ${isCI ? 'FAILED' : 'SKIPPED'}. ${preparation.problem}`,
+      );
+      files.push(...(isCI ? [failureOf(part.name)] : await runPart(part, { skip: true })));
+    } else {
+      say(part.engines === 'newest' ? `${part.name} (${preparation?.version})` : part.name);
+      files.push(...(await runPart(part)));
     }
-    files.push(...(await runPart(part)));
   }
   console.log('\nThe slowest files:');
   for (const { name, seconds } of [...files].sort((a, b) => b.seconds - a.seconds).slice(0, 10))
     console.log(`${seconds.toFixed(1).padStart(7)} s  ${name}`);
+  if (notRun.length > 0) console.log(`\n${notRun.join('\n')}`);
   const sum = (key: 'passed' | 'failed' | 'skipped'): number =>
     files.reduce((total, file) => total + file[key], 0);
   const skipped = sum('skipped');

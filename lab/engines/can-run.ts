@@ -13,6 +13,8 @@ const programs = [
   'tar',
   'apt-get',
   'dpkg',
+  'bash',
+  'xargs',
 ];
 
 /**

@@ -1,21 +1,17 @@
-// The lab for a developer's hands: `node --import tsx lab/engines/cli.ts up 3 28.5`, `... down`.
+// The lab for a developer's hands: `node --import tsx lab/engines/cli.ts up 3 newest`, `... down`.
 import { parseArgs } from 'node:util';
 import { whyNoRealEngines } from './can-run.ts';
 import { createLab, labFolder } from './lab.ts';
 import { readClaim, removeLab, sweep } from './lab-claims.ts';
-import { type EngineVersion, engineSuites, prepareEveryEngine } from './packages.ts';
+import { type EngineVersion, engineVersions, isEngineVersion, prepareEveryEngine } from './packages.ts';
 
 const usage = `Real Docker Engines on this machine, apart from its own.
 
-  up N [VERSION]   start N hosts (default version 20.10; ${Object.keys(engineSuites).join(', ')}) that stay until down
+  up N [VERSION]   start N hosts (default version 20.10; ${engineVersions.join(', ')}) that stay until down
   down             remove them, and what crashed labs left
   prepare          unpack every version, as the tests do before they begin
   --prefix NAME    which lab (default dev)     --subnet A.B.C    its network (default 10.88.0)
 `;
-
-function isEngineVersion(text: string): text is EngineVersion {
-  return Object.hasOwn(engineSuites, text);
-}
 
 async function up(count: number, version: EngineVersion, prefix: string, subnet: string): Promise<void> {
   const why = whyNoRealEngines();

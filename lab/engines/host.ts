@@ -7,7 +7,7 @@ import { callEngine } from './engine-http.ts';
 import { type HostPlace, makeHostFolders } from './host-folders.ts';
 import { type LabSwitch, plugIn, setCable, unplug } from './lab-network.ts';
 import { addNetns, deleteNetns, netnsPath } from './net-namespaces.ts';
-import type { EngineVersion } from './packages.ts';
+import type { ExactVersion } from './packages.ts';
 import { bootSandbox, runInSandbox } from './sandbox.ts';
 
 /** A real Docker Engine on a machine of its own. Every act resolves when it has taken effect. */
@@ -20,7 +20,7 @@ export interface LabHost {
   readonly socketPath: string;
   /** The host's network namespace, for `nsenter --net=<netns>`. */
   readonly netns: string;
-  readonly version: EngineVersion;
+  readonly version: ExactVersion;
   /** Where the engine writes its log. */
   readonly logPath: string;
   /** Where its files are seen on this machine, until its power goes. */
@@ -52,7 +52,7 @@ export interface LabHost {
 /** What a host is made of; `createLab` fills it in. */
 export interface LabHostOptions extends HostPlace {
   index: number;
-  version: EngineVersion;
+  version: ExactVersion;
   /** The engine root, see `prepareEngine`. */
   root: string;
   netnsName: string;

@@ -10,7 +10,7 @@ import { type ForwardedPort, forwardIntoNetns, listenInNetns } from './lab-door.
 import { addSwitch } from './lab-network.ts';
 import { raiseWatcherLimit, type StorageDriver, storageDriverFor } from './machine-limits.ts';
 import { netnsPath } from './net-namespaces.ts';
-import { type EngineVersion, prepareEngine } from './packages.ts';
+import { type EngineVersion, prepareEngine, versionOfRoot } from './packages.ts';
 
 /** What tells one lab from another. */
 export interface LabOptions {
@@ -18,6 +18,8 @@ export interface LabOptions {
   dir: string;
   /** Names the lab on this machine: 1 to 8 characters a-z0-9, not ending in a digit. One lab at a time per prefix. */
   prefix: string;
+  /** Precedes a host's index in its default hostname. Default: `prefix`. */
+  hostnamePrefix?: string;
   /** The first three octets of the lab's /24, for example `10.88.0`. Labs may share one: their networks never meet. */
   subnet: string;
   /** Told, in one line each, about steps that take seconds. */
@@ -32,7 +34,7 @@ export interface HostChoice {
   index?: number;
   /** Default 20.10. */
   version?: EngineVersion;
-  /** Default `<prefix><index>`. */
+  /** Default `<hostnamePrefix><index>`. */
   hostname?: string;
   /** Replaces the default `--bridge=none --iptables=false` (swarm services work with it, plain containers have no network). */
   dockerdFlags?: readonly string[];
@@ -76,7 +78,8 @@ export function ownPrefix(start: string): string {
  * Left-overs of a dead process under the same prefix are removed then.
  * @throws Error when the prefix cannot name network namespaces.
  */
-export function createLab({ dir, prefix, subnet, onProgress, keep = false }: LabOptions): Lab {
+export function createLab(options: LabOptions): Lab {
+  const { dir, prefix, hostnamePrefix = prefix, subnet, onProgress, keep = false } = options;
   if (!/^[a-z](?:[a-z0-9]{0,6}[a-z])?$/.test(prefix)) {
     throw new Error(`Lab prefix "${prefix}" must be 1 to 8 characters a-z0-9, not ending in a digit`);
   }
@@ -116,9 +119,10 @@ export function createLab({ dir, prefix, subnet, onProgress, keep = false }: Lab
   }
 
   async function addHost(choice: HostChoice = {}): Promise<LabHost> {
-    const { version = '20.10', dockerdFlags = ['--bridge=none', '--iptables=false'] } = choice;
+    const { dockerdFlags = ['--bridge=none', '--iptables=false'] } = choice;
     const index = takeIndex(choice.index);
-    const root = await prepareEngine({ dir, version, onProgress });
+    const root = await prepareEngine({ dir, version: choice.version ?? '20.10', onProgress });
+    const version = versionOfRoot(root);
     opening ??= open(root);
     const driver = await opening;
     const hostAddress = `${subnet}.${index}`;
@@ -126,7 +130,7 @@ export function createLab({ dir, prefix, subnet, onProgress, keep = false }: Lab
       index,
       version,
       root,
-      hostname: choice.hostname ?? `${prefix}${index}`,
+      hostname: choice.hostname ?? `${hostnamePrefix}${index}`,
       address: hostAddress,
       folder: join(dir, 'labs', prefix, String(index)),
       socketFolder: join(claimsFolder, prefix, String(index)),

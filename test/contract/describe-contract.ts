@@ -5,8 +5,9 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, test } from 'vitest';
 import { whyNoRealEngines } from '../../lab/engines/can-run.ts';
 import { createLab, labFolder, ownPrefix } from '../../lab/engines/lab.ts';
-import type { EngineVersion } from '../../lab/engines/packages.ts';
+import { type EngineVersion, engineVersions, isEngineVersion } from '../../lab/engines/packages.ts';
 import type { LabHost } from '../../lab/host.ts';
+import { toSimulatedVersion } from '../../lab/machines.ts';
 import { createWorld } from '../../lab/simulated/world.ts';
 import { createEngineClient, type EngineClient } from './engine-client.ts';
 
@@ -23,7 +24,7 @@ export type Member = { readonly host: LabHost; readonly api: EngineClient };
 
 /** Three machines outside of any swarm. */
 export type ContractLab = {
-  /** @param index - 1, 2 or 3; in the mixed swarm 28.5, 26.1, 20.10 */
+  /** @param index - 1, 2 or 3; in the mixed swarm the newest, 26.1, 20.10 */
   member(index: 1 | 2 | 3): Member;
   /** True for engines whose words are those of 23.0 and later. */
   isStrict(member: Member): boolean;
@@ -41,8 +42,8 @@ type OpenLab = { hosts: readonly LabHost[]; close: () => Promise<void> };
 const VERSIONS: readonly (readonly [string, readonly EngineVersion[]])[] = [
   ['20.10', ['20.10', '20.10', '20.10']],
   ['26.1', ['26.1', '26.1', '26.1']],
-  ['28.5', ['28.5', '28.5', '28.5']],
-  ['mixed', ['28.5', '26.1', '20.10']],
+  ['newest', ['newest', 'newest', 'newest']],
+  ['mixed', ['newest', '26.1', '20.10']],
 ];
 
 const providers = (): Provider[] => {
@@ -51,7 +52,12 @@ const providers = (): Provider[] => {
     { name: `simulated ${name}`, choice: 'simulated', versions },
     { name: `real ${name}`, choice: name, versions },
   ]);
-  return all.filter(({ choice }) => !wanted || wanted.includes(choice));
+  // The newest engine can also be named by its number.
+  const numbered = (wanted ?? [])
+    .filter(isEngineVersion)
+    .filter((version) => !engineVersions.includes(version))
+    .map((version) => ({ name: `real ${version}`, choice: version, versions: [version, version, version] }));
+  return [...all.filter(({ choice }) => !wanted || wanted.includes(choice)), ...numbered];
 };
 
 const openSimulated = async (versions: readonly EngineVersion[]): Promise<OpenLab> => {
@@ -63,7 +69,7 @@ const openSimulated = async (versions: readonly EngineVersion[]): Promise<OpenLa
         hostname: `ct${at + 1}`,
         address: `${SUBNET}.${at + 1}`,
         socketPath: join(dir, `${at + 1}.sock`),
-        version,
+        version: toSimulatedVersion(version),
       }),
     ),
   );
@@ -90,7 +96,7 @@ const openReal = async (versions: readonly EngineVersion[]): Promise<OpenLab> =>
 };
 
 /**
- * Defines the tests once for each engine that SKEP_ENGINES allows (a comma list of simulated, 20.10, 26.1, 28.5,
+ * Defines the tests once for each engine that SKEP_ENGINES allows (a comma list of simulated, 20.10, 26.1, newest,
  * mixed; default all). Tests of one engine run in order and share its three machines. A real engine that cannot run
  * here is a skip with its reason, or a failure where CI is `true`.
  */

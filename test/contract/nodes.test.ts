@@ -126,13 +126,13 @@ describeContract('nodes', (lab) => {
     await change(member, id, { Labels: { nothing: null } });
     expect((await api.node(id)).Spec.Labels).toEqual({ nothing: '' });
     const refused = await api.updateNode(id, { Role: 'worker', Availability: 'active', Labels: { n: 1 } });
-    const message = {
-      '20.10': 'json: cannot unmarshal number into Go struct field NodeSpec.Labels of type string',
-      '26.1':
-        'invalid JSON: json: cannot unmarshal number into Go struct field NodeSpec.Annotations.Labels of type string',
-      '28.5':
-        'invalid JSON: json: cannot unmarshal number into Go struct field NodeSpec.Labels.n of type string',
-    }[member.host.version];
+    const message =
+      {
+        '20.10': 'json: cannot unmarshal number into Go struct field NodeSpec.Labels of type string',
+        '26.1':
+          'invalid JSON: json: cannot unmarshal number into Go struct field NodeSpec.Annotations.Labels of type string',
+      }[member.host.version] ??
+      'invalid JSON: json: cannot unmarshal number into Go struct field NodeSpec.Labels.n of type string';
     expect(refused).toMatchObject({ status: 400, message });
     const tooLarge = await api.updateNode(id, {
       Role: 'worker',

@@ -11,7 +11,7 @@ describe.runIf(whyNoRealEngines() === null)('failures, on a real engine', { time
   let cluster: string;
 
   beforeAll(async () => {
-    const version = engines.kind === 'real' ? engines.version : '28.5';
+    const version = engines.kind === 'real' ? engines.version : 'newest';
     system = await startSystem({ engines: { kind: 'real', version }, hosts: 1 });
     await system.members[0]?.host.importImage?.();
     cluster = await system.formSwarm();

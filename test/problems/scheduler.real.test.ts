@@ -40,7 +40,7 @@ describe.runIf(whyNoRealEngines() === null)('placement, on real engines', { time
   let cluster: string;
 
   beforeAll(async () => {
-    const version = engines.kind === 'real' ? engines.version : '28.5';
+    const version = engines.kind === 'real' ? engines.version : 'newest';
     system = await startSystem({ engines: { kind: 'real', version }, hosts: 3 });
     for (const { host } of system.members) await host.importImage?.();
     cluster = await system.formSwarm();

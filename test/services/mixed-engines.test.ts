@@ -1,4 +1,4 @@
-// A swarm of engines 20.10 and 28.5: services are read and written through managers of the leader's version alone.
+// A swarm of engines 20.10 and the newest: services are read and written through managers of the leader's version alone.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { callDocker } from '../support/docker.ts';
 import { engineOf } from '../support/engine-api.ts';
@@ -8,7 +8,7 @@ import { obedient } from '../support/services.ts';
 import { type Member, type System, startSystem } from '../support/system.ts';
 import { until } from '../support/until.ts';
 
-describe.each(['20.10', '28.5'] as const)(`services in a swarm led by %s, on ${enginesNote}`, (leads) => {
+describe.each(['20.10', 'newest'] as const)(`services in a swarm led by %s, on ${enginesNote}`, (leads) => {
   let system: System;
   let perform: Perform;
   let cluster: string;
@@ -21,8 +21,8 @@ describe.each(['20.10', '28.5'] as const)(`services in a swarm led by %s, on ${e
     cluster = await system.formSwarm();
     const [first] = system.members;
     if (!first) throw new Error('no host');
-    const other = await system.enrol(await system.machines.addHost(leads === '28.5' ? '20.10' : '28.5'));
-    [old, young] = leads === '28.5' ? [other, first] : [first, other];
+    const other = await system.enrol(await system.machines.addHost(leads === 'newest' ? '20.10' : 'newest'));
+    [old, young] = leads === 'newest' ? [other, first] : [first, other];
     const joined = await perform('joinHosts', {
       cluster,
       hosts: [{ host: other.hostId }],
@@ -46,25 +46,29 @@ describe.each(['20.10', '28.5'] as const)(`services in a swarm led by %s, on ${e
       cluster,
     });
 
-  it.runIf(leads === '28.5')('a newer leader: what only it knows is kept', { timeout: 240_000 }, async () => {
-    const Healthcheck = { Test: ['CMD', 'true'], Interval: 2e9, StartInterval: 1e9, StartPeriod: 5e9 };
-    await callDocker(young.host, 'POST', '/services/create', {
-      Name: 'newer',
-      TaskTemplate: { ContainerSpec: { Image: 'bb:1', Command: obedient, Healthcheck } },
-      Mode: { Replicated: { Replicas: 0 } },
-      EndpointSpec: { Mode: 'dnsrr' },
-    });
-    const updated = await perform('updateService', {
-      cluster,
-      service: 'newer',
-      labels: [{ key: 'team', value: 'a' }],
-      waitSeconds: 60,
-    });
-    expect(updated).toMatchObject({ state: 'SUCCEEDED', warnings: [] });
-    const { Spec } = await engineOf(young.host).get('/services/newer');
-    expect(Spec.Labels).toEqual({ team: 'a' });
-    expect(Spec.TaskTemplate.ContainerSpec.Healthcheck).toMatchObject({ StartInterval: 1e9 });
-  });
+  it.runIf(leads === 'newest')(
+    'a newer leader: what only it knows is kept',
+    { timeout: 240_000 },
+    async () => {
+      const Healthcheck = { Test: ['CMD', 'true'], Interval: 2e9, StartInterval: 1e9, StartPeriod: 5e9 };
+      await callDocker(young.host, 'POST', '/services/create', {
+        Name: 'newer',
+        TaskTemplate: { ContainerSpec: { Image: 'bb:1', Command: obedient, Healthcheck } },
+        Mode: { Replicated: { Replicas: 0 } },
+        EndpointSpec: { Mode: 'dnsrr' },
+      });
+      const updated = await perform('updateService', {
+        cluster,
+        service: 'newer',
+        labels: [{ key: 'team', value: 'a' }],
+        waitSeconds: 60,
+      });
+      expect(updated).toMatchObject({ state: 'SUCCEEDED', warnings: [] });
+      const { Spec } = await engineOf(young.host).get('/services/newer');
+      expect(Spec.Labels).toEqual({ team: 'a' });
+      expect(Spec.TaskTemplate.ContainerSpec.Healthcheck).toMatchObject({ StartInterval: 1e9 });
+    },
+  );
 
   it.runIf(leads === '20.10')(
     'an older leader: it is written through the leader, with a warning',

@@ -10,7 +10,7 @@ let system: System;
 let cluster: string;
 beforeAll(async () => {
   system = await startSystem({
-    engines: { kind: 'real', version: '28.5' },
+    engines: { kind: 'real', version: 'newest' },
     hosts: 1,
     agentEnv: () => ({ SKEP_AGENT_ALLOW: 'default,services:privileged' }),
   });

@@ -1,0 +1,153 @@
+#!/bin/sh
+# Unpacks a Docker Engine from Debian packages into a root folder. Nothing is installed on this machine.
+#
+# Usage: build-root.sh LAB_DIR NAME SUITE
+# NAME is the version that the suite must have, or `newest` to accept any. The root is LAB_DIR/roots/VERSION, and
+# LAB_DIR/roots/newest links to it. Progress goes to standard output; the last line of standard error is the reason
+# for a failure.
+set -eu
+dir=$1 name=$2 suite=$3
+roots=$dir/roots work=$dir/roots/$name.part log=$dir/roots/$name.log
+root=$work/root
+
+# Each suite is signed with keys that the keyring of the suite before it has, so trust passes along this list from
+# whichever keyring this machine's own apt provides. Ubuntu's is older than the newer suites.
+keyring_suites='bookworm trixie'
+
+fail() { echo "$1" >&2; exit 1; }
+fail_with_log() { fail "$1 ($({ grep -m 1 '^[EW]: ' "$log" || tail -n 1 "$log"; } | cut -c 1-200)). See $log. $2"; }
+
+# Prints SKEP_DEBIAN_MIRROR, or the Debian mirror of this machine's apt, or Debian's default. Vendors also name their
+# repositories /debian, so an entry counts only if it has the component `main` and this machine runs Debian.
+find_mirror() {
+  found=${SKEP_DEBIAN_MIRROR:-}
+  if [ -z "$found" ] && grep -qx 'ID=debian' /etc/os-release 2> /dev/null; then
+    found=$(apt-get indextargets --no-release-info --format '$(REPO_URI)' 'Component: main' \
+      "Release: $(. /etc/os-release; echo "${VERSION_CODENAME:-}")" 2> /dev/null | grep -m 1 '^https\?://.*/debian/$' || true)
+  fi
+  echo "${found:-http://deb.debian.org/debian}"
+}
+
+# Runs apt-get on private state. The machine's proxy settings still apply, but not its hooks, pins or trusted keys.
+private_apt() { (cd "$work/apt" && apt-get -q -c "$work/apt/apt.conf" "$@") >> "$log" 2>&1; }
+
+configure_apt() {
+  mkdir -p "$work/apt/lists/partial" "$work/apt/cache/archives/partial" "$work/apt/empty"
+  : > "$work/apt/status"
+  cat > "$work/apt/apt.conf" << EOF
+#clear APT::Update;
+#clear APT::Architectures;
+#clear APT::Default-Release;
+#clear DPkg;
+Dir::State "$work/apt";
+Dir::State::Lists "$work/apt/lists";
+Dir::Cache "$work/apt/cache";
+Dir::Cache::pkgcache "pkgcache.bin";
+APT::Architectures { "$(dpkg --print-architecture)"; };
+APT::Update::Error-Mode "any";
+APT::Get::AllowUnauthenticated "false";
+APT::Install-Recommends "false";
+APT::Sandbox::User "root";
+Acquire::AllowInsecureRepositories "false";
+Acquire::GzipIndexes "false";
+Acquire::Retries "1";
+Acquire::http::Timeout "20";
+Debug::NoLocking "true";
+EOF
+}
+
+# Switches the private apt to suite $1, and verifies its package list with the current keyring.
+use_suite() {
+  echo "deb [signed-by=$work/keyring.gpg target=Packages] $mirror $1 main" > "$work/apt/suite.list"
+  cat >> "$work/apt/apt.conf" << EOF
+Dir::State::status "$work/apt/status";
+Dir::Etc::SourceList "$work/apt/suite.list";
+Dir::Etc::SourceParts "$work/apt/empty";
+Dir::Etc::Preferences "$work/apt/none";
+Dir::Etc::PreferencesParts "$work/apt/empty";
+EOF
+  : > "$log"
+  private_apt update
+}
+
+# Replaces the keyring with that of the private apt's current sources.
+fetch_keyring() {
+  private_apt download debian-archive-keyring || return 1
+  dpkg-deb -x "$work"/apt/debian-archive-keyring_*.deb "$work/keys"
+  cp -L "$work/keys/usr/share/keyrings/debian-archive-keyring.gpg" "$work/keyring.gpg"
+  rm -rf "$work/keys" "$work"/apt/debian-archive-keyring_*.deb
+}
+
+open_suite() {
+  if ! cp -L /usr/share/keyrings/debian-archive-keyring.gpg "$work/keyring.gpg" 2> /dev/null; then
+    # An unrelated source of this machine may be broken, so only the download decides.
+    private_apt update || true
+    fetch_keyring || fail_with_log "Debian's signing keys could not be downloaded" \
+      'Install the package debian-archive-keyring (on Ubuntu it is in universe), then run again.'
+  fi
+  use_suite "$suite" && return
+  if grep -q 'NO_PUBKEY\|Missing key' "$log"; then
+    for older in $keyring_suites; do
+      [ "$older" != "$suite" ] || break
+      if use_suite "$older"; then fetch_keyring || true; fi
+    done
+    use_suite "$suite" && return
+  fi
+  fail_with_log "the package list of Debian $suite could not be downloaded and verified" \
+    'Check the network, or set SKEP_DEBIAN_MIRROR to the URL of a Debian mirror.'
+}
+
+# Only the files are unpacked, several packages at once: running the packages' scripts would take a minute more.
+unpack() {
+  # Perl is a dependency of those scripts only.
+  rm -f "$work"/apt/cache/archives/perl*.deb "$work"/apt/cache/archives/libperl*.deb
+  for folder in bin sbin lib lib64; do mkdir -p "$root/usr/$folder"; ln -s "usr/$folder" "$root/$folder"; done
+  ls -S "$work"/apt/cache/archives/*.deb | xargs -d '\n' -n 1 -P "$(nproc)" bash -o pipefail -c '
+    dpkg-deb --fsys-tarfile "$1" | tar -x -C "$0" --keep-directory-symlink \
+      --exclude=./usr/share/doc --exclude=./usr/share/man --exclude=./usr/share/info --exclude=./usr/share/locale
+  ' "$root" >> "$log" 2>&1
+}
+
+# Does what the engine and the tests need of the packages' scripts, and creates what a sandbox mounts over.
+configure_root() {
+  cd "$root"
+  mkdir -p etc/docker etc/ssl/certs var/lib/docker var/log mnt
+  cp usr/share/base-passwd/passwd.master etc/passwd
+  cp usr/share/base-passwd/group.master etc/group
+  echo 'docker:x:999:' >> etc/group
+  echo 'hosts: files dns' > etc/nsswitch.conf
+  : > etc/resolv.conf
+  : > etc/hosts
+  ln -sfn /run var/run
+  ln -sf mawk usr/bin/awk
+  for program in iptables ip6tables; do
+    for suffix in '' -save -restore; do ln -sf "$program-nft$suffix" "usr/sbin/$program$suffix"; done
+  done
+}
+
+mkdir -p "$roots"
+# The lock is the kernel's and every child inherits it, so it ends with the last of them and is never stale.
+exec 9> "$roots/.$name.lock"
+flock -n 9 || { echo "waiting for the download of Docker Engine $name"; flock 9; }
+[ ! -x "$roots/$name/usr/sbin/dockerd" ] || exit 0
+
+echo "downloading Docker Engine $name from Debian $suite into $roots (about 100 MB, once)"
+rm -rf "$work"
+trap 'rm -rf "$work"' EXIT
+: > "$log"
+mirror=$(find_mirror)
+configure_apt
+open_suite
+private_apt install --yes --download-only docker.io iptables iproute2 procps tini busybox-static \
+  base-files base-passwd bash coreutils dash diffutils findutils grep gzip hostname libc-bin mawk mount sed tar util-linux ||
+  fail_with_log "the packages of Debian $suite could not be downloaded" 'Check the network and the free disk space.'
+unpack || fail_with_log 'the packages could not be unpacked' 'Check the free disk space.'
+configure_root
+
+version=$(chroot "$root" /usr/sbin/dockerd --version | sed -n 's/.*version \([0-9]*\.[0-9]*\).*/\1/p')
+[ -n "$version" ] || fail "the dockerd of Debian $suite does not run on this machine."
+[ "$name" = newest ] || [ "$name" = "$version" ] ||
+  fail "Debian $suite has Docker Engine $version, not $name. Update lab/engines/suites.json."
+[ -e "$roots/$version" ] || mv "$root" "$roots/$version"
+[ "$name" != newest ] || ln -sfn "$version" "$roots/newest"
+echo "Docker Engine $version is ready"
