@@ -7,6 +7,7 @@ import pg from 'pg';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { type Postgres, startPostgres } from '../../lab/postgres.ts';
 import { type Database, databaseOf } from '../../server/platform/database/database.ts';
+import { connectToPrimary, hangUp } from '../../server/platform/database/postgres/connect.ts';
 import { openPostgres } from '../../server/platform/database/postgres/open.ts';
 import { startRelay } from '../support/relay.ts';
 import { until } from '../support/until.ts';
@@ -155,4 +156,24 @@ it('uses the PostgreSQL that was promoted last when an old one still runs', asyn
   await write(db, 'here');
   expect(await keysOf(`${copy.url}/twice`)).toContain('here');
   expect(warnings.join()).toContain(`127.0.0.1:${postgres.port}/twice takes writes too`);
+});
+
+// Amazon Aurora refuses this function unless wal_level is logical.
+it('starts on a PostgreSQL that refuses to report its WAL position', async () => {
+  const url = await postgres.createDatabase('managed');
+  await admin(
+    url,
+    `CREATE ROLE tenant LOGIN; CREATE SCHEMA tenant AUTHORIZATION tenant;
+     REVOKE EXECUTE ON FUNCTION pg_current_wal_lsn() FROM public`,
+  );
+  const host = `127.0.0.1:${postgres.port}`;
+  hangUp((await connectToPrimary(`postgres://tenant@${host}/managed`)).client);
+
+  const relay = await startRelay(postgres.port);
+  onTestFinished(() => relay.close());
+  const { db, warnings } = await open(`postgres://tenant@${host},127.0.0.1:${relay.port}/managed`);
+  await write(db, 'here');
+  expect(warnings.join()).toContain(
+    `:${relay.port}/managed takes writes too, and PostgreSQL does not report`,
+  );
 });

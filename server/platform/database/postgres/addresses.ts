@@ -8,12 +8,11 @@ export const addressProblem = (url: string): string | null => {
     : null;
 };
 
-/** One address for each host, in the order given: what the driver takes. Its modes of TLS all check the certificate. */
+/** One address for each host, in the order given: the driver takes only one. */
 export const addressesOf = (url: string): string[] => {
   const [, begin = '', hosts = '', end = ''] =
     /^(postgres(?:ql)?:\/\/(?:[^@/?]*@)?)([^/?]*)(.*)$/.exec(url) ?? [];
-  const options = end.replace(/([?&]sslmode=)(prefer|require|verify-ca)\b/, '$1verify-full');
-  return hosts.split(',').map((host) => `${begin}${host}${options}`);
+  return hosts.split(',').map((host) => `${begin}${host}${end}`);
 };
 
 /** Without its password, for messages. */

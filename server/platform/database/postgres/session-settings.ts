@@ -1,5 +1,6 @@
 // What each session sets, whatever is set for the role or the database, and what it learns about its PostgreSQL.
 import type { ClientBase } from 'pg';
+import { isAnswer } from './answers.ts';
 
 /**
  * A timeout that ends a COMMIT while it waits for the copy would leave a change that the copy lacks. Settings that this
@@ -34,15 +35,12 @@ export const settings = ({ isReader }: { isReader: boolean }): string =>
 export type About = {
   schema: string;
   isCopy: boolean;
-  /** Each promotion begins a higher one. */
-  timeline: number;
   /** Why the server cannot use it; null: it can. */
   problem: string | null;
 };
 
 const about = `SELECT pg_is_in_recovery() AS "isCopy", pg_backend_pid() AS "pid", current_schema() AS "schema",
-  current_setting('server_encoding') AS "encoding",
-  CASE WHEN pg_is_in_recovery() THEN '0' ELSE left(pg_walfile_name(pg_current_wal_lsn()), 8) END AS "timeline"`;
+  current_setting('server_encoding') AS "encoding"`;
 
 export const lookAt = async (client: ClientBase): Promise<About> => {
   const { rows } = await client.query<{
@@ -50,9 +48,8 @@ export const lookAt = async (client: ClientBase): Promise<About> => {
     pid: number;
     schema: string | null;
     encoding: string;
-    timeline: string;
   }>(about);
-  const [{ isCopy, pid, schema, encoding, timeline }] = rows as [(typeof rows)[0]];
+  const [{ isCopy, pid, schema, encoding }] = rows as [(typeof rows)[0]];
   const { processID } = client as unknown as { processID: number };
   const problem = (): string | null => {
     if (isCopy) return 'is a copy, which takes no writes';
@@ -63,7 +60,23 @@ export const lookAt = async (client: ClientBase): Promise<About> => {
     if (schema === null) return 'has no schema for this user; run: CREATE SCHEMA AUTHORIZATION CURRENT_USER';
     return null;
   };
-  const found = { isCopy, schema: schema ?? '', timeline: Number.parseInt(timeline, 16), problem: problem() };
+  const found = { isCopy, schema: schema ?? '', problem: problem() };
   if (found.problem === null) await client.query(settings({ isReader: false }));
   return found;
+};
+
+/**
+ * Each promotion begins a higher timeline. Null: PostgreSQL refuses to report it, as Amazon Aurora does unless wal_level is
+ * logical.
+ */
+export const readTimeline = async (client: ClientBase): Promise<number | null> => {
+  try {
+    const { rows } = await client.query(
+      'SELECT left(pg_walfile_name(pg_current_wal_lsn()), 8) AS "timeline"',
+    );
+    return Number.parseInt(rows[0].timeline, 16);
+  } catch (error) {
+    if (isAnswer(error)) return null;
+    throw error;
+  }
 };

@@ -4,7 +4,7 @@ import type { Session } from './connect.ts';
 const mostClockMs = 5_000;
 
 export const warnOfSettings = async (
-  { ask, former }: Session,
+  { ask, former, unranked }: Session,
   warn: (text: string) => void,
 ): Promise<void> => {
   const { rows } = await ask(
@@ -21,5 +21,9 @@ export const warnOfSettings = async (
   for (const address of former)
     warn(
       `${address} takes writes too, though another PostgreSQL was promoted after it. Stop it or make it a copy`,
+    );
+  for (const address of unranked)
+    warn(
+      `${address} takes writes too, and PostgreSQL does not report which one was promoted last, so the first address is used. Name only one address that takes writes, or allow pg_current_wal_lsn()`,
     );
 };
