@@ -1,8 +1,10 @@
 // Why a task ended, or waits though it has a node: in words, with the next step. Pure. The start of an engine's text changes
 // with its version, with runc and with containerd, so only the end is compared. The texts were seen on engines 20.10 and 28.5.
+import { registryOf } from '../../../stack-file/registry.ts';
 import { type NextStep, nextStep } from '../../operations/next-step.ts';
 import { sh } from '../../platform/shell-word.ts';
 import { lackOfMemory } from './out-of-memory.ts';
+import { isPullError } from './pull-error.ts';
 import { hasNotEnded, type Task } from './tasks.ts';
 
 export type Cause = { text: string; next: NextStep };
@@ -248,6 +250,17 @@ const waits = ({ state, image }: Task, { node, service, reached }: About): Cause
   }
 };
 
+const nextStepAfterPull = (image: string, error: string, about: About): NextStep => {
+  if (/unauthorized|denied|no basic auth|forbidden|toomanyrequests|rate limit/i.test(error))
+    return nextStep(
+      'Check the image name. If it is right, save a login for its registry',
+      sh`skep registry add --update-services ${registryOf(image)}`,
+    );
+  if (/not found|manifest unknown|no matching manifest/.test(error))
+    return update('Use an image that the registry has for this node', about, '--image IMAGE');
+  return nextStep(`Check that ${about.node} can pull it`, sh`docker pull ${image}`);
+};
+
 /** Null: it runs, ended as it should, or waits for a node: explain-placement.ts says why. */
 export const causeOf = (task: Task, about: About): Cause | null => {
   if (hasNotEnded(task)) return waits(task, about);
@@ -258,6 +271,13 @@ export const causeOf = (task: Task, about: About): Cause | null => {
     if (!match) continue;
     const [text, next] = say(match.slice(1), about);
     return { text, next };
+  }
+  if (isPullError(error)) {
+    const image = task.image ?? 'IMAGE';
+    return {
+      text: `its image ${image} could not be pulled on ${about.node}: ${error}`,
+      next: nextStepAfterPull(image, error, about),
+    };
   }
   const text = error.replace(/^starting container failed: /, '');
   return { text, next: nextStep('See its other tasks', sh`skep service ps ${about.service}`) };

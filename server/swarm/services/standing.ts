@@ -1,6 +1,7 @@
 // How far a service is, and what keeps it, told by its tasks. Pure. What an orchestrator does with a task that ends:
 // swarmkit manager/orchestrator/restart/restart.go.
 import { lackOfMemory } from '../nodes/out-of-memory.ts';
+import { isPullError } from '../nodes/pull-error.ts';
 import { exceeded, waitsForAddress } from '../nodes/task-cause.ts';
 import { hasNotEnded, type Task } from '../nodes/tasks.ts';
 import type { ServiceRead } from './read.ts';
@@ -118,6 +119,6 @@ export const lacksImage = ({ service, tasks, upToDate }: Omit<ServiceRead, 'bega
   const missing = [...byPlace(service, present).values()].filter(
     (own) => !own.some(({ state }) => state === 'RUNNING'),
   );
-  const failures = missing.map((own) => own.filter(({ error }) => /No such image/.test(error ?? '')).length);
+  const failures = missing.map((own) => own.filter(({ error }) => isPullError(error ?? '')).length);
   return !isUpdating(service) && missing.length > 0 && failures.every((count) => count >= pullTries);
 };
