@@ -106,6 +106,16 @@ describe('host prune, on simulated engines', () => {
     expect(await names(1)).toContain('shop:1');
   });
 
+  it('removes old images of services as the containerd image store lists them', async () => {
+    const { disk } = at(system.machines.world?.engines() ?? [], 1);
+    const [old, bare] = [`sha256:${'c'.repeat(64)}`, `sha256:${'d'.repeat(64)}`];
+    disk.images.set(old, { tags: [`shop:0@${old}`], digests: [], bytes: 1 });
+    disk.images.set(bare, { tags: [], digests: [bare], bytes: 1 });
+    disk.images.set(digest, { tags: [`registry.example/shop:2@${digest}`], digests: [], bytes: 1 });
+    expect(await perform('pruneHosts', { hosts: [hostId(1)] })).toMatchObject({ state: 'SUCCEEDED' });
+    expect([old, bare, digest].filter((id) => disk.images.has(id))).toEqual([digest]);
+  });
+
   it('keeps containers in the history of tasks', async () => {
     const { host } = at(system.members, 0);
     const ended = async (): Promise<string[]> =>

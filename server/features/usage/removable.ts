@@ -2,13 +2,19 @@
 import * as z from 'zod';
 
 const bytes = z.number().nullable();
-const image = z.object({
+const reportedImage = z.object({
   id: z.string(),
   tags: z.array(z.string()),
   digests: z.array(z.string()),
   bytes,
   sharedBytes: bytes,
 });
+/** The containerd image store lists an image that Swarm pulled among the tags, as `app:1@sha256:…`, but that is no tag. */
+const image = reportedImage.transform(({ tags, digests, ...rest }) => ({
+  ...rest,
+  tags: tags.filter((name) => !name.includes('@')),
+  digests: [...new Set([...tags.filter((name) => name.includes('@')), ...digests])],
+}));
 const container = z.object({
   id: z.string(),
   name: z.string(),
@@ -43,7 +49,8 @@ const isRunning = ({ state }: Container): boolean =>
 
 const plainName = (ref: string): string =>
   ref.replace(/^(?:index\.)?docker\.io\//, '').replace(/^library\//, '');
-const digestOf = (ref: string): string | undefined => /@(\w+:[0-9a-f]+)$/.exec(ref)?.[1];
+/** A reference without `@` is returned as it is, because it may be a bare digest. */
+const digestOf = (ref: string): string => ref.slice(ref.indexOf('@') + 1);
 const tagOf = (ref: string): string => {
   const name = plainName(ref).replace(/@.*/, '');
   return /:[^/]+$/.test(name) ? name : `${name}:latest`;
@@ -65,7 +72,7 @@ export const chooseRemovable = (
   const goes = (one: Container): boolean =>
     !isRunning(one) && !isHistory(one) && !(one.image !== null && ofSkep.has(one.image));
   const used = new Set(containers.filter((one) => !goes(one)).map((one) => one.image));
-  const wanted = new Set(needed?.images.flatMap((ref) => [ref, digestOf(ref), tagOf(ref)]));
+  const wanted = new Set(needed?.images.flatMap((ref) => [digestOf(ref), tagOf(ref)]));
   const isNeeded = ({ id, tags, digests }: Image): boolean =>
     needed === null
       ? tags.length + digests.length > 0
