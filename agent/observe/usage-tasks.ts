@@ -21,6 +21,13 @@ const noLimit = 2 ** 60;
 const containerOf = (name: string): string | undefined =>
   /^(?:docker-)?([0-9a-f]{64})(?:\.scope)?$/.exec(name)?.[1];
 
+const toTask = (labels: Readonly<Record<string, string>>): Task | null => {
+  const [id, service, serviceName = ''] = ['task.id', 'service.id', 'service.name'].map(
+    (name) => labels[`com.docker.swarm.${name}`],
+  );
+  return id && service ? { id, service, serviceName } : null;
+};
+
 const foldersIn = (path: string): string[] => {
   try {
     return readdirSync(path, { withFileTypes: true }).flatMap((entry) =>
@@ -97,19 +104,16 @@ export function createReadTasks({ engine, cgroups }: { engine: Engine; cgroups: 
     const isNew = (name: string): boolean => !known.has(containerOf(name) ?? name) && !!containerOf(name);
     if (names.length === 0 || names.some(isNew)) {
       const containers = await engine.containers();
-      known = new Map(
-        containers.map(({ Id: id, Labels: labels }) => {
-          const [task, service, serviceName = ''] = ['task.id', 'service.id', 'service.name'].map(
-            (what) => labels[`com.docker.swarm.${what}`],
-          );
-          return [id, task && service ? { id: task, service, serviceName } : null];
-        }),
-      );
+      known = new Map(containers.map(({ Id, Labels }) => [Id, toTask(Labels)]));
       const first = [...known].find(([, task]) => task !== null)?.[0];
       if (first !== undefined && !names.some((name) => containerOf(name) === first)) {
         parent = findParent(memoryRoot, first);
         names = parent === undefined ? [] : foldersIn(join(memoryRoot, parent));
       }
+      // A container gets its control group before the engine lists it as running.
+      if (names.some(isNew))
+        for (const { Id, State, Labels } of await engine.allContainers())
+          if (State === 'created' || State === 'running') known.set(Id, toTask(Labels));
       // One that ended meanwhile, or of which the engine never tells: not asked for again.
       for (const name of names.filter(isNew)) known.set(containerOf(name) ?? name, null);
     }
