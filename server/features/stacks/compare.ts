@@ -36,10 +36,13 @@ const isOfTasks = (before: Json, after: Json): boolean => {
  * file says the same.
  */
 export const withImageOf = (wanted: Json, present: PresentService | null): Json => {
-  if (String(valueAt(wanted, 'TaskTemplate.ContainerSpec.Image')).includes('@')) return wanted;
+  if (valueAt(wanted, 'TaskTemplate.Placement.Platforms') != null) return wanted;
+  const wantedImage = String(valueAt(wanted, 'TaskTemplate.ContainerSpec.Image'));
   const image = present && valueAt(present.spec, 'TaskTemplate.ContainerSpec.Image');
   const Platforms = present && valueAt(present.spec, 'TaskTemplate.Placement.Platforms');
-  const isSame = present?.spec.Labels?.[imageLabel] === (wanted.Labels as Json)[imageLabel];
+  const isSame = wantedImage.includes('@')
+    ? wantedImage === image
+    : present?.spec.Labels?.[imageLabel] === (wanted.Labels as Json)[imageLabel];
   const task = wanted.TaskTemplate as Json;
   if (!image || !isSame) return wanted;
   const ContainerSpec = { ...(task.ContainerSpec as Json), Image: image };

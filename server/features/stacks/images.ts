@@ -7,7 +7,13 @@ import type { Made, Stack } from '../../../stack-file/stack.ts';
 import { optional } from '../../operations/input.ts';
 import type { ManagerParts } from '../../swarm/clusters/ask-manager.ts';
 import { pulledOf, registryAuthFor } from '../../swarm/registries/credentials.ts';
-import { type RegistryImage, readImage, withoutDigest } from '../../swarm/registries/read-image.ts';
+import {
+  hasDigest,
+  type RegistryImage,
+  readImage,
+  unresolvedWarning,
+  withDigest,
+} from '../../swarm/registries/read-image.ts';
 import type { Registries } from '../../swarm/registries/saved.ts';
 import type { PresentService } from './present.ts';
 
@@ -17,7 +23,8 @@ export const resolveImageInput = optional(z.enum(['ALWAYS', 'CHANGED', 'NEVER'])
 );
 export type ResolveImage = z.output<typeof resolveImageInput>;
 
-const imageOf = ({ spec }: Made): string => String(valueAt(spec, 'TaskTemplate.ContainerSpec.Image'));
+const imageOf = ({ spec }: { spec: Json }): string =>
+  String(valueAt(spec, 'TaskTemplate.ContainerSpec.Image'));
 
 const withImage = <Service extends Made>(
   service: Service,
@@ -65,10 +72,16 @@ export const withDigests = async (
   }: { when: ResolveImage; credentials: string | null; present: readonly PresentService[] },
 ): Promise<Stack> => {
   const isAsked = (service: Made): boolean => {
-    if (when === 'NEVER' || imageOf(service).includes('@')) return false;
+    if (when === 'NEVER') return false;
     const label = present.find(({ name }) => name === service.name)?.spec.Labels?.[imageLabel];
     return when === 'ALWAYS' || label !== (service.spec.Labels as Json)[imageLabel];
   };
+  /** Services that already run this digest keep their platforms, so a silent registry costs them nothing. */
+  const isDeployed = (image: string): boolean =>
+    hasDigest(image) &&
+    stack.services
+      .filter((service) => imageOf(service) === image)
+      .every(({ name }) => present.some((one) => one.name === name && imageOf(one) === image));
   const images = [...new Set(stack.services.filter(isAsked).map(imageOf))];
   const warnings = [...stack.warnings];
   const found = new Map<string, RegistryImage>();
@@ -79,18 +92,18 @@ export const withDigests = async (
       const auth = registryAuthFor(parts.registries, clusterId, { after, before: null, given: credentials });
       const answer = await readImage(parts, clusterId, image, auth);
       if (typeof answer !== 'string') found.set(image, answer);
-      else
+      else if (!isDeployed(image))
         warnings.push({
           ...service.place,
           path: `services.${service.key}.image`,
-          message: withoutDigest(image, answer),
+          message: unresolvedWarning(image, answer),
         });
     }),
   );
   const services = stack.services.map((service) => {
     const image = found.get(imageOf(service));
     return image && isAsked(service)
-      ? withImage(service, `${imageOf(service)}@${image.digest}`, image.platforms)
+      ? withImage(service, withDigest(imageOf(service), image), image.platforms)
       : service;
   });
   return { ...stack, services, warnings };

@@ -49,9 +49,17 @@ export const whyNoAnswer = (registry: string, error: Failure, hasLogin: boolean)
   return say?.(registry, hasLogin) ?? `${registry} answered: ${error.message}`;
 };
 
-/** For a warning. */
-export const withoutDigest = (image: string, why: string): string =>
-  `no digest of ${image}, so nodes may run different versions: ${why}`;
+export const hasDigest = (image: string): boolean => image.includes('@');
+
+/** The image with the digest that the registry reported, unless the caller chose one. */
+export const withDigest = (image: string, { digest }: RegistryImage): string =>
+  hasDigest(image) ? image : `${image}@${digest}`;
+
+/** The warning for an image whose registry gave no answer. */
+export const unresolvedWarning = (image: string, why: string): string =>
+  hasDigest(image)
+    ? `the platforms of ${image} are unknown, so its tasks may start on nodes that cannot run it: ${why}`
+    : `no digest of ${image}, so nodes may run different versions: ${why}`;
 
 /** The digest of an image, and what it runs on. A text: why there is none, and the next step. */
 export const readImage = async (

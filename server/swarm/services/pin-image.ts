@@ -5,7 +5,7 @@ import { familiarImage } from '../../../stack-file/container.ts';
 import type { Warning } from '../../operations/operation.ts';
 import type { ManagerParts } from '../clusters/ask-manager.ts';
 import { type Pulled, registryAuthFor } from '../registries/credentials.ts';
-import { readImage, withoutDigest } from '../registries/read-image.ts';
+import { hasDigest, readImage, unresolvedWarning, withDigest } from '../registries/read-image.ts';
 import type { Registries } from '../registries/saved.ts';
 import type { Label } from './options.ts';
 import type { Service } from './swarm-service.ts';
@@ -43,12 +43,15 @@ export const pinImage = async (
   },
 ): Promise<PinnedImage> => {
   const image = familiarImage(wanted.image);
-  if (!resolveImage || image.includes('@')) return { image, platforms: null, warnings: [] };
+  // The platforms of a digest never change, so those that the service has are still right.
+  const isSameDigest = hasDigest(image) && image === before?.image;
+  if (!resolveImage) return { image, ...(!isSameDigest && { platforms: null }), warnings: [] };
   const [after, old] = [pulledWith(wanted, before), before && pulledWith({}, before)];
   const auth = registryAuthFor(parts.registries, clusterId, { after, before: old, given: credentials });
   const found = await readImage(parts, clusterId, image, auth);
   if (typeof found !== 'string')
-    return { image: `${image}@${found.digest}`, platforms: found.platforms, warnings: [] };
+    return { image: withDigest(image, found), platforms: found.platforms, warnings: [] };
+  if (isSameDigest) return { image, warnings: [] };
   const warn = (message: string) => [{ code: 'IMAGE_NOT_RESOLVED', message, target: before?.id ?? null }];
   // Without its digest, tasks of the same image would be replaced.
   return before?.image?.startsWith(`${image}@`)
@@ -56,7 +59,7 @@ export const pinImage = async (
         image: before.image,
         warnings: warn(`${before.name} keeps the digest that it has of ${image}: ${found}`),
       }
-    : { image, platforms: null, warnings: warn(withoutDigest(image, found)) };
+    : { image, platforms: null, warnings: warn(unresolvedWarning(image, found)) };
 };
 
 /** With the platforms of its image, for the scheduler. */
