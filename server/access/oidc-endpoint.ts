@@ -23,6 +23,9 @@ const signInSeconds = 600;
 /** A sign-in that is not back from the provider. `returnTo`: path of the console to go on to. */
 type BegunSignIn = { checks: Checks; redirectUri: string; returnTo: string };
 
+/** As many as Microsoft Entra ID puts into a token. */
+const maxLoggedGroups = 200;
+
 /** From one address. */
 export const signInStartsPerMinute = 60;
 
@@ -50,17 +53,23 @@ type Parts = {
 };
 
 /** Who came back from the provider, with a session. @throws Failure NO_GROUP_FITS, AUDIT_UNAVAILABLE, RATE_LIMITED */
-const createEnter = ({ rules, clusterIds, persons, sessions, denials, hours, clock }: Parts) => {
+const createEnter = ({ rules, clusterIds, persons, sessions, denials, hours, clock }: Parts, log: Log) => {
   const requesterOf = (person: Person, sourceAddress: string | null): Requester => ({
     actor: actorOf(person),
     requestId: uuidv7(),
     sourceAddress,
   });
-  return async ({ issuer, subject, name, groups }: Identity, sourceAddress: string | null) => {
+  return async ({ issuer, subject, name, groups, groupsClaim }: Identity, sourceAddress: string | null) => {
     const id = personId(issuer, subject);
     const rights = rightsOfGroups(rules, groups, clusterIds);
     const open = sessions.list().filter(({ holderId }) => holderId === id);
     if (!rights) {
+      log.warn(
+        { user: name, claim: groupsClaim, groups: groups.slice(0, maxLoggedGroups) },
+        groups.length === 0
+          ? 'sign-in refused: the provider sent no groups. Configure it to list them in this claim'
+          : 'sign-in refused: no group of this user has an entry in SKEP_OIDC_GROUPS. Write the group there as it is shown here',
+      );
       // What it may do it may by groups of before.
       if (persons.isValid(id)) await persons.end(id);
       const actor = { kind: 'PERSON', id, name } as const;
@@ -108,7 +117,7 @@ export const createOidcEndpoint = ({
   const begunSignIns = createOneTimeSecrets<BegunSignIn>(signInSeconds);
   /** For signing out at the provider: without the ID token it asks whether that is meant. */
   const idTokens = createOneTimeSecrets<{ idToken: string }>();
-  const enter = createEnter(parts);
+  const enter = createEnter(parts, log);
   const take = createTake({
     most: signInStartsPerMinute,
     seconds: 60,

@@ -22,8 +22,14 @@ export type OidcClient = {
 
 /** What has to be remembered from the start to the end of one sign-in. */
 export type Checks = { state: string; nonce: string; verifier: string };
-/** Whom the provider says that it is. */
-export type Identity = { issuer: string; subject: string; name: string; groups: readonly string[] };
+/** Whom the provider says that it is. `groupsClaim`: where the groups were looked for. */
+export type Identity = {
+  issuer: string;
+  subject: string;
+  name: string;
+  groups: readonly string[];
+  groupsClaim: string;
+};
 
 export type Provider = ReturnType<typeof createProvider>;
 
@@ -156,6 +162,7 @@ export const createProvider = (
       subject: claims.sub,
       name: (preferred_username ?? email ?? name ?? claims.sub).slice(0, longestName),
       groups: groups.data,
+      groupsClaim,
     };
     return { identity, idToken: tokens.id_token };
   };

@@ -91,6 +91,14 @@ describe('not let in', () => {
     });
   });
 
+  it.each([
+    ['nemo', /"user":"Nemo".*"groups":\["everybody"\].*no group of this user has an entry/],
+    ['none', /"user":"none".*"claim":"groups".*the provider sent no groups/],
+  ])('logs which groups the provider sent for %s', async (login, line) => {
+    await signInAt(world.server, login);
+    await until(() => line.test(readFileSync(world.server.logPath, 'utf8')), 'the log names the groups');
+  });
+
   it('a person whose groups are no list', async () => {
     expect(await signInAt(world.server, 'odd')).toMatchObject({ cookie: null, code: 'SIGN_IN_INVALID' });
   });
