@@ -155,7 +155,7 @@ export function createEngine({
         filteredBy({ service: services, ...(isUpToDate && { '_up-to-date': ['true'] }) }),
       ),
     createService: (spec: object, registryAuth?: string | null) =>
-      make('/services/create', shapes.serviceMadeShape, spec, { registryAuth }),
+      make('/services/create', shapes.serviceMadeShape, spec, { registryAuth, isWhole: true }),
     /** Replaces the whole spec: what is left out is gone. With `isRollback` the engine takes the spec before this one. */
     updateService: (
       id: string,

@@ -12,6 +12,14 @@ const cpus = (text: string): number => {
   return found;
 };
 
+const swapBytes = (text: string): number => (text === '-1' ? -1 : parseSize(text));
+
+const swappiness = (text: string): number => {
+  const value = integer(text);
+  if (value < -1 || value > 100) throw new Error(`${text} is not from 0 to 100, or -1 for the default`);
+  return value;
+};
+
 const genericKind = ({ DiscreteResourceSpec }: Generic): string => DiscreteResourceSpec?.Kind ?? '';
 
 export const resourceFlags: readonly Flag[] = [
@@ -29,6 +37,20 @@ export const resourceFlags: readonly Flag[] = [
     `${resources}.Limits.Pids`,
     'maximum number of processes per task; 0 for no limit',
     integer,
+  ),
+  setting(
+    'memory-swap',
+    '<bytes>',
+    `${resources}.SwapBytes`,
+    'swap per task on top of --limit-memory; -1 for no limit (Engine 29)',
+    swapBytes,
+  ),
+  setting(
+    'memory-swappiness',
+    '<0-100>',
+    `${resources}.MemorySwappiness`,
+    'how readily memory is swapped; -1 for the default (Engine 29)',
+    swappiness,
   ),
   setting('reserve-cpu', '<cpus>', `${resources}.Reservations.NanoCPUs`, 'CPUs to reserve per task', cpus),
   setting(

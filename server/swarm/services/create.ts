@@ -29,6 +29,7 @@ import {
   whyNotPrivileged,
 } from './privileged.ts';
 import { assertAlone, givenOf, specInput } from './raw-spec.ts';
+import { checkSwapSupport, setsSwap, swapDroppedFailure } from './swap.ts';
 import { setByPeople } from './swarm-service.ts';
 import { whyUnacceptable } from './unacceptable.ts';
 import { ignoredPreferences, mixedEngines, tooMany } from './warnings.ts';
@@ -197,6 +198,7 @@ export const createServiceAction = (parts: ServicesParts) => {
         ...ignoredPreferences(wanted.preferences),
         ...tooMany(cluster, name, wanted.replicas),
         ...mixedEngines(cluster),
+        ...checkSwapSupport(cluster, plan.spec),
         ...unanswered(parts, clusterId, reached),
       ];
       return { warnings };
@@ -205,6 +207,10 @@ export const createServiceAction = (parts: ServicesParts) => {
       run.each(async (target) => {
         target.id ??= await run.step('create', null, (tell) => create(run, plan, tell));
         const serviceId = target.id;
+        if (setsSwap(plan.spec)) {
+          const created = await services.docker(plan.clusterId, serviceId, false);
+          if (created && setsSwap(plan.spec, Object(created.Spec))) throw swapDroppedFailure(plan.name);
+        }
         const seen = await run.step('converge', serviceId, (tell) =>
           converge(
             services,

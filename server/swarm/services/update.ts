@@ -28,6 +28,7 @@ import {
 import { assertAlone, givenOf, hasTasks, labelsAfter, specInput } from './raw-spec.ts';
 import { allAtOnce, whyNeverReplaced } from './replacement.ts';
 import { isStuck } from './stuck.ts';
+import { checkSwapSupport } from './swap.ts';
 import { envName } from './swarm-service.ts';
 import { whyUnacceptable } from './unacceptable.ts';
 import { ignoredPreferences, mixedEngines, tooMany } from './warnings.ts';
@@ -163,6 +164,7 @@ export const updateServiceAction = (parts: ServicesParts) =>
         ...ignoredPreferences(wanted.preferences),
         ...tooMany(cluster, service.name, wanted.replicas),
         ...mixedEngines(cluster),
+        ...checkSwapSupport(cluster, edit?.spec, edit?.from),
         ...(asksForReach === null ? [] : unanswered(parts, clusterId, reached)),
       ];
       return { warnings };
