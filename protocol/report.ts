@@ -22,6 +22,8 @@ const engine = z.object({
   cpus: z.number(),
   memoryBytes: z.number(),
   storageDriver: text,
+  /** Such as `iptables` or `nftables`. Engines before 28.0 and earlier agents leave it out. */
+  firewallBackend: z.optional(text),
   /** Of daemon.json, each `key=value`. */
   labels: z.array(text),
 });

@@ -110,20 +110,14 @@ function engineReport(
     cpus: info.NCPU,
     memoryBytes: info.MemTotal,
     storageDriver: info.Driver,
+    ...(info.FirewallBackend?.Driver && { firewallBackend: info.FirewallBackend.Driver }),
     labels: info.Labels ?? [],
   };
 }
 
-// Settings that no engine takes part in a swarm with: it refuses a join, and does not start as a member (moby
-// daemon/config, IsSwarmCompatible). In its words.
-function incompatible({
-  LiveRestoreEnabled: liveRestore,
-  FirewallBackend: firewall,
-}: EngineInfo): string | null {
-  if (liveRestore) return '--live-restore daemon configuration is incompatible with swarm mode';
-  if (firewall?.Driver?.startsWith('nftables'))
-    return '--firewall-backend=nftables is incompatible with swarm mode';
-  return null;
+// An engine with this setting refuses a join, and does not start as a member (moby daemon/config, IsSwarmCompatible).
+function incompatible({ LiveRestoreEnabled: liveRestore }: EngineInfo): string | null {
+  return liveRestore ? '--live-restore daemon configuration is incompatible with swarm mode' : null;
 }
 
 function swarmReport(info: EngineInfo): SwarmReport {

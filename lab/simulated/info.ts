@@ -105,7 +105,7 @@ export const infoJson = async (world: World, engine: Engine): Promise<JsonObject
   ServerVersion: engine.profile.version,
   Swarm: await swarmSection(world, engine),
   LiveRestoreEnabled: engine.setting === 'live-restore',
-  ...(engine.setting === 'nftables' ? { FirewallBackend: { Driver: 'nftables' } } : {}),
+  ...(engine.setting?.endsWith('nftables') ? { FirewallBackend: { Driver: 'nftables' } } : {}),
   Warnings: null,
 });
 

@@ -58,9 +58,9 @@ const addressPool = (body: JsonObject): string[] => {
   return pools.length > 0 ? pools : ['10.0.0.0/8'];
 };
 
-/** moby daemon/config, IsSwarmCompatible; nftables since 29.0. */
+/** moby daemon/config, IsSwarmCompatible; nftables since 29.0, and allowed with the feature swarm-nftables since 29.6. */
 export const assertSwarmCompatible = ({ setting }: Engine): void => {
-  if (setting === undefined) return;
+  if (setting === undefined || setting === 'swarm-nftables') return;
   const what = setting === 'nftables' ? '--firewall-backend=nftables' : '--live-restore daemon configuration';
   throw new ApiError(500, `${what} is incompatible with swarm mode`);
 };

@@ -206,7 +206,7 @@ export type Engine = {
   startError: string;
   readonly feed: EventFeed;
   /** How it is set up, where that does not go with swarm mode. */
-  setting: 'live-restore' | 'nftables' | undefined;
+  setting: 'live-restore' | 'nftables' | 'swarm-nftables' | undefined;
   /** Names of running containers that belong to no task. */
   readonly containers: Set<string>;
   /** What lies on its disk. */

@@ -34,7 +34,7 @@ export type SimulatedEngine = LabHost & {
   putOffDemotions(ms: number): void;
   /** The certificate of its node has expired: its part of the swarm has ended, and it reaches no other node. */
   expireCertificate(): void;
-  /** Restarts it with a setting that does not go with swarm mode. */
+  /** Restarts it with a setting that decides whether swarm mode works. */
   setUp(setting: Engine['setting']): void;
   /** Its event stream tells nothing of what happens, until `false`. */
   loseEvents(isLosing: boolean): void;

@@ -64,32 +64,30 @@ it('an expired certificate: the list says so, a join says to leave, and leaving 
   expect((await engineOf(member(1).host).get('/info')).Swarm.LocalNodeState).toBe('active');
 }, 120_000);
 
-it.each(['live-restore', 'nftables'] as const)(
-  'an engine with %s joins no swarm: preflight, init and join say so with the setting',
-  async (setting) => {
-    engine(2).setUp(setting);
-    await until(async () => (await swarmOf(2)).error?.includes(setting), 'the agent reports it');
-    const { payload } = await perform('preflight', { hosts: [{ host: member(2).hostId }] });
-    expect(payload.readiness).toMatchObject({ ready: false });
-    expect(payload.readiness.findings).toContainEqual(
-      expect.objectContaining({
-        severity: 'BLOCKS',
-        code: 'ENGINE_UNSUPPORTED',
-        message: expect.stringContaining(setting),
-        remedy: expect.stringContaining('/etc/docker/daemon.json'),
-      }),
-    );
-    for (const refused of [
-      await join(2, { dryRun: true }),
-      await perform('initCluster', { host: member(2).hostId }),
-    ]) {
-      expect(refused).toMatchObject({ state: 'REFUSED', failure: { code: 'ENGINE_UNSUPPORTED' } });
-      expect(refused.failure.message).toContain(setting);
-    }
-    engine(2).setUp(undefined);
-    await until(async () => (await swarmOf(2)).error === null, 'it is taken out');
-  },
-);
+it('an engine with live-restore joins no swarm: preflight, init and join say so with the setting', async () => {
+  const setting = 'live-restore';
+  engine(2).setUp(setting);
+  await until(async () => (await swarmOf(2)).error?.includes(setting), 'the agent reports it');
+  const { payload } = await perform('preflight', { hosts: [{ host: member(2).hostId }] });
+  expect(payload.readiness).toMatchObject({ ready: false });
+  expect(payload.readiness.findings).toContainEqual(
+    expect.objectContaining({
+      severity: 'BLOCKS',
+      code: 'ENGINE_UNSUPPORTED',
+      message: expect.stringContaining(setting),
+      remedy: expect.stringContaining('/etc/docker/daemon.json'),
+    }),
+  );
+  for (const refused of [
+    await join(2, { dryRun: true }),
+    await perform('initCluster', { host: member(2).hostId }),
+  ]) {
+    expect(refused).toMatchObject({ state: 'REFUSED', failure: { code: 'ENGINE_UNSUPPORTED' } });
+    expect(refused.failure.message).toContain(setting);
+  }
+  engine(2).setUp(undefined);
+  await until(async () => (await swarmOf(2)).error === null, 'it is taken out');
+});
 
 it('an IPv6 address among IPv4 managers is refused by a dry run, and blocks in a preflight', async () => {
   const { host, agent } = member(2);
@@ -172,4 +170,31 @@ it('hosts in 10.0.0.0/24: preflight, init, join and a network with that subnet w
   const network = await perform('createNetwork', { cluster, name: 'app', subnets, dryRun: true });
   expect(network.warnings).toMatchObject([{ code: 'SUBNET_OF_HOSTS' }]);
   expect(network.warnings[0].message).toContain(host.hostname);
+});
+
+it('an engine with nftables gets a warning, and decides itself whether it takes part in a swarm', async () => {
+  const { hostId } = await system.enrol(await system.machines.addHost());
+  const added = engine((system.machines.world?.engines().length ?? 0) - 1);
+  const hosts = [{ host: hostId }];
+  const warning = expect.objectContaining({ code: 'FIREWALL_NFTABLES' });
+  added.setUp('nftables');
+  const readiness = await until(async () => {
+    const { payload } = await perform('preflight', { hosts });
+    return JSON.stringify(payload?.readiness ?? null).includes('nftables') && payload.readiness;
+  }, 'the agent reports the firewall backend');
+  expect(readiness).toMatchObject({ ready: true, findings: expect.arrayContaining([warning]) });
+  for (const refused of [
+    await perform('joinHosts', { cluster, hosts }),
+    await perform('initCluster', { host: hostId, name: 'second' }),
+  ]) {
+    expect(refused.failure.message).toContain('--firewall-backend=nftables is incompatible');
+    expect(refused.warnings).toContainEqual(warning);
+  }
+
+  added.setUp('swarm-nftables');
+  expect(await perform('initCluster', { host: hostId, name: 'second' })).toMatchObject({
+    state: 'SUCCEEDED',
+  });
+  const { host } = await system.ask('query($id: ID!) { host(id: $id) { swarm { error } } }', { id: hostId });
+  expect(host.swarm.error).toBeNull();
 });

@@ -2,7 +2,14 @@
 import { addressBeside, addressMeant, candidateAddresses, isUnusable, onlyAddress } from '../addresses.ts';
 import type { Host } from '../host.ts';
 import { featureOf, kernelFeatures, whatIsLost } from '../kernel.ts';
-import { changeSetting, engineFaults, hasFault, isTooOld, whyIncompatible } from './engine-faults.ts';
+import {
+  changeSetting,
+  engineFaults,
+  hasFault,
+  isTooOld,
+  usesNftables,
+  whyIncompatible,
+} from './engine-faults.ts';
 import { blocks, type Finding, type ReadyHost, warns } from './readiness.ts';
 
 /** Where a host is to be reached, and what is wrong with that. */
@@ -246,6 +253,19 @@ export const settingFindings = (hosts: readonly Host[]): Finding[] =>
           ),
         ];
   });
+
+/** An engine does not report whether its settings allow a swarm with nftables, so the engine decides when it is asked to. */
+export const firewallFindings = (hosts: readonly Host[]): Finding[] =>
+  hosts
+    .filter((host) => usesNftables(host) && host.report?.swarm?.localState !== 'ACTIVE')
+    .map(({ id, name }) =>
+      warns(
+        id,
+        'FIREWALL_NFTABLES',
+        `the engine of host ${name} uses nftables, with which it refuses swarms by default`,
+        'in /etc/docker/daemon.json, remove firewall-backend, or from Engine 29.6 enable the feature swarm-nftables',
+      ),
+    );
 
 /** What the networks of services need of kernels, and is missing: nothing that a join needs. */
 export const kernelFindings = (hosts: readonly Host[]): Finding[] =>

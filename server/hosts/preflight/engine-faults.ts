@@ -40,10 +40,19 @@ export const hasFault = (engineVersion: string, fault: keyof typeof engineFaults
 /** Older than what Skep manages swarms with: 20.10 is the first with API 1.41, which the agent speaks. */
 export const isTooOld = (engineVersion: string): boolean => isBefore(engineVersion, '20.10.0');
 
+/** Earlier agents report nftables as an error of the swarm, although the engine may allow it. */
+const nftablesError = '--firewall-backend=nftables';
+
+export const usesNftables = ({ report }: Host): boolean =>
+  Boolean(
+    report?.engine?.firewallBackend?.startsWith('nftables') ||
+      report?.swarm?.error?.startsWith(nftablesError),
+  );
+
 /** The setting that keeps the engine out of every swarm, as its agent reports it; null: there is none. */
 export const whyIncompatible = ({ report }: Host): string | null => {
   const error = report?.swarm?.error ?? null;
-  return error?.includes('incompatible with swarm mode') ? error : null;
+  return error?.includes('incompatible with swarm mode') && !error.startsWith(nftablesError) ? error : null;
 };
 
 /** For a setting of `whyIncompatible`. */

@@ -12,6 +12,7 @@ import type { HostParts } from '../parts.ts';
 import { type NetworksOf, networkFindings, poolFindings } from './address-pool.ts';
 import { blockedPorts, takenPorts, untestedPorts } from './blocked-ports.ts';
 import {
+  firewallFindings,
   hostFindings,
   hostnameFindings,
   kernelFindings,
@@ -203,6 +204,7 @@ const examine = async (all: Parts, plan: Input): Promise<Readiness> => {
           all.networksOf,
         )),
     ...settingFindings(parts.map(({ host }) => host)),
+    ...firewallFindings(parts.map(({ host }) => host)),
     ...kernelFindings(parts.map(({ host }) => host)),
     ...hostnameFindings(parts.map(({ host }) => host)),
     ...(leftOut === 0

@@ -35,7 +35,7 @@ const ReadinessFinding = builder.objectRef<Finding>('ReadinessFinding').implemen
     severity: t.expose('severity', { type: FindingSeverityEnum }),
     code: t.exposeString('code', {
       description:
-        'Does not change between versions: PORT_BLOCKED, PORT_TAKEN, NO_ROUTE, ADDRESS_UNUSABLE, ADDRESS_NOT_LOCAL, ADDRESS_AMBIGUOUS, ENGINE_UNSUPPORTED, ENGINE_FAULT, CLOCK_DIFFERENCE, MTU_LOW, MTU_DIFFERS, HOSTNAME_TWICE, KERNEL_LACKS, NOT_PROBED, PAIRS_LEFT_OUT, ADDRESS_CHANGED, ADDRESS_FAMILY, NOT_TESTED, SUBNET_OF_HOSTS. More values may be added.',
+        'Does not change between versions: PORT_BLOCKED, PORT_TAKEN, NO_ROUTE, ADDRESS_UNUSABLE, ADDRESS_NOT_LOCAL, ADDRESS_AMBIGUOUS, ENGINE_UNSUPPORTED, ENGINE_FAULT, FIREWALL_NFTABLES, CLOCK_DIFFERENCE, MTU_LOW, MTU_DIFFERS, HOSTNAME_TWICE, KERNEL_LACKS, NOT_PROBED, PAIRS_LEFT_OUT, ADDRESS_CHANGED, ADDRESS_FAMILY, NOT_TESTED, SUBNET_OF_HOSTS. More values may be added.',
     }),
     message: t.exposeString('message'),
     hostId: t.exposeID('hostId', {

@@ -7,6 +7,7 @@ import type { Links } from '../../hosts/agents/agent-connections.ts';
 import { changeHost } from '../../hosts/agents/commands.ts';
 import type { Host } from '../../hosts/host.ts';
 import { poolFindings } from '../../hosts/preflight/address-pool.ts';
+import { firewallFindings } from '../../hosts/preflight/check-hosts.ts';
 import { changeSetting, whyIncompatible } from '../../hosts/preflight/engine-faults.ts';
 import type { Hosts } from '../../hosts/registry.ts';
 import { defineAction } from '../../operations/action.ts';
@@ -124,11 +125,13 @@ export const initClusterAction = ({
       return {
         guards: notLocal(host, plan.advertiseAddr),
         warnings: [
-          ...poolFindings([host], plan).map(({ code, message, remedy }) => ({
-            code,
-            message: `${message}; ${remedy}`,
-            target: host.id,
-          })),
+          ...[...poolFindings([host], plan), ...firewallFindings([host])].map(
+            ({ code, message, remedy }) => ({
+              code,
+              message: `${message}; ${remedy}`,
+              target: host.id,
+            }),
+          ),
           {
             code: 'SINGLE_MANAGER',
             message: 'the cluster has only one manager; if you lose it, you lose the cluster. Use three',

@@ -7,6 +7,7 @@ import type { Links } from '../../hosts/agents/agent-connections.ts';
 import { changeHost } from '../../hosts/agents/commands.ts';
 import type { Host } from '../../hosts/host.ts';
 import { type NetworksOf, networkFindings } from '../../hosts/preflight/address-pool.ts';
+import { firewallFindings } from '../../hosts/preflight/check-hosts.ts';
 import type { ProbePorts } from '../../hosts/preflight/probe-ports.ts';
 import {
   type Authorise,
@@ -139,7 +140,7 @@ const judge = async (
       id,
       parts.networksOf,
     );
-    warnings.push(...within.map(asWarning));
+    warnings.push(...[...within, ...firewallFindings(joining.map(({ host }) => host))].map(asWarning));
   }
   const before = quorumNow(nodes);
   const after =
