@@ -11,7 +11,7 @@ const host = z.object({
   /** What programs cannot have; caches count as free. */
   memoryUsedBytes: amount,
   memoryTotalBytes: amount,
-  /** Of the file system with the engine’s data. The total leaves out what only root may fill. */
+  /** Of the fullest file system with the engine’s data. The total leaves out what only root may fill. */
   diskUsedBytes: amount,
   diskTotalBytes: amount,
   inodesUsed: amount,
@@ -32,8 +32,13 @@ const task = z.object({
 });
 export type TaskAmounts = Fixed<z.infer<typeof task>>;
 
+/** A folder with the engine’s data, and the error code of statfs, such as EACCES. */
+const unreadableDisk = z.object({ path: z.string().check(z.maxLength(4_096)), code: id });
+export type UnreadableDisk = Fixed<z.infer<typeof unreadableDisk>>;
+
 export const usage = z.object({
   host,
+  unreadableDisk: z.optional(unreadableDisk),
   /** The host’s clock, in milliseconds since 1970. */
   clockMs: z.optional(z.number()),
   /** Those that run on the host. */

@@ -27,7 +27,10 @@ export const infoShape = z.object({
   NCPU: z.number(),
   MemTotal: z.number(),
   Driver: z.string(),
+  DriverStatus: z.nullish(z.array(z.array(z.string()))),
   DockerRootDir: text,
+  /** Since 27.0. */
+  Containerd: z.nullish(z.object({ Address: text })),
   Labels: z.nullish(z.array(z.string())),
   LiveRestoreEnabled: z.nullish(z.boolean()),
   /** Since 28.0. */

@@ -12,12 +12,16 @@ export function createTellUsage({ read, clock, log }: { read: ReadUsage; clock: 
   detached(): void;
 } {
   let connection = new AbortController();
+  let loggedPath: string | undefined;
 
   const tell = async (session: Session, { signal }: AbortController): Promise<void> => {
     while (!signal.aborted) {
       let waitMs = afterFailureMs;
       try {
         const told = await read();
+        if (told.unreadableDisk && told.unreadableDisk.path !== loggedPath)
+          log.warn({ ...told.unreadableDisk }, 'cannot read the usage of the disk with this folder');
+        loggedPath = told.unreadableDisk?.path;
         const { nextInMs } = await session.ask('usage', { ...told, clockMs: clock.now().getTime() });
         if (nextInMs >= leastMs) waitMs = nextInMs;
       } catch (error) {

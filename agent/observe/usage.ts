@@ -1,11 +1,12 @@
 // How full this host is: CPU, memory, disk and network, from the kernel's files.
 import { readFileSync } from 'node:fs';
-import { statfs } from 'node:fs/promises';
+import { statfs as statfsOfHost } from 'node:fs/promises';
 import { release } from 'node:os';
 import { join } from 'node:path';
 import type { HostAmounts, Usage } from '../../protocol/usage.ts';
 import type { Engine } from '../engine/engine.ts';
 import type { EngineInfo } from '../engine/engine-shapes.ts';
+import { readDisks, type Statfs } from './usage-disks.ts';
 import { createReadTasks } from './usage-tasks.ts';
 
 /** Never rejects: what cannot be told is null. */
@@ -35,8 +36,6 @@ const nothing: HostAmounts = {
 /** Their traffic passes a network card as well, or stays on this host. */
 const virtual =
   /^(?:lo|veth|br-|br\d|docker|virbr|bond|team|vlan|vxlan|vx-|ov-|wg|tun|tap|dummy|ifb|cni|flannel|cali)|[.@]/;
-/** Docker’s own files in a container lie on the disk with the engine’s data, which the container does not see otherwise. */
-const mountedHostname = /\/containers\/[0-9a-f]{64}\/hostname \/etc\/hostname /;
 
 /** The growth of a counter; null: unknown, or it began anew. */
 const growth = (now: number | null, before: number | null | undefined): number | null =>
@@ -45,7 +44,15 @@ const per = (amount: number | null, whole: number | null): number | null =>
   amount === null || !whole ? null : amount / whole;
 
 /** @param hostRoot - where `proc` and `sys` of the host are */
-export function createReadUsage({ engine, hostRoot }: { engine: Engine; hostRoot: string }): ReadUsage {
+export function createReadUsage({
+  engine,
+  hostRoot,
+  statfs = statfsOfHost,
+}: {
+  engine: Engine;
+  hostRoot: string;
+  statfs?: Statfs;
+}): ReadUsage {
   const isMounted = hostRoot !== '/';
   const text = (path: string): string => {
     try {
@@ -94,22 +101,6 @@ export function createReadUsage({ engine, hostRoot }: { engine: Engine; hostRoot
     };
   };
 
-  const readDisk = async (folder: string): Promise<Partial<HostAmounts>> => {
-    const { bsize, blocks, bfree, bavail, files, ffree } = await statfs(join(hostRoot, folder)).catch(
-      (error: unknown) => {
-        if (mountedHostname.test(readOwnMounts())) return statfs('/etc/hostname');
-        throw error;
-      },
-    );
-    const used = (blocks - bfree) * bsize;
-    return {
-      diskUsedBytes: used,
-      diskTotalBytes: used + bavail * bsize,
-      // Some file systems have no limit, and say 0.
-      ...(files > 0 ? { inodesUsed: files - ffree, inodesTotal: files } : {}),
-    };
-  };
-
   let info: EngineInfo | undefined;
   let before: Counters | undefined;
   return async () => {
@@ -127,23 +118,17 @@ export function createReadUsage({ engine, hostRoot }: { engine: Engine; hostRoot
     const now = count();
     const seconds = growth(now.seconds, before?.seconds);
     const busy = per(growth(now.busyTicks, before?.busyTicks), growth(now.ticks, before?.ticks));
+    const disks = info && (await readDisks(info, hostRoot, statfs));
     const host = {
       ...nothing,
       cpuPercent: busy === null ? null : busy * 100,
       ...readMemory(),
-      ...(info?.DockerRootDir ? await readDisk(info.DockerRootDir).catch(() => ({})) : {}),
+      ...disks?.amounts,
       receivedBytesPerSecond: per(growth(now.received, before?.received), seconds),
       sentBytesPerSecond: per(growth(now.sent, before?.sent), seconds),
     };
     before = now;
-    return { host, tasks: await readTasks(readSeconds).catch(() => []) };
+    const tasks = await readTasks(readSeconds).catch(() => []);
+    return { host, tasks, ...(disks?.unreadableDisk && { unreadableDisk: disks.unreadableDisk }) };
   };
-}
-
-function readOwnMounts(): string {
-  try {
-    return readFileSync('/proc/self/mountinfo', 'utf8');
-  } catch {
-    return '';
-  }
 }

@@ -22,6 +22,9 @@ const linesOf = (host: HostPrune, name: string): string[] => {
   const images = host.images.map((image) => `${image.name} (${inBytes(image.bytes)})`);
   const { buildCacheBytes: cache, unusedVolumes: unused } = host;
   const known = host.images.reduce((sum, { bytes }) => sum + bytes, 0) + (cache ?? 0);
+  const qualifier = host.images.some(({ includesSharedLayers }) => includesSharedLayers)
+    ? 'at most'
+    : 'about';
   const going = [
     ...listed('stopped container', host.containers),
     ...listed('image', images),
@@ -29,7 +32,7 @@ const linesOf = (host: HostPrune, name: string): string[] => {
     ...(cache === 0 ? [] : [`  build cache${cache === null ? '' : `: up to ${inBytes(cache)}`}`]),
   ];
   return [
-    `${name}: ${going.length === 0 ? 'nothing to remove' : `frees about ${inBytes(known)}`}`,
+    `${name}: ${going.length === 0 ? 'nothing to remove' : `frees ${qualifier} ${inBytes(known)}`}`,
     ...going,
     ...(unused.length === 0
       ? []

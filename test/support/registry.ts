@@ -81,10 +81,15 @@ auth: {htpasswd: {realm: test, path: ${htpasswd}}}
       for (const child of started) child.kill();
     },
     /** The busybox image of the lab. @param version makes it another image @returns its digest */
-    push: async (repository: string, tag: string, version: string): Promise<string> => {
+    push: async (
+      repository: string,
+      tag: string,
+      version: string,
+      architecture = 'amd64',
+    ): Promise<string> => {
       const image = Buffer.from(
         JSON.stringify({
-          architecture: 'amd64',
+          architecture,
           os: 'linux',
           config: { Cmd: ['sh', '-c', 'trap "exit 0" TERM; sleep 86400 & wait'], Labels: { version } },
           rootfs: { type: 'layers', diff_ids: [sha256(tar)] },

@@ -1,6 +1,6 @@
 // How full hosts, tasks and services are, from the files of their kernels to GraphQL and /metrics.
 import { createHash } from 'node:crypto';
-import { rmSync, statfsSync } from 'node:fs';
+import { rmSync, statfsSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { scrape } from '../support/metrics.ts';
@@ -139,5 +139,25 @@ describe('usage on simulated engines', () => {
     expect(JSON.parse(out)).toMatchObject([{ name: 'web', usage: { tasks: 2, memoryUsedBytes: gib / 2 } }]);
     expect((await skep('service top web')).out).toMatch(/^web\.\d +\S+ +\S+ +256 MiB \/ 2 GiB +12.5%$/m);
     expect(await skep('service top nosuch')).toMatchObject({ code: 1 });
+  });
+
+  it('lists a disk that the agent cannot read as a problem', async () => {
+    // A link to itself fails for root as well, which missing permissions do not.
+    const folder = join(roots[1]?.path ?? '', 'var/lib/docker');
+    rmSync(folder, { recursive: true });
+    symlinkSync(folder, folder);
+    const listed = await until(async () => {
+      // Agents report more often while someone looks.
+      await usageOf(1);
+      const { problems } = await system.ask('{ problems { kind cause subject { id } } }');
+      const found = problems.filter(({ kind }: { kind: string }) => kind === 'DISK_UNREADABLE');
+      return found.length > 0 ? found : undefined;
+    }, 'it is listed');
+    expect(listed).toMatchObject([
+      {
+        subject: { id: system.members[1]?.hostId },
+        cause: expect.stringContaining('/var/lib/docker (ELOOP)'),
+      },
+    ]);
   });
 });

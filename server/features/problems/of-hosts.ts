@@ -1,4 +1,5 @@
 // What is wrong with the hosts and nodes of a cluster, as managers and agents tell it.
+import type { UnreadableDisk } from '../../../protocol/usage.ts';
 import { clusterOf, type Host } from '../../hosts/host.ts';
 import type { Hosts } from '../../hosts/registry.ts';
 import { type NextStep, nextStep } from '../../operations/next-step.ts';
@@ -189,9 +190,33 @@ const clockFacts = (fact: Pick<Fact, 'clusterId' | 'subject'>, aheadMs: number |
   ];
 };
 
+const unreadableDiskFacts = (
+  fact: Pick<Fact, 'clusterId' | 'subject' | 'graceMs'>,
+  disk?: UnreadableDisk | null,
+): Fact[] => {
+  // An agent that does not see the host's folders at all was set up that way, and logs it.
+  if (!disk || disk.code === 'ENOENT') return [];
+  const { name } = fact.subject;
+  return [
+    {
+      ...fact,
+      kind: 'DISK_UNREADABLE',
+      severity: 'NOTE',
+      what: `a disk of ${name} is not monitored`,
+      since: null,
+      cause: `its agent cannot read ${disk.path} (${disk.code}), so there is no warning before that disk is full`,
+      next: nextStep(`On ${name}, let all users enter the folders above it`, sh`namei -l ${disk.path}`),
+    },
+  ];
+};
+
 export const factsOfHost = (
   host: Host,
-  { usage, clockAheadMs }: { usage: HostUsage | null; clockAheadMs: number | null },
+  {
+    usage,
+    clockAheadMs,
+    unreadableDisk,
+  }: { usage: HostUsage | null; clockAheadMs: number | null; unreadableDisk?: UnreadableDisk | null },
   shortMs: number,
 ): Fact[] => {
   const { id, name, status, report, quarantine, lastSeenAt, membership } = host;
@@ -264,5 +289,9 @@ export const factsOfHost = (
     ];
   }
   const { topic: _, ...own } = fact;
-  return [...clockFacts(own, clockAheadMs), ...(usage ? factsOfUsage(own, usage) : [])];
+  return [
+    ...clockFacts(own, clockAheadMs),
+    ...unreadableDiskFacts(own, unreadableDisk),
+    ...(usage ? factsOfUsage(own, usage) : []),
+  ];
 };

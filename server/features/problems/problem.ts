@@ -27,6 +27,7 @@ export const problemKinds = {
   HOST_QUARANTINED: 'Another machine may have the key of a host’s agent.',
   HOST_REJECTED: 'The server turned an agent away.',
   DISK_FULL: 'The disk with Docker’s data is nearly full.',
+  DISK_UNREADABLE: 'An agent cannot read how full a disk with Docker’s data is.',
   MEMORY_FULL: 'The memory of a host is nearly full.',
   CLOCK_DIFFERENCE: 'The clock of a host differs from the server’s.',
   QUORUM_AT_RISK: 'A cluster has lost most of its managers, or would with the next one.',

@@ -98,7 +98,11 @@ export const createProblems = async ({
         ? state.tasks(clusterId, service)
         : null;
     for (const host of hosts.list()) {
-      const told = { usage: usage.ofHost(host.id), clockAheadMs: usage.clockAheadMs(host.id) };
+      const told = {
+        usage: usage.ofHost(host.id),
+        clockAheadMs: usage.clockAheadMs(host.id),
+        unreadableDisk: usage.unreadableDiskOf(host.id),
+      };
       facts.push(...factsOfHost(host, told, shortMs));
       facts.push(...factsOfContainers(host, usage.tasksOn(host.id), tasksOf, shortMs));
     }

@@ -71,10 +71,11 @@ export const readHostDisk = async (
   const isActive = ({ state }: Container): boolean =>
     state !== 'exited' && state !== 'created' && state !== 'dead';
   return {
+    // An unused image frees only its own layers, as Engine 29 counts it: a shared layer may belong to an image in use.
     images: {
       ...ofImages,
       bytes,
-      reclaimableBytes: Math.max(0, bytes - add(ownLayers.filter((one) => one.isUsed))),
+      reclaimableBytes: ofImages.active === 0 ? bytes : Math.min(bytes, ofImages.reclaimableBytes),
     },
     containers: partOf(found.containers.map((one) => ({ bytes: one.bytes, isUsed: isActive(one) }))),
     volumes: { ...partOf(volumes), named: volumes },

@@ -41,7 +41,7 @@ export type Needed = { tasks: ReadonlySet<string>; images: readonly string[] } |
 export type Chosen = {
   containers: { id: string; name: string }[];
   /** `refs`: names, or the id of one without any. */
-  images: { name: string; refs: string[]; bytes: number }[];
+  images: { name: string; refs: string[]; bytes: number; includesSharedLayers?: boolean }[];
 };
 
 const isRunning = ({ state }: Container): boolean =>
@@ -90,6 +90,7 @@ export const chooseRemovable = (
         name: tags[0] ?? digests[0] ?? id.replace('sha256:', '').slice(0, 12),
         refs: tags.length + digests.length > 0 ? [...tags, ...digests] : [id],
         bytes: Math.max(0, (size ?? 0) - (sharedBytes ?? 0)),
+        includesSharedLayers: sharedBytes === null,
       })),
   };
 };

@@ -1,5 +1,10 @@
 // How full hosts, tasks and services are, as the agents tell it: now, and over the last day.
-import type { HostAmounts, TaskAmounts, Usage as ToldUsage } from '../../../protocol/usage.ts';
+import type {
+  HostAmounts,
+  TaskAmounts,
+  Usage as ToldUsage,
+  UnreadableDisk,
+} from '../../../protocol/usage.ts';
 import type { Clock } from '../../../shared/clock.ts';
 import { clusterOf } from '../../hosts/host.ts';
 import type { Hosts } from '../../hosts/registry.ts';
@@ -46,6 +51,7 @@ type Kept = {
   heardMs: number;
   lookedMs: number;
   told: HostAmounts;
+  unreadableDisk: UnreadableDisk | null;
   day: Ring;
   /** By how much its clock was ahead, less the way of the message; the newest last. */
   clocks: readonly number[];
@@ -140,7 +146,8 @@ export const createUsage = ({ hosts, clock }: { hosts: Pick<Hosts, 'find'>; cloc
       const lookedMs = before?.lookedMs ?? Number.NEGATIVE_INFINITY;
       const ahead = told.clockMs === undefined ? [] : [told.clockMs - at.getTime()];
       const clocks = [...(before?.clocks ?? []), ...ahead].slice(-mostClocks);
-      kept.set(hostId, { at, heardMs, lookedMs, told: told.host, day, clocks, tasks });
+      const unreadableDisk = told.unreadableDisk ?? null;
+      kept.set(hostId, { at, heardMs, lookedMs, told: told.host, unreadableDisk, day, clocks, tasks });
       // Rates need a second reading.
       return !before || heardMs - lookedMs < watchedForMs ? watchedMs : usualMs;
     },
@@ -151,6 +158,7 @@ export const createUsage = ({ hosts, clock }: { hosts: Pick<Hosts, 'find'>; cloc
       const host = fresh(hostId);
       return host && { at: host.at, ...host.told };
     },
+    unreadableDiskOf: (hostId: string): UnreadableDisk | null => fresh(hostId)?.unreadableDisk ?? null,
     /** By id. */
     tasksOn: (hostId: string): ReadonlyMap<string, ToldTask> => fresh(hostId)?.tasks ?? new Map(),
     /** Milliseconds that its clock is ahead of this one; null: not known. A message that was slow says too little. */

@@ -49,7 +49,13 @@ builder.objectField(HostRef, 'disk', (t) =>
 const PrunedImageRef = builder.objectRef<HostPrune['images'][number]>('PrunedImage').implement({
   fields: (t) => ({
     name: t.exposeString('name', { description: 'Its id, if it has no name.' }),
-    bytes: t.exposeFloat('bytes', { description: 'Without layers that other images share.' }),
+    bytes: t.exposeFloat('bytes', {
+      description: 'Without layers that other images share, unless `includesSharedLayers`.',
+    }),
+    includesSharedLayers: t.boolean({
+      description: 'Engines before 23.0 do not report shared layers. `bytes` is then an upper limit.',
+      resolve: ({ includesSharedLayers }) => includesSharedLayers ?? false,
+    }),
   }),
 });
 const HostPruneRef = builder.objectRef<HostPrune>('HostPrune').implement({

@@ -18,7 +18,8 @@ const HostUsageRef = builder.objectRef<HostUsage>('HostUsage').implement({
     memoryTotalBytes: t.exposeFloat('memoryTotalBytes', nullable),
     diskUsedBytes: t.exposeFloat('diskUsedBytes', {
       ...nullable,
-      description: 'Of the file system with Docker’s data.',
+      description:
+        'Of the file system with Docker’s data, or of the one with containerd’s images if that is fuller.',
     }),
     diskTotalBytes: t.exposeFloat('diskTotalBytes', {
       ...nullable,

@@ -1,0 +1,74 @@
+// How full the disks with Docker's data are. With the containerd image store, images and container layers are in
+// containerd's folder whatever Docker's data-root is (https://github.com/moby/moby/issues/50517).
+import { readFileSync, type StatsFs } from 'node:fs';
+import { join } from 'node:path';
+import type { HostAmounts, UnreadableDisk } from '../../protocol/usage.ts';
+import type { EngineInfo } from '../engine/engine-shapes.ts';
+
+export type Statfs = (path: string) => Promise<StatsFs>;
+type Fill = { used: number; total: number };
+type DiskReading = { amounts: Partial<HostAmounts>; unreadableDisk?: UnreadableDisk };
+/** `containerPath`: a path on the same disk, for an agent whose container does not see the folder. */
+type DataFolder = { path: string; containerPath: string; isOptional: boolean };
+
+/** Docker mounts this file of a container from its data-root. */
+const mountedHostname = /\/containers\/[0-9a-f]{64}\/hostname \/etc\/hostname /;
+
+const readText = (path: string): string => {
+  try {
+    return readFileSync(path, 'utf8');
+  } catch {
+    return '';
+  }
+};
+
+const listDataFolders = (
+  { DockerRootDir, DriverStatus, Containerd }: EngineInfo,
+  hostRoot: string,
+): DataFolder[] => {
+  const folders = DockerRootDir
+    ? [{ path: DockerRootDir, containerPath: '/etc/hostname', isOptional: false }]
+    : [];
+  const hasContainerdStore = DriverStatus?.some(([, value]) => value === 'io.containerd.snapshotter.v1');
+  // A containerd that the engine starts itself keeps its data below data-root.
+  if (!hasContainerdStore || Containerd?.Address?.includes('/docker/')) return folders;
+  const [topLevel = ''] = readText(join(hostRoot, 'etc/containerd/config.toml')).split(/^\s*\[/m);
+  const path = /^\s*root\s*=\s*["']([^"']+)/m.exec(topLevel)?.[1] ?? '/var/lib/containerd';
+  // The root of a container is a layer in that folder. Engines before 27.0 do not say whose containerd they use.
+  return [...folders, { path, containerPath: '/', isOptional: true }];
+};
+
+/** A total of 0 means that the file system has no limit. */
+const findFullest = (fills: readonly Fill[]): Fill | undefined =>
+  fills.filter(({ total }) => total > 0).sort((a, b) => b.used / b.total - a.used / a.total)[0];
+
+/** Space and inodes, each of the disk on which they are scarcest. Never rejects. */
+export async function readDisks(info: EngineInfo, hostRoot: string, statfs: Statfs): Promise<DiskReading> {
+  const disks: StatsFs[] = [];
+  let unreadableDisk: UnreadableDisk | undefined;
+  for (const { path, containerPath, isOptional } of listDataFolders(info, hostRoot))
+    try {
+      const disk = await statfs(join(hostRoot, path)).catch((error: unknown) => {
+        if (mountedHostname.test(readText('/proc/self/mountinfo'))) return statfs(containerPath);
+        throw error;
+      });
+      disks.push(disk);
+    } catch (error) {
+      const { code = 'UNKNOWN' } = error as NodeJS.ErrnoException;
+      if (!isOptional || code !== 'ENOENT') unreadableDisk ??= { path, code };
+    }
+  const space = findFullest(
+    disks.map(({ bsize, blocks, bfree, bavail }) => ({
+      used: (blocks - bfree) * bsize,
+      total: (blocks - bfree + bavail) * bsize,
+    })),
+  );
+  const inodes = findFullest(disks.map(({ files, ffree }) => ({ used: files - ffree, total: files })));
+  return {
+    amounts: {
+      ...(space && { diskUsedBytes: space.used, diskTotalBytes: space.total }),
+      ...(inodes && { inodesUsed: inodes.used, inodesTotal: inodes.total }),
+    },
+    ...(unreadableDisk && { unreadableDisk }),
+  };
+}
