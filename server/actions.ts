@@ -173,7 +173,7 @@ export const createActions = (parts: ActionParts): AnyAction[] => {
     removeServiceAction({ ...parts, tasksOf: parts.workload.ofNode }),
     rotateKeptAction(parts, 'SECRET'),
     rotateKeptAction(parts, 'CONFIG'),
-    deployStackAction({ ...parts, stacksOf: holders.stacksOf }),
+    deployStackAction(parts),
     removeStackAction(parts),
     rollbackStackAction(parts),
     applyFleetAction(parts),

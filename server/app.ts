@@ -194,6 +194,7 @@ export const createApp = async ({
     channels,
     scopeOf,
     authorise,
+    holders: access.holders,
     identity,
     rejectedAgents,
   });

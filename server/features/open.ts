@@ -1,5 +1,6 @@
 // The features that rest on the swarms, put together: their parts before there are operations, and what they watch after.
 
+import type { Holders } from '../access/holders.ts';
 import type { Audited } from '../audit/audited.ts';
 import type { Channels } from '../hosts/agents/channels.ts';
 import type { RejectedAgents } from '../hosts/agents/rejected-agents.ts';
@@ -29,6 +30,7 @@ export const openFeatures = async ({
   channels,
   scopeOf,
   authorise,
+  holders,
   identity,
   rejectedAgents,
   ...trail
@@ -42,6 +44,7 @@ export const openFeatures = async ({
     swarm: Swarm;
     channels: Channels;
     authorise: Authorise;
+    holders: Pick<Holders, 'stacksOf'>;
     identity: ServerIdentity;
     rejectedAgents: RejectedAgents;
   }) => {
@@ -49,7 +52,7 @@ export const openFeatures = async ({
   const { clusters } = swarm;
   const declarations = await createDeclarations({ db, events, clusters, clock });
   const usage = createUsage({ hosts, clock });
-  const planFleet = createPlanFleet({ ...swarm, hosts, commands, scopeOf, authorise, clock });
+  const planFleet = createPlanFleet({ ...swarm, hosts, commands, scopeOf, authorise, holders, clock });
   const {
     watch: watchAlarms,
     stop: stopAlarms,

@@ -16,8 +16,8 @@ export type Locks = {
   release(names: readonly string[], owner: string): void;
 };
 
-/** @param nameOf says which operation an owner is. */
-export const createLocks = (clock: Clock, nameOf: (owner: string) => string): Locks => {
+/** @param nameOf describes the operation that owns a lock, for the one that waits. */
+export const createLocks = (clock: Clock, nameOf: (owner: string, waiter: string) => string): Locks => {
   const locks = new Map<string, Lock>();
 
   const release = (name: string): void => {
@@ -59,7 +59,7 @@ export const createLocks = (clock: Clock, nameOf: (owner: string) => string): Lo
         giveUp(
           new Failure(
             'BUSY',
-            `${nameOf(lock.owner)} is still running: operation ${lock.owner}`,
+            `${nameOf(lock.owner, owner)} is still running: operation ${lock.owner}`,
             `wait for it: skep op wait ${lock.owner}; or cancel it: skep op cancel ${lock.owner}`,
           ),
         ),

@@ -63,6 +63,7 @@ export const createOperations = ({
   const runner: OperationRunner = createOperationRunner({
     store,
     authorise,
+    isLimited: (operation) => limitsOf(operation) !== null,
     addSeen: createAddSeen(changesSeen, log),
     trace,
     clock,

@@ -51,6 +51,7 @@ const spanOf = ({ id, clusterId }: Operation, { resumed }: How): Attributes => (
 export const createOperationRunner = ({
   store,
   authorise,
+  isLimited,
   addSeen,
   trace,
   clock,
@@ -58,17 +59,20 @@ export const createOperationRunner = ({
 }: {
   store: OperationStore;
   authorise: Authorise;
+  /** Whether the caller of an operation may see only its own operations. */
+  isLimited: (operation: Operation) => boolean;
   addSeen: ReturnType<typeof createAddSeen>;
   trace: Trace;
   clock: Clock;
   log: Log;
 }) => {
   const lives = new Map<string, Live>();
-  const locks = createLocks(clock, (id) => {
-    const operation = lives.get(id)?.operation;
-    return operation
-      ? `${operation.action} of ${operation.targets.map(({ name }) => name).join(', ')}`
-      : 'another';
+  const locks = createLocks(clock, (owner, waiter) => {
+    const operation = lives.get(owner)?.operation;
+    const waiting = lives.get(waiter)?.operation;
+    if (!operation || (waiting && isLimited(waiting) && waiting.actor.id !== operation.actor.id))
+      return 'another change';
+    return `${operation.action} of ${operation.targets.map(({ name }) => name).join(', ')}`;
   });
   const stopping = new AbortController();
   // Every wait of every operation listens to it.

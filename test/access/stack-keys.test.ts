@@ -136,6 +136,102 @@ describe('a key for one stack', { timeout: 90_000 }, () => {
     });
   });
 
+  it('does not count an id in a label as use of another stack’s secret', async () => {
+    const { ID } = await engine.get('/secrets/bank_key');
+    const labels = `, labels: {note: ${ID}}`;
+    expect(await pipeline('deployStack', deploying('shop', file(labels)))).toMatchObject({
+      state: 'SUCCEEDED',
+    });
+    const external = file(labels, 'secrets: {key: {external: true, name: bank_key}}');
+    expect(await pipeline('deployStack', deploying('shop', external))).toMatchObject({ state: 'REFUSED' });
+  });
+
+  const declare = (kind: string, name: string): string =>
+    kind === 'networks'
+      ? file(', networks: [n]', `secrets: {key: {file: key.txt}}\nnetworks: {n: {name: ${name}}}`)
+      : file('', `secrets: {key: {file: key.txt, name: ${name}}}`);
+
+  it.each([
+    ['secrets', 'bank_key'],
+    ['networks', 'bank_default'],
+  ])('declares no %s under the name or id of another stack’s', async (kind, name) => {
+    const { ID, Id } = await engine.get(`/${kind}/${name}`);
+    for (const taken of [ID ?? Id, name, name.toUpperCase()])
+      expect(await pipeline('deployStack', deploying('shop', declare(kind, taken)))).toMatchObject({
+        state: 'REFUSED',
+        failure: { message: expect.stringContaining('a key for stacks cannot use') },
+      });
+  });
+
+  it('attaches the object that a deployment created, even if its name is the id of another one', async () => {
+    const { ID } = await engine.get('/secrets/bank_key');
+    expect(await admin('deployStack', deploying('twin', declare('secrets', ID)))).toMatchObject({
+      state: 'SUCCEEDED',
+    });
+    const { Secrets } = (await engine.get('/services/twin_web')).Spec.TaskTemplate.ContainerSpec;
+    expect(Secrets).toMatchObject([{ SecretName: ID, SecretID: expect.not.stringContaining(ID) }]);
+    await admin('removeStack', { cluster, stack: 'twin' });
+  });
+
+  it('keeps using a secret that an admin attached, but cannot take it over', async () => {
+    const external = deploying('shop', file('', 'secrets: {key: {external: true, name: bank_key}}'));
+    for (const perform of [admin, pipeline])
+      expect(await perform('deployStack', external)).toMatchObject({ state: 'SUCCEEDED' });
+    expect(await pipeline('deployStack', deploying('shop', declare('secrets', 'bank_key')))).toMatchObject({
+      state: 'REFUSED',
+    });
+    expect((await engine.get('/secrets/bank_key')).Spec.Labels).toEqual({
+      'com.docker.stack.namespace': 'bank',
+    });
+    expect(await pipeline('deployStack', deploying('shop'))).toMatchObject({ state: 'SUCCEEDED' });
+  });
+
+  it('reads no name of another stack’s service in an error or a warning', async () => {
+    const hostPort = '{target: 81, published: 8098, mode: host}';
+    const top =
+      'secrets: {key: {external: true, name: shop_key}}\nnetworks: {n: {external: true, name: shop_default}}';
+    const vault = file(`, networks: [n], ports: ["8099:80", ${hostPort}]`, top);
+    expect(await admin('deployStack', deploying('vault', vault))).toMatchObject({ state: 'SUCCEEDED' });
+    const { ID } = await engine.get('/services/vault_web');
+    const waiting = { ...deploying('shop', file(`, ports: [${hostPort}]`)), dryRun: true };
+    await until(
+      async () =>
+        (await admin('deployStack', waiting)).warnings.some(({ message }: any) =>
+          message.includes('vault_web'),
+        ),
+      'the host port is taken',
+    );
+
+    // The engine answers like this when the port was taken after Skep had checked it.
+    const message = `port '8099' is already in use by service 'vault_web' (${ID}) as an ingress port`;
+    at(system.machines.world?.engines() ?? [], 0).fault({
+      match: 'POST /services/*/update',
+      times: 1,
+      kind: 'status',
+      status: 400,
+      message,
+    });
+    const operations = [
+      await pipeline('deployStack', deploying('shop', file(', ports: ["8099:80"]'))),
+      await pipeline('deployStack', waiting),
+      await pipeline('updateService', { cluster, service: 'shop_web', user: 'other' }),
+      await pipeline('removeSecret', { cluster, secret: 'shop_key' }),
+      await pipeline('removeNetwork', { cluster, network: 'shop_default' }),
+      await pipeline('rotateSecret', {
+        cluster,
+        secret: 'shop_key',
+        value: 'x',
+        services: ['shop_web'],
+        dryRun: true,
+      }),
+    ];
+    for (const operation of operations) {
+      expect(JSON.stringify(operation)).toContain('another service');
+      expect(JSON.stringify(operation)).not.toMatch(new RegExp(`vault|${ID}`));
+    }
+    await admin('removeStack', { cluster, stack: 'vault' });
+  });
+
   it('moves no service into another stack', async () => {
     const labels = [{ key: 'com.docker.stack.namespace', value: 'bank' }];
     const Labels = { 'com.docker.stack.namespace': 'bank' };
@@ -144,7 +240,7 @@ describe('a key for one stack', { timeout: 90_000 }, () => {
     expect(await pipeline('updateService', { cluster, service: 'shop_web', ...harmless })).toMatchObject({
       state: 'SUCCEEDED',
     });
-    for (const spec of [{ Labels }, { TaskTemplate: { ContainerSpec: { Secrets } } }])
+    for (const spec of [{ Labels }, { Labels: {} }, { TaskTemplate: { ContainerSpec: { Secrets } } }])
       expect(await pipeline('updateService', { cluster, service: 'shop_web', spec })).toMatchObject({
         state: 'REFUSED',
         failure: { code: 'FORBIDDEN' },

@@ -2,6 +2,7 @@
 import type { AuditRecord as Row } from '../../../prisma/generated/client.ts';
 import { builder } from '../../api/builder.ts';
 import { pageSize } from '../../api/connection.ts';
+import { filterEngineMessage } from '../../api/engine-messages.ts';
 import type { Context } from '../../context.ts';
 import type { Change } from '../../platform/events/event.ts';
 import type { Actor } from '../actor.ts';
@@ -55,8 +56,9 @@ export const FailureRef = builder.objectRef<FailureView>('Failure').implement({
     code: t.exposeString('code', {
       description: 'Does not change between versions; listed in docs/reference.md. More values may be added.',
     }),
-    message: t.exposeString('message', {
+    message: t.string({
       description: 'What went wrong. For people; the wording can change.',
+      resolve: ({ message }, _, context) => filterEngineMessage(context, message),
     }),
     hint: t.exposeString('hint', { nullable: true, description: 'What to do.' }),
     retryable: t.exposeBoolean('retryable', {

@@ -1,6 +1,7 @@
 // The steps of a deployment, each a target of its operation: what is sent to the managers, and the wait for the tasks.
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
+import type { BodyOf } from '../../../protocol/commands.ts';
 import type { Made, MadeFile, Stack } from '../../../stack-file/stack.ts';
 import type { Run } from '../../operations/action.ts';
 import type { Operation, Target } from '../../operations/operation.ts';
@@ -18,10 +19,11 @@ import { loginFor } from './images.ts';
 import { asNewService } from './new-service.ts';
 import { findOthersChanges, goneMeanwhile } from './others-changes.ts';
 import { atPlace } from './plan.ts';
+import { type ReferenceKind, withReferenceIds } from './references.ts';
 import { removeOne } from './remove-one.ts';
 import { createNetwork, renewNetworkOf } from './renew-network.ts';
 import { restoreAll } from './restore-all.ts';
-import { type Sent, send } from './send.ts';
+import { send } from './send.ts';
 import { fileKinds, unusedVersions } from './versions.ts';
 import { withoutEnv } from './without-env.ts';
 
@@ -38,13 +40,33 @@ const withPlace = async (part: Made, work: () => Promise<void>): Promise<void> =
   }
 };
 
-/** With a network that had to be made anew. */
-const sendService = async (context: Context, ...[target, body, needs = []]: Sent): Promise<unknown> => {
+/** The id of an object that this deployment created, or that its plan found. */
+const findPlannedId = ({ run, present }: Context, kind: ReferenceKind, name: string): string => {
+  const existing = { NETWORK: present.networks, SECRET: present.secrets, CONFIG: present.configs }[kind];
+  const id =
+    run.operation.targets.find((target) => target.kind === kind && target.name === name)?.id ??
+    existing.find((object) => object.name === name)?.id;
+  if (id === undefined)
+    throw new Failure('INVALID_ARGUMENT', `the cluster has no ${kind.toLowerCase()} ${name}`);
+  return id;
+};
+
+/** Sends the service a second time if one of its networks had to be created again, which changes the network's id. */
+const sendService = async (
+  context: Context,
+  target: Target,
+  body: BodyOf<'CreateService'> | BodyOf<'ReplaceService'>,
+  needs: readonly string[],
+): Promise<unknown> => {
+  const attempt = (suffix: string): Promise<unknown> => {
+    const spec = withReferenceIds(body.spec, (kind, name) => findPlannedId(context, kind, name));
+    return send(context, target, { ...body, spec }, needs, suffix);
+  };
   try {
-    return await send(context, target, body, needs);
+    return await attempt('');
   } catch (error) {
     if (!(await renewNetworkOf(context, error))) throw error;
-    return send(context, target, body, needs, ':again');
+    return attempt(':again');
   }
 };
 

@@ -82,14 +82,14 @@ export const whyRefused = async (
   clusterId: string,
   service: Made,
   before: Service | null,
-  may: Rights,
+  may: Rights & { within: readonly string[] | null },
 ): Promise<Failure | null> => {
   const { name, spec } = service;
   const given = givenOf(spec);
   return (
     whyNotPrivileged(given, privilegedParts(given), may) ??
     whyNotAllowed(parts, clusterId, service, before !== null) ??
-    (await whyUnacceptable(parts, { clusterId, name, given, before }))
+    (await whyUnacceptable(parts, { clusterId, name, given, before, stacks: may.within }))
   );
 };
 
@@ -122,11 +122,17 @@ export const whyNotStarting = (
   clusterId: string,
   { spec }: Made,
   serviceId: string | null,
+  within: readonly string[] | null,
 ): string | null => {
   const { ports, replicas } = seenOf(spec, 'ports', 'replicas');
   const [mode] = Object.keys(Object(spec.Mode));
   const wanted = mode?.startsWith('Global') ? null : (replicas ?? 1);
-  const placement = whyTask.placement(clusterId, needsOf(spec.TaskTemplate as Json, ports), serviceId);
+  const placement = whyTask.placement(
+    clusterId,
+    needsOf(spec.TaskTemplate as Json, ports),
+    serviceId,
+    within,
+  );
   const { nodes, excluded, room } = placement;
   if (nodes === 0 || excluded.length === 0 || wanted === 0) return null;
   const fitting = `${nodes - excluded.length} of ${nodes} nodes can run it: ${reasonsOf(placement, true)}`;

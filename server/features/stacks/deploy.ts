@@ -3,7 +3,6 @@
 
 import * as z from 'zod';
 import type { Made, Stack } from '../../../stack-file/stack.ts';
-import type { Holders } from '../../access/holders.ts';
 import type { Action, Resolved } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import { Failure, interrupted } from '../../platform/failure.ts';
@@ -80,7 +79,7 @@ const serviceWaitMs = 60_000;
 export const stackLock = (clusterId: string, stack: string): string => `stack:${clusterId}:${stack}`;
 
 export const deployStackAction = (
-  parts: StacksParts & Pick<Holders, 'stacksOf'> & { state: Pick<SwarmState, 'services'> },
+  parts: { state: Pick<SwarmState, 'services'> } & StacksParts,
 ): Action<Input, DeployPlan> => {
   /** What was read of the caller's files lives as long as its operation, in memory alone. */
   const held = new WeakMap<DeployPlan, Given>();
@@ -108,7 +107,7 @@ export const deployStackAction = (
         credentials: source.credentials,
         may,
         mayWrite: mayWrite(may),
-        within: parts.stacksOf(requester.actor),
+        within: parts.holders.stacksOf(requester.actor),
       };
       const plan = {
         clusterId,

@@ -1,6 +1,6 @@
 // Volumes have no stack that could be looked up. For a caller who is limited to stacks, names and users tell whose they are.
 import type { Made } from '../../../stack-file/stack.ts';
-import { isInStacks } from '../../swarm/clusters/stack-of.ts';
+import { isInStacks, stackNamed } from '../../swarm/clusters/stack-of.ts';
 import { seenOf } from '../../swarm/services/options.ts';
 import type { Service } from '../../swarm/services/swarm-service.ts';
 
@@ -18,10 +18,17 @@ export const foreignVolume = (
 ): string | undefined => {
   const own = sourcesOf(known.filter((service) => isInStacks([stack], service)));
   const others = sourcesOf(known.filter((service) => !isInStacks(within, service)));
+  // The volumes of a stack `shop_eu` also start with `shop_`.
+  const longerPrefixes = [...new Set(known.map(stackNamed))].flatMap((other) =>
+    other?.startsWith(`${stack}_`) && !within.includes(other) ? [`${other}_`] : [],
+  );
   return sourcesOf([seenOf(spec, 'mounts')]).find(
     (source) =>
       !own.includes(source) &&
       // Docker replaces templates when a task starts.
-      (!source.startsWith(`${stack}_`) || source.includes('{{') || others.includes(source)),
+      (!source.startsWith(`${stack}_`) ||
+        source.includes('{{') ||
+        others.includes(source) ||
+        longerPrefixes.some((prefix) => source.startsWith(prefix))),
   );
 };

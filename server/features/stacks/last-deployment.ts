@@ -6,14 +6,36 @@ import { Failure } from '../../platform/failure.ts';
 import { isSetByPeople } from '../../swarm/objects/compare.ts';
 import type { Done } from './restore.ts';
 
-/** What plans of `deployStack` and `rollbackStack` have in common. `restored`: it was taken back already. */
+/** What plans of `deployStack` and `rollbackStack` have in common. `restored`: a deployment tried to roll itself back. */
 export type Taken = { stack: string; done: Done[]; restored?: boolean };
 export type LastDeployment = { id: string; endedAt: Date; done: Done[] };
 
 const mostLookedAt = 50;
 const mostEvents = 200;
 
-/** @throws Failure NO_PREVIOUS_SPEC; BUSY while the stack is being deployed */
+const withoutEffect: ReadonlySet<string> = new Set(['REFUSED', 'FAILED', 'EXPIRED']);
+
+/**
+ * The ids of the objects that an operation rolled back, may have rolled back, or found without a previous version.
+ * Commands are stored before they are sent, so an object without one was not touched.
+ */
+const rolledBackIds = async (db: Database, operationId: string): Promise<string[]> => {
+  const commands = await db.read.command.findMany({
+    where: { operationId, OR: [{ step: { startsWith: 'restore:' } }, { step: { startsWith: 'remove:' } }] },
+    select: { step: true, state: true, failureJson: true },
+  });
+  return commands
+    .filter(
+      ({ state, failureJson }) =>
+        !withoutEffect.has(state) || JSON.parse(failureJson ?? 'null')?.code === 'NO_PREVIOUS_SPEC',
+    )
+    .map(({ step }) => step.split(':')[1] ?? '');
+};
+
+/**
+ * `done` leaves out what an earlier rollback restored, because a second rollback would bring the deployment back.
+ * @throws Failure NO_PREVIOUS_SPEC; BUSY while the stack is being deployed
+ */
 export const lastDeployment = async (
   db: Database,
   clusterId: string,
@@ -29,6 +51,7 @@ export const lastDeployment = async (
     orderBy: { id: 'desc' },
     take: mostLookedAt,
   });
+  const rolledBack = new Set<string>();
   for (const { id, action, state, planJson, endedAt } of rows) {
     const { plan }: { plan: Taken } = JSON.parse(planJson ?? '{"plan":{}}');
     if (plan.stack !== stack) continue;
@@ -42,20 +65,23 @@ export const lastDeployment = async (
         );
       continue;
     }
-    if (plan.restored)
+    if (action === 'rollbackStack' || plan.restored)
+      for (const each of await rolledBackIds(db, id)) rolledBack.add(each);
+    if (action === 'rollbackStack' || plan.done.length === 0) continue;
+    const done = plan.done.filter((each) => !rolledBack.has(each.id));
+    if (rolledBack.size > 0 && !done.some(({ kind, did }) => kind === 'SERVICE' && did !== 'REMOVE'))
       throw new Failure(
         'NO_PREVIOUS_SPEC',
         `the last change of ${stack} was a rollback, and Docker keeps one earlier version of a service`,
         'deploy the stack file that you want',
       );
-    if (plan.done.length === 0) continue;
     if (plan.done.every(({ kind, did }) => kind !== 'SERVICE' || did === 'CREATE'))
       throw new Failure(
         'NO_PREVIOUS_SPEC',
         `the last deployment of ${stack} changed no service that was there before`,
         `to remove the stack: skep stack rm ${stack}`,
       );
-    return { id, endedAt: endedAt ?? new Date(0), done: plan.done };
+    return { id, endedAt: endedAt ?? new Date(0), done };
   }
   throw new Failure(
     'NO_PREVIOUS_SPEC',

@@ -7,6 +7,7 @@ import { displacedBy, type StacksParts, whyNotStarting, whyRefused, whyStuck } f
 import { foreignVolume } from './foreign-volume.ts';
 import { leftOver, planSteps, type Step, step } from './plan.ts';
 import { type Present, readPresent } from './present.ts';
+import { ownedObjects, refuseForeignNames, usableObjects } from './stack-scope.ts';
 import { surprisesOf } from './surprises.ts';
 import { type Comparing, unusedVersions, withVersions } from './versions.ts';
 
@@ -33,12 +34,15 @@ export const planStack = async (
   given: Stack,
   may: May,
 ): Promise<StackPlan> => {
-  const [present, known] = await Promise.all([
-    readPresent(parts, clusterId, given.name, may.within),
+  const [all, known] = await Promise.all([
+    readPresent(parts, clusterId, given.name),
     parts.services.all(clusterId),
   ]);
-  const stack = await withVersions({ parts, clusterId, ...may }, given, present);
+  const present = usableObjects(all, may.within);
+  // Comparing a value with another stack's secret would let the caller guess it.
+  const stack = await withVersions({ parts, clusterId, ...may }, given, ownedObjects(all, may.within));
   const steps = planSteps(stack, present, may.prune);
+  if (may.within) refuseForeignNames(steps, all, may.within);
   const idsOf = (does: Step['does']): Set<string | null> =>
     new Set(steps.filter((each) => each.kind === 'SERVICE' && each.does === does).map(({ id }) => id));
   const [removed, updated] = [idsOf('REMOVE'), idsOf('UPDATE')];
@@ -69,7 +73,7 @@ export const planStack = async (
     if (foreign)
       planned.problems.push(`a key for stacks cannot use the volume ${foreign}: it is of no such stack`);
     if (planned.id) planned.restarts ||= displacedBy(parts, clusterId, service, planned.id);
-    const why = whyNotStarting(parts, clusterId, service, planned.id);
+    const why = whyNotStarting(parts, clusterId, service, planned.id, may.within);
     if (why) planned.waits = why;
   }
   // What an updated service has now is its previous specification then.

@@ -52,29 +52,11 @@ export const readServicesOf = async (
   return answer.parse(told).services.filter((each) => each.stack === stack);
 };
 
-/**
- * As a caller sees it who is limited to stacks: what is of these, and what the services of this one use already.
- * @param within names of the stacks; null: no limit
- */
-const seenOf = (present: Present, within: readonly string[] | null): Present => {
-  if (within === null) return present;
-  const used = JSON.stringify(present.services.map(({ spec }) => spec));
-  const isSeen = (one: { id: string; labels: Record<string, string> }): boolean =>
-    within.includes(stackOf(one) ?? '') || used.includes(`"${one.id}"`);
-  return {
-    services: present.services,
-    networks: present.networks.filter(isSeen),
-    secrets: present.secrets.filter(isSeen),
-    configs: present.configs.filter(isSeen),
-  };
-};
-
 /** @throws Failure as `askManager` */
 export const readPresent = async (
   parts: ManagerParts,
   clusterId: string,
   stack: string,
-  within: readonly string[] | null = null,
 ): Promise<Present> => {
   const [services, { networks }, { kept: secrets }, { kept: configs }] = await Promise.all([
     readServicesOf(parts, clusterId, stack),
@@ -82,5 +64,5 @@ export const readPresent = async (
     readKept(parts, 'SECRET', clusterId, true),
     readKept(parts, 'CONFIG', clusterId, true),
   ]);
-  return seenOf({ services, networks, secrets, configs }, within);
+  return { services, networks, secrets, configs };
 };

@@ -52,8 +52,9 @@ const renew = async (context: Context, id: string, network: Made): Promise<void>
 
 /** Once for all services on it. @returns false: the failure is about something else. */
 export const renewNetworkOf = async (context: Context, error: unknown): Promise<boolean> => {
-  const [, id = ''] = (error instanceof Failure && /network (\S+) not found/.exec(error.message)) || [];
-  const name = context.present.networks.find((network) => network.id === id)?.name;
+  if (!(error instanceof Failure)) return false;
+  // The engine and the agent both refuse a missing network by its id.
+  const { id = '', name } = context.present.networks.find((each) => error.message.includes(each.id)) ?? {};
   const network = context.stack.networks.find((one) => one.name === name);
   if (!network) return false;
   const renewing = context.renewed.get(id) ?? renew(context, id, network);

@@ -83,9 +83,6 @@ export const rollbackStackAction = (parts: StacksParts & { db: Database }): Acti
     };
   },
   act: async (run, plan) => {
-    // Said first: a second one would bring the deployment back.
-    plan.restored = true;
-    await run.keep();
     const sum = createSum((done, total) => run.progress({ done, total, unit: 'tasks' }));
     const { targets } = run.operation;
     const restore = (target: (typeof targets)[number]): Promise<void> =>

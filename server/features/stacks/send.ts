@@ -9,7 +9,7 @@ import type { Context } from './deployment.ts';
 import type { Present } from './present.ts';
 
 /** `needs`: what the agent has to allow. `again`: tells the command from an earlier one of the same target. */
-export type Sent = [target: Target, body: CommandBody, needs?: readonly string[], again?: string];
+type Sent = [target: Target, body: CommandBody, needs?: readonly string[], again?: string];
 
 /** A port moves from one service of the stack to another: it is free a moment after the first was changed or removed. */
 const isOwnPort = ({ message }: Failure, { services }: Present): boolean => {

@@ -63,8 +63,10 @@ const isGiven = (value: unknown): boolean => value != null && value !== false;
 /** The same in Docker's words, for `spec` and `from`. */
 const harmlessPath =
   /^(?:Mode|UpdateConfig|RollbackConfig|TaskTemplate\.(?:Resources|RestartPolicy|Placement|ForceUpdate)|TaskTemplate\.ContainerSpec\.(?:Image|Command|Args|Env|Hostname|User|Dir|StopGracePeriod|StopSignal|TTY|OpenStdin|ReadOnly|Init|Healthcheck))(?:\.|$)/;
+/** These only hold other fields. Any other empty object is a change: `Labels: {}` removes all labels. */
+const containers: ReadonlySet<string> = new Set(['', 'TaskTemplate', 'TaskTemplate.ContainerSpec']);
 const pathsIn = (value: unknown, at: string): string[] =>
-  isObject(value)
+  isObject(value) && containers.has(at)
     ? Object.entries(value).flatMap(([key, inner]) => pathsIn(inner, at === '' ? key : `${at}.${key}`))
     : [at];
 

@@ -1,6 +1,7 @@
 // An operation and its parts: targets, steps, guards, warnings, progress.
 
 import { builder, guarded } from '../../api/builder.ts';
+import { filterEngineMessage } from '../../api/engine-messages.ts';
 import { ActorRef, AuditRecordRef, FailureRef } from '../../audit/schema/record.ts';
 import type { Guard, Operation, Progress, Step, Target, Warning } from '../operation.ts';
 import { GuardEnum, OperationStateEnum, TargetStateEnum } from './enums.ts';
@@ -27,7 +28,10 @@ const StepRef = builder.objectRef<Step>('OperationStep').implement({
     state: t.exposeString('state', {
       description: 'RUNNING, SUCCEEDED, FAILED or SKIPPED (see `detail`).',
     }),
-    detail: t.exposeString('detail', { nullable: true }),
+    detail: t.string({
+      nullable: true,
+      resolve: ({ detail }, _, context) => detail && filterEngineMessage(context, detail),
+    }),
     startedAt: t.field({ type: 'DateTime', resolve: ({ startedAt }) => new Date(startedAt) }),
     endedAt: t.field({
       type: 'DateTime',
@@ -50,7 +54,7 @@ const WarningRef = builder.objectRef<Warning>('Warning').implement({
     code: t.exposeString('code', {
       description: 'Does not change between versions. More values may be added.',
     }),
-    message: t.exposeString('message'),
+    message: t.string({ resolve: ({ message }, _, context) => filterEngineMessage(context, message) }),
     target: t.exposeID('target', { nullable: true, description: 'Id of the target. Null: all targets.' }),
   }),
 });

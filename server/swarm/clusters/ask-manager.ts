@@ -8,10 +8,11 @@ import { knownCluster } from './find.ts';
 import type { ClusterParts } from './parts.ts';
 import { suitableManagers } from './suitable-managers.ts';
 import { explainLeaderless } from './trouble.ts';
+import type { VisibilityDeps } from './visible-names.ts';
 
 export type ManagerParts = Pick<ClusterParts, 'clusters' | 'managers' | 'commands'>;
 /** What actions of a cluster's objects (networks, secrets, configs) are made of. */
-export type ObjectParts = ManagerParts & { scopeOf: ScopeOf; clock: Clock };
+export type ObjectParts = ManagerParts & VisibilityDeps & { scopeOf: ScopeOf; clock: Clock };
 
 /** How long a manager may be silent before the next one is asked as well: a hung one must not blind us. */
 const patienceMs = 2_000;

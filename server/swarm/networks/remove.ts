@@ -7,6 +7,7 @@ import { Failure } from '../../platform/failure.ts';
 import { canAskManager, type ObjectParts } from '../clusters/ask-manager.ts';
 import { changeThroughManager } from '../clusters/change-through-manager.ts';
 import { changeableCluster, clusterNow } from '../clusters/find.ts';
+import { listServiceNames } from '../clusters/visible-names.ts';
 import { attachedTo, findNetwork, readNetworks } from './network.ts';
 
 const input = z.object({ cluster: z.string().min(1), network: z.string().trim().min(1) });
@@ -30,7 +31,7 @@ export const removeNetworkAction = (parts: ObjectParts) =>
       };
     },
     reachable: ({ cluster }) => canAskManager(parts, cluster),
-    judge: async ({ cluster, networkId, name }) => {
+    judge: async ({ cluster, networkId, name }, operation) => {
       clusterNow(parts, cluster);
       const { networks, services } = await readNetworks(parts, cluster);
       const network = networks.find(({ id }) => id === networkId);
@@ -45,7 +46,7 @@ export const removeNetworkAction = (parts: ObjectParts) =>
       if (users.length > 0)
         throw new Failure(
           'IN_USE',
-          `network ${name} is in use by ${users.map((service) => service.name).join(', ')}`,
+          `network ${name} is in use by ${listServiceNames(parts, operation, users)}`,
           'remove it from these services, or remove the services',
         );
     },

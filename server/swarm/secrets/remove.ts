@@ -8,6 +8,7 @@ import { Failure } from '../../platform/failure.ts';
 import { canAskManager, type ObjectParts } from '../clusters/ask-manager.ts';
 import { changeThroughManager } from '../clusters/change-through-manager.ts';
 import { changeableCluster, clusterNow } from '../clusters/find.ts';
+import { listServiceNames } from '../clusters/visible-names.ts';
 import { findKept, type KeptKind, keptKinds, readKept, usersOf } from './secret-or-config.ts';
 
 const ref = z.string().trim().min(1);
@@ -61,7 +62,7 @@ export const removeKeptAction = (parts: ObjectParts, kind: KeptKind) => {
       };
     },
     reachable: ({ cluster }) => canAskManager(parts, cluster),
-    judge: async ({ cluster, id, name }) => {
+    judge: async ({ cluster, id, name }, operation) => {
       clusterNow(parts, cluster);
       const { kept, services } = await readKept(parts, kind, cluster);
       if (!kept.some((each) => each.id === id))
@@ -70,7 +71,7 @@ export const removeKeptAction = (parts: ObjectParts, kind: KeptKind) => {
       if (users.length > 0)
         throw new Failure(
           'IN_USE',
-          `${one} ${name} is in use by ${users.map((service) => service.name).join(', ')}`,
+          `${one} ${name} is in use by ${listServiceNames(parts, operation, users)}`,
           'remove it from these services, or remove the services',
         );
     },

@@ -173,7 +173,7 @@ export const createServiceAction = (parts: ServicesParts) => {
       };
     },
     reachable: ({ clusterId }) => services.reachable(clusterId),
-    judge: async (plan, { dryRun }) => {
+    judge: async (plan, { dryRun, actor }) => {
       const { clusterId, name } = plan;
       const wanted = givenIn(plan, false);
       const cluster = clusterNow(parts, clusterId);
@@ -190,11 +190,16 @@ export const createServiceAction = (parts: ServicesParts) => {
       };
       const warnings = [
         ...(plan.pinned?.warnings ?? []),
-        ...warnOfPlacement(parts, plan.clusterId, dryRun, {
-          wanted,
-          replicas: plan.everyNode ? null : (wanted.replicas ?? 1),
-          before: null,
-        }),
+        ...warnOfPlacement(
+          parts,
+          plan.clusterId,
+          { dryRun, actor },
+          {
+            wanted,
+            replicas: plan.everyNode ? null : (wanted.replicas ?? 1),
+            before: null,
+          },
+        ),
         ...ignoredPreferences(wanted.preferences),
         ...tooMany(cluster, name, wanted.replicas),
         ...mixedEngines(cluster),

@@ -6,6 +6,7 @@ import { skipRest } from '../../operations/skip-rest.ts';
 import { deadlineOf } from '../../operations/wait.ts';
 import { Failure, failureIsNull } from '../../platform/failure.ts';
 import type { ObjectParts } from '../clusters/ask-manager.ts';
+import { listServiceNames } from '../clusters/visible-names.ts';
 import { makeKept } from '../secrets/make.ts';
 import { dropKept } from '../secrets/remove.ts';
 import { type KeptKind, readKept, usersOf } from '../secrets/secret-or-config.ts';
@@ -38,13 +39,14 @@ const whoUsesWhich = async (
   parts: ObjectParts,
   kind: KeptKind,
   { clusterId, old, name }: RotationPlan,
+  { operation }: Run,
 ): Promise<string> => {
   const read = await readKept(parts, kind, clusterId).catch(failureIsNull);
   if (!read) return '';
   const made = read.kept.find((each) => each.name === name);
   const told = [old, ...(made ? [made] : [])].map((each) => {
-    const users = usersOf(read.services, each.id).map((service) => service.name);
-    return `${each.name} is used by ${users.length > 0 ? users.join(', ') : 'none'}`;
+    const users = usersOf(read.services, each.id);
+    return `${each.name} is used by ${users.length > 0 ? listServiceNames(parts, operation, users) : 'none'}`;
   });
   return `; ${told.join(', ')}`;
 };
@@ -98,7 +100,7 @@ export const moveOver = async (
     if (users.length > 0)
       throw new Failure(
         'IN_USE',
-        `${old.name} was not removed, because it is in use by ${users.map(({ name }) => name).join(', ')}`,
+        `${old.name} was not removed, because it is in use by ${listServiceNames(parts, run.operation, users)}`,
         'update these services, then remove it',
       );
     await dropKept(parts, kind, run, clusterId, old.id);
@@ -110,7 +112,11 @@ export const moveOver = async (
       await work;
     } catch (error) {
       if (!(error instanceof Failure)) throw error;
-      throw new Failure(error.code, `${error.message}${await whoUsesWhich(parts, kind, plan)}`, error.hint);
+      throw new Failure(
+        error.code,
+        `${error.message}${await whoUsesWhich(parts, kind, plan, run)}`,
+        error.hint,
+      );
     }
   };
 

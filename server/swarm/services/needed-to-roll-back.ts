@@ -1,6 +1,7 @@
 // A network, secret or config that no service uses may still be what a rollback needs: its removal warns.
 import { type Action, defineAction } from '../../operations/action.ts';
 import { failureIsNull } from '../../platform/failure.ts';
+import { listServiceNames } from '../clusters/visible-names.ts';
 import type { ServicesParts } from './parts.ts';
 import type { SettableParts } from './swarm-service.ts';
 
@@ -20,11 +21,9 @@ export const warnOfRollbacks = <Input, Plan>(parts: ServicesParts, action: Actio
       if (clusterId === null || id === null) return verdict;
       // Where they cannot be read nothing is known of them, and the removal does not depend on it.
       const services = (await parts.services.all(clusterId).catch(failureIsNull)) ?? [];
-      const names = services
-        .filter(({ previous }) => previous !== null && idsOf(previous).includes(id))
-        .map(({ name }) => name);
-      if (names.length === 0) return verdict;
-      const message = `the previous spec of ${names.join(', ')} needs ${targets[0]?.name}; without it, skep service rollback no longer works for them`;
+      const users = services.filter(({ previous }) => previous !== null && idsOf(previous).includes(id));
+      if (users.length === 0) return verdict;
+      const message = `the previous spec of ${listServiceNames(parts, operation, users)} needs ${targets[0]?.name}; without it, skep service rollback no longer works for them`;
       return {
         ...verdict,
         warnings: [...(verdict?.warnings ?? []), { code: 'ROLLBACK_NEEDS_IT', message, target: id }],

@@ -1,11 +1,11 @@
 // Which nodes cannot take the tasks of a service that is created or changed, and why: said before it is done.
 import type { Json } from '../../../protocol/docker-json.ts';
-import type { Warning } from '../../operations/operation.ts';
+import type { Operation, Warning } from '../../operations/operation.ts';
 import { reasonsOf } from '../nodes/explain-placement.ts';
 import { type Needs, needsOf } from '../nodes/needs.ts';
 import { changedBy, changeOf, type Given } from './options.ts';
+import type { ServicesParts } from './parts.ts';
 import type { ServiceRead } from './read.ts';
-import type { WhyTask } from './why-task.ts';
 
 /** `wanted`: null: nothing of its tasks changes. `replicas`: null: one per node. `before`: null: the service is new. */
 type Change = {
@@ -25,15 +25,20 @@ const needsAfter = ({ wanted, before }: Change): Needs => {
   return wanted?.image ? { ...needs, platforms: [] } : needs;
 };
 
-/** @param dryRun then also nodes are named that are not needed */
+/** A dry run also names the excluded nodes that are not needed. */
 export const warnOfPlacement = (
-  { whyTask }: { whyTask: WhyTask },
+  { whyTask, holders }: Pick<ServicesParts, 'whyTask' | 'holders'>,
   clusterId: string,
-  dryRun: boolean,
+  { dryRun, actor }: Pick<Operation, 'dryRun' | 'actor'>,
   change: Change,
 ): Warning[] => {
   const { replicas, before } = change;
-  const placement = whyTask.placement(clusterId, needsAfter(change), before?.service.id ?? null);
+  const placement = whyTask.placement(
+    clusterId,
+    needsAfter(change),
+    before?.service.id ?? null,
+    holders.stacksOf(actor),
+  );
   const { nodes, excluded, room } = placement;
   if (excluded.length === 0 || replicas === 0) return [];
   const fitting = `${nodes - excluded.length} of ${nodes} nodes can run it: ${reasonsOf(placement, true)}`;

@@ -4,10 +4,12 @@
 import * as z from 'zod';
 import { defineAction, type Verdict } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
+import type { Operation } from '../../operations/operation.ts';
 import { Failure, nameTaken, needsPermission } from '../../platform/failure.ts';
 import { canAskManager } from '../clusters/ask-manager.ts';
 import { changeableCluster, clusterNow } from '../clusters/find.ts';
 import { suitableManagers } from '../clusters/suitable-managers.ts';
+import { createNameFilter, listServiceNames } from '../clusters/visible-names.ts';
 import { createCommands } from '../secrets/make.ts';
 import {
   findKept,
@@ -39,9 +41,6 @@ const ref = z.string().trim().min(1, 'is empty');
 const inputs = { SECRET: fields.extend({ secret: ref }), CONFIG: fields.extend({ config: ref }) };
 type Input = z.infer<typeof fields> & { value: string; secret?: string; config?: string };
 
-const namesOf = (services: readonly { name: string }[]): string =>
-  services.map(({ name }) => name).join(', ');
-
 /** Those that were named, each once. @throws Failure NOT_FOUND, INVALID_ARGUMENT for one that does not use it. */
 const chosen = (
   refs: readonly string[],
@@ -65,7 +64,9 @@ export const rotateKeptAction = (parts: ServicesParts, kind: KeptKind) => {
   const name = `rotate${one.charAt(0).toUpperCase()}${one.slice(1)}`;
   const refOf = (input: Input): string => input[one] ?? '';
 
-  const judge = async (plan: RotationPlan): Promise<Verdict> => {
+  const judge = async (plan: RotationPlan, operation: Operation): Promise<Verdict> => {
+    const namesOf = (services: readonly { name: string }[]): string =>
+      listServiceNames(parts, operation, services);
     const { clusterId, old, removeOld } = plan;
     const cluster = clusterNow(parts, clusterId);
     suitableManagers(parts.managers, cluster, [createCommands[kind]]);
@@ -124,7 +125,12 @@ export const rotateKeptAction = (parts: ServicesParts, kind: KeptKind) => {
       const { kept, services } = await readKept(parts, kind, clusterId);
       const old = findKept(kind, kept, refOf(input));
       const users = usersOf(services, old.id);
-      const moved = input.services ? chosen(input.services, services, users, old.name) : users;
+      const stacks = parts.holders.stacksOf(requester.actor);
+      const visibleName = createNameFilter(stacks, parts.state.services(clusterId));
+      const isVisible = (service: UsingService): boolean => visibleName(service.name) === service.name;
+      const moved = input.services
+        ? chosen(input.services, services.filter(isVisible), users, old.name)
+        : users;
       const newName = input.name ?? nextName(old.name, kept);
       return {
         clusterId,

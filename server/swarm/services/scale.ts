@@ -56,7 +56,7 @@ export const scaleServiceAction = (parts: ServicesParts) =>
     },
     interrupts: isStuck(parts),
     reachable: ({ clusterId }) => parts.services.reachable(clusterId),
-    judge: async ({ clusterId, replicas }, { dryRun, targets }) => {
+    judge: async ({ clusterId, replicas }, { dryRun, actor, targets }) => {
       const cluster = clusterNow(parts, clusterId);
       const warnings: Warning[] = [];
       for (const [id, wanted] of Object.entries(replicas)) {
@@ -70,7 +70,12 @@ export const scaleServiceAction = (parts: ServicesParts) =>
           );
         warnings.push(
           ...tooMany(cluster, service.name, wanted),
-          ...warnOfPlacement(parts, clusterId, dryRun, { wanted: null, replicas: wanted, before: read }),
+          ...warnOfPlacement(
+            parts,
+            clusterId,
+            { dryRun, actor },
+            { wanted: null, replicas: wanted, before: read },
+          ),
         );
       }
       suitableManagers(parts.managers, cluster, ['UpdateService']);

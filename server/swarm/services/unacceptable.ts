@@ -3,6 +3,8 @@
 
 import { Failure, failureIsNull } from '../../platform/failure.ts';
 import type { ManagerParts } from '../clusters/ask-manager.ts';
+import { isInStacks } from '../clusters/stack-of.ts';
+import { hiddenServiceName } from '../clusters/visible-names.ts';
 import { readNetworks } from '../networks/network.ts';
 import { type KeptKind, keptKinds, readKept } from '../secrets/secret-or-config.ts';
 import type { Given } from './options.ts';
@@ -10,7 +12,14 @@ import type { ServicesParts } from './parts.ts';
 import type { Service } from './swarm-service.ts';
 
 /** With what is given; of a service that is there, the rest is as it was. */
-export type Wanted = { clusterId: string; name: string; given: Given; before: Service | null };
+export type Wanted = {
+  clusterId: string;
+  name: string;
+  given: Given;
+  before: Service | null;
+  /** The stacks that the caller is limited to. Messages name no service outside them. */
+  stacks?: readonly string[] | null;
+};
 
 /** Networks of each engine itself, which a service may name. */
 const predefined = ['host', 'bridge', 'none'];
@@ -27,7 +36,10 @@ const whyNoImage = (image: string | null): string | null => {
     : `image ${image}: repository names are lower case; did you mean ${registry}${path.toLowerCase()}?`;
 };
 
-const whyNoPorts = ({ given, before }: Wanted, services: readonly Service[]): string | null => {
+const whyNoPorts = (
+  { given, before, stacks = null }: Wanted,
+  services: readonly Service[],
+): string | null => {
   const ports = given.ports ?? before?.ports ?? [];
   const endpointMode = given.endpointMode ?? before?.endpointMode;
   if (endpointMode === 'dnsrr' && ports.some(({ mode }) => mode === 'ingress'))
@@ -46,7 +58,8 @@ const whyNoPorts = ({ given, before }: Wanted, services: readonly Service[]): st
           (other.mode === 'ingress' || port.mode === 'ingress'),
       ),
     );
-    if (taken) return `port ${taken.published}/${taken.protocol} is taken by service ${service.name}`;
+    if (taken)
+      return `port ${taken.published}/${taken.protocol} is taken by ${isInStacks(stacks, service) ? `service ${service.name}` : hiddenServiceName}`;
   }
   return null;
 };
@@ -80,6 +93,12 @@ export const whyUnacceptable = async (parts: ServicesParts, wanted: Wanted): Pro
   const services = asksOfOthers ? await parts.services.all(clusterId) : [];
   const taken =
     before === null ? services.find((other) => other.name.toLowerCase() === name.toLowerCase()) : undefined;
+  if (taken && !isInStacks(wanted.stacks ?? null, taken))
+    return new Failure(
+      'NAME_TAKEN',
+      `a key for stacks cannot use the service name ${name}`,
+      'choose another name',
+    );
   if (taken)
     return new Failure(
       'NAME_TAKEN',

@@ -109,7 +109,7 @@ export const updateServiceAction = (parts: ServicesParts) =>
     },
     interrupts: isStuck(parts),
     reachable: ({ clusterId }) => parts.services.reachable(clusterId),
-    judge: async (plan, { dryRun, targets }) => {
+    judge: async (plan, { dryRun, actor, targets }) => {
       const { clusterId, serviceId, envGiven, forceUpdate, edit } = plan;
       const wanted = givenIn(plan, false);
       const cluster = clusterNow(parts, clusterId);
@@ -155,11 +155,16 @@ export const updateServiceAction = (parts: ServicesParts) =>
       const warnings = [
         ...(plan.pinned?.warnings ?? []),
         ...(edit ? [] : removedBy(service, wanted, plan.envNames ?? null, networks)),
-        ...warnOfPlacement(parts, clusterId, dryRun, {
-          wanted,
-          replicas: service.mode === 'REPLICATED' ? (wanted.replicas ?? service.replicas) : null,
-          before: read,
-        }),
+        ...warnOfPlacement(
+          parts,
+          clusterId,
+          { dryRun, actor },
+          {
+            wanted,
+            replicas: service.mode === 'REPLICATED' ? (wanted.replicas ?? service.replicas) : null,
+            before: read,
+          },
+        ),
         ...(replaces && wanted.updateConfig?.parallelism == null ? allAtOnce(service, 'updateConfig') : []),
         ...ignoredPreferences(wanted.preferences),
         ...tooMany(cluster, service.name, wanted.replicas),

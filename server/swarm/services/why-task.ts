@@ -2,6 +2,7 @@
 import type { NextStep } from '../../operations/next-step.ts';
 import type { SeenNode } from '../clusters/cluster.ts';
 import type { Clusters } from '../clusters/registry.ts';
+import { createNameFilter } from '../clusters/visible-names.ts';
 import { type ExcludedNode, type Placement, placementOf, whyNowhere } from '../nodes/explain-placement.ts';
 import { type FindLabelLoss, lossInWords } from '../nodes/label-history.ts';
 import { hostPortsOf, type Needs, needsOf } from '../nodes/needs.ts';
@@ -14,11 +15,14 @@ import type { SwarmState } from './state.ts';
 /** `nodes`: how many were looked at; 0: it does not wait for a node. */
 export type TaskReason = { text: string; next: NextStep; excluded: ExcludedNode[]; nodes: number };
 
+/** The stacks that a caller is limited to, or null. Its reasons name no other service, and no user. */
+type Stacks = readonly string[] | null;
+
 export type WhyTask = {
   /** Null: it runs, or ended as it should. */
-  of(clusterId: string, task: Task): Promise<TaskReason | null>;
+  of(clusterId: string, task: Task, stacks?: Stacks): Promise<TaskReason | null>;
   /** Where tasks with these needs could run. @param instead the service whose tasks they replace */
-  placement(clusterId: string, needs: Needs, instead: string | null): Placement;
+  placement(clusterId: string, needs: Needs, instead: string | null, stacks?: Stacks): Placement;
   /** How many running tasks of the service are on nodes that these needs exclude: the managers end them. */
   displaced(clusterId: string, needs: Needs, serviceId: string): number;
 };
@@ -63,6 +67,15 @@ export const createWhyTask = ({
         .map(placed),
     );
 
+  const withVisibleNames = (clusterId: string, rooms: Room[], stacks: Stacks): Room[] => {
+    if (stacks === null) return rooms;
+    const visibleName = createNameFilter(stacks, state.services(clusterId));
+    return rooms.map((room) => ({
+      ...room,
+      ports: new Map([...room.ports].map(([port, name]) => [port, visibleName(name)])),
+    }));
+  };
+
   const knownOf = (clusterId: string): Known => {
     const nodes = clusters.find(clusterId)?.nodes ?? new Map();
     const before = known.get(clusterId);
@@ -72,27 +85,45 @@ export const createWhyTask = ({
     return made;
   };
 
-  /** @param nodeId of a task of a global service: it may run there alone. */
-  const placement = (clusterId: string, needs: Needs, serviceId: string | null, nodeId: string | null) => {
+  /** A task of a global service already has its node, and can run only there. */
+  const placement = (
+    clusterId: string,
+    needs: Needs,
+    { serviceId, nodeId }: Task,
+    stacks: Stacks,
+  ): Placement => {
     const { rooms, placements } = knownOf(clusterId);
-    const key = JSON.stringify([serviceId, nodeId, needs]);
+    const key = JSON.stringify([serviceId, nodeId, needs, stacks]);
     const found =
       placements.get(key) ??
-      placementOf(needs, serviceId, nodeId === null ? rooms : rooms.filter(({ node }) => node.id === nodeId));
+      placementOf(
+        needs,
+        serviceId,
+        withVisibleNames(
+          clusterId,
+          nodeId === null ? rooms : rooms.filter(({ node }) => node.id === nodeId),
+          stacks,
+        ),
+      );
     placements.set(key, found);
     return found;
   };
 
   /** The same for all tasks with this placement; which lasts until something changes. */
   const reasons = new WeakMap<Placement, Promise<TaskReason>>();
-  const reasonOf = async (found: Placement, cluster: string, service: string): Promise<TaskReason> => {
+  const reasonOf = async (
+    found: Placement,
+    cluster: string,
+    service: string,
+    stacks: Stacks,
+  ): Promise<TaskReason> => {
     const { excluded, nodes } = found;
     const why = whyNowhere(found);
     if (why === null)
       return { text: 'waits for a node', next: stepFor(found, { cluster, service }), excluded, nodes };
     const label = excluded.flatMap(({ refusals }) => refusals.flatMap((each) => each.label ?? []))[0];
     const known = clusters.find(cluster)?.nodes;
-    const loss = label ? await findLabelLoss([...(known?.values() ?? [])], label) : null;
+    const loss = label && stacks === null ? await findLabelLoss([...(known?.values() ?? [])], label) : null;
     const lost = loss?.nodes.map(({ id }) => id);
     return {
       text: `${why}${loss && label ? `. ${lossInWords(loss, label)}` : ''}`,
@@ -102,11 +133,12 @@ export const createWhyTask = ({
     };
   };
 
-  const ofPending = async (clusterId: string, task: Task): Promise<TaskReason> => {
+  const ofPending = async (clusterId: string, task: Task, stacks: Stacks): Promise<TaskReason> => {
     const service = state.services(clusterId).find(({ id }) => id === task.serviceId);
     const needs = needsOf(task.spec, service?.ports ?? []);
-    const found = placement(clusterId, needs, task.serviceId, task.nodeId);
-    const known = reasons.get(found) ?? reasonOf(found, clusterId, service?.name ?? task.serviceId ?? '');
+    const found = placement(clusterId, needs, task, stacks);
+    const known =
+      reasons.get(found) ?? reasonOf(found, clusterId, service?.name ?? task.serviceId ?? '', stacks);
     reasons.set(found, known);
     const isReplacing = (old: Task): boolean =>
       old.state === 'RUNNING' && (task.slot ? old.slot === task.slot : old.nodeId === task.nodeId);
@@ -121,7 +153,8 @@ export const createWhyTask = ({
   };
 
   return {
-    placement: (clusterId, needs, instead) => placementOf(needs, instead, roomsNow(clusterId, instead)),
+    placement: (clusterId, needs, instead, stacks = null) =>
+      placementOf(needs, instead, withVisibleNames(clusterId, roomsNow(clusterId, instead), stacks)),
     displaced: (clusterId, needs, serviceId) => {
       const nodes = clusters.find(clusterId)?.nodes;
       return state.tasks(clusterId).filter((task) => {
@@ -129,8 +162,8 @@ export const createWhyTask = ({
         return task.serviceId === serviceId && task.state === 'RUNNING' && node && !fits(needs, node);
       }).length;
     },
-    of: async (clusterId, task) => {
-      if (task.state === 'PENDING') return ofPending(clusterId, task);
+    of: async (clusterId, task, stacks = null) => {
+      if (task.state === 'PENDING') return ofPending(clusterId, task, stacks);
       const service = state.services(clusterId).find(({ id }) => id === task.serviceId);
       const node = clusters.find(clusterId)?.nodes.get(task.nodeId ?? '');
       const cause = causeOf(task, {

@@ -43,11 +43,11 @@ builder.objectField(TaskRef, 'cause', (t) =>
     type: TaskCauseRef,
     nullable: true,
     description: 'Why the task does not run. Null if it runs or ended as it should.',
-    resolve: (task, _, { clusters, scopeOf, requester, state, whyTask }) => {
+    resolve: (task, _, { clusters, scopeOf, requester, state, whyTask, holders }) => {
       const cluster = clustersInScope(clusters, scopeOf(requester)).find(
         ({ id }) => task.serviceId !== null && state.tasks(id, task.serviceId).length > 0,
       );
-      return cluster ? whyTask.of(cluster.id, task) : null;
+      return cluster ? whyTask.of(cluster.id, task, holders.stacksOf(requester.actor)) : null;
     },
   }),
 );

@@ -1,0 +1,42 @@
+// The networks, secrets and configs that a service spec references.
+import { type Json, valueAt } from '../../../protocol/docker-json.ts';
+import { isPredefined } from '../../../stack-file/converting.ts';
+import { listIn } from './engine-defaults.ts';
+
+export type ReferenceKind = 'NETWORK' | 'SECRET' | 'CONFIG';
+
+/** The ids that a spec stored by the engine references. Labels and other text do not count. */
+export const referencedIds = (spec: Json): string[] =>
+  [
+    // Services created before API 1.25 have their networks beside the task template.
+    ...[...listIn(spec, 'TaskTemplate.Networks'), ...listIn(spec, 'Networks')].map(({ Target }) => Target),
+    ...listIn(spec, 'TaskTemplate.ContainerSpec.Secrets').map(({ SecretID }) => SecretID),
+    ...listIn(spec, 'TaskTemplate.ContainerSpec.Configs').map(({ ConfigID }) => ConfigID),
+  ].map(String);
+
+/**
+ * Pins each reference of a spec from a stack file to an id. Agents and engines try a reference as an id first, so a
+ * name could lead to another object than the one that the plan checked.
+ */
+export const withReferenceIds = (spec: Json, findId: (kind: ReferenceKind, name: string) => string): Json => {
+  const task: Json = Object(spec.TaskTemplate);
+  const container: Json = Object(valueAt(task, 'ContainerSpec'));
+  const Networks = listIn(task, 'Networks').map((network) => {
+    const name = String(network.Target);
+    return isPredefined(name) ? network : { ...network, Target: findId('NETWORK', name) };
+  });
+  const Secrets = listIn(container, 'Secrets').map((secret) => ({
+    ...secret,
+    SecretID: findId('SECRET', String(secret.SecretName)),
+  }));
+  const Configs = listIn(container, 'Configs').map((config) => ({
+    ...config,
+    ConfigID: findId('CONFIG', String(config.ConfigName)),
+  }));
+  const ContainerSpec = {
+    ...container,
+    ...(Secrets.length > 0 && { Secrets }),
+    ...(Configs.length > 0 && { Configs }),
+  };
+  return { ...spec, TaskTemplate: { ...task, ContainerSpec, ...(Networks.length > 0 && { Networks }) } };
+};

@@ -1,0 +1,54 @@
+// Which networks, secrets and configs a deployment may use when its key is limited to stacks.
+import type { Step } from './plan.ts';
+import { type Present, stackOf } from './present.ts';
+import { referencedIds } from './references.ts';
+
+type SwarmObject = { id: string; name: string; labels: Readonly<Record<string, string>> };
+
+const isOwned = (stacks: readonly string[], object: SwarmObject): boolean =>
+  stacks.includes(stackOf(object) ?? '');
+
+const filterObjects = (present: Present, keep: (object: SwarmObject) => boolean): Present => ({
+  services: present.services,
+  networks: present.networks.filter(keep),
+  secrets: present.secrets.filter(keep),
+  configs: present.configs.filter(keep),
+});
+
+/** The objects that the caller may change. @param stacks of the caller, or null for no limit. */
+export const ownedObjects = (present: Present, stacks: readonly string[] | null): Present =>
+  stacks === null ? present : filterObjects(present, (object) => isOwned(stacks, object));
+
+/** The objects that the caller may attach: its own, and those that the services of this stack already use. */
+export const usableObjects = (present: Present, stacks: readonly string[] | null): Present => {
+  if (stacks === null) return present;
+  const used = new Set(present.services.flatMap(({ spec }) => referencedIds(spec)));
+  return filterObjects(present, (object) => isOwned(stacks, object) || used.has(object.id));
+};
+
+/**
+ * Refuses an object that the files declare under the name or id of an object of another stack. Deploying it would
+ * relabel that object, fail halfway, or leave a name that the engine takes for an id.
+ * An external object has a step only if it is missing, and that step already has its problem.
+ */
+export const refuseForeignNames = (steps: readonly Step[], all: Present, stacks: readonly string[]): void => {
+  // SwarmKit compares names in lower case.
+  const reserved = (objects: readonly SwarmObject[]): Set<string> =>
+    new Set(
+      objects
+        .filter((object) => !isOwned(stacks, object))
+        .flatMap(({ id, name }) => [id, name.toLowerCase()]),
+    );
+  const reservedByKind: Partial<Record<Step['kind'], Set<string>>> = {
+    NETWORK: reserved(all.networks),
+    SECRET: reserved(all.secrets),
+    CONFIG: reserved(all.configs),
+  };
+  for (const step of steps) {
+    if (step.problems.length > 0 || !reservedByKind[step.kind]?.has(step.name.toLowerCase())) continue;
+    step.changes = [];
+    step.problems.push(
+      `a key for stacks cannot use the ${step.kind.toLowerCase()} name ${step.name}; choose another name, or set external: true if the stack already uses it`,
+    );
+  }
+};
