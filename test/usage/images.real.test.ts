@@ -78,7 +78,8 @@ describe(`pulled images on ${enginesNote}${missing === null ? '' : ` (${missing}
     const skep = skepOf(system);
     const preview = await skep(`host prune ${host.hostname} --dry-run`);
     const { ApiVersion } = await engine.get('/version');
-    expect(preview.err).toContain(ApiVersion === '1.41' ? 'frees at most' : 'frees about');
+    const knowsSharedSizes = ApiVersion !== '1.41' && (await engine.get('/info')).Driver !== 'overlayfs';
+    expect(preview.err).toContain(knowsSharedSizes ? 'frees about' : 'frees at most');
     expect(await skep(`host prune ${host.hostname} --force`)).toMatchObject({ code: 0, err: '' });
     const left = JSON.stringify(await engine.get('/images/json'));
     expect(digests.map((digest) => left.includes(digest))).toEqual([false, true, true]);

@@ -67,16 +67,19 @@ export const readHostDisk = async (
   }));
   const ofImages = partOf(ownLayers);
   const bytes = found.layersBytes ?? ofImages.bytes;
+  // An unused image frees only its own layers, as Engine 29 counts it. The containerd store can count a shared compressed
+  // layer as the own layer of each image, so the largest image in use limits the sum.
+  const largestUsed = Math.max(
+    0,
+    ...found.images.filter(({ id }) => used.has(id)).map((one) => one.bytes ?? 0),
+  );
+  const reclaimableBytes =
+    ofImages.active === 0 ? bytes : Math.max(0, Math.min(ofImages.reclaimableBytes, bytes - largestUsed));
   const volumes = found.volumes.toSorted((one, other) => (other.bytes ?? 0) - (one.bytes ?? 0));
   const isActive = ({ state }: Container): boolean =>
     state !== 'exited' && state !== 'created' && state !== 'dead';
   return {
-    // An unused image frees only its own layers, as Engine 29 counts it: a shared layer may belong to an image in use.
-    images: {
-      ...ofImages,
-      bytes,
-      reclaimableBytes: ofImages.active === 0 ? bytes : Math.min(bytes, ofImages.reclaimableBytes),
-    },
+    images: { ...ofImages, bytes, reclaimableBytes },
     containers: partOf(found.containers.map((one) => ({ bytes: one.bytes, isUsed: isActive(one) }))),
     volumes: { ...partOf(volumes), named: volumes },
     buildCache: partOf(found.buildCache.map((one) => ({ ...one, bytes: one.isShared ? 0 : one.bytes }))),

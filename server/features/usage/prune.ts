@@ -74,9 +74,13 @@ const choose = async (parts: PruneParts, host: Host, { allImages, volumes }: Inp
     note = `containers of tasks and images with a name stay, because the cluster does not answer: ${error.message}`;
     return null;
   });
+  const { containers, images } = chooseRemovable(found, needed, allImages);
+  // Only the containerd image store has this driver. Its shared sizes can leave out the compressed layers.
+  const hasContainerdStore = host.report?.engine?.storageDriver === 'overlayfs';
   return {
     host: host.id,
-    ...chooseRemovable(found, needed, allImages),
+    containers,
+    images: hasContainerdStore ? images.map((image) => ({ ...image, includesSharedLayers: true })) : images,
     volumes: found.volumes.filter((name) => volumes.includes(name)),
     unusedVolumes: found.volumes.filter((name) => !volumes.includes(name)),
     buildCacheBytes: found.buildCacheBytes,

@@ -53,7 +53,8 @@ const PrunedImageRef = builder.objectRef<HostPrune['images'][number]>('PrunedIma
       description: 'Without layers that other images share, unless `includesSharedLayers`.',
     }),
     includesSharedLayers: t.boolean({
-      description: 'Engines before 23.0 do not report shared layers. `bytes` is then an upper limit.',
+      description:
+        'Whether `bytes` may count layers that stay: before Engine 23.0, and with the containerd image store.',
       resolve: ({ includesSharedLayers }) => includesSharedLayers ?? false,
     }),
   }),
