@@ -23,8 +23,12 @@ export const createUnlessLeaderless =
       /** Null: enough managers may be there. */
       const refusal = (): Failure | null => {
         const cluster = clusters.find(clusterId);
-        const away = cluster ? awayMajority(managersSeen(cluster, hosts)) : [];
-        if (!cluster || away.length === 0) return null;
+        if (!cluster) return null;
+        const managers = managersSeen(cluster, hosts);
+        // Without any agent no engine was asked, so the delay is this server's own and says nothing about a leader.
+        if (managers.every(({ state }) => state === 'AGENT_AWAY')) return null;
+        const away = awayMajority(managers);
+        if (away.length === 0) return null;
         return new Failure(
           'NO_LEADER',
           `the managers of ${cluster.name} have no leader: ${away.map(({ name }) => name).join(', ')} cannot be reached`,
