@@ -43,10 +43,10 @@ describe(`logs, on ${enginesNote}`, () => {
     await system?.stop();
   });
 
-  const page = async (args: string): Promise<any> =>
+  const page = async (args: string, service = 'talk'): Promise<any> =>
     (
       await system.ask(
-        `query($cluster: ID!) { logs(cluster: $cluster, service: "talk", ${args}) { before lines { ${lineFields} } notices { code message } } }`,
+        `query($cluster: ID!) { logs(cluster: $cluster, service: "${service}", ${args}) { before lines { ${lineFields} } notices { code message } } }`,
         { cluster },
       )
     ).logs;
@@ -97,8 +97,13 @@ describe(`logs, on ${enginesNote}`, () => {
     expect(new Set(texts).size).toBe(texts.length);
     const whole = await page('last: 1000');
     const known = whole.lines.map((line: any) => `${line.task.id} ${line.at} ${line.text}`);
-    expect([...texts].sort()).toEqual(known.filter((line: string) => texts.includes(line)).sort());
-    expect(known.slice(0, texts.length).sort()).toEqual([...texts].sort());
+    // New lines of different tasks arrive independently, so each task has its own last line.
+    const taskIds = new Set<string>(whole.lines.map(({ task }: any) => task.id));
+    expect(new Set(texts.map((line) => line.split(' ')[0]))).toEqual(taskIds);
+    for (const id of taskIds) {
+      const lines = texts.filter((line) => line.startsWith(id));
+      expect(lines).toEqual(known.filter((line: string) => line.startsWith(id)).slice(0, lines.length));
+    }
   });
 
   it('go on without a gap over restarts of an agent and of the server', async () => {
@@ -152,16 +157,8 @@ describe(`logs, on ${enginesNote}`, () => {
       return { lines, notices };
     };
     const numbers = (count: number) => Array.from({ length: count }, (_, index) => String(index + 1));
-    await until(async () => (await page('last: 1')).lines.length === 1, 'it has written');
-    // A busy machine can be too slow for the tenfold clock: then it is read again.
-    const { lines, notices } = await until(
-      async () => {
-        const all = await read(null);
-        return all.notices.some((message) => message.endsWith('does not answer')) ? null : all;
-      },
-      'each node has answered in time',
-      50_000,
-    );
+    await until(async () => (await page('last: 1', 'damaged')).lines.length > 0, 'it has written');
+    const { lines, notices } = await read(null);
     expect(notices).toEqual([expect.stringContaining('or is damaged')]);
     expect(lines.slice(0, 500)).toEqual(numbers(500));
     const rest = lines.slice(500).filter((text) => text !== 'tick');

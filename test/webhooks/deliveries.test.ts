@@ -66,37 +66,34 @@ describe(`deliveries (${enginesNote})`, () => {
         },
       )
     ).webhook;
-  /** Every agent is back, and that was told: the next silence is another alarm. */
-  const quiet = async (): Promise<void> => {
-    await connected(system.ask);
-    const ofType = (type: string) =>
-      witness.received
-        .filter(({ body }) => body.type === type)
-        .map(({ body }) => body.data.alarm.id)
-        .sort();
-    await until(
-      () => JSON.stringify(ofType('agent.silent')) === JSON.stringify(ofType('agent.back')),
-      'each agent that was silent is told to be back',
-    );
-    await until(async () => (await deliveries(id, ['PENDING'])).length === 0, 'nothing is to be sent');
-  };
-  /** The delivery of an alarm that is provoked now, once it has ended as told. */
-  const alarm = async (state: string): Promise<Record<string, any>> => {
+  /**
+   * Raises an alarm by stopping the agent, and ends it again, so that the next silence is another alarm.
+   * @param whileSilent runs after the delivery has ended, before the agent starts.
+   * @returns the delivery, once it has this state.
+   */
+  const alarm = async (state: string, whileSilent?: () => Promise<void>): Promise<Record<string, any>> => {
     const before = new Set((await deliveries()).map((each) => each.id));
+    const witnessed = witness.received.length;
     const { agent } = at(system.members, 0);
     await agent.stop();
     try {
-      return await until(
+      const delivery = await until(
         async () =>
           (await deliveries()).find(
             (each) => each.type === 'agent.silent' && !before.has(each.id) && each.state === state,
           ),
         `a delivery ends as ${state}`,
-        120_000,
       );
+      await whileSilent?.();
+      return delivery;
     } finally {
       await agent.start();
-      await quiet();
+      await connected(system.ask);
+      await until(
+        () => witness.received.slice(witnessed).some(({ body }) => body.type === 'agent.back'),
+        'the end of the alarm is delivered',
+      );
+      await until(async () => (await deliveries(id, ['PENDING'])).length === 0, 'nothing is to be sent');
     }
   };
   const came = (delivery: string) => receiver.received.filter((each) => each.id === delivery);
@@ -236,9 +233,12 @@ describe(`deliveries (${enginesNote})`, () => {
 
   it('one that fails for too long is disabled, and by an operator too', async () => {
     env.SKEP_WEBHOOK_DISABLE_HOURS = '0';
-    await system.server.stop();
-    await system.server.start();
-    await quiet();
+    // A restart raises an alarm only if the agent is slow to reconnect, and it could be mistaken for the one below.
+    // So the restart happens during an alarm whose end can be awaited.
+    await alarm('SUCCEEDED', async () => {
+      await system.server.stop();
+      await system.server.start();
+    });
     receiver.answer(503);
     await alarm('FAILED');
     expect(await webhook()).toMatchObject({ disabledReason: 'FAILING' });
@@ -261,7 +261,7 @@ describe(`deliveries (${enginesNote})`, () => {
     });
   });
 
-  it('the hundred and first is refused', { timeout: 60_000 }, async () => {
+  it('the hundred and first is refused', async () => {
     const make = (name: string) => perform('createWebhook', { name, url: other.url, alarms: ['NODE_DOWN'] });
     const { webhooks } = await system.ask('{ webhooks { id } }');
     for (let count = webhooks.length; count < 100; count += 1) await make(`filler ${count}`);

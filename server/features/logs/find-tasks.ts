@@ -120,7 +120,7 @@ export const createFindTasks = ({ clusters, services, state, clock }: TaskParts)
           if (!(error instanceof Failure)) throw error;
           // Without a leader logs are worth most, and where the tasks are is still known.
           if (isKnown()) break;
-          if (error.code !== 'CLUSTER_UNREACHABLE' || waited >= readWithinMs) throw error;
+          if (error.code !== 'CLUSTER_UNREACHABLE' || waited >= clock.patienceMs(readWithinMs)) throw error;
           await clock.delay(100);
         }
       }
