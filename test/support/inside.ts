@@ -1,5 +1,5 @@
 // The built server and agent inside the test's own process: what a process start costs (a second) is paid once a worker.
-import { createWriteStream } from 'node:fs';
+import { openSync, writeSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -28,6 +28,12 @@ const needsProcess = (): never => {
 };
 const onlyAsProcess = { pid: needsProcess, whenEnded: needsProcess, kill9: needsProcess };
 
+/** Writes synchronously, so that a test finds a line as soon as it was logged. Stays open for lines logged after a stop. */
+const openLog = (path: string): ((line: string) => void) => {
+  const file = openSync(path, 'a');
+  return (line) => void writeSync(file, line);
+};
+
 export type ServerInside = ServerProcess & { app(): App };
 
 /** As `startServer` of lab/processes.ts, without a process. */
@@ -50,6 +56,7 @@ export const startServerInside = async ({
   const database = await databaseSettings(dir);
   const socket = join(dir, 'server.sock');
   const logPath = join(dir, 'server.log');
+  const writeLog = openLog(logPath);
   let adminKey = '';
   let app: App | null = null;
   const running = (): App => app ?? needsStart();
@@ -63,7 +70,6 @@ export const startServerInside = async ({
       ...database,
       ...env,
     });
-    const lines = createWriteStream(logPath, { flags: 'a' });
     app = await createApp({
       config,
       migrations: join(dist, 'migrations'),
@@ -72,7 +78,7 @@ export const startServerInside = async ({
         adminKey = key;
       },
       ...(slowReaderLimits && { slowReaderLimits }),
-      log: createLog({ level: config.logLevel, destination: lines }),
+      log: createLog({ level: config.logLevel, destination: { write: writeLog } }),
     });
   };
   await start();
@@ -101,14 +107,14 @@ const needsStart = (): never => {
 export const startAgentInside = async (options: Parameters<typeof startAgent>[0]): Promise<AgentProcess> => {
   const { createLog, readConfig, startAgent: begin, version } = builtAgent();
   const files = agentFiles(options.dir, options.host);
+  const writeLog = openLog(files.logPath);
   let agent: InsideAgentRun | null = null;
   const start = async (): Promise<void> => {
     const config = readConfig({
       args: [],
       environment: agentSettings(options),
     });
-    const lines = createWriteStream(files.logPath, { flags: 'a' });
-    const log = createLog({ level: config.logLevel, write: (line) => void lines.write(line) });
+    const log = createLog({ level: config.logLevel, write: writeLog });
     agent = await begin({ config, version, log });
   };
   await start();
