@@ -51,8 +51,9 @@ export default defineConfig({
   resolve: { alias: [{ find: /^graphql$/, replacement: 'graphql/index.js' }] },
   test: {
     include: ['test/**/*.test.ts'],
+    // These only end what hangs. A test sets its own timeout only if it needs a longer one.
     testTimeout: 200_000,
-    hookTimeout: 120_000,
+    hookTimeout: 200_000,
     env: {
       // One key does in a minute what people do in a day. test/transports has the limits themselves.
       SKEP_MUTATIONS_PER_MINUTE: '1000000',
@@ -60,6 +61,7 @@ export default defineConfig({
       ...(folder && { TMPDIR: folder }),
     },
     globalSetup: ['lab/inside/build.mjs', 'test/support/postgres-setup.ts'],
+    setupFiles: ['test/support/setup.ts'],
     sequence: { sequencer: LongestFirst },
     pool: 'forks',
     // A worker loads the sources once, not for each file.

@@ -152,6 +152,7 @@ describe('names in the documents', () => {
       [
         ...source,
         'test/support/postgres-setup.ts',
+        'test/support/random.ts',
         'packages/install/agent.sh',
         ...filesIn('docs/examples', ''),
       ].flatMap((path) => read(path).match(/\bSKEP_\w+/g) ?? []),

@@ -4,12 +4,10 @@ import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { afterEach, beforeEach, expect, test } from 'vitest';
 import { queryDatabase } from '../support/database.ts';
 import { enrolByHand, newAgentKey } from '../support/hand-made-agent.ts';
 import { type SecureApp, startSecureApp } from '../support/secure-app.ts';
-
-vi.setConfig({ testTimeout: 30_000 });
 
 let folder: string;
 let server: SecureApp;

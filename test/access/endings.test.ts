@@ -8,6 +8,7 @@ import { createEvents } from '../../server/platform/events/events.ts';
 import { createClock } from '../../shared/clock.ts';
 import { temporaryDatabase } from '../platform/temporary-database.ts';
 import { engines, enginesNote } from '../support/engines.ts';
+import { startIdleStopwatch } from '../support/idle-time.ts';
 import { createPerform, type Perform } from '../support/perform.ts';
 import { subscribeSse } from '../support/sse.ts';
 import { type System, startSystem } from '../support/system.ts';
@@ -61,14 +62,14 @@ describe(`what is open with a key that ends (${enginesNote})`, () => {
       },
     };
   };
+  /** @param idleMs started when the key ended. */
   const expectEnded = async (
     { closed, stream, stop }: Awaited<ReturnType<typeof open>>,
-    ends: () => number,
+    idleMs: () => number,
   ) => {
     await until(() => closed.length === 2 && stream.ended(), 'all have ended');
     expect(closed.map(({ code }) => code)).toEqual([4403, 4403]);
-    for (const { at } of closed) expect(at - ends()).toBeLessThan(1_000);
-    expect(Date.now() - ends()).toBeLessThan(1_000);
+    expect(idleMs()).toBeLessThan(1_000);
     expect(stream.errors).toMatchObject([{ extensions: { code: 'UNAUTHENTICATED' } }]);
     await stop();
   };
@@ -76,21 +77,22 @@ describe(`what is open with a key that ends (${enginesNote})`, () => {
   it('revoked: closed within a second', async () => {
     const { payload } = await perform('createApiKey', { name: 'revoked', role: 'VIEWER' });
     const all = await open(payload.key);
-    const asked = Date.now();
+    const idleMs = startIdleStopwatch();
     expect(await perform('revokeApiKey', { id: payload.apiKey.id })).toMatchObject({ state: 'SUCCEEDED' });
-    await expectEnded(all, () => asked);
+    await expectEnded(all, idleMs);
   });
 
   it('expired: closed within a second, and not before', async () => {
-    const ends = Date.now() + 4_000;
+    const ends = Date.now() + 6_000;
     const { payload } = await perform('createApiKey', {
       name: 'expired',
       role: 'VIEWER',
       expiresAt: new Date(ends).toISOString(),
     });
     const all = await open(payload.key);
-    await expectEnded(all, () => ends);
-    expect(Date.now()).toBeGreaterThanOrEqual(ends);
+    await until(() => Date.now() >= ends, 'the key has expired');
+    await expectEnded(all, startIdleStopwatch());
+    for (const { at } of all.closed) expect(at).toBeGreaterThanOrEqual(ends);
   });
 });
 

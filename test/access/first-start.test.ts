@@ -51,7 +51,7 @@ describe('the first start', () => {
     expect(failed.stderr).toContain(`port ${port} of 127.0.0.1 is in use`);
     await new Promise((resolve) => other.close(resolve));
     server = await startServer({ dir, port });
-  }, 60_000);
+  });
   afterAll(async () => {
     await server?.stop();
     rmSync(dir, { recursive: true });

@@ -425,9 +425,7 @@ describe(`what a key for one cluster sees (${enginesNote})`, () => {
     expect(answer).toEqual({ code: null, data: { node: null } });
   });
 
-  it('every subscription is silent on what is out of scope, and tells that a host left', {
-    timeout: 60_000,
-  }, async () => {
+  it('every subscription is silent on what is out of scope, and tells that a host left', async () => {
     const logs = subscribeSse(
       system.server.url,
       scopedKey,

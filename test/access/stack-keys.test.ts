@@ -15,7 +15,7 @@ const service = `image: bb:1, entrypoint: ${JSON.stringify(obedient)}`;
 const file = (own = '', top = 'secrets: {key: {file: key.txt}}'): string =>
   `services: {web: {${service}, secrets: [key], deploy: {update_config: {monitor: 10ms}}${own}}}\n${top}\n`;
 
-describe('a key for one stack', { timeout: 90_000 }, () => {
+describe('a key for one stack', () => {
   let system: System;
   let admin: Perform;
   let pipeline: Perform;

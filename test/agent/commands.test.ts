@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import type { ServerResponse } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { afterEach, beforeEach, expect, test } from 'vitest';
 import { type Agent, startAgent } from '../../agent/agent.ts';
 import { readConfig } from '../../agent/config.ts';
 import { createLog } from '../../agent/log.ts';
@@ -11,8 +11,6 @@ import { createClock } from '../../shared/clock.ts';
 import { type EngineDouble, inactiveInfo, startEngineDouble } from './engine-double.ts';
 import { type StandInServer, startStandInServer } from './stand-in-server.ts';
 import { until } from './until.ts';
-
-vi.setConfig({ testTimeout: 20_000 });
 
 let folder: string;
 let server: StandInServer;

@@ -4,13 +4,11 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { expect, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 import { BadConfig, flags, readConfig } from '../../agent/config.ts';
 import { lockFolder } from '../../agent/folder-lock.ts';
 import { readUsage } from '../../agent/usage.ts';
 import { allowedNames, groups } from '../../protocol/allow.ts';
-
-vi.setConfig({ testTimeout: 30_000 });
 
 const base = { SKEP_AGENT_SERVER: 'wss://server:4000/agent' };
 const read = (environment: Record<string, string>, args: string[] = []) =>

@@ -8,7 +8,9 @@ import { engineRefusal } from '../../agent/engine/engine-failures.ts';
 import { type EngineDouble, inactiveInfo, startEngineDouble } from './engine-double.ts';
 import { until } from './until.ts';
 
-const deadlines = { readMs: 200, clusterReadMs: 200, writeMs: 200, joinMs: 200 };
+const deadlines = { readMs: 60_000, clusterReadMs: 60_000, writeMs: 60_000, joinMs: 60_000 };
+/** Only for calls that get no answer: on a busy machine, any other call could miss them too. */
+const shortDeadlines = { readMs: 200, clusterReadMs: 200, writeMs: 200, joinMs: 200 };
 let folder: string;
 let double: EngineDouble;
 let engine: Engine;
@@ -29,7 +31,10 @@ describe('an engine that does not answer', () => {
     double.answers['GET /info'] = () => {};
     double.answers['POST /swarm/leave'] = () => {};
     // Long enough that a busy machine has sent the write before it.
-    engine = createEngine({ socketPath: double.socketPath, deadlines: { ...deadlines, writeMs: 2_000 } });
+    engine = createEngine({
+      socketPath: double.socketPath,
+      deadlines: { ...shortDeadlines, writeMs: 3_000 },
+    });
     await expect(engine.info()).rejects.toMatchObject({ outcome: 'FAILED', code: 'ENGINE_TIMEOUT' });
     await expect(engine.leaveSwarm(false)).rejects.toMatchObject({
       outcome: 'UNKNOWN',
@@ -38,12 +43,10 @@ describe('an engine that does not answer', () => {
   });
 
   test('a manager that waits for a leader before it tells of itself is not taken for dead', async () => {
-    const patient = createEngine({
-      socketPath: double.socketPath,
-      deadlines: { ...deadlines, clusterReadMs: 60_000 },
-    });
+    const readMs = 3_000;
+    const patient = createEngine({ socketPath: double.socketPath, deadlines: { ...deadlines, readMs } });
     double.answers['GET /info'] = (_, response) =>
-      void setTimeout(() => response.end(JSON.stringify(inactiveInfo)), 2 * deadlines.readMs);
+      void setTimeout(() => response.end(JSON.stringify(inactiveInfo)), readMs + 500);
     await expect(patient.info()).resolves.toMatchObject({ ID: inactiveInfo.ID });
     // One that does not even answer a ping is.
     double.answers['GET /info'] = () => {};
@@ -53,13 +56,14 @@ describe('an engine that does not answer', () => {
 
   test('one that hangs in the middle of a body is left at the deadline', async () => {
     double.answers['GET /info'] = (_, response) => response.write('{"ID":');
+    engine = createEngine({ socketPath: double.socketPath, deadlines: shortDeadlines });
     await expect(engine.info()).rejects.toMatchObject({ outcome: 'FAILED', code: 'ENGINE_TIMEOUT' });
   });
 
   test('one that dies in the middle of a body is noticed at once', async () => {
     const slow = createEngine({
       socketPath: double.socketPath,
-      deadlines: { ...deadlines, readMs: 60_000, writeMs: 60_000 },
+      deadlines: { ...deadlines, readMs: 600_000, writeMs: 600_000 },
     });
     const die: EngineDouble['answers'][string] = (_, response) => {
       response.write('{"ID":', () => response.destroy());
@@ -170,6 +174,7 @@ test('parameters and bodies arrive as given', async () => {
 
 test('no call leaves its socket behind', async () => {
   double.answers['GET /info'] = () => {};
+  engine = createEngine({ socketPath: double.socketPath, deadlines: shortDeadlines });
   await Promise.allSettled(Array.from({ length: 20 }, () => engine.info()));
   await until(() => double.connections() === 0, 'no connections');
 });

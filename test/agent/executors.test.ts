@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { createExecute, type Execute } from '../../agent/commands/executors.ts';
 import { createEngine } from '../../agent/engine/engine.ts';
 import { whyNoRealEngines } from '../../lab/engines/can-run.ts';
@@ -12,8 +12,7 @@ import { createLab, labFolder, ownPrefix } from '../../lab/engines/lab.ts';
 import type { LabHost } from '../../lab/host.ts';
 import { createWorld } from '../../lab/simulated/world.ts';
 import type { BodyOf, CommandBody } from '../../protocol/commands.ts';
-
-vi.setConfig({ testTimeout: 60_000, hookTimeout: 120_000 });
+import { until } from '../support/until.ts';
 
 interface Rig {
   readonly hosts: readonly LabHost[];
@@ -281,7 +280,7 @@ describe.each([
     const manager = rig?.hosts[0]?.socketPath ?? '';
     const made = await callEngine(manager, { method: 'POST', path: '/services/create', body });
     expect(made.status).toBe(201);
-    await vi.waitFor(async () => {
+    await until(async () => {
       const workload = await run(0, { kind: 'ReadWorkload' });
       expect(workload).toMatchObject({
         services: [
@@ -297,7 +296,8 @@ describe.each([
         tasks: [{ nodeId: null, state: 'pending', memoryBytes: 8_388_608 }],
       });
       expect(JSON.stringify(workload)).not.toContain(secret);
-    });
+      return true;
+    }, 'the service and its task are listed');
     await callEngine(manager, { method: 'DELETE', path: '/services/told' });
     await expect(run(1, { kind: 'ReadWorkload' })).rejects.toMatchObject({ code: 'NOT_MANAGER' });
     await expect(run(1, { kind: 'ReadContainers' })).resolves.toEqual({
@@ -340,7 +340,7 @@ describe('with an engine that is not well', () => {
     message: 'rpc error: code = Unknown desc = update out of sequence',
   } as const;
 
-  async function oneManager() {
+  async function oneManager({ writeMs = 60_000 } = {}) {
     const folder = mkdtempSync(join(tmpdir(), 'skep-executors-'));
     const world = createWorld({ version: '20.10', speed: 20 });
     const host = await world.addEngine({
@@ -351,7 +351,7 @@ describe('with an engine that is not well', () => {
     const carryOut = createExecute({
       engine: createEngine({
         socketPath: host.socketPath,
-        deadlines: { readMs: 1000, clusterReadMs: 1000, writeMs: 300, joinMs: 300 },
+        deadlines: { readMs: 60_000, clusterReadMs: 60_000, writeMs, joinMs: 60_000 },
       }),
     });
     const execute = (body: CommandBody): Promise<object> => carryOut(body).then(({ result }) => result);
@@ -410,7 +410,7 @@ describe('with an engine that is not well', () => {
   });
 
   test.each(['hang', 'die'] as const)('a write that went through before a «%s» is unknown', async (kind) => {
-    await using rig = await oneManager();
+    await using rig = await oneManager({ writeMs: 3_000 });
     rig.host.fault({ match: 'POST /nodes/*/update', times: 1, kind, when: 'after' });
     await expect(rig.label('a')).rejects.toMatchObject({ outcome: 'UNKNOWN', code: 'ENGINE_TIMEOUT' });
     expect(rig.world.clusters()[0]?.nodes[0]?.labels).toEqual({ a: 'x' });
@@ -429,7 +429,7 @@ describe('with an engine that is not well', () => {
     await using rig = await oneManager();
     rig.host.fault({ match: 'POST /swarm/update', kind: 'delay', delayMs: 50, times: 1 });
     const rotation = rig.execute({ kind: 'RotateJoinToken', role: 'worker' });
-    await vi.waitFor(() => expect(rig.host.calls().some(({ path }) => path === '/swarm')).toBe(true));
+    await until(() => rig.host.calls().some(({ path }) => path === '/swarm'), 'the swarm is read');
     rig.host.fault({ match: 'GET /swarm', kind: 'bad-json' });
     await expect(rotation).rejects.toMatchObject({ outcome: 'UNKNOWN', code: 'ENGINE_BAD_ANSWER' });
   });

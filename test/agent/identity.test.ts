@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import {
   type AgentKey,
   connectByHand,
@@ -10,10 +10,9 @@ import {
   type HandMadeAgent,
   newAgentKey,
 } from '../support/hand-made-agent.ts';
+import { startIdleStopwatch } from '../support/idle-time.ts';
 import { type SecureApp, startSecureApp } from '../support/secure-app.ts';
 import { until } from '../support/until.ts';
-
-vi.setConfig({ testTimeout: 30_000 });
 
 let folder: string;
 let server: SecureApp;
@@ -217,10 +216,10 @@ describe('an agent that is revoked', () => {
     const key = await enrol();
     const agent = await connect(key);
     await agent.attach();
-    const began = performance.now();
+    const idleMs = startIdleStopwatch();
     await revoke(key);
     expect(await agent.closed).toBe(4403);
-    expect(performance.now() - began).toBeLessThan(1_000);
+    expect(idleMs()).toBeLessThan(1_000);
     expect(await hostOf(key)).toMatchObject({ status: 'REVOKED', engine: null });
     await expect((await connect(key)).attach()).rejects.toThrow('UNAUTHENTICATED');
   });

@@ -11,12 +11,10 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { afterAll, beforeAll, expect, test } from 'vitest';
 import { type SecureApp, startSecureApp } from '../support/secure-app.ts';
 import { until } from '../support/until.ts';
 import { type EngineDouble, startEngineDouble } from './engine-double.ts';
-
-vi.setConfig({ testTimeout: 60_000 });
 
 let folder: string;
 let server: SecureApp;

@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { afterEach, beforeEach, expect, test } from 'vitest';
 import { type Agent, startAgent } from '../../agent/agent.ts';
 import { readConfig } from '../../agent/config.ts';
 import { createLog } from '../../agent/log.ts';
@@ -14,8 +14,6 @@ import { type SecureApp, securePost, startSecureApp } from '../support/secure-ap
 import { startTlsRelay, type TlsRelay } from '../support/tls-relay.ts';
 import { until } from '../support/until.ts';
 import { type EngineDouble, startEngineDouble } from './engine-double.ts';
-
-vi.setConfig({ testTimeout: 30_000 });
 
 let folder: string;
 let server: SecureApp;

@@ -11,7 +11,7 @@ import { writeHistory } from './write-history.ts';
 
 const records = 10_000;
 
-it('answers others while it verifies the history', { timeout: 60_000 }, async () => {
+it('answers others while it verifies the history', async () => {
   const dir = mkdtempSync(join(tmpdir(), 'skep-'));
   mkdirSync(join(dir, 'data'));
   await writeHistory(join(dir, 'data'), records);
@@ -40,9 +40,7 @@ it('answers others while it verifies the history', { timeout: 60_000 }, async ()
   }
 });
 
-it('an export that is read slowly has all records, though they are sealed and deleted meanwhile', {
-  timeout: 120_000,
-}, async () => {
+it('an export that is read slowly has all records, though they are sealed and deleted meanwhile', async () => {
   const dir = mkdtempSync(join(tmpdir(), 'skep-'));
   mkdirSync(join(dir, 'data'));
   // More than sockets hold back for a reader that takes its time.

@@ -71,9 +71,7 @@ const anyWanted: fc.Arbitrary<WantedRecords> = fc.record({
   take: fc.integer({ min: 1, max: 60 }),
 });
 
-it('has the records that all of the filter means, within scope and bounds, whole and in order', {
-  timeout: 30_000,
-}, async () => {
+it('has the records that all of the filter means, within scope and bounds, whole and in order', async () => {
   const { db, rows } = await withHistory();
   await fc.assert(
     fc.asyncProperty(anyWanted, async (wanted) => {

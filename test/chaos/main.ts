@@ -41,7 +41,7 @@ const print = (result: Result, say: (line: string) => void): void => {
 };
 
 const main = async (): Promise<void> => {
-  const random = createRandom(values.seed === undefined ? undefined : Number(values.seed));
+  const random = createRandom(Number(values.seed ?? process.env.SKEP_TEST_SEED ?? Date.now() % 2 ** 31));
   const say = (line: string): void => console.log(line);
   if (values.engines !== 'simulated' && values.engines !== 'real') throw new Error(usage);
   const engines =

@@ -185,7 +185,7 @@ describe('commands and flags of docker, on SIMULATED engines', () => {
     } finally {
       await system.stop();
     }
-  }, 100_000);
+  });
 
   it('at least 97 % are the same', () => {
     const all = readHelp().filter((flag) => !notOfSwarms.some((command) => flag.startsWith(command)));

@@ -11,7 +11,7 @@ import { until } from '../support/until.ts';
 const isReal = engines.kind === 'real';
 const whyNotClosed = isReal ? whyNoFirewall() : 'simulated hosts have no ports';
 
-describe(`skep preflight, on ${enginesNote}`, { timeout: 60_000 }, () => {
+describe(`skep preflight, on ${enginesNote}`, () => {
   let system: System;
   let skep: Skep;
   let viewer: { env: NodeJS.ProcessEnv };

@@ -63,9 +63,7 @@ describe('skep cluster advice and recover, on SIMULATED engines', () => {
     expect(await managers()).toBe(3);
   });
 
-  it('7: a quorum that is lost, with what to do; 3: its majority could come back', {
-    timeout: 180_000,
-  }, async () => {
+  it('7: a quorum that is lost, with what to do; 3: its majority could come back', async () => {
     await Promise.all([1, 2].map((member) => at(system.members, member).host.kill9()));
     await clusterIs(system.ask, cluster, 'QUORUM_LOST', 150_000);
     const told = await skep('cluster advice');
@@ -80,9 +78,7 @@ describe('skep cluster advice and recover, on SIMULATED engines', () => {
     expect(await managers()).toBe(3);
   });
 
-  it('0: begun anew with one manager, and the advice names what comes next', {
-    timeout: 150_000,
-  }, async () => {
+  it('0: begun anew with one manager, and the advice names what comes next', async () => {
     const line = `cluster recover test --confirm test --override majority-recoverable --reason 'two disks died'`;
     const dry = await skep(`${line} --dry-run`, { env: { SKEP_ON: first } });
     expect(dry, dry.err).toMatchObject({ code: 0 });

@@ -59,7 +59,8 @@ esac
     chmodSync(join(folder, `docker-credential-${name}`), 0o755);
   }
   const path = process.env.PATH;
-  process.env.PATH = `${folder}:${path}`;
+  // Not the caller's PATH: a directory in it that this user may not read turns ENOENT into EACCES.
+  process.env.PATH = `${folder}:/usr/bin:/bin`;
   try {
     const config = { credsStore: 'all', credHelpers: { 'own.test': 'own' }, auths: { 'none.test': {} } };
     const { logins } = read(config, ['own.test/a', 'nginx', 'none.test/a']);

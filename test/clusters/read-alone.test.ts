@@ -4,7 +4,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { afterEach, beforeEach, expect, test } from 'vitest';
 import { queryDatabase } from '../support/database.ts';
 import {
   attachManager,
@@ -19,8 +19,6 @@ import {
 import { createRandom } from '../support/random.ts';
 import { type SecureApp, startSecureApp } from '../support/secure-app.ts';
 import { until } from '../support/until.ts';
-
-vi.setConfig({ testTimeout: 60_000 });
 
 let folder: string;
 let server: SecureApp;

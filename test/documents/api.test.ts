@@ -20,7 +20,7 @@ describe('docs/api.md, on SIMULATED engines', () => {
     await system?.stop();
   });
 
-  it.each(examplesOf('docs/api.md'))('%s prints the nodes', { timeout: 180_000 }, async (_, example) => {
+  it.each(examplesOf('docs/api.md'))('%s prints the nodes', async (_, example) => {
     const here = example.replace('https://skep.example.org/graphql', system.server.url);
     const { code, output } = await createReader(system).paste(here);
     expect(code, output).toBe(0);

@@ -29,26 +29,22 @@ describe('docs/fleet.md, on SIMULATED engines', () => {
     await system?.stop();
   });
 
-  it.each(examplesOf(page))(
-    '%s plans, applies and shows the document',
-    { timeout: 180_000 },
-    async (_, example) => {
-      const { code, output } = await reader.paste(example);
-      expect(code, output).toBe(0);
-      expect(output).toContain('exit code 7');
-      const { clusters, nodes } = await system.ask(
-        '{ clusters { id name } nodes { edges { node { role labels { key value } } } } }',
-      );
-      expect(clusters).toMatchObject([{ name: 'production' }]);
-      const worker = { node: { role: 'WORKER', labels: [{ key: 'disk', value: 'ssd' }] } };
-      expect(nodes.edges).toEqual(
-        expect.arrayContaining([{ node: { role: 'MANAGER', labels: [] } }, worker, worker]),
-      );
-      // A second time nothing differs, which the first line says by its exit code.
-      const again = await reader.paste('skep fleet plan fleet.yaml');
-      expect(again.code, again.output).toBe(0);
-    },
-  );
+  it.each(examplesOf(page))('%s plans, applies and shows the document', async (_, example) => {
+    const { code, output } = await reader.paste(example);
+    expect(code, output).toBe(0);
+    expect(output).toContain('exit code 7');
+    const { clusters, nodes } = await system.ask(
+      '{ clusters { id name } nodes { edges { node { role labels { key value } } } } }',
+    );
+    expect(clusters).toMatchObject([{ name: 'production' }]);
+    const worker = { node: { role: 'WORKER', labels: [{ key: 'disk', value: 'ssd' }] } };
+    expect(nodes.edges).toEqual(
+      expect.arrayContaining([{ node: { role: 'MANAGER', labels: [] } }, worker, worker]),
+    );
+    // A second time nothing differs, which the first line says by its exit code.
+    const again = await reader.paste('skep fleet plan fleet.yaml');
+    expect(again.code, again.output).toBe(0);
+  });
 
   it('tells what somebody changes without Skep, and its end', async () => {
     const { clusters } = await system.ask('{ clusters { id } }');

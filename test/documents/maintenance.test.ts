@@ -22,9 +22,7 @@ describe('docs/maintenance.md, on SIMULATED engines', () => {
   });
   afterAll(() => system?.stop());
 
-  it('takes one node after the other, each until somebody says that it is done', {
-    timeout: 180_000,
-  }, async () => {
+  it('takes one node after the other, each until somebody says that it is done', async () => {
     const [roll = '', proceed = ''] = boxesBelow('docs/maintenance.md', '# Rolling maintenance');
     let hasEnded = false;
     const rolled = reader.paste(roll).finally(() => {
@@ -41,7 +39,7 @@ describe('docs/maintenance.md, on SIMULATED engines', () => {
     expect(await drained()).toBe(0);
   });
 
-  it.each(examplesOf(page))('%s runs', { timeout: 180_000 }, async (_, example) => {
+  it.each(examplesOf(page))('%s runs', async (_, example) => {
     const { code, output } = await reader.paste(example);
     expect(code, output).toBe(0);
     expect(await drained()).toBe(0);

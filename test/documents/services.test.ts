@@ -28,7 +28,7 @@ describe('docs/services.md, on SIMULATED engines', () => {
     await system?.stop();
   });
 
-  it.each(examplesOf(page))('%s runs', { timeout: 180_000 }, async (_, example) => {
+  it.each(examplesOf(page))('%s runs', async (_, example) => {
     const { code, output } = await reader.paste(example);
     expect(code, output).toBe(0);
   });

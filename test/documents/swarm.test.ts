@@ -48,7 +48,7 @@ describe('docs/swarm.md, on SIMULATED engines', () => {
     await paste(preflight, 7);
   });
 
-  it('makes a cluster of three managers', { timeout: 180_000 }, async () => {
+  it('makes a cluster of three managers', async () => {
     await paste(create?.[1]);
     expect(await roles()).toEqual(['MANAGER', 'MANAGER', 'MANAGER']);
   });
@@ -59,7 +59,7 @@ describe('docs/swarm.md, on SIMULATED engines', () => {
     expect(await roles()).toEqual(['MANAGER', 'MANAGER', 'MANAGER']);
   });
 
-  it.each(changes)('%s runs', { timeout: 180_000 }, async (_, example) => {
+  it.each(changes)('%s runs', async (_, example) => {
     await paste(example);
   });
 

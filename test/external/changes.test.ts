@@ -46,9 +46,11 @@ describe(`changes made ${isReal ? 'by the docker CLI' : 'by the engine API'}, on
       ref: two.host.hostname,
     });
     worker = node.id;
+    const { eventCursor } = await system.ask('{ eventCursor }');
     events = at(transports, 0).listen(
       system,
-      'subscription { nodeChanged { cursor kind node { id hostname } changes { path old new } operation { id } } }',
+      'subscription($after: String) { nodeChanged(after: $after) { cursor kind node { id hostname } changes { path old new } operation { id } } }',
+      { after: eventCursor },
     );
   });
   afterAll(async () => {
@@ -159,7 +161,7 @@ describe(`changes made ${isReal ? 'by the docker CLI' : 'by the engine API'}, on
     expect(record.changes).toEqual([{ path: 'role', old: 'MANAGER', new: 'WORKER' }]);
   });
 
-  it('has a join by hand and a removal on record, each once', { timeout: 90_000 }, async () => {
+  it('has a join by hand and a removal on record, each once', async () => {
     const { revealJoinToken } = await system.ask(
       'mutation($input: RevealJoinTokenInput!) { revealJoinToken(input: $input) { token operation { state } } }',
       { input: { cluster, role: 'WORKER', reason: 'to join by hand' } },
@@ -223,7 +225,7 @@ describe(`changes made ${isReal ? 'by the docker CLI' : 'by the engine API'}, on
     ]);
   });
 
-  it('has nothing of it when Skep does the same', { timeout: 120_000 }, async () => {
+  it('has nothing of it when Skep does the same', async () => {
     const head = await auditHead(system.ask);
     const act = async (mutation: string, input: object): Promise<void> => {
       const name = `${mutation[0]?.toUpperCase()}${mutation.slice(1)}`;

@@ -13,10 +13,10 @@ const env = { SKEP_FAILPOINTS: 'command.beforeSend=sleep(100)' };
 
 beforeAll(async () => {
   system = await startSystem({ engines, hosts: 1, processes: 'server', env });
-}, 60_000);
+});
 afterAll(() => system?.stop());
 
-it('a change that follows another at once is still Skep’s own', { timeout: 120_000 }, async () => {
+it('a change that follows another at once is still Skep’s own', async () => {
   const cluster = await system.formSwarm();
   await at(system.members, 0).host.importImage?.();
   const perform = createPerform(system.server.url, system.server.adminKey);

@@ -11,7 +11,7 @@ import { type System, startSystem } from '../support/system.ts';
 const fields =
   'clusterId inSync differences { kind id name path declared actual changeable } steps { position key mutation permission kind name differences { path } } undeclared { kind id name }';
 
-describe(`planFleet, on ${enginesNote}`, { timeout: 120_000 }, () => {
+describe(`planFleet, on ${enginesNote}`, () => {
   let system: System;
   let perform: Perform;
   let cluster: string;

@@ -10,7 +10,7 @@ import { until } from '../support/until.ts';
 const file = (replicas: number): string =>
   `services: {web: {image: bb:1, entrypoint: ${JSON.stringify(obedient)}, environment: {TOKEN: $TOKEN}, deploy: {replicas: ${replicas}, update_config: {monitor: 10ms}}}}`;
 
-describe('stacks of a fleet document', { timeout: 90_000 }, () => {
+describe('stacks of a fleet document', () => {
   let system: System;
   let perform: Perform;
   let cluster: string;

@@ -82,9 +82,7 @@ describe(`event cursors, on ${enginesNote}`, () => {
         (change: Event['changes'][number]) => change.path === 'labels.finish' && change.new === value,
       );
 
-  it('lets each query go on as a subscription that leads to the final state', {
-    timeout: 120_000,
-  }, async () => {
+  it('lets each query go on as a subscription that leads to the final state', async () => {
     const start = await query();
     const reference = at(transports, 0).listen(system, nodeChanged, { after: start.cursor });
     const followers: { state: Map<string, Labels>; events: Event[]; stop(): void }[] = [];
@@ -117,7 +115,6 @@ describe(`event cursors, on ${enginesNote}`, () => {
 
   it.each(transports)(
     'tells a subscriber that is cut and resumes over $transport what it tells one that is not',
-    { timeout: 120_000 },
     async ({ transport, listen }) => {
       const { cursor } = await query();
       const steady = listen(system, nodeChanged, { after: cursor });

@@ -26,7 +26,7 @@ describe(`engines that break, on ${enginesNote}`, () => {
   });
   afterAll(() => system?.stop());
 
-  it('are told when the leader’s engine is killed and when it is back', { timeout: 180_000 }, async () => {
+  it('are told when the leader’s engine is killed and when it is back', async () => {
     const { eventCursor: after } = await system.ask('{ eventCursor }');
     const [ws, sse] = transports;
     if (!ws || !sse) throw new Error('no transports');

@@ -116,9 +116,7 @@ describe('subscribers of one document', () => {
     }
   });
 
-  it('go on from where they began or were held up, without a gap and once, however each reads', {
-    timeout: 120_000,
-  }, async () => {
+  it('go on from where they began or were held up, without a gap and once, however each reads', async () => {
     const began = await newest();
     const watched = await open();
     watched.subscribe('1', thin, { after: await now() });

@@ -89,9 +89,7 @@ describe(`objects of a swarm, on ${enginesNote}`, () => {
     }, `${name} runs`);
   };
 
-  it('are told and on record when somebody makes, scales and removes a service without Skep', {
-    timeout: 90_000,
-  }, async () => {
+  it('are told and on record when somebody makes, scales and removes a service without Skep', async () => {
     const head = await auditHead(system.ask);
     const id = await createService(manager, { name: 'byhand', container: { Env: ['TOKEN=open-sesame'] } });
     const added = await services.next(heard('ADDED', 'byhand'), 'it was made');
@@ -134,9 +132,7 @@ describe(`objects of a swarm, on ${enginesNote}`, () => {
     expect(JSON.stringify(await readAudit(system.ask))).not.toContain('sesame');
   });
 
-  it('are nobody else’s when Skep makes, changes, scales, rolls back and removes a service', {
-    timeout: 120_000,
-  }, async () => {
+  it('are nobody else’s when Skep makes, changes, scales, rolls back and removes a service', async () => {
     const head = await auditHead(system.ask);
     const made = await perform('createService', {
       cluster,
@@ -172,7 +168,7 @@ describe(`objects of a swarm, on ${enginesNote}`, () => {
     expect(await external(head)).toEqual([]);
   });
 
-  it('tell one’s own change from somebody else’s at the same time', { timeout: 90_000 }, async () => {
+  it('tell one’s own change from somebody else’s at the same time', async () => {
     await createService(manager, { name: 'both' });
     await services.next(heard('ADDED', 'both'), 'it was made');
     await settled('both');
@@ -195,7 +191,7 @@ describe(`objects of a swarm, on ${enginesNote}`, () => {
     await perform('removeService', { cluster, service: 'both' });
   });
 
-  it('tell that the managers rolled a service back, which nobody did', { timeout: 120_000 }, async () => {
+  it('tell that the managers rolled a service back, which nobody did', async () => {
     await perform('createService', {
       cluster,
       name: 'fragile',
@@ -217,7 +213,7 @@ describe(`objects of a swarm, on ${enginesNote}`, () => {
     await perform('removeService', { cluster, service: 'fragile' });
   });
 
-  it('are networks, secrets and configs too', { timeout: 90_000 }, async () => {
+  it('are networks, secrets and configs too', async () => {
     const head = await auditHead(system.ask);
     const data = Buffer.from('open-sesame').toString('base64');
     const [network, secret, config] = others;
@@ -263,9 +259,7 @@ describe(`objects of a swarm, on ${enginesNote}`, () => {
     expect(await external(later)).toEqual([]);
   });
 
-  it('say after a restart what was changed meanwhile, and nothing of what was there', {
-    timeout: 90_000,
-  }, async () => {
+  it('say after a restart what was changed meanwhile, and nothing of what was there', async () => {
     await createService(manager, { name: 'kept' });
     await services.next(heard('ADDED', 'kept'), 'it was made');
     await settled('kept');

@@ -95,9 +95,7 @@ describe('clean-up, on SIMULATED engines', () => {
     expect(advice).toMatchObject({ kind: 'NODE_LEFT', node: { id }, host: { id: member(2).hostId } });
   });
 
-  it('a machine that is gone counts after the time that is asked for, which a restart does not move', {
-    timeout: 60_000,
-  }, async () => {
+  it('a machine that is gone counts after the time that is asked for, which a restart does not move', async () => {
     const id = await idOf(member(3));
     await member(3).host.powerOff();
     await isDown(id);
@@ -128,9 +126,7 @@ describe('clean-up, on SIMULATED engines', () => {
     await until(async () => !(await cleanup(0)).some(({ node }) => node?.id === id), 'it is back', 30_000);
   });
 
-  it('what is advised can be done: nothing is left over but the orphan that comes back', {
-    timeout: 60_000,
-  }, async () => {
+  it('what is advised can be done: nothing is left over but the orphan that comes back', async () => {
     for (const { mutation, node } of await cleanup(0))
       expect(await perform(mutation, { cluster, nodes: [node.id] })).toMatchObject({ state: 'SUCCEEDED' });
     expect(await cleanup(0)).toEqual([]);

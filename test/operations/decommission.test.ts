@@ -91,9 +91,7 @@ describe('decommissionNodes, on SIMULATED engines', () => {
     expect(await listed(worker)).toBe(true);
   });
 
-  it('a worker with an agent is drained, leaves, is Down and is removed; its tasks were moved first', {
-    timeout: 60_000,
-  }, async () => {
+  it('a worker with an agent is drained, leaves, is Down and is removed; its tasks were moved first', async () => {
     const id = await idOf(member(4));
     await createService(manager, {
       name: 'web',
@@ -122,7 +120,7 @@ describe('decommissionNodes, on SIMULATED engines', () => {
     await removeServices(manager);
   });
 
-  it('a manager is demoted before it leaves', { timeout: 60_000 }, async () => {
+  it('a manager is demoted before it leaves', async () => {
     await join(member(4), 'MANAGER');
     const id = await idOf(member(4));
     const done = await perform('decommissionNodes', {
@@ -142,9 +140,7 @@ describe('decommissionNodes, on SIMULATED engines', () => {
     expect(await listed(id)).toBe(false);
   });
 
-  it('a Down manager is demoted and removed; drain and leave are skipped, with the reason', {
-    timeout: 60_000,
-  }, async () => {
+  it('a Down manager is demoted and removed; drain and leave are skipped, with the reason', async () => {
     const id = await join(member(4), 'MANAGER');
     await member(4).host.powerOff();
     await nodeState(id, 'down');
@@ -182,7 +178,6 @@ describe('decommissionNodes, on SIMULATED engines', () => {
 
   it.each(['WORKER', 'MANAGER'])(
     'a %s that the managers cannot reach, but its agent can: its host leaves, so that its containers end',
-    { timeout: 90_000 },
     async (role) => {
       const id = await join(member(4), role);
       await member(4).host.cut();
@@ -201,7 +196,7 @@ describe('decommissionNodes, on SIMULATED engines', () => {
     },
   );
 
-  it('removeNodes lets such a host leave too', { timeout: 60_000 }, async () => {
+  it('removeNodes lets such a host leave too', async () => {
     const id = await join(member(4));
     await member(4).host.cut();
     await nodeState(id, 'down');
@@ -214,9 +209,7 @@ describe('decommissionNodes, on SIMULATED engines', () => {
     await member(4).host.heal();
   });
 
-  it('a Ready node without an agent needs force, and its engine is not told', {
-    timeout: 60_000,
-  }, async () => {
+  it('a Ready node without an agent needs force, and its engine is not told', async () => {
     const id = await idOf(member(3));
     await member(3).agent.stop();
     const refused = await until(async () => {
@@ -240,7 +233,7 @@ describe('decommissionNodes, on SIMULATED engines', () => {
     await connected(system.ask);
   });
 
-  it('goes on after the server was killed in any of its steps', { timeout: 180_000 }, async () => {
+  it('goes on after the server was killed in any of its steps', async () => {
     for (const step of ['drain', 'demote', 'leave', 'await down', 'remove']) {
       await until(
         async () => {
@@ -273,9 +266,7 @@ describe('decommissionNodes, on SIMULATED engines', () => {
     expect(begunTwice(system.members)).toEqual([]);
   });
 
-  it('cancelled while it drains it gives the availability back, and does no more', {
-    timeout: 60_000,
-  }, async () => {
+  it('cancelled while it drains it gives the availability back, and does no more', async () => {
     const id = await join(member(4));
     await createService(manager, {
       name: 'web',
@@ -301,9 +292,7 @@ describe('decommissionNodes, on SIMULATED engines', () => {
     await removeServices(manager);
   });
 
-  it('at the drain’s deadline it does no more: the node stays a member, in drain', {
-    timeout: 60_000,
-  }, async () => {
+  it('at the drain’s deadline it does no more: the node stays a member, in drain', async () => {
     const id = await idOf(member(4));
     await createService(manager, {
       name: 'never',
@@ -325,7 +314,7 @@ describe('decommissionNodes, on SIMULATED engines', () => {
     await nodeState(id, 'ready');
   });
 
-  it('refuses a manager whose loss loses quorum, also by force', { timeout: 60_000 }, async () => {
+  it('refuses a manager whose loss loses quorum, also by force', async () => {
     const lost = await idOf(member(2));
     await member(2).host.powerOff();
     await nodeState(lost, 'down');
@@ -345,9 +334,7 @@ describe('decommissionNodes, on SIMULATED engines', () => {
     );
   });
 
-  it('cancelled later it stops before its next step, and says how the node stands', {
-    timeout: 60_000,
-  }, async () => {
+  it('cancelled later it stops before its next step, and says how the node stands', async () => {
     const id = await idOf(member(4));
     const { id: operation } = await begin(system.ask, 'decommissionNodes', { cluster, nodes: [id] });
     await until(

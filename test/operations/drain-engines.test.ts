@@ -35,7 +35,7 @@ describe(`a drain, on ${enginesNote}`, () => {
     await callDocker(host, 'POST', `/containers/${Id}/start`);
   };
 
-  it('moves what it said, pauses what it said, leaves what it said', { timeout: 120_000 }, async () => {
+  it('moves what it said, pauses what it said, leaves what it said', async () => {
     const manager = at(system.members, 0).host;
     const worker = (await engineOf(manager).nodes())[at(system.members, 1).host.hostname].ID;
     await createService(manager, { name: 'spread', replicas: 2 });

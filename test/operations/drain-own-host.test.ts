@@ -41,9 +41,7 @@ describe('the server’s own host, on SIMULATED engines', () => {
     for (const index of [0, 1]) expect(await guardsOf('drainNodes', index)).toEqual([]);
   });
 
-  it('is the one that is named, for every mutation that takes its tasks away', {
-    timeout: 60_000,
-  }, async () => {
+  it('is the one that is named, for every mutation that takes its tasks away', async () => {
     await restartAs(at(system.members, 1).host.hostname);
     expect(await guardsOf('drainNodes', 0)).toEqual([]);
     expect(await guardsOf('drainNodes', 1)).toEqual(['HOSTS_SKEP']);
@@ -59,7 +57,7 @@ describe('the server’s own host, on SIMULATED engines', () => {
     expect(await perform('drainNodes', meant)).toMatchObject({ state: 'SUCCEEDED' });
   });
 
-  it('is none where that is said', { timeout: 60_000 }, async () => {
+  it('is none where that is said', async () => {
     await restartAs('none');
     expect(await guardsOf('drainNodes', 1)).toEqual([]);
   });

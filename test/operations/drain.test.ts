@@ -257,9 +257,7 @@ describe('drainNodes, on SIMULATED engines', () => {
     expect(Object.values(await availabilities()).filter((now) => now === 'drain')).toHaveLength(1);
   });
 
-  it('goes on after the server was killed, and its deadline is counted from its record', {
-    timeout: 60_000,
-  }, async () => {
+  it('goes on after the server was killed, and its deadline is counted from its record', async () => {
     await createService(manager, { name: 'web', command: stubborn, template: onlyOn(at(ids, 1)) });
     await settled(at(ids, 1), 1);
     const drained = await begin(system.ask, 'drainNodes', { cluster, nodes: [at(ids, 1)] });
@@ -292,7 +290,7 @@ describe('drainNodes, on SIMULATED engines', () => {
     expect(new Date(endedAt).getTime() - new Date(startedAt).getTime()).toBeLessThan(speed * 4_000);
   });
 
-  it('a cancellation that a kill interrupts still restores', { timeout: 60_000 }, async () => {
+  it('a cancellation that a kill interrupts still restores', async () => {
     await createService(manager, { name: 'web', command: stubborn, template: onlyOn(at(ids, 1)) });
     await settled(at(ids, 1), 1);
     // No write is taken, so that the restoring is still to come when the server is killed.

@@ -198,7 +198,7 @@ describe(`membership (${enginesNote})`, () => {
     expect(refused.failure.message).toContain(`node ${old}`);
     expect(await ended(system.ask, open.id)).toMatchObject({ state: 'SUCCEEDED' });
     expect(await perform('removeNodes', { cluster, nodes: [old] })).toMatchObject({ state: 'SUCCEEDED' });
-  }, 120_000);
+  });
 
   it('nodes of two clusters are bad input, and nothing is on record', async () => {
     const other = await perform('initCluster', { host: fourth.hostId, name: 'other' });

@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { afterEach, beforeEach, expect, test } from 'vitest';
 import type { HandMadeAgent } from '../support/hand-made-agent.ts';
 import {
   adopt,
@@ -15,8 +15,6 @@ import {
 } from '../support/hand-made-swarm.ts';
 import { type SecureApp, startSecureApp } from '../support/secure-app.ts';
 import { until } from '../support/until.ts';
-
-vi.setConfig({ testTimeout: 60_000 });
 
 let folder: string;
 let server: SecureApp;

@@ -154,7 +154,7 @@ describe(`unlocking managers (${enginesNote})`, () => {
     expect(intent?.input).toMatchObject({ hosts: [member(2).hostId], unlockKey: '[redacted]' });
     expect(others.map(({ phase }) => phase)).toEqual(['OUTCOME']);
     await reachable(3);
-  }, 120_000);
+  });
 
   it('two of three locked: the quorum is lost at once, and advice and refusals name the command', async () => {
     const { UnlockKey } = await api(0).get('/swarm/unlockkey');
@@ -175,7 +175,7 @@ describe(`unlocking managers (${enginesNote})`, () => {
     });
     await until(async () => (await clusterIs()).state === 'HEALTHY', 'it is healthy again', 60_000);
     await reachable(3);
-  }, 180_000);
+  });
 
   it('with no manager unlocked the caller gives the key, and all come back together', async () => {
     const { UnlockKey } = await api(0).get('/swarm/unlockkey');

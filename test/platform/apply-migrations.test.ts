@@ -85,9 +85,7 @@ describe('applies', () => {
     expect(inFile(file, (db) => db.prepare('SELECT * FROM Bee').all())).toHaveLength(2);
   });
 
-  it('exactly as Prisma does: each takes the database of the other as its own', {
-    timeout: 30_000,
-  }, async () => {
+  it('exactly as Prisma does: each takes the database of the other as its own', async () => {
     const schema = readFileSync(
       fileURLToPath(new URL('../../prisma/schema.prisma', import.meta.url)),
       'utf8',
@@ -246,7 +244,7 @@ it('undoes those before one that fails too: the version of before goes on, and t
   expect(await applyMigrations(it)).toEqual({ applied: [], backup: null });
 });
 
-it('is whole or not there after a kill in the middle', { timeout: 60_000 }, async () => {
+it('is whole or not there after a kill in the middle', async () => {
   const template = firstOnly();
   await applyMigrations(template);
   // Too big for its cache, so that SQLite writes to the log before the commit: the kill leaves a part of it there.

@@ -13,7 +13,7 @@ const run = (program: string, env: NodeJS.ProcessEnv) =>
   });
 
 // Only there is such a file system.
-it.skipIf(process.platform !== 'linux')('a folder in /proc is refused', { timeout: 90_000 }, () => {
+it.skipIf(process.platform !== 'linux')('a folder in /proc is refused', () => {
   const server = run('server.cjs', { SKEP_DATA_DIR: '/proc/x/y', SKEP_PORT: '0' });
   expect(server).toMatchObject({ status: 2, signal: null });
   expect(server.stderr).toContain('cannot create the data folder /proc/x/y: set SKEP_DATA_DIR');

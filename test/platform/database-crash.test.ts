@@ -5,10 +5,12 @@ import { expect, it } from 'vitest';
 import { createDatabase } from '../../server/platform/database/database.ts';
 import { openSqlite } from '../../server/platform/database/open-sqlite.ts';
 import { postgresLacks } from '../support/database.ts';
+import { createRandom } from '../support/random.ts';
 import { bundle, startChild } from './child-process.ts';
 import { temporaryDatabase, temporaryFile } from './temporary-database.ts';
 
 const KILLS = 10;
+const random = createRandom();
 const writer = await bundle('write-until-killed.ts');
 
 const keysOf = (file: string): string[] => {
@@ -19,14 +21,14 @@ const keysOf = (file: string): string[] => {
   return keys;
 };
 
-it(`keeps every acknowledged write through ${KILLS} kills`, { timeout: 60_000 }, async () => {
+it(`keeps every acknowledged write through ${KILLS} kills`, async () => {
   const files = await Promise.all([temporaryFile(), temporaryFile()]);
   // One chain of kills per file, the next process starting on what the last one left.
   const chain = async (file: string) => {
     const acknowledged: string[] = [];
     for (let kill = 0; kill < KILLS / files.length; kill++) {
       const child = startChild(writer, [file, `run${kill}`]);
-      const enough = Math.floor(Math.random() * 30);
+      const enough = random.below(30);
       await child.until((lines) => lines[0] === 'open' && lines.length > enough);
       await child.kill();
       acknowledged.push(...child.lines.slice(1));
@@ -48,9 +50,6 @@ it(`keeps every acknowledged write through ${KILLS} kills`, { timeout: 60_000 },
 
 it.skipIf(postgresLacks('a file that another program can lock'))(
   'refuses a second process on the same file, and lets it in once the first was killed',
-  {
-    timeout: 30_000,
-  },
   async () => {
     const { db, file } = await temporaryDatabase();
     const second = startChild(writer, [file, 'second']);

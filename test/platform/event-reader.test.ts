@@ -12,9 +12,7 @@ const random = createRandom();
 console.log(`SKEP_TEST_SEED=${random.seed}`);
 const topics: readonly Topic[] = ['NODE', 'HOST', 'AUDIT'];
 
-it('from any cursor on, all of a topic, once and in order, as it was written', {
-  timeout: 60_000,
-}, async () => {
+it('from any cursor on, all of a topic, once and in order, as it was written', async () => {
   const { db } = await temporaryDatabase();
   const clock = createClock();
   const events = await createEvents({ db, clock, generation: 'g' });

@@ -91,7 +91,6 @@ describe.each([
 describe('failpoints, on SIMULATED engines', () => {
   it.skipIf(postgresLacks('a database that the server makes'))(
     'are all reached by a swarm that is formed and changed',
-    { timeout: 120_000 },
     async () => {
       expect(server.failpointNames.length + agent.failpointNames.length).toBeGreaterThan(25);
       const system = await startSystem({
@@ -108,8 +107,11 @@ describe('failpoints, on SIMULATED engines', () => {
         await begin(system.ask, 'updateNodeLabels', { cluster, nodes, set: [{ key: 'l', value: '1' }] });
         const perform = createPerform(system.server.url, system.server.adminKey);
         await perform('revealJoinToken', { cluster, role: 'WORKER', reason: 'test' });
-        // Agents are not back yet when the server starts again: that is told, to nobody who listens.
-        await perform('createWebhook', { name: 'w', url: 'http://127.0.0.1:9/', alarms: ['AGENT_SILENT'] });
+        await perform('createWebhook', {
+          name: 'w',
+          url: 'http://127.0.0.1:9/',
+          alarms: ['OPERATION_FAILED'],
+        });
         // An operation that fails is an alarm that comes of an event.
         for (const engine of system.machines.world?.engines() ?? [])
           engine.fault({ match: 'POST /nodes/*/update', times: 1, kind: 'status', status: 500 });

@@ -79,5 +79,8 @@ it('scrubs a private key that was cut off', () => {
 
 it('takes a long line in a moment', () => {
   const text = '-----BEGIN '.repeat(20_000) + 'SWMKEY-1-'.repeat(20_000) + 'skep_enr_a.'.repeat(20_000);
+  const before = process.cpuUsage();
   expect(scrub(text).length).toBeLessThan(text.length);
-}, 2_000);
+  // CPU time, because a busy machine adds to the elapsed time.
+  expect(process.cpuUsage(before).user / 1_000).toBeLessThan(2_000);
+});

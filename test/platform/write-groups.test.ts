@@ -172,9 +172,7 @@ itWatched('lets no query of one write into another of its group', async () => {
   expect(seen()).toEqual(['own']);
 });
 
-it('leaves a whole chain, and just what was acknowledged, of any writes and failures', {
-  timeout: 60_000,
-}, async () => {
+it('leaves a whole chain, and just what was acknowledged, of any writes and failures', async () => {
   const step = fc.record({
     records: fc.integer({ min: 0, max: 3 }),
     ending: fc.constantFrom('kept', 'kept', 'kept', 'thrown', 'broken'),

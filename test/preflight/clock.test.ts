@@ -33,4 +33,4 @@ it('preflight blocks, and a join is refused with the clock as the reason', async
     expect(refused.code).toBe(3);
     expect(`${refused.out}${refused.err}`).toContain(`the clock of host ${late} is 2.0 h behind`);
   }
-}, 60_000);
+});

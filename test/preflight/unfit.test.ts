@@ -62,7 +62,7 @@ it('an expired certificate: the list says so, a join says to leave, and leaving 
   expect(await skep(`swarm leave --host ${hostname}`)).toMatchObject({ code: 0 });
   expect(await skep(`swarm join --host ${hostname}`)).toMatchObject({ code: 0 });
   expect((await engineOf(member(1).host).get('/info')).Swarm.LocalNodeState).toBe('active');
-}, 120_000);
+});
 
 it('an engine with live-restore joins no swarm: preflight, init and join say so with the setting', async () => {
   const setting = 'live-restore';
@@ -133,7 +133,7 @@ it('a host that joins again is told what its previous node had, and gets it with
   expect(await alive()).toMatchObject({
     Spec: { Labels: { rack: '7', disk: 'nvme' }, Availability: 'pause' },
   });
-}, 90_000);
+});
 
 it('hosts in 10.0.0.0/24: preflight, init, join and a network with that subnet warn, with another pool', async () => {
   const { host, agent } = member(2);

@@ -23,4 +23,4 @@ it('names the missing managers before the state is QUORUM_LOST', async () => {
     what: '2 of 3 managers of test are missing',
     cause: expect.stringContaining('quorum is lost: 1 of 3 managers are up'),
   });
-}, 90_000);
+});

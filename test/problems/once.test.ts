@@ -19,7 +19,7 @@ beforeAll(async () => {
     agentEnv: ({ hostname }) => ({ SKEP_AGENT_DOCKER_SOCKET: doors.get(hostname)?.path }),
   });
   await system.formSwarm();
-}, 60_000);
+});
 afterAll(async () => {
   await system?.stop();
   for (const door of doors.values()) door.close();

@@ -8,7 +8,7 @@ import { skepOf } from '../support/skep.ts';
 import { type System, startSystem } from '../support/system.ts';
 import { until } from '../support/until.ts';
 
-describe(`what is wrong in a cluster (${enginesNote})`, { timeout: 120_000 }, () => {
+describe(`what is wrong in a cluster (${enginesNote})`, () => {
   let system: System;
   let perform: Perform;
   let cluster: string;

@@ -50,9 +50,7 @@ describe(`lists, on ${enginesNote}`, () => {
     }
   });
 
-  it('a list that cannot be read now says so, of each node and of the cluster, and never shrinks', {
-    timeout: 90_000,
-  }, async () => {
+  it('a list that cannot be read now says so, of each node and of the cluster, and never shrinks', async () => {
     const read = () =>
       system.ask('{ nodes { totalCount edges { node { stale } } } clusters { watcher { stale trouble } } }');
     await connected(system.ask);

@@ -38,9 +38,7 @@ describe('the record comes first, on SIMULATED engines (which tell what they hea
     set: [{ key: 'l', value }],
   });
 
-  it('no record, no act: the engine hears nothing, reads go on, and it works again by itself', {
-    timeout: 60_000,
-  }, async () => {
+  it('no record, no act: the engine hears nothing, reads go on, and it works again by itself', async () => {
     const input = await label('unrecorded');
     const heard = written().length;
     const recordAgain = await refuseRecords(system.dir);
@@ -60,9 +58,7 @@ describe('the record comes first, on SIMULATED engines (which tell what they hea
     expect(written().length).toBeGreaterThan(heard);
   });
 
-  it('an intent is on the disk before the engine hears of it, also when the server dies right then', {
-    timeout: 60_000,
-  }, async () => {
+  it('an intent is on the disk before the engine hears of it, also when the server dies right then', async () => {
     engine().fault({
       match: 'POST /nodes/*/update',
       times: 1,
@@ -84,9 +80,7 @@ describe('the record comes first, on SIMULATED engines (which tell what they hea
   });
 });
 
-it('no record, no secret: a token is not read while the database takes no record, on a SIMULATED engine', {
-  timeout: 60_000,
-}, async () => {
+it('no record, no secret: a token is not read while the database takes no record, on a SIMULATED engine', async () => {
   const system = await startSystem({
     processes: 'server',
     engines: { kind: 'simulated', version: '28.5', speed: 4 },

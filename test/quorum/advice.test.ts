@@ -70,14 +70,14 @@ it('an address that the host no longer has: the old one, the new one, and how to
   await adviceWith(`${host.hostname} runs`, 'port 2377');
   await host.heal();
   await isWell();
-}, 120_000);
+});
 
 it('a hung engine is to be restarted', async () => {
   await member(2).host.pause();
   await adviceWith(`the engine of ${member(2).host.hostname} does not answer`, 'restart');
   await member(2).host.resume();
   await isWell();
-}, 120_000);
+});
 
 it('one that left by force is to be removed, and can join again', async () => {
   const { host } = member(2);
@@ -88,16 +88,16 @@ it('one that left by force is to be removed, and can join again', async () => {
     `skep decommission ${id}`,
     `skep swarm join --host ${host.hostname} --role manager`,
   );
-}, 60_000);
+});
 
 it('without an agent the machine is looked at first', async () => {
   const { host, agent } = member(2);
   await agent.stop();
   await adviceWith(`${host.hostname} has no connected agent`, 'skep decommission');
-}, 60_000);
+});
 
 it('without a majority for good it says at once how to start over, and not to remove managers', async () => {
   for (const index of [1, 2]) await engineOf(member(index).host).post('/swarm/leave?force=true');
   const advice = await adviceWith('left the swarm', `recoverCluster on ${member(0).host.hostname}`);
   expect(advice).not.toContain('decommission');
-}, 120_000);
+});

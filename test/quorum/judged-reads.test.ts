@@ -65,7 +65,7 @@ it('two managers that name different leaders are NO_LEADER, and one that is sile
   expect(await agreed('a', ['b', 'a'])).toBe('agreed');
   expect(await agreed('a', ['b'])).toBe('NO_LEADER');
   expect(await agreed('nobody', ['nobody'])).toBe('NO_LEADER');
-}, 30_000);
+});
 
 it('a demotion some seconds ago is found behind a thousand other events, and waited for', async () => {
   const { db } = await temporaryDatabase();

@@ -60,9 +60,7 @@ describe(`dissolveCluster (${enginesNote})`, () => {
     expect(guarded.targets.map((target: any) => target.name)).not.toContain(name(4));
   });
 
-  it('lets the workers leave first and the managers by force, also when the server is killed meanwhile', {
-    timeout: 180_000,
-  }, async () => {
+  it('lets the workers leave first and the managers by force, also when the server is killed meanwhile', async () => {
     const { id } = await begin(system.ask, 'dissolveCluster', { cluster, ...input });
     await until(
       async () =>
@@ -91,7 +89,7 @@ describe(`dissolveCluster (${enginesNote})`, () => {
     expect(await faultsOfHistory(system.ask)).toEqual([]);
   });
 
-  it('leaves what had no agent ORPHANED, to leave by force', { timeout: 60_000 }, async () => {
+  it('leaves what had no agent ORPHANED, to leave by force', async () => {
     await at(system.members, 4).agent.start();
     await until(async () => {
       const { host: seen } = await system.ask(

@@ -48,7 +48,7 @@ describe(`leaving by force (${enginesNote})`, () => {
     await refused('FORCE_NEEDLESS', { hosts: [host(2)], force: true });
   });
 
-  it('frees a manager that was demoted and removed while it was dead', { timeout: 180_000 }, async () => {
+  it('frees a manager that was demoted and removed while it was dead', async () => {
     const id = (await api(0).nodes())[name(2)].ID;
     await at(system.members, 2).host.kill9();
     await until(
@@ -73,7 +73,7 @@ describe(`leaving by force (${enginesNote})`, () => {
     expect((await api(2).get('/info')).Swarm.LocalNodeState).toBe('inactive');
   });
 
-  it('leaves one manager that knows the state when the quorum is lost', { timeout: 180_000 }, async () => {
+  it('leaves one manager that knows the state when the quorum is lost', async () => {
     await at(system.members, 1).host.kill9();
     await clusterIs(system.ask, cluster, 'NO_LEADER', 120_000);
     await refused('NO_LEADER', { hosts: [host(0)], force: true });

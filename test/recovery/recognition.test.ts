@@ -36,7 +36,7 @@ describe(`recognition (${enginesNote})`, () => {
     await system?.stop();
   });
 
-  it('calls an election NO_LEADER and never QUORUM_LOST', { timeout: 120_000 }, async () => {
+  it('calls an election NO_LEADER and never QUORUM_LOST', async () => {
     await at(system.members, 0).host.kill9();
     // A manager waits for a leader, and may have elected one before it ever says that there is none.
     const after = await isIn('AT_RISK');
@@ -47,7 +47,7 @@ describe(`recognition (${enginesNote})`, () => {
     await isIn('HEALTHY');
   });
 
-  it('calls a lost quorum so, and says which engines must come back', { timeout: 180_000 }, async () => {
+  it('calls a lost quorum so, and says which engines must come back', async () => {
     const before = heard.received.length;
     await Promise.all([1, 2].map((member) => at(system.members, member).host.kill9()));
     const lost = await isIn('QUORUM_LOST', 120_000);
@@ -66,7 +66,7 @@ describe(`recognition (${enginesNote})`, () => {
     expect(order.indexOf('QUORUM_LOST')).toBeGreaterThan(order.lastIndexOf('NO_LEADER'));
   });
 
-  it('advises recoverCluster only when too few can be brought back', { timeout: 60_000 }, async () => {
+  it('advises recoverCluster only when too few can be brought back', async () => {
     await Promise.all([1, 2].map((member) => at(system.members, member).agent.stop()));
     await until(async () => {
       const { quorum } = await readCluster(system.ask, cluster);
@@ -78,14 +78,14 @@ describe(`recognition (${enginesNote})`, () => {
     await Promise.all([1, 2].map((member) => at(system.members, member).agent.start()));
   });
 
-  it('goes on by itself when one is back', { timeout: 120_000 }, async () => {
+  it('goes on by itself when one is back', async () => {
     await at(system.members, 1).host.start();
     const back = await isIn('AT_RISK');
     expect(back.quorum).toMatchObject({ managers: 3, needed: 2 });
     expect(back.watcher.stale).toBe(false);
   });
 
-  it('is UNREACHABLE when no agent of a manager is there to ask', { timeout: 60_000 }, async () => {
+  it('is UNREACHABLE when no agent of a manager is there to ask', async () => {
     await Promise.all(system.members.map(({ agent }) => agent.stop()));
     await isIn('UNREACHABLE');
     // The last of their connections may end a moment later.

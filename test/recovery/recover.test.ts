@@ -86,7 +86,7 @@ describe(`recoverCluster (${enginesNote})`, () => {
     expect(await admin.error('recoverCluster', input())).toMatchObject({ code: 'FORBIDDEN' });
   });
 
-  it('is refused while an election may be running', { timeout: 120_000 }, async () => {
+  it('is refused while an election may be running', async () => {
     await Promise.all([1, 2].map((member) => at(system.members, member).host.kill9()));
     // Before the engine that is left says so itself, which takes up to 26 seconds.
     await until(async () => {
@@ -106,9 +106,7 @@ describe(`recoverCluster (${enginesNote})`, () => {
     await at(locked, 1).host.kill9();
   });
 
-  it('is refused on a worker, on another name, and while a majority can be brought back', {
-    timeout: 120_000,
-  }, async () => {
+  it('is refused on a worker, on another name, and while a majority can be brought back', async () => {
     await clusterIs(system.ask, cluster, 'QUORUM_LOST', 120_000);
     await refused('NOT_MANAGER', { host: host(3) });
     await refused('NOT_CONFIRMED', { confirm: 'TEST' });
@@ -119,7 +117,7 @@ describe(`recoverCluster (${enginesNote})`, () => {
     expect(effects(system.members).filter(({ kind }) => kind === 'RecoverSwarm')).toEqual([]);
   });
 
-  it('is refused while autolock is on: the host would lose the swarm', { timeout: 120_000 }, async () => {
+  it('is refused while autolock is on: the host would lose the swarm', async () => {
     const { quorum } = await clusterIs(system.ask, lockedCluster, 'QUORUM_LOST', 120_000);
     const { failure } = await refused('AUTOLOCK_ON', {
       cluster: lockedCluster,
@@ -132,9 +130,7 @@ describe(`recoverCluster (${enginesNote})`, () => {
     expect(quorum.advice).not.toContain('recoverCluster');
   });
 
-  it('begins anew with the chosen manager, the id, the tokens, the CA and the labels', {
-    timeout: 150_000,
-  }, async () => {
+  it('begins anew with the chosen manager, the id, the tokens, the CA and the labels', async () => {
     const done = await perform('recoverCluster', {
       ...input(),
       override: ['MAJORITY_RECOVERABLE'],

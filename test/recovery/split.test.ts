@@ -53,7 +53,7 @@ describe(`a split cluster (${enginesNote})`, () => {
   });
   afterAll(() => system?.stop());
 
-  it('is not taken for one while a manager is merely cut off', { timeout: 120_000 }, async () => {
+  it('is not taken for one while a manager is merely cut off', async () => {
     await at(system.members, 0).host.cut();
     // The others have elected a leader, and the one that is cut off knows that it leads nobody.
     await until(
@@ -69,7 +69,7 @@ describe(`a split cluster (${enginesNote})`, () => {
     expect((await readCluster(system.ask, cluster)).state).not.toBe('SPLIT');
   });
 
-  it('is told when the one that was cut off is begun anew by hand', { timeout: 120_000 }, async () => {
+  it('is told when the one that was cut off is begun anew by hand', async () => {
     const forced = await api(0).post('/swarm/init', { ListenAddr: '0.0.0.0:2377', ForceNewCluster: true });
     expect(forced.status).toBe(200);
     const split = await clusterIs(system.ask, cluster, 'SPLIT');
@@ -77,7 +77,7 @@ describe(`a split cluster (${enginesNote})`, () => {
     expect(split.quorum.advice).toMatch(/Keep the two apart until all its hosts have left/);
   });
 
-  it('is sent no change, by no mutation', { timeout: 120_000 }, async () => {
+  it('is sent no change, by no mutation', async () => {
     const before = effects(system.members).length;
     const split = (mutation: string, input: Record<string, unknown>) =>
       expectRefusal(system, perform, [api(0), api(1)], { mutation, code: 'CLUSTER_SPLIT', input });
@@ -94,7 +94,7 @@ describe(`a split cluster (${enginesNote})`, () => {
     expect(effects(system.members)).toHaveLength(before);
   });
 
-  it('stays so after a restart of the server', { timeout: 60_000 }, async () => {
+  it('stays so after a restart of the server', async () => {
     await system.server.kill9();
     await system.server.start();
     expect((await readCluster(system.ask, cluster)).state).toBe('SPLIT');
@@ -104,7 +104,7 @@ describe(`a split cluster (${enginesNote})`, () => {
     }, 'the agents are back');
   });
 
-  it('is one again when the hosts of one side have left by force', { timeout: 180_000 }, async () => {
+  it('is one again when the hosts of one side have left by force', async () => {
     const both = { mutation: 'leaveSwarm', code: 'LAST_MANAGER' };
     await expectRefusal(system, perform, [], { ...both, input: { hosts: [host(0), host(1)], force: true } });
     // Before they meet: a manager begun anew puts the others out of their raft group.

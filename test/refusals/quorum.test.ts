@@ -117,5 +117,5 @@ describe(`quorum (${enginesNote})`, () => {
       const done = await refused(mutation, 'NO_LEADER', input);
       expect(done.failure.retryable).toBe(true);
     }
-  }, 150_000);
+  });
 });

@@ -10,7 +10,7 @@ import { type System, startSystem } from '../support/system.ts';
 
 const digest = `@sha256:${'ab'.repeat(32)}`;
 
-describe('registry credentials', { timeout: 60_000 }, () => {
+describe('registry credentials', () => {
   let system: System;
   let perform: Perform;
   let engine: EngineApi;

@@ -34,9 +34,7 @@ describe(`operations, on ${enginesNote}`, () => {
       .filter(({ ID }) => workers.includes(ID))
       .map(({ Spec }) => Spec.Role);
 
-  it('are the same for the same idempotency key, also after the server was killed', {
-    timeout: 90_000,
-  }, async () => {
+  it('are the same for the same idempotency key, also after the server was killed', async () => {
     const input = {
       cluster,
       nodes: workers,
@@ -62,9 +60,7 @@ describe(`operations, on ${enginesNote}`, () => {
     ]);
   });
 
-  it('are the same for an idempotency key that is asked again while it runs on after a kill', {
-    timeout: 120_000,
-  }, async () => {
+  it('are the same for an idempotency key that is asked again while it runs on after a kill', async () => {
     const input = { cluster, nodes: [at(workers, 0)], idempotencyKey: 'key 2', reason: 'test' };
     const { id } = await begin(system.ask, 'promoteNodes', input);
     await system.server.kill9();
@@ -79,9 +75,7 @@ describe(`operations, on ${enginesNote}`, () => {
     expect(back).toMatchObject({ state: 'SUCCEEDED' });
   });
 
-  it('can be cancelled: what runs is finished, what is not begun is left, what is queued never begins', {
-    timeout: 150_000,
-  }, async () => {
+  it('can be cancelled: what runs is finished, what is not begun is left, what is queued never begins', async () => {
     await connected(system.ask);
     // A frozen engine takes no new role, so the first promotion goes on for as long as the test wants.
     const frozen = await memberOf(at(workers, 0));
@@ -129,9 +123,7 @@ describe(`operations, on ${enginesNote}`, () => {
     await begin(system.ask, 'demoteNodes', { cluster, nodes: workers, waitSeconds: 90 });
   });
 
-  it('are ended by the next start when the server is asked to stop under load', {
-    timeout: 150_000,
-  }, async () => {
+  it('are ended by the next start when the server is asked to stop under load', async () => {
     await connected(system.ask);
     const answers: Record<string, any>[] = [];
     const broken: unknown[] = [];

@@ -16,7 +16,7 @@ type Kind = (typeof kinds)[number];
 const mutationOf = (verb: string, { one }: Kind): string =>
   `${verb}${one.charAt(0).toUpperCase()}${one.slice(1)}`;
 
-describe(`rotation, on ${enginesNote}`, { timeout: 180_000 }, () => {
+describe(`rotation, on ${enginesNote}`, () => {
   let system: System;
   let perform: Perform;
   let api: EngineApi;

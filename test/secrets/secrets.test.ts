@@ -28,7 +28,7 @@ const secretText = (about: string): string => {
   return text;
 };
 
-describe(`secrets and configs (${enginesNote})`, { timeout: 120_000 }, () => {
+describe(`secrets and configs (${enginesNote})`, () => {
   let system: System;
   let perform: Perform;
   let api: EngineApi;

@@ -82,26 +82,22 @@ describe.each(['20.10', 'newest'] as const)(`services in a swarm led by %s, on $
     },
   );
 
-  it.runIf(leads === '20.10')(
-    'only a newer manager is connected: nothing is read or written',
-    { timeout: 60_000 },
-    async () => {
-      await old.agent.stop();
-      await until(async () => {
-        const { host } = await system.ask('query($id: ID!) { host(id: $id) { status } }', { id: old.hostId });
-        return host.status === 'DISCONNECTED';
-      }, 'the agent is gone');
-      await expect(listed()).rejects.toThrow('NO_SUITABLE_MANAGER');
-      expect(await perform('createService', service('second'))).toMatchObject({
-        state: 'REFUSED',
-        failure: { code: 'NO_SUITABLE_MANAGER' },
-      });
-      expect(await perform('removeService', { cluster, service: 'first' })).toMatchObject({
-        state: 'REFUSED',
-        failure: { code: 'NO_SUITABLE_MANAGER' },
-      });
-      await old.agent.start();
-      await until(async () => (await listed().catch(() => null)) !== null, 'they are read again', 30_000);
-    },
-  );
+  it.runIf(leads === '20.10')('only a newer manager is connected: nothing is read or written', async () => {
+    await old.agent.stop();
+    await until(async () => {
+      const { host } = await system.ask('query($id: ID!) { host(id: $id) { status } }', { id: old.hostId });
+      return host.status === 'DISCONNECTED';
+    }, 'the agent is gone');
+    await expect(listed()).rejects.toThrow('NO_SUITABLE_MANAGER');
+    expect(await perform('createService', service('second'))).toMatchObject({
+      state: 'REFUSED',
+      failure: { code: 'NO_SUITABLE_MANAGER' },
+    });
+    expect(await perform('removeService', { cluster, service: 'first' })).toMatchObject({
+      state: 'REFUSED',
+      failure: { code: 'NO_SUITABLE_MANAGER' },
+    });
+    await old.agent.start();
+    await until(async () => (await listed().catch(() => null)) !== null, 'they are read again', 30_000);
+  });
 });

@@ -17,7 +17,7 @@ const stackOf = (constraint: string) => {
   return { stack: 'mended', resolveImage: 'NEVER', files: [{ name: 'stack.yml', content }] };
 };
 
-describe(`services that do not converge, on ${enginesNote}`, { timeout: 120_000 }, () => {
+describe(`services that do not converge, on ${enginesNote}`, () => {
   let system: System;
   let perform: Perform;
   let cluster: string;

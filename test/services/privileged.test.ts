@@ -83,9 +83,7 @@ describe(`services that reach into hosts, on ${enginesNote}`, () => {
     expect(await engineOf(at(system.members, 0).host).get('/services')).toEqual([]);
   });
 
-  it('who may gets it, and it is shown; who may not cannot give it another image', {
-    timeout: 60_000,
-  }, async () => {
+  it('who may gets it, and it is shown; who may not cannot give it another image', async () => {
     const made = await privileged('createService', { cluster, name: 'reaches', ...base, ...bind('/srv') });
     expect(made).toMatchObject({ state: 'SUCCEEDED' });
     const { service } = await system.ask(
@@ -105,9 +103,7 @@ describe(`services that reach into hosts, on ${enginesNote}`, () => {
     });
   });
 
-  it('nobody gives another image to what Docker’s CLI gave the engine’s socket', {
-    timeout: 60_000,
-  }, async () => {
+  it('nobody gives another image to what Docker’s CLI gave the engine’s socket', async () => {
     const mounts = [{ Type: 'bind', Source: '/var/run/docker.sock', Target: '/var/run/docker.sock' }];
     await createService(at(system.members, 0).host, {
       name: 'portal',
@@ -118,9 +114,7 @@ describe(`services that reach into hosts, on ${enginesNote}`, () => {
     expect(updated).toMatchObject({ state: 'FAILED', failure: { code: 'NOT_ALLOWED' } });
   });
 
-  it('an environment is on no disk of ours, and told to who may write services', {
-    timeout: 120_000,
-  }, async () => {
+  it('an environment is on no disk of ours, and told to who may write services', async () => {
     const value = 'correct-horse-battery';
     const made = await admin('createService', {
       cluster,

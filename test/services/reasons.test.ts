@@ -37,7 +37,7 @@ it('an update that waits for the port of its old task is freed with new tasks on
   expect(hintFor('RUNNING', 'PENDING')).toMatch(/ --update-order stop-first --force door$/);
 });
 
-describe('services that cannot run, on SIMULATED engines', { timeout: 60_000 }, () => {
+describe('services that cannot run, on SIMULATED engines', () => {
   let system: System;
   let perform: Perform;
   let cluster: string;

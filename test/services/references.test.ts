@@ -12,7 +12,7 @@ import { until } from '../support/until.ts';
 
 const isReal = engines.kind === 'real';
 
-describe(`what services name, on ${enginesNote}`, { timeout: 120_000 }, () => {
+describe(`what services name, on ${enginesNote}`, () => {
   let system: System;
   let perform: Perform;
   let cluster: string;

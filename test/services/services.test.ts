@@ -41,7 +41,7 @@ describe(`services, on ${enginesNote}`, () => {
       .map(({ nodeId }: any) => nodeId);
   const restartPolicy = { condition: 'ANY', delaySeconds: 0.1 };
 
-  it('are made, and shown as they were made', { timeout: 120_000 }, async () => {
+  it('are made, and shown as they were made', async () => {
     const made = await perform('createService', {
       cluster,
       name: 'web',
@@ -84,7 +84,7 @@ describe(`services, on ${enginesNote}`, () => {
     expect(services).toEqual({ totalCount: 1, edges: [{ node: { name: 'web' } }] });
   });
 
-  it('are scaled, several at once', { timeout: 120_000 }, async () => {
+  it('are scaled, several at once', async () => {
     const two = {
       cluster,
       name: 'two',
@@ -109,7 +109,7 @@ describe(`services, on ${enginesNote}`, () => {
     await until(async () => (await running('web')).length === 2, 'two are left');
   });
 
-  it('are updated, and all else stays', { timeout: 120_000 }, async () => {
+  it('are updated, and all else stays', async () => {
     const updated = await perform('updateService', {
       cluster,
       service: 'web',
@@ -129,9 +129,7 @@ describe(`services, on ${enginesNote}`, () => {
     expect(Spec.TaskTemplate.ContainerSpec.Labels).toEqual({ build: '2' });
   });
 
-  it('a failing rolling update rolls back by itself, and the operation says so', {
-    timeout: 120_000,
-  }, async () => {
+  it('a failing rolling update rolls back by itself, and the operation says so', async () => {
     const failed = await perform('updateService', {
       cluster,
       service: 'web',
@@ -144,7 +142,7 @@ describe(`services, on ${enginesNote}`, () => {
     expect(await running('web')).toHaveLength(2);
   });
 
-  it('are rolled back, unless the managers did it already', { timeout: 120_000 }, async () => {
+  it('are rolled back, unless the managers did it already', async () => {
     const args = { cluster, service: 'web' };
     expect(await perform('rollbackService', args)).toMatchObject({
       state: 'REFUSED',
@@ -170,9 +168,7 @@ describe(`services, on ${enginesNote}`, () => {
     }
   });
 
-  it('follow a label from node to node, and a label that is changed says what moves', {
-    timeout: 120_000,
-  }, async () => {
+  it('follow a label from node to node, and a label that is changed says what moves', async () => {
     const [one = '', two = ''] = await nodeIds();
     const label = (node: string, change: object) =>
       perform('updateNodeLabels', { cluster, nodes: [node], ...change });
@@ -197,7 +193,7 @@ describe(`services, on ${enginesNote}`, () => {
     await until(async () => (await running('picky')).join() === `${two},${two}`, 'both run there', 30_000);
   });
 
-  it('are moved by a drain, which ends when they run elsewhere', { timeout: 120_000 }, async () => {
+  it('are moved by a drain, which ends when they run elsewhere', async () => {
     const [one = '', two = ''] = await nodeIds();
     await until(async () => (await running('web')).includes(two), 'one of web runs there', 30_000);
     const drained = await perform('drainNodes', { cluster, nodes: [two], waitSeconds: 60 });
@@ -210,7 +206,7 @@ describe(`services, on ${enginesNote}`, () => {
     await perform('setNodeAvailability', { cluster, nodes: [two], availability: 'ACTIVE' });
   });
 
-  it('whose tasks cannot run say why at the deadline', { timeout: 120_000 }, async () => {
+  it('whose tasks cannot run say why at the deadline', async () => {
     const missing = {
       cluster,
       name: 'missing',
@@ -260,7 +256,7 @@ describe(`services, on ${enginesNote}`, () => {
     expect((await commands()) - before).toBeLessThan(20);
   });
 
-  it('are removed with their tasks', { timeout: 120_000 }, async () => {
+  it('are removed with their tasks', async () => {
     const both = await Promise.all(
       [1, 2].map(() => perform('removeService', { cluster, service: 'missing' })),
     );

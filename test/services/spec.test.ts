@@ -11,7 +11,7 @@ import { skepOf } from '../support/skep.ts';
 import { type System, startSystem } from '../support/system.ts';
 import { until } from '../support/until.ts';
 
-describe('the specification of a service, on SIMULATED engines 29.0', { timeout: 60_000 }, () => {
+describe('the specification of a service, on SIMULATED engines 29.0', () => {
   let system: System;
   let perform: Perform;
   let cluster: string;

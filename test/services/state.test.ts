@@ -110,7 +110,7 @@ describe(`the known state of services and tasks, on ${enginesNote}`, () => {
     expect(task).toMatchObject({ exitCode: 137, error: expect.stringMatching(/killed for lack of memory$/) });
   });
 
-  it('counts no task on a node that is down, though Docker does', { timeout: 120_000 }, async () => {
+  it('counts no task on a node that is down, though Docker does', async () => {
     const worker = at(system.members, 2).host;
     await createService(at(system.members, 0).host, { name: 'lost', template: onWorker });
     await runs('lost');
@@ -120,7 +120,7 @@ describe(`the known state of services and tasks, on ${enginesNote}`, () => {
     await runs('lost');
   });
 
-  it('follows through another manager, and says when there is none', { timeout: 120_000 }, async () => {
+  it('follows through another manager, and says when there is none', async () => {
     const [first, second] = [at(system.members, 0), at(system.members, 1)];
     await first.agent.stop();
     const label = async (Labels: object): Promise<void> => {

@@ -26,7 +26,7 @@ secrets: {key: {file: ./key.txt}}
 volumes: {data: }
 `;
 
-describe('a stack', { timeout: 90_000 }, () => {
+describe('a stack', () => {
   let system: System;
   let perform: Perform;
   let cluster: string;

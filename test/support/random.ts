@@ -10,8 +10,10 @@ export type Random = {
   pick<T>(of: readonly T[]): T;
 };
 
-/** @param seed default: SKEP_TEST_SEED, or the clock. */
-export const createRandom = (seed = Number(process.env.SKEP_TEST_SEED ?? Date.now() % 2 ** 31)): Random => {
+/** Fixed, so that each run of the tests makes the same choices. SKEP_TEST_SEED explores others. */
+export const testSeed: number = Number(process.env.SKEP_TEST_SEED ?? 17);
+
+export const createRandom = (seed = testSeed): Random => {
   let state = seed >>> 0;
   // mulberry32: https://gist.github.com/tommyettinger/46a874533244883189143505d203312c
   const next = (): number => {

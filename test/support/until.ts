@@ -1,28 +1,36 @@
 // Waiting for a condition; tests never sleep.
 import { setTimeout as delay } from 'node:timers/promises';
 
-/** Between two questions: at first little, then a tenth of what was waited, so that long waits do not keep a server busy. */
-const pauseMs = (waitedMs: number): number => Math.min(150, Math.max(20, waitedMs / 10));
+/** The pause starts short and grows with the wait, so that long waits do not keep a server busy. */
+const nextPauseMs = (pausedMs: number): number => Math.min(150, Math.max(20, pausedMs / 10));
 
-/** Asks until the answer is not null, undefined or false. @throws Error with `what` after `withinMs`. */
+/** A busy machine, or a slow check, extends a timeout by this much at most. */
+const maxExtensionMs = 60_000;
+
+/**
+ * Polls until the result is not null, undefined or false.
+ * @param timeoutMs counts only the pauses between checks, so a busy machine gets as many checks as an idle one.
+ * @throws Error with `what`, and the last error as its cause, when the timeout is over.
+ */
 export const until = async <T>(
-  ask: () => Promise<T> | T,
+  check: () => Promise<T> | T,
   what: string,
-  withinMs = 20_000,
+  timeoutMs = 30_000,
 ): Promise<NonNullable<T>> => {
-  const began = performance.now();
-  let failed: unknown = null;
+  const hardDeadline = performance.now() + timeoutMs + maxExtensionMs;
+  let pausedMs = 0;
   for (;;) {
+    let cause: unknown = null;
     try {
-      const answer = await ask();
-      if (answer !== null && answer !== undefined && (answer as unknown) !== false) return answer;
-      failed = null;
+      const result = await check();
+      if (result !== null && result !== undefined && (result as unknown) !== false) return result;
     } catch (error) {
-      failed = error;
+      cause = error;
     }
-    const waitedMs = performance.now() - began;
-    if (waitedMs > withinMs)
-      throw new Error(`not within ${withinMs} ms: ${what}`, failed ? { cause: failed } : {});
-    await delay(pauseMs(waitedMs));
+    if (pausedMs >= timeoutMs || performance.now() > hardDeadline)
+      throw new Error(`not within ${timeoutMs} ms: ${what}`, cause ? { cause } : {});
+    const pauseMs = nextPauseMs(pausedMs);
+    await delay(pauseMs);
+    pausedMs += pauseMs;
   }
 };

@@ -45,9 +45,7 @@ describe('what is kept of deliveries, on no engines', () => {
   const count = async (where: string): Promise<number> =>
     (await queryDatabase(system.dir, `SELECT "id" FROM "WebhookDelivery" WHERE ${where}`)).length;
 
-  it('30 days, of one webhook the newest 1,000, and all that is still to be sent', {
-    timeout: 60_000,
-  }, async () => {
+  it('30 days, of one webhook the newest 1,000, and all that is still to be sent', async () => {
     await system.server.stop();
     await add(3, 'a-old-', 'SUCCEEDED', Date.now() - 31 * day);
     await add(2, 'b-waits-', 'PENDING', Date.now() - 31 * day);
@@ -105,7 +103,7 @@ describe('what is kept of deliveries, on no engines', () => {
     expect(lines.join()).not.toContain('in-it');
   });
 
-  it('while 5,000 wait, further ones are given up at once', { timeout: 60_000 }, async () => {
+  it('while 5,000 wait, further ones are given up at once', async () => {
     await system.server.stop();
     await add(5_000, 'd-waits-', 'PENDING', Date.now());
     await system.server.start();

@@ -201,9 +201,7 @@ it('leaves an alarm of a later version as it is, and tells of the others', async
   expect(await db.read.alarmCondition.count({ where: { kind: later.kind } })).toBe(1);
 });
 
-it('writes what comes all at once in many transactions, and all of it once', {
-  timeout: 60_000,
-}, async () => {
+it('writes what comes all at once in many transactions, and all of it once', async () => {
   const { told, written, watch, goesDown } = await opened();
   onTestFinished(() => hosts.clear());
   const names = Array.from({ length: 300 }, (_, index) => `n${index}`);
