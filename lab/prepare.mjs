@@ -12,6 +12,7 @@ import {
 } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { hashFiles, readStamp } from './hash-files.mjs';
+import { unlinkTemporaryClone } from './prepare-git-install.mjs';
 import { withLock } from './prepare-lock.mjs';
 import { hasPackages, npm } from './prepare-packages.mjs';
 import {
@@ -69,6 +70,19 @@ const must = async (did, what) => {
   throw new Refusal(`${what} failed; the end of ${log}:\n${tail}`);
 };
 
+// No package needs its install scripts. The other flags override what `npm install --global git+…` or
+// NODE_ENV=production pass down through the environment: the build needs the development packages, in this folder.
+const ciFlags = [
+  '--ignore-scripts',
+  '--no-audit',
+  '--no-fund',
+  '--global=false',
+  '--location=project',
+  '--prefix=.',
+  '--include=dev',
+  '--include=optional',
+];
+
 const installPackages = () => {
   // npm would empty the folder that the link leads to, under whoever uses it.
   if (lstatSync('node_modules', { throwIfNoEntry: false })?.isSymbolicLink())
@@ -77,8 +91,7 @@ const installPackages = () => {
         'Run npm ci in the checkout that it belongs to, or remove the link.',
     );
   return step('installing packages by npm ci', 'ten seconds to a minute, once', () =>
-    // No package needs its install scripts.
-    must(run([...npm, 'ci', '--ignore-scripts', '--no-audit', '--no-fund']), 'npm ci'),
+    must(run([...npm, 'ci', ...ciFlags]), 'npm ci'),
   );
 };
 
@@ -117,6 +130,7 @@ const steps = [
 const prepare = async () => {
   checkNode();
   process.chdir(fileURLToPath(new URL('..', import.meta.url)));
+  unlinkTemporaryClone();
   if (steps.every(({ isDone }) => isDone())) return;
   mkdirSync('.lab', { recursive: true });
   await withLock('.lab/prepare.lock', say, async () => {
