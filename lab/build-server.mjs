@@ -5,6 +5,7 @@ import { bundleOptions } from './bundle-options.mjs';
 import { plansFingerprint } from './prepared-files.mjs';
 
 const packages = fileURLToPath(new URL('../node_modules', import.meta.url));
+const explainLoad = fileURLToPath(new URL('./explain-sqlite-load.mjs', import.meta.url));
 /** PostgreSQL's compiler is loaded only when the server uses PostgreSQL. */
 const postgresWasm = /query_compiler_fast_bg\.postgresql\.wasm-base64\.mjs$/;
 const compiler = /@prisma[\\/]client[\\/]runtime[\\/]query_compiler_fast_bg\.sqlite\.(mjs|wasm-base64\.mjs)$/;
@@ -57,7 +58,14 @@ export const besideBundle = {
     on.onLoad({ filter: /./, namespace: name }, () => ({
       contents: `import { fileURLToPath } from 'node:url';
         import load from '${name}';
-        export default () => load(fileURLToPath(new URL('.', import.meta.url)));`,
+        import { explainLoadError } from ${JSON.stringify(explainLoad)};
+        export default () => {
+          try {
+            return load(fileURLToPath(new URL('.', import.meta.url)));
+          } catch (error) {
+            throw explainLoadError(error);
+          }
+        };`,
       resolveDir: packages,
     }));
   },

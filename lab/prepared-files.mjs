@@ -41,6 +41,7 @@ const buildInputs = [
   'lab/warm-agent.cjs',
   'lab/warm-cli.cjs',
   'lab/build-server.mjs',
+  'lab/explain-sqlite-load.mjs',
   'lab/query-compiler.mjs',
   'lab/server-loader.cjs',
   'lab/warm-server.cjs',
