@@ -9,6 +9,7 @@ import { createEngine } from './engine/engine.ts';
 import { createEngineTrace } from './engine/engine-trace.ts';
 import { createLastRead } from './engine/last-read.ts';
 import { lockFolder } from './folder-lock.ts';
+import { createRecordStatus } from './link/connection-status.ts';
 import type { Dialled } from './link/dial.ts';
 import { openHeads } from './link/history-heads.ts';
 import { createWitness } from './link/history-witness.ts';
@@ -68,6 +69,7 @@ export async function startAgent({
       ...(config.allowsPrivileged ? ['services:privileged'] : []),
       ...(config.allowsEngine ? ['services:engine'] : []),
     ].sort(),
+    servers: config.servers.map(({ url }) => url),
     extraAddresses: config.extraAddresses,
     interfaces: config.interfaces,
     hostname: config.hostname,
@@ -127,6 +129,7 @@ export async function startAgent({
       session = next;
       for (const part of attachable) await part.attached(next);
     },
+    recordStatus: createRecordStatus({ folder: config.stateFolder, log }),
     onCommand: commands.receive,
     onHead: witness.receive,
     onChannel: channels.receive,

@@ -28,6 +28,8 @@ const settingsShape = z.object({
   SKEP_AGENT_SERVER: z.string({ error: 'is missing; set it to the server’s URL, wss://…/agent' }),
   /** `none`: a proxy terminates TLS, and the agent trusts its certificate. */
   SKEP_AGENT_BINDING: z._default(z.enum(['required', 'none']), 'required'),
+  /** PEM file with the CA of such a proxy, trusted in addition to the public ones. */
+  SKEP_AGENT_CA_FILE: z.optional(z.string()),
   /** Folder of the agent’s key and journal; one per agent. */
   SKEP_AGENT_STATE: z._default(z.string().check(z.minLength(1)), '/var/lib/skep-agent'),
   /** Socket of the Docker Engine. */
@@ -152,12 +154,29 @@ function readServers(settings: z.infer<typeof settingsShape>): readonly ServerAd
   const addresses = list(settings.SKEP_AGENT_SERVER);
   if (addresses.length === 0)
     throw new BadConfig('SKEP_AGENT_SERVER: set it to the server’s URL, wss://…/agent');
+  const ca = settings.SKEP_AGENT_CA_FILE ? readCa(settings.SKEP_AGENT_CA_FILE) : undefined;
   return addresses.map((text) => {
     const url = readServerUrl(text, settings.SKEP_AGENT_PLAINTEXT === 'yes');
     const isBound = url.startsWith('wss:') && settings.SKEP_AGENT_BINDING === 'required';
     // Without TLS there is nothing to bind to.
-    return { url, binding: isBound ? 'tls-exporter' : 'none' };
+    return { url, binding: isBound ? 'tls-exporter' : 'none', ca };
   });
+}
+
+function readCa(file: string): string[] {
+  let pem: string;
+  try {
+    pem = readFileSync(file, 'utf8');
+  } catch (error) {
+    throw new BadConfig(`SKEP_AGENT_CA_FILE: ${error instanceof Error ? error.message : String(error)}`);
+  }
+  // Node ignores anything else without an error.
+  if (!/-----BEGIN (?:TRUSTED )?CERTIFICATE-----/.test(pem))
+    throw new BadConfig(
+      `SKEP_AGENT_CA_FILE: ${file} has no PEM certificate. Convert a DER file with: openssl x509 -inform der -in ${file}`,
+    );
+  // The module is not imported, so that an agent without this setting starts without loading it.
+  return [...process.getBuiltinModule('node:tls').rootCertificates, pem];
 }
 
 function readServerUrl(text: string, isPlaintextFine: boolean): string {

@@ -15,6 +15,7 @@ const explained: Readonly<Record<keyof typeof flags, string>> = {
   'host-root': 'folder with the host’s proc and sys, for an agent in a container (default /)',
   plaintext: 'yes: allow ws:// to another machine, which exposes join tokens (default no)',
   binding: 'none: a proxy terminates TLS, and its certificate is trusted here (default required)',
+  'ca-file': 'PEM file with the CA of that proxy, if it is not a public one',
   'log-level': 'trace, debug, info, warn, error or fatal (default info)',
 };
 

@@ -58,6 +58,8 @@ export const report = z.object({
   bootId: text.check(z.maxLength(100)),
   /** Commands that this agent carries out, and `services:privileged`. */
   allow: z.array(text).check(z.maxLength(100)),
+  /** The server URLs that the agent tries. Agents of earlier versions leave it out. */
+  servers: z.optional(z.array(text)),
   addresses: z.array(address).check(z.maxLength(1_000)),
   /** Null while the engine does not answer, with the reason beside it. */
   engine: maybe(engine),

@@ -1,8 +1,8 @@
 // The server's configuration: environment variables, checked at start.
 import { resolve } from 'node:path';
 import * as z from 'zod';
-import { withAgentPath } from '../shared/agent-address.ts';
 import { type OidcConfig, oidcOf } from './access/oidc-config.ts';
+import { agentUrlList, findOwnAgentUrl } from './agent-urls.ts';
 import type { CertificateSource } from './api/certificate.ts';
 import { addressProblem } from './platform/database/postgres/addresses.ts';
 import { postAddress } from './platform/post-address.ts';
@@ -88,11 +88,8 @@ const environment = z.object({
   SKEP_EVENTS_KEPT: z.coerce.number().int().min(1_000).default(100_000),
   /** Days until history moves from the database to sealed files; unset: never. */
   SKEP_AUDIT_RETENTION_DAYS: z.coerce.number().int().min(1).optional(),
-  /** Address for agents, `wss://…/agent`; default: the address it listens on. */
-  SKEP_AGENT_URL: z
-    .url({ protocol: /^wss?$/, error: 'use an address such as wss://skep.example.org:4000/agent' })
-    .transform(withAgentPath)
-    .optional(),
+  /** Address for agents, `wss://…/agent`; default: the address it listens on. With two servers, list both, separated by a comma. A server’s own is the one with the host of `SKEP_CONSOLE_URL`, otherwise the first. */
+  SKEP_AGENT_URL: agentUrlList.optional(),
   /** Address of the console; default: the address it listens on. */
   SKEP_CONSOLE_URL: z
     .url({ protocol: /^https?$/, error: 'use an address such as https://skep.example.org:4000' })
@@ -182,7 +179,11 @@ type Named = {
     : Settings[Name];
 };
 
-export type Config = Omit<Named, 'tls' | 'metrics'> & {
+export type Config = Omit<Named, 'tls' | 'metrics' | 'agentUrl'> & {
+  /** This server's entry of `agentUrls`. */
+  agentUrl: string | null;
+  /** The addresses of all servers; empty if none is configured. */
+  agentUrls: readonly string[];
   tls: CertificateSource;
   oidc: OidcConfig | null;
   otlpUrl: string | null;
@@ -230,8 +231,12 @@ export const readConfig = (env: NodeJS.ProcessEnv): Config => {
   // The provider sends browsers back to this address, and knows it letter by letter.
   const isReachedElsewhere =
     data.SKEP_CONSOLE_URL === undefined && (data.SKEP_BEHIND_PROXY || !isLoopback(data.SKEP_HOST));
+  const named = namesOf(data);
+  const agentUrls = data.SKEP_AGENT_URL ?? [];
   return {
-    ...namesOf(data),
+    ...named,
+    agentUrl: findOwnAgentUrl(agentUrls, named),
+    agentUrls,
     dataDir: resolve(data.SKEP_DATA_DIR),
     socket: data.SKEP_SOCKET === undefined ? null : resolve(data.SKEP_SOCKET),
     oidc: oidcOf(data, { isReachedElsewhere }),

@@ -72,12 +72,14 @@ function isTls(socket: Socket | undefined): socket is TLSSocket {
  * Opens a connection and waits for the server's welcome. Rejects with ConnectionLost.
  *
  * @param onOpen - called when `hello` is about to be sent, in the same turn
+ * @param ca - see `ServerAddress`
  */
-export async function connect(url: string, hello: Hello, onOpen: () => void = () => {}) {
+export async function connect(url: string, hello: Hello, onOpen: () => void = () => {}, ca?: string[]) {
   const socket = new WebSocket(url, protocolName, {
     maxPayload: maximumMessageBytes,
     perMessageDeflate: false,
     handshakeTimeout: connectTimeoutMs,
+    ca,
     ...tlsOptions[hello.binding],
   });
   let underneath: Socket | undefined;

@@ -18,6 +18,8 @@ export interface Dialled {
 export interface ServerAddress {
   readonly url: string;
   readonly binding: Binding;
+  /** PEM certificates to trust instead of Node's, where the server's certificate is checked. */
+  readonly ca?: string[] | undefined;
 }
 
 /** The address, and what the server is told. */
@@ -27,14 +29,14 @@ export interface DialOptions extends ServerAddress {
 }
 
 /** Dials the server. Tells it nothing but the host's id and the agent's version. */
-export function dial({ url, binding, version, host }: DialOptions): Dialled {
+export function dial({ url, binding, ca, version, host }: DialOptions): Dialled {
   const nonce = randomBytes(32).toString('base64url');
   const hello = { ...(host === '' ? {} : { agent: host }), nonce, version, binding };
   let opened: () => void = () => {};
   const isOpen = new Promise<void>((resolve) => {
     opened = () => setImmediate(resolve);
   });
-  const connection = connect(url, hello, opened);
+  const connection = connect(url, hello, opened, ca);
   const isSettled = connection.then(
     () => {},
     () => {},

@@ -11,6 +11,7 @@ import type { Remembered } from '../commands/journal.ts';
 import { failpoint } from '../failpoints.ts';
 import type { Log } from '../log.ts';
 import { type Connection, ConnectionLost, ServerRefusal, type Told } from './connection.ts';
+import type { RecordStatus } from './connection-status.ts';
 import { type Dialled, dial, type ServerAddress } from './dial.ts';
 import type { Identity } from './identity.ts';
 import { termOf, UntrustedServer, verifyServer } from './trusted-server.ts';
@@ -72,6 +73,7 @@ export async function runLink({
   onHead,
   onChannel,
   onDetached,
+  recordStatus,
   log,
   signal,
   clock,
@@ -90,6 +92,7 @@ export async function runLink({
   /** @param size of the message, in characters */
   onChannel: (told: ChannelTold, size: number) => void;
   onDetached: () => void;
+  recordStatus: RecordStatus;
   log: Log;
   signal: AbortSignal;
   clock: Clock;
@@ -98,7 +101,7 @@ export async function runLink({
   let waiting = dialled;
   let next = 0;
 
-  const attach = async (connection: Connection, opening: Opening): Promise<never> => {
+  const attach = async (connection: Connection, opening: Opening, url: string): Promise<never> => {
     const { bootId, engineId } = await describe();
     const signature = identity.sign(agentProof(opening, { bootId, engineId }));
     const answer = await connection.ask('attach', { signature, bootId, engineId, head: newestHead() });
@@ -117,6 +120,7 @@ export async function runLink({
       else onChannel(told, size);
     });
     await connection.ask('listen', {});
+    recordStatus(url, { state: engineId === null ? 'no-engine' : 'connected' });
     return await over;
   };
 
@@ -167,7 +171,7 @@ export async function runLink({
       verifyServer(welcome, trusted, known);
       const term = termOf(welcome, membership?.term ?? 0, known);
       if (membership !== undefined && term !== (membership.term ?? 0)) identity.keep({ ...membership, term });
-      if (membership !== undefined) await attach(connection, known);
+      if (membership !== undefined) await attach(connection, known, server.url);
       else if (enrolment !== undefined) await enrol(connection, enrolment, welcome.publicKey);
     } finally {
       signal.removeEventListener('abort', close);
@@ -187,6 +191,7 @@ export async function runLink({
       failures += 1;
       const waitMs = waitAfter(error, failures, servers.length);
       const message = error instanceof Error ? error.message : String(error);
+      recordStatus(server.url, { state: 'failed', error: message });
       const text = { error: message, server: server.url, waitMs };
       if (isRefusal(error)) log.error(text, 'the server refuses this agent, or is not the trusted one');
       else log.warn(text, 'no connection to the server');

@@ -27,6 +27,7 @@ export function createObserve({
   engine,
   agentVersion,
   allow,
+  servers,
   extraAddresses,
   interfaces,
   hostname,
@@ -35,6 +36,7 @@ export function createObserve({
   engine: Engine;
   agentVersion: string;
   allow: readonly string[];
+  servers: readonly string[];
   extraAddresses: readonly Address[];
   interfaces: ReadonlySet<string> | null;
   hostname: string | undefined;
@@ -66,6 +68,7 @@ export function createObserve({
       agentVersion,
       bootId,
       allow,
+      servers,
       addresses: [...localAddresses(interfaces), ...extraAddresses],
     };
     try {

@@ -97,8 +97,8 @@ export const addHost = (setting: Setting, program: Command): void => {
         .option('--for <duration>', 'how long the line is valid, such as 8h (default 15m)', parseDuration)
         .addOption(
           repeated(
-            '--allow <right>',
-            'allow more on these hosts: services:privileged, services:engine, update',
+            '--allow <rights>',
+            'add to what these hosts allow: services, services:privileged, services:engine, exec, update',
           ),
         )
         .option('-o, --output <file>', 'write the line to a file that only you can read'),

@@ -2,10 +2,13 @@
 # The server writes its address and keys above this line (server/hosts/agents/install.ts).
 #
 # SKEP_ENROL             enrolment secret; not needed on a host that is enrolled
-# SKEP_ALLOW             what the agent may do (SKEP_AGENT_ALLOW)
+# SKEP_ALLOW_ADD         rights to add to what the agent may do (SKEP_AGENT_ALLOW)
+# SKEP_ALLOW             all that the agent may do; replaces what it may do now
 # SKEP_RUN               systemd, container, or foreground for a supervisor of your own; default: what the host has
 # SKEP_AGENT_STATE       folder of the agent; default /var/lib/skep-agent
 # SKEP_AGENT_SETTINGS    its settings; default /etc/skep/agent.env
+# SKEP_AGENT_CA_FILE     CA of a proxy in front of the server; default: what curl trusts
+# SKEP_AGENT_DOCKER_SOCKET, HTTPS_PROXY and NO_PROXY are saved in the settings too.
 
 say() { echo "skep: $*" >&2; }
 fail() {
@@ -17,6 +20,8 @@ fail() {
 download() {
   if [ -n "$tls_pin" ]; then
     curl -fsSk --pinnedpubkey "$tls_pin" "$@"
+  elif [ -n "${SKEP_AGENT_CA_FILE:-}" ]; then
+    curl -fsS --cacert "$SKEP_AGENT_CA_FILE" "$@"
   else
     curl -fsS "$@"
   fi
@@ -24,7 +29,9 @@ download() {
 
 # download_program NAME SHA256: into the agent's folder, checked
 download_program() {
-  download -o "$programs/$1.new" "$install_url/$1"
+  # The server answers 503 while many other hosts are downloading.
+  download --retry 120 --retry-delay 5 --retry-max-time 600 -o "$programs/$1.new" "$install_url/$1" ||
+    fail "Could not download $install_url/$1. Run the line again."
   [ "$(sha256sum "$programs/$1.new" | cut -d ' ' -f 1)" = "$2" ] ||
     fail "$install_url/$1 arrived damaged. Run the line again."
   chmod 755 "$programs/$1.new"
@@ -60,11 +67,80 @@ is_of_this_server() {
     process.exit(hash.digest("base64url") === process.argv[2] ? 0 : 1)' "$state/membership.json" "$identity_pin"
 }
 
+# get_setting NAME: prints its value without quotes, or nothing
+get_setting() {
+  [ ! -e "$settings" ] || sed -n "s/^[[:space:]]*$1=//p" "$settings" | tail -n 1 | tr -d "\"'\r"
+}
+
 # set_setting NAME VALUE
 set_setting() {
-  grep -v "^$1=" "$settings" > "$settings.new" || true
+  grep -v "^[[:space:]]*$1=" "$settings" > "$settings.new" || true
   printf '%s=%s\n' "$1" "$2" >> "$settings.new"
   mv -f "$settings.new" "$settings"
+}
+
+# list_without LIST OTHER: prints the items of the comma-separated LIST that OTHER lacks, each once
+list_without() {
+  rest=
+  for item in $(printf '%s' "$1" | tr , ' '); do
+    case ,$2,$rest, in
+      *,"$item",*) ;;
+      *) rest=${rest:+$rest,}$item ;;
+    esac
+  done
+  printf '%s' "$rest"
+}
+
+write_servers() {
+  others=
+  # Before the enrolment, the addresses in the file can be those of another installation.
+  if [ -e "$state/membership.json" ]; then
+    others=$(get_setting SKEP_AGENT_SERVER | tr ', ' '\n\n' | sed 's|^wss\{0,1\}://[^/]*$|&/agent|')
+    others=$(list_without "$others" "$agent_urls")
+  fi
+  [ -z "$others" ] || say "Keeping $others in SKEP_AGENT_SERVER. If no server is there any more, remove it from $settings."
+  set_setting SKEP_AGENT_SERVER "$agent_urls${others:+,$others}"
+}
+
+write_rights() {
+  current=$(get_setting SKEP_AGENT_ALLOW)
+  if [ -n "${SKEP_ALLOW:-}" ]; then
+    removed=$(list_without "$current" "$SKEP_ALLOW,${SKEP_ALLOW_ADD:-}")
+    [ -z "$removed" ] || say "SKEP_ALLOW removes $removed from what this host allows."
+    current=$SKEP_ALLOW
+  elif [ -z "${SKEP_ALLOW_ADD:-}" ]; then
+    return 0
+  fi
+  allow=$(list_without "${current:-default},${SKEP_ALLOW_ADD:-}" '')
+  set_setting SKEP_AGENT_ALLOW "$allow"
+  say "This host allows: $allow"
+}
+
+# Node does not read the host's trust store, so an agent that checks certificates is told what curl trusts.
+write_ca() {
+  case $binding:$agent_urls in
+    none:wss:*) ;;
+    *) return 0 ;;
+  esac
+  ca=${SKEP_AGENT_CA_FILE:-${CURL_CA_BUNDLE:-${SSL_CERT_FILE:-}}}
+  if [ -z "$ca" ]; then
+    [ -z "$(get_setting SKEP_AGENT_CA_FILE)" ] || return 0
+    ca=$(get_setting NODE_EXTRA_CA_CERTS)
+  fi
+  if [ -n "$ca" ]; then
+    [ -r "$ca" ] || fail "Cannot read the CA file $ca."
+    # The agent gets a copy, because its user may not be able to read the original.
+    cat "$ca" > "$state/ca.pem.new"
+    mv -f "$state/ca.pem.new" "$state/ca.pem"
+    set_setting SKEP_AGENT_CA_FILE "$state/ca.pem"
+    return 0
+  fi
+  for ca in /etc/ssl/certs/ca-certificates.crt /etc/pki/tls/certs/ca-bundle.crt /etc/ssl/ca-bundle.pem; do
+    if [ -s "$ca" ]; then
+      set_setting SKEP_AGENT_CA_FILE "$ca"
+      return 0
+    fi
+  done
 }
 
 write_settings() {
@@ -72,13 +148,29 @@ write_settings() {
   if [ ! -e "$settings" ]; then
     : > "$settings"
     # An enrolled host keeps what it allows.
-    [ -e "$state/membership.json" ] || allow=${allow:-default,services}
+    [ -e "$state/membership.json" ] || [ -n "${SKEP_ALLOW:-}" ] || set_setting SKEP_AGENT_ALLOW default,services
   fi
-  set_setting SKEP_AGENT_SERVER "$agent_url"
+  write_servers
   set_setting SKEP_AGENT_BINDING "$binding"
   set_setting SKEP_AGENT_STATE "$state"
-  [ -z "$allow" ] || set_setting SKEP_AGENT_ALLOW "$allow"
+  write_rights
+  write_ca
   [ -z "${SKEP_AGENT_DOCKER_SOCKET:-}" ] || set_setting SKEP_AGENT_DOCKER_SOCKET "$SKEP_AGENT_DOCKER_SOCKET"
+  # As in curl, the lower-case names win.
+  proxy=${https_proxy:-${HTTPS_PROXY:-}}
+  if [ -n "$proxy" ]; then
+    set_setting HTTPS_PROXY "$proxy"
+    set_setting NO_PROXY "${no_proxy:-${NO_PROXY:-}}"
+  fi
+}
+
+# Sets $socket.
+find_socket() {
+  socket=$(get_setting SKEP_AGENT_DOCKER_SOCKET)
+  socket=${socket:-/var/run/docker.sock}
+  socket=${socket#unix://}
+  [ -S "$socket" ] ||
+    fail "There is no Docker socket at $socket. Start Docker, or set SKEP_AGENT_DOCKER_SOCKET before 'sh', and run the line again."
 }
 
 # The enrolment secret is in a file of the agent's until it has used it.
@@ -92,32 +184,62 @@ write_secret() {
   chown -R "$(stat -L -c %u:%g "$state")" "$state/"
 }
 
-# wait_until_enrolled COMMAND: which prints the log of the agent that was just started
-wait_until_enrolled() {
+# wait_until_connected IS_RUNNING LOG: two commands; LOG prints the log of the agent that was just started
+wait_until_connected() {
   seconds=0
-  until [ -e "$state/membership.json" ]; do
-    reason=$($1 2>&1 | sed -n 's/.*"error":"\([^"]*\)".*/\1/p' | tail -n 1)
+  until grep -Eqs '^(connected|no-engine) ' "$status"; do
+    if ! $1; then
+      $2 2>&1 | tail -n 5 >&2
+      fail "The agent does not run. The end of its log is above; see all of it with: $2"
+    fi
+    # The first line is about the server that sent this script. Waiting does not help against these causes.
+    reason=$(sed -n '1s/^failed [^ ]* //p' "$status" 2> /dev/null || true)
     case $reason in
       *'enrolment secret is'*) fail "Not enrolled: $reason. Print a new line with 'skep host add'; for several hosts, add --hosts 5." ;;
+      *'unknown or revoked'*) fail "Not connected: $reason. To add this host again, uninstall its agent and run a new line." ;;
+      *quarantine*) fail "Not connected: $reason. 'skep host ls' says what to do." ;;
+      *certificate*) fail "Not connected: $reason. If the certificate is from your own CA, run the line again with SKEP_AGENT_CA_FILE=FILE before 'sh'." ;;
+      *'server response: 40'[045]* | *'server response: 426'* | *'server response: 200'*)
+        fail "Not connected: $reason. A proxy in front of the server must pass WebSockets on to /agent." ;;
     esac
-    [ "$seconds" -lt 60 ] || fail "The agent runs, but could not enrol${reason:+: $reason}. See its log: $1"
+    if [ "$seconds" -ge 60 ]; then
+      sed -n 's/^failed \([^ ]*\) /skep: \1: /p' "$status" >&2 2> /dev/null || true
+      fail "The agent runs, but did not connect within a minute. It keeps trying. See its log: $2"
+    fi
     sleep 1
     seconds=$((seconds + 1))
   done
   rm -f "$state/enrolment"
 }
 
+is_unit_running() {
+  case $(systemctl show --property SubState --value skep-agent) in
+    auto-restart* | failed | dead) return 1 ;;
+  esac
+}
+
 run_by_systemd() {
   [ "$state" = /var/lib/skep-agent ] || fail "With systemd the agent's folder is /var/lib/skep-agent."
-  group=$(stat -L -c %g "${SKEP_AGENT_DOCKER_SOCKET:-/var/run/docker.sock}")
-  printf '%s\n' "$unit" |
-    sed -e "s|^ExecStart=.*|ExecStart=/usr/bin/env $node $programs/agent.cjs|" \
-      -e "s|^SupplementaryGroups=.*|SupplementaryGroups=$group|" > /etc/systemd/system/skep-agent.service
+  group=$(stat -L -c %g "$socket")
+  {
+    printf '%s\n' "$unit" |
+      sed -e "s|^ExecStart=.*|ExecStart=/usr/bin/env $node $programs/agent.cjs|" \
+        -e "s|^EnvironmentFile=.*|EnvironmentFile=$settings|" \
+        -e "s|^SupplementaryGroups=.*|SupplementaryGroups=$group|"
+    if [ "$node" = "$programs/node" ]; then
+      printf '\n%s\n' '[Service]
+# Since version 257, systemd mounts the state folder of a dynamic user with noexec.
+ExecPaths=-/var/lib/private/skep-agent/bin'
+    fi
+  } > /etc/systemd/system/skep-agent.service
   chmod 644 /etc/systemd/system/skep-agent.service
   systemctl daemon-reload
   systemctl --quiet enable skep-agent
-  systemctl restart skep-agent
-  wait_until_enrolled "journalctl _SYSTEMD_INVOCATION_ID=$(systemctl show --property InvocationID --value skep-agent)"
+  systemctl stop skep-agent
+  rm -f "$status"
+  systemctl start skep-agent || fail "The agent does not run. See its log: journalctl --unit skep-agent"
+  wait_until_connected is_unit_running \
+    "journalctl --output cat _SYSTEMD_INVOCATION_ID=$(systemctl show --property InvocationID --value skep-agent)"
 }
 
 # An agent in a container of an earlier version: its identity and its settings move to this host's folders.
@@ -134,9 +256,14 @@ take_over_container() {
   fi
 }
 
+is_container_running() {
+  [ "$(docker inspect --format '{{.State.Status}} {{.RestartCount}}' skep-agent)" = 'running 0' ]
+}
+
 # The container has an empty image and uses this host's own programs: there is nothing to pull.
 run_in_container() {
   docker rm --force skep-agent > /dev/null 2>&1 || true
+  rm -f "$status"
   docker rmi skep-agent-host > /dev/null 2>&1 || true
   head -c 10240 /dev/zero | docker import - skep-agent-host > /dev/null
   set -- --volume "$state:$state" --volume "$(dirname "$settings"):$(dirname "$settings"):ro"
@@ -144,28 +271,52 @@ run_in_container() {
   for folder in /usr /lib /lib64 /lib/modules /sys/fs/cgroup; do
     [ ! -e "$folder" ] || set -- "$@" --volume "$folder:$folder:ro"
   done
-  socket=${SKEP_AGENT_DOCKER_SOCKET:-/var/run/docker.sock}
+  ca=$(get_setting SKEP_AGENT_CA_FILE)
+  case $ca in
+    "$state"/*) ;;
+    *) [ ! -f "$ca" ] || set -- "$@" --volume "$ca:$ca:ro" ;;
+  esac
   docker run --detach --name skep-agent --restart always --network host --cap-drop ALL \
     --volume "$socket:$socket" "$@" \
     skep-agent-host "$node" --env-file="$settings" "$programs/agent.cjs" > /dev/null
-  wait_until_enrolled "docker logs skep-agent"
+  wait_until_connected is_container_running "docker logs skep-agent"
+}
+
+# export_line NAME VALUE: prints it as shell code
+export_line() {
+  printf "export %s='%s'\n" "$1" "$(printf '%s' "$2" | sed "s/'/'\\\\''/g")"
+}
+
+# sudo clears the environment, and all users can read its arguments, so the settings go through standard input.
+run_as_root() {
+  command -v sudo > /dev/null || fail "Run the line as root."
+  script=$(download "$install_url") || fail "Could not download $install_url. Run the line again."
+  {
+    export_line SKEP_ENROL "$secret"
+    for name in SKEP_ALLOW SKEP_ALLOW_ADD SKEP_RUN SKEP_AGENT_STATE SKEP_AGENT_SETTINGS SKEP_AGENT_DOCKER_SOCKET \
+      SKEP_AGENT_CA_FILE CURL_CA_BUNDLE SSL_CERT_FILE HTTPS_PROXY https_proxy NO_PROXY no_proxy; do
+      if value=$(printenv "$name"); then export_line "$name" "$value"; fi
+    done
+    printf '%s\n' "$script"
+  } | sudo sh
 }
 
 main() {
-  set -eu
+  # -f: an IPv6 address in brackets is not a file pattern.
+  set -euf
   # Not exported from here on: no program that this starts gets it.
   secret=${SKEP_ENROL:-}
   unset SKEP_ENROL
-  allow=${SKEP_ALLOW:-}
   state=${SKEP_AGENT_STATE:-/var/lib/skep-agent}
   settings=${SKEP_AGENT_SETTINGS:-/etc/skep/agent.env}
   programs=$state/bin
+  # The agent writes it (agent/link/connection-status.ts).
+  status=$state/connection-status
   how=${SKEP_RUN:-container}
   if [ -z "${SKEP_RUN:-}" ] && [ -d /run/systemd/system ]; then how=systemd; fi
 
   if [ "$how" != foreground ] && [ "$(id -u)" != 0 ]; then
-    command -v sudo > /dev/null || fail "Run the line as root."
-    { printf "SKEP_ENROL='%s'\nSKEP_ALLOW='%s'\n" "$secret" "$allow" && download "$install_url"; } | sudo sh
+    run_as_root
     exit
   fi
 
@@ -184,13 +335,17 @@ main() {
   if [ "$how" = foreground ]; then
     SKEP_AGENT_ENROLMENT=$secret exec "$node" --env-file="$settings" "$programs/agent.cjs"
   fi
+  find_socket
   write_secret
   case $how in
     systemd) run_by_systemd ;;
     container) run_in_container ;;
     *) fail "SKEP_RUN is systemd, container or foreground." ;;
   esac
-  say "The agent runs on this host and is enrolled."
+  if grep -q '^no-engine ' "$status"; then
+    say "Warning: Docker does not answer the agent at $socket. Check that Docker runs, and that the socket's group may use it."
+  fi
+  say "The agent runs on this host and is connected to the server."
 }
 
 main

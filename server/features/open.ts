@@ -40,6 +40,7 @@ export const openFeatures = async ({
       maintenanceHooks: Parameters<typeof createHooks>[0]['addresses'];
       maintenanceHookSeconds: number;
       driftIntervalMs: number;
+      agentUrls: readonly string[];
     };
     swarm: Swarm;
     channels: Channels;
@@ -67,6 +68,7 @@ export const openFeatures = async ({
     ...trail,
     ...sources,
     shortMs: config.webhookGraceSeconds * 1_000,
+    agentUrls: config.agentUrls,
   });
   return {
     readLogs: createReadLogs({ ...swarm, hosts, channels, clock }),

@@ -53,8 +53,24 @@ export const findHostsOfOneCluster = (
   return { found, clusterId };
 };
 
-/** What hosts can be allowed when they are added, beside what a new one allows. */
-export const addedRights = ['services:privileged', 'services:engine', 'update'] as const;
+/** What the install line can add to the rights of a host. */
+export const addedRights = ['services', 'services:privileged', 'services:engine', 'exec', 'update'] as const;
+
+/** Each entry can be a comma-separated list, as SKEP_AGENT_ALLOW is. */
+const rightsInput = z
+  .array(z.string())
+  .transform((entries) => [
+    ...new Set(
+      entries.flatMap((entry) => entry.toLowerCase().split(/[,\s]+/)).filter((right) => right !== ''),
+    ),
+  ])
+  .pipe(
+    z.array(
+      z.enum(addedRights, {
+        error: `use ${addedRights.join(', ')}; set other rights with SKEP_AGENT_ALLOW in /etc/skep/agent.env on the host`,
+      }),
+    ),
+  );
 
 export const createEnrolmentAction = (enrolments: Enrolments) =>
   defineAction({
@@ -71,7 +87,7 @@ export const createEnrolmentAction = (enrolments: Enrolments) =>
           .max(7 * 24 * 60),
         enrolmentMinutes,
       ),
-      allow: optional(z.array(z.enum(addedRights)), []),
+      allow: optional(rightsInput, []),
     }),
     resolve: async (input) => {
       const id = newEnrolmentId();

@@ -11,19 +11,30 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
+import { freePort } from '../../lab/processes.ts';
 import { type SecureApp, startSecureApp } from '../support/secure-app.ts';
 import { until } from '../support/until.ts';
-import { type EngineDouble, startEngineDouble } from './engine-double.ts';
+import { type EngineDouble, inactiveInfo, startEngineDouble } from './engine-double.ts';
 
 let folder: string;
 let server: SecureApp;
 let engine: EngineDouble;
+/** This server, and one that would take over. */
+let serverUrls: string[];
+const ownEngines = new Map<string, EngineDouble>();
 const shells: ChildProcess[] = [];
 
 beforeAll(async () => {
   folder = mkdtempSync(join(tmpdir(), 'skep-install-'));
-  server = await startSecureApp(folder, { SKEP_TLS: 'self-signed', SKEP_LOG_LEVEL: 'debug' });
+  const port = await freePort();
+  serverUrls = [port, await freePort()].map((each) => `wss://127.0.0.1:${each}/agent`);
+  server = await startSecureApp(folder, {
+    SKEP_TLS: 'self-signed',
+    SKEP_LOG_LEVEL: 'debug',
+    SKEP_PORT: String(port),
+    SKEP_AGENT_URL: serverUrls.toReversed().join(),
+  });
   engine = await startEngineDouble(join(folder, 'engine.sock'));
 });
 
@@ -56,7 +67,7 @@ const paste = (line: string, host: string): { said(): string; ended: Promise<unk
       SKEP_RUN: 'foreground',
       SKEP_AGENT_STATE: join(folder, host),
       SKEP_AGENT_SETTINGS: join(folder, `${host}.env`),
-      SKEP_AGENT_DOCKER_SOCKET: engine.socketPath,
+      SKEP_AGENT_DOCKER_SOCKET: (ownEngines.get(host) ?? engine).socketPath,
       SKEP_AGENT_HOSTNAME: host,
     },
     detached: true,
@@ -161,4 +172,81 @@ test('an agent is updated by the server only where the host allows it, and is ba
   expect(supervised.said().match(/agent starts/g)).toHaveLength(2);
   const { operations } = await server.ask('{ operations(first: 1) { edges { node { action reason } } } }');
   expect(operations.edges[0].node).toEqual({ action: 'updateAgents', reason: 'a new release' });
+});
+
+/** Runs the line until the server has accepted the agent, then stops the agent. */
+const install = async (line: string, host: string): Promise<{ output: string; settings: string }> => {
+  const shell = paste(line, host);
+  await until(() => shell.said().includes('attached to the server'), 'the agent is connected', 30_000).catch(
+    (error) => Promise.reject(new Error(shell.said(), { cause: error })),
+  );
+  shell.stop();
+  await shell.ended;
+  return { output: shell.said(), settings: readFileSync(join(folder, `${host}.env`), 'utf8') };
+};
+
+/** Adds a host with an engine of its own, and leaves its agent stopped. @returns its settings */
+const addHost = async (host: string): Promise<string> => {
+  const own = await startEngineDouble(join(folder, `${host}.sock`));
+  own.answers['GET /info'] = { body: { ...inactiveInfo, ID: `ENGINE:${host}` } };
+  ownEngines.set(host, own);
+  onTestFinished(own.close);
+  return (await install(await add(), host)).settings;
+};
+
+const replaceSetting = (host: string, name: string, value: string): void => {
+  const path = join(folder, `${host}.env`);
+  writeFileSync(path, readFileSync(path, 'utf8').replace(new RegExp(`^${name}=.*`, 'm'), `${name}=${value}`));
+};
+
+test('the line sets the addresses of all servers, and keeps those that the operator added', async () => {
+  const [own, other] = serverUrls;
+  expect(await addHost('addresses')).toContain(`SKEP_AGENT_SERVER=${own},${other}\n`);
+  replaceSetting('addresses', 'SKEP_AGENT_SERVER', `"${own?.replace('/agent', '')}, wss://[::1]:1/agent"`);
+  const { output, settings } = await install(await add(), 'addresses');
+  expect(settings).toContain(`SKEP_AGENT_SERVER=${own},${other},wss://[::1]:1/agent\n`);
+  expect(output).toContain('Keeping wss://[::1]:1/agent in SKEP_AGENT_SERVER');
+});
+
+test('a host that lacks the address of a server is a problem until it has it', async () => {
+  const failoverProblems = async (): Promise<{ cause: string }[]> =>
+    (await server.ask('{ problems { kind cause } }')).problems.filter(
+      ({ kind }: { kind: string }) => kind === 'NO_FAILOVER',
+    );
+  await addHost('failover');
+  replaceSetting('failover', 'SKEP_AGENT_SERVER', serverUrls[0] ?? '');
+  const agent = paste(
+    `node --env-file='${folder}/failover.env' '${folder}/failover/bin/agent.cjs'`,
+    'failover',
+  );
+  const problem = await until(async () => (await failoverProblems())[0], 'the problem is listed');
+  expect(problem.cause).toContain(`lacks ${serverUrls[1]},`);
+  agent.stop();
+  await agent.ended;
+
+  const repaired = paste(await add(), 'failover');
+  await until(() => repaired.said().includes('attached to the server'), 'the agent is connected', 30_000);
+  await until(async () => (await failoverProblems()).length === 0, 'the problem has ended');
+  repaired.stop();
+  await repaired.ended;
+});
+
+test('allow adds to the rights of a host, and takes comma-separated lists', async () => {
+  await addHost('added');
+  replaceSetting('added', 'SKEP_AGENT_ALLOW', 'reads,update');
+  const { output, settings } = await install(
+    await add('allow: ["Exec, services:engine", "update"]'),
+    'added',
+  );
+  expect(settings).toContain('SKEP_AGENT_ALLOW=reads,update,exec,services:engine\n');
+  expect(output).toContain('This host allows: reads,update,exec,services:engine');
+  await expect(add('allow: ["update,root"]')).rejects.toThrow('use services, services:privileged,');
+});
+
+test('SKEP_ALLOW replaces the rights of a host, and says what it removes', async () => {
+  await addHost('replaced');
+  replaceSetting('replaced', 'SKEP_AGENT_ALLOW', 'default,update,exec');
+  const { output, settings } = await install(`export SKEP_ALLOW=default; ${await add()}`, 'replaced');
+  expect(settings).toContain('SKEP_AGENT_ALLOW=default\n');
+  expect(output).toContain('SKEP_ALLOW removes update,exec');
 });

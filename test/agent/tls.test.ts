@@ -124,6 +124,21 @@ test('an agent that asks for no binding is refused where there is TLS and no pro
   await expect(connectByHand(agentUrl(), key, { maxVersion: 'TLSv1.2' })).rejects.toThrow('closed 4403');
 });
 
+test('SKEP_AGENT_CA_FILE makes the agent trust a certificate that is not from a public CA', async () => {
+  await server.app.close();
+  server = await startSecureApp(
+    folder,
+    { SKEP_TLS: 'self-signed', SKEP_BEHIND_PROXY: 'yes' },
+    server.adminKey,
+  );
+  const settings = { SKEP_AGENT_BINDING: 'none', SKEP_AGENT_ENROLMENT: await server.enrolment() };
+  await expect(
+    start({ ...settings, SKEP_AGENT_CA_FILE: join(folder, 'data/server-key.pem') }),
+  ).rejects.toThrow('has no PEM certificate');
+  await start({ ...settings, SKEP_AGENT_CA_FILE: join(folder, 'data/tls-certificate.pem') });
+  await until(isAttached, 'the agent is attached');
+});
+
 test('behind a proxy that ends the TLS the agent has to be told, and then trusts by certificate', async () => {
   await server.app.close();
   const env = { SKEP_TLS: 'self-signed', SKEP_BEHIND_PROXY: 'yes' };

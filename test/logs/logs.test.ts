@@ -215,7 +215,9 @@ describe(`logs, on ${enginesNote}`, () => {
     ] as const)
       expect(await nosy(line)).toMatchObject({ code: 5, out: '', err: expect.stringContaining(permission) });
     expect(await skep('exec talk.1 sh')).toMatchObject({
-      err: expect.stringMatching(/does not allow running programs in tasks\n.*--allow default,.*exec/),
+      err: expect.stringMatching(
+        /does not allow running programs in tasks\n.*SKEP_AGENT_ALLOW=default,.*exec.* in \/etc\/skep\/agent\.env/,
+      ),
     });
   });
 });

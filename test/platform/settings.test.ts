@@ -8,6 +8,7 @@ it.each([
   ['SKEP_TLS', 'selfsigned', 'use no or self-signed'],
   ['SKEP_HOST', '', 'must not be empty'],
   ['SKEP_AGENT_URL', 'https://10.0.0.1:4000', 'use an address such as wss://'],
+  ['SKEP_AGENT_URL', 'wss://a:4000/agent,b:4000', 'use an address such as wss://'],
   ['SKEP_CONSOLE_URL', '10.0.0.1:4000', 'use an address such as https://'],
 ])('%s=%s: %s', (name, value, told) => {
   expect(() => readConfig({ [name]: value })).toThrow(`${name}: ${told}`);
@@ -17,6 +18,15 @@ it('the path of the address for agents can be left out', () => {
   const agentUrl = (url: string) => readConfig({ SKEP_AGENT_URL: url }).agentUrl;
   expect(agentUrl('wss://10.0.0.1:4000')).toBe('wss://10.0.0.1:4000/agent');
   expect(agentUrl('wss://10.0.0.1/skep/agent')).toBe('wss://10.0.0.1/skep/agent');
+});
+
+it('two servers can share one list of addresses, and each finds its own', () => {
+  const urls = ['wss://a.example:4000/agent', 'wss://b.example:4000/agent'];
+  const read = (env: Record<string, string>) =>
+    readConfig({ SKEP_AGENT_URL: 'wss://A.example:4000, wss://b.example:4000/agent', ...env });
+  expect(read({})).toMatchObject({ agentUrl: urls[0], agentUrls: urls });
+  expect(read({ SKEP_CONSOLE_URL: 'https://b.example:4000' }).agentUrl).toBe(urls[1]);
+  expect(read({ SKEP_HOST: 'b.example', SKEP_TLS: 'self-signed' }).agentUrl).toBe(urls[1]);
 });
 
 it('a mistyped name is not ignored without a word, and settings of other programs are left alone', () => {

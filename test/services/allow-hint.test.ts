@@ -35,6 +35,13 @@ test('what the line for a host can allow is done by pasting it', () => {
   );
 });
 
+test('other rights are set in the settings file of the agent', () => {
+  const hosts = [{ name: 'a', report: { allow: allowedBy('default,update') } }];
+  expect(allowHint(hosts as never, ['CreateService'])).toBe(
+    'set SKEP_AGENT_ALLOW=default,services,update in /etc/skep/agent.env on a, and restart its agent',
+  );
+});
+
 test('a restricted agent does not gain rights by an update', () => {
   expect(allowedBy('reads')).toEqual(['ReadCluster', 'ReadContainers', 'ReadTasks', 'ReadWorkload']);
   expect(allowedBy('default')).toContain('ReadServices');

@@ -61,10 +61,12 @@ export const startBareServer = async ({
   netns,
   address,
   dataDir,
+  env,
 }: {
   netns: string;
   address: string;
   dataDir: string;
+  env?: NodeJS.ProcessEnv;
 }): Promise<BareServer> => {
   mkdirSync(dataDir, { recursive: true });
   const program = fileURLToPath(new URL('../../dist/server.cjs', import.meta.url));
@@ -76,6 +78,7 @@ export const startBareServer = async ({
       SKEP_HOST: '0.0.0.0',
       SKEP_TLS: 'self-signed',
       SKEP_AGENT_URL: `wss://${address}:4000/agent`,
+      ...env,
     },
   });
   const ended = once(server, 'exit');

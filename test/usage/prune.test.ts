@@ -139,7 +139,7 @@ describe('host prune, on simulated engines', () => {
     expect(await refused({ hosts: ['nosuch'] })).toMatchObject({ code: 'NOT_FOUND' });
     expect(await refused({ hosts: [hostId(2)] })).toMatchObject({
       code: 'NOT_ALLOWED',
-      hint: expect.stringContaining('--allow reads,membership,disk'),
+      hint: expect.stringContaining('SKEP_AGENT_ALLOW=reads,membership,disk in /etc/skep/agent.env'),
     });
     await at(system.members, 1).agent.stop();
     await until(

@@ -12,6 +12,7 @@ import type { Declarations } from '../fleet/declarations.ts';
 import type { Usage } from '../usage/usage.ts';
 import { factsOfCluster } from './of-clusters.ts';
 import { factsOfContainers } from './of-containers.ts';
+import { failoverFacts } from './of-failover.ts';
 import { factsOfHost, factsOfNode } from './of-hosts.ts';
 import { factsOfServer } from './of-server.ts';
 import { factsOfServices } from './of-services.ts';
@@ -59,11 +60,13 @@ export const createProblems = async ({
   clock,
   log,
   shortMs,
+  agentUrls,
   ...sources
 }: ProblemSources &
   Platform & {
     /** How long a lost connection is no problem. */
     shortMs: number;
+    agentUrls: readonly string[];
   }) => {
   const { clusters, hosts, state, whyTask, usage, declarations, rejectedAgents } = sources;
   /** Agents can connect from then on. */
@@ -103,7 +106,7 @@ export const createProblems = async ({
         clockAheadMs: usage.clockAheadMs(host.id),
         unreadableDisk: usage.unreadableDiskOf(host.id),
       };
-      facts.push(...factsOfHost(host, told, shortMs));
+      facts.push(...factsOfHost(host, told, shortMs), ...failoverFacts(host, agentUrls));
       facts.push(...factsOfContainers(host, usage.tasksOn(host.id), tasksOf, shortMs));
     }
     return facts;
@@ -111,6 +114,8 @@ export const createProblems = async ({
 
   /** Whether it cannot be told whether an earlier problem is over: nobody has looked since the server started, or can. */
   const isUnknown = ({ kind, clusterId, subject }: Problem, now: Date): boolean => {
+    // This one follows from the stored report.
+    if (kind === 'NO_FAILOVER') return false;
     // Agents come back one after the other, and only then tell of their engines and disks.
     if (kind === 'TASK_PAUSED' || kind === 'TASK_LEFT_RUNNING')
       return now.getTime() - startedAt.getTime() < settleMs;

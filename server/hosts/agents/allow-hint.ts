@@ -1,4 +1,4 @@
-// What to type so that an agent carries out more than it does: the whole value of its --allow, which replaces the old one.
+// What to type so that an agent carries out more than it does: the whole value of SKEP_AGENT_ALLOW, which replaces the old one.
 import { engineControl, groups, offByDefault, privileged, readingServices } from '../../../protocol/allow.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { Host } from '../host.ts';
@@ -38,18 +38,18 @@ export const allowValue = (allow: readonly string[], lacking: readonly string[])
 /** @param hosts with the agents that lack it. */
 export const allowHint = (hosts: readonly Host[], lacking: readonly string[]): string => {
   const [host] = hosts;
-  if (host === undefined) return 'check the --allow setting of the agents';
+  if (host === undefined) return 'check SKEP_AGENT_ALLOW in /etc/skep/agent.env on the hosts';
   const value = allowValue(host.report?.allow ?? [], lacking);
   // What the line for a host can set.
   const [, right] = /^default,(services:\w+)$/.exec(value) ?? [];
   return right === undefined
-    ? `start the agent of ${host.name} with --allow ${value}`
+    ? `set SKEP_AGENT_ALLOW=${value} in /etc/skep/agent.env on ${host.name}, and restart its agent`
     : `run skep host add --hosts ${hosts.length} --allow ${right}, and paste its line on ${hosts.map(({ name }) => name).join(', ')}`;
 };
 
 /**
  * That an agent does not do something.
- * @param isOlder it was built before there were channels, and does not know the words for --allow either
+ * @param isOlder it was built before there were channels, and does not know the words for SKEP_AGENT_ALLOW either
  */
 export const notAllowed = (
   host: Host,

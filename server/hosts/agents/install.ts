@@ -13,7 +13,7 @@ export type AgentInstall = ReturnType<typeof createAgentInstall>;
 const runningNode = '/proc/self/exe';
 /** By `process.arch`, as `uname -m` has them. */
 const machines: Partial<Record<string, string>> = { x64: 'x86_64', arm64: 'aarch64' };
-/** Downloads of Node at a time: it has 100 MB, and whoever reaches the server may ask. curl tries again. */
+/** Downloads of Node at a time: it has 100 MB, and whoever reaches the server may ask. The script retries. */
 const mostNodes = 20;
 /** A reader that takes nothing for so long is left. */
 const idleMs = 60_000;
@@ -45,17 +45,20 @@ const pinOf = (cert: string): string => {
 
 /**
  * @param agentUrl what agents dial; the downloads are below it.
+ * @param agentUrls the addresses of all servers, if they are configured.
  * @param shown the certificate that the server shows; null: none.
  * @param behindProxy a proxy shows another one, which curl has to check, and agents cannot bind their proof to it.
  */
 export const createAgentInstall = ({
   agentUrl,
+  agentUrls,
   shown,
   identity,
   behindProxy,
   log,
 }: {
   agentUrl: () => string;
+  agentUrls: readonly string[];
   shown: () => { cert: string } | null;
   identity: ServerIdentity;
   behindProxy: boolean;
@@ -82,7 +85,8 @@ export const createAgentInstall = ({
   const script = async (): Promise<string> => {
     node ??= hashOfNode();
     const settings = {
-      agent_url: agentUrl(),
+      // This server comes first: it is the active one, and the script expects its result in the first line.
+      agent_urls: [...new Set([agentUrl(), ...agentUrls])].join(),
       install_url: installUrl(),
       tls_pin: tlsPin() ?? '',
       identity_pin: identity.pin,
@@ -124,11 +128,11 @@ export const createAgentInstall = ({
     });
 
   return {
-    /** The line to run on a host. @param allow rights beyond those of a new host. */
+    /** The line to run on a host. @param allow rights to add to those that the host has. */
     line: (secret: string, allow: readonly string[]): string => {
       const pin = tlsPin();
       const curl = pin === null ? 'curl -fsS' : `curl -fsSk --pinnedpubkey ${pin}`;
-      const allowed = allow.length === 0 ? '' : `SKEP_ALLOW=${['default', 'services', ...allow].join()} `;
+      const allowed = allow.length === 0 ? '' : `SKEP_ALLOW_ADD=${allow.join()} `;
       return `${curl} ${installUrl()} | ${allowed}SKEP_ENROL=${secret} sh`;
     },
     /** SHA-256 of the agent that is installed, in hex. */

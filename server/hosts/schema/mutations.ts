@@ -13,7 +13,7 @@ payloadMutation<{ id: string; secret: string; allow: string[] }>('createEnrolmen
     hosts: t.int({ description: 'How many hosts can use the secret: at most 1000. Default 1.' }),
     minutes: t.int({ description: 'How long the secret is valid: at most a week. Default 15.' }),
     allow: t.stringList({
-      description: `What \`installCommand\` allows on the hosts in addition to the default: ${addedRights.join(', ')}.`,
+      description: `What \`installCommand\` adds to what the hosts allow: ${addedRights.join(', ')}.`,
     }),
   }),
   payload: (t) => ({

@@ -63,7 +63,7 @@ export const whyNotPrivileged = (parts: Given, of: readonly string[], may: Right
     return new Failure(
       'FORBIDDEN',
       `mount of ${controlling}, which controls the engine: requires the permission service:engine, and managers whose agents allow services:engine`,
-      'no role includes it; an admin must add it to your key, and start the agents with --allow default,services:engine',
+      'no role includes it; an admin must add it to your key, and paste the line of skep host add --allow services:engine on the managers',
     );
   if (of.length === 0 || may.mayPrivileged) return null;
   return new Failure(

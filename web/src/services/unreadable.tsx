@@ -8,8 +8,8 @@ export const Unreadable = ({ errors, onRetry }: { errors: readonly ApiError[]; o
   return (
     <Empty title="No agent on a manager allows services">
       <p>
-        Start the agent on a manager, or better on every manager, with <code>--allow default,services</code>,
-        or set this environment variable:
+        Set this in <code>/etc/skep/agent.env</code> on a manager, or better on every manager, and restart the
+        agent:
       </p>
       <Paste label="setting" text="SKEP_AGENT_ALLOW=default,services" />
       {errors.map(({ message }) => (

@@ -1,0 +1,31 @@
+// Hosts whose agents would not find the other server after a takeover.
+import { clusterOf, type Host } from '../../hosts/host.ts';
+import { nextStep } from '../../operations/next-step.ts';
+import type { Fact } from './problem.ts';
+
+/** @param agentUrls the addresses of all servers (SKEP_AGENT_URL). */
+export const failoverFacts = (host: Host, agentUrls: readonly string[]): Fact[] => {
+  const { id, name, status, report } = host;
+  // Agents of earlier versions do not report their addresses.
+  const known = report?.servers;
+  // A disconnected host stays listed, because this can be the cause.
+  if (agentUrls.length < 2 || status === 'REVOKED' || known === undefined) return [];
+  const missing = agentUrls.filter((url) => !known.includes(url));
+  if (missing.length === 0) return [];
+  return [
+    {
+      kind: 'NO_FAILOVER',
+      severity: 'WARNING',
+      clusterId: clusterOf(host),
+      subject: { kind: 'HOST', id, name },
+      what: `the agent of ${name} does not know all servers`,
+      since: null,
+      cause: `its SKEP_AGENT_SERVER lacks ${missing.join(' and ')}, so it may stay disconnected after a takeover`,
+      next: nextStep(
+        `Add that in /etc/skep/agent.env on ${name} and restart the agent, or paste a new line there`,
+        'skep host add',
+      ),
+      graceMs: 0,
+    },
+  ];
+};
