@@ -184,7 +184,7 @@ write_secret() {
   chown -R "$(stat -L -c %u:%g "$state")" "$state/"
 }
 
-# wait_until_connected IS_RUNNING LOG: two commands; LOG prints the log of the agent that was just started
+# wait_until_connected IS_RUNNING LOG: two commands; LOG prints the agent's log
 wait_until_connected() {
   seconds=0
   until grep -Eqs '^(connected|no-engine) ' "$status"; do
@@ -214,7 +214,11 @@ wait_until_connected() {
 
 is_unit_running() {
   case $(systemctl show --property SubState --value skep-agent) in
-    auto-restart* | failed | dead) return 1 ;;
+    auto-restart* | failed | dead)
+      # The last lines may still be on their way into the journal.
+      journalctl --sync 2> /dev/null
+      return 1
+      ;;
   esac
 }
 
@@ -238,8 +242,7 @@ ExecPaths=-/var/lib/private/skep-agent/bin'
   systemctl stop skep-agent
   rm -f "$status"
   systemctl start skep-agent || fail "The agent does not run. See its log: journalctl --unit skep-agent"
-  wait_until_connected is_unit_running \
-    "journalctl --output cat _SYSTEMD_INVOCATION_ID=$(systemctl show --property InvocationID --value skep-agent)"
+  wait_until_connected is_unit_running 'journalctl --unit skep-agent --output cat'
 }
 
 # An agent in a container of an earlier version: its identity and its settings move to this host's folders.

@@ -1,11 +1,11 @@
 // One line on real hosts: with systemd over an agent of an earlier release, in a container over one in a container, and
 // in a container on a host that has Docker, a shell and curl.
-import { execFileSync } from 'node:child_process';
-import { copyFileSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { execFileSync, spawn } from 'node:child_process';
+import { copyFileSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import type { LabHost } from '../../lab/engines/host.ts';
 import { createLab, type Lab, labFolder, ownPrefix } from '../../lab/engines/lab.ts';
 import { at } from '../support/at.ts';
@@ -131,9 +131,21 @@ END
   }, async () => {
     const line = type(`${addMany.trim()} plain`);
     const used = line.replace(/skep_enr_\w+/, 'skep_enr_000000000000');
-    expect(await paste(host(1), `(${used}) || true`)).toContain(
-      'Not enrolled: the enrolment secret is unknown',
-    );
+    // Twenty slow readers take all the downloads of Node that the server allows at a time.
+    const downloads = mkdtempSync(join(folder, 'downloads-'));
+    const readers = spawn('nsenter', [
+      `--net=${host(0).netns}`,
+      ...['curl', '--silent', '--insecure', '--parallel', '--parallel-immediate', '--limit-rate', '1k'],
+      ...['--output', `${downloads}/#1`, `https://${host(0).address}:4000/agent/install/node?[1-20]`],
+    ]);
+    onTestFinished(() => void readers.kill());
+    await until(() => readdirSync(downloads).length === 20, 'the server is busy');
+    const output = (): string => readFileSync(join(dirname(host(1).socketPath), 'line.log'), 'utf8');
+    const refused = paste(host(1), `(${used}) 2> /run/skep/line.log || true`);
+    await until(() => output().includes('503'), 'the host has to wait', 60_000);
+    readers.kill();
+    await refused;
+    expect(output()).toContain('Not enrolled: the enrolment secret is unknown');
     expect(await paste(host(1), line)).toContain('The agent runs');
     await isConnected('plain');
     expect(await typeOn(host(1), `cat ${ownFolder}/etc/agent.env; ls ${ownFolder}/agent`)).not.toMatch(
@@ -215,6 +227,37 @@ END
     await isConnected('contained');
     expect(type('skep host update')).toBe('contained');
     expect(await typeOn(host(2), `tail -n 1 ${ownFolder}/agent/bin/agent.cjs`)).not.toContain('older');
+  });
+
+  it('behind a proxy, the line names a certificate that the agent does not trust, and passes curl’s CA on', async () => {
+    const restartServer = async (env: NodeJS.ProcessEnv): Promise<void> => {
+      await running.end();
+      const { netns, address } = host(0);
+      running = await startBareServer({ netns, address, dataDir: join(folder, 'data'), env });
+    };
+    // The server's own certificate stands in for that of a proxy with a private CA.
+    await restartServer({ SKEP_BEHIND_PROXY: 'yes' });
+    onTestFinished(() => restartServer({}));
+    const line = type(addOne);
+    const shared = dirname(host(1).socketPath);
+    copyFileSync(join(folder, 'data/tls-certificate.pem'), join(shared, 'ca.pem'));
+
+    // The script cannot see this setting of curl, so the enrolled agent does not get it.
+    await typeOn(host(1), 'echo cacert=/run/skep/ca.pem > /run/skep/.curlrc');
+    const refused = await paste(host(1), `export CURL_HOME=/run/skep; ${line} || echo "exit $?"`);
+    expect(refused).toMatch(/Not connected: self-signed certificate.*SKEP_AGENT_CA_FILE.*\nexit 1\n$/);
+    expect((await agentOf('plain')).status).toBe('DISCONNECTED');
+
+    const trusted = await paste(host(1), `export CURL_CA_BUNDLE=/run/skep/ca.pem; ${line}`);
+    expect(trusted).toContain('is connected to the server');
+    expect((await agentOf('plain')).status).toBe('CONNECTED');
+  });
+
+  it('the line says when the agent does not run in its container', async () => {
+    await typeOn(host(1), `echo SKEP_AGENT_LOG_LEVEL=loud >> ${ownFolder}/etc/agent.env`);
+    expect(await paste(host(1), `${type(addOne)} || echo "exit $?"`)).toMatch(
+      /skep-agent: SKEP_AGENT_LOG_LEVEL.*\nskep: The agent does not run.*\nexit 1\n$/,
+    );
   });
 
   it('is uninstalled as the manual says', { timeout: 60_000 }, async () => {

@@ -2,7 +2,6 @@
 // written in memory, the host's network and its engine's socket. What runs in it ends with the host's network.
 import { execFile, spawn } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
@@ -12,23 +11,28 @@ import { until } from './until.ts';
 
 const run = promisify(execFile);
 const systemd = '/lib/systemd/systemd';
+/** The root folder of the system to boot: this machine's, or that of another distribution (see CONTRIBUTING.md). */
+const systemRoot = process.env.SKEP_BOOT_ROOT ?? '/';
 
 /** Null where a machine can be booted. In CI systemd has to be there. */
 export const whyNoSystemd = (): string | null => {
   const why = whyNoRealEngines();
   if (why !== null) return why;
-  return existsSync(systemd) || process.env.CI === 'true' ? null : 'systemd is not installed here.';
+  return existsSync(join(systemRoot, systemd)) || process.env.CI === 'true'
+    ? null
+    : 'systemd is not installed here.';
 };
 
 /*
- * $1 folder, $2 the machine's control group, $3 the engine's socket folder, $4 hostname; the others are folders of this
- * machine that the overlay may not show, since they may be mounts of their own.
+ * $1 folder, $2 the machine's control group, $3 the engine's socket folder, $4 hostname, $5 the system's root; the others
+ * are folders of this machine that the overlay may not show, since they may be mounts of their own.
+ * /var/lib is not on the overlay: there, systemd 257 would not use the ID-mapped, noexec mounts that it uses on a host.
  * Nothing of the kernel's is written to by what systemd starts: /proc/sys and /sys are read-only.
  */
 const boot = `
 set -eu
-folder=$1 group=$2 sockets=$3 hostname=$4
-shift 4
+folder=$1 group=$2 sockets=$3 hostname=$4 system=$5
+shift 5
 read -r pid rest < /proc/self/stat
 mount -t tmpfs tmpfs "$folder"
 cd "$folder"
@@ -37,7 +41,7 @@ mount -t cgroup2 cgroup2 groups
 mkdir -p "groups/$group"
 echo 0 > "groups/$group/cgroup.procs"
 umount groups
-mount -t overlay overlay -o "lowerdir=/,upperdir=$folder/upper,workdir=$folder/work" root
+mount -t overlay overlay -o "lowerdir=$system,upperdir=$folder/upper,workdir=$folder/work" root
 cd root
 mount -t tmpfs -o mode=755 tmpfs dev
 mkdir dev/pts dev/shm
@@ -48,6 +52,7 @@ mount -t tmpfs -o mode=1777 tmpfs dev/shm
 mount -t proc proc proc
 mount -t tmpfs -o mode=755 tmpfs run
 mount -t tmpfs -o mode=1777 tmpfs tmp
+mount --bind "$folder/../lib" var/lib
 mkdir run/engine old
 mount --bind "$sockets" run/engine
 ln -s engine/docker.sock run/docker.sock
@@ -88,9 +93,10 @@ export const bootMachine = async (
   host: LabHost,
   { group, shown }: { group: string; shown: readonly string[] },
 ): Promise<BootedMachine> => {
-  const folder = mkdtempSync(join(tmpdir(), 'skep-booted-'));
+  // On a disk, because the temporary folder of the tests is in memory.
+  const folder = mkdtempSync('/var/tmp/skep-booted-');
   const place = join(folder, 'place');
-  for (const path of [place, join(folder, 'machine')]) mkdirSync(path);
+  for (const path of [place, join(folder, 'machine'), join(folder, 'lib')]) mkdirSync(path);
   // As a sandbox of the lab (lab/engines/sandbox.ts): the outer process stays outside of the host's network.
   const machine = spawn(
     'unshare',
@@ -106,7 +112,7 @@ export const bootMachine = async (
         `--net=${host.netns}`,
       ],
       ...['sh', '-c', boot, 'boot', join(folder, 'machine'), group, dirname(host.socketPath), 'booted'],
-      ...[place, ...shown],
+      ...[systemRoot, place, ...shown],
     ],
     { detached: true, stdio: ['ignore', 'pipe', 'pipe'] },
   );
