@@ -10,15 +10,17 @@ dir=$1 name=$2 suite=$3
 roots=$dir/roots work=$dir/roots/$name.part log=$dir/roots/$name.log
 root=$work/root
 
-# Each suite is signed with keys that the keyring of the suite before it has, so trust passes along this list from
-# whichever keyring this machine's own apt provides. Ubuntu's is older than the newer suites.
-keyring_suites='bookworm trixie'
+# Ubuntu has no keyring that verifies current Debian suites, so the project carries the public Debian Archive Automatic
+# Signing Key (13/trixie); compare it with https://ftp-master.debian.org/keys.html. This machine's own Debian keyring
+# is trusted too, since it gets later keys.
+bundled_key=$(dirname "$0")/debian-archive-key.asc
+system_keyring=/usr/share/keyrings/debian-archive-keyring.gpg
 
 fail() { echo "$1" >&2; exit 1; }
 fail_with_log() { fail "$1 ($({ grep -m 1 '^[EW]: ' "$log" || tail -n 1 "$log"; } | cut -c 1-200)). See $log. $2"; }
 
 # Prints SKEP_DEBIAN_MIRROR, or the Debian mirror of this machine's apt, or Debian's default. Vendors also name their
-# repositories /debian, so an entry counts only if it has the component `main` and this machine runs Debian.
+# repositories /debian, so an entry counts only if it has the component `main` of this machine's Debian release.
 find_mirror() {
   found=${SKEP_DEBIAN_MIRROR:-}
   if [ -z "$found" ] && grep -qx 'ID=debian' /etc/os-release 2> /dev/null; then
@@ -28,12 +30,17 @@ find_mirror() {
   echo "${found:-http://deb.debian.org/debian}"
 }
 
-# Runs apt-get on private state. The machine's proxy settings still apply, but not its hooks, pins or trusted keys.
-private_apt() { (cd "$work/apt" && apt-get -q -c "$work/apt/apt.conf" "$@") >> "$log" 2>&1; }
+# Runs apt-get on private state. The machine's proxy settings still apply, but not its sources, hooks or pins.
+private_apt() { apt-get -q -c "$work/apt/apt.conf" "$@" >> "$log" 2>&1; }
 
 configure_apt() {
   mkdir -p "$work/apt/lists/partial" "$work/apt/cache/archives/partial" "$work/apt/empty"
   : > "$work/apt/status"
+  # A sources list cannot name a path with blanks, which the checkout's may have.
+  cp "$bundled_key" "$keys/debian.asc"
+  signed_by=$keys/debian.asc
+  [ ! -r "$system_keyring" ] || signed_by=$signed_by,$system_keyring
+  echo "deb [signed-by=$signed_by target=Packages] $(find_mirror) $suite main" > "$work/apt/sources.list"
   cat > "$work/apt/apt.conf" << EOF
 #clear APT::Update;
 #clear APT::Architectures;
@@ -41,8 +48,13 @@ configure_apt() {
 #clear DPkg;
 Dir::State "$work/apt";
 Dir::State::Lists "$work/apt/lists";
+Dir::State::status "$work/apt/status";
 Dir::Cache "$work/apt/cache";
 Dir::Cache::pkgcache "pkgcache.bin";
+Dir::Etc::SourceList "$work/apt/sources.list";
+Dir::Etc::SourceParts "$work/apt/empty";
+Dir::Etc::Preferences "$work/apt/none";
+Dir::Etc::PreferencesParts "$work/apt/empty";
 APT::Architectures { "$(dpkg --print-architecture)"; };
 APT::Update::Error-Mode "any";
 APT::Get::AllowUnauthenticated "false";
@@ -54,47 +66,6 @@ Acquire::Retries "1";
 Acquire::http::Timeout "20";
 Debug::NoLocking "true";
 EOF
-}
-
-# Switches the private apt to suite $1, and verifies its package list with the current keyring.
-use_suite() {
-  echo "deb [signed-by=$work/keyring.gpg target=Packages] $mirror $1 main" > "$work/apt/suite.list"
-  cat >> "$work/apt/apt.conf" << EOF
-Dir::State::status "$work/apt/status";
-Dir::Etc::SourceList "$work/apt/suite.list";
-Dir::Etc::SourceParts "$work/apt/empty";
-Dir::Etc::Preferences "$work/apt/none";
-Dir::Etc::PreferencesParts "$work/apt/empty";
-EOF
-  : > "$log"
-  private_apt update
-}
-
-# Replaces the keyring with that of the private apt's current sources.
-fetch_keyring() {
-  private_apt download debian-archive-keyring || return 1
-  dpkg-deb -x "$work"/apt/debian-archive-keyring_*.deb "$work/keys"
-  cp -L "$work/keys/usr/share/keyrings/debian-archive-keyring.gpg" "$work/keyring.gpg"
-  rm -rf "$work/keys" "$work"/apt/debian-archive-keyring_*.deb
-}
-
-open_suite() {
-  if ! cp -L /usr/share/keyrings/debian-archive-keyring.gpg "$work/keyring.gpg" 2> /dev/null; then
-    # An unrelated source of this machine may be broken, so only the download decides.
-    private_apt update || true
-    fetch_keyring || fail_with_log "Debian's signing keys could not be downloaded" \
-      'Install the package debian-archive-keyring (on Ubuntu it is in universe), then run again.'
-  fi
-  use_suite "$suite" && return
-  if grep -q 'NO_PUBKEY\|Missing key' "$log"; then
-    for older in $keyring_suites; do
-      [ "$older" != "$suite" ] || break
-      if use_suite "$older"; then fetch_keyring || true; fi
-    done
-    use_suite "$suite" && return
-  fi
-  fail_with_log "the package list of Debian $suite could not be downloaded and verified" \
-    'Check the network, or set SKEP_DEBIAN_MIRROR to the URL of a Debian mirror.'
 }
 
 # Only the files are unpacked, several packages at once: running the packages' scripts would take a minute more.
@@ -133,11 +104,13 @@ flock -n 9 || { echo "waiting for the download of Docker Engine $name"; flock 9;
 
 echo "downloading Docker Engine $name from Debian $suite into $roots (about 100 MB, once)"
 rm -rf "$work"
-trap 'rm -rf "$work"' EXIT
+keys=$(mktemp -d -p /tmp)
+trap 'rm -rf "$work" "$keys"' EXIT
+trap 'exit 1' HUP INT TERM
 : > "$log"
-mirror=$(find_mirror)
 configure_apt
-open_suite
+private_apt update || fail_with_log "the package list of Debian $suite could not be downloaded and verified" \
+  'Check the network, or set SKEP_DEBIAN_MIRROR to the URL of a Debian mirror.'
 private_apt install --yes --download-only docker.io iptables iproute2 procps tini busybox-static \
   base-files base-passwd bash coreutils dash diffutils findutils grep gzip hostname libc-bin mawk mount sed tar util-linux ||
   fail_with_log "the packages of Debian $suite could not be downloaded" 'Check the network and the free disk space.'
