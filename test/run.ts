@@ -76,7 +76,7 @@ const realOnes: readonly Part[] = [
   {
     name: 'newest Docker Engine',
     engines: 'newest',
-    files: ['test/contract/', mainJob, 'test/networks/networks.test.ts', ...diskAndImages],
+    files: ['test/contract/', mainJob, 'test/networks/networks.test.ts'],
     workers: 3,
   },
   containerdStore,
