@@ -1,4 +1,5 @@
 // Commands to paste into another terminal: `skep`, and the same API with curl.
+import { writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import type { DemoSystem } from './demo-system.ts';
 
@@ -75,15 +76,21 @@ export const demoCommands = (
 
 const program = resolve(import.meta.dirname, '../dist/skep.cjs');
 
-/** What makes `skep` work in a shell, then a way into the demo's cluster. @param dir the demo's data */
-export const skepCommands = ({ url }: DemoSystem, dir: string, cluster: string | null): string[] => [
-  `alias skep=${quote(`node ${quote(program)}`)}`,
-  `skep context create demo --replace --use --server ${quote(url)} --key-file ${quote(join(dir, 'admin-key'))}`,
-  ...(cluster === null
-    ? ['skep host ls']
-    : [
-        'skep problems    # what is wrong, why, and the command that fixes it: run that command',
-        'skep problems    # nothing is wrong any more',
-        "skep drain web-3 --reason 'new disks' --dry-run",
-      ]),
-];
+/**
+ * Writes a script that runs this checkout's `skep` against the demo, so that the user's own contexts stay as they are.
+ * @param dir the demo's data
+ * @param cluster the default cluster; with --keep, the server also knows those of earlier demos
+ * @returns the command that makes it `skep` in a shell.
+ */
+export const writeSkepScript = ({ url }: DemoSystem, dir: string, cluster: string | null): string => {
+  const path = join(dir, 'skep.sh');
+  const settings = Object.entries({
+    SKEP_SERVER: url,
+    SKEP_KEY_FILE: join(dir, 'admin-key'),
+    SKEP_CLUSTER: cluster ?? '',
+  })
+    .map(([name, value]) => `${name}=${quote(value)}`)
+    .join(' ');
+  writeFileSync(path, `unset SKEP_KEY\n${settings} exec ${quote(process.execPath)} ${quote(program)} "$@"\n`);
+  return `alias skep=${quote(`sh ${quote(path)}`)}`;
+};

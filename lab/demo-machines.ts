@@ -1,11 +1,15 @@
 // The demo's machines: real engines where they can run, else simulated ones, and why.
 import { labFolder, ownPrefix } from './engines/lab.ts';
-import { prepareEngine } from './engines/packages.ts';
+import { prepareEngine, stableVersion } from './engines/packages.ts';
 import type { Lifetime } from './lifetime.ts';
-import { type Machines, startMachines, whyNoRealEngines } from './machines.ts';
+import {
+  type EngineKind,
+  type Machines,
+  startMachines,
+  toSimulatedVersion,
+  whyNoRealEngines,
+} from './machines.ts';
 import { sayWhile } from './say-while.ts';
-
-const version = '20.10';
 
 const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
 
@@ -19,24 +23,31 @@ export const startDemoMachines = async ({
   lifetime: Lifetime;
   say: (line: string) => void;
 }): Promise<Machines> => {
-  const start = (kind: Machines['kind']): Promise<Machines> =>
+  const start = (engines: EngineKind): Promise<Machines> =>
     lifetime.own(
-      () => startMachines({ engines: { kind, version }, count, prefix: ownPrefix('d'), onProgress: say }),
+      () =>
+        startMachines({
+          engines,
+          count,
+          prefix: ownPrefix('d'),
+          hostnamePrefix: 'web-',
+          onProgress: say,
+        }),
       (machines) => machines.down(),
     );
   const simulated = (why: string): Promise<Machines> => {
     say(`engines: SIMULATED, not real Docker Engines: ${why}`);
-    return start('simulated');
+    return start({ kind: 'simulated', version: toSimulatedVersion(stableVersion) });
   };
   const why = whyNoRealEngines();
   if (why !== null) return simulated(why);
   try {
     await lifetime.own(
-      () => sayWhile(say, () => prepareEngine({ dir: labFolder(), version, onProgress: say })),
+      () => sayWhile(say, () => prepareEngine({ dir: labFolder(), version: stableVersion, onProgress: say })),
       () => undefined,
     );
-    say(`engines: ${count} REAL Docker Engines ${version}, each in its own namespaces …`);
-    return await start('real');
+    say(`engines: ${count} REAL Docker Engines ${stableVersion}, each in its own namespaces …`);
+    return await start({ kind: 'real', version: stableVersion });
   } catch (error) {
     if (lifetime.isEnding()) throw error;
     return simulated(messageOf(error));

@@ -10,6 +10,7 @@ export const usage = `npm run demo -- [options]: create and manage a demo swarm 
   --help        show this help
 
 SKEP_ENGINES=simulated uses simulated engines even if real ones can run.
+SKEP_DEBIAN_MIRROR=URL downloads the engine from that Debian mirror.
 SKEP_DEMO_DATA=FOLDER stores the data and demo.json in FOLDER instead of data/.`;
 
 /** @property port null: 4000, or a free one. */

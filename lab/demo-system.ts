@@ -46,23 +46,28 @@ const socketFolder = ({ kind, hosts }: Machines): string => {
   return kind === 'real' ? dirname(folder) : folder;
 };
 
-/** The id of a host whose agent has reported its engine. */
-const reported = async (ask: Ask, hostname: string): Promise<string | undefined> => {
-  const { hosts } = await ask(
-    'query($text: String) { hosts(filter: { text: $text }) { edges { node { id hostname engine { id } } } } }',
-    {
-      text: hostname,
-    },
+type KnownHost = { id: string; hostname: string; engine: unknown };
+
+const listHosts = async (ask: Ask): Promise<KnownHost[]> => {
+  const { hosts } = await ask<{ hosts: { edges: { node: KnownHost }[] } }>(
+    '{ hosts(first: 1000) { edges { node { id hostname engine { id } } } } }',
   );
-  const edges: { node: { id: string; hostname: string; engine: unknown } }[] = hosts.edges;
-  return edges.find(({ node }) => node.hostname === hostname && node.engine !== null)?.node.id;
+  return hosts.edges.map(({ node }) => node);
 };
 
-const waitForReport = async (ask: Ask, agent: AgentProcess, hostname: string): Promise<string> => {
+/** @param earlierIds hosts of earlier demos, which --keep retains and which have the same hostnames */
+const waitForReport = async (
+  ask: Ask,
+  agent: AgentProcess,
+  hostname: string,
+  earlierIds: ReadonlySet<string>,
+): Promise<string> => {
   const deadline = performance.now() + 60_000;
   for (;;) {
-    const id = await reported(ask, hostname);
-    if (id !== undefined) return id;
+    const host = (await listHosts(ask)).find(
+      (each) => each.hostname === hostname && each.engine !== null && !earlierIds.has(each.id),
+    );
+    if (host) return host.id;
     if (performance.now() > deadline)
       throw new Error(`the agent of ${hostname} did not report within a minute; its log: ${agent.logPath}`);
     await delay(100);
@@ -93,7 +98,7 @@ export const startDemoSystem = async ({
   const sockets = socketFolder(machines);
   if (machines.kind === 'simulated') noteFolder(sockets);
 
-  say(`server: starting; log: ${join(dir, 'server.log')}`);
+  say('server and agents: starting …');
   mkdirSync(dir, { recursive: true, mode: 0o700 });
   const socket = join(sockets, 'server.sock');
   const withParent = { NODE_OPTIONS: `${process.env.NODE_OPTIONS ?? ''} --import=${endWithParent}` };
@@ -108,24 +113,25 @@ export const startDemoSystem = async ({
   const adminKey = server.adminKey || (existsSync(keyFile) ? readFileSync(keyFile, 'utf8') : '');
   const ask = createAsk(() => server.url, adminKey);
 
-  say(`agents: starting ${count}; logs: ${join(dir, 'agent-*.log')}`);
+  const earlierIds = new Set((await listHosts(ask)).map(({ id }) => id));
   const startOne = async (host: LabHost): Promise<AgentProcess> => {
     const { createEnrolment } = await ask(
       'mutation($name: String) { createEnrolment(input: { name: $name, reason: "the demo sets up its hosts" }) { secret } }',
-      { name: `web-${host.index}` },
+      { name: host.hostname },
     );
     // What the demo's service runs: these engines can pull nothing.
     await host.importImage?.();
     // A folder of that name is another machine's, of a demo before.
     rmSync(join(dir, `agent-${host.hostname}`), { recursive: true, force: true });
     const enrolment: string = createEnrolment.secret;
-    return startAgent({ dir, host, server: `ws+unix:${socket}:/agent`, enrolment, env: withParent });
+    const env = { ...withParent, SKEP_AGENT_ALLOW: 'default,services,logs,exec' };
+    return startAgent({ dir, host, server: `ws+unix:${socket}:/agent`, enrolment, env });
   };
   const hosts = await Promise.all(
     machines.hosts.map(async (machine) => {
       const agent = await lifetime.own(() => startOne(machine), endProcess);
       void keepRunning(agent, lifetime);
-      return { id: await waitForReport(ask, agent, machine.hostname), machine };
+      return { id: await waitForReport(ask, agent, machine.hostname, earlierIds), machine };
     }),
   );
   const { origin } = new URL(server.url);

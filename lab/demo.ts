@@ -2,7 +2,7 @@
 import { renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join, relative, resolve } from 'node:path';
 import { claimDemo } from './demo-claim.ts';
-import { demoCommands, skepCommands } from './demo-commands.ts';
+import { demoCommands, writeSkepScript } from './demo-commands.ts';
 import { type DemoOptions, readOptions, usage } from './demo-options.ts';
 import { choosePort } from './demo-port.ts';
 import { playScenario } from './demo-scenario.ts';
@@ -42,17 +42,22 @@ const invite = async (
   const { createSignInLink } = await system.ask(
     'mutation { createSignInLink(input: { reason: "the demo invites" }) { link } }',
   );
-  say(`\nGraphQL and GraphiQL: ${system.url}`);
-  say(`The admin key and the hosts are in ${shown(demoJson)}. The API with curl:`);
-  for (const { what, command } of demoCommands(system, demoJson, cluster, cursor))
-    say(`\n# ${what}\n${command}`);
-  say(`\nConsole: ${system.console}`);
-  say(`Sign in to the console (works once, for five minutes): ${createSignInLink.link}`);
-  if (cluster !== null) say('\nThe service shop has no tasks. Find out why, and fix it.');
-  say('In another terminal:\n');
-  for (const command of skepCommands(system, dir, cluster)) say(`  ${command}`);
-  say('\nThe demo runs until you press Ctrl-C.');
-  say('\nReady.');
+  const examples = join(dir, 'curl.txt');
+  const commands = demoCommands(system, demoJson, cluster, cursor);
+  writeFileSync(examples, commands.map(({ what, command }) => `# ${what}\n${command}\n`).join('\n'));
+  const lines = [
+    cluster === null ? 'Ready.' : '\nReady.',
+    `GraphiQL: ${system.url}; curl examples: ${shown(examples)}`,
+    'Console (the link works once, for five minutes):',
+    `  ${createSignInLink.link}`,
+    cluster === null
+      ? 'Next, in another terminal:'
+      : 'The service shop has no tasks. Find out why, in another terminal:',
+    `  ${writeSkepScript(system, dir, cluster)}`,
+    cluster === null ? '  skep host ls' : '  skep problems',
+  ];
+  // A script that waits for "Ready." gets the lines after it in the same write.
+  say(lines.join('\n'));
 };
 
 const run = async (options: DemoOptions, lifetime: Lifetime): Promise<void> => {
@@ -77,7 +82,7 @@ const run = async (options: DemoOptions, lifetime: Lifetime): Promise<void> => {
     say,
   });
   writeDemoJson(system);
-  say(`ready: ${system.url}; wrote ${shown(demoJson)}`);
+  say(`running until Ctrl-C; admin key: ${shown(demoJson)}; logs: ${shown(dir)}\n`);
   const { eventCursor } = await system.ask('{ eventCursor }');
   const cluster = options.idle ? null : await playScenario(system, say);
   await invite(system, dir, cluster, eventCursor);

@@ -2,7 +2,7 @@
 import { execFile, spawn } from 'node:child_process';
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { createAsk } from '../lab/client.ts';
@@ -32,13 +32,15 @@ const start = (args: readonly string[], env: NodeJS.ProcessEnv = {}): Demo => {
 type Traces = { prefix: string; folder: string; processes: ProcessIdentity[] };
 
 const tracesOf = async (demo: Demo): Promise<Traces> => {
-  const { hosts } = demo.json();
-  const names = hosts.map(({ hostname }) => hostname);
-  const networks = names.map((name) => `/run/netns/${name}`).filter((path) => existsSync(path));
+  const { hosts, engines: kind } = demo.json();
+  const folder = dirname((hosts[0]?.dockerHost ?? '').replace('unix://', ''));
+  // A real engine's socket is /run/skep/PREFIX/INDEX/docker.sock, and its network namespace is PREFIX and INDEX.
+  const prefix = basename(kind === 'real' ? dirname(folder) : folder);
+  const networks = kind === 'real' ? hosts.map((_, at) => `/run/netns/${prefix}${at + 1}`) : [];
   const inside = await Promise.all(networks.map((path) => processesInNetwork(statSync(path).ino)));
   return {
-    prefix: (names[0] ?? '').replace(/\d+$/, ''),
-    folder: dirname((hosts[0]?.dockerHost ?? '').replace('unix://', '')),
+    prefix,
+    folder,
     processes: [...(isLinux ? await demo.children() : []), ...inside.flat()],
   };
 };
@@ -91,25 +93,14 @@ describe(`npm run demo on ${enginesNote}`, () => {
     expect(output).toContain(
       engines.kind === 'real' ? ' REAL Docker Engines ' : 'engines: SIMULATED, not real Docker Engines: ',
     );
-    for (const act of [
-      'initCluster(input: ',
-      'joinHosts(input: ',
-      'updateNodeLabels(input: ',
-      'promoteNodes(input: ',
-      'demoteNodes(input: ',
-      'availability: DRAIN',
-      'availability: ACTIVE',
-      'revealJoinToken(input: ',
-      'rotateJoinToken(input: ',
-    ])
-      expect(output).toContain(act);
-    expect(output).toMatch(/→ REFUSED after .*\n.*guard NO_FAULT_TOLERANCE: \S/);
-    expect(output).toMatch(/first admin +demoteNodes +\S+ +REFUSED +do we need three\?/);
+    expect(output).toContain('Create a swarm on web-1');
+    expect(output).toContain('Try to demote web-2 (refused: NO_FAULT_TOLERANCE)');
+    const lines = output.trimEnd().split('\n');
+    expect(lines.length).toBeLessThanOrEqual(30);
+    const [printed = '', , , next = ''] = lines.slice(-4).map((line) => line.trim());
+    expect(next).toBe('skep problems');
     expect(output).toMatch(/managers: 3, 1 can fail/);
     expect(output).toContain('none was changed');
-    // A token is shown with its beginning only.
-    expect(output).toContain('SWMTKN-1-');
-    expect(output).not.toMatch(/SWMTKN-1-\w{5}/);
     expect(output).not.toContain(demo.json().adminKey);
 
     const signIn = async (link: string): Promise<number> => {
@@ -122,8 +113,6 @@ describe(`npm run demo on ${enginesNote}`, () => {
       });
       return status;
     };
-    expect(output).toContain(`Console: ${demo.json().console}\n`);
-    const printed = /works once, for five minutes\): (\S+)/.exec(output)?.[1] ?? '';
     expect(await signIn(printed)).toBe(200);
     expect(await signIn(printed)).toBe(401);
     expect(readFileSync(join(data, 'demo.json'), 'utf8')).not.toContain('ticket');
@@ -132,7 +121,11 @@ describe(`npm run demo on ${enginesNote}`, () => {
     const { data: another } = await asUser(commands.link);
     expect(await signIn(another.createSignInLink.link)).toBe(200);
     const listed = await asUser(commands.query);
-    expect(listed.data.nodes.edges).toHaveLength(3);
+    const names = ['web-1', 'web-2', 'web-3'];
+    expect(listed.data.nodes.edges.map(({ node }: any) => node.hostname).sort()).toEqual(names);
+    const ask = createAsk(() => demo.json().url, demo.json().adminKey);
+    const { hosts } = await ask('{ hosts { edges { node { name } } } }');
+    expect(hosts.edges.map(({ node }: any) => node.name).sort()).toEqual(names);
     expect((await asUser(commands.mutation)).data.updateNodeLabels).toEqual({
       state: 'SUCCEEDED',
       failure: null,
@@ -152,22 +145,20 @@ describe(`npm run demo on ${enginesNote}`, () => {
       curl.kill();
     }
 
-    const [alias = '', context = ''] = output
-      .split('\n')
-      .filter((line) => /^ +(alias|skep context)/.test(line));
-    const typed = async (line: string): Promise<string> => {
-      const env = { ...process.env, HOME: data, XDG_CONFIG_HOME: join(data, 'config') };
-      const script = `${alias}\n${context} > /dev/null\n${line}`;
-      return (await promisify(execFile)('sh', ['-c', script], { env })).stdout;
-    };
     // It ends with 7 while something is wrong.
-    const told = await typed('skep problems || test $? = 7');
+    const told = await demo.run(`${next} || test $? = 7`);
     expect(told).toContain('shop has 0 of 2 tasks');
     expect(told).toContain('relabel after disk swap');
-    await typed(/^ +(skep node update .*)$/m.exec(told)?.[1] ?? '');
+    expect(await demo.run('skep audit --node web-2')).toContain('do we need three?');
+    await demo.run(/^ +(skep node update .*)$/m.exec(told)?.[1] ?? '');
     await until(
-      async () => !(await typed('skep problems || test $? = 7')).includes('shop'),
+      async () => !(await demo.run('skep problems || test $? = 7')).includes('shop'),
       'the command that it names has fixed it',
+      30_000,
+    );
+    await until(
+      async () => (await demo.run('skep service logs shop')).includes('the shop is open'),
+      'the service has logs',
       30_000,
     );
 
@@ -265,7 +256,11 @@ describe('npm run demo on simulated engines, which SKEP_ENGINES=simulated asks f
 
   it('ends in good order when told so while it starts', { timeout: 60_000 }, async () => {
     const demo = start(['--idle'], simulated);
-    await until(() => demo.output().includes('agents: starting'), 'the agents are starting', 30_000);
+    await until(
+      () => demo.output().includes('server and agents: starting'),
+      'the agents are starting',
+      30_000,
+    );
     expect(await demo.end('SIGINT')).toBe(130);
     expect(demo.output()).toContain('\nstopped\n');
     expect(existsSync(join(data, 'demo.json'))).toBe(false);

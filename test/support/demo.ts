@@ -1,8 +1,9 @@
 // The demo, run as a user runs it: a process whose output is read.
-import { type ChildProcess, spawn } from 'node:child_process';
+import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
 import { identifyProcess, type ProcessIdentity } from '../../lab/engines/processes.ts';
 import { until } from './until.ts';
 
@@ -20,8 +21,10 @@ export type Demo = {
   json(): DemoJson;
   /** Waits until the demo says that it is ready for a person. */
   ready(): Promise<void>;
-  /** The commands that it printed to be pasted. */
+  /** The commands that it wrote to curl.txt. */
   commands(): { query: string; mutation: string; subscription: string; link: string };
+  /** Runs a line in a shell that has the printed `skep` alias. @returns its standard output */
+  run(line: string): Promise<string>;
   /** The server and the agents. */
   children(): Promise<ProcessIdentity[]>;
   /** Sends a signal and waits for the end. @returns the exit code, null after a signal that kills. */
@@ -64,10 +67,18 @@ export const startDemo = (data: string, args: readonly string[], env: NodeJS.Pro
       if (child.exitCode !== null) throw new Error(`the demo ended:\n${output}`);
     },
     commands: () => {
-      const [query = '', mutation = '', subscription = '', link = ''] = output
+      const [query = '', mutation = '', subscription = '', link = ''] = readFileSync(
+        join(data, 'demo/curl.txt'),
+        'utf8',
+      )
         .split('\n')
         .filter((line) => line.startsWith('curl'));
       return { query, mutation, subscription, link };
+    },
+    run: async (line) => {
+      const alias = /^ +(alias skep=.*)$/m.exec(output)?.[1] ?? '';
+      const env = { ...process.env, HOME: data, XDG_CONFIG_HOME: join(data, 'config') };
+      return (await promisify(execFile)('sh', ['-c', `${alias}\n${line}`], { env })).stdout;
     },
     children: async () => {
       const pids = readFileSync(`/proc/${child.pid}/task/${child.pid}/children`, 'utf8').split(' ');
