@@ -4,6 +4,7 @@ import { lazy, Suspense, useCallback, useEffect, useState } from 'react';
 import { EventCursorDocument, ViewerDocument } from '../generated/documents.ts';
 import { Console } from './console.tsx';
 import { ask, RequestError } from './live/transport.ts';
+import { claimBrowserStorage, clearBrowserStorage } from './session/browser-storage.ts';
 import { takeRefusal } from './session/provider.ts';
 import { type Refusal, signIn, takeTicket } from './session/session.ts';
 import type { Viewer } from './session/viewer.tsx';
@@ -31,10 +32,12 @@ export const App = () => {
         ask(ViewerDocument, {}),
         ask(EventCursorDocument, {}),
       ]);
+      claimBrowserStorage(viewer.id);
       setState({ at: 'console', viewer, after });
     } catch (error) {
       if (!(error instanceof RequestError)) throw error;
       const isUnknown = error.errors.some(({ code }) => code === 'UNAUTHENTICATED');
+      if (isUnknown) clearBrowserStorage();
       setState(isUnknown ? { at: 'sign-in', refusal } : { at: 'unreachable', error });
     }
   }, []);
@@ -43,7 +46,10 @@ export const App = () => {
     firstSignIn = null;
     void (async () => look(outcome ? await outcome : null))();
   }, [look]);
-  const toSignIn = useCallback((refusal: Refusal | null) => setState({ at: 'sign-in', refusal }), []);
+  const toSignIn = useCallback((refusal: Refusal | null) => {
+    clearBrowserStorage();
+    setState({ at: 'sign-in', refusal });
+  }, []);
 
   if (state.at === 'start') return <Loading what="Skep" />;
   if (state.at === 'sign-in')

@@ -1,4 +1,5 @@
 // Signing in and out: a key or a ticket is exchanged for a cookie that no script can read (docs/console.md).
+import { clearBrowserStorage } from './browser-storage.ts';
 
 /** What a refusal of the server says. */
 export type Refusal = { code: string; message: string; hint: string | null };
@@ -39,6 +40,8 @@ export const signIn = async (
 };
 
 export const signOut = async (): Promise<void> => {
+  // First, so that nothing is left when the server does not answer.
+  clearBrowserStorage();
   await fetch('/session', { method: 'DELETE' });
 };
 

@@ -1,0 +1,25 @@
+// What the console keeps in the browser belongs to one user: a draft of a stack file can contain passwords.
+
+const ownerKey = 'skep-user';
+
+/** Removes all drafts and settings. Keys of other programs on the same origin stay. */
+export const clearBrowserStorage = (): void => {
+  for (const storage of [sessionStorage, localStorage]) clear(storage);
+};
+
+/**
+ * Removes what another user left behind. A session can be replaced without a sign-out in this tab: by a sign-in link, or
+ * in another tab.
+ */
+export const claimBrowserStorage = (userId: string): void => {
+  for (const storage of [sessionStorage, localStorage]) {
+    const owner = storage.getItem(ownerKey);
+    // Settings without an owner were made by an earlier version, and contain nothing that the user typed.
+    if (owner !== userId && (owner !== null || storage === sessionStorage)) clear(storage);
+    storage.setItem(ownerKey, userId);
+  }
+};
+
+const clear = (storage: Storage): void => {
+  for (const key of Object.keys(storage)) if (key.startsWith('skep')) storage.removeItem(key);
+};
