@@ -1,12 +1,12 @@
 // The agent's log: JSON lines on standard output, every line scrubbed of secrets as a whole.
 import { type Logger, pino } from 'pino';
-import { scrub } from '../shared/secrets.ts';
+import { redactLogLine } from '../shared/redact.ts';
 
 /** What the agent logs to. */
 export type Log = Logger;
 
 /**
- * A pino logger whose finished lines pass `scrub`: pino's redact paths miss a token inside a message or an error text.
+ * A pino logger whose finished lines are redacted: pino's redact paths miss a token inside a message or an error text.
  *
  * @param write - takes one line with its newline; standard output by default
  */
@@ -17,5 +17,8 @@ export function createLog({
   level?: string;
   write?: (line: string) => void;
 } = {}): Log {
-  return pino({ level, base: { service: 'skep-agent' } }, { write: (line: string) => write(scrub(line)) });
+  return pino(
+    { level, base: { service: 'skep-agent' } },
+    { write: (line: string) => write(redactLogLine(line)) },
+  );
 }

@@ -144,13 +144,25 @@ export const perform = async <Input extends CommonInput, Answer extends Answered
       }
       if (session.signal.aborted && !isFinal(known.state)) throw await interruption(known);
     }
-    return { operation: known, answer };
+    return { operation: withOwnWarnings(known, operationOf(answer)), answer };
   } finally {
     clearTimeout(looking);
     ended.abort();
     progress.end();
   }
 };
+
+/** Only the response to the mutation says which value a warning is about. Later warnings are appended. */
+const withOwnWarnings = (
+  latest: OperationToldFragment,
+  response: OperationToldFragment,
+): OperationToldFragment => ({
+  ...latest,
+  warnings: latest.warnings.map((warning, index) => {
+    const own = response.warnings[index];
+    return own?.code === warning.code ? own : warning;
+  }),
+});
 
 const interruption = async (operation: OperationToldFragment | null): Promise<Complaint> =>
   operation === null

@@ -1,5 +1,6 @@
 // Every command that a server gives to its agents: what it does, who may allow it, its arguments, and which are secret.
 import * as z from 'zod/mini';
+import { quotedValues, redactFields, redactText } from '../shared/redact.ts';
 import type { Fixed } from './fixed.ts';
 
 const text = z.string();
@@ -286,6 +287,27 @@ export const readCommand = (body: { kind: string }): CommandBody | null => {
   return data === undefined ? null : ({ kind: body.kind, ...data } as CommandBody);
 };
 
-/** The arguments without the secret ones, for whatever is kept of them. */
+/** The arguments without the secret ones. Specs in them still have the values of driver options. */
 export const openArguments = ({ kind, ...args }: CommandBody): Record<string, unknown> =>
   Object.fromEntries(Object.entries(args).filter(([name]) => !commands[kind].secrets.includes(name)));
+
+/** The arguments as the database and the journal store them. */
+export const redactArguments = (body: CommandBody): Record<string, unknown> =>
+  redactFields(openArguments(body));
+
+/** An error message without what it repeats of the command's secret arguments and sensitive fields. */
+export const redactCommandError = (message: string, body: CommandBody): string => {
+  const secrets = Object.entries(body)
+    .flatMap(([name, value]) =>
+      commands[body.kind].secrets.includes(name) && value != null ? [value].flat() : [],
+    )
+    .map(String)
+    // A message can have the value of NAME=value, the text behind base64, or the argument as it was sent.
+    .flatMap((value) => [
+      value.slice(value.indexOf('=') + 1),
+      Buffer.from(value, 'base64').toString('utf8'),
+      value,
+    ])
+    .filter((value) => value.length > 3);
+  return redactText(message, [...secrets, ...quotedValues(message, openArguments(body))]);
+};

@@ -226,6 +226,7 @@ export const createApp = async ({
     ...trail,
     authorise,
     denials,
+    inputHashKey: identity.sign('skep: hashes of inputs'),
     onRecorded: features.recorded,
     changesSeen: createNodeChangesSeen(db.sql),
     ...numbers.ofOperations,

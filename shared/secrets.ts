@@ -1,4 +1,4 @@
-// Takes secrets out of text that will be kept or shown: log lines, error messages, audit records.
+// The shapes of tokens and keys, which redact.ts removes from all text that is stored or shown.
 
 /** The command line, which imports nothing of this, has the same list: a test holds them equal. */
 export const secretShapes: readonly (readonly [pattern: RegExp, replacement: string])[] = [

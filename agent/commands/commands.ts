@@ -4,8 +4,8 @@ import {
   type CommandBody,
   commands,
   isCommand,
-  openArguments,
   readCommand,
+  redactArguments,
 } from '../../protocol/commands.ts';
 import type { Clock } from '../../shared/clock.ts';
 import type { EngineTrace } from '../engine/engine-trace.ts';
@@ -97,7 +97,7 @@ export function createCommands({
     try {
       return { outcome: 'DONE', ...(await execute(body)) };
     } catch (error) {
-      return completionOf(error, secretsOf(body));
+      return completionOf(error, body);
     }
   };
 
@@ -214,13 +214,12 @@ function mayShowInReport(body: CommandBody): boolean {
 }
 
 function refusal(code: 'NOT_ALLOWED' | 'INVALID_ARGUMENT' | 'EXPIRED', message: string): Completion {
-  return completionOf(new CommandFailure('REFUSED', code, message), []);
+  return completionOf(new CommandFailure('REFUSED', code, message));
 }
 
 function interruption(): Completion {
   return completionOf(
     new CommandFailure('UNKNOWN', 'INTERRUPTED', 'the agent stopped before the engine answered'),
-    [],
   );
 }
 
@@ -230,27 +229,12 @@ function expiry(now: number, notAfter: number): Completion | undefined {
 
 function journalFailure(error: unknown): Completion {
   const message = `the agent cannot write its journal, so it did nothing: ${messageOf(error)}`;
-  return completionOf(new CommandFailure('REFUSED', 'JOURNAL_FAILED', message), []);
-}
-
-/** Every form in which a message may repeat a secret: the value of `NAME=value`, the text behind base64, and all of it as sent. */
-function secretsOf(body: CommandBody): string[] {
-  const values = Object.entries(body).flatMap(([name, value]) =>
-    commands[body.kind].secrets.includes(name) && value != null ? [value].flat() : [],
-  );
-  return values
-    .map(String)
-    .flatMap((value) => [
-      value.slice(value.indexOf('=') + 1),
-      Buffer.from(value, 'base64').toString('utf8'),
-      value,
-    ])
-    .filter((value) => value.length > 3);
+  return completionOf(new CommandFailure('REFUSED', 'JOURNAL_FAILED', message));
 }
 
 function journalled(body: CommandBody): { kind: string; argsHash: string; args: unknown } {
   const { kind } = body;
-  const args = openArguments(body);
+  const args = redactArguments(body);
   const argsHash = createHash('sha256')
     .update(JSON.stringify({ kind, ...args }))
     .digest('hex');

@@ -1,6 +1,7 @@
 // The one error that says why a command did not end as DONE, and how it becomes a completion.
+import { type CommandBody, redactCommandError } from '../../protocol/commands.ts';
 import type { FailureCode } from '../../protocol/messages.ts';
-import { withoutSecrets } from '../scrub.ts';
+import { redactText } from '../../shared/redact.ts';
 import type { Completion } from './completion.ts';
 
 /**
@@ -35,13 +36,14 @@ export async function removed(gone: FailureCode, remove: () => Promise<unknown>)
 
 const maximumMessageLength = 2000;
 
-/** The completion for what an executor threw; `secrets` are taken out of the message. */
-export function completionOf(error: unknown, secrets: readonly string[]): Completion {
+/** The completion for what an executor threw; the message does not repeat the secrets of `command`. */
+export function completionOf(error: unknown, command?: CommandBody): Completion {
   const failure =
     error instanceof CommandFailure
       ? error
       : new CommandFailure('UNKNOWN', 'ENGINE_ERROR', error instanceof Error ? error.message : String(error));
-  const message = withoutSecrets(failure.message, secrets).slice(0, maximumMessageLength);
+  const redacted = command ? redactCommandError(failure.message, command) : redactText(failure.message);
+  const message = redacted.slice(0, maximumMessageLength);
   return { outcome: failure.outcome, failure: { code: failure.code, message } };
 }
 

@@ -3,8 +3,10 @@
 import { closeSync, existsSync, fsyncSync, ftruncateSync, openSync, readFileSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
+import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod/mini';
 import { parseJson } from '../../shared/json.ts';
+import { redact, redactFields } from '../../shared/redact.ts';
 import { replaceFile } from '../durable-file.ts';
 import { type Completion, completion } from './completion.ts';
 
@@ -58,7 +60,7 @@ const compactAboveBytes = 4 * 1024 * 1024;
 export function openJournal({ folder, now = Date.now }: { folder: string; now?: () => number }) {
   const path = join(folder, 'journal.jsonl');
   const commands = new Map<string, Line[]>();
-  for (const line of readLines(path)) remember(line);
+  for (const line of readLines(path)) remember(redactLine(line));
   let handle = -1;
   let bytes = 0;
   let compactAbove = compactAboveBytes;
@@ -160,6 +162,15 @@ function entryOf(lines: readonly Line[]): JournalEntry {
   const isConfirmed = lines.some((line) => line.state === 'confirmed');
   if (result !== undefined) return { state: 'result', completion: result.completion, isConfirmed };
   return { state: lines.some((line) => line.state === 'started') ? 'started' : 'accepted', isConfirmed };
+}
+
+/** Earlier versions journaled the values of driver options. Opening the journal rewrites it without them. */
+function redactLine(line: Line): Line {
+  if (line.state === 'result' && line.completion.outcome !== 'DONE') return redact(line);
+  if (line.state !== 'accepted') return line;
+  const args = redactFields(line.args);
+  // A short value could be guessed from the hash.
+  return isDeepStrictEqual(args, line.args) ? line : { ...line, args, argsHash: '' };
 }
 
 function readLines(path: string): Line[] {

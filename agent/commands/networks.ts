@@ -63,7 +63,13 @@ export async function removeNetwork(engine: Engine, body: BodyOf<'RemoveNetwork'
   return { removed: true };
 }
 
+/** `encrypted` is reported as a field, and the swarm assigns the VXLAN ids itself. */
+const reportedOrAssigned = ['encrypted', 'com.docker.network.driver.overlay.vxlanid_list'];
+
 function told(network: EngineNetwork): object {
+  const optionNames = Object.keys({ ...network.Options, ...network.IPAM?.Options }).filter(
+    (name) => !reportedOrAssigned.includes(name),
+  );
   return {
     id: network.Id,
     name: network.Name,
@@ -80,6 +86,7 @@ function told(network: EngineNetwork): object {
       ipRange: IPRange || null,
     })),
     labels: network.Labels ?? {},
+    ...(optionNames.length > 0 && { optionNames }),
   };
 }
 

@@ -17,7 +17,10 @@ export const networksShape = z.array(
     Options: z.nullish(z.record(z.string(), z.string())),
     Labels: z.nullish(z.record(z.string(), z.string())),
     IPAM: z.nullish(
-      z.object({ Config: z.nullish(z.array(z.object({ Subnet: text, Gateway: text, IPRange: text }))) }),
+      z.object({
+        Options: z.nullish(z.record(z.string(), z.string())),
+        Config: z.nullish(z.array(z.object({ Subnet: text, Gateway: text, IPRange: text }))),
+      }),
     ),
   }),
 );

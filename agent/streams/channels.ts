@@ -82,7 +82,7 @@ export function createChannels({
 }
 
 function failureOf(error: unknown): ChannelFailure {
-  const completion = completionOf(error, []);
+  const completion = completionOf(error);
   return completion.outcome === 'DONE'
     ? { code: 'ENGINE_ERROR', message: String(error) }
     : completion.failure;

@@ -1,6 +1,6 @@
 // What callers see of an error: a code and a message. Defects are hidden and logged.
 import { GraphQLError } from 'graphql';
-import { scrub } from '../../shared/secrets.ts';
+import { redactText } from '../../shared/redact.ts';
 import { Failure, failureInfo } from '../platform/failure.ts';
 import type { Log } from '../platform/log.ts';
 
@@ -50,7 +50,7 @@ const longestMessage = 500;
  * have secrets, and messages end up in logs.
  */
 const shownMessage = (message: string): string => {
-  const words = scrub(message)
+  const words = redactText(message)
     .replace(/ ?Did you mean [^?]*\?/g, sameInOtherCase)
     .replace(/ got invalid value .*?( at "[^"]*")?; (?=[^;]*$)/s, ' got an invalid value$1: ');
   return words.length > longestMessage ? `${words.slice(0, longestMessage)}…` : words;

@@ -5,13 +5,14 @@ import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { stringify } from 'csv-stringify';
 import * as z from 'zod';
-import { scrub } from '../../shared/secrets.ts';
+import { redactText } from '../../shared/redact.ts';
 import { createEndpoint, type Endpoint } from '../platform/endpoint.ts';
 import { Failure, notRecorded } from '../platform/failure.ts';
 import type { Requester } from './actor.ts';
 import type { Audited } from './audited.ts';
 import { exportLines, recordPages, type Wanted } from './export.ts';
 import type { HistoryLock } from './history-lock.ts';
+import { redactRecord } from './redact-record.ts';
 
 /** Who may export, and what of it. @throws Failure UNAUTHENTICATED, FORBIDDEN, RATE_LIMITED */
 export type AdmitExport = (request: IncomingMessage) => Promise<{
@@ -55,7 +56,7 @@ const parse = (url: string | undefined): z.infer<typeof parameters> => {
   const names = issue?.code === 'unrecognized_keys' ? issue.keys.join(', ') : (issue?.path.join('.') ?? '');
   throw new Failure(
     'BAD_USER_INPUT',
-    `${scrub(names)}: ${scrub(issue?.message ?? 'invalid')}`,
+    `${redactText(names)}: ${redactText(issue?.message ?? 'invalid')}`,
     `use format=ndjson or csv, and ${Object.keys(parameters.shape).slice(1).join(', ')}`,
   );
 };
@@ -99,7 +100,7 @@ export const createExportEndpoint = ({
 
   async function* csvRows(wanted: Wanted): AsyncGenerator<Record<string, unknown>> {
     for await (const rows of recordPages(db, wanted))
-      for (const row of rows) yield { ...row, at: row.at.toISOString() };
+      for (const row of rows) yield { ...redactRecord(row), at: row.at.toISOString() };
   }
 
   return createEndpoint({ what: 'an export', log }, async (request, response) => {

@@ -1,6 +1,6 @@
 // Appending to the history. One chain: each record carries the hash of the one before (chain.ts checks it).
 import type { Clock } from '../../shared/clock.ts';
-import { scrub } from '../../shared/secrets.ts';
+import { redact, redactText } from '../../shared/redact.ts';
 import type { Transaction } from '../platform/database/database.ts';
 import type { Change, Emit } from '../platform/events/event.ts';
 import type { FailureInfo } from '../platform/failure.ts';
@@ -23,7 +23,7 @@ export type AuditEntry = {
   clusterId?: string | null;
   targets?: readonly AuditTarget[];
   reason?: string | null;
-  /** Redacted by whoever has it: no secret comes this far. */
+  /** Sensitive fields of specs are redacted here; the caller leaves out all other secrets. */
   input?: unknown;
   changes?: readonly Change[];
   failure?: FailureInfo | null;
@@ -39,7 +39,7 @@ export type Audit = {
 };
 
 /** JSON text for a column, free of secrets even where somebody wrote one into a reason or a name. */
-const json = (value: unknown): string => scrub(JSON.stringify(value));
+const json = (value: unknown): string => JSON.stringify(redact(value));
 
 /** As databases give it back, which keep no half of a surrogate pair and no NUL: the hash is of what is stored. */
 const stored = (text: string): string =>
@@ -69,7 +69,7 @@ export const createAudit = ({
       actorName: stored(entry.actor.name),
       clusterId: entry.clusterId ?? null,
       targetsJson: json(targets),
-      reason: entry.reason == null ? null : stored(scrub(entry.reason)),
+      reason: entry.reason == null ? null : stored(redactText(entry.reason)),
       inputJson: entry.input === undefined ? null : json(entry.input),
       changesJson: json(entry.changes ?? []),
       failureJson: entry.failure ? json(entry.failure) : null,

@@ -8,7 +8,10 @@ import type { Guard, Impact, Operation, Progress, Target, Warning } from './oper
 /** Where an action points: fixed at the intent, by ids. */
 export type Resolved<Plan> = {
   clusterId: string | null;
-  /** All that `act` needs; plain JSON, for it is how a restarted server goes on. Never a secret. */
+  /**
+   * All that `act` needs; plain JSON, for it is how a restarted server goes on. Never a secret, except in the
+   * sensitive fields of a spec: those are masked when it is stored, and a restarted server does not send them.
+   */
   plan: Plan;
   targets: readonly { kind: string; id: string | null; name: string }[];
   /** Names of the locks held while it is judged and carried out, for example `role:<cluster id>`. Left out: none. */

@@ -1,6 +1,7 @@
 // What every mutation's input takes beside its own fields.
-import { createHash } from 'node:crypto';
+import { createHash, createHmac } from 'node:crypto';
 import * as z from 'zod';
+import { redactedValue } from '../../shared/redact.ts';
 import { Failure } from '../platform/failure.ts';
 import { guardNames } from './operation.ts';
 
@@ -74,13 +75,13 @@ export const withoutSecrets = (
     return typeof value === 'string' ? [[name, value] as const] : [];
   });
   return {
-    told: { ...told, ...Object.fromEntries(given.map(([name]) => [name, '[redacted]'])) },
+    told: { ...told, ...Object.fromEntries(given.map(([name]) => [name, redactedValue])) },
     given: Object.fromEntries(given),
   };
 };
 
 /** Tells two inputs apart for an idempotency key; order of fields does not count. */
-export const inputHash = (input: unknown): string => {
+export const inputHash = (input: unknown, key: string | null): string => {
   const sorted = (value: unknown): unknown =>
     Array.isArray(value)
       ? value.map(sorted)
@@ -92,7 +93,7 @@ export const inputHash = (input: unknown): string => {
               .map(([key, part]) => [key, sorted(part)]),
           )
         : value;
-  return createHash('sha256')
+  return (key === null ? createHash('sha256') : createHmac('sha256', key))
     .update(JSON.stringify(sorted(input)))
     .digest('hex');
 };

@@ -1,6 +1,6 @@
 // The one door for change. It knows no domain: what can be asked for are the actions that it is given.
 
-import { scrub } from '../../shared/secrets.ts';
+import { redact, redactText } from '../../shared/redact.ts';
 import type { Requester } from '../audit/actor.ts';
 import type { Audited } from '../audit/audited.ts';
 import type { Denials } from '../audit/denials.ts';
@@ -42,6 +42,7 @@ export const createOperations = ({
   onEnd = () => undefined,
   limitsOf = () => null,
   changesSeen = async () => [],
+  inputHashKey = null,
   trace = noTrace,
   clock,
   log,
@@ -57,6 +58,8 @@ export const createOperations = ({
   /** What a requester is limited to beyond clusters; null: nothing. */
   limitsOf?: (requester: Requester) => Limits | null;
   changesSeen?: ChangesSeen;
+  /** Not in the database: a short password in an input could be guessed from a hash without a key. */
+  inputHashKey?: string | null;
   trace?: Trace;
 }) => {
   const store = createOperationStore({ ...parts, clock, log, onEnd });
@@ -85,12 +88,12 @@ export const createOperations = ({
     clusterId: null,
     actor: requester.actor,
     // What is kept and told of it: somebody may have written a token where it does not belong.
-    reason: common.reason && scrub(common.reason),
+    reason: common.reason && redactText(common.reason),
     requestId: requester.requestId,
     sourceAddress: requester.sourceAddress,
     idempotencyKey: common.idempotencyKey,
-    inputHash: inputHash(told),
-    input: JSON.parse(scrub(JSON.stringify(told))),
+    inputHash: inputHash(told, inputHashKey),
+    input: redact(JSON.parse(JSON.stringify(told))),
     plan: null,
     locks: [],
     targets: [],
@@ -114,8 +117,11 @@ export const createOperations = ({
     endedAt: clock.now(),
   });
 
-  /** The operation that this idempotency key stands for, while it does. */
-  const earlier = async (operation: Operation): Promise<Operation | null> => {
+  /**
+   * The operation that this idempotency key stands for, while it does.
+   * @param input also matches an operation of an earlier version, which hashed it without a key.
+   */
+  const earlier = async (operation: Operation, input: unknown = null): Promise<Operation | null> => {
     if (operation.idempotencyKey === null) return null;
     const found = await store.findByKey(operation.actor.id, operation.action, operation.idempotencyKey);
     if (!found) return null;
@@ -123,7 +129,7 @@ export const createOperations = ({
       await store.forgetKey(found.id);
       return null;
     }
-    if (found.inputHash !== operation.inputHash)
+    if (found.inputHash !== operation.inputHash && found.inputHash !== inputHash(input, null))
       throw new Failure(
         'IDEMPOTENCY_CONFLICT',
         `operation ${found.id} already used this idempotency key with other input`,
@@ -156,7 +162,7 @@ export const createOperations = ({
       operation.targets = (action.named?.(own) ?? []).map((target) => ({
         kind: target.kind,
         // As somebody wrote it: it may be anything, a secret too.
-        name: scrub(target.name),
+        name: redactText(target.name),
         id: null,
         state: 'PENDING',
         failure: null,
@@ -199,7 +205,7 @@ export const createOperations = ({
     const { told, given } = withoutSecrets(asked, own, action.secrets ?? []);
     const operation = begin(requester, action, common, told);
     const waitMs = common.waitSeconds * 1_000;
-    const before = await earlier(operation);
+    const before = await earlier(operation, told);
     if (before) return { operation: await runner.settled(before, waitMs), secret: null };
     const resolved = await resolve(action, own, requester, operation);
     if (common.dryRun) {

@@ -2,8 +2,9 @@
 import { setMaxListeners } from 'node:events';
 import { isDeepStrictEqual } from 'node:util';
 import type { Clock } from '../../shared/clock.ts';
+import { hasRedactedValues } from '../../shared/redact.ts';
 import { failpoint } from '../platform/failpoints.ts';
-import { Failure, failureInfo } from '../platform/failure.ts';
+import { Failure, failureInfo, optionsLost } from '../platform/failure.ts';
 import type { Log } from '../platform/log.ts';
 import type { Attributes, Trace } from '../platform/trace.ts';
 import type { AnyAction, Authorise, Run } from './action.ts';
@@ -126,6 +127,9 @@ export const createOperationRunner = ({
     how: How,
   ): Promise<{ secret: unknown; ending: Ending }> => {
     const { operation, cancel, leaveQueue } = live;
+    // Validation would take the masks for the caller's values.
+    if (how.recovered && operation.state === 'QUEUED' && hasRedactedValues(operation.plan))
+      throw optionsLost();
     if (how.recovered && action.reachable) {
       const ask = async (): Promise<true | null> =>
         (await action.reachable?.(operation.plan)) ? true : null;

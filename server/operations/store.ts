@@ -7,8 +7,17 @@ import { refuseUnrecorded } from '../platform/database/database-error.ts';
 import type { Emit } from '../platform/events/event.ts';
 import { failpoint } from '../platform/failpoints.ts';
 import { type Operation, openStates, operationOf, operationScalars, rowOf } from './operation.ts';
+import { redactOperation } from './redact-operation.ts';
 
 export type OperationStore = ReturnType<typeof createOperationStore>;
+
+/** The store gets snapshots, and gets each of them again as `previous` of the next save. */
+const redactedSnapshots = new WeakMap<Operation, Operation>();
+const redacted = (snapshot: Operation): Operation => {
+  const result = redactedSnapshots.get(snapshot) ?? redactOperation(snapshot);
+  redactedSnapshots.set(snapshot, result);
+  return result;
+};
 
 const emitOperation = (
   emit: Emit,
@@ -22,8 +31,8 @@ const emitOperation = (
     kind,
     clusterId: operation.clusterId,
     subjectId: operation.id,
-    before: before && operationScalars(before),
-    after: operationScalars(operation),
+    before: before && operationScalars(redacted(before)),
+    after: operationScalars(redacted(operation)),
     changes: old === operation.state ? [] : [{ path: 'state', old, new: operation.state }],
     operationId: operation.id,
   });
@@ -68,7 +77,7 @@ export const createOperationStore = ({
     open: async (operation: Operation): Promise<void> => {
       await failpoint('audit.beforeIntent');
       await events.transact(async (tx, emit) => {
-        tx.$sql.insert('Operation', rowOf(operation));
+        tx.$sql.insert('Operation', rowOf(redacted(operation)));
         await intent(tx, emit, operation);
         await emitOperation(emit, 'ADDED', operation, null);
         if (operation.endedAt) await outcome(tx, emit, operation);
@@ -88,7 +97,7 @@ export const createOperationStore = ({
     ): Promise<void> => {
       await failpoint(ended ? 'audit.beforeOutcome' : 'operation.beforeSave');
       const write = async (tx: Transaction, emit: Emit): Promise<void> => {
-        tx.$sql.update('Operation', operation.id, rowOf(operation), rowOf(previous));
+        tx.$sql.update('Operation', operation.id, rowOf(redacted(operation)), rowOf(redacted(previous)));
         if (unsaved) await emitOperation(emit, 'UPDATED', unsaved, previous);
         await emitOperation(emit, 'UPDATED', operation, unsaved ?? previous);
         if (!ended) return;

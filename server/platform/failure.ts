@@ -1,5 +1,5 @@
 // The one error of the server: a code decides what a caller sees, what goes on record and whether a retry can help.
-import { scrub } from '../../shared/secrets.ts';
+import { redactText } from '../../shared/redact.ts';
 
 /**
  * Every code that an operation's `failure.code` or an error's `extensions.code` can have, with what it means.
@@ -182,6 +182,9 @@ export const notRecorded = (what: string): Failure =>
 /** @param why what of a command is lost since the server was restarted. */
 export const interrupted = (why: string): Failure => new Failure('INTERRUPTED', why, 'run the command again');
 
+export const optionsLost = (): Failure =>
+  interrupted('the server restarted before it made this change, and does not store values of driver options');
+
 export const isFailureCode = (code: string): code is FailureCode => code in failureCodes;
 
 /** @param what it is that only one may be called so. */
@@ -209,7 +212,7 @@ export const failureInfo = (error: unknown): FailureInfo =>
   error instanceof Failure
     ? {
         code: error.code,
-        message: scrub(error.message),
+        message: redactText(error.message),
         hint: error.hint,
         retryable: retryable.has(error.code),
       }

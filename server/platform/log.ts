@@ -1,6 +1,6 @@
 // The server's log: JSON lines by pino, with secrets taken out on the way to their destination.
 import { pino } from 'pino';
-import { scrub } from '../../shared/secrets.ts';
+import { redactLogLine } from '../../shared/redact.ts';
 
 /** A pino logger. Levels are pino's: trace, debug, info, warn, error, fatal. */
 export type Log = pino.Logger;
@@ -15,7 +15,7 @@ export type LogOptions = {
   readonly destination?: pino.DestinationStream;
 };
 
-/** Makes the log. Every line passes {@link scrub} as a whole, whichever field, message or stack it came from. */
+/** Makes the log. Every line is redacted as a whole, whichever field, message or stack it came from. */
 export const createLog = ({ level, pretty = false, destination = pino.destination(1) }: LogOptions): Log =>
   pino(
     {
@@ -24,7 +24,7 @@ export const createLog = ({ level, pretty = false, destination = pino.destinatio
       timestamp: pino.stdTimeFunctions.isoTime,
       formatters: { level: (label) => ({ level: label }) },
     },
-    { write: (line) => destination.write(scrub(pretty ? readable(line) : line)) },
+    { write: (line) => destination.write(pretty ? readable(redactLogLine(line)) : redactLogLine(line)) },
   );
 
 const readable = (line: string): string => {

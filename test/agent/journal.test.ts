@@ -38,6 +38,21 @@ test('what was written is there again', () => {
   expect(again.get('e')).toBeUndefined();
 });
 
+test('values of driver options that an earlier version wrote are removed at the start', () => {
+  const spec = { TaskTemplate: { LogDriver: { Name: 'splunk', Options: { token: 'hunter2' } } } };
+  const line = {
+    state: 'accepted',
+    id: 'a',
+    at: Date.now(),
+    kind: 'CreateService',
+    argsHash: 'h',
+    args: { spec },
+  };
+  writeFileSync(path, `${JSON.stringify(line)}\n`);
+  expect(openJournal({ folder }).get('a')).toMatchObject({ state: 'accepted' });
+  expect(readFileSync(path, 'utf8')).toContain('"Options":{"token":"[redacted]"}');
+});
+
 test('at whatever byte the last append was cut, everything before it stands', () => {
   const journal = openJournal({ folder });
   journal.accepted('a', command);

@@ -1,7 +1,7 @@
 // Secrets and the log: whatever way one is logged, it does not come out.
 import { expect, test } from 'vitest';
 import { createLog } from '../../agent/log.ts';
-import { withoutSecrets } from '../../agent/scrub.ts';
+import { redactText } from '../../shared/redact.ts';
 
 const token = 'SWMTKN-1-0aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa-7bbbbbbbbbbbbbbbbbbbbbbbb';
 const key = 'SWMKEY-1-Cccccccccccccccccc/ccccccccccccccccccc+ccccc';
@@ -25,5 +25,5 @@ test('no way of logging a secret prints it', () => {
 test('a secret without a form is taken out as it is, in JSON and in a URL', () => {
   const secret = 'a"b/c d';
   const text = `raw ${secret}, json ${JSON.stringify({ secret })}, url ${encodeURIComponent(secret)}`;
-  expect(withoutSecrets(text, [secret, ''])).toBe('raw [secret], json {"secret":"[secret]"}, url [secret]');
+  expect(redactText(text, [secret, ''])).toBe('raw [redacted], json {"secret":"[redacted]"}, url [redacted]');
 });

@@ -1,7 +1,9 @@
 // `skep exec` on the real engines of real-logs.real.test.ts, where the service `many` runs.
+
 import type { ChildProcess } from 'node:child_process';
 import { beforeAll, expect, it } from 'vitest';
 import { at } from '../support/at.ts';
+import { queryDatabase } from '../support/database.ts';
 import { createPerform } from '../support/perform.ts';
 import { createService } from '../support/services.ts';
 import { createSkep, type Skep } from '../support/skep.ts';
@@ -49,6 +51,19 @@ export const execStories = (of: { system: () => System; skep: () => Skep }): voi
         '{ auditLog(first: 1, filter: { phase: [ACCESS], action: "runInTask" }) { edges { node { input targets { name } } } } }',
       );
     expect(auditLog.edges[0].node).toMatchObject({ input: { program: 'sh' }, targets: [{ name: 'many.1' }] });
+  });
+
+  it.each([
+    ['mysql -phunter2/x', 'mysql'],
+    ['PGPASSWORD=hunter2 psql', 'PGPASSWORD'],
+  ])('only the first word is recorded of a command that was quoted as one: %s', async (command, program) => {
+    await skep(`exec many.1 '${command}'`);
+    const [record] = await queryDatabase(
+      of.system().dir,
+      'SELECT "inputJson" FROM "AuditRecord" WHERE "action" = ? ORDER BY "seq" DESC LIMIT 1',
+      'runInTask',
+    );
+    expect(JSON.parse(record?.inputJson)).toMatchObject({ program });
   });
 
   it('a program ends when its user vanishes', async () => {

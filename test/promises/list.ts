@@ -234,15 +234,24 @@ export const pledges: readonly Pledge[] = [
   },
   {
     number: 7,
-    says: 'No secret appears in logs, records, errors or journals, or unencrypted in the database.',
+    says: 'No secret, environment value or driver option value is written to logs, records, errors or journals, or unencrypted to the database.',
     shown: [
       {
         test: 'test/audit/secrets.test.ts',
         name: 'one that somebody wrote where it does not belong is struck out',
         broken: {
           file: 'server/operations/operations.ts',
-          find: 'reason: common.reason && scrub(common.reason),',
+          find: 'reason: common.reason && redactText(common.reason),',
           replace: 'reason: common.reason,',
+        },
+      },
+      {
+        test: 'test/upgrade/masking.test.ts',
+        name: 'are masked in the CSV export',
+        broken: {
+          file: 'server/audit/export-endpoint.ts',
+          find: '...redactRecord(row),',
+          replace: '...row,',
         },
       },
       {

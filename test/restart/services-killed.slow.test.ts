@@ -123,6 +123,32 @@ describe(`a server that is killed while it changes services, on ${enginesNote}`,
       expect(begun).toMatchObject({ state: 'UNRESOLVED', failure: { code: 'OUTCOME_UNKNOWN' } });
       expect((await container('web')).Env).toBeUndefined();
     });
+
+    it.each([
+      ['operation.lockTaken', false],
+      ['command.beforeSend', false],
+      ['command.beforeResult', true],
+    ])(
+      'with a driver option, killed at %s: the engine gets the value or nothing, never a mask',
+      async (place, isSent) => {
+        const logDriver = async (): Promise<unknown> =>
+          (await api.get('/services/web')).Spec.TaskTemplate.LogDriver;
+        const before = await logDriver();
+        const LogDriver = { Name: 'json-file', Options: { tag: `hush-hush-${place}` } };
+        const asked = { cluster, service: 'web', spec: { TaskTemplate: { LogDriver } }, detach: true };
+        expect(await killedAt(system, env, place, 'updateService', asked)).toMatchObject(
+          isSent
+            ? { state: 'SUCCEEDED' }
+            : {
+                failure: {
+                  code: 'INTERRUPTED',
+                  message: expect.stringContaining('values of driver options'),
+                },
+              },
+        );
+        expect(await logDriver()).toEqual(isSent ? LogDriver : before);
+      },
+    );
   });
 
   describe.each(kinds)('$rotate', ({ one, all, list, nameOf, rotate }) => {

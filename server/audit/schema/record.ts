@@ -7,6 +7,7 @@ import type { Context } from '../../context.ts';
 import type { Change } from '../../platform/events/event.ts';
 import type { Actor } from '../actor.ts';
 import type { AuditTarget } from '../record.ts';
+import { readInput, readRedacted } from '../redact-record.ts';
 import { ActorKindEnum, AuditPhase } from './enums.ts';
 
 export const ActorRef = builder.objectRef<Actor>('Actor').implement({
@@ -99,14 +100,17 @@ export const AuditRecordRef = builder.objectRef<Row>('AuditRecord').implement({
       nullable: true,
       description:
         'The request, without secrets. For an observed change: when it happened, and the versions before and after.',
-      resolve: ({ inputJson }) => (inputJson === null ? null : JSON.parse(inputJson)),
+      resolve: readInput,
     }),
-    changes: t.field({ type: [ChangeRef], resolve: ({ changesJson }): Change[] => JSON.parse(changesJson) }),
+    changes: t.field({
+      type: [ChangeRef],
+      resolve: ({ changesJson }): Change[] => readRedacted(changesJson),
+    }),
     failure: t.field({
       type: FailureRef,
       nullable: true,
       resolve: ({ failureJson }): FailureView | null =>
-        failureJson === null ? null : JSON.parse(failureJson),
+        failureJson === null ? null : readRedacted(failureJson),
     }),
     durationMs: t.exposeInt('durationMs', {
       nullable: true,

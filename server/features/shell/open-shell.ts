@@ -2,6 +2,7 @@
 import type { Channel } from '../../../protocol/channel.ts';
 import type { Holders } from '../../access/holders.ts';
 import type { Requester } from '../../audit/actor.ts';
+import { programName } from '../../audit/redact-record.ts';
 import { type Channels, channelFailure } from '../../hosts/agents/channels.ts';
 import { Failure, needsPermission } from '../../platform/failure.ts';
 import { findCluster } from '../../swarm/clusters/find.ts';
@@ -18,9 +19,6 @@ export type OpenShell = (
   /** Why it ended, when it has; null: the program did. */
   failure: () => Failure | null;
 }>;
-
-/** The program without its folder and arguments: those can hold secrets. */
-const programOf = ([program = '']: readonly string[]): string => program.split('/').at(-1) ?? program;
 
 /** Its promise rejects with Failure NOT_FOUND, FORBIDDEN, HOST_OFFLINE, NOT_ALLOWED, AUDIT_UNAVAILABLE. */
 export const createOpenShell = ({
@@ -57,7 +55,7 @@ export const createOpenShell = ({
       clusterId,
       target: { kind: 'TASK', id: task.id, name: `${task.service}.${task.slot ?? task.node}` },
       reason: reason ?? null,
-      input: { program: programOf(asked.command), node: task.node, user: asked.user ?? null },
+      input: { program: programName(asked.command[0] ?? ''), node: task.node, user: asked.user ?? null },
     });
     const channel = channels.open(host, {
       kind: 'RunInTask',

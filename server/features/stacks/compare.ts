@@ -1,14 +1,12 @@
 // How a service differs from what a stack file wants, and what Docker will do to its tasks for it.
 import { isDeepStrictEqual } from 'node:util';
 import { isObject, type Json, valueAt } from '../../../protocol/docker-json.ts';
+import { redactFields } from '../../../shared/redact.ts';
 import { imageLabel } from '../../../stack-file/converting.ts';
 import { changesOf } from '../../platform/changes.ts';
 import type { Change } from '../../platform/events/event.ts';
 import { asEngineShows } from './engine-defaults.ts';
 import type { PresentService } from './present.ts';
-
-/** What is in an environment stays out of plans and records. */
-const hidden = 'hidden';
 
 /** As a map by name, so that each variable is a change of its own. */
 const readable = (spec: Json): Json => {
@@ -59,14 +57,10 @@ export const differenceOf = (
   networkName: (target: string) => string,
 ): Difference => {
   const [before, after] = [asEngineShows(present.spec, networkName), asEngineShows(wanted, networkName)];
-  const changes = changesOf(readable(before), readable(after)).map((change) =>
-    change.path.startsWith('Env.')
-      ? {
-          path: change.path,
-          old: change.old === null ? null : hidden,
-          new: change.new === null ? null : hidden,
-        }
-      : change,
-  );
+  // The paths are shortened, so the redaction is told which part of a spec they start in.
+  const changes = changesOf(readable(before), readable(after)).map((change) => ({
+    ...redactFields({ ...change, path: `ContainerSpec.${change.path}` }),
+    path: change.path,
+  }));
   return { changes, restartsTasks: isOfTasks(before, after) };
 };

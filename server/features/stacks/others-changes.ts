@@ -1,6 +1,7 @@
 // What others did to the services of a stack while it was deployed: a deployment neither hides it nor claims it as its own.
 import { isDeepStrictEqual } from 'node:util';
 import { isObject } from '../../../protocol/docker-json.ts';
+import { hiddenValue } from '../../../shared/redact.ts';
 import type { Made } from '../../../stack-file/stack.ts';
 import type { Target } from '../../operations/operation.ts';
 import { Failure, failureInfo, failureIsNull } from '../../platform/failure.ts';
@@ -42,7 +43,7 @@ export const findOthersChanges = async ({
     isObject(from) && isObject(to)
       ? differenceOf({ spec: from }, to, (id) => made.get(id) ?? networkName(id)).changes.map(
           ({ path, old, new: next }) =>
-            old === 'hidden' || next === 'hidden' ? path : `${path} ${shown(old)} → ${shown(next)}`,
+            old === hiddenValue || next === hiddenValue ? path : `${path} ${shown(old)} → ${shown(next)}`,
         )
       : [];
   const look = (target: Target, { spec, place }: Made): void => {

@@ -35,7 +35,7 @@ export const restoreNetwork = (
       left: [`what the network ${name} was made of is no longer known: create it again`],
       since: [],
     };
-  const { attachable, encrypted, internal, ipv6, subnets, labels } = before;
+  const { attachable, encrypted, internal, ipv6, subnets, labels, optionNames } = before;
   return {
     restores: [
       {
@@ -54,7 +54,11 @@ export const restoreNetwork = (
         text: `the network ${name} is there again, with a new id`,
       },
     ],
-    left: [],
+    left: optionNames
+      ? [
+          `values of driver options of ${name} are not stored (${optionNames.join(', ')}): to have them, create it with skep network create`,
+        ]
+      : [],
     since: [],
   };
 };

@@ -1,15 +1,21 @@
 // Commands to agents. Those of operations are rows, so that each takes effect at most once, whoever is killed when.
 import { createHash } from 'node:crypto';
 import { setImmediate } from 'node:timers/promises';
-import { type CommandBody, type CommandName, openArguments } from '../../../protocol/commands.ts';
+import {
+  type CommandBody,
+  type CommandName,
+  openArguments,
+  redactArguments,
+  redactCommandError,
+} from '../../../protocol/commands.ts';
 import type { CommandOutcome, EngineTimes } from '../../../protocol/messages.ts';
 import type { Clock } from '../../../shared/clock.ts';
-import { scrub } from '../../../shared/secrets.ts';
+import { hasRedactedValues, redact } from '../../../shared/redact.ts';
 import type { Run } from '../../operations/action.ts';
 import type { Database } from '../../platform/database/database.ts';
 import { refuseUnrecorded } from '../../platform/database/database-error.ts';
 import { failpoint } from '../../platform/failpoints.ts';
-import { Failure, isFailureCode } from '../../platform/failure.ts';
+import { Failure, isFailureCode, optionsLost } from '../../platform/failure.ts';
 import { uuidv7 } from '../../platform/ids.ts';
 import { createShareReads } from '../../platform/shared-reads.ts';
 import type { Envelope, Links } from './agent-connections.ts';
@@ -86,8 +92,8 @@ export const changeHost = async (
   return result;
 };
 
-const told = (body: CommandBody): { argsJson: string; argsHash: string } => {
-  const argsJson = JSON.stringify(openArguments(body));
+const told = (body: CommandBody, args = redactArguments(body)): { argsJson: string; argsHash: string } => {
+  const argsJson = JSON.stringify(args);
   return { argsJson, argsHash: createHash('sha256').update(`${body.kind}\n${argsJson}`).digest('hex') };
 };
 
@@ -248,8 +254,11 @@ export const createCommands = ({
     }): Promise<CommandResult> => {
       const operationId = run.operation.id;
       const args = told(body);
+      // A plan that was read from the database has masks in place of driver options, and no engine may get those. As in
+      // `sentBefore`, the command is only sent as expired: the agent reports what became of it, and never starts it.
+      const isMasked = run.recovered && hasRedactedValues(body);
       const send = (to: string, id: string): Promise<CommandResult> =>
-        heard(to, { id, operation: operationId, expiresInMs, body }, (envelope) =>
+        heard(to, { id, operation: operationId, expiresInMs: isMasked ? 0 : expiresInMs, body }, (envelope) =>
           whenCompleted({ hostId: to, envelope }, patienceMs, run.signal),
         );
       const earlier = run.resumed
@@ -257,9 +266,11 @@ export const createCommands = ({
         : null;
       if (earlier?.endedAt) return resultOf(earlier);
       if (earlier) {
-        if (earlier.argsHash !== args.argsHash) return otherThanBefore;
-        return send(earlier.hostId, earlier.id);
+        // Earlier versions hashed the arguments with the values of driver options.
+        const hashes = [args.argsHash, told(body, openArguments(body)).argsHash];
+        return hashes.includes(earlier.argsHash) ? send(earlier.hostId, earlier.id) : otherThanBefore;
       }
+      if (isMasked) throw optionsLost();
       const to = typeof hostId === 'string' ? hostId : hostId();
       linkOf(to);
       const id = uuidv7();
@@ -327,16 +338,22 @@ export const createCommands = ({
     /** The first result counts. */
     completed: async (hostId: string, id: string, result: CommandResult): Promise<void> => {
       const read = reads.get(id);
+      const body = (read ?? effects.get(id))?.envelope.body;
+      // Agents of earlier versions leave the values of driver options in the engine's message.
+      const failure =
+        result.failure && body
+          ? { ...result.failure, message: redactCommandError(result.failure.message, body) }
+          : result.failure;
       if (read?.hostId === hostId) {
         reads.delete(id);
-        read.settle(result);
+        read.settle({ ...result, failure });
         return;
       }
       const { outcome } = result;
       const stored = {
         state: outcome,
-        resultJson: result.result == null ? null : scrub(JSON.stringify(result.result)),
-        failureJson: result.failure && scrub(JSON.stringify(result.failure)),
+        resultJson: result.result == null ? null : JSON.stringify(redact(result.result)),
+        failureJson: failure && JSON.stringify(redact(failure)),
       };
       await failpoint('command.beforeResult');
       const written = db.write(async (tx) => {

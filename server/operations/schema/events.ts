@@ -1,6 +1,7 @@
 // What every event tells, and the live feed of operations.
 
 import type { ArgBuilder, InputFieldMap, InputShapeFromFields, ObjectRef } from '@pothos/core';
+import { redact } from '../../../shared/redact.ts';
 import { builder, guarded } from '../../api/builder.ts';
 import { changeStream, type EventOrFailure, eventOf } from '../../api/live/event-stream.ts';
 import { ChangeRef } from '../../audit/schema/record.ts';
@@ -26,7 +27,7 @@ export const ChangeEventRef = builder.interfaceRef<ChangeEvent>('Event').impleme
     cursor: t.exposeString('cursor'),
     at: t.expose('at', { type: 'DateTime', description: 'When Skep saw the change.' }),
     kind: t.expose('kind', { type: EventKindEnum }),
-    changes: t.field({ type: [ChangeRef], resolve: ({ changes }) => [...changes] }),
+    changes: t.field({ type: [ChangeRef], resolve: ({ changes }) => redact([...changes]) }),
     operation: t.field({
       type: OperationRef,
       nullable: true,

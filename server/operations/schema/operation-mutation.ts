@@ -5,7 +5,7 @@ import { builder, type guarded } from '../../api/builder.ts';
 import type { Context } from '../../context.ts';
 import type { Operation } from '../operation.ts';
 import { GuardEnum } from './enums.ts';
-import { OperationRef } from './operation.ts';
+import { asOwnResponse, OperationRef } from './operation.ts';
 
 type Types = typeof builder.$inferSchemaTypes;
 export type InputFields = PothosSchemaTypes.InputFieldBuilder<Types, 'InputObject'>;
@@ -48,8 +48,10 @@ const addMutation = (
       type,
       description: `${description} Permission: ${permission}.`,
       args: { input: t.arg({ type: input, required: true }) },
-      resolve: async (_: unknown, args: { input: object }, { operations, requester }: Context) =>
-        answerOf((await operations.perform(requester, name, { ...args.input })) as Answered<never>),
+      resolve: async (_: unknown, args: { input: object }, { operations, requester }: Context) => {
+        const { operation, secret } = await operations.perform(requester, name, { ...args.input });
+        return answerOf({ operation: asOwnResponse(operation), secret } as Answered<never>);
+      },
     } as never),
   );
 };

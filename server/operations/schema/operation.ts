@@ -1,5 +1,6 @@
 // An operation and its parts: targets, steps, guards, warnings, progress.
 
+import { redact } from '../../../shared/redact.ts';
 import { builder, guarded } from '../../api/builder.ts';
 import { filterEngineMessage } from '../../api/engine-messages.ts';
 import { ActorRef, AuditRecordRef, FailureRef } from '../../audit/schema/record.ts';
@@ -63,6 +64,21 @@ const ProgressRef = builder.objectRef<Progress>('Progress').implement({
   fields: (t) => ({ done: t.exposeInt('done'), total: t.exposeInt('total'), unit: t.exposeString('unit') }),
 });
 
+const ownResponses = new WeakSet<Operation>();
+
+/** The response to a mutation keeps messages that quote the caller's own input, such as the name of an unset variable. */
+export const asOwnResponse = (operation: Operation): Operation => {
+  const response = { ...operation };
+  ownResponses.add(response);
+  return response;
+};
+
+/** Open operations are read from memory, and earlier versions stored more, so these fields are redacted when read. */
+const redactedField =
+  <Name extends keyof Operation>(name: Name) =>
+  (operation: Operation): Operation[Name] =>
+    ownResponses.has(operation) ? operation[name] : redact(operation[name]);
+
 export const OperationRef = builder.objectRef<Operation>('Operation').implement({
   description: 'One run of a mutation: its targets, steps and result.',
   fields: (t) => ({
@@ -86,19 +102,20 @@ export const OperationRef = builder.objectRef<Operation>('Operation').implement(
       description: 'When Skep began the read that confirmed the result.',
       resolve: ({ observedAt }) => observedAt && new Date(observedAt),
     }),
-    targets: t.expose('targets', { type: [OperationTargetRef] }),
-    steps: t.expose('steps', { type: [StepRef] }),
+    targets: t.field({ type: [OperationTargetRef], resolve: redactedField('targets') }),
+    steps: t.field({ type: [StepRef], resolve: redactedField('steps') }),
     guards: t.expose('guards', {
       type: [GuardResult],
       description: 'All safety checks that failed, including overridden ones.',
     }),
     overrides: t.expose('overrides', { type: [GuardEnum] }),
-    warnings: t.expose('warnings', { type: [WarningRef] }),
+    warnings: t.field({ type: [WarningRef], resolve: redactedField('warnings') }),
     impact: t.expose('impact', { type: ImpactRef, nullable: true }),
     progress: t.expose('progress', { type: ProgressRef, nullable: true }),
-    failure: t.expose('failure', {
+    failure: t.field({
       type: FailureRef,
       nullable: true,
+      resolve: redactedField('failure'),
       description: 'Set if FAILED, REFUSED or UNRESOLVED, or if CANCELLED before it began.',
     }),
     auditRecords: t.field({

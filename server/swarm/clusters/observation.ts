@@ -2,6 +2,7 @@
 
 import { createHash } from 'node:crypto';
 import * as z from 'zod';
+import { redactFields } from '../../../shared/redact.ts';
 import { optional } from '../../operations/input.ts';
 import { genericOf } from './generic-resources.ts';
 
@@ -139,7 +140,8 @@ const swarmOf = ({ swarm, joinTokenDigests, unlockKeyDigest }: z.infer<typeof an
   id: swarm.ID,
   version: swarm.Version.Index,
   createdAt: swarm.CreatedAt,
-  spec: swarm.Spec,
+  /** TaskDefaults can have a log driver with options. */
+  spec: redactFields(swarm.Spec),
   /** SHA-256, hex, of the root certificate. */
   caDigest: swarm.TLSInfo ? caDigestOf(swarm.TLSInfo.trustRoot) : null,
   /** The root certificate, PEM. */

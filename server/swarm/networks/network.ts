@@ -22,6 +22,8 @@ const network = z.object({
   ipv6: z.boolean(),
   subnets: z.array(subnet),
   labels: z.record(z.string(), z.string()),
+  /** Of its driver and IPAM driver, beside `encrypted`. Absent: it has none, or the agent is of an earlier version. */
+  optionNames: z.array(z.string()).optional(),
 });
 
 const attachment = z.object({

@@ -1,6 +1,6 @@
 // Why a task was killed: the managers do not know of its memory and its health checks, the engine that ran it does.
 import * as z from 'zod';
-import { scrub } from '../../../shared/secrets.ts';
+import { redactText } from '../../../shared/redact.ts';
 import type { HostParts } from '../../hosts/parts.ts';
 import { failureIsNull } from '../../platform/failure.ts';
 import type { Task } from './tasks.ts';
@@ -58,7 +58,7 @@ export const createExplainKills = ({
     for (const id of tasks) {
       const output = said.health.find(({ task }) => task === id)?.output;
       // A program may print a password when it fails.
-      kills.note(id, said.outOfMemory.includes(id), output && scrub(output));
+      kills.note(id, said.outOfMemory.includes(id), output && redactText(output));
     }
   };
 

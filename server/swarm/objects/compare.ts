@@ -1,5 +1,6 @@
 // Two reads of the objects of a kind, compared: what is told, and what of it people set.
 
+import { redactedValue } from '../../../shared/redact.ts';
 import { changesOf } from '../../platform/changes.ts';
 import type { Change } from '../../platform/events/event.ts';
 import { isSetPart } from '../services/swarm-service.ts';
@@ -22,24 +23,27 @@ export const isSetByPeople = (kind: ObjectKind, change: Change): boolean =>
     ? isSetPart(partOf(change))
     : kind !== 'NETWORK' || !['driver', 'subnets', 'scope'].includes(partOf(change));
 
-const digestKey = (told: Told | null): string => String(told?.envDigest ?? '').split(':')[0] ?? '';
+/** By the field of a digest: the path of its change, and the parts whose own change already accounts for it. */
+const digests = new Map([
+  ['envDigest', { path: 'env', impliedBy: ['env'] }],
+  ['driverOptionsDigest', { path: 'driverOptions', impliedBy: ['mounts', 'networks'] }],
+]);
 
-/** Of an environment it is told that values changed, and not to what. */
-const withoutDigests = (changes: Change[], before: Told | null, after: Told): Change[] =>
+const digestKey = (digest: unknown): string => String(digest ?? '').split(':')[0] ?? '';
+
+/** Of an environment and of driver options it is told that values changed, and not to what. */
+const withoutDigests = (changes: Change[]): Change[] =>
   changes.flatMap((change) => {
-    if (change.path !== 'envDigest') return [change];
-    const isOther = before !== null && digestKey(before) === digestKey(after);
-    return isOther && !changes.some(({ path }) => path === 'env')
-      ? [{ path: 'env', old: '[redacted]', new: '[redacted]' }]
+    const digest = digests.get(change.path);
+    if (!digest) return [change];
+    const isOther = digestKey(change.old) === digestKey(change.new);
+    return isOther && !changes.some(({ path }) => digest.impliedBy.includes(path))
+      ? [{ path: digest.path, old: redactedValue, new: redactedValue }]
       : [];
   });
 
 const differing = (before: Told | null, after: Told): Change[] =>
-  withoutDigests(
-    changesOf(before, after).filter((change) => !saysNothing.has(partOf(change))),
-    before,
-    after,
-  );
+  withoutDigests(changesOf(before, after).filter((change) => !saysNothing.has(partOf(change))));
 
 /**
  * A read through a manager that lags takes nothing back: the higher version stands.

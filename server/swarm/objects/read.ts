@@ -32,10 +32,14 @@ export const createReadObjects = ({
   ...parts
 }: ManagerParts & { changes: ReadChanges; digest: (values: readonly string[]) => string }): ReadObjects => {
   /** Its previous version has an environment, too. */
-  const toldOfService = (clusterId: string, { previous, missingToRollBack, ...service }: Service): Told => ({
+  const toldOfService = (
+    clusterId: string,
+    { previous, missingToRollBack, driverOptions, ...service }: Service,
+  ): Told => ({
     ...JSON.parse(JSON.stringify({ ...service, env: service.env.map(envName) })),
     clusterId,
     envDigest: digest(service.env),
+    driverOptionsDigest: digest(driverOptions),
   });
   const whole = (seen: Told[]) => ({ seen, gone: null, taken: () => undefined });
   return async (kind, clusterId, ids) => {
@@ -45,7 +49,7 @@ export const createReadObjects = ({
     }
     if (kind === 'NETWORK') {
       const { networks } = await readNetworks(parts, clusterId, true);
-      return whole(networks.map((network) => ({ ...network, clusterId, version: 0 })));
+      return whole(networks.map(({ optionNames: _, ...network }) => ({ ...network, clusterId, version: 0 })));
     }
     return whole((await readKept(parts, kind, clusterId, true)).kept.map((kept) => ({ ...kept, clusterId })));
   };

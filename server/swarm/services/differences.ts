@@ -107,6 +107,9 @@ export const changedByRollback = (service: Service, networks: readonly Network[]
     ...ofValues,
     ...ofLists,
     ...(hasOtherValues ? ['other values of environment variables'] : []),
+    ...(service.driverOptions.join('\0') === previous.driverOptions.join('\0')
+      ? []
+      : ['other driver options']),
   ];
   const message = `${service.name} goes back to its previous spec: ${changes.join('; ') || 'no difference that Skep knows'}`;
   return [{ code: 'ROLLBACK_CHANGES', message, target: service.id }];

@@ -1,6 +1,8 @@
 // Docker's own ServiceSpec from a caller, for what has no field of its own, and what the checks look at of it.
+import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
 import { isObject, type Json, valueAt } from '../../../protocol/docker-json.ts';
+import { redactFields, sensitiveValues } from '../../../shared/redact.ts';
 import { optional } from '../../operations/input.ts';
 import { changesOf } from '../../platform/changes.ts';
 import type { Change } from '../../platform/events/event.ts';
@@ -64,12 +66,10 @@ export const labelsAfter = (present: readonly Label[], from: Json, spec: Json): 
 
 const paths = Object.values(options).map(({ at }) => at);
 
-/** What an edit changes beside the parts that have a field. Values of options of drivers may be secrets. */
+const hasField = ({ path }: Change): boolean => paths.some((at) => path === at || path.startsWith(`${at}.`));
+const changesSensitiveValues = ({ path, old, new: next }: Change): boolean =>
+  !isDeepStrictEqual(sensitiveValues({ path, old }), sensitiveValues({ path, old: next }));
+
+/** What an edit changes beside the parts that have a field. The fields for mounts and networks leave out driver options. */
 export const otherChanges = (from: Json, spec: Json): Change[] =>
-  changesOf(from, spec)
-    .filter(({ path }) => !paths.some((at) => path === at || path.startsWith(`${at}.`)))
-    .map((change) =>
-      change.path.includes('.Options.')
-        ? { path: change.path, old: change.old && 'hidden', new: change.new && 'hidden' }
-        : change,
-    );
+  redactFields(changesOf(from, spec).filter((change) => !hasField(change) || changesSensitiveValues(change)));

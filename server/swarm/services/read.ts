@@ -1,7 +1,8 @@
 // Services, read live through a manager that knows all of their fields.
 import * as z from 'zod';
-import { isObject, type Json } from '../../../protocol/docker-json.ts';
+import type { Json } from '../../../protocol/docker-json.ts';
 import type { Clock } from '../../../shared/clock.ts';
+import { redactFields } from '../../../shared/redact.ts';
 import { Failure } from '../../platform/failure.ts';
 import { askManager, type ManagerParts } from '../clusters/ask-manager.ts';
 import { knownCluster } from '../clusters/find.ts';
@@ -9,7 +10,7 @@ import { suitableManagers } from '../clusters/suitable-managers.ts';
 import type { ExplainKills } from '../nodes/out-of-memory.ts';
 import { engineTask, type Task } from '../nodes/tasks.ts';
 import type { KeepState } from './state.ts';
-import { engineService, envName, type Service } from './swarm-service.ts';
+import { engineService, type Service } from './swarm-service.ts';
 
 const answer = z.object({
   services: z.array(engineService),
@@ -19,18 +20,11 @@ const answer = z.object({
 
 const raw = z.object({ services: z.array(z.record(z.string(), z.unknown())) });
 
-/** Both may hold secrets. */
-const withoutValue = (key: string, value: unknown): unknown => {
-  if (key === 'Env' && Array.isArray(value)) return value.map((variable) => envName(String(variable)));
-  if (key !== 'Options' || !isObject(value)) return value;
-  return Object.fromEntries(Object.keys(value).map((name) => [name, '']));
-};
-
 /** Without what the agent adds. */
 const asInspected = (
   { Privileged: _, MissingToRollBack: __, ServiceStatus: ___, ...service }: Json,
   withValues: boolean,
-): Json => (withValues ? service : JSON.parse(JSON.stringify(service), withoutValue));
+): Json => (withValues ? service : redactFields(service, ''));
 
 /** `upToDate`: ids of the tasks that are as the present spec has them. `began`: when the read was begun. */
 export type ServiceRead = { service: Service; tasks: Task[]; upToDate: ReadonlySet<string>; began: Date };

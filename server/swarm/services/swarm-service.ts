@@ -2,6 +2,7 @@
 
 import * as z from 'zod';
 import type { Json } from '../../../protocol/docker-json.ts';
+import { sensitiveValues } from '../../../shared/redact.ts';
 import { optional } from '../../operations/input.ts';
 import { type Seen, seenOf } from './options.ts';
 
@@ -44,8 +45,20 @@ const spec = z.looseObject({
   TaskTemplate: z.looseObject({ ContainerSpec: z.looseObject({ Env: texts }).nullish() }),
 });
 
-/** What people set of it. `env`: NAME=value, which are secrets. */
-export type SettableParts = Seen & { name: string; mode: Mode; env: readonly string[] };
+/** What people set of it. `env` and `driverOptions`: NAME=value, which are secrets. */
+export type SettableParts = Seen & {
+  name: string;
+  mode: Mode;
+  env: readonly string[];
+  driverOptions: readonly string[];
+};
+
+const driverOptionsOf = ({
+  LogDriver,
+  Networks,
+  ContainerSpec,
+}: z.infer<typeof spec>['TaskTemplate']): string[] =>
+  sensitiveValues({ LogDriver, Networks, Mounts: ContainerSpec?.Mounts }).map((option) => option.join('='));
 
 const partsOf = (found: z.infer<typeof spec>): SettableParts => {
   const [mode] = Object.entries(modes).flatMap(([key, name]) => (found.Mode[key] != null ? [name] : []));
@@ -53,6 +66,7 @@ const partsOf = (found: z.infer<typeof spec>): SettableParts => {
     name: found.Name,
     mode: mode ?? 'REPLICATED',
     env: found.TaskTemplate.ContainerSpec?.Env ?? [],
+    driverOptions: driverOptionsOf(found.TaskTemplate),
     ...seenOf(found as Json),
   };
 };
@@ -129,6 +143,7 @@ export const envName = (variable: string): string => variable.split('=')[0] ?? v
 const observed: ReadonlySet<string> = new Set([
   'id',
   'env',
+  'driverOptions',
   'privileged',
   'runningTasks',
   'desiredTasks',
@@ -144,7 +159,8 @@ const observed: ReadonlySet<string> = new Set([
 ] satisfies (keyof Service)[]);
 
 /** Whether people set this part of a service. Of an environment: its names. */
-export const isSetPart = (part: string): boolean => part === 'env' || !observed.has(part);
+export const isSetPart = (part: string): boolean =>
+  part === 'env' || part === 'driverOptions' || !observed.has(part);
 
 /** What people set of it, for the record: of the environment the names alone. */
 export const setByPeople = (service: SettableParts): Record<string, unknown> => ({

@@ -1,0 +1,150 @@
+// Redaction of everything that server and agent store or show: audit records, operations, commands, events, journals,
+// logs and errors. Redacting twice gives the same result, so it is applied when writing, and again when reading what
+// earlier versions wrote.
+import { engineMessages, redactStackErrors, redactStackWarning, rewrite } from './redact-messages.ts';
+import { secretShapes } from './secrets.ts';
+import { type Position, positionOf, positionOfPath } from './sensitive-fields.ts';
+
+export const redactedValue = '[redacted]';
+/** The mask in the `old` and `new` of a change. Clients compare with it. */
+export const hiddenValue = 'hidden';
+
+type Fields = Record<string, unknown>;
+type Visitor = {
+  /** Replaces one sensitive value. `name` is that of its variable or option. */
+  mask(value: string, name: string, isInChange: boolean): string;
+  /** Whether other text is redacted too. */
+  includeText: boolean;
+};
+
+const isPlainObject = (value: unknown): value is Fields =>
+  typeof value === 'object' &&
+  value !== null &&
+  [Object.prototype, null].includes(Object.getPrototypeOf(value));
+
+const textRewrites = [...engineMessages, ...secretShapes];
+/** One test spares most strings all the replacements. */
+const needsRewrite = new RegExp(textRewrites.map(([{ source }]) => source).join('|'));
+
+/**
+ * Removes tokens and keys from a text, the values in known engine errors, and each of `secrets`, also as it appears in a
+ * JSON string or a URL.
+ */
+export const redactText = (text: string, secrets: readonly string[] = []): string =>
+  secrets
+    .filter((secret) => secret !== '')
+    .flatMap((secret) => [
+      secret,
+      JSON.stringify(secret).slice(1, -1),
+      // Through a Buffer, because encodeURIComponent throws for half a surrogate pair.
+      encodeURIComponent(Buffer.from(secret).toString()),
+    ])
+    .sort((a, b) => b.length - a.length)
+    .reduce(
+      (result, secret) => result.replaceAll(secret, redactedValue),
+      needsRewrite.test(text) ? rewrite(text, textRewrites) : text,
+    );
+
+/** A warning or a failure whose message comes from a stack file. */
+function redactStackMessage(fields: Fields): Fields {
+  const { code, message, hint } = fields;
+  if (typeof message !== 'string') return fields;
+  if (code === 'STACK_FILE') return { ...fields, message: redactStackWarning(message) };
+  // PARTIAL repeats the message and the hint of the first target that failed.
+  const isStackError = code === 'BAD_USER_INPUT' || String(hint).startsWith('correct the stack file');
+  return isStackError ? { ...fields, message: redactStackErrors(message) } : fields;
+}
+
+function visit(
+  value: unknown,
+  position: Position,
+  name: string,
+  isInChange: boolean,
+  visitor: Visitor,
+): unknown {
+  if (Array.isArray(value)) return value.map((item) => visit(item, position, name, isInChange, visitor));
+  if (isPlainObject(value)) {
+    const changed = typeof value.path === 'string' && ('old' in value || 'new' in value) ? value.path : null;
+    const fields = visitor.includeText ? redactStackMessage(value) : value;
+    return Object.fromEntries(
+      Object.entries(fields).map(([key, item]) => [
+        visitor.includeText ? redactText(key) : key,
+        changed !== null && !position?.sensitive && (key === 'old' || key === 'new')
+          ? visit(item, positionOfPath(changed), key, true, visitor)
+          : visit(item, positionOf(position, key), key, isInChange, visitor),
+      ]),
+    );
+  }
+  if (!position?.sensitive)
+    return typeof value === 'string' && visitor.includeText ? redactText(value) : value;
+  if (value === null || value === undefined || value === '') return value;
+  if (position.kind !== 'list') return visitor.mask(String(value), name, isInChange);
+  const [variable = '', ...rest] = String(value).split('=');
+  if (rest.length === 0) return value;
+  const masked = visitor.mask(rest.join('='), variable, isInChange);
+  return masked === '' ? variable : `${variable}=${masked}`;
+}
+
+const defaultMask: Visitor['mask'] = (_value, _name, isInChange) =>
+  isInChange ? hiddenValue : redactedValue;
+
+/**
+ * A copy of a JSON value without values of environment variables and driver options, without tokens and keys, and
+ * without the values that known messages quote. Names stay.
+ */
+export const redact = <T>(value: T): T =>
+  visit(value, undefined, '', false, { mask: defaultMask, includeText: true }) as T;
+
+/**
+ * As `redact`, but only the sensitive fields: for plans, commands and changes, whose other text may be sent to an engine
+ * again and must stay exact.
+ */
+export const redactFields = <T>(value: T, mask?: string): T =>
+  visit(value, undefined, '', false, {
+    mask: mask === undefined ? defaultMask : () => mask,
+    includeText: false,
+  }) as T;
+
+/** For a logger's destination: one line of JSON with its newline. */
+export const redactLogLine = (line: string): string => `${JSON.stringify(redact(JSON.parse(line)))}\n`;
+
+/** The values that `redactFields` would mask, each with the name of its variable or option. */
+export function sensitiveValues(source: unknown): [name: string, value: string][] {
+  const found: [string, string][] = [];
+  const mask: Visitor['mask'] = (value, name) => {
+    found.push([name, value]);
+    return value;
+  };
+  visit(source, undefined, '', false, { mask, includeText: false });
+  return found;
+}
+
+/** Whether a stored plan, or a command made from it, has masks in place of values. It must not reach an engine. */
+export const hasRedactedValues = (source: unknown): boolean =>
+  sensitiveValues(source).some(([, value]) => value === redactedValue);
+
+/** Masking `error` or `10` wherever it appears would garble a message, and reveal the value by its context. */
+const isOrdinaryWord = (text: string): boolean => text.length < 4 || /^(?:[a-z]{1,11}|\d{1,5})$/i.test(text);
+
+/**
+ * What an engine's message quotes of the sensitive values of a spec or command, as `secrets` for `redactText`. Drivers
+ * also quote parts, such as the host of a URL. Text that the spec shows elsewhere is no secret.
+ */
+export function quotedValues(message: string, source: unknown): string[] {
+  const values = sensitiveValues(source);
+  const isPartOfValue = (part: string): boolean => values.some(([, value]) => value.includes(part));
+  const quoted = [
+    ...values
+      .flatMap(([name, value]) =>
+        isOrdinaryWord(value)
+          ? [`${name}=${value}`]
+          : [value, ...value.split(',').filter((part) => !isOrdinaryWord(part))],
+      )
+      .filter((part) => message.includes(part) || message.includes(JSON.stringify(part).slice(1, -1))),
+    ...message.split(/[^\w.+-]+/).filter((word) => !isOrdinaryWord(word) && isPartOfValue(word)),
+    ...(message.match(/"[^"]{2,}"|'[^']{2,}'/g) ?? []).filter((text) => isPartOfValue(text.slice(1, -1))),
+  ];
+  if (quoted.length === 0) return [];
+  const visible = JSON.stringify(redactFields(source, ''));
+  return quoted.filter((part) => !visible.includes(part));
+}

@@ -1,0 +1,66 @@
+// The redaction function on the shapes that are hard to produce through the API.
+import { describe, expect, it } from 'vitest';
+import { redactCommandError } from '../../protocol/commands.ts';
+import { quotedValues, redact, redactFields, redactText } from '../../shared/redact.ts';
+
+const logDriver = (Options: unknown) => ({ TaskTemplate: { LogDriver: { Name: 'splunk', Options } } });
+
+describe('redact', () => {
+  it.each([
+    [logDriver({ token: 'hunter2', empty: '' }), logDriver({ token: '[redacted]', empty: '' })],
+    [logDriver('token=hunter2'), logDriver('[redacted]')],
+    [logDriver([{ token: 12345 }]), logDriver([{ token: '[redacted]' }])],
+    [{ containerspec: { ENV: ['A=b=c', 'D'] } }, { containerspec: { ENV: ['A=[redacted]', 'D'] } }],
+    [
+      { 'networ\u212as': [{ 'driveropt\u017f': { a: 'b' } }] },
+      { 'networ\u212as': [{ 'driveropt\u017f': { a: '[redacted]' } }] },
+    ],
+    [
+      { path: 'id.LogDriver.Options.a.b', old: null, new: 'hunter2' },
+      { path: 'id.LogDriver.Options.a.b', old: null, new: 'hidden' },
+    ],
+    [
+      { code: 'BAD_USER_INPUT', message: 'a.yml:3: unknown anchor hunter2\nmore of it' },
+      { code: 'BAD_USER_INPUT', message: 'a.yml:3: is not valid; a dry run shows why' },
+    ],
+    [
+      'volumes/d/_data, flags: 0x1, data: username=u,password=a: b: permission denied',
+      'volumes/d/_data, flags: 0x1, data: [redacted]: permission denied',
+    ],
+  ])('masks %j, and changes nothing the second time', (value, expected) => {
+    expect(redact(value)).toEqual(expected);
+    expect(redact(expected)).toEqual(expected);
+  });
+
+  it.each([
+    [{ path: 'id.labels.env', old: 'test', new: 'prod' }],
+    [{ path: 'labels.logdriver.options', old: 'a', new: 'b' }],
+    [{ spec: { Labels: { env: 'prod', options: 'a' }, Driver: 'overlay' } }],
+    [{ ContainerSpec: { DNSConfig: { Options: ['ndots:1'] } } }],
+    [{ at: new Date(0), env: ['NAME'] }],
+  ])('keeps %j', (value) => expect(redact(value)).toEqual(value));
+
+  it('leaves other text of a plan exact, because a resumed operation sends it', () => {
+    const plan = { args: ['--token', 'SWMTKN-1-abc-def'] };
+    expect(redactFields(plan)).toEqual(plan);
+  });
+});
+
+describe('an error of the engine', () => {
+  const spec = logDriver({
+    url: 'https://u:pw@logs-7.example:8088',
+    size: 'k3yw0rd-9x',
+    level: 'error',
+    pin: 'otter',
+  });
+
+  it.each([
+    ['dial tcp: lookup logs-7.example: no such host', 'dial tcp: lookup [redacted]: no such host'],
+    ['parsing "k3yw0rd-9": invalid syntax', 'parsing [redacted]: invalid syntax'],
+    ["error in splunk: invalid 'otter', pin=otter", 'error in splunk: invalid [redacted], [redacted]'],
+  ])('loses what it quotes of an option: %s', (message, expected) => {
+    expect(redactText(message, quotedValues(message, spec))).toBe(expected);
+    const command = { kind: 'CreateService', spec, mayPrivileged: false } as const;
+    expect(redactCommandError(message, command)).toBe(expected);
+  });
+});
