@@ -30,8 +30,10 @@ const needsRewrite = new RegExp(textRewrites.map(([{ source }]) => source).join(
  * Removes tokens and keys from a text, the values in known engine errors, and each of `secrets`, also as it appears in a
  * JSON string or a URL.
  */
-export const redactText = (text: string, secrets: readonly string[] = []): string =>
-  secrets
+export function redactText(text: string, secrets: readonly string[] = []): string {
+  const rewritten = needsRewrite.test(text) ? rewrite(text, textRewrites) : text;
+  if (secrets.length === 0) return rewritten;
+  return secrets
     .filter((secret) => secret !== '')
     .flatMap((secret) => [
       secret,
@@ -40,10 +42,8 @@ export const redactText = (text: string, secrets: readonly string[] = []): strin
       encodeURIComponent(Buffer.from(secret).toString()),
     ])
     .sort((a, b) => b.length - a.length)
-    .reduce(
-      (result, secret) => result.replaceAll(secret, redactedValue),
-      needsRewrite.test(text) ? rewrite(text, textRewrites) : text,
-    );
+    .reduce((result, secret) => result.replaceAll(secret, redactedValue), rewritten);
+}
 
 /** A warning or a failure whose message comes from a stack file. */
 function redactStackMessage(fields: Fields): Fields {
@@ -63,18 +63,7 @@ function visit(
   visitor: Visitor,
 ): unknown {
   if (Array.isArray(value)) return value.map((item) => visit(item, position, name, isInChange, visitor));
-  if (isPlainObject(value)) {
-    const changed = typeof value.path === 'string' && ('old' in value || 'new' in value) ? value.path : null;
-    const fields = visitor.includeText ? redactStackMessage(value) : value;
-    return Object.fromEntries(
-      Object.entries(fields).map(([key, item]) => [
-        visitor.includeText ? redactText(key) : key,
-        changed !== null && !position?.sensitive && (key === 'old' || key === 'new')
-          ? visit(item, positionOfPath(changed), key, true, visitor)
-          : visit(item, positionOf(position, key), key, isInChange, visitor),
-      ]),
-    );
-  }
+  if (isPlainObject(value)) return visitObject(value, position, isInChange, visitor);
   if (!position?.sensitive)
     return typeof value === 'string' && visitor.includeText ? redactText(value) : value;
   if (value === null || value === undefined || value === '') return value;
@@ -85,12 +74,34 @@ function visit(
   return masked === '' ? variable : `${variable}=${masked}`;
 }
 
+/** Copies only an object that changes: an operation with thousands of steps is redacted on every save. */
+function visitObject(object: Fields, position: Position, isInChange: boolean, visitor: Visitor): Fields {
+  const fields = visitor.includeText ? redactStackMessage(object) : object;
+  const changedPath = typeof fields.path === 'string' && !position?.sensitive ? fields.path : null;
+  let result = fields;
+  for (const key of Object.keys(fields)) {
+    const item = fields[key];
+    const isChangedValue = changedPath !== null && (key === 'old' || key === 'new');
+    // Outside of a spec, only an object can start one.
+    const isOutside = position === undefined && typeof item !== 'object';
+    const visited = isChangedValue
+      ? visit(item, positionOfPath(changedPath), key, true, visitor)
+      : visit(item, isOutside ? undefined : positionOf(position, key), key, isInChange, visitor);
+    const name = visitor.includeText ? redactText(key) : key;
+    if (visited === item && name === key) continue;
+    if (result === object) result = { ...object };
+    if (name !== key) delete result[key];
+    result[name] = visited;
+  }
+  return result;
+}
+
 const defaultMask: Visitor['mask'] = (_value, _name, isInChange) =>
   isInChange ? hiddenValue : redactedValue;
 
 /**
- * A copy of a JSON value without values of environment variables and driver options, without tokens and keys, and
- * without the values that known messages quote. Names stay.
+ * A JSON value without values of environment variables and driver options, without tokens and keys, and
+ * without the values that known messages quote. Names stay. The argument is not changed.
  */
 export const redact = <T>(value: T): T =>
   visit(value, undefined, '', false, { mask: defaultMask, includeText: true }) as T;
