@@ -4,8 +4,10 @@ import { createHash } from 'node:crypto';
 import { existsSync, readFileSync, realpathSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { findProxy } from '../shared/proxy.ts';
 import { CommandFailure } from './commands/failure.ts';
 import type { ServerAddress } from './link/dial.ts';
+import { loadTunnelAgent } from './link/tunnel.ts';
 
 /** Becomes the program with this SHA-256 (hex). `isCurrent` false: it is replaced, and this process ends to start it. */
 export type UpdateAgent = (sha256: string) => Promise<{ isCurrent: boolean }>;
@@ -24,8 +26,10 @@ const download = async (serverUrl: string): Promise<Buffer> => {
   const url = new URL(`${serverUrl.replace(/^ws/, 'http').replace(/\/$/, '')}/install/agent.cjs`);
   // Not imported: a start does without it.
   const { get } = process.getBuiltinModule(url.protocol === 'https:' ? 'node:https' : 'node:http');
+  const proxy = findProxy(url);
+  const agent = proxy ? await loadTunnelAgent(url, proxy) : undefined;
   return new Promise((resolve, reject) => {
-    const request = get(url, { rejectUnauthorized: false, timeout: downloadMs }, async (response) => {
+    const request = get(url, { agent, rejectUnauthorized: false, timeout: downloadMs }, async (response) => {
       try {
         if (response.statusCode !== 200) throw new Error(`${url.href} answered ${response.statusCode}`);
         const parts: Buffer[] = [];

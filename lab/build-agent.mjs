@@ -15,6 +15,8 @@ const leftOut = [
   'sonic-boom',
   'thread-stream',
   'on-exit-leak-free',
+  // Kerberos for proxies.
+  'proxy-agent-negotiate',
 ];
 
 // Parts of Node, and of the library itself, that only its left-out uses need.
@@ -26,6 +28,9 @@ const leftOutOf = {
 
 /** Modules in the place of others, by the package that asks for them. */
 const replacements = {
+  'https-proxy-agent': {
+    debug: 'module.exports = () => () => {};',
+  },
   // docker-modem describes each request for its debug output, also when nobody reads that: as much work as the request itself.
   'docker-modem': {
     debug: 'module.exports = () => () => {};',
@@ -72,10 +77,12 @@ const leaveOut = {
 /** All that may be in the file. A package that a library brings along one day is looked at before it is let in. */
 const letIn = [
   '@pinojs/redact',
+  'agent-base',
   'atomic-sleep',
   'docker-modem',
   'dockerode',
   'graphql-ws',
+  'https-proxy-agent',
   'pino',
   'pino-std-serializers',
   'quick-format-unescaped',

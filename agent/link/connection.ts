@@ -16,6 +16,8 @@ import {
   type Welcome,
 } from '../../protocol/messages.ts';
 import { parseJson } from '../../shared/json.ts';
+import { findProxy } from '../../shared/proxy.ts';
+import { loadTunnelAgent } from './tunnel.ts';
 
 const answerWithinMs = 20_000;
 const connectTimeoutMs = 10_000;
@@ -68,6 +70,14 @@ function isTls(socket: Socket | undefined): socket is TLSSocket {
   return socket !== undefined && 'exportKeyingMaterial' in socket;
 }
 
+function explainSocketError(message: string): string {
+  // ws says so of a server that speaks only the protocol of earlier agents.
+  if (/subprotocol/.test(message)) return 'the server is older than this agent; update the server first';
+  if (message.endsWith('response: 426'))
+    return 'a proxy in front of the server does not forward WebSockets; make it forward the headers Upgrade and Connection';
+  return message;
+}
+
 /**
  * Opens a connection and waits for the server's welcome. Rejects with ConnectionLost.
  *
@@ -75,7 +85,9 @@ function isTls(socket: Socket | undefined): socket is TLSSocket {
  * @param ca - see `ServerAddress`
  */
 export async function connect(url: string, hello: Hello, onOpen: () => void = () => {}, ca?: string[]) {
+  const proxy = findProxy(new URL(url));
   const socket = new WebSocket(url, protocolName, {
+    ...(proxy && { agent: await loadTunnelAgent(new URL(url), proxy) }),
     maxPayload: maximumMessageBytes,
     perMessageDeflate: false,
     handshakeTimeout: connectTimeoutMs,
@@ -129,16 +141,7 @@ export async function connect(url: string, hello: Hello, onOpen: () => void = ()
   socket.on('pong', () => {
     lastHeard = monotonicMs();
   });
-  // ws says so of a server that speaks the protocol of agents before this one alone.
-  socket.on('error', ({ message }) =>
-    end(
-      new ConnectionLost(
-        /subprotocol/.test(message)
-          ? 'the server is older than this agent; update the server first'
-          : message,
-      ),
-    ),
-  );
+  socket.on('error', ({ message }) => end(new ConnectionLost(explainSocketError(message))));
   socket.on('close', (code, reason) => end(new ConnectionLost(`closed: ${code} ${reason}`, code)));
   const late = setTimeout(
     () => end(new ConnectionLost('the server did not answer in time')),

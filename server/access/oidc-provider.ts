@@ -6,6 +6,7 @@ import * as z from 'zod';
 import type { Clock } from '../../shared/clock.ts';
 import { Failure } from '../platform/failure.ts';
 import type { Log } from '../platform/log.ts';
+import { fetchWithProxy } from '../platform/proxy-fetch.ts';
 import { reasonOf } from './oidc-reason.ts';
 
 export type OidcClient = {
@@ -103,6 +104,8 @@ export const createProvider = (
       clientAuthOf(library, clientSecret),
       {
         timeout: timeoutSeconds,
+        [library.customFetch]: (url, options) =>
+          fetchWithProxy(url, options as Parameters<typeof fetchWithProxy>[1]),
         // The signature of an ID token is looked at, though it came over TLS from the provider itself.
         execute: [
           enableNonRepudiationChecks,

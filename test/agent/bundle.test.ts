@@ -142,9 +142,9 @@ test('a membership that cannot be read ends it, and the server is not dialled', 
 
 test('it stays small', () => {
   const { text, code } = keptCode(readFileSync(built, 'utf8'));
-  // 430 kB with its libraries; each further 100 kB costs every start and every host. lab/build-agent.mjs says which
+  // 470 kB with its libraries; each further 100 kB costs every start and every host. lab/build-agent.mjs says which
   // packages are in it.
-  expect(text.length).toBeLessThan(440_000);
+  expect(text.length).toBeLessThan(480_000);
   // What V8 compiled of it until the agent was attached: 500 kB by Node 20, 520 by Node 24.
   expect(Buffer.from(code, 'base64').length).toBeLessThan(600_000);
   // Of what was left out it has the name alone. Text that only the package itself has:

@@ -1,5 +1,7 @@
 // The HTTP hooks that the server's configuration names. A caller knows names, never addresses; nor does any record.
+import { ProxyError } from '../../../shared/proxy.ts';
 import { Failure } from '../../platform/failure.ts';
+import { fetchWithProxy } from '../../platform/proxy-fetch.ts';
 
 /** What a hook is told. */
 export type HookCall = {
@@ -36,15 +38,16 @@ export const createHooks = ({
       );
     if (address === undefined) throw failed('is no longer in the server’s configuration');
     const late = AbortSignal.timeout(timeoutSeconds * 1_000);
-    const response = await fetch(address, {
+    const response = await fetchWithProxy(address, {
       method: 'POST',
       headers: { 'content-type': 'application/json', 'idempotency-key': key },
       body: JSON.stringify(call),
       redirect: 'manual',
       signal: AbortSignal.any([signal, late]),
-    }).catch(() => {
+    }).catch(({ cause }: Error) => {
       signal.throwIfAborted();
-      // The error may name the address.
+      if (cause instanceof ProxyError) throw failed(`could not be reached: ${cause.message}`);
+      // Other errors may name the address.
       throw failed(late.aborted ? `did not answer within ${timeoutSeconds} seconds` : 'could not be reached');
     });
     await response.body?.cancel().catch(() => undefined);

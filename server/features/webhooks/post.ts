@@ -1,8 +1,11 @@
 // One POST to a receiver: no redirect is followed, and nothing of the answer is kept but its status, for it may hold anything.
-import { lookup } from 'node:dns';
-import { request as requestHttp } from 'node:http';
+import { type LookupAddress, lookup, promises } from 'node:dns';
+import { once } from 'node:events';
+import { type RequestOptions, request as requestHttp } from 'node:http';
 import { request as requestHttps } from 'node:https';
 import { BlockList, isIP, type LookupFunction } from 'node:net';
+import { findProxy, ProxyError } from '../../../shared/proxy.ts';
+import { createHttpAgent, openTunnel } from '../../../shared/proxy-tunnel.ts';
 
 /** Why no status came; `meaning` for whoever reads the log of deliveries. */
 export const postErrors = {
@@ -11,6 +14,7 @@ export const postErrors = {
   NAME_UNKNOWN: 'The name of the receiver was not found.',
   TLS: 'The receiver’s certificate is not valid, or TLS failed in another way.',
   BLOCKED_ADDRESS: 'The address is link-local. To allow this, set SKEP_WEBHOOK_LINK_LOCAL.',
+  PROXY_FAILED: 'The proxy of the server’s HTTPS_PROXY cannot be used, or it refused the connection.',
   BROKEN: 'The connection failed.',
   KEY_CHANGED: 'The server’s key has changed, so it cannot read the address or secret.',
 } as const;
@@ -61,7 +65,42 @@ const lookupAllowed: LookupFunction = (hostname, options, callback) =>
     else callback(null, first.address, first.family);
   });
 
+/**
+ * A proxy resolves the name itself, so the guard can check only what this machine resolves. Behind a proxy that is often
+ * nothing, which is no reason to refuse.
+ */
+const checkName = async (addresses: Promise<LookupAddress[]>, signal: AbortSignal): Promise<void> => {
+  // A lookup cannot be cancelled, and must not outlast the delivery's timeout.
+  const found = await Promise.race([addresses.catch(() => []), once(signal, 'abort').then(() => [])]);
+  signal.throwIfAborted();
+  if (found.some(({ address }) => isLinkLocal(address))) throw new Blocked('link-local');
+};
+
+type PostOptions = {
+  timeoutMs: number;
+  /** See SKEP_WEBHOOK_LINK_LOCAL. */
+  linkLocalAllowed: boolean;
+  /** Resolves a name for the guard before a proxy is asked for it. */
+  resolveName?: (hostname: string) => Promise<LookupAddress[]>;
+};
+
+/** @throws ProxyError */
+const connectionOptions = (
+  url: URL,
+  { linkLocalAllowed, resolveName = (hostname) => promises.lookup(hostname, { all: true }) }: PostOptions,
+  signal: AbortSignal,
+): RequestOptions => {
+  const proxy = findProxy(url);
+  if (proxy === null) return { agent: false, ...(!linkLocalAllowed && { lookup: lookupAllowed }) };
+  const agent = createHttpAgent(url, async (request, options) => {
+    if (!linkLocalAllowed) await checkName(resolveName(options.host ?? ''), signal);
+    return openTunnel(proxy, request, options, signal);
+  });
+  return { agent };
+};
+
 const errorOf = (error: unknown): PostError => {
+  if (error instanceof ProxyError) return 'PROXY_FAILED';
   if (error instanceof Blocked) return 'BLOCKED_ADDRESS';
   const code = error instanceof Error && 'code' in error ? String(error.code) : '';
   if (code === 'ECONNREFUSED') return 'REFUSED';
@@ -69,10 +108,10 @@ const errorOf = (error: unknown): PostError => {
   return /CERT|TLS|SSL|SIGNATURE|ISSUER/.test(code) ? 'TLS' : 'BROKEN';
 };
 
-/** @param linkLocalAllowed see SKEP_WEBHOOK_LINK_LOCAL. */
 export const createPost =
-  ({ timeoutMs, linkLocalAllowed }: { timeoutMs: number; linkLocalAllowed: boolean }): Post =>
+  (options: PostOptions): Post =>
   (address, headers, body, signal) => {
+    const { timeoutMs, linkLocalAllowed } = options;
     const began = performance.now();
     const url = new URL(address);
     const late = AbortSignal.timeout(timeoutMs);
@@ -81,14 +120,20 @@ export const createPost =
         resolve({ status, error, durationMs: Math.round(performance.now() - began) });
       const literal = url.hostname.replace(/^\[(.*)\]$/, '$1');
       if (!linkLocalAllowed && isLinkLocal(literal)) return ended(null, 'BLOCKED_ADDRESS');
+      const aborted = AbortSignal.any([signal, late]);
+      let connection: RequestOptions;
+      try {
+        connection = connectionOptions(url, options, aborted);
+      } catch (error) {
+        return ended(null, errorOf(error));
+      }
       const request = (url.protocol === 'https:' ? requestHttps : requestHttp)(
         url,
         {
           method: 'POST',
           headers: { ...headers, 'content-length': Buffer.byteLength(body) },
-          agent: false,
-          signal: AbortSignal.any([signal, late]),
-          ...(!linkLocalAllowed && { lookup: lookupAllowed }),
+          signal: aborted,
+          ...connection,
         },
         (response) => {
           const retryAfterSeconds = secondsOf(response.headers['retry-after'], Date.now());
