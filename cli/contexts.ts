@@ -7,6 +7,8 @@ import { misuse } from './complaint.ts';
 export type Context = {
   server: string;
   key: string;
+  /** Certificate pins, of which each server must have one. Left out when there are none. */
+  pins?: readonly string[];
   /** Name or id; null: the only one. */
   cluster: string | null;
   /** The host that `self` means; null: the leader's. */
@@ -19,11 +21,15 @@ export const contextsFile = (env: NodeJS.ProcessEnv): string =>
   join(env.XDG_CONFIG_HOME || join(env.HOME || homedir(), '.config'), 'skep', 'contexts.json');
 
 /** @throws Complaint when others can read the file, or when it is none of ours. */
-export const readContexts = (env: NodeJS.ProcessEnv): Contexts => {
+export const readContexts = (
+  env: NodeJS.ProcessEnv,
+  platform: NodeJS.Platform = process.platform,
+): Contexts => {
   const path = contextsFile(env);
   let text: string;
   try {
-    if ((statSync(path).mode & 0o077) !== 0)
+    // Windows protects the user's folder with access lists, and Node reports mode 666 for every writable file there.
+    if (platform !== 'win32' && (statSync(path).mode & 0o077) !== 0)
       throw misuse(`${path} contains keys, and other users can read it.`, `Run: chmod 600 ${path}`);
     text = readFileSync(path, 'utf8');
   } catch (error) {

@@ -19,18 +19,31 @@ const because = (error: Error): string => {
   if (!cause) return '';
   const inner = cause.cause instanceof Error ? cause.cause : cause;
   const code = (inner as NodeJS.ErrnoException).code;
-  return ` (${code ?? inner.message})`;
+  const isExplained = code === 'PIN_MISMATCH' || code === 'PROXY_FAILED';
+  return isExplained ? ` (${code}: ${inner.message})` : ` (${code ?? inner.message})`;
 };
 
-/** What to do about a certificate that is not trusted; null: it is something else. */
-const certificateHint = (cause: string): string | null => {
+/** What to do about a certificate that is not trusted or a proxy that fails; null: it is something else. */
+const connectionHint = (cause: string): string | null => {
+  if (cause.includes('PROXY_FAILED'))
+    return 'Check HTTPS_PROXY or HTTP_PROXY, and that the proxy allows CONNECT to this port. To connect directly, add the server to NO_PROXY';
+  if (cause.includes('PIN_MISMATCH'))
+    return 'The key was not sent. Compare the pin with the one that the server logs at its start. If they are equal, save it: skep context update NAME --pin PIN';
   if (/SELF_SIGNED|UNABLE_TO_(VERIFY|GET_ISSUER)/.test(cause))
-    return 'The server’s certificate is signed by itself or by an unknown CA. Copy tls-certificate.pem from the data folder of the server, or the CA’s certificate, and run: export NODE_EXTRA_CA_CERTS=/path/to/tls-certificate.pem';
+    return 'The server’s certificate is signed by itself or by an unknown CA. Save its pin, which the server logs at its start, or a copy of tls-certificate.pem from its data folder: skep context update NAME --pin PIN_OR_FILE. Without a context, set SKEP_SERVER_PIN. For your own CA, run: export NODE_EXTRA_CA_CERTS=/path/to/ca.pem';
   if (cause.includes('ALTNAME_INVALID'))
     return 'The server’s certificate is not for this address. Use a name or address in the certificate, such as that of SKEP_CONSOLE_URL: skep context show';
   if (cause.includes('CERT_HAS_EXPIRED'))
     return 'The server’s certificate has expired. Renew it on the server, then run there: kill -HUP with the server’s process id';
   return null;
+};
+
+/** A URL with a path is used as it is, because a proxy may serve GraphQL at any path. */
+const subPathHint = (message: string): string | null => {
+  const url = /^(\S+?)\/? is not a Skep server \(HTTP status [2-4]/.exec(message)?.[1];
+  return url === undefined || url.endsWith('/graphql')
+    ? null
+    : `If a proxy serves Skep below this path, use the URL of its API: ${url}/graphql`;
 };
 
 /** Says on standard error what is wrong and what to do. @returns how the command ends */
@@ -47,8 +60,8 @@ export const explain = (error: unknown): Ending => {
   const { name, message, code = 'INTERNAL', hint, requestId } = error as FromClient;
   if (name === 'SkepUnreachable') {
     say(`Error: UNREACHABLE: ${message}${because(error as Error)}`);
-    const aboutTls = certificateHint(because(error as Error));
-    if (aboutTls) say(`Hint: ${aboutTls}`);
+    const advice = connectionHint(because(error as Error)) ?? subPathHint(message);
+    if (advice) say(`Hint: ${advice}`);
     else
       say(
         'Hint: Check that the server is running and that the address is right (http or https): skep context show. A change that was already sent may still be made: skep op ls',

@@ -43,7 +43,9 @@ export async function* follow(
       }
       return;
     } catch (error) {
-      if (!wasSeen || !isAway(error)) throw error;
+      // Without WebSockets, each round of this loop reads the operation once, so the command still learns its end.
+      const isPolling = error === session.transport.webSocketBlocked.reason;
+      if (!isPolling && (!wasSeen || !isAway(error))) throw error;
       await pauseForServer(signal);
       if (signal.aborted) return;
     }

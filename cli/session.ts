@@ -1,14 +1,15 @@
 // What a command works with: the server, and where its words go.
 import type { SkepClient, TypedDocument } from '../client/client.ts';
-import { fetchByPost } from './post.ts';
 import { printable } from './printable.ts';
 import { scrub } from './scrub.ts';
 import { inClear, type Settings } from './settings.ts';
+import { createTransport, type Transport } from './transport.ts';
 
 export type Format = 'table' | 'json';
 
 export type Session = {
   settings: Settings;
+  transport: Transport;
   format: Format;
   /** For each row or thing, in the place of the table. */
   template?: string;
@@ -26,6 +27,7 @@ export type Session = {
     document: TypedDocument<Data, Variables>,
     variables: Variables,
   ): Promise<Data>;
+  /** @throws Complaint NO_WEBSOCKET, besides the errors of the client. */
   listen<Data, Variables extends object>(
     document: TypedDocument<Data, Variables>,
     variables: Variables,
@@ -51,13 +53,16 @@ export const openSession = (
         if (!isTold) err('No server answers. Waiting up to 45 seconds until one takes over …');
         isTold = true;
       };
-      return createSkepClient({ url: settings.url, key, fetch: fetchByPost, onWait });
+      const { fetch, loadWebSocket } = transport;
+      return createSkepClient({ url: settings.url, key, fetch, loadWebSocket, onWait });
     })();
     return made;
   };
   const err = (text: string): void => void process.stderr.write(`${scrub(text)}\n`);
+  const transport = createTransport(settings, err);
   return {
     settings,
+    transport,
     format,
     ...(template !== undefined && { template }),
     quiet,
@@ -74,7 +79,10 @@ export const openSession = (
       return (await client()).request(document, variables, isMutation ? {} : { signal });
     },
     async *listen(document, variables, options) {
-      yield* (await client()).subscribe(document, variables, { signal, ...options });
+      const { webSocketBlocked } = transport;
+      const ended = AbortSignal.any([options?.signal ?? signal, webSocketBlocked]);
+      yield* (await client()).subscribe(document, variables, { ...options, signal: ended });
+      webSocketBlocked.throwIfAborted();
     },
     close: async () => {
       await made?.then(

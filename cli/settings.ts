@@ -1,6 +1,7 @@
 // Which server is asked, with which key, about which cluster, and which host is meant by `self`.
 import { Complaint, misuse } from './complaint.ts';
 import { type Context, contextNamed, readContexts } from './contexts.ts';
+import { parsePins, requireTlsForPins } from './pins.ts';
 import { readKey } from './values.ts';
 
 /** As given on the command line. */
@@ -9,6 +10,8 @@ export type Given = { context?: string; server?: string; keyFile?: string; clust
 export type Settings = {
   /** Of GraphQL. Several are separated by commas. */
   url: string;
+  /** Of the certificates that are trusted. Empty: those that a known CA has signed. */
+  pins: readonly string[];
   key(): string;
   /** Where the key is from, in words. */
   keyFrom: string;
@@ -96,8 +99,13 @@ export const resolveSettings = (given: Given, env: NodeJS.ProcessEnv): Settings 
       'Run skep context create NAME --server URL < KEY_FILE, or set SKEP_KEY_FILE',
     );
   };
+  const url = graphqlUrl(given.server ?? context?.server ?? ofEnv ?? defaultServer);
+  const pinOfEnv = present(env.SKEP_SERVER_PIN);
+  const pins = context?.pins ?? parsePins(pinOfEnv === undefined ? [] : [pinOfEnv]);
+  requireTlsForPins(url, pins);
   return {
-    url: graphqlUrl(given.server ?? context?.server ?? ofEnv ?? defaultServer),
+    url,
+    pins,
     key,
     keyFrom: from ?? 'nowhere',
     cluster: given.cluster ?? present(env.SKEP_CLUSTER) ?? context?.cluster ?? null,

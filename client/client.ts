@@ -90,6 +90,8 @@ export type SkepClientOptions = {
   fetch?: typeof globalThis.fetch | undefined;
   /** @default the global one, and that of the package ws where there is none (Node 20) */
   webSocket?: WebSocketClass | undefined;
+  /** Instead of `webSocket`: called at the first subscription, so that other programs need not load the class. */
+  loadWebSocket?: (() => Promise<WebSocketClass>) | undefined;
   /** How long an answer may take. A mutation waits for its end, at most 120 seconds. @default 180,000 */
   timeoutMs?: number | undefined;
   /** How often a request is sent again. @default 2; with several addresses until one has taken over, at most 45 seconds */
@@ -111,6 +113,7 @@ export const createSkepClient = ({
   key: given,
   fetch = globalThis.fetch,
   webSocket,
+  loadWebSocket = () => webSocketOf(webSocket),
   timeoutMs = 180_000,
   resends,
   onWait = () => undefined,
@@ -128,9 +131,7 @@ export const createSkepClient = ({
   const subscriptions = createSubscribe({
     mostKept,
     line: () => {
-      line ??= webSocketOf(webSocket).then((found) =>
-        createLine({ addresses, key, webSocket: found, pingMs }),
-      );
+      line ??= loadWebSocket().then((found) => createLine({ addresses, key, webSocket: found, pingMs }));
       return line;
     },
     now: async (signal) => {

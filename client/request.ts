@@ -41,6 +41,9 @@ const within = async <Result>(
   }
 };
 
+/** Codes of a certificate that is not trusted, and of a proxy that opens no tunnel. */
+const refusedBeforeSending = /SELF_SIGNED|^UNABLE_TO_|^(ERR_TLS_)?CERT_|^PIN_MISMATCH$|^PROXY_FAILED$/;
+
 /** No connection was made, so nothing was sent. */
 const isNotConnected = (error: unknown): boolean => {
   if (!(error instanceof Error)) return false;
@@ -51,6 +54,7 @@ const isNotConnected = (error: unknown): boolean => {
   };
   return (
     code === 'UND_ERR_CONNECT_TIMEOUT' ||
+    (typeof code === 'string' && refusedBeforeSending.test(code)) ||
     syscall === 'connect' ||
     syscall === 'getaddrinfo' ||
     isNotConnected(cause ?? errors?.[0])

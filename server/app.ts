@@ -1,5 +1,6 @@
 // The composition root: every part is made here and given what it needs.
 import { join } from 'node:path';
+import { computePin } from '../shared/certificate-pin.ts';
 import { type Clock, clockOf } from '../shared/clock.ts';
 import { createAttempts, sourceKey } from './access/attempts.ts';
 import { openAccess } from './access/open.ts';
@@ -228,6 +229,7 @@ export const createApp = async ({
     denials,
     inputHashKey: identity.sign('skep: hashes of inputs'),
     onRecorded: features.recorded,
+    waitForAgents: swarm.waitForAgents,
     changesSeen: createNodeChangesSeen(db.sql),
     ...numbers.ofOperations,
   });
@@ -305,9 +307,16 @@ export const createApp = async ({
       return { isReady, problem: problem?.why ?? null };
     },
   });
-  const stopLocal = await letOperatorIn({ ...parts, audit, config, show: showFirstStart, log });
+  const pin =
+    certificate && config.tls?.kind === 'self-signed' && !config.behindProxy
+      ? computePin(certificate.cert)
+      : null;
+  const stopLocal = await letOperatorIn({ ...parts, audit, config, pin, show: showFirstStart, log });
   if (isShared) await storeShared(db, { activeUrl: parts.consoleUrl(), publicKey: identity.publicKey });
-  log.info({ url: listening.url, console: parts.consoleUrl(), socket: config.socket, version }, 'listening');
+  log.info(
+    { url: listening.url, console: parts.consoleUrl(), pin, socket: config.socket, version },
+    'listening',
+  );
 
   const { url, port, renew, close } = listening;
   return {

@@ -1,5 +1,4 @@
 // Ways in for who runs the server: the first key of a new database, and links that sign in to the console.
-import { join } from 'node:path';
 import * as z from 'zod';
 import { type ApiKeys, firstKey, newKeyId } from './access/api-keys.ts';
 import type { Tickets } from './access/tickets.ts';
@@ -11,6 +10,7 @@ import type { Operations } from './operations/operations.ts';
 import { Failure } from './platform/failure.ts';
 import { uuidv7 } from './platform/ids.ts';
 import type { Log } from './platform/log.ts';
+import { shellWord } from './platform/shell-word.ts';
 
 export type FirstStart = {
   /** Where browsers find the console. */
@@ -19,8 +19,8 @@ export type FirstStart = {
   key: string;
   /** Signs in to the console, once. */
   link: string;
-  /** File of the certificate that the server signed itself; null: it did not. */
-  certificate: string | null;
+  /** Of the self-signed certificate that callers see; null: they see another one, or none. */
+  pin: string | null;
 };
 
 type Parts = Pick<Audited, 'events' | 'audit' | 'clock'> & {
@@ -51,13 +51,13 @@ const linkFor = ({ tickets, consoleUrl }: Parts, keyId: string, lifetimeMs?: num
  */
 const makeFirstKey = async (
   parts: Parts,
-  certificate: string | null,
+  pin: string | null,
   show: (made: FirstStart) => void,
 ): Promise<void> => {
   const { apiKeys, consoleUrl } = parts;
   if (apiKeys.list().length > 0) return;
   const { key, secret } = await apiKeys.create(newKeyId(), firstKey);
-  show({ console: consoleUrl(), key: secret, link: linkFor(parts, key.id, firstLinkMs), certificate });
+  show({ console: consoleUrl(), key: secret, link: linkFor(parts, key.id, firstLinkMs), pin });
   await record(parts, 'firstStart', key);
 };
 
@@ -95,12 +95,14 @@ const createServerPassword =
 /** The first key, and the commands that are typed on the server's machine. @returns what ends the latter. */
 export const letOperatorIn = async ({
   config,
+  pin,
   show,
   log,
   ...parts
 }: Parts & {
   operations: Operations;
-  config: Pick<Config, 'dataDir' | 'sessionHours' | 'tls'>;
+  config: Pick<Config, 'dataDir' | 'sessionHours'>;
+  pin: string | null;
   show: (made: FirstStart) => void;
   log: Log;
 }): Promise<() => void> => {
@@ -109,12 +111,17 @@ export const letOperatorIn = async ({
     'set-password': createServerPassword(parts.operations),
   };
   const stop = await listenLocally(config.dataDir, requests, log);
-  const isSelfSigned = config.tls?.kind === 'self-signed';
-  await makeFirstKey(parts, isSelfSigned ? join(config.dataDir, 'tls-certificate.pem') : null, show);
+  await makeFirstKey(parts, pin, show);
   return stop;
 };
 
-export const firstStartText = ({ console, key, link, certificate }: FirstStart): string => `
+const connectCommand = (console: string, pin: string | null): string => {
+  // `skep` adds /graphql only to a URL without a path.
+  const server = new URL(console).pathname === '/' ? console : `${console}/graphql`;
+  return `skep context create main --server ${shellWord(server)}${pin === null ? '' : ` --pin ${pin}`}`;
+};
+
+export const firstStartText = ({ console, key, link, pin }: FirstStart): string => `
 Skep is running: ${console}
 If others reach it at another address, set SKEP_CONSOLE_URL and SKEP_AGENT_URL.
 
@@ -128,9 +135,10 @@ The admin key, for the command line and scripts, is shown only now:
 
   ${key}
 
-Next, give the key to the command line and add your first host:
+Connect the command line, on any machine. It asks for the key:
 
-${certificate === null ? '' : `  export NODE_EXTRA_CA_CERTS=${certificate}    # or a copy of this file\n`}  skep context create main --server ${console}    # asks for the key
-  skep host add
+  ${connectCommand(console, pin)}
+
+Then add your first host: skep host add
 
 `;

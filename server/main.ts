@@ -1,6 +1,7 @@
 // The server's entry: configuration, start, signals; or another sub-command, which a start loads nothing of.
 import { existsSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
+import { findAddressWarnings } from './api/address-warnings.ts';
 import type { App } from './app.ts';
 import { mistyped, readConfig } from './config.ts';
 import { type FirstStart, firstStartText } from './first-start.ts';
@@ -18,7 +19,7 @@ const web = firstThere(['./web', '../dist/web']) ?? null;
 const start = async (): Promise<void> => {
   const config = readConfig(process.env);
   const log = createLog({ level: config.logLevel });
-  for (const warning of mistyped(process.env)) log.warn({}, warning);
+  for (const warning of [...mistyped(process.env), ...findAddressWarnings(config)]) log.warn({}, warning);
   armFailpoints(config.failpoints, log);
   if (migrations === undefined)
     throw new Error('the folder of migrations is missing beside the server; build again');

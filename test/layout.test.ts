@@ -220,7 +220,7 @@ describe('the layout', () => {
           return isOurs && top !== own && !allowed.includes(top);
         });
     expect(shown(outside('client', client, []))).toEqual([]);
-    expect(shown(outside('cli', cli, ['client', 'stack-file']))).toEqual([]);
+    expect(shown(outside('cli', cli, ['client', 'shared', 'stack-file']))).toEqual([]);
     expect(cli.length).toBeGreaterThan(50);
     const packages = client
       .flatMap((source) => source.imports)

@@ -1,10 +1,18 @@
 // `skep context`: several servers by name, each with its key.
 import type { Command } from 'commander';
-import { examplesOf, givenBefore, group, type Setting } from '../command.ts';
+import { examplesOf, givenBefore, group, repeated, type Setting } from '../command.ts';
 import { misuse } from '../complaint.ts';
-import { type Contexts, contextNamed, contextsFile, readContexts, writeContexts } from '../contexts.ts';
+import {
+  type Context,
+  type Contexts,
+  contextNamed,
+  contextsFile,
+  readContexts,
+  writeContexts,
+} from '../contexts.ts';
 import { explain, say } from '../explain.ts';
 import { ViewerDocument } from '../generated/documents.ts';
+import { parsePins, requireTlsForPins } from '../pins.ts';
 import { tableOf } from '../print.ts';
 import { openSession } from '../session.ts';
 import { graphqlUrl, resolveSettings } from '../settings.ts';
@@ -40,6 +48,18 @@ const tryContext = async (name: string, env: NodeJS.ProcessEnv): Promise<void> =
   }
 };
 
+type ContextOptions = { server?: string; pin?: string[]; keyFile?: string; cluster?: string; on?: string };
+
+const pinOption = (more = '') =>
+  repeated('--pin <pin>', `trust only this certificate: sha256//… or a PEM file; may be repeated${more}`);
+
+/** Checked before the key is asked for. @throws Complaint BAD_USAGE */
+const parseTarget = (server: string, pins: readonly string[]): Pick<Context, 'server' | 'pins'> => {
+  const url = graphqlUrl(server);
+  requireTlsForPins(url, pins);
+  return { server: url, ...(pins.length > 0 && { pins }) };
+};
+
 export const addContext = ({ env }: Setting, program: Command): void => {
   const context = group(program, 'context', 'Manage contexts: saved servers and keys');
   const command = (words: string, summary: string, examples: readonly string[]): Command =>
@@ -48,27 +68,55 @@ export const addContext = ({ env }: Setting, program: Command): void => {
   command('create <name>', 'Create a context; the first one becomes the current context', [
     'context create shop --server https://skep.example.org --key-file shop.key',
     'context create shop --server https://skep.example.org --cluster shop < shop.key',
+    'context create shop --server https://10.0.0.1:4000 --pin tls-certificate.pem',
   ])
-    .requiredOption('--server <url>', 'server URL')
+    .requiredOption('--server <url>', 'server URL; several, separated by commas, are tried in turn')
+    .addOption(pinOption())
     .option('--key-file <file>', 'file with the API key; default: standard input')
     .option('--cluster <cluster>', 'default cluster')
     .option('--on <host>', 'host that self refers to')
     .option('--use', 'make it the current context')
     .option('--replace', 'replace an existing context')
-    .action(async (name: string, options: Record<string, string> & { use?: boolean; replace?: boolean }) => {
+    .action(async (name: string, options: ContextOptions & { use?: boolean; replace?: boolean }) => {
       if (!/^[\w.-]+$/.test(name))
         throw misuse(`'${name}' is not a valid name.`, 'Use letters, digits, _, - and .');
       const all = readContexts(env);
       if (Object.hasOwn(all.contexts, name) && !options.replace)
         throw misuse(`Context ${name} already exists.`, 'Add --replace, or remove it: skep context rm');
       const made = {
-        server: graphqlUrl(options.server ?? ''),
+        ...parseTarget(options.server ?? '', parsePins(options.pin ?? [])),
         key: await readOrAskKey(options.keyFile ?? '-', 'API key: '),
         cluster: options.cluster ?? null,
         on: options.on ?? null,
       };
       const current = options.use || all.current === null ? name : all.current;
       writeContexts(env, { current, contexts: { ...all.contexts, [name]: made } });
+      await tryContext(name, env);
+      out(name);
+    });
+
+  command('update <name>', 'Change a context; what you leave out stays', [
+    'context update shop --server https://skep.example.org,https://skep2.example.org',
+    'context update shop --pin first.pem --pin second.pem',
+    'context update shop --key-file shop.key',
+  ])
+    .option('--server <url>', 'server URL; several, separated by commas, are tried in turn')
+    .addOption(pinOption('; replaces all pins, none removes them'))
+    .option('--key-file <file>', 'file with the API key; - reads standard input')
+    .option('--cluster <cluster>', 'default cluster')
+    .option('--on <host>', 'host that self refers to')
+    .action(async (name: string, { server, pin, keyFile, cluster, on }: ContextOptions) => {
+      const all = readContexts(env);
+      const { pins: savedPins = [], ...saved } = contextNamed(all, name);
+      const pins = pin === undefined ? savedPins : pin.join() === 'none' ? [] : parsePins(pin);
+      const updated = {
+        ...saved,
+        ...parseTarget(server ?? saved.server, pins),
+        key: keyFile === undefined ? saved.key : await readOrAskKey(keyFile, 'API key: '),
+        cluster: cluster ?? saved.cluster,
+        on: on ?? saved.on,
+      };
+      writeContexts(env, { ...all, contexts: { ...all.contexts, [name]: updated } });
       await tryContext(name, env);
       out(name);
     });
@@ -121,16 +169,17 @@ export const addContext = ({ env }: Setting, program: Command): void => {
   ])
     .option('--format <format>', 'output format: table or json')
     .action((name: string | undefined, { format }: { format?: string }) => {
-      const { url, keyFrom, cluster, on } = resolveSettings(
+      const { url, pins, keyFrom, cluster, on } = resolveSettings(
         name === undefined ? givenBefore(context) : { context: name },
         env,
       );
       if (format === 'json')
-        out(JSON.stringify({ server: url, keyFrom, cluster, on, file: contextsFile(env) }, null, 2));
+        out(JSON.stringify({ server: url, pins, keyFrom, cluster, on, file: contextsFile(env) }, null, 2));
       else
         out(
           [
             `Server:\t\t${url}`,
+            ...pins.map((pin) => `Pin:\t\t${pin}`),
             `Key from:\t${keyFrom}`,
             `Cluster:\t${cluster ?? 'the only cluster'}`,
             `On:\t\t${on ?? 'the leader'}`,

@@ -7,6 +7,7 @@ import { Complaint, misuse } from '../complaint.ts';
 import { endingOfError } from '../exit-codes.ts';
 import { theCluster } from '../find.ts';
 import { inClear } from '../settings.ts';
+import type { Transport } from '../transport.ts';
 
 type Options = {
   interactive?: boolean;
@@ -23,11 +24,27 @@ type Told = { exitCode?: number; error?: { code: string; message: string; hint: 
 const withValue = (text: string, env: NodeJS.ProcessEnv): string[] =>
   text.includes('=') ? [text] : env[text] === undefined ? [] : [`${text}=${env[text]}`];
 
-const connect = async (url: string, key: string): Promise<WebSocket> => {
-  const { WebSocket: Socket } = await import('ws');
-  const address = new URL(url.replace(/^http/, 'ws'));
+const noAnswer = (reason: string): Complaint =>
+  new Complaint(
+    'unreachable',
+    'UNREACHABLE',
+    `The server does not answer: ${reason}`,
+    'Check the address: skep context show',
+  );
+
+const noShellEndpoint = (): Complaint =>
+  new Complaint(
+    'failed',
+    'UNREACHABLE',
+    'The server is too old for skep exec.',
+    'Update the server. If it is behind a proxy, make that forward WebSockets to /exec',
+  );
+
+const connect = async (transport: Transport, key: string): Promise<WebSocket> => {
+  const Socket = await transport.loadWebSocket();
+  const address = new URL(transport.activeUrl().replace(/^http/, 'ws'));
   address.pathname = address.pathname.replace(/\/graphql$/, '/exec');
-  const socket = new Socket(address, {
+  const socket = new Socket(address, undefined, {
     headers: { authorization: `Bearer ${key}` },
     perMessageDeflate: false,
   });
@@ -37,17 +54,15 @@ const connect = async (url: string, key: string): Promise<WebSocket> => {
       socket.pause();
       resolve();
     };
-    socket.once('open', opened).once('error', ({ message }) => {
-      const isOld = /: 404/.test(message);
-      reject(
-        new Complaint(
-          isOld ? 'failed' : 'unreachable',
-          'UNREACHABLE',
-          isOld ? 'The server is too old for skep exec.' : `The server does not answer: ${message}`,
-          isOld ? 'Update the server' : 'Check the address: skep context show',
-        ),
-      );
-    });
+    socket
+      .once('open', opened)
+      .once('unexpected-response', (_, { statusCode }) => {
+        const { webSocketBlocked } = transport;
+        if (statusCode === 404) reject(noShellEndpoint());
+        else
+          reject(webSocketBlocked.aborted ? webSocketBlocked.reason : noAnswer(`HTTP status ${statusCode}`));
+      })
+      .once('error', ({ message }) => reject(noAnswer(message)));
   });
   return socket;
 };
@@ -162,7 +177,7 @@ export const addExec = (setting: Setting, program: Command): void => {
       const { url, key } = session.settings;
       const warning = inClear(url);
       if (warning !== null) session.err(warning);
-      const socket = await connect(url, key());
+      const socket = await connect(session.transport, key());
       const asked = {
         ...{ cluster, task, command, terminal: tty, input, user, folder, reason },
         ...(tty ? { size: terminalSize(process.stdout) } : {}),

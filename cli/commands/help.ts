@@ -10,11 +10,13 @@ const environment: readonly (readonly [string, string])[] = [
     'SKEP_SERVER',
     'Server URL; default http://127.0.0.1:4000. Several, separated by commas, are tried in turn.',
   ],
+  ['SKEP_SERVER_PIN', 'Certificate pins or files, separated by commas, unless the context has pins.'],
   ['SKEP_KEY', 'API key. Other processes of the same user can read it, so prefer SKEP_KEY_FILE.'],
   ['SKEP_KEY_FILE', 'File with the API key.'],
   ['SKEP_CONTEXT', 'Context to use. SKEP_SERVER takes precedence.'],
   ['SKEP_CLUSTER', 'Cluster name or id; default: from the context, or the only cluster.'],
   ['SKEP_ON', 'Host that self refers to; default: from the context, or the leader.'],
+  ['HTTPS_PROXY', 'Proxy for https servers; HTTP_PROXY is for http. NO_PROXY lists exceptions.'],
   ['XDG_CONFIG_HOME', 'Folder that contains skep/contexts.json; default ~/.config.'],
 ];
 

@@ -1,5 +1,5 @@
 // The server's TLS certificate: the operator's own, or a self-signed one.
-import { randomBytes, webcrypto, X509Certificate } from 'node:crypto';
+import { createPrivateKey, createPublicKey, randomBytes, webcrypto, X509Certificate } from 'node:crypto';
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { join } from 'node:path';
@@ -35,15 +35,30 @@ const pem = (kind: string, der: ArrayBuffer): string =>
       .match(/.{1,64}/g) ?? []
   ).join('\n')}\n-----END ${kind}-----\n`;
 
-const make = async (names: readonly string[]): Promise<Certificate> => {
+const importKeyPair = async (privateKeyPem: string): Promise<webcrypto.CryptoKeyPair> => {
+  const privateKey = createPrivateKey(privateKeyPem);
+  const pkcs8 = privateKey.export({ type: 'pkcs8', format: 'der' });
+  const spki = createPublicKey(privateKey).export({ type: 'spki', format: 'der' });
+  return {
+    privateKey: await webcrypto.subtle.importKey('pkcs8', pkcs8, algorithm, true, ['sign']),
+    publicKey: await webcrypto.subtle.importKey('spki', spki, algorithm, true, ['verify']),
+  };
+};
+
+/** @param previous the PEM file that is renewed, whose key is used again; null: there is none. */
+const make = async (names: readonly string[], previous: string | null): Promise<Certificate> => {
   // Imported here, because they are slow to load and rarely needed.
   await import('reflect-metadata');
   const x509 = await import('@peculiar/x509');
-  const keys = await webcrypto.subtle.generateKey(algorithm, true, ['sign', 'verify']);
+  // A file that somebody replaced by hand can have a key of another type, which gets a successor.
+  const previousKeys = previous === null ? null : await importKeyPair(previous).catch(() => null);
+  const keys = previousKeys ?? (await webcrypto.subtle.generateKey(algorithm, true, ['sign', 'verify']));
+  const serialNumber = `01${randomBytes(8).toString('hex')}`;
   const now = Date.now();
   const certificate = await x509.X509CertificateGenerator.createSelfSigned({
-    serialNumber: `01${randomBytes(8).toString('hex')}`,
-    name: 'CN=Skep server',
+    serialNumber,
+    // Of several trusted certificates with the same subject, OpenSSL tries only the first.
+    name: `CN=Skep server ${serialNumber}`,
     // Callers' clocks can be behind.
     notBefore: new Date(now - 3_600_000),
     notAfter: new Date(now + lifetimeMs),
@@ -73,8 +88,8 @@ const serves = (cert: string, names: readonly string[]): boolean => {
 
 /**
  * Key and certificate are in one file, so a crash cannot leave two that do not match. A second file has the certificate
- * alone, for callers to trust. It is renewed 30 days before it expires, or when a name is missing. Agents do not notice:
- * they know the server by its identity key.
+ * alone, for callers to trust. It is renewed 30 days before it expires, or when a name is missing. The key stays, and with
+ * it the pin. Agents do not notice either: they know the server by its identity key.
  */
 const selfSigned = async (
   dataDir: string,
@@ -84,7 +99,7 @@ const selfSigned = async (
   const file = join(dataDir, 'tls.pem');
   const kept = existsSync(file) ? readFileSync(file, 'utf8') : null;
   if (kept === null || !serves(kept, names)) {
-    const made = await make([...new Set([...names, ...more])]);
+    const made = await make([...new Set([...names, ...more])], kept);
     writeFileSync(`${file}.new`, made.key + made.cert, { mode: 0o600 });
     renameSync(`${file}.new`, file);
     writeFileSync(join(dataDir, 'tls-certificate.pem'), made.cert, { mode: 0o644 });

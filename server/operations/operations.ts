@@ -43,6 +43,7 @@ export const createOperations = ({
   limitsOf = () => null,
   changesSeen = async () => [],
   inputHashKey = null,
+  waitForAgents = async () => undefined,
   trace = noTrace,
   clock,
   log,
@@ -60,6 +61,8 @@ export const createOperations = ({
   changesSeen?: ChangesSeen;
   /** Not in the database: a short password in an input could be guessed from a hash without a key. */
   inputHashKey?: string | null;
+  /** Resolves when the agents that a new operation needs are back after the server's start, or no longer expected. */
+  waitForAgents?: (operation: Operation) => Promise<void>;
   trace?: Trace;
 }) => {
   const store = createOperationStore({ ...parts, clock, log, onEnd });
@@ -208,6 +211,7 @@ export const createOperations = ({
     const before = await earlier(operation, told);
     if (before) return { operation: await runner.settled(before, waitMs), secret: null };
     const resolved = await resolve(action, own, requester, operation);
+    if (resolved && action.reachable) await waitForAgents(operation);
     if (common.dryRun) {
       const refusal = resolved ? await judged(trace, action, operation) : null;
       if (refusal) Object.assign(operation, refusedWith(refusal));

@@ -1,6 +1,8 @@
 // The parts of all swarms, put together: what is known of them, how it is read, and how it is changed.
 
 import type { Audited } from '../audit/audited.ts';
+import { createReconnects } from '../hosts/agents/reconnects.ts';
+import type { Host } from '../hosts/host.ts';
 import { createIsOwnHost } from '../hosts/own-host.ts';
 import type { Operation } from '../operations/operation.ts';
 import type { Seal } from '../platform/seal.ts';
@@ -62,7 +64,8 @@ export const openSwarm = async ({
   }) => {
   const { db, events, audit, clock, log } = trail;
   const clusters = await createClusters({ db, events, audit, clock });
-  const managers = createManagers({ hosts, links });
+  const reconnects = createReconnects({ hosts, links, clock });
+  const managers = createManagers({ hosts, links, reconnects });
   const listCluster = createListCluster({ commands, links });
   const publish = createPublish({ clusters, hosts, audit, clock });
   const noteTrouble = createNoteTrouble({ clusters, clock, log });
@@ -126,7 +129,16 @@ export const openSwarm = async ({
     onObjects: watchObjects.onChange,
     /** An agent heard something of its swarm. */
     notice,
+    /** Just after the server's start, waits briefly for the agents of the operation's targets and of a manager. */
+    waitForAgents: async ({ clusterId, targets }: Operation): Promise<void> => {
+      const isTarget = ({ id, membership }: Host): boolean =>
+        targets.some((target) => target.id === id || target.id === membership?.nodeId);
+      await reconnects.waitFor(isTarget);
+      const cluster = clusterId === null ? null : clusters.find(clusterId);
+      if (cluster) await managers.whenReconnected(cluster);
+    },
     stop: (): void => {
+      reconnects.stop();
       watch.stop();
       watchObjects.stop();
       watchSplit.stop();

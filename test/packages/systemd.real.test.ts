@@ -26,9 +26,8 @@ describe.skipIf(whyNoSystemd() !== null)(
     let lab: Lab;
     let host: LabHost;
     let machine: BootedMachine;
-    const trust = 'export NODE_EXTRA_CA_CERTS=/var/lib/skep/tls-certificate.pem';
     const env = { npm_config_prefix: '/usr/local', npm_config_ignore_scripts: 'true' };
-    const type = (code: string): Promise<string> => machine.type(`${trust}\n${code}`, { env });
+    const type = (code: string): Promise<string> => machine.type(code, { env });
     /** What systemd says of a unit. */
     const show = async (unit: string, property: string): Promise<string> =>
       (await type(`systemctl show --property ${property} --value ${unit}`)).trim();

@@ -1,8 +1,9 @@
 // What one line on a host downloads: the script that installs the agent, the agent, and Node for a host without it.
-import { createHash, X509Certificate } from 'node:crypto';
+import { createHash } from 'node:crypto';
 import { createReadStream, existsSync, readFileSync, statSync } from 'node:fs';
 import type { ServerResponse } from 'node:http';
 import { fileURLToPath } from 'node:url';
+import { computePin } from '../../../shared/certificate-pin.ts';
 import { createEndpoint, type Endpoint } from '../../platform/endpoint.ts';
 import type { Log } from '../../platform/log.ts';
 import type { ServerIdentity } from './server-identity.ts';
@@ -37,12 +38,6 @@ const hashOfNode = async (): Promise<string | null> => {
 
 const quoted = (text: string): string => `'${text.replaceAll("'", "'\\''")}'`;
 
-/** The certificate's public key as curl pins it: whoever signed it does not matter. */
-const pinOf = (cert: string): string => {
-  const key = new X509Certificate(cert).publicKey.export({ type: 'spki', format: 'der' });
-  return `sha256//${createHash('sha256').update(key).digest('base64')}`;
-};
-
 /**
  * @param agentUrl what agents dial; the downloads are below it.
  * @param agentUrls the addresses of all servers, if they are configured.
@@ -67,7 +62,7 @@ export const createAgentInstall = ({
   const installUrl = (): string => `${agentUrl().replace(/^ws/, 'http').replace(/\/$/, '')}/install`;
   const tlsPin = (): string | null => {
     const certificate = behindProxy ? null : shown();
-    return certificate && pinOf(certificate.cert);
+    return certificate && computePin(certificate.cert);
   };
 
   // Read when the first host asks, and kept: a build that is replaced meanwhile would not fit its hash.

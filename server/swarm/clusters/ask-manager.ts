@@ -60,6 +60,8 @@ export const askEach = async <T>(
   command: CommandName,
   ask: (host: Host) => Promise<T>,
 ): Promise<T> => {
+  const reconnecting = managers.whenReconnected(knownCluster(clusters, clusterId));
+  if (reconnecting) await reconnecting;
   const hosts = suitableManagers(managers, knownCluster(clusters, clusterId), [command]);
   return firstAnswer(hosts, ask).catch((error: unknown) => {
     throw explainLeaderless(knownCluster(clusters, clusterId), error);

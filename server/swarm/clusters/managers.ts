@@ -1,6 +1,7 @@
 // Which agents can speak for a cluster: those of its managers, trusted, connected, the leader's first.
 
 import type { Links } from '../../hosts/agents/agent-connections.ts';
+import type { Reconnects } from '../../hosts/agents/reconnects.ts';
 import type { Host } from '../../hosts/host.ts';
 import type { Hosts } from '../../hosts/registry.ts';
 import { Failure } from '../../platform/failure.ts';
@@ -35,7 +36,15 @@ const isTrusted = (cluster: Cluster, host: Host): boolean => {
 const isOfOtherSide = ({ split }: Cluster, { id }: Host): boolean =>
   split?.sides.slice(1).some(({ hosts }) => hosts.includes(id)) ?? false;
 
-export const createManagers = ({ hosts, links }: { hosts: Hosts; links: Links }) => {
+export const createManagers = ({
+  hosts,
+  links,
+  reconnects,
+}: {
+  hosts: Hosts;
+  links: Links;
+  reconnects: Reconnects;
+}) => {
   const avoided = new Map<string, number>();
   const of = (cluster: Cluster): readonly Host[] => {
     const found = hosts.controllers().filter((host) => {
@@ -58,6 +67,14 @@ export const createManagers = ({ hosts, links }: { hosts: Hosts; links: Links })
   return {
     /** Connected managers of the cluster, the leader first. Empty: none. */
     of,
+    /** Just after the server's start: resolves when a manager's agent is back. Null when there is nothing to wait for. */
+    whenReconnected: (cluster: Cluster): Promise<void> | null => {
+      const isManager = (host: Host): boolean => speaksFor(cluster, host);
+      const hasManager = (): boolean => of(cluster).length > 0;
+      return reconnects.isPending(isManager) && !hasManager()
+        ? reconnects.waitFor(isManager, hasManager)
+        : null;
+    },
     /** Whether the host's engine is one that is avoided now. */
     isAvoided: ({ report }: Host): boolean => avoided.has(report?.swarm?.nodeId ?? ''),
     /** @throws Failure when there is none: SWARM_LOCKED when some wait for their key, otherwise CLUSTER_UNREACHABLE. */
