@@ -30,7 +30,7 @@ const schemaText = read('schema.graphql');
 const source = ['server', 'agent', 'cli', 'lab'].flatMap((folder) => filesIn(folder, '.ts'));
 
 describe('snippets', () => {
-  // bash, js, python, ts and graphql are run, yaml is a fleet document; json is what its page's test receives; sh is typed by the test that takes it by its heading, ini is for another machine; text is a drawing.
+  // bash, js, python, ts and graphql are run, yaml is a fleet document; json is what its page's test receives; sh is typed by the test that takes it by its heading, ini is for another machine; nginx is run by documents/nginx.slow.test.ts; text is a drawing.
   it('are in a language that something is done with', () => {
     expect([...new Set(snippets.map(({ language }) => language))].sort()).toEqual(
       expect.arrayContaining(['bash', 'graphql']),
@@ -38,7 +38,9 @@ describe('snippets', () => {
     expect(
       snippets.filter(
         ({ language }) =>
-          !['bash', 'js', 'python', 'ts', 'json', 'graphql', 'sh', 'ini', 'text', 'yaml'].includes(language),
+          !['bash', 'js', 'python', 'ts', 'json', 'graphql', 'sh', 'ini', 'nginx', 'text', 'yaml'].includes(
+            language,
+          ),
       ),
     ).toEqual([]);
   });

@@ -125,6 +125,9 @@ export const createHttp = ({
   return (request, response) => {
     slowReaders.watch(request.socket);
     for (const [name, value] of Object.entries(securityHeaders)) response.setHeader(name, value);
+    // Otherwise nginx holds server-sent events back until its buffer is full.
+    if (/text\/event-stream|multipart\/mixed/i.test(request.headers.accept ?? ''))
+      response.setHeader('x-accel-buffering', 'no');
     const isGraphiql = development && request.method === 'GET';
     if (!isGraphiql) response.setHeader('content-security-policy', nothingMayLoad);
     if (origins.answer(request, response)) return;

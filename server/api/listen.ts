@@ -74,7 +74,14 @@ export const listen = async ({
   const onRequest = (request: IncomingMessage, response: ServerResponse): void => {
     const path = pathOf(request);
     const answer = answers.get(path);
-    if (answer) answer(request, response);
+    // Unless told otherwise, a proxy drops the Upgrade header of a handshake and forwards the others.
+    if (path in upgrades && request.headers['sec-websocket-key'] !== undefined)
+      say(
+        response,
+        426,
+        'a proxy does not forward WebSockets: make it forward the headers Upgrade and Connection',
+      );
+    else if (answer) answer(request, response);
     else if (path === '/healthz') say(response, 200, 'ok');
     else if (path === '/readyz')
       ready().then(

@@ -48,7 +48,7 @@ export const publicNames = ({ consoleUrl, host }: Pick<Config, 'consoleUrl' | 'h
  * @returns `console` without a trailing slash.
  */
 export const publicUrls = (
-  { consoleUrl, agentUrl }: Pick<Config, 'consoleUrl' | 'agentUrl'>,
+  { consoleUrl, agentUrl, behindProxy }: Pick<Config, 'consoleUrl' | 'agentUrl' | 'behindProxy'>,
   listening: string,
 ): { console: string; agent: string } => {
   const url = new URL(listening);
@@ -56,8 +56,8 @@ export const publicUrls = (
     const address = machineAddress();
     url.hostname = address.includes(':') ? `[${address}]` : address;
   }
-  return {
-    console: (consoleUrl ?? url.origin).replace(/\/$/, ''),
-    agent: agentUrl ?? `${url.origin.replace(/^http/, 'ws')}/agent`,
-  };
+  const console = (consoleUrl ?? url.origin).replace(/\/$/, '');
+  // Behind a proxy, the address that the server listens on is of no use to a host.
+  const base = behindProxy && console.startsWith('https:') ? console : url.origin;
+  return { console, agent: agentUrl ?? `${base.replace(/^http/, 'ws')}/agent` };
 };

@@ -85,7 +85,7 @@ describe('the first start', () => {
 });
 
 describe('the address that others reach the server at', () => {
-  const unset = { consoleUrl: null, agentUrl: null };
+  const unset = { consoleUrl: null, agentUrl: null, behindProxy: false };
   it('is a real one where the server listens on all', () => {
     const address = machineAddress();
     const host = address.includes(':') ? `[${address}]` : address;
@@ -98,7 +98,11 @@ describe('the address that others reach the server at', () => {
   });
 
   it('is the one that is set', () => {
-    const set = { consoleUrl: 'https://skep.example/', agentUrl: 'wss://agents.example/agent' };
+    const set = {
+      consoleUrl: 'https://skep.example/',
+      agentUrl: 'wss://agents.example/agent',
+      behindProxy: true,
+    };
     expect(publicUrls(set, 'https://0.0.0.0:4000/graphql')).toEqual({
       console: 'https://skep.example',
       agent: 'wss://agents.example/agent',

@@ -1,6 +1,7 @@
 // Whether the data on the screen is live. If not, the page says since when it is old.
 import { useEffect, useState } from 'react';
 import { useLive } from '../live/live.tsx';
+import { useWebSocketBlocked } from '../live/websocket-blocked.ts';
 import { Strip } from '../ui/notice.tsx';
 
 /** Short breaks are not worth a word. */
@@ -27,10 +28,13 @@ export const useConnection = (): {
 
 export const Connection = () => {
   const { isStale, since } = useConnection();
+  const isBlocked = useWebSocketBlocked(isStale);
   if (!isStale) return null;
   return (
     <Strip is="warn" title={`Not connected since ${new Date(since).toLocaleTimeString('en-GB')}`}>
-      You see the data from that time. Skep tries to reconnect; changes are possible again after that.
+      {isBlocked
+        ? 'The server answers, but its WebSocket cannot be opened. If a proxy is in front of the server, make it forward WebSockets: the headers Upgrade and Connection, over HTTP/1.1.'
+        : 'You see the data from that time. Skep tries to reconnect; changes are possible again after that.'}
     </Strip>
   );
 };
