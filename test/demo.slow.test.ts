@@ -234,6 +234,12 @@ describe('npm run demo on simulated engines, which SKEP_ENGINES=simulated asks f
     const { engines: kind, hosts } = demo.json();
     expect([kind, hosts.length]).toEqual(['simulated', 5]);
     expect((await asUser(demo.commands().query)).data.nodes.edges).toHaveLength(5);
+    await demo.run('skep node update --label-add ssd=yes web-5');
+    await until(
+      async () => (await demo.run('skep exec --reason look shop.1 ls 2>&1 || true')).includes('simulated'),
+      'a shell is refused with the reason',
+      30_000,
+    );
 
     const other = startDemo(mkdtempSync(join(tmpdir(), 'skep-demo-')), ['--idle', '--hosts', '1'], simulated);
     running.push(other);

@@ -1,5 +1,6 @@
 // The paths of the Engine API that the simulation knows, and what each leads to.
 
+import { ApiError } from './api-error.ts';
 import { inspectContainer } from './containers.ts';
 import { control } from './control.ts';
 import {
@@ -222,6 +223,15 @@ export const ROUTES: readonly Route[] = [
   {
     pattern: 'POST /containers/*/kill',
     answer: ({ world, engine, ref }) => killContainer(world, engine, ref),
+  },
+  {
+    pattern: 'POST /containers/*/exec',
+    answer: () => {
+      throw new ApiError(
+        501,
+        'this engine is simulated and runs no programs. Run the demo as root for real engines',
+      );
+    },
   },
 ];
 
