@@ -89,7 +89,9 @@ configure_root() {
   echo 'hosts: files dns' > etc/nsswitch.conf
   : > etc/resolv.conf
   : > etc/hosts
-  ln -sfn /run var/run
+  rm -rf var/run
+  ln -s /run var/run
+  ln -sf which.debianutils usr/bin/which
   ln -sf mawk usr/bin/awk
   for program in iptables ip6tables; do
     for suffix in '' -save -restore; do ln -sf "$program-nft$suffix" "usr/sbin/$program$suffix"; done
@@ -111,7 +113,8 @@ trap 'exit 1' HUP INT TERM
 configure_apt
 private_apt update || fail_with_log "the package list of Debian $suite could not be downloaded and verified" \
   'Check the network, or set SKEP_DEBIAN_MIRROR to the URL of a Debian mirror.'
-private_apt install --yes --download-only docker.io iptables iproute2 procps tini busybox-static \
+# Node.js needs libstdc++6, when a test installs an agent on a host.
+private_apt install --yes --download-only docker.io iptables iproute2 procps tini busybox-static libstdc++6 \
   base-files base-passwd bash coreutils dash diffutils findutils grep gzip hostname libc-bin mawk mount sed tar util-linux ||
   fail_with_log "the packages of Debian $suite could not be downloaded" 'Check the network and the free disk space.'
 unpack || fail_with_log 'the packages could not be unpacked' 'Check the free disk space.'
