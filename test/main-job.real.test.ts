@@ -12,7 +12,7 @@ import { createService, listTasks, runningOn } from './support/services.ts';
 import { type System, startSystem } from './support/system.ts';
 import { until } from './support/until.ts';
 
-describe(`the main job on ${enginesNote}`, { timeout: 120_000 }, () => {
+describe(`the main job on ${enginesNote}`, () => {
   let system: System;
   let perform: Perform;
   let cluster: string;

@@ -133,7 +133,7 @@ describe(`rights (${enginesNote})`, () => {
     const expired = await perform('createApiKey', {
       ...ended,
       name: 'expired',
-      expiresAt: new Date(Date.now() + 1_500).toISOString(),
+      expiresAt: new Date(Date.now() + 4_000).toISOString(),
     });
     const revoked = await perform('createApiKey', { ...ended, name: 'revoked' });
     await perform('revokeApiKey', { id: revoked.payload.apiKey.id });

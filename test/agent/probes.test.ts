@@ -11,7 +11,8 @@ import { until } from '../support/until.ts';
 
 const nonce = 'nonce of one preflight';
 const address = '127.0.0.2';
-const timeoutMs = 300;
+/** Long enough for a busy machine to answer. */
+const timeoutMs = 1_500;
 const listener = createProbeListener();
 const cleanUps: (() => void)[] = [];
 

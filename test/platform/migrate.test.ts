@@ -9,7 +9,6 @@ import { applyMigrations } from '../../server/platform/database/apply-migrations
 import { createDatabase } from '../../server/platform/database/database.ts';
 import { MIGRATIONS, temporaryFolder } from './temporary-database.ts';
 
-const SLOW = { timeout: 60_000 };
 const PROGRAM = fileURLToPath(new URL('../../prisma/migrate.ts', import.meta.url));
 const SCHEMA = fileURLToPath(new URL('../../prisma/schema.prisma', import.meta.url));
 
@@ -33,11 +32,11 @@ const copy = () => {
   return { root, folder, edit, create, args: ['--schema', schema, '--folder', folder] };
 };
 
-it('finds that the migrations and schema.prisma agree', SLOW, async () => {
+it('finds that the migrations and schema.prisma agree', async () => {
   expect(await migrate('check')).toMatchObject({ code: 0, stderr: '' });
 });
 
-it('exits 2 with the SQL when a migration lacks, and writes it when told', SLOW, async () => {
+it('exits 2 with the SQL when a migration lacks, and writes it when told', async () => {
   const { root, folder, edit, args, create } = copy();
   edit(/model Setting \{/, 'model Setting {\n  note String?');
   const check = await migrate('check', ...args);
@@ -52,7 +51,7 @@ it('exits 2 with the SQL when a migration lacks, and writes it when told', SLOW,
   });
 });
 
-it('makes the triggers again that a rebuilt table loses, and names them', SLOW, async () => {
+it('makes the triggers again that a rebuilt table loses, and names them', async () => {
   const { root, folder, edit, create } = copy();
   edit(/phase( +)String\b/, 'phase$1String?');
   expect(await create('phase_optional')).toMatchObject({
@@ -64,7 +63,7 @@ it('makes the triggers again that a rebuilt table loses, and names them', SLOW, 
   await db.close();
 });
 
-it('explains itself', SLOW, async () => {
+it('explains itself', async () => {
   expect(await migrate('create', '../outside')).toMatchObject({
     code: 64,
     stderr: expect.stringContaining('Usage'),
