@@ -70,7 +70,7 @@ export function createExecute({
     CompareConfig: (body) => compareKept(engine, 'configs', body),
     CompareSecret: (body) => compareKept(engine, 'secrets', body),
     CreateConfig: (body) => createKept(engine, 'configs', body),
-    CreateNetwork: (body) => createNetwork(engine, body),
+    CreateNetwork: (body) => createNetwork(engine, body, serviceRules),
     CreateSecret: (body) => createKept(engine, 'secrets', body),
     CreateService: (body) => createService(engine, body, serviceRules),
     FreeDisk: (body) => freeDisk(engine, body),

@@ -1,10 +1,12 @@
 // Carries out what a manager does with the swarm's networks: list them with who is attached, create one, remove one.
+
 import type * as z from 'zod/mini';
 import type { BodyOf } from '../../protocol/commands.ts';
 import type { Engine } from '../engine/engine.ts';
 import type { attachedServicesShape, networksShape } from '../engine/network-shapes.ts';
 import { swarmNetworks } from './certain-networks.ts';
 import { hasCode } from './failure.ts';
+import type { ServiceRules } from './service-rules.ts';
 
 type EngineNetwork = z.infer<typeof networksShape>[number];
 type EngineService = z.infer<typeof attachedServicesShape>[number];
@@ -22,10 +24,15 @@ export async function readNetworks(
 }
 
 /** POST /networks/create. */
-export async function createNetwork(engine: Engine, body: BodyOf<'CreateNetwork'>): Promise<object> {
+export async function createNetwork(
+  engine: Engine,
+  body: BodyOf<'CreateNetwork'>,
+  rules: ServiceRules,
+): Promise<object> {
   // Engines before 25.0 check for a network with the same name only on request.
   const always = { Name: body.name, CheckDuplicate: true };
-  if (body.spec != null) return { networkId: (await engine.createNetwork({ ...body.spec, ...always })).Id };
+  if (body.spec != null)
+    return { networkId: (await engine.createNetwork({ ...rules.checkNetwork(body.spec), ...always })).Id };
   const { Id } = await engine.createNetwork({
     ...always,
     Driver: 'overlay',

@@ -1,10 +1,10 @@
 // What a service's specification names: networks, secrets and configs, looked up before anything is written.
 
 import { isObject, type Json, valueAt } from '../../protocol/docker-json.ts';
+import { networksOf } from '../../shared/spec-policy/classify.ts';
 import type { Engine, EngineService } from '../engine/engine.ts';
 import { findNetwork, isNotFound } from './certain-networks.ts';
 import { CommandFailure } from './failure.ts';
-import { networksOf } from './service-rules.ts';
 
 /** What is given with each of them, where the caller says nothing. Docker mounts a secret below /run/secrets, a config below the root. */
 const folders = { Secret: '', Config: '/' } as const;

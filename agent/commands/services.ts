@@ -1,17 +1,21 @@
 // Carries out what a manager does to services: list, create, change, roll back, remove.
+
 import { isDeepStrictEqual } from 'node:util';
 import type { BodyOf } from '../../protocol/commands.ts';
 import { type Json, valueAt } from '../../protocol/docker-json.ts';
+import { withChange } from '../../shared/spec-policy/apply-change.ts';
+import { withDifference, withVariables } from '../../shared/spec-policy/apply-difference.ts';
+import type { Rights } from '../../shared/spec-policy/authorize.ts';
+import { changesHostAccess, networksOf } from '../../shared/spec-policy/classify.ts';
+import { hasPlacement, needsPlacementFirst, withPlacement } from '../../shared/spec-policy/placement.ts';
 import type { Engine, EngineService } from '../engine/engine.ts';
 import type { LastServices } from '../engine/last-services.ts';
 import { writeAgain } from '../engine/write-again.ts';
 import { driverOf } from './certain-networks.ts';
 import { CommandFailure, removed } from './failure.ts';
 import { changedServices } from './service-changes.ts';
-import { withDifference, withVariables } from './service-difference.ts';
 import { missingToRollBack, withReferences } from './service-references.ts';
-import { networksOf, type ServiceRules } from './service-rules.ts';
-import { isWorkloadChange, withChange } from './service-spec.ts';
+import { normalizeService, type ServiceRules } from './service-rules.ts';
 
 /** GET /services and, for one service, its tasks and the ids of those that its present spec made. */
 export async function readServices(
@@ -37,7 +41,7 @@ export async function readServices(
     withTasks ? missingToRollBack(engine, one) : [],
     hostNetworksOf(
       engine,
-      found.map(({ Spec }) => Spec),
+      found.flatMap(({ Spec, PreviousSpec }) => (withTasks && PreviousSpec ? [Spec, PreviousSpec] : [Spec])),
     ),
   ]);
   return {
@@ -48,6 +52,7 @@ export async function readServices(
     })),
     tasks,
     upToDate: upToDate.map(({ ID }) => ID),
+    hostNetworks: [...hostNetworks],
     ...changes,
   };
 }
@@ -90,7 +95,8 @@ export async function createService(
   body: BodyOf<'CreateService'>,
   rules: ServiceRules,
 ): Promise<object> {
-  const spec = withChange({}, await withReferences(engine, withEnv(body.spec, body.env)));
+  const wanted = await withReferences(engine, withEnv(normalizeService(body.spec), body.env));
+  const spec = withPlacement(withChange({}, wanted));
   rules.check(spec, await hostNetworksOf(engine, [spec]), body);
   const { ID, Warnings } = await engine.createService(spec, body.registryAuth);
   return { id: ID, warnings: warningsOf(Warnings) };
@@ -105,21 +111,23 @@ export async function updateService(
   body: BodyOf<'UpdateService'>,
   rules: ServiceRules,
 ): Promise<object> {
-  const change = await withReferences(engine, body.change);
+  const change = await withReferences(engine, normalizeService(body.change));
+  const before = body.before && normalizeService(body.before);
   return await writing(engine, body.service, async (service, attempts) => {
     const version = service.Version.Index;
     const ForceUpdate = Number(valueAt(service.Spec, 'TaskTemplate.ForceUpdate') ?? 0) + 1;
     const restart = body.forceUpdate ? { TaskTemplate: { ForceUpdate } } : {};
-    const changed = body.before
-      ? withDifference(service.Spec, body.before, change)
-      : withChange(service.Spec, change);
-    const spec = withChange(withVariables(withEnv(changed, body.env), body), restart);
-    if (isDeepStrictEqual(spec, service.Spec) && !body.renewAuth)
+    const changed = before ? withDifference(service.Spec, before, change) : withChange(service.Spec, change);
+    const spec = withPlacement(withChange(withVariables(withEnv(changed, body.env), body), restart));
+    if (isDeepStrictEqual(spec, withPlacement(service.Spec)) && !body.renewAuth)
       return { changed: false, version, attempts, warnings: [] };
-    // More of the same tasks, and a label, give nobody more than there is.
-    if (isWorkloadChange(service.Spec, spec)) rules.check(spec, await hostNetworksOf(engine, [spec]), body);
-    const { Warnings } = await engine.updateService(service.ID, version, spec, false, body.registryAuth);
-    return { changed: true, version, attempts, warnings: warningsOf(Warnings) };
+    await checkChange(engine, rules, service, spec, body);
+    return {
+      changed: true,
+      version,
+      attempts,
+      warnings: await writeSpec(engine, service, spec, body.registryAuth),
+    };
   });
 }
 
@@ -133,19 +141,55 @@ export async function replaceService(
   rules: ServiceRules,
   lastServices: LastServices,
 ): Promise<object> {
-  const wanted = await withReferences(engine, withEnv(body.spec, body.env));
+  const wanted = await withReferences(engine, withEnv(normalizeService(body.spec), body.env));
   const write = async (service: EngineService, attempts: number): Promise<object> => {
     const version = service.Version.Index;
     const ForceUpdate = Number(valueAt(service.Spec, 'TaskTemplate.ForceUpdate') ?? 0);
-    const spec = withChange(wanted, { TaskTemplate: { ForceUpdate } });
-    if (isWorkloadChange(service.Spec, spec)) rules.check(spec, await hostNetworksOf(engine, [spec]), body);
-    const { Warnings } = await engine.updateService(service.ID, version, spec, false, body.registryAuth);
-    return { changed: true, version, attempts, warnings: warningsOf(Warnings) };
+    const spec = withPlacement(withChange(wanted, { TaskTemplate: { ForceUpdate } }));
+    await checkChange(engine, rules, service, spec, body);
+    return {
+      changed: true,
+      version,
+      attempts,
+      warnings: await writeSpec(engine, service, spec, body.registryAuth),
+    };
   };
   return await writing(engine, body.service, write, lastServices.take(body.service));
 }
 
-/** POST /services/{id}/update?rollback=previous. The engine takes the spec before the present one. */
+async function checkChange(
+  engine: Engine,
+  rules: ServiceRules,
+  { Spec }: EngineService,
+  spec: Json,
+  may: Rights,
+): Promise<void> {
+  if (changesHostAccess(Spec, spec)) rules.check(spec, await hostNetworksOf(engine, [spec]), may, Spec);
+}
+
+/** Writes a checked spec over the version that was read. @returns the engine's warnings */
+async function writeSpec(
+  engine: Engine,
+  { ID, Spec, Version }: EngineService,
+  spec: Json,
+  registryAuth: string | null | undefined,
+): Promise<readonly string[]> {
+  let version = Version.Index;
+  if (needsPlacementFirst(Spec, spec)) {
+    await engine.updateService(ID, version, withPlacement(Spec));
+    const current = await engine.service(ID);
+    // The caller reads the service again and repeats its check after this failure.
+    if (!isDeepStrictEqual(withPlacement(current.Spec), withPlacement(Spec)))
+      throw new CommandFailure('FAILED', 'OUT_OF_SEQUENCE', 'the service was changed meanwhile');
+    version = current.Version.Index;
+  }
+  return warningsOf((await engine.updateService(ID, version, spec, {}, registryAuth)).Warnings);
+}
+
+/**
+ * POST /services/{id}/update?rollback=previous. The engine takes the spec before the present one. If that has no
+ * Placement, it is written as an ordinary update instead.
+ */
 export async function rollBackService(
   engine: Engine,
   body: BodyOf<'RollBackService'>,
@@ -162,8 +206,13 @@ export async function rollBackService(
         'NO_PREVIOUS_SPEC',
         `the previous spec needs objects that the swarm no longer has: ${missing.join(', ')}`,
       );
-    rules.check(previous, await hostNetworksOf(engine, [previous]), body);
-    const { Warnings } = await engine.updateService(service.ID, Version.Index, Spec, true);
+    rules.check(previous, await hostNetworksOf(engine, [previous]), body, previous);
+    const isNative = hasPlacement(previous);
+    const { Warnings } = isNative
+      ? await engine.updateService(service.ID, Version.Index, Spec, { rollback: 'previous' })
+      : await engine.updateService(service.ID, Version.Index, withPlacement(previous), {
+          registryAuthFrom: 'previous-spec',
+        });
     return { changed: true, version: Version.Index, attempts, warnings: warningsOf(Warnings) };
   });
 }

@@ -161,11 +161,11 @@ export function createEngine({
       id: string,
       version: number,
       spec: object,
-      isRollback: boolean,
+      query: { rollback?: 'previous'; registryAuthFrom?: 'previous-spec' } = {},
       registryAuth?: string | null,
     ) =>
       make(`/services/${urlPart(id)}/update`, shapes.serviceWrittenShape, spec, {
-        query: { version: String(version), ...(isRollback ? { rollback: 'previous' } : {}) },
+        query: { version: String(version), ...query },
         registryAuth,
         isWhole: true,
       }),

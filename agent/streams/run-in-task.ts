@@ -1,11 +1,13 @@
 // Runs a program in the container of a task, such as a shell: what is typed goes in, what it writes comes out.
+
 import { randomUUID } from 'node:crypto';
 import type { Duplex } from 'node:stream';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Channel } from '../../protocol/channel.ts';
 import { readShellPiece, type ShellPiece, type StreamArgs } from '../../protocol/streams.ts';
+import type { Rights } from '../../shared/spec-policy/authorize.ts';
 import { CommandFailure } from '../commands/failure.ts';
-import type { Rights, ServiceRules } from '../commands/service-rules.ts';
+import type { ServiceRules } from '../commands/service-rules.ts';
 import type { Engine } from '../engine/engine.ts';
 import type { Log } from '../log.ts';
 import { endProgram, markOf } from './end-program.ts';
@@ -85,7 +87,7 @@ function check(
     },
   };
   try {
-    serviceRules.check(spec, new Set(['host']), may);
+    serviceRules.check(spec, new Set(['host']), may, spec);
   } catch (error) {
     throw error instanceof CommandFailure ? refuse(error.message) : error;
   }

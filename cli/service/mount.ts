@@ -73,6 +73,7 @@ const mapOf = (mount: Mount, path: string): unknown =>
   path.split('.').reduce<unknown>((value, key) => (value as Draft | undefined)?.[key], mount);
 
 const check = ({ Type, Target, ReadOnly, BindOptions, ...mount }: Mount): void => {
+  if (!Type) throw new Error('type is required, such as type=volume');
   if (!Target) throw new Error('target is required, such as target=/data');
   for (const [options, type] of Object.entries(owners))
     if ((options === 'BindOptions' ? BindOptions : mount[options]) && Type !== type)

@@ -127,6 +127,16 @@ test('a volume that binds the root of the host is never mounted', () => {
   expect(refusal(() => rules.check(spec, none, may))).toContain('controls the engine');
 });
 
+test.each([
+  ['a mount without a type', container({ Mounts: [{ Source: '/', Target: '/x' }] })],
+  ['a type in upper case', container({ Mounts: [{ Type: 'BIND', Source: '/', Target: '/x' }] })],
+  ['keys in lower case', { tasktemplate: { containerspec: { capabilityAdd: ['ALL'] } } }],
+  ['an unknown field', container({ Devices: ['/dev/example'] })],
+])('refuses %s by itself, whatever the server sends', (_, spec) => {
+  const all = { mayPrivileged: true, mayControlEngine: true };
+  expect(refusal(() => plain.check(spec, none, all))).toContain('this agent does not allow');
+});
+
 test('what stays in its container needs none', () => {
   const spec = container(
     { Mounts: [{ Type: 'volume', Source: 'data', Target: '/data' }], Privileges: { NoNewPrivileges: true } },

@@ -2,7 +2,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { withReferences } from '../../agent/commands/service-references.ts';
-import { withChange } from '../../agent/commands/service-spec.ts';
 import type { Engine } from '../../agent/engine/engine.ts';
 import { compareServices } from '../../server/features/fleet/compare-services.ts';
 import type { ServiceEntry } from '../../server/features/fleet/document.ts';
@@ -10,6 +9,7 @@ import { parseDocument } from '../../server/features/fleet/parse.ts';
 import { plainConstraint, plainImage } from '../../server/features/fleet/service-parts.ts';
 import { changeOf } from '../../server/swarm/services/options.ts';
 import { engineService, type Service } from '../../server/swarm/services/swarm-service.ts';
+import { withChange } from '../../shared/spec-policy/apply-change.ts';
 
 const entryOf = (service: object): ServiceEntry => {
   const nodes = [{ host: 'a', role: 'manager' }];

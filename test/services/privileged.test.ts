@@ -111,7 +111,10 @@ describe(`services that reach into hosts, on ${enginesNote}`, () => {
       container: { Mounts: mounts },
     });
     const updated = await privileged('updateService', { cluster, service: 'portal', image: 'bb:2' });
-    expect(updated).toMatchObject({ state: 'FAILED', failure: { code: 'NOT_ALLOWED' } });
+    expect(updated).toMatchObject({
+      state: 'REFUSED',
+      failure: { code: 'FORBIDDEN', message: expect.stringContaining('service:engine') },
+    });
   });
 
   it('an environment is on no disk of ours, and told to who may write services', async () => {

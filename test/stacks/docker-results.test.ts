@@ -1,8 +1,13 @@
 // Stack files that people use give what `docker stack deploy` made of them: test/fixtures/stacks.
+
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { differenceOf } from '../../server/features/stacks/compare.ts';
+import { classifyWrite } from '../../shared/spec-policy/classify.ts';
+import { networkFields, serviceFields } from '../../shared/spec-policy/fields.ts';
+import { normalizeSpec } from '../../shared/spec-policy/normalize.ts';
+import { classifyUnknownFields } from '../../shared/spec-policy/unknown-fields.ts';
 import { readStack } from '../../stack-file/stack.ts';
 import { StackFileError } from '../../stack-file/value.ts';
 import { withEngineDefaults } from './engine-defaults.ts';
@@ -70,6 +75,31 @@ describe('a stack file that docker takes', () => {
         .sort(byName),
     ).toEqual(configs);
   });
+});
+
+describe('the spec policy', () => {
+  it.each(names.filter((name) => !expected(name).refused))(
+    'asks of %s only what its binds, capabilities and host network need',
+    (name) => {
+      const stack = read(name);
+      for (const { spec } of stack.services) {
+        expect(normalizeSpec(serviceFields, spec)).toEqual(spec);
+        const { ContainerSpec, Networks = [] } = spec.TaskTemplate as any;
+        const { Mounts = [], CapabilityAdd = [] } = ContainerSpec;
+        const count =
+          Mounts.filter(
+            (mount: any) => mount.Type === 'bind' || mount.VolumeOptions?.DriverConfig?.Options?.o === 'bind',
+          ).length +
+          Number(CapabilityAdd.length > 0) +
+          Number(Networks.some(({ Target }: any) => Target === 'host'));
+        expect(classifyWrite(spec, undefined)).toHaveLength(count);
+      }
+      // What the engine returns has no field that the allow list lacks.
+      for (const stored of expected(name).services)
+        expect(classifyUnknownFields(serviceFields, stored)).toEqual([]);
+      for (const { spec } of stack.networks) expect(classifyUnknownFields(networkFields, spec)).toEqual([]);
+    },
+  );
 });
 
 describe('a stack file that docker refuses', () => {

@@ -37,6 +37,16 @@ const isJudgedNow = (step: Step, steps: readonly Step[]): boolean =>
       (makesMembers.has(mutation) || (step.kind !== 'NODE' && mutation === 'createNetwork')),
   );
 
+const writesServices: ReadonlySet<string> = new Set(['createService', 'updateService', 'deployStack']);
+
+/**
+ * Host access does not depend on the networks that earlier steps create, so a step that has to wait for them is refused
+ * before any change. New managers may allow more than today's, but the caller's permissions stay the same.
+ */
+const isDeniedForGood = (code: string, steps: readonly Step[]): boolean =>
+  code === 'FORBIDDEN' ||
+  (code === 'NOT_ALLOWED' && !steps.some(({ mutation }) => makesMembers.has(mutation)));
+
 /**
  * Judges by the rules of the mutations that the steps use, on what is now. A step that depends on an earlier one is
  * judged when its turn comes: then it may be refused still.
@@ -58,7 +68,7 @@ export const judgeSteps = async (
   // Together, so that they share what they read.
   const judged = await Promise.all(
     steps
-      .filter((one) => isJudgedNow(one, steps))
+      .filter((one) => isJudgedNow(one, steps) || (one.ready && writesServices.has(one.mutation)))
       .map(async (step) => {
         const dryRun = { dryRun: true, override: operation.overrides, reason: operation.reason };
         const input = { ...step.input, ...dryRun };
@@ -69,9 +79,11 @@ export const judgeSteps = async (
     step,
     child: { operation: child },
   } of judged) {
-    guards.push(...child.guards);
-    warnings.push(...child.warnings);
     const { failure } = child;
+    if (isJudgedNow(step, steps)) {
+      guards.push(...child.guards);
+      warnings.push(...child.warnings);
+    } else if (!failure || !isDeniedForGood(failure.code, steps)) continue;
     if (failure && !guardNames.some((name) => name === failure.code))
       refusal ??= new Failure(
         failure.code,

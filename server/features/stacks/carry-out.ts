@@ -1,18 +1,21 @@
 // The steps of a deployment, each a target of its operation: what is sent to the managers, and the wait for the tasks.
+
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
 import type { BodyOf } from '../../../protocol/commands.ts';
+import type { Finding } from '../../../shared/spec-policy/finding.ts';
 import type { Made, MadeFile, Stack } from '../../../stack-file/stack.ts';
 import type { Run } from '../../operations/action.ts';
 import type { Operation, Target } from '../../operations/operation.ts';
 import { skipRest } from '../../operations/skip-rest.ts';
 import { deadlineOf } from '../../operations/wait.ts';
 import { Failure, failureIsNull } from '../../platform/failure.ts';
+import { requiredAllowances } from '../../swarm/clusters/host-access.ts';
 import { converge } from '../../swarm/services/converge.ts';
 import { rightsIn } from '../../swarm/services/privileged.ts';
 import { standingOf } from '../../swarm/services/standing.ts';
 import { createSum } from '../../swarm/services/sum.ts';
-import { allowedForService, type StacksParts } from './checks.ts';
+import { createClassifier, type StacksParts, whyDenied } from './checks.ts';
 import { withImageOf } from './compare.ts';
 import type { Context, DeployPlan, Given } from './deployment.ts';
 import { loginFor } from './images.ts';
@@ -120,12 +123,18 @@ export const awaitTasks = async (
   );
 };
 
-const deployService = async (context: Context, target: Target, service: Made, told: Told): Promise<void> => {
+const deployService = async (
+  context: Context,
+  target: Target,
+  service: Made,
+  findings: readonly Finding[],
+  told: Told,
+): Promise<void> => {
   const { parts, run, plan, present } = context;
   const { clusterId } = plan;
   const found = present.services.find(({ name }) => name === service.name) ?? null;
   const wanted = withImageOf(service.spec, found);
-  const needs = allowedForService(service);
+  const needs = requiredAllowances(findings);
   const registryAuth = loginFor(parts.registries, clusterId, wanted, found, context.credentials);
   const body = { ...withoutEnv(wanted), ...(registryAuth !== null && { registryAuth }), ...rightsIn(plan) };
   if (!found) {
@@ -148,7 +157,14 @@ const deployService = async (context: Context, target: Target, service: Made, to
   const changes = context.steps.find(({ kind, id }) => kind === 'SERVICE' && id === found.id)?.changes ?? [];
   const before = plan.detach ? null : await parts.services.one(clusterId, found.id);
   // Credentials are not shown: they may have been renewed. An update that is paused goes on when it is sent again.
-  if (changes.length === 0 && registryAuth === null && !found.isPaused) {
+  const isResent = changes.length === 0 && (registryAuth !== null || found.isPaused);
+  // The plan does not check unchanged services, so one that the caller may not write must not fail the deployment.
+  const denied = isResent ? whyDenied(parts, clusterId, findings, true, plan) : null;
+  if (denied) {
+    const message = `${service.name} is unchanged and was not sent again, so it keeps its registry credentials and update state: ${denied.message}`;
+    run.warn({ code: 'SERVICES_KEEP_CREDENTIALS', message, target: found.id });
+  }
+  if (changes.length === 0 && (!isResent || denied)) {
     run.skip('send', found.id, 'nothing differs');
     if (before && standingOf(before).isReached) return run.skip('converge', found.id, 'its tasks run');
   } else {
@@ -234,11 +250,13 @@ const deploy = async (context: Context, stack: Stack): Promise<void> => {
       ),
   );
   const told = tasksTold(run);
+  const classify = createClassifier(stack, present);
   await Promise.all(
     services.filter(wantedNow).map((target) =>
       run.carry(target, async (one) => {
         const service = stack.services.find(({ name }) => name === one.name);
-        if (service) await withPlace(service, () => deployService(context, one, service, told));
+        if (service)
+          await withPlace(service, () => deployService(context, one, service, classify(service), told));
       }),
     ),
   );

@@ -1,40 +1,54 @@
 // What stands in the way of a deployment, beyond the file: rights, ports of others, nodes that cannot run it.
+
 import type { Json } from '../../../protocol/docker-json.ts';
+import { classifyWrite } from '../../../shared/spec-policy/classify.ts';
+import { serviceFields } from '../../../shared/spec-policy/fields.ts';
+import type { Finding } from '../../../shared/spec-policy/finding.ts';
+import { InvalidSpecError, normalizeSpec } from '../../../shared/spec-policy/normalize.ts';
+import { withPlacement } from '../../../shared/spec-policy/placement.ts';
 import type { Made, Stack } from '../../../stack-file/stack.ts';
 import type { Warning } from '../../operations/operation.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { ManagerParts } from '../../swarm/clusters/ask-manager.ts';
 import { knownCluster } from '../../swarm/clusters/find.ts';
+import { hostAccessFailure, requiredAllowances } from '../../swarm/clusters/host-access.ts';
 import { suitableManagers } from '../../swarm/clusters/suitable-managers.ts';
 import { reasonsOf } from '../../swarm/nodes/explain-placement.ts';
 import { needsOf } from '../../swarm/nodes/needs.ts';
 import { type Given, nothingGiven, seenOf } from '../../swarm/services/options.ts';
 import type { ServicesParts } from '../../swarm/services/parts.ts';
-import {
-  allowedFor,
-  privilegedParts,
-  type Rights,
-  whyNotPrivileged,
-} from '../../swarm/services/privileged.ts';
+import { hostNetworksIn, type Rights } from '../../swarm/services/privileged.ts';
 import { whyNeverReplaced } from '../../swarm/services/replacement.ts';
 import type { Service } from '../../swarm/services/swarm-service.ts';
 import { whyUnacceptable } from '../../swarm/services/unacceptable.ts';
 import type { WhyTask } from '../../swarm/services/why-task.ts';
-import type { Step } from './plan.ts';
+import { atPlace, type Step } from './plan.ts';
+import type { Present } from './present.ts';
 
 export type StacksParts = ServicesParts & ManagerParts & { whyTask: WhyTask };
 
 /** As createService is given it, as far as a check looks at it. Networks, secrets and configs may be made with it. */
-const givenOf = (spec: Json): Given => {
-  const given = seenOf(spec, 'image', 'ports', 'endpointMode', 'mounts', 'capabilitiesAdd', 'networks');
-  const networks = given.networks.filter((name) => name === 'host');
-  return { ...nothingGiven, ...given, networks } as Given;
-};
+const givenOf = (spec: Json): Given =>
+  ({ ...nothingGiven, ...seenOf(spec, 'image', 'ports', 'endpointMode', 'mounts') }) as Given;
 
-/** What agents have to allow for it. */
-export const allowedForService = ({ spec }: Made): string[] => {
-  const given = givenOf(spec);
-  return allowedFor(given, privilegedParts(given));
+/** The stack with its services as they are checked and sent. @throws Failure INVALID_ARGUMENT */
+export const normalizeStack = (stack: Stack): Stack => ({
+  ...stack,
+  services: stack.services.map((service) => {
+    try {
+      return { ...service, spec: withPlacement(normalizeSpec(serviceFields, service.spec)) };
+    } catch (error) {
+      if (!(error instanceof InvalidSpecError)) throw error;
+      throw new Failure('INVALID_ARGUMENT', atPlace(service.place, error.message));
+    }
+  }),
+});
+
+/** Classifies the services of a stack, whose networks may exist already or be created with it. */
+export const createClassifier = (stack: Stack, present: Present): ((service: Made) => Finding[]) => {
+  const created = stack.networks.filter(({ spec }) => spec.Driver === 'host').map(({ name }) => name);
+  const hostNetworks = new Set([...hostNetworksIn(present.networks), ...created]);
+  return ({ spec }) => classifyWrite(spec, undefined, { hostNetworks });
 };
 
 const rights = {
@@ -63,12 +77,12 @@ export const lackingFor = (
 const whyNotAllowed = (
   { managers, clusters }: StacksParts,
   clusterId: string,
-  service: Made,
+  findings: readonly Finding[],
   isThere: boolean,
 ): Failure | null => {
   try {
     const command = isThere ? 'ReplaceService' : 'CreateService';
-    suitableManagers(managers, knownCluster(clusters, clusterId), [command, ...allowedForService(service)]);
+    suitableManagers(managers, knownCluster(clusters, clusterId), [command, ...requiredAllowances(findings)]);
     return null;
   } catch (error) {
     if (!(error instanceof Failure)) throw error;
@@ -76,22 +90,23 @@ const whyNotAllowed = (
   }
 };
 
-/** Why the managers or the agent would refuse the service; null: they take it, as far as is known. */
+/** Why the caller or the agents may not write a service with these findings; null if they may. */
+export const whyDenied = (
+  parts: StacksParts,
+  clusterId: string,
+  findings: readonly Finding[],
+  isThere: boolean,
+  may: Rights,
+): Failure | null => hostAccessFailure(findings, may) ?? whyNotAllowed(parts, clusterId, findings, isThere);
+
+/** Why the managers would refuse the service; null: they take it, as far as is known. */
 export const whyRefused = async (
   parts: StacksParts,
   clusterId: string,
-  service: Made,
+  { name, spec }: Made,
   before: Service | null,
-  may: Rights & { within: readonly string[] | null },
-): Promise<Failure | null> => {
-  const { name, spec } = service;
-  const given = givenOf(spec);
-  return (
-    whyNotPrivileged(given, privilegedParts(given), may) ??
-    whyNotAllowed(parts, clusterId, service, before !== null) ??
-    (await whyUnacceptable(parts, { clusterId, name, given, before, stacks: may.within }))
-  );
-};
+  stacks: readonly string[] | null,
+): Promise<Failure | null> => whyUnacceptable(parts, { clusterId, name, given: givenOf(spec), before, stacks });
 
 /** Why its new tasks would wait for ever; null: they would not, or it is gone. */
 export const whyStuck = async (

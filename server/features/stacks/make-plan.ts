@@ -3,7 +3,16 @@ import type { Stack } from '../../../stack-file/stack.ts';
 import { Failure } from '../../platform/failure.ts';
 import { seenOf } from '../../swarm/services/options.ts';
 import type { Rights } from '../../swarm/services/privileged.ts';
-import { displacedBy, type StacksParts, whyNotStarting, whyRefused, whyStuck } from './checks.ts';
+import {
+  createClassifier,
+  displacedBy,
+  normalizeStack,
+  type StacksParts,
+  whyDenied,
+  whyNotStarting,
+  whyRefused,
+  whyStuck,
+} from './checks.ts';
 import { foreignVolume } from './foreign-volume.ts';
 import { leftOver, planSteps, type Step, step } from './plan.ts';
 import { type Present, readPresent } from './present.ts';
@@ -40,7 +49,8 @@ export const planStack = async (
   ]);
   const present = usableObjects(all, may.within);
   // Comparing a value with another stack's secret would let the caller guess it.
-  const stack = await withVersions({ parts, clusterId, ...may }, given, ownedObjects(all, may.within));
+  const stack = await withVersions({ parts, clusterId, ...may }, normalizeStack(given), ownedObjects(all, may.within));
+  const classify = createClassifier(stack, present);
   const steps = planSteps(stack, present, may.prune);
   if (may.within) refuseForeignNames(steps, all, may.within);
   const idsOf = (does: Step['does']): Set<string | null> =>
@@ -61,7 +71,8 @@ export const planStack = async (
     if (!planned || planned.does === 'KEEP') continue;
     const before = known.find(({ id }) => id === planned.id) ?? null;
     const failure =
-      (await whyRefused(read, clusterId, service, before, may)) ??
+      whyDenied(parts, clusterId, classify(service), before !== null, may) ??
+      (await whyRefused(read, clusterId, service, before, may.within)) ??
       (planned.id && planned.restarts > 0 ? await whyStuck(parts, clusterId, service, planned.id) : null);
     if (failure) {
       const left = leftOver(stack, present).find(({ name }) => failure.message.endsWith(`service ${name}`));

@@ -1,10 +1,13 @@
 // Takes one step of a deployment back. A service gets its previous specification from the engine, which has the values of
 // its environment too; Skep stores none.
+import { classifyService } from '../../../shared/spec-policy/classify.ts';
+import { withPlacement } from '../../../shared/spec-policy/placement.ts';
 import { failureOf } from '../../hosts/agents/commands.ts';
 import type { Run } from '../../operations/action.ts';
 import type { Target } from '../../operations/operation.ts';
 import { Failure } from '../../platform/failure.ts';
 import { changeThroughManager } from '../../swarm/clusters/change-through-manager.ts';
+import { authorizeHostAccess } from '../../swarm/clusters/host-access.ts';
 import { pulledOf, registryAuthFor } from '../../swarm/registries/credentials.ts';
 import { changeService } from '../../swarm/services/change.ts';
 import { type Rights, rightsIn } from '../../swarm/services/privileged.ts';
@@ -41,7 +44,6 @@ const rollBack = async (
     deadlineSeconds: passed + deadlineSeconds,
     step: `restore:${serviceId}`,
     body: { kind: 'RollBackService' as const, service: serviceId, ...rightsIn(rights) },
-    isPrivileged: false,
     rollingBack: true,
   };
   try {
@@ -85,6 +87,7 @@ export const restoreOne = async (
       `${done.name} was removed, and its specification is not stored`,
       'deploy the earlier stack file again',
     );
+  const needs = authorizeHostAccess(classifyService(before.spec), plan);
   const after = pulledOf(before.spec);
   const registryAuth = registryAuthFor(parts.registries, plan.clusterId, {
     after,
@@ -93,12 +96,12 @@ export const restoreOne = async (
   });
   const body = {
     kind: 'CreateService' as const,
-    ...withoutEnv(asNewService(before.spec)),
+    ...withoutEnv(asNewService(withPlacement(before.spec))),
     ...(registryAuth !== null && { registryAuth }),
     ...rightsIn(plan),
   };
   await run.step('restore', done.id, async (tell) => {
-    const change = { step: `restore:${done.id}`, body };
+    const change = { step: `restore:${done.id}`, body, needs };
     const result = await changeThroughManager(parts, run, plan.clusterId, change, tell);
     if (result.outcome === 'UNKNOWN') throw failureOf(result);
   });

@@ -2,10 +2,13 @@
 
 import * as z from 'zod';
 import type { Json } from '../../../protocol/docker-json.ts';
+import { networkFields } from '../../../shared/spec-policy/fields.ts';
+import type { Finding } from '../../../shared/spec-policy/finding.ts';
+import { classifyUnknownFields } from '../../../shared/spec-policy/unknown-fields.ts';
 import { clusterOf } from '../../hosts/host.ts';
 import { hostsWithin } from '../../hosts/preflight/address-pool.ts';
 import type { Hosts } from '../../hosts/registry.ts';
-import { defineAction, type Run } from '../../operations/action.ts';
+import { type Authorise, defineAction, type Run } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import type { Warning } from '../../operations/operation.ts';
 import { untilSeen } from '../../operations/wait.ts';
@@ -15,7 +18,10 @@ import { isCidr, isWithin, overlap, sameAddress, sameSubnet } from '../../platfo
 import { canAskManager, type ObjectParts } from '../clusters/ask-manager.ts';
 import { changeThroughManager } from '../clusters/change-through-manager.ts';
 import { clusterNow, findCluster } from '../clusters/find.ts';
+import { authorizeHostAccess, requiredAllowances } from '../clusters/host-access.ts';
 import { objectName } from '../clusters/object-name.ts';
+import { normalizedInput } from '../clusters/spec-input.ts';
+import { suitableManagers } from '../clusters/suitable-managers.ts';
 import { labelsInput } from '../nodes/labels.ts';
 import { judgeKernels } from './kernels.ts';
 import { type Network, readNetworks } from './network.ts';
@@ -67,10 +73,10 @@ export const createNetworkParts = z.object({
 });
 const input = createNetworkParts.extend({
   cluster: z.string().min(1),
-  spec: optional(z.record(z.string(), z.unknown())),
+  spec: optional(normalizedInput(networkFields)),
 });
 /** `spec`: absent in plans of earlier versions. */
-type Plan = Omit<z.infer<typeof input>, 'spec'> & { spec?: Json | null };
+type Plan = Omit<z.infer<typeof input>, 'spec'> & { spec?: Json | null; mayControlEngine?: boolean };
 
 const created = z.object({ networkId: z.string() });
 
@@ -165,7 +171,9 @@ const requestOf = (wanted: Omit<Plan, 'cluster' | 'spec'>): Json => ({
   },
 });
 
-export type NetworkParts = ObjectParts & { hosts: Hosts };
+export type NetworkParts = ObjectParts & { hosts: Hosts; authorise: Authorise };
+
+const unknownFieldsOf = ({ spec }: Plan): Finding[] => classifyUnknownFields(networkFields, spec ?? {});
 
 export const createNetworkAction = (parts: NetworkParts) => {
   const { clusters, scopeOf } = parts;
@@ -202,7 +210,10 @@ export const createNetworkAction = (parts: NetworkParts) => {
       findCluster(clusters, asked.cluster, scopeOf, requester);
       return {
         clusterId: asked.cluster,
-        plan: asked,
+        plan: {
+          ...asked,
+          mayControlEngine: parts.authorise(requester.actor, 'service:engine', asked.cluster),
+        },
         targets: [{ kind: 'NETWORK', id: null, name: asked.name }],
         // One after the other: of two with the same subnet the engine would take both.
         locks: [`networks:${asked.cluster}`],
@@ -210,14 +221,17 @@ export const createNetworkAction = (parts: NetworkParts) => {
     },
     reachable: ({ cluster }) => canAskManager(parts, cluster),
     judge: async (plan) => {
-      clusterNow(parts, plan.cluster);
+      const cluster = clusterNow(parts, plan.cluster);
+      const allowances = authorizeHostAccess(unknownFieldsOf(plan), { ...plan, mayPrivileged: false });
+      if (plan.spec)
+        suitableManagers(parts.managers, cluster, ['CreateNetwork', 'ReplaceService', ...allowances]);
       checkFree(plan, (await readNetworks(parts, plan.cluster, true)).networks);
       const { guards, warnings } = judgeKernels(parts, plan);
       return { guards, warnings: [...warnings, ...ofHosts(parts, plan), ...ofIpv6(parts, plan)] };
     },
     act: (run, plan) =>
       run.each(async (target) => {
-        const { cluster, spec: more, ...wanted } = plan;
+        const { cluster, spec: more, mayControlEngine: _, ...wanted } = plan;
         const spec = more ? { ...requestOf(wanted), ...more } : null;
         const { outcome, result } = await run.step('create', null, (tell) =>
           changeThroughManager(
@@ -228,7 +242,7 @@ export const createNetworkAction = (parts: NetworkParts) => {
               step: 'create',
               body: { kind: 'CreateNetwork', ...wanted, spec },
               // Earlier agents would leave it out.
-              needs: spec ? ['ReplaceService'] : [],
+              needs: spec ? ['ReplaceService', ...requiredAllowances(unknownFieldsOf(plan))] : [],
             },
             tell,
           ),

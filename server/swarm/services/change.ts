@@ -1,4 +1,5 @@
 // One change of a service that is there: the command, what came of it, and the reads until it has converged.
+
 import * as z from 'zod';
 import type { BodyOf } from '../../../protocol/commands.ts';
 import { type CommandResult, failureOf } from '../../hosts/agents/commands.ts';
@@ -11,6 +12,7 @@ import { Failure } from '../../platform/failure.ts';
 import { changeThroughManager } from '../clusters/change-through-manager.ts';
 import { expectObjects } from '../clusters/expect-objects.ts';
 import { neededFor, registryAuthFor } from '../registries/credentials.ts';
+import { authorizeRollback } from './authorize-rollback.ts';
 import { converge } from './converge.ts';
 import { optionsIn, seenOf } from './options.ts';
 import { presentService, type ServicesParts } from './parts.ts';
@@ -24,7 +26,8 @@ export type Change = {
   /** Names the command's step: the same in the next run. */
   step: string;
   body: BodyOf<'UpdateService'> | BodyOf<'RollBackService'>;
-  isPrivileged?: boolean;
+  /** What the agent must allow for an update, as checked. Undefined in plans of earlier versions. */
+  allowances?: readonly string[] | undefined;
   rollingBack?: boolean;
   /** Does not wait for its tasks. Undefined in plans of earlier versions. */
   detach?: boolean | undefined;
@@ -67,10 +70,15 @@ export const changeService = async (
   progress: (done: number, total: number) => void = (done, total) =>
     run.progress({ done, total, unit: 'tasks' }),
 ): Promise<void> => {
-  const { clusterId, deadlineSeconds, step, isPrivileged = false, rollingBack = false } = wanted;
+  const { clusterId, deadlineSeconds, step, rollingBack = false } = wanted;
   const serviceId = wanted.body.service;
   const before = await presentService(parts, clusterId, serviceId, [target]);
   const body = withAuth(parts, wanted, before.service);
+  // A restore after a failed deployment has no earlier check. After a restart the rollback may have been done already.
+  const isBegun =
+    run.resumed && run.operation.steps.some(({ name, target: id }) => name === 'update' && id === serviceId);
+  const allowances =
+    body.kind === 'RollBackService' && !isBegun ? authorizeRollback(before, body) : (wanted.allowances ?? []);
   const wasRunning = before.tasks.filter(
     ({ state, desiredState }) => state === 'RUNNING' && desiredState === 'RUNNING',
   );
@@ -81,7 +89,7 @@ export const changeService = async (
       body,
       expectations: expectObjects(clusterId, body, options),
       needs: [
-        ...(isPrivileged ? ['services:privileged'] : []),
+        ...allowances,
         ...neededFor(wanted.credentials ?? null),
         // Earlier agents would write all of the change.
         ...(body.kind === 'UpdateService' && body.before ? (['CheckRegistryLogin'] as const) : []),

@@ -3,6 +3,7 @@
 
 import * as z from 'zod';
 import type { Json } from '../../../protocol/docker-json.ts';
+import { withPlacement } from '../../../shared/spec-policy/placement.ts';
 import { failureOf } from '../../hosts/agents/commands.ts';
 import { defineAction, type Run } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
@@ -11,6 +12,7 @@ import { changesOf } from '../../platform/changes.ts';
 import { interrupted } from '../../platform/failure.ts';
 import { changeThroughManager } from '../clusters/change-through-manager.ts';
 import { changeableCluster, clusterNow } from '../clusters/find.ts';
+import { authorizeHostAccess } from '../clusters/host-access.ts';
 import { suitableManagers } from '../clusters/suitable-managers.ts';
 import { imageInputs, neededFor, registryAuthFor } from '../registries/credentials.ts';
 import { converge } from './converge.ts';
@@ -20,14 +22,7 @@ import { changedBy, changeOf, type Given, givenIn, image, optionInputs } from '.
 import type { ServicesParts } from './parts.ts';
 import { type PinnedImage, pinImage, pulledWith, withPlatforms } from './pin-image.ts';
 import { warnOfPlacement } from './placement-warnings.ts';
-import {
-  allowedFor,
-  privilegedParts,
-  type Rights,
-  rightsIn,
-  rightsOf,
-  whyNotPrivileged,
-} from './privileged.ts';
+import { findHostAccess, type Rights, rightsIn, rightsOf } from './privileged.ts';
 import { assertAlone, givenOf, specInput } from './raw-spec.ts';
 import { checkSwapSupport, setsSwap, swapDroppedFailure } from './swap.ts';
 import { setByPeople } from './swarm-service.ts';
@@ -77,7 +72,22 @@ type Plan = {
   deadlineSeconds: number;
   /** Absent in plans of earlier versions. */
   detach?: boolean;
+  /** What the agent must allow, as checked. Absent in plans of earlier versions. */
+  allowances?: string[];
 } & Rights;
+
+/** The spec that is both checked and sent. */
+const buildSpec = ({ spec, name, everyNode, pinned }: Plan, given: Given): Json =>
+  withPlacement({
+    Labels: {},
+    TaskTemplate: { ContainerSpec: {} },
+    ...withPlatforms(
+      spec ? changedBy(spec, changeOf({ image: given.image })) : changeOf(given),
+      pinned?.platforms,
+    ),
+    Name: name,
+    Mode: spec?.Mode ?? (everyNode ? { Global: {} } : { Replicated: { Replicas: given.replicas ?? 1 } }),
+  });
 
 const answer = z.object({ id: z.string(), warnings: z.array(z.string()) });
 /** A command that is under way takes no longer than this to be carried out, or expires. */
@@ -101,7 +111,7 @@ export const createServiceAction = (parts: ServicesParts) => {
   };
 
   const create = async (run: Run, plan: Plan, tell: (detail: string) => void): Promise<string> => {
-    const { clusterId, name, everyNode } = plan;
+    const { clusterId } = plan;
     const given = givenIn(plan, run.resumed);
     const env = givenEnv(run.given);
     const credentials = run.given.credentials ?? null;
@@ -111,22 +121,12 @@ export const createServiceAction = (parts: ServicesParts) => {
     const registryAuth = registryAuthFor(parts.registries, clusterId, pulled);
     const body = {
       kind: 'CreateService' as const,
-      spec: {
-        Labels: {},
-        TaskTemplate: { ContainerSpec: {} },
-        ...withPlatforms(
-          plan.spec ? changedBy(plan.spec, changeOf({ image: given.image })) : changeOf(given),
-          plan.pinned?.platforms,
-        ),
-        Name: name,
-        Mode:
-          plan.spec?.Mode ?? (everyNode ? { Global: {} } : { Replicated: { Replicas: given.replicas ?? 1 } }),
-      },
+      spec: buildSpec(plan, given),
       env,
       ...(registryAuth !== null && { registryAuth }),
       ...rightsIn(plan),
     };
-    const needs = [...allowedFor(given, privilegedParts(given)), ...neededFor(credentials)];
+    const needs = [...(plan.allowances ?? []), ...neededFor(credentials)];
     const result = await changeThroughManager(parts, run, clusterId, { step: 'create:1', body, needs }, tell);
     if (result.outcome === 'DONE') {
       const { id, warnings } = answer.parse(result.result);
@@ -167,6 +167,7 @@ export const createServiceAction = (parts: ServicesParts) => {
           ...rightsOf(parts, requester, id),
           deadlineSeconds,
           detach,
+          allowances: [] as string[],
         },
         targets: [{ kind: 'SERVICE', id: null, name }],
         locks: [`service-name:${id}:${name}`],
@@ -177,10 +178,11 @@ export const createServiceAction = (parts: ServicesParts) => {
       const { clusterId, name } = plan;
       const wanted = givenIn(plan, false);
       const cluster = clusterNow(parts, clusterId);
-      const privileged = privilegedParts(wanted);
-      const why = whyNotPrivileged(wanted, privileged, plan);
-      if (why) throw why;
-      suitableManagers(managers, cluster, ['CreateService', ...allowedFor(wanted, privileged)]);
+      plan.allowances = authorizeHostAccess(
+        await findHostAccess(parts, clusterId, buildSpec(plan, wanted)),
+        plan,
+      );
+      suitableManagers(managers, cluster, ['CreateService', ...plan.allowances]);
       const unacceptable = await whyUnacceptable(parts, { clusterId, name, given: wanted, before: null });
       if (unacceptable) throw unacceptable;
       const reached = {

@@ -28,6 +28,8 @@ export type RotationPlan = {
   removeOld: boolean;
   /** Ids of the services that are privileged, as judged. */
   privileged: string[];
+  /** What the agent must allow for those. Absent in plans of earlier versions. */
+  allowances?: string[];
   /** Of the whole operation. */
   deadlineSeconds: number;
 } & Rights;
@@ -89,7 +91,7 @@ export const moveOver = async (
           forceUpdate: false,
           ...rightsIn(plan),
         },
-        isPrivileged: plan.privileged.includes(serviceId),
+        allowances: plan.privileged.includes(serviceId) ? plan.allowances : [],
       },
       (done, total) => progress(serviceId, done, total),
     );

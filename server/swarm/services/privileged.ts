@@ -1,16 +1,12 @@
-// What of a service reaches into hosts: who may ask for it, and what nobody gets. The agent judges for itself again.
-import { canonical, enginePaths, overlap } from '../../../shared/host-paths.ts';
+// Applies the spec policy to services on the server, before anything is sent. Older agents have a weaker check.
+import type { Json } from '../../../protocol/docker-json.ts';
+import { classifyWrite, networksOf } from '../../../shared/spec-policy/classify.ts';
+import type { Finding } from '../../../shared/spec-policy/finding.ts';
 import type { Actor } from '../../audit/actor.ts';
 import type { Authorise } from '../../operations/action.ts';
-import { Failure } from '../../platform/failure.ts';
+import type { ManagerParts } from '../clusters/ask-manager.ts';
+import { type Network, noNetworks, readNetworks } from '../networks/network.ts';
 import type { Given } from './options.ts';
-
-/** What is asked for, in words; empty: nothing of the kind. A host's network that is named by its id only the agent knows. */
-export const privilegedParts = ({ mounts, capabilitiesAdd, networks }: Given): string[] => [
-  ...(mounts ?? []).filter(({ type }) => type === 'bind').map(({ source }) => `a bind mount of ${source}`),
-  ...((capabilitiesAdd ?? []).length > 0 ? [`added capabilities (${capabilitiesAdd?.join(', ')})`] : []),
-  ...(networks?.includes('host') ? ['the host network'] : []),
-];
 
 /** Whether the tasks become other ones: not so by labels, replicas and policies alone. */
 export const isWorkload = (parts: Given, env: boolean, forceUpdate: boolean): boolean =>
@@ -41,34 +37,25 @@ export const rightsIn = ({ mayPrivileged, mayControlEngine }: Rights): Rights =>
   ...(mayControlEngine && { mayControlEngine }),
 });
 
-/** Its mount that controls the engine, such as that of its socket. */
-export const controllingMount = ({ mounts }: Given): string | undefined =>
-  (mounts ?? [])
-    .flatMap(({ type, source }) => (type === 'bind' && source ? [source] : []))
-    .find((source) => enginePaths.some((place) => overlap(place, canonical(source))));
+/** A service as the engine has it. `hostNetworks`: those of its network ids that are the host network. */
+export type StoredSpec = { spec: Json; hostNetworks: readonly string[] };
 
-/** What the agent has to allow for it. */
-export const allowedFor = (parts: Given, privileged: readonly string[]): string[] => [
-  ...(privileged.length > 0 ? ['services:privileged'] : []),
-  ...(controllingMount(parts) === undefined ? [] : ['services:engine']),
-];
+/** The ids and names of the swarm's networks that have the host driver. */
+export const hostNetworksIn = (networks: readonly Network[]): string[] =>
+  networks.filter(({ driver }) => driver === 'host').flatMap(({ id, name }) => [id, name]);
 
-/**
- * @param of what is privileged: of the parts, and of the service as it is, where its tasks become other ones.
- * @param may of the caller.
- */
-export const whyNotPrivileged = (parts: Given, of: readonly string[], may: Rights): Failure | null => {
-  const controlling = controllingMount(parts);
-  if (controlling !== undefined && !may.mayControlEngine)
-    return new Failure(
-      'FORBIDDEN',
-      `mount of ${controlling}, which controls the engine: requires the permission service:engine, and managers whose agents allow services:engine`,
-      'no role includes it; an admin must add it to your key, and paste the line of skep host add --allow services:engine on the managers',
-    );
-  if (of.length === 0 || may.mayPrivileged) return null;
-  return new Failure(
-    'FORBIDDEN',
-    `${of.join(', ')}: requires the permission service:privileged`,
-    'no role includes it; an admin must add it to your key',
-  );
+/** Classifies a normalized spec that will be written, and looks up the networks that it newly refers to. */
+export const findHostAccess = async (
+  parts: ManagerParts,
+  clusterId: string,
+  spec: Json,
+  stored?: StoredSpec,
+): Promise<Finding[]> => {
+  const known = new Set(['host', ...networksOf(stored?.spec ?? {})]);
+  // If the networks cannot be read here, the agent still recognizes the host network. All versions do.
+  const networks = networksOf(spec).every((target) => known.has(target))
+    ? []
+    : (await readNetworks(parts, clusterId, true).catch(noNetworks)).networks;
+  const hostNetworks = new Set([...(stored?.hostNetworks ?? []), ...hostNetworksIn(networks)]);
+  return classifyWrite(spec, stored?.spec, { hostNetworks });
 };

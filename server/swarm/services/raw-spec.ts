@@ -1,19 +1,22 @@
 // Docker's own ServiceSpec from a caller, for what has no field of its own, and what the checks look at of it.
 import { isDeepStrictEqual } from 'node:util';
-import * as z from 'zod';
 import { isObject, type Json, valueAt } from '../../../protocol/docker-json.ts';
 import { redactFields, sensitiveValues } from '../../../shared/redact.ts';
+import { networksOf } from '../../../shared/spec-policy/classify.ts';
+import { serviceFields } from '../../../shared/spec-policy/fields.ts';
 import { optional } from '../../operations/input.ts';
 import { changesOf } from '../../platform/changes.ts';
 import type { Change } from '../../platform/events/event.ts';
 import { Failure } from '../../platform/failure.ts';
+import { normalizedInput } from '../clusters/spec-input.ts';
 import { type Given, type Label, nothingGiven, type OptionName, options } from './options.ts';
 
 const variables = 'TaskTemplate.ContainerSpec.Env';
 /** Variables may be secrets, and this is stored. */
-const rawSpec = z
-  .record(z.string(), z.unknown())
-  .refine((spec) => valueAt(spec, variables) === undefined, `must not have ${variables}; use env or setEnv`);
+const rawSpec = normalizedInput(serviceFields).refine(
+  (spec) => valueAt(spec, variables) === undefined,
+  `must not have ${variables}; use env or setEnv`,
+);
 
 /** Null: not given. */
 export const specInput = optional(rawSpec);
@@ -48,7 +51,8 @@ export const givenOf = (spec: Json, from: Json = {}): Given => {
     if (name === 'configs') return [[name, files('Config', value)]];
     return [[name, read(spec)]];
   });
-  return { ...nothingGiven, ...(Object.fromEntries(found) as Pick<Given, OptionName>) };
+  const given = { ...nothingGiven, ...(Object.fromEntries(found) as Pick<Given, OptionName>) };
+  return spec.Networks == null ? given : { ...given, networks: networksOf(spec) };
 };
 
 /** Whether tasks become other ones by it. */

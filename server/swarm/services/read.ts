@@ -1,14 +1,17 @@
 // Services, read live through a manager that knows all of their fields.
+
 import * as z from 'zod';
 import type { Json } from '../../../protocol/docker-json.ts';
 import type { Clock } from '../../../shared/clock.ts';
 import { redactFields } from '../../../shared/redact.ts';
+import { hostNetworkDescription, networksOf } from '../../../shared/spec-policy/classify.ts';
 import { Failure } from '../../platform/failure.ts';
 import { askManager, type ManagerParts } from '../clusters/ask-manager.ts';
 import { knownCluster } from '../clusters/find.ts';
 import { suitableManagers } from '../clusters/suitable-managers.ts';
 import type { ExplainKills } from '../nodes/out-of-memory.ts';
 import { engineTask, type Task } from '../nodes/tasks.ts';
+import type { StoredSpec } from './privileged.ts';
 import type { KeepState } from './state.ts';
 import { engineService, type Service } from './swarm-service.ts';
 
@@ -17,6 +20,27 @@ const answer = z.object({
   tasks: z.array(engineTask),
   upToDate: z.array(z.string()),
 });
+
+const json = z.record(z.string(), z.unknown());
+/** Older agents do not send `hostNetworks`. */
+const specs = z.object({
+  services: z.array(z.object({ Spec: json, PreviousSpec: json.nullish() })),
+  hostNetworks: z.array(z.string()).optional(),
+});
+
+/** For checks only. The specs contain secrets, so they are neither cached nor stored. */
+type StoredSpecs = StoredSpec & { previous: Json | null; isFromOlderAgent: boolean };
+
+const storedSpecsOf = (response: unknown, { privileged }: Service): StoredSpecs => {
+  const { services, hostNetworks } = specs.parse(response);
+  const spec = services[0]?.Spec ?? {};
+  return {
+    spec,
+    previous: services[0]?.PreviousSpec ?? null,
+    hostNetworks: hostNetworks ?? (privileged.includes(hostNetworkDescription) ? networksOf(spec) : []),
+    isFromOlderAgent: hostNetworks === undefined,
+  };
+};
 
 const raw = z.object({ services: z.array(z.record(z.string(), z.unknown())) });
 
@@ -27,7 +51,13 @@ const asInspected = (
 ): Json => (withValues ? service : redactFields(service, ''));
 
 /** `upToDate`: ids of the tasks that are as the present spec has them. `began`: when the read was begun. */
-export type ServiceRead = { service: Service; tasks: Task[]; upToDate: ReadonlySet<string>; began: Date };
+export type ServiceRead = {
+  service: Service;
+  stored: StoredSpecs;
+  tasks: Task[];
+  upToDate: ReadonlySet<string>;
+  began: Date;
+};
 
 export type ReadServices = ReturnType<typeof createReadServices>;
 
@@ -46,7 +76,8 @@ export const createReadServices = ({
     answer.parse(await askManager(parts, clusterId, { kind: 'ReadServices', ofService }));
   const one = async (clusterId: string, ref: string): Promise<ServiceRead | null> => {
     const began = clock.now();
-    const { services, tasks, upToDate } = await ask(clusterId, ref);
+    const response = await askManager(parts, clusterId, { kind: 'ReadServices', ofService: ref });
+    const { services, tasks, upToDate } = answer.parse(response);
     const [service] = services;
     // Who sees what an operation did, and then asks for the list, finds it there.
     if (!service) {
@@ -61,7 +92,13 @@ export const createReadServices = ({
       of: new Map([[service.id, tasks.map(({ id }) => id)]]),
       at: began,
     });
-    return { service, tasks: explained, upToDate: new Set(upToDate), began };
+    return {
+      service,
+      stored: storedSpecsOf(response, service),
+      tasks: explained,
+      upToDate: new Set(upToDate),
+      began,
+    };
   };
   return {
     /** All of a cluster, complete. @throws Failure of `suitableManagers`, or the engine's. */

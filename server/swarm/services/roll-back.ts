@@ -4,8 +4,8 @@ import * as z from 'zod';
 import { defineAction } from '../../operations/action.ts';
 import { Failure } from '../../platform/failure.ts';
 import { clusterNow } from '../clusters/find.ts';
-import { suitableManagers } from '../clusters/suitable-managers.ts';
 import { noNetworks, readNetworks } from '../networks/network.ts';
+import { assertMayRollBack } from './authorize-rollback.ts';
 import { changeService } from './change.ts';
 import { changedByRollback } from './differences.ts';
 import { deadlineInput, detachInput, serviceRef } from './input.ts';
@@ -44,9 +44,10 @@ export const rollbackServiceAction = (parts: ServicesParts) =>
     // The update that it rolls back may never end by itself.
     interrupts: (other) => updating.has(other.action) || isStuck(parts)(other),
     reachable: ({ clusterId }) => parts.services.reachable(clusterId),
-    judge: async ({ clusterId, serviceId }, { targets }) => {
+    judge: async ({ clusterId, serviceId, ...rights }, { targets }) => {
       const cluster = clusterNow(parts, clusterId);
-      const { service } = await presentService(parts, clusterId, serviceId, targets);
+      const read = await presentService(parts, clusterId, serviceId, targets);
+      const { service } = read;
       if (!service.canRollBack)
         throw new Failure(
           'NO_PREVIOUS_SPEC',
@@ -59,7 +60,7 @@ export const rollbackServiceAction = (parts: ServicesParts) =>
           `${service.name} cannot roll back, because its previous spec needs objects that no longer exist: ${service.missingToRollBack.join(', ')}`,
           `update it instead: skep service update ${service.name}`,
         );
-      suitableManagers(parts.managers, cluster, ['RollBackService']);
+      assertMayRollBack(parts, clusterId, read, rights);
       const { networks } = await readNetworks(parts, clusterId, true).catch(noNetworks);
       const warnings = [
         ...changedByRollback(service, networks),

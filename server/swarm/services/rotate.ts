@@ -2,12 +2,14 @@
 // https://docs.docker.com/engine/swarm/secrets/#example-rotate-a-secret
 
 import * as z from 'zod';
+import { classifyService } from '../../../shared/spec-policy/classify.ts';
 import { defineAction, type Verdict } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import type { Operation } from '../../operations/operation.ts';
 import { Failure, nameTaken, needsPermission } from '../../platform/failure.ts';
 import { canAskManager } from '../clusters/ask-manager.ts';
 import { changeableCluster, clusterNow } from '../clusters/find.ts';
+import { authorizeHostAccess } from '../clusters/host-access.ts';
 import { suitableManagers } from '../clusters/suitable-managers.ts';
 import { createNameFilter, listServiceNames } from '../clusters/visible-names.ts';
 import { createCommands } from '../secrets/make.ts';
@@ -25,9 +27,8 @@ import { withValue } from '../secrets/value.ts';
 import { deadlineInput, serviceRef } from './input.ts';
 import { moveOver, type RotationPlan } from './move-over.ts';
 import { hasOtherThanFiles, nextName } from './new-version.ts';
-import { nothingGiven } from './options.ts';
-import { lockOf, type ServicesParts } from './parts.ts';
-import { rightsOf, whyNotPrivileged } from './privileged.ts';
+import { lockOf, presentService, type ServicesParts } from './parts.ts';
+import { rightsOf } from './privileged.ts';
 import { mixedEngines } from './warnings.ts';
 
 const fields = z.object({
@@ -91,18 +92,21 @@ export const rotateKeptAction = (parts: ServicesParts, kind: KeptKind) => {
         'leave it out, and update it with Docker’s CLI',
       );
     const reaching = services.filter(({ privileged }) => privileged.length > 0);
-    const why = whyNotPrivileged(
-      nothingGiven,
-      reaching.flatMap((service) => service.privileged.map((what) => `${what} of ${service.name}`)),
-      plan,
+    const findings = await Promise.all(
+      reaching.map(async ({ id, name: service }) => {
+        const { spec, hostNetworks } = (await presentService(parts, clusterId, id, reaching)).stored;
+        return classifyService(spec, { hostNetworks: new Set(hostNetworks) }).map(
+          ({ level, description }) => ({
+            level,
+            description: `${description} of ${service}`,
+          }),
+        );
+      }),
     );
-    if (why) throw why;
+    plan.allowances = authorizeHostAccess(findings.flat(), plan);
     plan.privileged = reaching.map(({ id }) => id);
     if (plan.services.length > 0)
-      suitableManagers(parts.managers, cluster, [
-        'UpdateService',
-        ...(reaching.length > 0 ? ['services:privileged'] : []),
-      ]);
+      suitableManagers(parts.managers, cluster, ['UpdateService', ...plan.allowances]);
     const message = `${namesOf(staying)} is not updated and still uses ${old.name}`;
     return {
       warnings: [

@@ -3,6 +3,7 @@
 import * as z from 'zod';
 import type { Json } from '../../../protocol/docker-json.ts';
 import { sensitiveValues } from '../../../shared/redact.ts';
+import { classifyService, hostNetworkDescription, networksOf } from '../../../shared/spec-policy/classify.ts';
 import { optional } from '../../operations/input.ts';
 import { type Seen, seenOf } from './options.ts';
 
@@ -112,12 +113,14 @@ export const engineService = z
     const parts = partsOf(Spec);
     const { RunningTasks = null, DesiredTasks = null, CompletedTasks = null } = found.ServiceStatus ?? {};
     const completedTasks = parts.mode.endsWith('_JOB') ? CompletedTasks : null;
+    // Only an agent can tell the host network by its id.
+    const hostNetworks = new Set(found.Privileged.includes(hostNetworkDescription) ? networksOf(Spec) : []);
     return {
       id: found.ID,
       ...parts,
       openPorts: openPorts(parts.ports, (found.Endpoint ?? {}) as Json),
       /** In words, what of it reaches into the hosts that it runs on. */
-      privileged: found.Privileged,
+      privileged: classifyService(Spec, { hostNetworks }).map(({ description }) => description),
       runningTasks: RunningTasks,
       desiredTasks: desiredOf(DesiredTasks, completedTasks, parts.replicas),
       /** Null: it is no job. */

@@ -64,8 +64,9 @@ const whyNoPorts = (
   return null;
 };
 
-const whyNoNetworks = async (parts: ManagerParts, { clusterId, given: { networks } }: Wanted) => {
-  const own = networks?.filter((ref) => !predefined.includes(ref)) ?? [];
+const whyNoNetworks = async (parts: ManagerParts, { clusterId, given: { networks }, before }: Wanted) => {
+  // The swarm does not list the predefined networks, which a stored spec has by id.
+  const own = networks?.filter((ref) => !predefined.includes(ref) && !before?.networks.includes(ref)) ?? [];
   if (own.length === 0) return null;
   // What cannot be read here may be there: the managers decide.
   const read = await readNetworks(parts, clusterId).catch(failureIsNull);

@@ -2,10 +2,16 @@
 // https://docs.docker.com/engine/swarm/services/#update-a-service
 
 import * as z from 'zod';
+import { type Json, valueAt } from '../../../protocol/docker-json.ts';
+import { withChange } from '../../../shared/spec-policy/apply-change.ts';
+import { withDifference } from '../../../shared/spec-policy/apply-difference.ts';
+import { changesHostAccess } from '../../../shared/spec-policy/classify.ts';
+import { hasPlacement, withPlacement } from '../../../shared/spec-policy/placement.ts';
 import { defineAction } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import { Failure, interrupted } from '../../platform/failure.ts';
 import { clusterNow } from '../clusters/find.ts';
+import { authorizeHostAccess } from '../clusters/host-access.ts';
 import { suitableManagers } from '../clusters/suitable-managers.ts';
 import { noNetworks, readNetworks } from '../networks/network.ts';
 import { imageInputs } from '../registries/credentials.ts';
@@ -13,19 +19,13 @@ import { changeService } from './change.ts';
 import { removedBy } from './differences.ts';
 import { deadlineInput, detachInput, envInput, givenEnv, serviceRef } from './input.ts';
 import { unanswered } from './kernels.ts';
-import { changedBy, changeOf, givenIn, optionInputs } from './options.ts';
+import { changedBy, changeOf, type Given, givenIn, optionInputs } from './options.ts';
 import { presentService, resolveService, type ServicesParts } from './parts.ts';
 import { type PinnedImage, pinImage, withPlatforms } from './pin-image.ts';
 import { warnOfPlacement } from './placement-warnings.ts';
-import {
-  allowedFor,
-  isWorkload,
-  privilegedParts,
-  rightsIn,
-  rightsOf,
-  whyNotPrivileged,
-} from './privileged.ts';
+import { findHostAccess, isWorkload, rightsIn, rightsOf } from './privileged.ts';
 import { assertAlone, givenOf, hasTasks, labelsAfter, specInput } from './raw-spec.ts';
+import type { ServiceRead } from './read.ts';
 import { allAtOnce, whyNeverReplaced } from './replacement.ts';
 import { isStuck } from './stuck.ts';
 import { checkSwapSupport } from './swap.ts';
@@ -47,6 +47,26 @@ const input = z.object({
   deadlineSeconds: deadlineInput,
   detach: detachInput,
 });
+
+type Edit = { from: Json; spec: Json };
+
+/** An edit never removes the Placement, which older agents would write as it is. */
+const keepPlacement = ({ from, spec }: Edit): Json =>
+  hasPlacement(from) || valueAt(spec, 'TaskTemplate.Placement') === null ? withPlacement(spec) : spec;
+
+/** The change that is both checked and sent. */
+const buildChange = (
+  { edit, pinned }: { edit: Edit | null; pinned: PinnedImage | null },
+  given: Given,
+): Json =>
+  withPlatforms(
+    edit ? changedBy(keepPlacement(edit), changeOf({ image: given.image })) : changeOf(given),
+    pinned?.platforms,
+  );
+
+/** The spec that the agent will make of the change, apart from the environment and the ids of references. */
+const applyTo = ({ stored }: ServiceRead, edit: Edit | null, change: Json): Json =>
+  edit ? withDifference(stored.spec, edit.from, change) : withChange(stored.spec, change);
 
 export const updateServiceAction = (parts: ServicesParts) =>
   defineAction({
@@ -90,8 +110,8 @@ export const updateServiceAction = (parts: ServicesParts) =>
         ...rightsOf(parts, requester, cluster),
         deadlineSeconds,
         detach,
-        /** Of what it is, or becomes, as judged. */
-        isPrivileged: false,
+        /** What the agent must allow, as checked. */
+        allowances: [] as string[],
       });
       const { plan } = resolved;
       if (image !== null) {
@@ -124,15 +144,22 @@ export const updateServiceAction = (parts: ServicesParts) =>
       // Who gives another image or command to a service with a bind mount has what is mounted.
       const edited = edit && (edit.setsEnv || edit.removeEnv !== null || hasTasks(edit.from, edit.spec));
       const replaces = edited || isWorkload(wanted, envGiven, forceUpdate);
-      const kept = replaces ? service.privileged : [];
-      const privileged = [...new Set([...privilegedParts(wanted), ...kept])];
-      const why = whyNotPrivileged(wanted, privileged, plan);
-      if (why) throw why;
-      plan.isPrivileged = privileged.length > 0;
+      const spec = applyTo(read, edit, buildChange(plan, wanted));
+      const restarts = envGiven || forceUpdate || edit?.setsEnv || edit?.removeEnv != null;
+      const findings = [
+        ...(restarts || changesHostAccess(read.stored.spec, spec)
+          ? await findHostAccess(parts, clusterId, spec, read.stored)
+          : []),
+        ...(replaces ? service.privileged : []).map((description) => ({
+          level: 'privileged' as const,
+          description,
+        })),
+      ];
+      plan.allowances = authorizeHostAccess(findings, plan);
       suitableManagers(parts.managers, cluster, [
         'UpdateService',
         ...(edit ? ['CheckRegistryLogin'] : []),
-        ...allowedFor(wanted, privileged),
+        ...plan.allowances,
       ]);
       const unacceptable = await whyUnacceptable(parts, {
         clusterId,
@@ -176,7 +203,7 @@ export const updateServiceAction = (parts: ServicesParts) =>
     },
     act: (run, plan) =>
       run.each(async (target) => {
-        const { clusterId, serviceId, deadlineSeconds, detach, forceUpdate, isPrivileged, edit } = plan;
+        const { clusterId, serviceId, deadlineSeconds, detach, forceUpdate, allowances, edit } = plan;
         const env = givenEnv(run.given);
         const credentials = run.given.credentials ?? null;
         const setEnv = givenEnv(run.given, 'setEnv');
@@ -186,7 +213,6 @@ export const updateServiceAction = (parts: ServicesParts) =>
           (plan.credentialsGiven && credentials === null);
         if (isLost) throw withoutSecrets(run.resumed);
         const given = givenIn(plan, run.resumed);
-        const change = edit ? changedBy(edit.spec, changeOf({ image: given.image })) : changeOf(given);
         await changeService(parts, run, target, {
           clusterId,
           deadlineSeconds,
@@ -195,13 +221,13 @@ export const updateServiceAction = (parts: ServicesParts) =>
           body: {
             kind: 'UpdateService',
             service: serviceId,
-            change: withPlatforms(change, plan.pinned?.platforms),
+            change: buildChange(plan, given),
             ...(edit && { before: edit.from, setEnv, removeEnv: edit.removeEnv }),
             env,
             forceUpdate,
             ...rightsIn(plan),
           },
-          isPrivileged,
+          allowances,
           credentials,
           renewAuth: credentials !== null || plan.pinned != null,
         });

@@ -1,6 +1,5 @@
 // The one place where a service's specification is changed: as the engine has it, with what was asked for and nothing
-// else. What this agent does not know stays. Where docker writes a default that is not zero, so does this.
-import { isDeepStrictEqual } from 'node:util';
+// else. Unknown fields stay. Where docker writes a default that is not zero, so does this.
 import { isObject, type Json, valueAt } from '../../protocol/docker-json.ts';
 
 const secondNs = 1_000_000_000;
@@ -34,11 +33,6 @@ const sameBy = new Map([
   ['Networks', ['Target']],
   ['Ports', ['Protocol', 'TargetPort', 'PublishMode', 'PublishedPort']],
 ]);
-
-/** Whether tasks would be other than they are: what is run, not how many of it. */
-export function isWorkloadChange(before: Json, after: Json): boolean {
-  return !isDeepStrictEqual(before.TaskTemplate, after.TaskTemplate);
-}
 
 /** The spec with the change: a list replaces the whole, null takes away, all else stays. */
 export function withChange(spec: Json, change: Json): Json {

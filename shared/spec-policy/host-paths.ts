@@ -35,3 +35,9 @@ function isWithin(path: string, folder: string): boolean {
 export function overlap(one: string, other: string): boolean {
   return isWithin(one, other) || isWithin(other, one);
 }
+
+/** Whether access to an absolute path of a host gives control of its engine or agent. */
+export type EnginePathTest = (path: string) => boolean;
+
+export const isEnginePath: EnginePathTest = (path) =>
+  enginePaths.some((place) => overlap(place, canonical(path)));

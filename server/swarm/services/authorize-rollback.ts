@@ -1,0 +1,46 @@
+// Checks the spec to which a rollback would return. Service rollbacks, stack rollbacks and restores all use it.
+import type { Rights } from '../../../shared/spec-policy/authorize.ts';
+import { classifyService } from '../../../shared/spec-policy/classify.ts';
+import { differsOnlyInPlacement, hasPlacement } from '../../../shared/spec-policy/placement.ts';
+import { Failure } from '../../platform/failure.ts';
+import { knownCluster } from '../clusters/find.ts';
+import { authorizeHostAccess } from '../clusters/host-access.ts';
+import { suitableManagers } from '../clusters/suitable-managers.ts';
+import type { ServicesParts } from './parts.ts';
+import type { ServiceRead } from './read.ts';
+
+/**
+ * @returns the entries that the agent must allow besides the command.
+ * @throws Failure FORBIDDEN, NOT_ALLOWED
+ */
+export const authorizeRollback = ({ service, stored }: ServiceRead, rights: Rights): string[] => {
+  const { spec, previous, hostNetworks, isFromOlderAgent } = stored;
+  if (previous === null) return [];
+  const needs = authorizeHostAccess(
+    classifyService(previous, { hostNetworks: new Set(hostNetworks) }),
+    rights,
+  );
+  if (
+    isFromOlderAgent &&
+    !hasPlacement(previous) &&
+    hasPlacement(spec) &&
+    differsOnlyInPlacement(previous, spec)
+  )
+    throw new Failure(
+      'NOT_ALLOWED',
+      `the previous spec of ${service.name} has no Placement, and Docker's rollback to it can crash the managers`,
+      'update the agents, which then roll back another way: skep host update',
+    );
+  return needs;
+};
+
+/** Also checks that a manager's agent allows it. @throws Failure as `authorizeRollback` and `suitableManagers` */
+export const assertMayRollBack = (
+  { managers, clusters }: Pick<ServicesParts, 'managers' | 'clusters'>,
+  clusterId: string,
+  read: ServiceRead,
+  rights: Rights,
+): void => {
+  const needs = authorizeRollback(read, rights);
+  suitableManagers(managers, knownCluster(clusters, clusterId), ['RollBackService', ...needs]);
+};

@@ -1,0 +1,118 @@
+// Decides what of a normalized ServiceSpec gives its tasks access to their hosts. Server and agent both use it.
+// Sysctls need no permission: the runtime accepts only those of the container's own namespaces.
+import { isDeepStrictEqual } from 'node:util';
+import { isObject, type Json, valueAt } from '../../protocol/docker-json.ts';
+import { serviceFields } from './fields.ts';
+import type { Finding } from './finding.ts';
+import { type EnginePathTest, isEnginePath as isUsualEnginePath } from './host-paths.ts';
+import { classifyMount, classifyRawPath } from './mounts.ts';
+import { withPlacement } from './placement.ts';
+import { hasArbitraryTemplate } from './templates.ts';
+import { classifyUnknownFields } from './unknown-fields.ts';
+
+export type HostContext = {
+  /** Ids and other names of the host network. */
+  readonly hostNetworks?: ReadonlySet<string>;
+  /** An agent knows more paths than the usual ones. */
+  readonly isEnginePath?: EnginePathTest;
+};
+
+export const hostNetworkDescription = 'the host network';
+const container = 'TaskTemplate.ContainerSpec';
+
+/** Classifies a spec that is about to be written. @param stored the spec that it replaces */
+export function classifyWrite(spec: Json, stored: Json | undefined, context: HostContext = {}): Finding[] {
+  return [...classifyService(spec, context), ...classifyUnknownFields(serviceFields, spec, stored)];
+}
+
+/** Classifies the known fields, which is enough for a spec that the engine already stores. */
+export function classifyService(
+  spec: Json,
+  { hostNetworks, isEnginePath = isUsualEnginePath }: HostContext = {},
+): Finding[] {
+  const capabilities = listAt(spec, `${container}.CapabilityAdd`);
+  const privileges = addedPrivileges(valueAt(spec, `${container}.Privileges`));
+  const isOnHostNetwork = networksOf(spec).some((target) => target === 'host' || hostNetworks?.has(target));
+  const privileged = [
+    ...(capabilities.length > 0 ? [`added capabilities (${capabilities.join(', ')})`] : []),
+    ...(isOnHostNetwork ? [hostNetworkDescription] : []),
+    ...(privileges.length > 0 ? [`privileges (${privileges.join(', ')})`] : []),
+  ];
+  return [
+    ...listAt(spec, `${container}.Mounts`).flatMap((mount) => classifyMount(Object(mount), isEnginePath)),
+    ...privileged.map((description): Finding => ({ level: 'privileged', description })),
+    ...classifyRuntime(spec),
+    ...classifyLogOptions(spec, isEnginePath),
+  ];
+}
+
+/** Whether a write needs the permissions of the whole spec. Scaling a service or changing its ports does not. */
+export function changesHostAccess(stored: Json, next: Json): boolean {
+  const tasksOf = (spec: Json): unknown => [withPlacement(spec).TaskTemplate, listAt(spec, 'Networks')];
+  if (!isDeepStrictEqual(tasksOf(stored), tasksOf(next))) return true;
+  if (classifyUnknownFields(serviceFields, next, stored).length > 0) return true;
+  // A template can take a host path from the labels of the service.
+  return (
+    !isDeepStrictEqual(stored.Labels ?? {}, next.Labels ?? {}) &&
+    listAt(next, `${container}.Mounts`).some(
+      (mount) =>
+        hasArbitraryTemplate(JSON.stringify(mount)) &&
+        classifyMount(Object(mount), isUsualEnginePath).length > 0,
+    )
+  );
+}
+
+/** The names or ids of the networks of a spec, including the deprecated top-level list. */
+export function networksOf(spec: object): string[] {
+  return [...listAt(spec, 'TaskTemplate.Networks'), ...listAt(spec, 'Networks')].map((network) =>
+    String(valueAt(network, 'Target') ?? ''),
+  );
+}
+
+/** The engine returns unset options as null, false or empty, and its default profiles as the mode `default`. */
+function addedPrivileges(privileges: unknown): string[] {
+  const isSet = ([key, value]: [string, unknown]): boolean =>
+    Boolean(value) && !(key === 'Mode' && value === 'default');
+  return ['CredentialSpec', 'SELinuxContext', 'Seccomp', 'AppArmor'].filter((name) =>
+    Object.entries(Object(valueAt(privileges, name))).some(isSet),
+  );
+}
+
+function classifyRuntime(spec: Json): Finding[] {
+  const runtime = valueAt(spec, 'TaskTemplate.Runtime') || 'container';
+  const plugin = valueAt(spec, 'TaskTemplate.PluginSpec');
+  if (runtime !== 'container' && runtime !== 'plugin')
+    return [{ level: 'engine', description: `the runtime ${String(runtime)}` }];
+  if (!isObject(plugin)) return [];
+  // A plugin gets the mounts, devices and capabilities that the spec grants it.
+  return listAt(plugin, 'privileges').length > 0
+    ? [{ level: 'engine', description: 'an engine plugin with privileges' }]
+    : [{ level: 'privileged', description: 'an engine plugin' }];
+}
+
+const systemLogSockets: ReadonlySet<string> = new Set([
+  '/dev/log',
+  '/run/systemd/journal/dev-log',
+  '/run/systemd/journal/syslog',
+]);
+const logFileOption = /^(?:syslog-tls-(?:ca-cert|cert|key)|splunk-capath)$/;
+
+/** Log drivers run in the engine, as root. They write a task's output to any socket, and read any key file. */
+function classifyLogOptions(spec: Json, isEnginePath: EnginePathTest): Finding[] {
+  const options = Object.entries(Object(valueAt(spec, 'TaskTemplate.LogDriver.Options')));
+  return options.flatMap(([name, value]): Finding[] => {
+    if (typeof value !== 'string' || value === '') return [];
+    const description = `a host path in the log option ${name}`;
+    if (logFileOption.test(name))
+      return classifyRawPath(value, isEnginePath) === 'engine' ? [{ level: 'engine', description }] : [];
+    if (!name.endsWith('-address') || !/^\s*unix\w*:/i.test(value)) return [];
+    // A URL with a host or escapes is not decoded here, and counts as the worst case.
+    const path = /^unix(?:gram)?:\/\/(\/[\w./-]+)$/.exec(value)?.[1] ?? '';
+    return systemLogSockets.has(path) ? [] : [{ level: classifyRawPath(path, isEnginePath), description }];
+  });
+}
+
+function listAt(from: unknown, path: string): readonly unknown[] {
+  const value = valueAt(from, path);
+  return Array.isArray(value) ? value : [];
+}

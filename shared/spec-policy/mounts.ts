@@ -1,0 +1,74 @@
+// Classifies the mounts of a service.
+import { type Json, valueAt } from '../../protocol/docker-json.ts';
+import { foldCase } from './fields.ts';
+import type { AccessLevel, Finding } from './finding.ts';
+import type { EnginePathTest } from './host-paths.ts';
+import { hasArbitraryTemplate, hasTemplate } from './templates.ts';
+
+/** File systems that hold nothing of the host. */
+const harmlessTypes: ReadonlySet<string> = new Set(['nfs', 'nfs4', 'cifs', 'smb3', 'ceph', 'tmpfs']);
+/** File systems that show only their device. Others, such as proc and overlay, ignore it. */
+const diskType = /^(?:ext[234]|xfs|btrfs|f2fs|vfat|exfat|ntfs3?|iso9660|squashfs)$/;
+/** With one of these flags the kernel ignores the type of the file system. */
+const bindFlags: ReadonlySet<string> = new Set(['bind', 'rbind', 'remount', 'move']);
+
+export function classifyMount(mount: Json, isEnginePath: EnginePathTest): Finding[] {
+  const type = String(mount.Type || 'bind');
+  const source = String(mount.Source ?? '');
+  switch (type) {
+    case 'tmpfs':
+    case 'image':
+    case 'cluster':
+      return [];
+    case 'volume':
+      return classifyVolume(mount, isEnginePath);
+    case 'bind':
+      if (!source.startsWith('/'))
+        return [{ level: 'invalid', description: `the bind mount '${source}' is not an absolute path` }];
+      return [{ level: classifyPath(source, isEnginePath), description: `a bind mount of ${source}` }];
+    default:
+      // This includes npipe: a Windows engine listens on a named pipe.
+      return [{ level: 'engine', description: `a mount of type ${type}` }];
+  }
+}
+
+/** A path that cannot be known in advance counts as the worst case. */
+function classifyPath(path: string, isEnginePath: EnginePathTest): AccessLevel {
+  if (!hasTemplate(path)) return isEnginePath(path) ? 'engine' : 'privileged';
+  if (hasArbitraryTemplate(path) || hasParentSegment(path)) return 'engine';
+  const folder = path.slice(0, path.lastIndexOf('/', path.indexOf('{{')) + 1);
+  return isEnginePath(folder) ? 'engine' : 'privileged';
+}
+
+/**
+ * For a path that the engine passes to the kernel as it is. A relative one starts in the engine's working directory, and
+ * `..` follows symbolic links such as /var/run.
+ */
+export function classifyRawPath(path: string, isEnginePath: EnginePathTest): AccessLevel {
+  return !path.startsWith('/') || hasParentSegment(path) ? 'engine' : classifyPath(path, isEnginePath);
+}
+
+function hasParentSegment(path: string): boolean {
+  return path.split('/').includes('..');
+}
+
+/** The local driver passes `type`, `device` and `o` to mount(2): moby daemon/volume/local/local_unix.go. */
+function classifyVolume(mount: Json, isEnginePath: EnginePathTest): Finding[] {
+  const driver = valueAt(mount, 'VolumeOptions.DriverConfig');
+  const option = (name: string): string => String(valueAt(driver, `Options.${name}`) ?? '');
+  const [type, device, flags] = [option('type'), option('device'), option('o')];
+  const finding = (level: AccessLevel, what: string): Finding[] => [
+    { level, description: `a volume that ${what} (${String(mount.Source || mount.Target || 'anonymous')})` },
+  ];
+  const hostPath = (): Finding[] => finding(classifyRawPath(device, isEnginePath), 'mounts a host path');
+
+  if (flags.split(',').some((flag) => bindFlags.has(foldCase(flag.trim())))) return hostPath();
+  // An admin installed the plugin, and only the plugin knows what its options mean. Some take those of the local driver.
+  if (foldCase(String(valueAt(driver, 'Name') || 'local')) !== 'local')
+    return /^\/(?!\/)/.test(device) && !harmlessTypes.has(type) ? hostPath() : [];
+  if (hasArbitraryTemplate(flags) || flags.split(',').some((flag) => hasTemplate(flag.split('=')[0] ?? '')))
+    return finding('engine', 'has a template in its mount options');
+  if (harmlessTypes.has(type) || (type === '' && device === '')) return [];
+  if (diskType.test(type)) return hostPath();
+  return finding('engine', 'is not NFS, CIFS, Ceph, tmpfs or a disk');
+}
