@@ -1,5 +1,4 @@
 // Carries out what a manager does with the swarm's networks: list them with who is attached, create one, remove one.
-
 import type * as z from 'zod/mini';
 import type { BodyOf } from '../../protocol/commands.ts';
 import type { Engine } from '../engine/engine.ts';

@@ -1,5 +1,4 @@
 // Carries out what a manager does to services: list, create, change, roll back, remove.
-
 import { isDeepStrictEqual } from 'node:util';
 import type { BodyOf } from '../../protocol/commands.ts';
 import { type Json, valueAt } from '../../protocol/docker-json.ts';

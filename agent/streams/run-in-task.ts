@@ -1,5 +1,4 @@
 // Runs a program in the container of a task, such as a shell: what is typed goes in, what it writes comes out.
-
 import { randomUUID } from 'node:crypto';
 import type { Duplex } from 'node:stream';
 import { setTimeout as delay } from 'node:timers/promises';

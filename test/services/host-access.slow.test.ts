@@ -111,6 +111,16 @@ describe.each(['this version', '8663e03'])('host access with an agent of %s', (v
     await expectRefused('deployStack', { cluster, stack: 'shop', files });
   });
 
+  it('refuses the rollback of a stack to a privileged spec', async () => {
+    const deployment = { cluster, stack: 'earlier', files: stackWith({ size: '1G' }), detach: true };
+    await admin('deployStack', deployment);
+    const { ID, Spec, Version } = await engine.get('/services/earlier_a');
+    Spec.TaskTemplate.ContainerSpec.CapabilityAdd = ['CAP_NET_ADMIN'];
+    await engine.post(`/services/${ID}/update?version=${Version.Index}`, Spec);
+    expect(await operator('deployStack', deployment)).toMatchObject({ state: 'SUCCEEDED' });
+    await expectRefused('rollbackStack', { cluster, stack: 'earlier' });
+  });
+
   it('refuses a fleet document before it creates the networks of its services', async () => {
     const { cluster: found } = await system.ask('query($cluster: ID!) { cluster(id: $cluster) { name } }', {
       cluster,

@@ -1,5 +1,4 @@
 // Stack files that people use give what `docker stack deploy` made of them: test/fixtures/stacks.
-
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';

@@ -1,5 +1,4 @@
 // The steps of a deployment, each a target of its operation: what is sent to the managers, and the wait for the tasks.
-
 import { isDeepStrictEqual } from 'node:util';
 import * as z from 'zod';
 import type { BodyOf } from '../../../protocol/commands.ts';

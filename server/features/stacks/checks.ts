@@ -1,5 +1,4 @@
 // What stands in the way of a deployment, beyond the file: rights, ports of others, nodes that cannot run it.
-
 import type { Json } from '../../../protocol/docker-json.ts';
 import { classifyWrite } from '../../../shared/spec-policy/classify.ts';
 import { serviceFields } from '../../../shared/spec-policy/fields.ts';
@@ -106,7 +105,8 @@ export const whyRefused = async (
   { name, spec }: Made,
   before: Service | null,
   stacks: readonly string[] | null,
-): Promise<Failure | null> => whyUnacceptable(parts, { clusterId, name, given: givenOf(spec), before, stacks });
+): Promise<Failure | null> =>
+  whyUnacceptable(parts, { clusterId, name, given: givenOf(spec), before, stacks });
 
 /** Why its new tasks would wait for ever; null: they would not, or it is gone. */
 export const whyStuck = async (

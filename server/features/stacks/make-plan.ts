@@ -49,7 +49,11 @@ export const planStack = async (
   ]);
   const present = usableObjects(all, may.within);
   // Comparing a value with another stack's secret would let the caller guess it.
-  const stack = await withVersions({ parts, clusterId, ...may }, normalizeStack(given), ownedObjects(all, may.within));
+  const stack = await withVersions(
+    { parts, clusterId, ...may },
+    normalizeStack(given),
+    ownedObjects(all, may.within),
+  );
   const classify = createClassifier(stack, present);
   const steps = planSteps(stack, present, may.prune);
   if (may.within) refuseForeignNames(steps, all, may.within);

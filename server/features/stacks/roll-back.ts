@@ -6,6 +6,7 @@ import type { Database } from '../../platform/database/database.ts';
 import { Failure } from '../../platform/failure.ts';
 import { canAskManager } from '../../swarm/clusters/ask-manager.ts';
 import { changeableCluster, clusterNow } from '../../swarm/clusters/find.ts';
+import { assertMayRollBack } from '../../swarm/services/authorize-rollback.ts';
 import { deadlineInput } from '../../swarm/services/input.ts';
 import { lockOf } from '../../swarm/services/parts.ts';
 import { rightsOf } from '../../swarm/services/privileged.ts';
@@ -55,7 +56,7 @@ export const rollbackStackAction = (parts: StacksParts & { db: Database }): Acti
   },
   interrupts: isStuck(parts),
   reachable: ({ clusterId }) => canAskManager(parts, clusterId),
-  judge: async ({ clusterId, stack, of, done }) => {
+  judge: async ({ clusterId, stack, of, done, ...rights }) => {
     const last = await lastDeployment(parts.db, clusterId, stack);
     if (last.id !== of)
       throw new Failure(
@@ -63,6 +64,9 @@ export const rollbackStackAction = (parts: StacksParts & { db: Database }): Acti
         `${stack} was deployed again meanwhile`,
         'check it, then run the command again',
       );
+    const updated = done.filter((each) => isService(each) && each.did === 'UPDATE');
+    for (const read of await Promise.all(updated.map(({ id }) => parts.services.one(clusterId, id))))
+      if (read) assertMayRollBack(parts, clusterId, read, rights);
     const left = done.filter((each) => !isKept(each));
     return {
       guards: (await changedSince(parts.db, last)).map((name) => ({

@@ -1,5 +1,4 @@
 // One change of a service that is there: the command, what came of it, and the reads until it has converged.
-
 import * as z from 'zod';
 import type { BodyOf } from '../../../protocol/commands.ts';
 import { type CommandResult, failureOf } from '../../hosts/agents/commands.ts';

@@ -1,5 +1,4 @@
 // Services, read live through a manager that knows all of their fields.
-
 import * as z from 'zod';
 import type { Json } from '../../../protocol/docker-json.ts';
 import type { Clock } from '../../../shared/clock.ts';
