@@ -70,7 +70,7 @@ const realOnes: readonly Part[] = [
   {
     name: `Docker Engine ${oldest}`,
     engines: oldest,
-    files: ['.real.test.ts', 'test/contract/'],
+    files: ['.real.test.ts', 'test/contract/', 'test/agent/executors.test.ts'],
     workers: 3,
   },
   {
