@@ -33,6 +33,18 @@ const longest = [
   'cli/commands',
   'access/matrix',
   'refusals/refusals',
+  // Short files that take long. Vitest starts files by size, so these would run last.
+  'audit/long-history',
+  'documents/swarm',
+  'documents/services',
+  'documents/access',
+  'documents/fleet',
+  'documents/maintenance',
+  'transports/defects',
+  'platform/database-crash',
+  'platform/migrate',
+  'operations/drain-own-host',
+  'schema',
 ];
 
 class LongestFirst extends BaseSequencer {
