@@ -23,6 +23,7 @@ const longest = [
   'maintenance/roll.slow',
   'external/many-changes.slow',
   'web/stories.real',
+  'packages/installed.real',
   'packages/systemd.real',
   'packages/service.real',
   'packages/add-host.real',

@@ -75,8 +75,6 @@ describe('snippets', () => {
     // packages/systemd.real.test.ts packs elsewhere.
     'docs/install.md # Install',
     'README.md ## Try it',
-    // By packages/npm.slow.test.ts and agent/install.test.ts, with real addresses.
-    'README.md ## Install it',
   ];
   const headingOf = ({ path, line }: Snippet): string =>
     read(path)
@@ -153,6 +151,7 @@ describe('names in the documents', () => {
     const known = new Set(
       [
         ...source,
+        'test/support/booted.ts',
         'test/support/postgres-setup.ts',
         'test/support/random.ts',
         'packages/install/agent.sh',

@@ -199,8 +199,7 @@ wait_until_connected() {
       *'unknown or revoked'*) fail "Not connected: $reason. To add this host again, uninstall its agent and run a new line." ;;
       *quarantine*) fail "Not connected: $reason. 'skep host ls' says what to do." ;;
       *certificate*) fail "Not connected: $reason. If the certificate is from your own CA, run the line again with SKEP_AGENT_CA_FILE=FILE before 'sh'." ;;
-      *'server response: 40'[045]* | *'server response: 426'* | *'server response: 200'*)
-        fail "Not connected: $reason. A proxy in front of the server must pass WebSockets on to /agent." ;;
+      *WebSockets*) fail "Not connected: $reason." ;;
     esac
     if [ "$seconds" -ge 60 ]; then
       sed -n 's/^failed \([^ ]*\) /skep: \1: /p' "$status" >&2 2> /dev/null || true
