@@ -12,6 +12,7 @@ import { nodes } from './measures/nodes.ts';
 import { serviceLogs } from './measures/service-logs.ts';
 import { services } from './measures/services.ts';
 import { stackDeploy } from './measures/stack-deploy.ts';
+import { stackLimits } from './measures/stack-limits.ts';
 import { storm } from './measures/storm.ts';
 
 export const measures: readonly Measure[] = [
@@ -28,5 +29,6 @@ export const measures: readonly Measure[] = [
   serviceLogs,
   deathToProblem,
   stackDeploy,
+  stackLimits,
   consoleFilter,
 ];

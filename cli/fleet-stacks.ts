@@ -1,6 +1,8 @@
 // The stack files that a fleet document names, read here and sent along: the server does not store them.
 import { dirname, resolve } from 'node:path';
-import { parse } from 'yaml';
+import { Composer } from 'yaml';
+import { measureExpansion, parseTokens } from '../stack-file/bounded-yaml.ts';
+import { createFleetBudget, fleetLimits } from '../stack-file/limits.ts';
 import type { FleetStackInput } from './generated/documents.ts';
 import { readSource } from './stack-source.ts';
 
@@ -9,9 +11,15 @@ const isObject = (value: unknown): value is Record<string, unknown> =>
 
 /** What is wrong with the document itself the server says, with its line. */
 const stacksIn = (document: string): { name: string; files: string[] }[] => {
+  if (document.length > fleetLimits.fileCharacters) return [];
   let value: unknown;
   try {
-    value = parse(document);
+    const [parsed] = new Composer({ uniqueKeys: false, logLevel: 'error' }).compose(
+      parseTokens(document, () => undefined),
+    );
+    if (!parsed || parsed.errors.length > 0) return [];
+    measureExpansion(parsed.contents, createFleetBudget());
+    value = parsed.toJS();
   } catch {
     return [];
   }

@@ -3,6 +3,7 @@ import type { SkepClient, TypedDocument } from '../client/client.ts';
 import { printable } from './printable.ts';
 import { scrub } from './scrub.ts';
 import { inClear, type Settings } from './settings.ts';
+import { withLargestFiles } from './too-large.ts';
 import { createTransport, type Transport } from './transport.ts';
 
 export type Format = 'table' | 'json';
@@ -76,7 +77,11 @@ export const openSession = (
     ask: async (document, variables) => {
       // What was sent of a mutation may be done: whoever sends it says what a Ctrl-C means.
       const isMutation = String(document).trimStart().startsWith('mutation');
-      return (await client()).request(document, variables, isMutation ? {} : { signal });
+      return (await client())
+        .request(document, variables, isMutation ? {} : { signal })
+        .catch((error: unknown) => {
+          throw withLargestFiles(error, variables);
+        });
     },
     async *listen(document, variables, options) {
       const { webSocketBlocked } = transport;

@@ -9,6 +9,23 @@ type Value = (scope: Scope) => unknown;
 
 const wrong = (text: string): Error => new Error(text);
 
+/** Each `json` in a pipeline can double its text, so a short template could otherwise fill the memory. */
+const maxResultLength = 16 * 1_048_576;
+
+const checkLength = (value: unknown): unknown => {
+  if (typeof value === 'string' && value.length > maxResultLength)
+    throw wrong(`a result is longer than ${maxResultLength} characters`);
+  return value;
+};
+
+/** V8 reports an exhausted stack and a text that is too long with a RangeError, in words that name no cause. */
+const messageOf = (error: Error): string => {
+  if (!(error instanceof RangeError)) return error.message;
+  return error.message.includes('call stack')
+    ? 'it is nested too deeply'
+    : 'a width or a result is out of range';
+};
+
 const isTrue = (value: unknown): boolean =>
   Array.isArray(value)
     ? value.length > 0
@@ -67,7 +84,7 @@ const parsePipeline = (words: string[]): Value => {
     const args: Value[] = [];
     while (words.length > 0 && words[0] !== '|' && words[0] !== ')') args.push(operand());
     if (piped) args.push(piped);
-    if (call) return (scope) => call(...args.map((arg) => arg(scope)));
+    if (call) return (scope) => checkLength(call(...args.map((arg) => arg(scope))));
     if (args.length !== 1) throw wrong(`${JSON.stringify(name)} is no function`);
     return args[0] as Value;
   };
@@ -173,7 +190,7 @@ export const parseTemplate = (template: string): ((value: unknown) => string) =>
     try {
       return work();
     } catch (error) {
-      throw misuse(`--format: ${(error as Error).message}.`, "Example: --format '{{.ID}} {{.Name}}'");
+      throw misuse(`--format: ${messageOf(error as Error)}.`, "Example: --format '{{.ID}} {{.Name}}'");
     }
   };
   const run = explain(() => join(parseList(partsOf(template), false).nodes));

@@ -72,6 +72,22 @@ export const besideBundle = {
 };
 
 /**
+ * The program of the parser threads, as text. It is part of the server's bundle and not a file beside it, so that a running
+ * server never loads the parser of another version after an upgrade.
+ */
+const buildParserWorker = async () => {
+  const { outputFiles } = await build({
+    ...bundleOptions,
+    format: 'cjs',
+    entryPoints: ['server/features/parser-worker.ts'],
+    sourcemap: false,
+    minifyWhitespace: true,
+    supported: { 'dynamic-import': false },
+  });
+  return outputFiles[0].text;
+};
+
+/**
  * @param {string} fingerprint of the sources: what is kept beside the bundle is of this build or is not used
  * @param {string} entry what to bundle
  * @param {string} outfile in dist/, where the bundle finds its other files
@@ -103,6 +119,7 @@ export const buildServer = async (
       // that name is read at the start (server/config.ts) and stays.
       'process.env.NODE_ENV': '"production"',
       SKEP_PLANS: JSON.stringify(plansFingerprint()),
+      SKEP_PARSER_WORKER: JSON.stringify(await buildParserWorker()),
       'import.meta.url': 'bundleUrl',
       // Only compared with the one that is used; to look at it loads all of Node's fetch.
       'globalThis.Request': 'undefined',

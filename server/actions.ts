@@ -24,6 +24,7 @@ import type { StacksParts } from './features/stacks/checks.ts';
 import { deployStackAction } from './features/stacks/deploy.ts';
 import { removeStackAction } from './features/stacks/remove.ts';
 import { rollbackStackAction } from './features/stacks/roll-back.ts';
+import type { ParseStack } from './features/stacks/source.ts';
 import type { UndoParts } from './features/undo/plan.ts';
 import { undoOperationAction } from './features/undo/undo.ts';
 import { pruneHostsAction } from './features/usage/prune.ts';
@@ -108,6 +109,7 @@ export type ActionParts = AccountParts &
     state: SwarmState;
     hooks: MaintenanceParts['hooks'];
     away: MaintenanceParts['away'];
+    parseStack: ParseStack;
     planFleet: ApplyFleetParts['planFleet'];
     declarations: ApplyFleetParts['declarations'];
   };

@@ -22,7 +22,7 @@ import type { Swarm } from './swarm/open.ts';
 
 /** The parts of the server that resolvers use. */
 export type Parts = Access &
-  Pick<Features, 'readLogs' | 'recordAccess'> &
+  Pick<Features, 'readLogs' | 'recordAccess' | 'parseStack'> &
   Pick<
     Swarm,
     | 'clusters'

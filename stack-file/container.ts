@@ -22,9 +22,10 @@ const capabilities = ({ cap_add = [], cap_drop = [] }: Service): { added: string
   };
   const added = normal(cap_add);
   const dropped = normal(cap_drop);
+  const isAdded = new Set(added);
   return {
     added: added.filter((name) => name !== 'RESET'),
-    dropped: dropped.filter((name) => name !== 'RESET' && !added.includes(name)),
+    dropped: dropped.filter((name) => name !== 'RESET' && !isAdded.has(name)),
   };
 };
 
@@ -74,9 +75,11 @@ const filesOf = (
 ): Json[] => {
   const files = references.map((each, index) => fileOf(converting, kind, each, declared, [...at, index]));
   const targets = files.map(({ File }) => (File as { Name: string }).Name);
+  const seen = new Set<string>();
   targets.forEach((target, index) => {
-    if (targets.indexOf(target) < index)
+    if (seen.has(target))
       converting.tell([...at, index], `two ${kind.toLowerCase()}s have the target ${target}`);
+    seen.add(target);
   });
   return files;
 };

@@ -1,4 +1,5 @@
 // What the parts of the conversion share: the stack's names, and telling what is wrong with its line.
+import type { Budget } from './limits.ts';
 import type { Path } from './value.ts';
 
 export type Json = { readonly [key: string]: unknown };
@@ -8,6 +9,7 @@ export const imageLabel = 'com.docker.stack.image';
 
 export type Converting = {
   stack: string;
+  budget: Budget;
   tell(path: Path, message: string): void;
   warn(path: Path, message: string): void;
 };

@@ -11,11 +11,14 @@ const units = {
   ns: 1n,
 };
 
+/** No real duration, size or number is longer, and the patterns below backtrack on long runs of digits. */
+const maxNumberLength = 100;
+
 /** Go's time.ParseDuration, in nanoseconds. */
 export const parseDuration = (text: string): number => {
   const [, sign, rest = ''] = /^([-+]?)(.*)$/s.exec(text) ?? [];
   if (rest === '0') return 0;
-  const parts = [...rest.matchAll(/(\d+\.?\d*|\.\d+)(ms|us|µs|μs|ns|h|m|s)/g)];
+  const parts = [...rest.slice(0, maxNumberLength).matchAll(/(\d+\.?\d*|\.\d+)(ms|us|µs|μs|ns|h|m|s)/g)];
   if (rest === '' || parts.map(([part]) => part).join('') !== rest)
     throw new Error(`${JSON.stringify(text)} is not a duration such as 30s or 1m30s`);
   const total = parts.reduce((sum, [, amount = '', unit]) => {
@@ -45,8 +48,10 @@ export const durationText = (nanoseconds: number): string => {
 /** In bytes; every unit counts in 1024: https://github.com/docker/go-units/blob/master/size.go */
 export const parseSize = (text: string): number => {
   const [, amount, unit = ''] =
-    /^([+]?(?:\d+\.?\d*|\.\d+)(?:e[-+]?\d+)?) ?(b|[kmgtp](?:i?b)?)?$/i.exec(text) ?? [];
-  if (amount === undefined) throw new Error(`${JSON.stringify(text)} is not a size such as 512M`);
+    /^([+]?(?:\d+\.?\d*|\.\d+)(?:e[-+]?\d+)?) ?(b|[kmgtp](?:i?b)?)?$/i.exec(text.slice(0, maxNumberLength)) ??
+    [];
+  if (amount === undefined || text.length > maxNumberLength)
+    throw new Error(`${JSON.stringify(text)} is not a size such as 512M`);
   return Math.trunc(Number(amount) * 1_024 ** Math.max(0, ' kmgtp'.indexOf(unit.charAt(0).toLowerCase())));
 };
 
@@ -54,7 +59,9 @@ export const parseSize = (text: string): number => {
 export const parseCpus = (text: string): number => {
   const wrong = new Error(`${JSON.stringify(text)} is not a number of processors such as 0.5`);
   const [, sign, whole = '', fraction = '', exponent = '0', divisor = '1'] =
-    /^([-+]?)(\d*)(?:\.(\d*))?(?:e([-+]?\d{1,2}))?(?:\/(\d+))?$/i.exec(text) ?? [];
+    /^([-+]?)(\d*)(?:\.(\d*))?(?:e([-+]?\d{1,2}))?(?:\/(\d+))?$/i.exec(
+      text.length > maxNumberLength ? '' : text,
+    ) ?? [];
   if (whole + fraction === '' || BigInt(divisor) === 0n || (divisor !== '1' && /[.e]/i.test(text)))
     throw wrong;
   const power = Number(exponent) - fraction.length + 9;

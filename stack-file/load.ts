@@ -4,11 +4,21 @@ import { settleDeclared } from './declared.ts';
 import { parseEnvFile } from './env-file.ts';
 import { file as fileShape, type StackFile } from './file-shape.ts';
 import { checkIgnored } from './ignored.ts';
+import {
+  type Budget,
+  createStackBudget,
+  type FileSize,
+  LimitError,
+  listLargest,
+  stackLimits,
+  totalSize,
+} from './limits.ts';
 import { merge } from './merge.ts';
 import { absolutePath, expandHome } from './path.ts';
+import { createRemarks } from './remarks.ts';
 import type { Service } from './service-shape.ts';
 import { type Reading, readAs } from './shape.ts';
-import { type Path, type Place, pathText, type Remark, StackFileError } from './value.ts';
+import { type Path, type Place, type Remark, StackFileError } from './value.ts';
 import { type Lookup, replaceVariables } from './variables.ts';
 import { readYaml, type Source, type SourceFile } from './yaml.ts';
 
@@ -25,6 +35,8 @@ export type Loaded = {
   file: StackFile;
   version: number;
   warnings: Remark[];
+  /** With what loading has spent of it. */
+  budget: Budget;
   /** Of the last file that has it, or has most of the way to it. */
   placeOf(path: Path): Place;
 };
@@ -51,18 +63,45 @@ const withOutside = (
 ): Record<string, string | null> =>
   Object.fromEntries(Object.entries(variables).map(([key, value]) => [key, value || (lookup(key) ?? value)]));
 
+type ReadEnvFile = (path: string) => ReturnType<typeof parseEnvFile>;
+
+/** Parses each file once, and charges the budget for each service that uses it. */
+const createReadEnvFile = ({ variable, read }: Surroundings, budget: Budget): ReadEnvFile => {
+  const cache = new Map<string, ReturnType<ReadEnvFile> | Error>();
+  const parse = (path: string): ReturnType<ReadEnvFile> | Error => {
+    try {
+      const bytes = read(path);
+      if (bytes.length > stackLimits.fileCharacters)
+        return new Error(`has ${bytes.length} bytes; the limit is ${stackLimits.fileCharacters}`);
+      budget.spend('values', bytes.filter((byte) => byte === 0x0a).length);
+      return parseEnvFile(bytes, variable);
+    } catch (error) {
+      return error as Error;
+    }
+  };
+  return (path) => {
+    const parsed = cache.get(path) ?? parse(path);
+    cache.set(path, parsed);
+    if (parsed instanceof Error) throw parsed;
+    budget.spend('values', parsed.variables.length + parsed.odd.length);
+    for (const [name, value] of parsed.variables) budget.spend('characters', name.length + value.length);
+    return parsed;
+  };
+};
+
 const resolveEnvironment = (
   service: Service,
   at: Path,
-  { folder, variable, read }: Surroundings,
+  { folder, variable }: Surroundings,
   { tell, warn }: Reading,
+  readEnvFile: ReadEnvFile,
 ): void => {
   const ofFiles: [string, string][] = [];
   for (const [index, name] of (service.env_file ?? []).entries()) {
     const place = [...at, 'env_file', index];
     try {
-      const { variables, odd } = parseEnvFile(read(absolutePath(folder, name)), variable);
-      ofFiles.push(...variables);
+      const { variables, odd } = readEnvFile(absolutePath(folder, name));
+      for (const entry of variables) ofFiles.push(entry);
       for (const message of odd) warn(place, `${name}: ${message}`);
     } catch (error) {
       tell(place, `${name}: ${(error as Error).message}`);
@@ -102,21 +141,16 @@ const loadOne = (
     version,
     warnings,
     skipInterpolation,
-  }: { version: number; warnings: Remark[]; skipInterpolation: boolean },
+    budget,
+    readEnvFile,
+  }: Pick<Loaded, 'version' | 'warnings' | 'budget'> & {
+    skipInterpolation: boolean;
+    readEnvFile: ReadEnvFile;
+  },
 ): StackFile => {
-  const problems: Remark[] = [];
-  const remark = (path: Path, message: string): Remark => ({
-    file: source.name,
-    line: source.find(path).line,
-    path: pathText(path),
-    message,
-  });
-  const reading: Reading = {
-    version,
-    problems,
-    tell: (path, message) => void problems.push(remark(path, message)),
-    warn: (path, message) => void warnings.push(remark(path, message)),
-  };
+  const placeOf = (path: Path): Place => ({ file: source.name, line: source.find(path).line });
+  const { problems, tell, warn } = createRemarks(placeOf, budget, warnings);
+  const reading: Reading = { version, budget, problems, tell, warn };
   const check = (): void => {
     if (problems.length > 0) throw new StackFileError(problems);
   };
@@ -128,12 +162,43 @@ const loadOne = (
   check();
   settleDeclared(file, surroundings.folder, reading);
   for (const [name, service] of Object.entries(file.services ?? {})) {
-    resolveEnvironment(service, ['services', name], surroundings, reading);
-    resolvePaths(service, ['services', name], surroundings, reading);
+    try {
+      resolveEnvironment(service, ['services', name], surroundings, reading, readEnvFile);
+      resolvePaths(service, ['services', name], surroundings, reading);
+    } catch (error) {
+      if (!(error instanceof LimitError)) throw error;
+      tell(['services', name], error.message);
+    }
   }
   check();
   return file;
 };
+
+/** @throws StackFileError */
+const checkFileSizes = (files: readonly SourceFile[]): void => {
+  const { fileCharacters, totalFileCharacters } = stackLimits;
+  const refuse = (file: string, message: string): StackFileError =>
+    new StackFileError([{ file, line: 1, path: '', message }]);
+  const sizes = files.map(({ name, text }): FileSize => [name, text.length]);
+  for (const [name, size] of sizes)
+    if (size > fileCharacters) throw refuse(name, `has ${size} characters; the limit is ${fileCharacters}`);
+  const total = totalSize(sizes);
+  if (total > totalFileCharacters)
+    throw refuse(
+      files[0]?.name ?? '',
+      `the stack files have ${total} characters together; the limit is ${totalFileCharacters}. The largest are ${listLargest(sizes, 'characters')}`,
+    );
+};
+
+/** Each use of a variable copies its value. */
+const chargeLookup =
+  (lookup: Lookup, budget: Budget): Lookup =>
+  (name) => {
+    const value = lookup(name);
+    budget.spend('values', 1);
+    budget.spend('characters', value?.length ?? 0);
+    return value;
+  };
 
 /**
  * @param skipInterpolation leaves variables as they are written
@@ -145,7 +210,9 @@ export const load = (
   skipInterpolation = false,
 ): Loaded => {
   const warnings: Remark[] = [];
-  const sources = files.map(readYaml);
+  const budget = createStackBudget();
+  checkFileSizes(files);
+  const sources = files.map((file) => readYaml(file, budget));
   const [version = newest, ...others] = sources.map(versionOf);
   const odd = others.findIndex((each) => each !== version);
   if (odd !== -1) {
@@ -159,10 +226,11 @@ export const load = (
     const { file = '', line = 1 } = found.findLast((each) => each.depth === depth) ?? {};
     return { file, line };
   };
-  const warn = (path: Path, message: string): void =>
-    void warnings.push({ ...placeOf(path), path: pathText(path), message });
+  const { warn } = createRemarks(placeOf, budget, warnings);
+  const charged = { ...surroundings, variable: chargeLookup(surroundings.variable, budget) };
+  const readEnvFile = createReadEnvFile(charged, budget);
   const file = sources
-    .map((source) => loadOne(source, surroundings, { version, warnings, skipInterpolation }))
+    .map((source) => loadOne(source, charged, { version, warnings, skipInterpolation, budget, readEnvFile }))
     .reduce((base, later) => merge(base, later, warn));
-  return { file, version, warnings, placeOf };
+  return { file, version, warnings, budget, placeOf };
 };

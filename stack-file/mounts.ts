@@ -17,6 +17,8 @@ const fitting: Record<string, readonly string[]> = {
 const optionsOfVolume = (converting: Converting, { volume: own }: Mounted, declared: Volume): Json => {
   const copying = { NoCopy: own?.nocopy, Subpath: own?.subpath };
   if (declared.external?.external) return filled(copying);
+  // Each mount gets a copy of the volume's labels and options.
+  converting.budget.spend('values', Object.keys({ ...declared.labels, ...declared.driver_opts }).length);
   const hasDriver = Boolean(declared.driver) || declared.driver_opts !== undefined;
   return filled({
     ...copying,

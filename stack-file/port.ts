@@ -2,6 +2,9 @@
 
 export type Port = { mode?: string; target?: number; published?: number; protocol?: string };
 
+/** An IPv6 address with a zone is shorter, and the pattern for it backtracks on long texts. */
+const maxAddressLength = 100;
+
 const range = (text: string): [number, number] => {
   const [, first, last = first] = /^(\d+)(?:-(\d+))?$/.exec(text) ?? [];
   const [from, to] = [Number(first), Number(last)];
@@ -20,7 +23,10 @@ export const parsePorts = (text: string): { ports: Port[]; address: string | nul
   if (protocol !== '' && !/^(tcp|udp|sctp)$/i.test(protocol))
     throw new Error(`the protocol ${protocol} is unknown; use tcp, udp or sctp`);
   const plain = address.replace(/^\[(.*)\]$/, '$1');
-  if (address !== '' && !/^(\d{1,3}(\.\d{1,3}){3}|[0-9a-f:.]*:[0-9a-f:.]*(%\w+)?)$/i.test(plain))
+  if (
+    address.length > maxAddressLength ||
+    (address !== '' && !/^(\d{1,3}(\.\d{1,3}){3}|[0-9a-f:.]*:[0-9a-f:.]*(%\w+)?)$/i.test(plain))
+  )
     throw new Error(`${JSON.stringify(address)} is not an IP address`);
   const [from, to] = range(inner);
   const [first, last] = outer === '' ? [0, 0] : range(outer);

@@ -16,7 +16,8 @@ const integerOf = (text: string): bigint | null => {
   if (digits === undefined) return /^[-+]?0$/.test(text) ? 0n : null;
   const base = prefix === undefined ? '' : prefix.length === 1 ? '0o' : prefix.toLowerCase();
   const valid = { '': /^\d+$/, '0x': /./, '0o': /^[0-7]+$/, '0b': /^[01]+$/ }[base];
-  if (!valid?.test(digits)) return null;
+  // BigInt takes long for very many digits, and 64 bits need no more than 64 of them.
+  if (!valid?.test(digits) || digits.replace(/^0+/, '').length > 64) return null;
   const value = BigInt(`${base}${digits}`) * (sign === '-' ? -1n : 1n);
   return value < leastInteger || value > mostInteger ? null : value;
 };
@@ -42,7 +43,7 @@ const dateOf = (text: string): string | null => {
   const isDate = new Date(`${date}T00:00:00Z`).getUTCDate() === Number(day);
   if (!isDate || Number(hour) > 23 || Number(minute) > 59 || Number(second) > 59) return null;
   const offset = zone === undefined || zone === 'Z' ? null : zone.replace(':', '');
-  const fraction = part.replace(/\.?0+$/, '');
+  const fraction = part.slice(0, 10).replace(/\.?0+$/, '');
   return `${date} ${two(hour)}:${two(minute)}:${two(second)}${fraction} ${offset ?? '+0000'} ${offset ?? 'UTC'}`;
 };
 

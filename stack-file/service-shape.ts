@@ -67,7 +67,7 @@ const hosts: Shape<string[]> = turned(
       items.flatMap((item) => (/[=:]/.test(item) ? [item.replace(item.includes('=') ? '=' : ':', ':')] : [])),
     ),
   ),
-  (all) => all.map((item) => item.replace(/:\[(.+)\]$/, ':$1')),
+  (all) => all.map((item) => (item.endsWith(']') ? item.replace(/^(.*?):\[(.+)\]$/s, '$1:$2') : item)),
 );
 
 const ports: Shape<Port[]> = {
@@ -76,6 +76,7 @@ const ports: Shape<Port[]> = {
       const short = (value: string | number, place: typeof at): Port[] => {
         try {
           const { ports: found, address } = parsePorts(String(value));
+          reading.budget.spend('ports', found.length);
           if (address !== null)
             reading.warn(
               place,

@@ -1,11 +1,13 @@
 // How parts of a stack file are described: which kinds of value each takes, and what becomes of them. All that is wrong is
 // told, each with its path, in docker's words.
+import type { Budget } from './limits.ts';
 import { adviceOn } from './misplaced.ts';
 import type { Path, Value } from './value.ts';
 
 export type Reading = {
   /** The 8 of 3.8. */
   version: number;
+  budget: Budget;
   /** All that was told. */
   problems: readonly unknown[];
   tell(path: Path, message: string): void;
@@ -140,10 +142,13 @@ export const list = <Item>(item: Shape<Item>, { unique = false } = {}): Shape<It
     list: (values, at, reading) => {
       const known = new Map<string, number>();
       return values.map((value, index) => {
-        const earlier = known.get(written(value));
-        if (unique && earlier !== undefined)
-          reading.tell([...at, index], `is the same as item ${earlier + 1}; items must be unique`);
-        known.set(written(value), index);
+        if (unique) {
+          const text = written(value);
+          const earlier = known.get(text);
+          if (earlier !== undefined)
+            reading.tell([...at, index], `is the same as item ${earlier + 1}; items must be unique`);
+          known.set(text, index);
+        }
         return readAs(item, value, [...at, index], reading);
       });
     },

@@ -11,17 +11,12 @@ import {
 } from './converting.ts';
 import { checkName, checkPorts, mostBytes } from './engine-rules.ts';
 import type { StackFile, Stored } from './file-shape.ts';
+import { checkReferencedSize, LimitError, stackLimits } from './limits.ts';
 import { type Loaded, load, type Surroundings } from './load.ts';
+import { createRemarks, summarizeWarnings } from './remarks.ts';
 import { networksOf, serviceSpec } from './service-spec.ts';
-import {
-  byBytes,
-  type Path,
-  type Place,
-  pathText,
-  type Remark,
-  StackFileError,
-  withoutRepeats,
-} from './value.ts';
+import { createSpecSizeCheck } from './spec-size.ts';
+import { byBytes, type Place, type Remark, StackFileError } from './value.ts';
 import type { SourceFile } from './yaml.ts';
 
 /** `key`: its name in the file. */
@@ -33,16 +28,15 @@ export type MadeFile = Made & { data: Uint8Array | null; replaces?: string };
 /** What must be there already. */
 export type External = Part & { kind: 'NETWORK' | 'SECRET' | 'CONFIG' };
 
+/** Plain data, so that it can pass between threads. */
 export type Stack = {
   name: string;
-  services: (Made & { /** As it is written. */ image: string })[];
+  services: (Made & { /** As it is written. */ image: string; volumesPlace: Place })[];
   networks: Made[];
   secrets: MadeFile[];
   configs: MadeFile[];
   external: External[];
   warnings: Remark[];
-  /** Of a property, such as `services.web.deploy.placement`. */
-  placeOf(path: Path): Place;
 };
 
 type Sorted = <Value>(all: Record<string, Value> | undefined) => [string, Value][];
@@ -78,7 +72,7 @@ const filesToMake = (
   file: StackFile,
   kind: 'secrets' | 'configs',
   converting: Converting,
-  { read }: Surroundings,
+  read: Surroundings['read'],
   placeOf: Loaded['placeOf'],
 ) => {
   const inUse = new Set(
@@ -125,28 +119,50 @@ const filesToMake = (
 
 /** @throws StackFileError with everything that is wrong. */
 export const readStack = (name: string, files: readonly SourceFile[], surroundings: Surroundings): Stack => {
-  const { file, warnings, placeOf } = load(files, surroundings);
-  const problems: Remark[] = [];
-  const remark = (path: Path, message: string): Remark => ({
-    ...placeOf(path),
-    path: pathText(path),
-    message,
-  });
-  const converting: Converting = {
-    stack: name,
-    tell: (path, message) => void problems.push(remark(path, message)),
-    warn: (path, message) => void warnings.push(remark(path, message)),
+  const referenced = new Map<string, number>();
+  // A file counts each time that it is read, because each secret or config made of it is sent separately.
+  const read: Surroundings['read'] = (path) => {
+    const bytes = surroundings.read(path);
+    referenced.set(path, (referenced.get(path) ?? 0) + bytes.length);
+    return bytes;
   };
+  const { file, warnings, budget, placeOf } = load(files, { ...surroundings, read });
+  const { problems, tell, warn, fail } = createRemarks(placeOf, budget, warnings);
+  const objects = [file.services, file.networks, file.secrets, file.configs].flatMap((all) =>
+    Object.keys(all ?? {}),
+  ).length;
+  if (objects > stackLimits.objects)
+    fail(
+      [],
+      `the stack has ${objects} services, networks, secrets and configs; the limit is ${stackLimits.objects}`,
+    );
+  const converting: Converting = { stack: name, budget, tell, warn };
   const networks = networksToMake(file, converting, placeOf);
-  const secrets = filesToMake(file, 'secrets', converting, surroundings, placeOf);
-  const configs = filesToMake(file, 'configs', converting, surroundings, placeOf);
-  const services = sorted(file.services).map(([key, service]) => ({
-    key,
-    name: nameOf(converting, key),
-    place: placeOf(['services', key]),
-    image: service.image ?? '',
-    spec: serviceSpec(converting, key, service, file),
-  }));
+  const secrets = filesToMake(file, 'secrets', converting, read, placeOf);
+  const configs = filesToMake(file, 'configs', converting, read, placeOf);
+  const tooLarge = checkReferencedSize([...referenced]);
+  if (tooLarge !== null) fail([configs.made.length > 0 ? 'configs' : 'secrets'], tooLarge);
+  const checkSize = createSpecSizeCheck(fail);
+  for (const { key, spec } of networks.made) checkSize(spec, ['networks', key]);
+  // A value that is too large for the engine was reported already, with its own limit.
+  for (const [kind, { made }] of [
+    ['secrets', secrets],
+    ['configs', configs],
+  ] as const)
+    for (const { key, spec, data } of made)
+      checkSize(spec, [kind, key], Math.min(data?.length ?? 0, mostBytes[kind]));
+  const services = sorted(file.services).map(([key, service]) => {
+    const at = ['services', key];
+    try {
+      const spec = serviceSpec(converting, key, service, file);
+      checkSize(spec, at);
+      const places = { place: placeOf(at), volumesPlace: placeOf([...at, 'volumes']) };
+      return { key, name: nameOf(converting, key), ...places, image: service.image ?? '', spec };
+    } catch (error) {
+      if (!(error instanceof LimitError)) throw error;
+      return fail(at, error.message);
+    }
+  });
   checkPorts(services, converting);
   if (problems.length > 0) throw new StackFileError(problems);
   return {
@@ -156,7 +172,6 @@ export const readStack = (name: string, files: readonly SourceFile[], surroundin
     secrets: secrets.made,
     configs: configs.made,
     external: [...networks.external, ...secrets.external, ...configs.external],
-    warnings: withoutRepeats(warnings),
-    placeOf,
+    warnings: summarizeWarnings(warnings),
   };
 };

@@ -7,18 +7,24 @@ export type Lookup = (name: string) => string | null;
 type Tell = (path: Path, message: string) => void;
 
 const name = '[_a-z][_a-z0-9]*';
-const pattern = new RegExp(`\\$(?:(\\$)|(${name}(?::?[-?][^}]*)?)|\\{(${name}(?::?[-?][^}]*)?)\\}|)`, 'gi');
+const reference = `${name}(?::?[-?][^}]*)?`;
+const pattern = new RegExp(`\\$(?:(\\$)|(${reference})|\\{(${reference})\\}|)`, 'gi');
+/** For the text after the last }. There `pattern` would search to the end for each ${, which is quadratic. */
+const patternWithoutBraces = new RegExp(`\\$(?:(\\$)|(${reference})|((?!))|)`, 'gi');
+/** A text can have thousands of errors, and each quotes it. */
+const maxQuotedLength = 200;
 
 /** Of all operators the first that is anywhere in the text counts, also one inside the name or the message. */
 const operators = [':-', '-', ':?', '?'] as const;
 
 const substituted = (text: string, lookup: Lookup, warn: (message: string) => void): string => {
   let problem: string | null = null;
-  const result = text.replace(pattern, (found, escaped?: string, plain?: string, braced?: string) => {
+  const replace = (found: string, escaped?: string, plain?: string, braced?: string): string => {
     if (escaped) return escaped;
     const expression = plain ?? braced;
     if (expression === undefined) {
-      problem = `invalid $ in ${JSON.stringify(text)}; write $$ for a dollar sign`;
+      const quoted = text.length > maxQuotedLength ? `${text.slice(0, maxQuotedLength)}…` : text;
+      problem = `invalid $ in ${JSON.stringify(quoted)}; write $$ for a dollar sign`;
       return '';
     }
     // docker forgets an error when another variable of the same text is fine.
@@ -45,7 +51,10 @@ const substituted = (text: string, lookup: Lookup, warn: (message: string) => vo
     if (operator.endsWith('-')) return rest;
     problem = `the variable ${variable} is required: ${rest}`;
     return '';
-  });
+  };
+  const end = text.lastIndexOf('}') + 1;
+  const result =
+    text.slice(0, end).replace(pattern, replace) + text.slice(end).replace(patternWithoutBraces, replace);
   if (problem !== null) throw new Error(problem);
   return result;
 };

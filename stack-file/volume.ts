@@ -22,7 +22,7 @@ const split = (text: string): string[] => {
   const parts = [''];
   for (const char of text) {
     const part = parts.at(-1) ?? '';
-    if (char === ':' && !/^\p{L}$/u.test(part)) parts.push('');
+    if (char === ':' && (part.length > 2 || !/^\p{L}$/u.test(part))) parts.push('');
     else parts[parts.length - 1] = part + char;
   }
   return parts;

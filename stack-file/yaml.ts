@@ -9,11 +9,12 @@ import {
   isSeq,
   LineCounter,
   type Node,
-  Parser,
   Scalar,
   visit,
   type YAMLMap,
 } from 'yaml';
+import { checkWrittenValues, measureExpansion, parseTokens } from './bounded-yaml.ts';
+import { type Budget, LimitError, stackLimits } from './limits.ts';
 import { plainScalar } from './scalar.ts';
 import { type Path, StackFileError, type Value } from './value.ts';
 
@@ -24,11 +25,6 @@ export type Source = {
   /** Of the value, or of what is nearest around it; `depth` says how much of the path there is. */
   find(path: Path): { line: number; depth: number };
 };
-
-const mostCharacters = 1_048_576;
-/** Aliases of aliases would fill the memory. */
-const mostValues = 200_000;
-const deepest = 100;
 
 type Lines = WeakMap<object, Map<string | number, number>>;
 
@@ -49,34 +45,35 @@ const copied = (text: string): { line: number; message: string } | null => {
   return fence === -1 ? null : { line: fence + 1, message: '``` is no YAML; remove this line' };
 };
 
-const compose = ({ name, text }: SourceFile, counter: LineCounter): Document.Parsed => {
-  if (text.length > mostCharacters) {
-    const message = `has ${text.length} characters; the limit is ${mostCharacters}`;
-    throw new StackFileError([{ file: name, line: 1, path: '', message }]);
-  }
+const compose = (source: string, counter: LineCounter): Document.Parsed => {
+  const text = source.replace(/\r(?!\n)/g, '\n');
+  checkWrittenValues(text, stackLimits.writtenValues);
   // The composer's own look at each pair of keys takes seconds for some thousands of them.
   const composer = new Composer({ schema: 'failsafe', strict: true, uniqueKeys: false, stringKeys: false });
-  const tokens = new Parser(counter.addNewLine).parse(text.replace(/\r(?!\n)/g, '\n'));
-  const [document] = composer.compose(tokens, true, text.length);
+  const [document] = composer.compose(parseTokens(text, counter.addNewLine), true, text.length);
   return document as Document.Parsed;
 };
 
 /** @throws StackFileError with the line */
-export const readYaml = (file: SourceFile): Source => {
+export const readYaml = (file: SourceFile, budget: Budget): Source => {
   const counter = new LineCounter();
   const lineAt = (node: unknown): number => counter.linePos((node as Node | null)?.range?.[0] ?? 0).line || 1;
   const refuse = (line: number, message: string): StackFileError =>
     new StackFileError([{ file: file.name, line, path: '', message }]);
   const lines: Lines = new WeakMap();
-  let count = 0;
-  const aliased = new WeakMap<Alias, Node>();
+  let aliased = new Map<Alias, Node>();
   const follow = (node: unknown): unknown => (isAlias(node) ? aliased.get(node) : node);
 
   const scalar = (node: Scalar): Value => {
     const text = node.source ?? String(node.value ?? '');
     const tag = node.tag?.replace('tag:yaml.org,2002:', '!!');
     if (tag === '!!binary')
-      return new TextDecoder().decode(Uint8Array.from(atob(text.replace(/\s/g, '')), (c) => c.charCodeAt(0)));
+      try {
+        const bytes = atob(text.replace(/\s/g, ''));
+        return new TextDecoder().decode(Uint8Array.from(bytes, (c) => c.charCodeAt(0)));
+      } catch {
+        throw refuse(lineAt(node), '!!binary needs a value in base64');
+      }
     const isPlain = node.type === Scalar.PLAIN || node.type === undefined;
     const typed = tag !== undefined && ['!!int', '!!float', '!!bool', '!!null', '!!timestamp'].includes(tag);
     if (!typed && (!isPlain || tag !== undefined)) return text;
@@ -87,17 +84,17 @@ export const readYaml = (file: SourceFile): Source => {
     }
   };
 
-  const merged = (into: Map<string, Value>, from: unknown, depth: number): void => {
+  const merged = (into: Map<string, Value>, from: unknown): void => {
     const target = follow(from);
     if (isSeq(target)) {
       for (const each of target.items) {
         if (isSeq(follow(each))) throw refuse(lineAt(each), '<< needs a mapping or a list of mappings');
-        merged(into, each, depth);
+        merged(into, each);
       }
       return;
     }
     if (!isMap(target)) throw refuse(lineAt(from), '<< needs a mapping or a list of mappings');
-    const found = mapping(target, depth);
+    const found = mapping(target);
     for (const [key, value] of found) {
       if (into.has(key)) continue;
       into.set(key, value);
@@ -105,7 +102,7 @@ export const readYaml = (file: SourceFile): Source => {
     }
   };
 
-  const mapping = ({ items }: YAMLMap, depth: number): Map<string, Value> => {
+  const mapping = ({ items }: YAMLMap): Map<string, Value> => {
     const result = new Map<string, Value>();
     const own = new Map<string | number, number>();
     lines.set(result, own);
@@ -131,24 +128,21 @@ export const readYaml = (file: SourceFile): Source => {
       const earlier = own.get(name);
       if (earlier !== undefined) throw refuse(line, `the key ${name} is already in line ${earlier}`);
       own.set(name, line);
-      result.set(name, convert(value, depth + 1));
+      result.set(name, convert(value));
     }
-    for (const from of merges) merged(result, from, depth + 1);
+    for (const from of merges) merged(result, from);
     return result;
   };
 
-  const convert = (node: unknown, depth: number): Value => {
-    count += 1;
-    if (count > mostValues || depth > deepest)
-      throw refuse(lineAt(node), 'it is nested too deeply or has too many aliases');
+  const convert = (node: unknown): Value => {
     if (isAlias(node)) {
       const target = aliased.get(node);
       if (target === undefined) throw refuse(lineAt(node), `unknown anchor ${node.source}`);
-      return convert(target, depth + 1);
+      return convert(target);
     }
-    if (isMap(node)) return mapping(node as YAMLMap, depth);
+    if (isMap(node)) return mapping(node as YAMLMap);
     if (isSeq(node)) {
-      const result = node.items.map((item) => convert(item, depth + 1));
+      const result = node.items.map((item) => convert(item));
       lines.set(result, new Map(node.items.map((item, index) => [index, lineAt(item)])));
       return result;
     }
@@ -170,25 +164,19 @@ export const readYaml = (file: SourceFile): Source => {
 
   let value: Value;
   try {
-    const document = compose(file, counter);
+    const document = compose(file.text, counter);
     const [wrong] = document.errors;
     if (wrong) {
       const { line, message } = copied(file.text) ??
         openQuote(document) ?? { line: counter.linePos(wrong.pos[0]).line, message: wrong.message };
       throw refuse(line, message);
     }
-    const anchors = new Map<string, Node>();
-    visit(document, {
-      Node: (_, node) => {
-        if (isAlias(node)) {
-          const target = anchors.get(node.source);
-          if (target) aliased.set(node, target);
-        } else if (node.anchor) anchors.set(node.anchor, node);
-      },
-    });
-    value = convert(document.contents, 0);
+    aliased = measureExpansion(document.contents, budget);
+    value = convert(document.contents);
   } catch (error) {
-    if (error instanceof RangeError) throw refuse(1, 'it is nested too deeply');
+    // The line counter has seen only what was parsed, and some limits are checked before that.
+    if (error instanceof LimitError)
+      throw refuse(file.text.slice(0, error.offset).split(/\r\n?|\n/).length, error.message);
     throw error;
   }
   if (value === null) throw refuse(1, 'the file is empty');

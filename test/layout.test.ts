@@ -90,6 +90,8 @@ const inRealTime = [
   'server/platform/database/postgres/migrations.ts',
   'server/platform/database/postgres/warnings.ts',
   'server/platform/read-bytes.ts',
+  'server/platform/time-slices.ts',
+  'server/platform/worker-queue.ts',
   'server/platform/database/sqlite-transaction.ts',
   'server/platform/database/write-queue.ts',
   'server/features/tracing/otlp.ts',

@@ -8,15 +8,8 @@ import type { Admit } from './admit-document.ts';
 import { createAnswerCache } from './compiled/answer-cache.ts';
 import type { ReadDocument } from './document.ts';
 import { createMaskError } from './errors.ts';
-import {
-  type GraphqlRequest,
-  maxBodyBytes,
-  maxValueBodyBytes,
-  type Params,
-  paramsOf,
-  readBody,
-  refuse,
-} from './request-body.ts';
+import { type GraphqlRequest, readRequestBody, refuse } from './request-body.ts';
+import { bodyLimitsOf } from './request-limits.ts';
 import { schema } from './schema.ts';
 import type { Transport } from './transport.ts';
 
@@ -97,20 +90,8 @@ export const createHttp = ({
   const readRequest = async (request: IncomingMessage): Promise<GraphqlRequest> => {
     const asker = await authenticate(credentialsOf(request), parts.sourceOf(request));
     if (request.method !== 'POST') throw refuse(405, 'use POST for GraphQL requests', { allow: 'POST' });
-    const { actor } = asker.requester;
-    const mayWriteValues = (['config:write', 'secret:write'] as const).some((permission) =>
-      parts.holders.authorise(actor, permission),
-    );
-    const body = await readBody(request, mayWriteValues ? maxValueBodyBytes : maxBodyBytes);
-    let params: Params | null = null;
-    return {
-      asker,
-      body,
-      params: () => {
-        params ??= paramsOf(body);
-        return params;
-      },
-    };
+    const limits = bodyLimitsOf(parts.holders, asker.requester);
+    return { asker, ...(await readRequestBody(request, limits, read)) };
   };
 
   const answer = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {

@@ -3,13 +3,13 @@ import type { IncomingMessage } from 'node:http';
 import { GraphQLError } from 'graphql';
 import type { GraphQLParams } from 'graphql-yoga';
 import * as z from 'zod';
+import { stackLimits } from '../../stack-file/limits.ts';
 import type { Asker } from '../context.ts';
 import { readBytes } from '../platform/read-bytes.ts';
+import { yieldToEventLoop } from '../platform/time-slices.ts';
+import type { ReadDocument } from './document.ts';
+import { type BodyLimits, isMostlyStrings, isStackRequest } from './request-limits.ts';
 
-/** Also for a WebSocket message. */
-export const maxBodyBytes = 262_144;
-/** For callers who may create secrets or configs: the largest config in base64, and some more. */
-export const maxValueBodyBytes = 1_572_864;
 /** Nested objects and lists. */
 const deepest = 32;
 
@@ -18,7 +18,11 @@ export const refuse = (status: number, message: string, headers?: Record<string,
     extensions: { code: 'BAD_USER_INPUT', retryable: false, http: { status, ...(headers && { headers }) } },
   });
 
-const tooLarge = (most: number): GraphQLError => refuse(413, `the body is larger than ${most} bytes`);
+const tooLarge = (most: number): GraphQLError => {
+  const error = refuse(413, `the body is larger than ${most} bytes`);
+  error.extensions.hint = `a stack can have ${stackLimits.referencedBytes} bytes of configs and secrets, sent as variables with the permissions service:write and config:write or secret:write`;
+  return error;
+};
 
 /** Not recursive, because that could overflow the stack. */
 const isDeeper = (value: unknown, than: number): boolean => {
@@ -83,7 +87,7 @@ const checkType = ({ headers }: IncomingMessage): void => {
 };
 
 /** @throws GraphQLError with a status */
-export const readBody = (request: IncomingMessage, most = maxBodyBytes): Promise<Buffer> => {
+const readBody = (request: IncomingMessage, most: number): Promise<Buffer> => {
   checkType(request);
   if (Number(request.headers['content-length'] ?? 0) > most) throw tooLarge(most);
   return readBytes(request, most, {
@@ -93,7 +97,7 @@ export const readBody = (request: IncomingMessage, most = maxBodyBytes): Promise
 };
 
 /** @throws GraphQLError with a status */
-export const paramsOf = (bytes: Buffer): Params => {
+const paramsOf = (bytes: Buffer): Params => {
   let text: string;
   try {
     text = new TextDecoder('utf-8', { fatal: true }).decode(bytes);
@@ -107,4 +111,28 @@ export const paramsOf = (bytes: Buffer): Params => {
     throw refuse(400, 'the body is not JSON');
   }
   return readParams(json);
+};
+
+/** Reads a body within the caller's limits. @throws GraphQLError with a status */
+export const readRequestBody = async (
+  request: IncomingMessage,
+  limits: BodyLimits,
+  read: ReadDocument,
+): Promise<Pick<GraphqlRequest, 'body' | 'params'>> => {
+  const body = await readBody(request, limits.stack);
+  let cached: Params | null = null;
+  const params = (): Params => {
+    cached ??= paramsOf(body);
+    return cached;
+  };
+  if (body.length > limits.other) {
+    // Each pass over a body of this size takes tens of milliseconds, so other callers get a turn after it.
+    if (!isMostlyStrings(body)) throw tooLarge(limits.other);
+    await yieldToEventLoop();
+    const { query, operationName } = params();
+    if (query.length > limits.other || !isStackRequest(read(query).document, operationName))
+      throw tooLarge(limits.other);
+    await yieldToEventLoop();
+  }
+  return { body, params };
 };

@@ -16,6 +16,7 @@ import { createReadLogs } from './logs/read-logs.ts';
 import { createRecordAccess } from './logs/record-access.ts';
 import { createAway } from './maintenance/away.ts';
 import { createHooks } from './maintenance/hooks.ts';
+import { createParsers } from './parsers.ts';
 import { createProblems } from './problems/watch.ts';
 import { createUsage } from './usage/usage.ts';
 import { openWebhooks, type WebhookSettings } from './webhooks/open.ts';
@@ -53,7 +54,11 @@ export const openFeatures = async ({
   const { clusters } = swarm;
   const declarations = await createDeclarations({ db, events, clusters, clock });
   const usage = createUsage({ hosts, clock });
-  const planFleet = createPlanFleet({ ...swarm, hosts, commands, scopeOf, authorise, holders, clock });
+  const { parseStack, parseFleet, stop: stopParsers } = createParsers();
+  const planFleet = createPlanFleet(
+    { ...swarm, hosts, commands, scopeOf, authorise, holders, clock, parseStack },
+    parseFleet,
+  );
   const {
     watch: watchAlarms,
     stop: stopAlarms,
@@ -74,6 +79,7 @@ export const openFeatures = async ({
     readLogs: createReadLogs({ ...swarm, hosts, channels, clock }),
     recordAccess: createRecordAccess(trail),
     declarations,
+    parseStack,
     planFleet,
     usage,
     problems,
@@ -102,7 +108,7 @@ export const openFeatures = async ({
       });
       problems.start();
       await watchAlarms({ hosts, clusters, declarations, problems });
-      return () => Promise.all([problems.stop(), usage.stop(), drift.stop(), stopAlarms()]);
+      return () => Promise.all([problems.stop(), usage.stop(), drift.stop(), stopAlarms(), stopParsers()]);
     },
   };
 };

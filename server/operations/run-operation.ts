@@ -83,11 +83,12 @@ export const createOperationRunner = ({
   const { createSaver, keep } = createSaving({ store, stopping: stopping.signal, clock, log });
 
   const hold = async ({ operation }: Live, names: readonly string[], waitMs: number): Promise<() => void> => {
-    const more = names.filter((name) => !operation.locks.includes(name));
+    const [held, requested] = [new Set(operation.locks), new Set(names)];
+    const more = names.filter((name) => !held.has(name));
     await locks.acquire(more, operation.id, waitMs, stopping.signal);
     operation.locks.push(...more);
     return () => {
-      operation.locks = operation.locks.filter((name) => !names.includes(name));
+      operation.locks = operation.locks.filter((name) => !requested.has(name));
       locks.release(names, operation.id);
     };
   };

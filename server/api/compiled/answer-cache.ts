@@ -7,6 +7,7 @@ import type { Admit, Operation } from '../admit-document.ts';
 import type { ReadDocument } from '../document.ts';
 import { createPermissionsKey } from '../permissions-key.ts';
 import type { GraphqlRequest } from '../request-body.ts';
+import { maxBodyBytes } from '../request-limits.ts';
 import { type CompiledQuery, createCompileQuery } from './compile-query.ts';
 
 /** @returns false: Yoga has to answer, and nothing was done yet. */
@@ -66,6 +67,8 @@ export const createAnswerCache = ({
 
   const answerOf = async (graphql: GraphqlRequest): Promise<Buffer | null> => {
     const { asker, body } = graphql;
+    // Making a key of the files of a stack would take longer than answering.
+    if (body.length > maxBodyBytes) return null;
     // Each byte is one character, so two bodies never have the same key.
     const key = `${permissionsKey(asker.viewer)}\n${body.toString('latin1')}`;
     const known = answers.get(key);

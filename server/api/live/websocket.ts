@@ -6,14 +6,23 @@ import { type ExecutionResult, execute, type GraphQLError } from 'graphql';
 import { CloseCode, handleProtocols, makeServer } from 'graphql-ws';
 import { type WebSocket, WebSocketServer } from 'ws';
 import { createSocketAdmission, refuseUpgrade, type SocketLimits } from '../../access/socket-admission.ts';
+import type { Requester } from '../../audit/actor.ts';
 import { Failure } from '../../platform/failure.ts';
 import { createKeepAlive } from '../../platform/keep-alive.ts';
 import { textFrame } from '../../platform/text-frame.ts';
 import { type Credentials, onAccessEnd } from '../authenticate.ts';
 import { createMaskError, withoutHttp } from '../errors.ts';
-import { maxBodyBytes, readParams } from '../request-body.ts';
+import { readParams } from '../request-body.ts';
+import {
+  bodyLimitsOf,
+  isMostlyStrings,
+  isStackRequest,
+  maxBodyBytes,
+  maxStackBodyBytes,
+} from '../request-limits.ts';
 import { schema } from '../schema.ts';
 import type { Transport } from '../transport.ts';
+import { limitIncompleteMessages, maxChunksFor, messageTooBig } from './message-limit.ts';
 import { createSubscribe, type SubscribeArgs } from './subscribe.ts';
 
 export type SocketEndpoint = {
@@ -33,6 +42,10 @@ type Connection = {
   stream: Duplex;
   sourceAddress: string | null;
   credentials: Credentials;
+  /** Null until the caller is authenticated. */
+  requester: Requester | null;
+  /** Of the message that is being handled. */
+  messageBytes: number;
 };
 
 export const createSocketEndpoint = ({
@@ -49,10 +62,11 @@ export const createSocketEndpoint = ({
   const sockets = new WebSocketServer({
     noServer: true,
     handleProtocols,
-    maxPayload: maxBodyBytes,
+    // These are for the callers who may send the most. `serve` holds each socket to the limit of its own caller.
+    maxPayload: maxStackBodyBytes,
     perMessageDeflate: false,
-    maxFragments: 64,
-    maxBufferedChunks: 1_024,
+    maxFragments: 512,
+    maxBufferedChunks: maxChunksFor(maxStackBodyBytes),
     // For a client that does not answer the close. The types do not have it yet.
     ...{ closeTimeout: 2_000 },
   });
@@ -75,6 +89,7 @@ export const createSocketEndpoint = ({
         const asker = await authenticate(extra.credentials, sourceAddress);
         if (socket.readyState !== socket.OPEN) return false;
         admission.identified(socket);
+        extra.requester = asker.requester;
         socket.once(
           'close',
           onAccessEnd(parts, asker, () => socket.close(CloseCode.Forbidden, 'Forbidden')),
@@ -88,6 +103,8 @@ export const createSocketEndpoint = ({
       }
     },
     onSubscribe: async ({ subscriptions, extra }, id, payload) => {
+      // This is read before the first await, because the next message replaces it.
+      const isLarge = extra.messageBytes > maxBodyBytes;
       try {
         if (Object.keys(subscriptions).length > limits.operations)
           throw new Failure(
@@ -98,7 +115,15 @@ export const createSocketEndpoint = ({
           );
         const asker = await authenticate(extra.credentials, extra.sourceAddress);
         const { query, operationName, variables } = readParams(payload);
+        const tooLarge = (): Failure =>
+          new Failure(
+            'BAD_USER_INPUT',
+            `the message is larger than ${maxBodyBytes} bytes`,
+            'send it with POST; only the files of a stack, as variables, can be larger',
+          );
+        if (query.length > maxBodyBytes) throw tooLarge();
         const { document, errors } = read(query);
+        if (isLarge && !isStackRequest(document, operationName)) throw tooLarge();
         if (errors.length > 0) return errors.map(mask);
         await admit({ document, operationName, variables }, asker);
         const { socket, stream } = extra;
@@ -128,6 +153,17 @@ export const createSocketEndpoint = ({
     admission.opened(socket, sourceAddress);
     keepAlive.watch(socket);
     const credentials = credentialsOf(request);
+    const connection: Connection = {
+      socket,
+      stream,
+      sourceAddress,
+      credentials,
+      requester: null,
+      messageBytes: 0,
+    };
+    const maxBytes = (): number =>
+      connection.requester ? bodyLimitsOf(parts.holders, connection.requester).stack : maxBodyBytes;
+    limitIncompleteMessages(socket, stream, maxBytes);
     /** A close frame has room for 123 bytes, and the reason may have a client's own id. */
     const close = (code?: number, reason = ''): void =>
       socket.close(code, Buffer.from(reason).subarray(0, 120).toString());
@@ -141,7 +177,10 @@ export const createSocketEndpoint = ({
         },
         close,
         onMessage: (take) =>
-          socket.on('message', (data) => {
+          socket.on('message', (data: Buffer) => {
+            if (data.length > maxBodyBytes && (data.length > maxBytes() || !isMostlyStrings(data)))
+              return close(messageTooBig);
+            connection.messageBytes = data.length;
             parts.requests
               .during({}, () => take(String(data)))
               .catch((error: unknown) => {
@@ -154,7 +193,7 @@ export const createSocketEndpoint = ({
               });
           }),
       },
-      { socket, stream, sourceAddress, credentials },
+      connection,
     );
     socket
       .on('error', (error) => log.debug({ err: error }, 'a socket failed'))

@@ -84,15 +84,19 @@ export const applyFleetAction = (parts: ApplyFleetParts) => {
     permission: 'fleet:apply',
     input,
     secrets: ['stacks'],
-    named: ({ document }) => [{ kind: 'CLUSTER', name: planFleet.parse(document).cluster }],
+    named: ({ document }) => {
+      const parsed = planFleet.cached(document);
+      return parsed ? [{ kind: 'CLUSTER', name: parsed.cluster }] : [];
+    },
     resolve: async ({ document, stacks }, requester) => {
+      // Parsing comes first, because it refuses a document that is too long to search.
+      const parsed = await planFleet.parse(document);
       if (scrub(document) !== document)
         throw new Failure(
           'BAD_USER_INPUT',
           'input.document seems to contain a token, key or enrolment secret',
           'remove it; everyone who can read the cluster can see the document',
         );
-      const parsed = planFleet.parse(document);
       if (!planFleet.knowsCluster(parsed, requester))
         throw new Failure('NOT_FOUND', `no cluster ${parsed.cluster}`, 'list clusters');
       const files = readStackFiles(stacks);
@@ -109,7 +113,7 @@ export const applyFleetAction = (parts: ApplyFleetParts) => {
     },
     reachable: async ({ clusterId }) => clusterId === null || parts.change.reachable(clusterId),
     judge: async (plan, operation) => {
-      const document = planFleet.parse(plan.document);
+      const document = await planFleet.parse(plan.document);
       const now = await planFleet.plan(document, requesterOf(operation), filesOf.get(plan));
       return judgeSteps(parts.operations(), now, operation);
     },

@@ -45,7 +45,7 @@ const lookEveryMs = 500;
 
 /** A plan of what is now. @throws Failure why it cannot be read, when that does not pass. */
 export const planNow = async ({ planFleet }: Parts, run: Run, applied: ApplyPlan): Promise<FleetPlan> => {
-  const parsed = planFleet.parse(applied.document);
+  const parsed = await planFleet.parse(applied.document);
   let why: unknown = null;
   const plan = await waitFor(
     run,

@@ -6,7 +6,7 @@ import type { Service } from '../../swarm/services/swarm-service.ts';
 import { mayWrite, type StacksParts } from '../stacks/checks.ts';
 import { planStack } from '../stacks/make-plan.ts';
 import type { Step as StackStep } from '../stacks/plan.ts';
-import { readSource } from '../stacks/source.ts';
+import { type ParseStack, readSource } from '../stacks/source.ts';
 import type { StackEntry } from './document.ts';
 import type { Difference } from './fleet-plan.ts';
 import type { StackFiles } from './stack-files.ts';
@@ -31,7 +31,7 @@ const differencesOf = (name: string, { name: part, id, does, changes }: StackSte
 
 /** @param files null: they are not at hand, as when the server looks for drift. @throws Failure of the files and the reads */
 export const compareStacks = async (
-  parts: StacksParts,
+  parts: StacksParts & { parseStack: ParseStack },
   requester: Requester,
   clusterId: string | null,
   entries: readonly StackEntry[],

@@ -78,7 +78,9 @@ export type FleetPlan = {
 
 export type PlanFleet = {
   /** @throws Failure BAD_USER_INPUT with the path and the line. */
-  parse(text: string): FleetDocument;
+  parse(text: string): Promise<FleetDocument>;
+  /** A document that was parsed recently. */
+  cached(text: string): FleetDocument | null;
   /** False: it names a cluster by an id that is unknown or out of scope. One by another name is to be made. */
   knowsCluster(document: FleetDocument, requester: Requester): boolean;
   /**

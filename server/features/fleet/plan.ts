@@ -8,7 +8,6 @@ import { compareServices } from './compare-services.ts';
 import { type DeclaredHost, declaredHosts } from './declared-hosts.ts';
 import type { FleetDocument } from './document.ts';
 import type { Difference, FleetPlan, PlanFleet, Step, Undeclared } from './fleet-plan.ts';
-import { parseDocument } from './parse.ts';
 import { clusterNamed, type FleetParts, type FleetState, readFleet } from './state.ts';
 import { initStep, nodeSteps } from './steps-of-nodes.ts';
 import { networkSteps, serviceSteps, stackSteps } from './steps-of-objects.ts';
@@ -99,20 +98,18 @@ export const compareFleet = (document: FleetDocument, state: FleetState): FleetP
 /** A document is read at each step of its apply and at each look for drift, and reading a long one takes a while. */
 const mostDocuments = 50;
 
-const createParse = (): PlanFleet['parse'] => {
+/** @param parseFleet reads a document off the main thread */
+export const createPlanFleet = (parts: FleetParts, parseFleet: PlanFleet['parse']): PlanFleet => {
   const documents = new LRUCache<string, FleetDocument>({ max: mostDocuments });
-  return (text) => {
-    const known = documents.get(text);
-    if (known) return known;
-    const document = parseDocument(text);
-    documents.set(text, document);
-    return document;
+  return {
+    parse: async (text) => {
+      const document = documents.get(text) ?? (await parseFleet(text));
+      documents.set(text, document);
+      return document;
+    },
+    cached: (text) => documents.get(text) ?? null,
+    knowsCluster: ({ cluster }, requester) => clusterNamed(parts, cluster, requester) !== undefined,
+    plan: async (document, requester, files = null) =>
+      compareFleet(document, await readFleet(parts, document, requester, files)),
   };
 };
-
-export const createPlanFleet = (parts: FleetParts): PlanFleet => ({
-  parse: createParse(),
-  knowsCluster: ({ cluster }, requester) => clusterNamed(parts, cluster, requester) !== undefined,
-  plan: async (document, requester, files = null) =>
-    compareFleet(document, await readFleet(parts, document, requester, files)),
-});

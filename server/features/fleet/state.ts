@@ -10,6 +10,7 @@ import type { ReadCluster } from '../../swarm/clusters/read.ts';
 import { type Network, readNetworks } from '../../swarm/networks/network.ts';
 import type { Service } from '../../swarm/services/swarm-service.ts';
 import type { StacksParts } from '../stacks/checks.ts';
+import type { ParseStack } from '../stacks/source.ts';
 import { compareStacks, type StackWork } from './compare-stacks.ts';
 import type { FleetDocument } from './document.ts';
 import type { StackFiles } from './stack-files.ts';
@@ -26,7 +27,7 @@ export type FleetState = {
   stacks: readonly StackWork[];
 };
 
-export type FleetParts = StacksParts & { read: ReadCluster };
+export type FleetParts = StacksParts & { read: ReadCluster; parseStack: ParseStack };
 
 /** Docker's ids: nobody calls a cluster so. */
 const isId = (ref: string): boolean => /^[a-z0-9]{25}$/.test(ref);

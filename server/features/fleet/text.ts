@@ -1,22 +1,11 @@
 // The text of a fleet document, as plain values and with the line of each. YAML 1.2, of which JSON is a part.
-import {
-  Composer,
-  type CST,
-  type Document,
-  isCollection,
-  isMap,
-  isPair,
-  isScalar,
-  LineCounter,
-  Parser,
-  visit,
-} from 'yaml';
+import { Composer, type Document, isCollection, isMap, isPair, isScalar, LineCounter, visit } from 'yaml';
+import { measureExpansion, parseTokens } from '../../../stack-file/bounded-yaml.ts';
+import { createFleetBudget, fleetLimits, LimitError } from '../../../stack-file/limits.ts';
 import { Failure } from '../../platform/failure.ts';
 
 export type Path = readonly (string | number)[];
 
-/** Of a thousand hosts by name it has 60,000. The parser takes its time, in which nobody else is answered. */
-const mostCharacters = 131_072;
 /** An alias stands for what was written once; more of them than a person writes are a bomb. */
 const mostAliases = 100;
 
@@ -34,9 +23,6 @@ export type Read = {
 
 const refusal = (message: string, hint: string | null = null): Failure =>
   new Failure('BAD_USER_INPUT', `document: ${message}`, hint);
-
-const tooDeep = (): Failure =>
-  refusal('it is nested too deeply or has too many aliases', 'write it without aliases');
 
 /** What stands at a path is not as it should be. */
 export const wrongAt = (
@@ -69,18 +55,10 @@ const keyTwice = (parsed: Document.Parsed): number | null => {
   return at;
 };
 
-/** The tokens up to the first that is wrong: a text of brackets alone has a hundred thousand of those. */
-function* untilWrong(tokens: Iterable<CST.Token>): Generator<CST.Token> {
-  for (const token of tokens) {
-    yield token;
-    if (token.type === 'error') return;
-  }
-}
-
 const compose = (text: string, lines: LineCounter): Document.Parsed => {
-  const tokens = untilWrong(new Parser(lines.addNewLine).parse(text));
+  const tokens = parseTokens(text, lines.addNewLine);
   // The composer’s own look at each pair of keys takes seconds for some thousands of them.
-  const composer = new Composer({ strict: true, uniqueKeys: false });
+  const composer = new Composer({ strict: true, uniqueKeys: false, logLevel: 'error' });
   const [parsed, another] = [...composer.compose(tokens, true, text.length)];
   if (!parsed) throw refusal('it is empty');
   if (another)
@@ -93,16 +71,16 @@ const compose = (text: string, lines: LineCounter): Document.Parsed => {
 
 /** @throws Failure BAD_USER_INPUT with the line */
 export const readText = (text: string): Read => {
-  if (text.length > mostCharacters)
-    throw refusal(`it has ${text.length} characters`, `use at most ${mostCharacters}`);
+  if (text.length > fleetLimits.fileCharacters)
+    throw refusal(`it has ${text.length} characters`, `use at most ${fleetLimits.fileCharacters}`);
   const lines = new LineCounter();
   try {
     const parsed = compose(text, lines);
     // A tag that is not of YAML’s core is a warning to the parser.
     const wrong = parsed.errors[0] ?? parsed.warnings[0];
-    if (wrong && !/call stack/.test(wrong.message))
+    if (wrong)
       throw refusal(`line ${lines.linePos(wrong.pos[0]).line}: ${wrong.message}`, 'use YAML 1.2 or JSON');
-    if (wrong) throw tooDeep();
+    measureExpansion(parsed.contents, createFleetBudget());
     const again = keyTwice(parsed);
     if (again !== null) throw refusal(`line ${lines.linePos(again).line}: duplicate key`);
     const lineOf = (path: Path): number => {
@@ -124,8 +102,16 @@ export const readText = (text: string): Read => {
     return { value: parsed.toJS({ maxAliasCount: mostAliases }), lineOf };
   } catch (error) {
     if (error instanceof Failure) throw error;
-    // Nested too deep, or aliases of aliases: what the parser gives up at.
-    if (error instanceof RangeError || error instanceof ReferenceError) throw tooDeep();
+    if (error instanceof LimitError)
+      throw refusal(`line ${lines.linePos(error.offset).line}: ${error.message}`);
+    if (error instanceof ReferenceError && /alias count/.test(error.message))
+      throw refusal(
+        `it has too many aliases; the limit is ${mostAliases} for each anchor`,
+        'write it without aliases',
+      );
+    // The library finds an unknown anchor or a wrong merge only while it converts the document.
+    if (error instanceof Error && /^(Unresolved alias|Merge sources)/.test(error.message))
+      throw refusal(error.message, 'use YAML 1.2 or JSON');
     throw error;
   }
 };

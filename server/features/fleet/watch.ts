@@ -64,7 +64,7 @@ export const createWatchDrift = ({
     const began = clock.now();
     try {
       // By its id: somebody may have renamed it since.
-      const document = { ...planFleet.parse(declaration.document), cluster: clusterId };
+      const document = { ...(await planFleet.parse(declaration.document)), cluster: clusterId };
       const { differences } = await planFleet.plan(document, requester);
       if (stopping.signal.aborted || isApplied(clusterId)) return;
       await declarations.found(clusterId, declaration.operationId, differences, began);

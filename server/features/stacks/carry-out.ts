@@ -9,18 +9,21 @@ import type { Operation, Target } from '../../operations/operation.ts';
 import { skipRest } from '../../operations/skip-rest.ts';
 import { deadlineOf } from '../../operations/wait.ts';
 import { Failure, failureIsNull } from '../../platform/failure.ts';
+import { startInSlices } from '../../platform/time-slices.ts';
 import { requiredAllowances } from '../../swarm/clusters/host-access.ts';
 import { converge } from '../../swarm/services/converge.ts';
 import { rightsIn } from '../../swarm/services/privileged.ts';
 import { standingOf } from '../../swarm/services/standing.ts';
 import { createSum } from '../../swarm/services/sum.ts';
+import { byName } from './by-name.ts';
 import { createClassifier, type StacksParts, whyDenied } from './checks.ts';
 import { withImageOf } from './compare.ts';
 import type { Context, DeployPlan, Given } from './deployment.ts';
 import { loginFor } from './images.ts';
 import { asNewService } from './new-service.ts';
 import { findOthersChanges, goneMeanwhile } from './others-changes.ts';
-import { atPlace } from './plan.ts';
+import { atPlace, type Step } from './plan.ts';
+import type { PresentService } from './present.ts';
 import { type ReferenceKind, withReferenceIds } from './references.ts';
 import { removeOne } from './remove-one.ts';
 import { createNetwork, renewNetworkOf } from './renew-network.ts';
@@ -122,16 +125,22 @@ export const awaitTasks = async (
   );
 };
 
+/** `found`: the service as the cluster has it. `changes`: what the plan says differs. */
+type ServiceWork = {
+  service: Made;
+  found: PresentService | null;
+  changes: Step['changes'];
+  findings: readonly Finding[];
+};
+
 const deployService = async (
   context: Context,
   target: Target,
-  service: Made,
-  findings: readonly Finding[],
+  { service, found, changes, findings }: ServiceWork,
   told: Told,
 ): Promise<void> => {
-  const { parts, run, plan, present } = context;
+  const { parts, run, plan } = context;
   const { clusterId } = plan;
-  const found = present.services.find(({ name }) => name === service.name) ?? null;
   const wanted = withImageOf(service.spec, found);
   const needs = requiredAllowances(findings);
   const registryAuth = loginFor(parts.registries, clusterId, wanted, found, context.credentials);
@@ -153,7 +162,6 @@ const deployService = async (
     return awaitTasks(context, target, { known: new Set(), earlier: new Set(), unchanged: false }, told);
   }
   target.id = found.id;
-  const changes = context.steps.find(({ kind, id }) => kind === 'SERVICE' && id === found.id)?.changes ?? [];
   const before = plan.detach ? null : await parts.services.one(clusterId, found.id);
   // Credentials are not shown: they may have been renewed. An update that is paused goes on when it is sent again.
   const isResent = changes.length === 0 && (registryAuth !== null || found.isPaused);
@@ -219,14 +227,22 @@ export const hasFailed = ({ targets }: Operation): boolean =>
 
 const deploy = async (context: Context, stack: Stack): Promise<void> => {
   const { run, present } = context;
-  const there = { NETWORK: present.networks, SECRET: present.secrets, CONFIG: present.configs };
-  const wanted = { NETWORK: stack.networks, SECRET: stack.secrets, CONFIG: stack.configs };
+  const there = {
+    NETWORK: byName(present.networks),
+    SECRET: byName(present.secrets),
+    CONFIG: byName(present.configs),
+  };
+  const wanted = {
+    NETWORK: byName(stack.networks),
+    SECRET: byName(stack.secrets),
+    CONFIG: byName(stack.configs),
+  };
   const { targets } = run.operation;
   for (const target of targets) {
     const kind = target.kind as keyof typeof wanted;
-    const part = wanted[kind]?.find(({ name }) => name === target.name);
+    const part = wanted[kind]?.get(target.name);
     if (!part) continue;
-    target.id = there[kind].find(({ name }) => name === target.name)?.id ?? null;
+    target.id = there[kind].get(target.name)?.id ?? null;
     await run.carry(target, (one) =>
       withPlace(part, () =>
         kind === 'NETWORK' ? makeNetwork(context, one, part) : makeFile(context, one, part as MadeFile),
@@ -235,29 +251,33 @@ const deploy = async (context: Context, stack: Stack): Promise<void> => {
   }
   if (hasFailed(run.operation)) return skipRest(run);
   const services = targets.filter(({ kind }) => kind === 'SERVICE');
-  const wantedNow = ({ name }: Target): boolean => stack.services.some((service) => service.name === name);
+  const [desired, current] = [byName(stack.services), byName(present.services)];
+  const steps = byName(context.steps.filter(({ kind }) => kind === 'SERVICE'));
+  const wantedNow = ({ name }: Target): boolean => desired.has(name);
   // First, as with docker: another service may get their ports.
-  await Promise.all(
-    services
-      .filter((target) => !wantedNow(target))
-      .map((target) =>
-        run.carry(target, async (one) => {
-          const { id, name } = one;
-          await send(context, one, { kind: 'RemoveService', service: id ?? '' });
-          context.plan.done.push({ kind: 'SERVICE', id: id ?? '', name, did: 'REMOVE' });
-        }),
-      ),
+  await startInSlices(
+    services.filter((target) => !wantedNow(target)),
+    (target) =>
+      run.carry(target, async (one) => {
+        const { id, name } = one;
+        await send(context, one, { kind: 'RemoveService', service: id ?? '' });
+        context.plan.done.push({ kind: 'SERVICE', id: id ?? '', name, did: 'REMOVE' });
+      }),
   );
   const told = tasksTold(run);
   const classify = createClassifier(stack, present);
-  await Promise.all(
-    services.filter(wantedNow).map((target) =>
-      run.carry(target, async (one) => {
-        const service = stack.services.find(({ name }) => name === one.name);
-        if (service)
-          await withPlace(service, () => deployService(context, one, service, classify(service), told));
-      }),
-    ),
+  await startInSlices(services.filter(wantedNow), (target) =>
+    run.carry(target, async (one) => {
+      const service = desired.get(one.name);
+      if (!service) return;
+      const work = {
+        service,
+        found: current.get(one.name) ?? null,
+        changes: steps.get(one.name)?.changes ?? [],
+        findings: classify(service),
+      };
+      await withPlace(service, () => deployService(context, one, work, told));
+    }),
   );
 };
 

@@ -8,6 +8,7 @@ import { withPlacement } from '../../../shared/spec-policy/placement.ts';
 import type { Made, Stack } from '../../../stack-file/stack.ts';
 import type { Warning } from '../../operations/operation.ts';
 import { Failure } from '../../platform/failure.ts';
+import { mapInSlices } from '../../platform/time-slices.ts';
 import type { ManagerParts } from '../../swarm/clusters/ask-manager.ts';
 import { knownCluster } from '../../swarm/clusters/find.ts';
 import { hostAccessFailure, requiredAllowances } from '../../swarm/clusters/host-access.ts';
@@ -31,9 +32,9 @@ const givenOf = (spec: Json): Given =>
   ({ ...nothingGiven, ...seenOf(spec, 'image', 'ports', 'endpointMode', 'mounts') }) as Given;
 
 /** The stack with its services as they are checked and sent. @throws Failure INVALID_ARGUMENT */
-export const normalizeStack = (stack: Stack): Stack => ({
+export const normalizeStack = async (stack: Stack): Promise<Stack> => ({
   ...stack,
-  services: stack.services.map((service) => {
+  services: await mapInSlices(stack.services, (service) => {
     try {
       return { ...service, spec: withPlacement(normalizeSpec(serviceFields, service.spec)) };
     } catch (error) {

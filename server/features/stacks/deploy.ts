@@ -17,16 +17,17 @@ import { isStuck } from '../../swarm/services/stuck.ts';
 import type { Service } from '../../swarm/services/swarm-service.ts';
 import { mixedEngines } from '../../swarm/services/warnings.ts';
 import { goOnAfterRestart, keptOf } from './after-restart.ts';
+import { byName } from './by-name.ts';
 import { carryOutPlan } from './carry-out.ts';
 import { forbidden, lackingFor, mayWrite, type StacksParts, warningsOf } from './checks.ts';
 import type { DeployPlan, Given } from './deployment.ts';
 import { planStack } from './make-plan.ts';
 import { atPlace, type Step } from './plan.ts';
-import { readSource, sourceInput, sourceSecrets, stackName } from './source.ts';
+import { type ParseStack, readSource, sourceInput, sourceSecrets, stackName } from './source.ts';
 
 const flag = optional(z.boolean(), false);
 const input = z.object({
-  cluster: z.string().min(1),
+  cluster: z.string().min(1).max(255),
   stack: stackName,
   ...sourceInput,
   prune: flag,
@@ -44,17 +45,17 @@ type Targets = Resolved<DeployPlan>['targets'];
 const intended = (stack: Stack, known: readonly Service[], prune: boolean): Targets => {
   const of = (kind: string, made: readonly Made[]) => made.map(({ name }) => ({ kind, id: null, name }));
   const own = known.filter((service) => stackNamed(service) === stack.name);
-  const isWanted = ({ name }: Service): boolean => stack.services.some((service) => service.name === name);
+  const [current, desired] = [byName(own), byName(stack.services)];
   return [
     ...of('NETWORK', stack.networks),
     ...of('SECRET', stack.secrets),
     ...of('CONFIG', stack.configs),
     ...stack.services.map(({ name }) => {
-      const id = own.find((service) => service.name === name)?.id ?? null;
+      const id = current.get(name)?.id ?? null;
       return { kind: 'SERVICE', id, name };
     }),
     ...own
-      .filter((service) => prune && !isWanted(service))
+      .filter((service) => prune && !desired.has(service.name))
       .map(({ id, name }) => ({ kind: 'SERVICE', id, name })),
   ];
 };
@@ -79,7 +80,7 @@ const serviceWaitMs = 60_000;
 export const stackLock = (clusterId: string, stack: string): string => `stack:${clusterId}:${stack}`;
 
 export const deployStackAction = (
-  parts: { state: Pick<SwarmState, 'services'> } & StacksParts,
+  parts: { state: Pick<SwarmState, 'services'>; parseStack: ParseStack } & StacksParts,
 ): Action<Input, DeployPlan> => {
   /** What was read of the caller's files lives as long as its operation, in memory alone. */
   const held = new WeakMap<DeployPlan, Given>();

@@ -15,6 +15,7 @@ import {
   withDigest,
 } from '../../swarm/registries/read-image.ts';
 import type { Registries } from '../../swarm/registries/saved.ts';
+import { byName } from './by-name.ts';
 import type { PresentService } from './present.ts';
 
 /** When registries are asked: for every image, for those that the file changed, or never. */
@@ -71,9 +72,10 @@ export const withDigests = async (
     present,
   }: { when: ResolveImage; credentials: string | null; present: readonly PresentService[] },
 ): Promise<Stack> => {
+  const current = byName(present);
   const isAsked = (service: Made): boolean => {
     if (when === 'NEVER') return false;
-    const label = present.find(({ name }) => name === service.name)?.spec.Labels?.[imageLabel];
+    const label = current.get(service.name)?.spec.Labels?.[imageLabel];
     return when === 'ALWAYS' || label !== (service.spec.Labels as Json)[imageLabel];
   };
   /** Services that already run this digest keep their platforms, so a silent registry costs them nothing. */
@@ -81,13 +83,17 @@ export const withDigests = async (
     hasDigest(image) &&
     stack.services
       .filter((service) => imageOf(service) === image)
-      .every(({ name }) => present.some((one) => one.name === name && imageOf(one) === image));
+      .every(({ name }) => {
+        const deployed = current.get(name);
+        return deployed !== undefined && imageOf(deployed) === image;
+      });
   const images = [...new Set(stack.services.filter(isAsked).map(imageOf))];
+  const firstUsers = new Map(stack.services.toReversed().map((service) => [imageOf(service), service]));
   const warnings = [...stack.warnings];
   const found = new Map<string, RegistryImage>();
   await Promise.all(
     images.map(async (image) => {
-      const service = stack.services.find((each) => imageOf(each) === image) as Made;
+      const service = firstUsers.get(image) as Made;
       const after = pulledOf(service.spec);
       const auth = registryAuthFor(parts.registries, clusterId, { after, before: null, given: credentials });
       const answer = await readImage(parts, clusterId, image, auth);

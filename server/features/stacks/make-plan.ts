@@ -1,8 +1,10 @@
 // The plan of a deployment with all that is known against it: for the query, and before each deployment.
 import type { Stack } from '../../../stack-file/stack.ts';
 import { Failure } from '../../platform/failure.ts';
+import { mapInSlices } from '../../platform/time-slices.ts';
 import { seenOf } from '../../swarm/services/options.ts';
 import type { Rights } from '../../swarm/services/privileged.ts';
+import { byName } from './by-name.ts';
 import {
   createClassifier,
   displacedBy,
@@ -51,35 +53,38 @@ export const planStack = async (
   // Comparing a value with another stack's secret would let the caller guess it.
   const stack = await withVersions(
     { parts, clusterId, ...may },
-    normalizeStack(given),
+    await normalizeStack(given),
     ownedObjects(all, may.within),
   );
   const classify = createClassifier(stack, present);
-  const steps = planSteps(stack, present, may.prune);
+  const steps = await planSteps(stack, present, may.prune);
   if (may.within) refuseForeignNames(steps, all, may.within);
   const idsOf = (does: Step['does']): Set<string | null> =>
     new Set(steps.filter((each) => each.kind === 'SERVICE' && each.does === does).map(({ id }) => id));
   const [removed, updated] = [idsOf('REMOVE'), idsOf('UPDATE')];
   const staying = known.filter(({ id }) => !removed.has(id));
   // Each service is compared with the ports of all others, as this stack leaves them.
-  const leaving = staying.map((service) => {
-    const wanted = present.services.some(({ id }) => id === service.id)
-      ? stack.services.find(({ name }) => name === service.name)
-      : undefined;
+  const desired = byName(stack.services);
+  const ownIds = new Set(present.services.map(({ id }) => id));
+  const leaving = await mapInSlices(staying, (service) => {
+    const wanted = ownIds.has(service.id) ? desired.get(service.name) : undefined;
     return wanted ? { ...service, ...seenOf(wanted.spec, 'ports') } : service;
   });
   const read = { ...parts, services: { ...parts.services, all: async () => leaving } };
+  const serviceSteps = byName(steps.filter(({ kind }) => kind === 'SERVICE'));
+  const knownById = new Map(known.map((service) => [service.id, service]));
+  const leftOvers = leftOver(stack, present);
   let refusal: StackPlan['refusal'] = null;
-  for (const service of stack.services) {
-    const planned = steps.find(({ kind, name }) => kind === 'SERVICE' && name === service.name);
-    if (!planned || planned.does === 'KEEP') continue;
-    const before = known.find(({ id }) => id === planned.id) ?? null;
+  await mapInSlices(stack.services, async (service) => {
+    const planned = serviceSteps.get(service.name);
+    if (!planned || planned.does === 'KEEP') return;
+    const before = knownById.get(planned.id ?? '') ?? null;
     const failure =
       whyDenied(parts, clusterId, classify(service), before !== null, may) ??
       (await whyRefused(read, clusterId, service, before, may.within)) ??
       (planned.id && planned.restarts > 0 ? await whyStuck(parts, clusterId, service, planned.id) : null);
     if (failure) {
-      const left = leftOver(stack, present).find(({ name }) => failure.message.endsWith(`service ${name}`));
+      const left = leftOvers.find(({ name }) => failure.message.endsWith(`service ${name}`));
       const message = `${failure.message}${left ? ', which the files no longer have; remove it with --prune' : ''}`;
       planned.problems.push(message);
       refusal ??= { step: planned, failure: new Failure(failure.code, message, failure.hint) };
@@ -90,13 +95,13 @@ export const planStack = async (
     if (planned.id) planned.restarts ||= displacedBy(parts, clusterId, service, planned.id);
     const why = whyNotStarting(parts, clusterId, service, planned.id, may.within);
     if (why) planned.waits = why;
-  }
+  });
   // What an updated service has now is its previous specification then.
   const afterwards = staying.map((service) =>
     updated.has(service.id) ? { ...service, previous: service } : service,
   );
   const old = unusedVersions(given, stack, present, afterwards).filter(({ kind }) => may.mayWrite[kind]);
   steps.push(...old.map(({ kind, id, name }): Step => ({ ...step(kind, name, null), id, does: 'REMOVE' })));
-  const warnings = [...stack.warnings, ...surprisesOf(stack, present)];
+  const warnings = [...stack.warnings, ...(await surprisesOf(stack, present))];
   return { stack: { ...stack, warnings }, steps, refusal, present };
 };

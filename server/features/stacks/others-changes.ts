@@ -5,7 +5,9 @@ import { hiddenValue } from '../../../shared/redact.ts';
 import type { Made } from '../../../stack-file/stack.ts';
 import type { Target } from '../../operations/operation.ts';
 import { Failure, failureInfo, failureIsNull } from '../../platform/failure.ts';
+import { mapInSlices } from '../../platform/time-slices.ts';
 import { shown } from '../../swarm/services/differences.ts';
+import { byName } from './by-name.ts';
 import { differenceOf, withImageOf } from './compare.ts';
 import type { Context } from './deployment.ts';
 import { atPlace, namesOf } from './plan.ts';
@@ -46,15 +48,17 @@ export const findOthersChanges = async ({
             old === hiddenValue || next === hiddenValue ? path : `${path} ${shown(old)} → ${shown(next)}`,
         )
       : [];
+  const byId = (all: readonly PresentService[]) => new Map(all.map((service) => [service.id, service]));
+  const [earlier, current, desired] = [byId(present.services), byId(services), byName(stack.services)];
   const look = (target: Target, { spec, place }: Made): void => {
-    const now = services.find(({ id }) => id === target.id);
+    const now = current.get(target.id ?? '');
     if (!now) {
       const { code, message, hint } = goneMeanwhile(target.name);
       target.state = 'FAILED';
       target.failure = failureInfo(new Failure(code, atPlace(place, message), hint));
       return;
     }
-    const before = present.services.find(({ id }) => id === target.id) ?? null;
+    const before = earlier.get(now.id) ?? null;
     if (isAlone(before, now, written.has(now.id))) return;
     const wanted = withImageOf(spec, before);
     const later = changed(wanted, now.spec);
@@ -67,8 +71,8 @@ export const findOthersChanges = async ({
     } else if (lost.length > 0)
       warn(`was changed during this deployment, which replaced that change: ${lost.join('; ')}`);
   };
-  for (const target of targets) {
-    const service = stack.services.find(({ name }) => target.kind === 'SERVICE' && name === target.name);
+  await mapInSlices(targets, (target) => {
+    const service = target.kind === 'SERVICE' ? desired.get(target.name) : undefined;
     if (service && target.state === 'SUCCEEDED') look(target, service);
-  }
+  });
 };

@@ -3,6 +3,8 @@ import { isPredefined } from '../../../stack-file/converting.ts';
 import type { Stack } from '../../../stack-file/stack.ts';
 import type { Place } from '../../../stack-file/value.ts';
 import type { Change } from '../../platform/events/event.ts';
+import { mapInSlices } from '../../platform/time-slices.ts';
+import { byName } from './by-name.ts';
 import { differenceOf, withImageOf } from './compare.ts';
 import { listIn } from './engine-defaults.ts';
 import { type Present, type PresentService, stackOf } from './present.ts';
@@ -40,9 +42,10 @@ export const step = (kind: StepKind, name: string, place: Place | null): Step =>
 /** Their networks are of one host, unless they are made in ways that a stack file cannot say. */
 const localDrivers = ['bridge', 'host', 'ipvlan', 'macvlan', 'null'];
 
-const networkSteps = ({ name: stack, networks }: Stack, present: Present): Step[] =>
-  networks.map(({ name, place, spec }) => {
-    const found = present.networks.find((network) => network.name === name);
+const networkSteps = ({ name: stack, networks }: Stack, present: Present): Step[] => {
+  const current = byName(present.networks);
+  return networks.map(({ name, place, spec }) => {
+    const found = current.get(name);
     if (!found) {
       const driver = String(spec.Driver);
       const isLocal = `services cannot use a network with the driver ${driver}; remove the line driver:, or write overlay`;
@@ -53,11 +56,13 @@ const networkSteps = ({ name: stack, networks }: Stack, present: Present): Step[
     const problem = `the network ${name} exists and is not of this stack; set external: true to use it`;
     return { ...step('NETWORK', name, place), id: found.id, does: 'KEEP', problems: isOwn ? [] : [problem] };
   });
+};
 
 const fileSteps = (kind: 'SECRET' | 'CONFIG', { secrets, configs }: Stack, present: Present): Step[] => {
   const [wanted, there] = kind === 'SECRET' ? [secrets, present.secrets] : [configs, present.configs];
+  const current = byName(there);
   return wanted.map(({ name, place, spec, replaces }) => {
-    const found = there.find((each) => each.name === name);
+    const found = current.get(name);
     if (!found) {
       const changes = replaces === undefined ? [] : [{ path: 'Name', old: replaces, new: name }];
       return { ...step(kind, name, place), changes };
@@ -88,11 +93,13 @@ export const namesOf = ({ networks, services }: Pick<Present, 'networks' | 'serv
   return (target: string): string => names.get(target) ?? target;
 };
 
-const serviceSteps = ({ services }: Stack, present: Present): Step[] =>
-  services.map(({ name, place, spec }) => {
-    const found = present.services.find((service) => service.name === name);
+const serviceSteps = ({ services }: Stack, present: Present): Promise<Step[]> => {
+  const current = byName(present.services);
+  const networkName = namesOf(present);
+  return mapInSlices(services, ({ name, place, spec }): Step => {
+    const found = current.get(name);
     if (!found) return step('SERVICE', name, place);
-    const { changes, restartsTasks } = differenceOf(found, withImageOf(spec, found), namesOf(present));
+    const { changes, restartsTasks } = differenceOf(found, withImageOf(spec, found), networkName);
     const isOtherMode = modeOf(spec) !== modeOf(found.spec);
     return {
       ...step('SERVICE', name, place),
@@ -107,15 +114,22 @@ const serviceSteps = ({ services }: Stack, present: Present): Step[] =>
         : [],
     };
   });
+};
 
 /** Services of the stack that the file no longer has. */
-export const leftOver = ({ services }: Stack, present: Present): PresentService[] =>
-  present.services.filter(({ name }) => !services.some((wanted) => wanted.name === name));
+export const leftOver = ({ services }: Stack, present: Present): PresentService[] => {
+  const desired = byName(services);
+  return present.services.filter(({ name }) => !desired.has(name));
+};
 
 const missingExternals = ({ external }: Stack, present: Present): Step[] => {
-  const there = { NETWORK: present.networks, SECRET: present.secrets, CONFIG: present.configs };
+  const there = {
+    NETWORK: byName(present.networks),
+    SECRET: byName(present.secrets),
+    CONFIG: byName(present.configs),
+  };
   return external
-    .filter(({ kind, name }) => !there[kind].some((each) => each.name === name))
+    .filter(({ kind, name }) => !there[kind].has(name))
     .map(({ kind, name, place }) => {
       const one = kind.toLowerCase();
       // `docker compose` makes networks that only their host has: they are in no list of the cluster.
@@ -126,12 +140,12 @@ const missingExternals = ({ external }: Stack, present: Present): Step[] => {
     });
 };
 
-export const planSteps = (stack: Stack, present: Present, prune: boolean): Step[] => [
+export const planSteps = async (stack: Stack, present: Present, prune: boolean): Promise<Step[]> => [
   ...missingExternals(stack, present),
   ...networkSteps(stack, present),
   ...fileSteps('SECRET', stack, present),
   ...fileSteps('CONFIG', stack, present),
-  ...serviceSteps(stack, present),
+  ...(await serviceSteps(stack, present)),
   ...leftOver(stack, present).map(
     ({ id, name, runningTasks }): Step => ({
       ...step('SERVICE', name, null),

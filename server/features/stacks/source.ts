@@ -1,10 +1,8 @@
 // What a caller sends of a stack: its files, the files that they name, and variables. None of it is stored.
 
 import * as z from 'zod';
-import { readStack, type Stack } from '../../../stack-file/stack.ts';
-import { StackFileError } from '../../../stack-file/value.ts';
+import type { Stack } from '../../../stack-file/stack.ts';
 import { optional } from '../../operations/input.ts';
-import { Failure } from '../../platform/failure.ts';
 import type { ManagerParts } from '../../swarm/clusters/ask-manager.ts';
 import { objectName } from '../../swarm/clusters/object-name.ts';
 import { credentialsList } from '../../swarm/registries/credentials.ts';
@@ -31,6 +29,10 @@ export const stackName = z
   .max(60, 'is longer than 60 characters')
   .regex(...objectName);
 
+export type StackFileInput = z.output<typeof file>;
+export type AttachmentInput = z.output<typeof attached>;
+export type VariableInput = z.output<typeof variable>;
+
 export const sourceInput = {
   files: asText(z.array(file).min(1, 'must name at least one stack file').max(50)),
   attachments: asText(optional(z.array(attached).max(1_000))),
@@ -42,47 +44,17 @@ export const sourceInput = {
 export const sourceSecrets = ['files', 'attachments', 'variables', 'credentials'];
 export type Source = z.output<z.ZodObject<typeof sourceInput>>;
 
-/** @throws Failure BAD_USER_INPUT with the lines of everything that is wrong */
-const readFiles = (name: string, source: Source): Stack => {
-  const files: z.output<typeof file>[] = JSON.parse(source.files);
-  const attachments: z.output<typeof attached>[] = JSON.parse(source.attachments) ?? [];
-  const variables: z.output<typeof variable>[] = JSON.parse(source.variables) ?? [];
-  const folder = source.folder ?? '/';
-  const contents = new Map(
-    attachments.map(({ path, content, encoding }) => [
-      path.startsWith('/') ? path : `${folder.replace(/\/$/, '')}/${path.replace(/^\.\//, '')}`,
-      Buffer.from(content, encoding === 'BASE64' ? 'base64' : 'utf8'),
-    ]),
-  );
-  const values = new Map(variables.map((each) => [each.name, each.value]));
-  try {
-    return readStack(
-      name,
-      files.map((each) => ({ name: each.name, text: each.content })),
-      {
-        folder,
-        variable: (key) => values.get(key) ?? null,
-        read: (path) => {
-          const found = contents.get(path);
-          if (!found) throw new Error('this file was not sent');
-          return found;
-        },
-      },
-    );
-  } catch (error) {
-    if (!(error instanceof StackFileError)) throw error;
-    throw new Failure('BAD_USER_INPUT', error.message, 'correct the stack file; nothing was changed');
-  }
-};
+/** Reads the files off the main thread. @throws Failure BAD_USER_INPUT with the lines, RATE_LIMITED */
+export type ParseStack = (name: string, source: Source) => Promise<Stack>;
 
-/** The stack with the digests of its images. @throws Failure as `readFiles`, and of the reads */
+/** The stack with the digests of its images. @throws Failure as `ParseStack`, and of the reads */
 export const readSource = async (
-  parts: ManagerParts & { registries: Registries },
+  parts: ManagerParts & { registries: Registries; parseStack: ParseStack },
   clusterId: string,
   name: string,
   source: Source,
 ): Promise<Stack> => {
-  const stack = readFiles(name, source);
+  const stack = await parts.parseStack(name, source);
   const { resolveImage: when, credentials } = source;
   if (when === 'NEVER') return stack;
   const present = when === 'CHANGED' ? await readServicesOf(parts, clusterId, name) : [];

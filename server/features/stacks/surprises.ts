@@ -4,7 +4,9 @@ import { isDeepStrictEqual } from 'node:util';
 import { isObject, type Json, valueAt } from '../../../protocol/docker-json.ts';
 import type { Made, Stack } from '../../../stack-file/stack.ts';
 import type { Remark } from '../../../stack-file/value.ts';
+import { mapInSlices } from '../../platform/time-slices.ts';
 import type { Network } from '../../swarm/networks/network.ts';
+import { byName } from './by-name.ts';
 import { type Present, stackOf } from './present.ts';
 
 const listIn = (from: unknown, path: string): readonly unknown[] => {
@@ -41,29 +43,31 @@ const volumesOf = (spec: Json): Map<string, unknown> =>
     }),
   );
 
-export const surprisesOf = (stack: Stack, present: Present): Remark[] => [
-  ...stack.networks.flatMap((network) => {
-    const found = present.networks.find(({ name }) => name === network.name);
+export const surprisesOf = async (stack: Stack, present: Present): Promise<Remark[]> => {
+  const [networks, services] = [byName(present.networks), byName(present.services)];
+  const ofNetworks = stack.networks.flatMap((network) => {
+    const found = networks.get(network.name);
     const parts = found && stackOf(found) === stack.name ? otherParts(network, found) : [];
     const message = `the network ${network.name} exists, and docker does not change it (${parts.join(', ')}); to get another one, set name:`;
     return parts.length > 0 ? [{ ...network.place, path: `networks.${network.key}`, message }] : [];
-  }),
-  ...stack.services.flatMap(({ key, name, spec, place }) => {
-    const found = present.services.find((service) => service.name === name)?.spec ?? {};
+  });
+  const ofReplicas = await mapInSlices(stack.services, ({ key, name, spec, place }) => {
+    const found = services.get(name)?.spec ?? {};
     const replicas = Number(valueAt(found, 'Mode.Replicated.Replicas') ?? 1);
     const isUnsaid = isObject(spec.Mode) && isDeepStrictEqual(spec.Mode.Replicated, {});
     const path = `services.${key}.deploy.replicas`;
     const message = `is not set, so docker scales ${name} from ${replicas} to 1; to keep them, write replicas: ${replicas}`;
     return isUnsaid && replicas !== 1 ? [{ ...place, path, message }] : [];
-  }),
-  ...stack.services.flatMap(({ key, name, spec }) => {
-    const before = volumesOf(present.services.find((service) => service.name === name)?.spec ?? {});
+  });
+  const ofVolumes = await mapInSlices(stack.services, ({ key, name, spec, volumesPlace }) => {
+    const before = volumesOf(services.get(name)?.spec ?? {});
     return [...volumesOf(spec)]
       .filter(([volume, made]) => before.has(volume) && !isDeepStrictEqual(before.get(volume), made))
       .map(([volume]) => ({
-        ...stack.placeOf(['services', key, 'volumes']),
+        ...volumesPlace,
         path: `services.${key}.volumes`,
         message: `nodes that have the volume ${volume} keep it as it was made, with its earlier options; to get another one, set name:`,
       }));
-  }),
-];
+  });
+  return [...ofNetworks, ...ofReplicas.flat(), ...ofVolumes.flat()];
+};

@@ -30,10 +30,11 @@ type Expected = {
   state: string | null;
   endedAt: string | null;
 };
-// Both are written at the same moment.
-const answeredAt =
-  '(SELECT CASE WHEN COUNT(*) = COUNT(c."endedAt") THEN MAX(c."endedAt") END FROM "Command" c WHERE c."operationId" = e."operationId" AND c."createdAt" = e."createdAt") AS "answeredAt"';
-const unseen = `SELECT e."id", e."operationId", e."subjectId", e."path", e."valueJson", e."createdAt", ${answeredAt}, o."state", o."endedAt" FROM "Expectation" e LEFT JOIN "Operation" o ON o."id" = e."operationId" WHERE e."clusterId" = ? AND e."seenAt" IS NULL AND (e."path" LIKE 'object.%') = ? ORDER BY e."id"`;
+// A command and its expectations are written at the same moment. Commands are grouped once, because a subquery for each
+// expectation is quadratic in the size of an operation.
+const answers =
+  'SELECT "operationId", "createdAt", CASE WHEN COUNT(*) = COUNT("endedAt") THEN MAX("endedAt") END AS "answeredAt" FROM "Command" WHERE "operationId" IN (SELECT "operationId" FROM "Expectation" WHERE "clusterId" = ? AND "seenAt" IS NULL) GROUP BY "operationId", "createdAt"';
+const unseen = `SELECT e."id", e."operationId", e."subjectId", e."path", e."valueJson", e."createdAt", c."answeredAt", o."state", o."endedAt" FROM "Expectation" e LEFT JOIN "Operation" o ON o."id" = e."operationId" LEFT JOIN (${answers}) c ON c."operationId" = e."operationId" AND c."createdAt" = e."createdAt" WHERE e."clusterId" = ? AND e."seenAt" IS NULL AND (e."path" LIKE 'object.%') = ? ORDER BY e."id"`;
 const markSeen = 'UPDATE "Expectation" SET "seenAt" = ? WHERE "id" = ?';
 
 /**
@@ -50,7 +51,7 @@ export const explain = async (
   of: 'NODES' | 'OBJECTS' = 'NODES',
   each: ReadonlyMap<string, Date> = new Map(),
 ) => {
-  const all = await tx.$sql.all<Expected>(unseen, [clusterId, of === 'OBJECTS']);
+  const all = await tx.$sql.all<Expected>(unseen, [clusterId, clusterId, of === 'OBJECTS']);
   const rows = all.filter(({ createdAt }) => Date.parse(createdAt) < ended.getTime());
   const isLive = ({ state, endedAt, subjectId }: Expected): boolean => {
     const readAt = each.get(subjectId) ?? since;
@@ -60,15 +61,19 @@ export const explain = async (
     return Date.parse(endedAt) > readAt.getTime() - grace;
   };
   const live = rows.filter(isLive);
-  const seen = new Set(rows.filter((row) => !live.includes(row)).map(({ id }) => id));
+  const seen = new Set(rows.filter((row) => !isLive(row)).map(({ id }) => id));
+  const bySubject = new Map<string, Expected[]>();
+  for (const row of live) {
+    const own = bySubject.get(row.subjectId) ?? [];
+    own.push(row);
+    bySubject.set(row.subjectId, own);
+  }
 
   const match = (subjectId: string, path: string, value: unknown): string | null => {
     const wanted = JSON.stringify(value);
-    const fitting = live.filter(
-      (row) =>
-        row.subjectId === subjectId &&
-        row.path === path &&
-        (row.valueJson === wanted || row.valueJson === JSON.stringify(anyValue)),
+    const candidates = (bySubject.get(subjectId) ?? []).filter((row) => row.path === path);
+    const fitting = candidates.filter(
+      ({ valueJson }) => valueJson === wanted || valueJson === JSON.stringify(anyValue),
     );
     // One that has no answer may not have changed anything yet, and is needed for the next read then.
     const isDone = ({ answeredAt: at }: Expected): boolean =>
@@ -76,8 +81,7 @@ export const explain = async (
     const found = fitting.findLast(isDone) ?? fitting.at(-1);
     if (!found) return null;
     // What came before it on the same value was overtaken between two reads.
-    for (const row of live)
-      if (row.subjectId === subjectId && row.path === path && row.id <= found.id) seen.add(row.id);
+    for (const row of candidates) if (row.id <= found.id) seen.add(row.id);
     return found.operationId;
   };
 

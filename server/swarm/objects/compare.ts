@@ -3,6 +3,7 @@
 import { redactedValue } from '../../../shared/redact.ts';
 import { changesOf } from '../../platform/changes.ts';
 import type { Change } from '../../platform/events/event.ts';
+import { mapInSlices } from '../../platform/time-slices.ts';
 import { isSetPart } from '../services/swarm-service.ts';
 import type { ObjectKind, Told } from './object.ts';
 
@@ -49,22 +50,22 @@ const differing = (before: Told | null, after: Told): Change[] =>
  * A read through a manager that lags takes nothing back: the higher version stands.
  * @param gone ids of those that were removed; null: all that are not in `seen`.
  */
-export const compareObjects = (
+export const compareObjects = async (
   before: ReadonlyMap<string, Told>,
   seen: readonly Told[],
   gone: readonly string[] | null,
-): { objects: Map<string, Told>; differences: ObjectDifference[] } => {
+): Promise<{ objects: Map<string, Told>; differences: ObjectDifference[] }> => {
   const objects = new Map(before);
   const differences: ObjectDifference[] = [];
-  for (const now of seen) {
+  await mapInSlices(seen, (now) => {
     const old = before.get(now.id) ?? null;
     const after = old !== null && old.version > now.version ? old : now;
     objects.set(after.id, after);
-    if (old === after) continue;
+    if (old === after) return;
     const changes = differing(old, after);
     if (old === null) differences.push({ type: 'ADDED', before: null, after, changes });
     else if (changes.length > 0) differences.push({ type: 'UPDATED', before: old, after, changes });
-  }
+  });
   const present = new Set(seen.map(({ id }) => id));
   for (const id of gone ?? [...before.keys()].filter((one) => !present.has(one))) {
     const old = before.get(id);

@@ -3,6 +3,7 @@
 import { external } from '../../audit/actor.ts';
 import type { Audited } from '../../audit/audited.ts';
 import type { Transaction } from '../../platform/database/database.ts';
+import { mapInSlices } from '../../platform/time-slices.ts';
 import { explain } from '../clusters/explain.ts';
 import type { Clusters } from '../clusters/registry.ts';
 import { authorOf } from './change-author.ts';
@@ -76,7 +77,7 @@ export const createPublishObjects = ({
     const sight = await sightOf(clusterId, kind);
     // Nothing is told before all of the cluster was seen once.
     if (sight.at === null && of !== null) return false;
-    const { objects, differences } = compareObjects(sight.objects, seen, gone);
+    const { objects, differences } = await compareObjects(sight.objects, seen, gone);
     const each = of === null ? [] : [...sight.each, ...of.map((id) => [id, began] as const)];
     const next = { at: of === null ? began : sight.at, each: new Map(each), objects };
     const key = `${clusterId} ${kind}`;
@@ -92,7 +93,7 @@ export const createPublishObjects = ({
         store(tx, read, differences);
         if (sight.at === null) return;
         const explanation = await explain(tx, clusterId, sight.at, read, 'OBJECTS', sight.each);
-        for (const difference of differences) {
+        await mapInSlices(differences, async (difference) => {
           const { type, before, after, changes } = difference;
           const author = authorOf(kind, difference, explanation, clusterIsNew);
           await emit({
@@ -105,7 +106,7 @@ export const createPublishObjects = ({
             changes: type === 'UPDATED' ? changes : [],
             operationId: author.operationId,
           });
-          if (author.external === null) continue;
+          if (author.external === null) return;
           await audit.append(tx, emit, {
             phase: 'OBSERVED',
             action: `${kind.toLowerCase()}${words[type]}`,
@@ -118,7 +119,7 @@ export const createPublishObjects = ({
               versions: { from: before?.version ?? null, to: after.version },
             },
           });
-        }
+        });
         explanation.settle();
       },
       () => sights.set(key, next),

@@ -1,5 +1,6 @@
 // Reads what changed of a cluster's services, networks, secrets or configs, without what is secret of them.
 import { createHmac } from 'node:crypto';
+import { mapInSlices } from '../../platform/time-slices.ts';
 import type { ManagerParts } from '../clusters/ask-manager.ts';
 import { readNetworks } from '../networks/network.ts';
 import { readKept } from '../secrets/secret-or-config.ts';
@@ -45,7 +46,7 @@ export const createReadObjects = ({
   return async (kind, clusterId, ids) => {
     if (kind === 'SERVICE') {
       const { found, ...rest } = await changes.services(clusterId, ids);
-      return { seen: found.map((service) => toldOfService(clusterId, service)), ...rest };
+      return { seen: await mapInSlices(found, (service) => toldOfService(clusterId, service)), ...rest };
     }
     if (kind === 'NETWORK') {
       const { networks } = await readNetworks(parts, clusterId, true);

@@ -1,6 +1,7 @@
 // Reads what changed of the services and tasks of a cluster, and keeps all of them in memory.
 import * as z from 'zod';
 import type { Clock } from '../../../shared/clock.ts';
+import { mapInSlices } from '../../platform/time-slices.ts';
 import { askManager, type ManagerParts } from '../clusters/ask-manager.ts';
 import type { ExplainKills } from '../nodes/out-of-memory.ts';
 import { engineTask } from '../nodes/tasks.ts';
@@ -9,7 +10,7 @@ import { engineService, type Service } from './swarm-service.ts';
 
 /** Agents up to 0.1.0 answer with all services, and without marks. */
 const servicesAnswer = z.object({
-  services: z.array(engineService),
+  services: z.array(z.unknown()),
   marks: z.record(z.string(), z.string()).default({}),
   gone: z.array(z.string()).optional(),
 });
@@ -103,7 +104,8 @@ export const createReadChanges = ({
         ids,
         known: isFirst ? {} : known(marks.services, asked, (id) => state.service(clusterId, id) !== null),
       } as const;
-      const { services: found, ...answer } = servicesAnswer.parse(await askManager(parts, clusterId, body));
+      const answer = servicesAnswer.parse(await askManager(parts, clusterId, body));
+      const found = await mapInSlices(answer.services, (service) => engineService.parse(service));
       const present = new Set(found.map(({ id }) => id));
       const gone = (!isFirst && answer.gone) || asked.filter((id) => !present.has(id));
       state.keepServices(clusterId, { found, gone, at, isWhole });

@@ -5,6 +5,7 @@ import type { Clock } from '../../../shared/clock.ts';
 import { redactFields } from '../../../shared/redact.ts';
 import { hostNetworkDescription, networksOf } from '../../../shared/spec-policy/classify.ts';
 import { Failure } from '../../platform/failure.ts';
+import { mapInSlices } from '../../platform/time-slices.ts';
 import { askManager, type ManagerParts } from '../clusters/ask-manager.ts';
 import { knownCluster } from '../clusters/find.ts';
 import { suitableManagers } from '../clusters/suitable-managers.ts';
@@ -71,8 +72,10 @@ export const createReadServices = ({
   state: KeepState;
   clock: Clock;
 }) => {
-  const ask = async (clusterId: string, ofService: string | null) =>
-    answer.parse(await askManager(parts, clusterId, { kind: 'ReadServices', ofService }));
+  const ask = async (clusterId: string, ofService: string | null): Promise<Service[]> => {
+    const { services } = raw.parse(await askManager(parts, clusterId, { kind: 'ReadServices', ofService }));
+    return mapInSlices(services, (service) => engineService.parse(service));
+  };
   const one = async (clusterId: string, ref: string): Promise<ServiceRead | null> => {
     const began = clock.now();
     const response = await askManager(parts, clusterId, { kind: 'ReadServices', ofService: ref });
@@ -101,7 +104,7 @@ export const createReadServices = ({
   };
   return {
     /** All of a cluster, complete. @throws Failure of `suitableManagers`, or the engine's. */
-    all: async (clusterId: string): Promise<Service[]> => (await ask(clusterId, null)).services,
+    all: (clusterId: string): Promise<Service[]> => ask(clusterId, null),
     /** As the engine has it; null: it is gone. @param withValues of its environment */
     docker: async (clusterId: string, id: string, withValues: boolean): Promise<Json | null> => {
       const found = await askManager(parts, clusterId, { kind: 'ReadServices', ofService: id });

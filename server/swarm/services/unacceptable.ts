@@ -24,8 +24,14 @@ export type Wanted = {
 /** Networks of each engine itself, which a service may name. */
 const predefined = ['host', 'bridge', 'none'];
 
-const twice = (names: readonly string[]): string | undefined =>
-  names.find((name, at) => names.indexOf(name) !== at);
+const findDuplicate = (names: readonly string[]): string | undefined => {
+  const seen = new Set<string>();
+  for (const name of names) {
+    if (seen.has(name)) return name;
+    seen.add(name);
+  }
+  return undefined;
+};
 
 /** Docker's reference grammar (distribution/reference): the path is in lower case, a registry before it need not be. */
 const whyNoImage = (image: string | null): string | null => {
@@ -45,19 +51,17 @@ const whyNoPorts = (
   if (endpointMode === 'dnsrr' && ports.some(({ mode }) => mode === 'ingress'))
     return 'ingress ports do not work with endpoint mode dnsrr; publish them in host mode';
   const opened = ports.filter(({ published }) => published !== null);
-  const same = twice(opened.map(({ published, protocol }) => `${published}/${protocol}`));
+  const same = findDuplicate(opened.map(({ published, protocol }) => `${published}/${protocol}`));
   if (same !== undefined) return `port ${same} is published twice`;
+  if (opened.length === 0) return null;
+  const modes = new Map(opened.map(({ published, protocol, mode }) => [`${published}/${protocol}`, mode]));
   for (const service of services) {
     if (service.id === before?.id) continue;
-    const taken = opened.find((port) =>
-      service.ports.some(
-        (other) =>
-          other.published === port.published &&
-          other.protocol === port.protocol &&
-          // Several services may have it in host mode, on different nodes.
-          (other.mode === 'ingress' || port.mode === 'ingress'),
-      ),
-    );
+    const taken = service.ports.find((other) => {
+      const mode = modes.get(`${other.published}/${other.protocol}`);
+      // Several services may have it in host mode, on different nodes.
+      return mode !== undefined && (mode === 'ingress' || other.mode === 'ingress');
+    });
     if (taken)
       return `port ${taken.published}/${taken.protocol} is taken by ${isInStacks(stacks, service) ? `service ${service.name}` : hiddenServiceName}`;
   }
@@ -79,7 +83,7 @@ const whyNoFiles = async (parts: ManagerParts, { clusterId, given: wanted }: Wan
   const { one, all } = keptKinds[kind];
   const files = wanted[all];
   if (!files || files.length === 0) return null;
-  const same = twice(files.map(({ ref, fileName }) => fileName ?? ref));
+  const same = findDuplicate(files.map(({ ref, fileName }) => fileName ?? ref));
   if (same !== undefined) return `two ${all} have the same file: ${same}`;
   const read = await readKept(parts, kind, clusterId).catch(failureIsNull);
   const missing =
@@ -106,7 +110,7 @@ export const whyUnacceptable = async (parts: ServicesParts, wanted: Wanted): Pro
       `the cluster already has a service ${taken.name}${taken.name === name ? '' : '; names must differ in more than upper and lower case'}`,
       `choose another name, or change the existing one: skep service update ${taken.name}`,
     );
-  const mount = twice((given.mounts ?? []).map(({ target }) => target));
+  const mount = findDuplicate((given.mounts ?? []).map(({ target }) => target));
   const why =
     whyNoImage(given.image) ??
     (mount === undefined ? null : `two mounts have the same target: ${mount}`) ??

@@ -153,13 +153,17 @@ export const createWhyTask = ({
   };
 
   return {
-    placement: (clusterId, needs, instead, stacks = null) =>
-      placementOf(needs, instead, withVisibleNames(clusterId, roomsNow(clusterId, instead), stacks)),
+    placement: (clusterId, needs, instead, stacks = null) => {
+      // A plan asks this for each of its services. Without tasks to leave out, the cached rooms are the same.
+      const hasTasks = instead !== null && state.tasks(clusterId, instead).length > 0;
+      const rooms = hasTasks ? roomsNow(clusterId, instead) : knownOf(clusterId).rooms;
+      return placementOf(needs, instead, withVisibleNames(clusterId, rooms, stacks));
+    },
     displaced: (clusterId, needs, serviceId) => {
       const nodes = clusters.find(clusterId)?.nodes;
-      return state.tasks(clusterId).filter((task) => {
+      return state.tasks(clusterId, serviceId).filter((task) => {
         const node = nodes?.get(task.nodeId ?? '');
-        return task.serviceId === serviceId && task.state === 'RUNNING' && node && !fits(needs, node);
+        return task.state === 'RUNNING' && node && !fits(needs, node);
       }).length;
     },
     of: async (clusterId, task, stacks = null) => {

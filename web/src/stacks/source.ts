@@ -1,5 +1,6 @@
 // What is sent for a stack: its file, its variables, and the files that it names.
 import { useState } from 'react';
+import { checkReferencedSize } from '../../../stack-file/limits.ts';
 
 export type Attachment = { id: string; path: string; content: string };
 export type Source = {
@@ -28,12 +29,23 @@ export const inputOf = (cluster: string, { name, text, variables, attachments }:
   }),
 });
 
+/** Says it before the files are sent: the server cannot name the files of a request that is too large to read. */
+export const checkAttachments = (attachments: readonly Attachment[]): string | null =>
+  checkReferencedSize(
+    attachments.map(({ path, content }) => [
+      path,
+      Math.floor((content.length * 3) / 4) - (/=*$/.exec(content.slice(-2))?.[0].length ?? 0),
+    ]),
+  );
+
 let attached = 0;
 
 export const attachmentOf = async (file: File): Promise<Attachment> => {
   const bytes = new Uint8Array(await file.arrayBuffer());
   let text = '';
-  for (const byte of bytes) text += String.fromCharCode(byte);
+  // A call takes only so many arguments, and a string built byte by byte needs 30 times its size in memory.
+  for (let start = 0; start < bytes.length; start += 8_192)
+    text += String.fromCharCode(...bytes.subarray(start, start + 8_192));
   return { id: String(attached++), path: file.name, content: btoa(text) };
 };
 

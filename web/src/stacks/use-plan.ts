@@ -3,7 +3,7 @@ import { useEffect, useState } from 'react';
 import { PlanStackDocument } from '../../generated/documents.ts';
 import { type ApiError, request } from '../live/transport.ts';
 import type { Plan } from './plan.tsx';
-import { inputOf, type Source } from './source.ts';
+import { checkAttachments, inputOf, type Source } from './source.ts';
 
 /** Milliseconds after the last letter until the server is asked. */
 const restMs = 400;
@@ -13,10 +13,19 @@ type Planned = { plan: Plan | null; errors: readonly ApiError[]; isPlanning: boo
 export const usePlan = (cluster: string, source: Source, prune: boolean): Planned => {
   const [planned, setPlanned] = useState<Planned>({ plan: null, errors: [], isPlanning: false });
   const isComplete = source.name.trim() !== '' && source.text.trim() !== '';
-  const key = JSON.stringify([inputOf(cluster, source), prune]);
+  // The id of an attachment stands for its content, which can have megabytes and never changes.
+  const attachments = source.attachments.map(({ id, path }) => ({ id, path, content: id }));
+  const key = JSON.stringify([inputOf(cluster, { ...source, attachments }), prune]);
   // biome-ignore lint/correctness/useExhaustiveDependencies: the key has all that is sent
   useEffect(() => {
     if (!isComplete) return setPlanned({ plan: null, errors: [], isPlanning: false });
+    const message = checkAttachments(source.attachments);
+    if (message !== null)
+      return setPlanned({
+        plan: null,
+        errors: [{ code: 'BAD_USER_INPUT', message, hint: null }],
+        isPlanning: false,
+      });
     let isOld = false;
     setPlanned((before) => ({ ...before, isPlanning: true }));
     const timer = setTimeout(async () => {

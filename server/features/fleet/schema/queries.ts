@@ -23,8 +23,8 @@ builder.queryFields((t) => ({
           'Files of each stack in the document, which then also needs the permission service:write. Without any, Skep only tells stacks that are missing.',
       }),
     },
-    resolve: (_, { document: text, stacks }, { planFleet, requester }) => {
-      const document = planFleet.parse(text);
+    resolve: async (_, { document: text, stacks }, { planFleet, requester }) => {
+      const document = await planFleet.parse(text);
       const files = stacks ? readStackFiles(JSON.stringify(stacks)) : null;
       return planFleet.knowsCluster(document, requester) ? planFleet.plan(document, requester, files) : null;
     },

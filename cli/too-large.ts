@@ -1,0 +1,19 @@
+// Names the largest files of a request that the server refused for its size. The server cannot: it did not read them.
+import { type FileSize, listLargest } from '../stack-file/limits.ts';
+
+const filesIn = (value: unknown): FileSize[] => {
+  if (typeof value !== 'object' || value === null) return [];
+  const { path, name, content, encoding } = value as Record<string, unknown>;
+  if (typeof content !== 'string') return Object.values(value).flatMap(filesIn);
+  return [[String(path ?? name), Buffer.byteLength(content, encoding === 'BASE64' ? 'base64' : 'utf8')]];
+};
+
+/** Adds the files to the message of such an error, and leaves other errors as they are. */
+export const withLargestFiles = (error: unknown, variables: object): unknown => {
+  // A proxy in front of the server refuses with its own page, of which only the status is known.
+  if (!(error instanceof Error) || !/^the body is larger than|HTTP status 413/.test(error.message))
+    return error;
+  const files = filesIn(variables);
+  if (files.length > 0) error.message += `; the largest files are ${listLargest(files)}`;
+  return error;
+};

@@ -1,0 +1,48 @@
+// How large a request may be. That depends on the caller's permissions, and on whether it carries the files of a stack.
+import { type DocumentNode, getOperationAST, Kind } from 'graphql';
+import type { Holders } from '../access/holders.ts';
+import type { Requester } from '../audit/actor.ts';
+
+/** Also for a WebSocket message. */
+export const maxBodyBytes = 262_144;
+/** For callers who may create secrets or configs: the largest config in base64, and some more. */
+const maxValueBodyBytes = 1_572_864;
+/** For callers who may also deploy stacks: 16 MiB of configs in base64, and the stack files. */
+export const maxStackBodyBytes = 25_165_824;
+
+const stackFields = ['planStack', 'deployStack', 'planFleet', 'applyFleet'];
+
+/** In bytes. `stack` is for requests that pass `isStackRequest`, and is never less than `other`. */
+export type BodyLimits = { stack: number; other: number };
+
+export const bodyLimitsOf = ({ authorise }: Pick<Holders, 'authorise'>, { actor }: Requester): BodyLimits => {
+  if (!authorise(actor, 'config:write') && !authorise(actor, 'secret:write'))
+    return { stack: maxBodyBytes, other: maxBodyBytes };
+  const stack = authorise(actor, 'service:write') ? maxStackBodyBytes : maxValueBodyBytes;
+  return { stack, other: maxValueBodyBytes };
+};
+
+/** Other fields store their input or pass it to an agent in one message, so they must not get this much. */
+export const isStackRequest = (document: DocumentNode, operationName: string | null | undefined): boolean =>
+  getOperationAST(document, operationName)?.selectionSet.selections.every(
+    (field) => field.kind === Kind.FIELD && [...stackFields, '__typename'].includes(field.name.value),
+  ) ?? false;
+
+const [quote, backslash] = [0x22, 0x5c];
+/** 1,000 attachments and 10,000 variables need a tenth of this. */
+const maxStructureBytes = 1_048_576;
+
+/**
+ * Whether nearly all of a large JSON text is inside strings, as the contents of files are. JSON.parse is fast for those,
+ * but would take seconds for millions of small values.
+ */
+export const isMostlyStrings = (json: Uint8Array): boolean => {
+  let structureBytes = 0;
+  for (let index = 0; index < json.length && structureBytes <= maxStructureBytes; index += 1) {
+    structureBytes += 1;
+    if (json[index] !== quote) continue;
+    for (index += 1; index < json.length && json[index] !== quote; index += 1)
+      if (json[index] === backslash) index += 1;
+  }
+  return structureBytes <= maxStructureBytes;
+};

@@ -1,0 +1,36 @@
+// The program of a parser thread: it reads one stack or fleet document for each message.
+import { parentPort } from 'node:worker_threads';
+import type { Stack } from '../../stack-file/stack.ts';
+import { Failure, type FailureCode } from '../platform/failure.ts';
+import type { FleetDocument } from './fleet/document.ts';
+import { parseSource, type SourceTexts } from './stacks/parse-source.ts';
+
+export type ParserRequest =
+  | { kind: 'stack'; name: string; source: SourceTexts }
+  | { kind: 'fleet'; text: string };
+
+/** Each service is a JSON text, so that the main thread can decode them in slices and not all at once. */
+export type EncodedStack = Omit<Stack, 'services'> & { services: string[] };
+
+export type ParserResponse =
+  | { result: EncodedStack | FleetDocument }
+  | { failure: { code: FailureCode; message: string; hint: string | null } };
+
+const parse = async (request: ParserRequest): Promise<EncodedStack | FleetDocument> => {
+  // The schemas of fleet documents take time to load, and most servers never need them.
+  if (request.kind === 'fleet') return (await import('./fleet/parse.ts')).parseDocument(request.text);
+  const stack = parseSource(request.name, request.source);
+  return { ...stack, services: stack.services.map((service) => JSON.stringify(service)) };
+};
+
+const respond = (response: ParserResponse): void => parentPort?.postMessage(response);
+
+parentPort?.on('message', async (request: ParserRequest) => {
+  try {
+    respond({ result: await parse(request) });
+  } catch (error) {
+    // A defect ends the thread, and the main thread reports it for this request.
+    if (!(error instanceof Failure)) throw error;
+    respond({ failure: { code: error.code, message: error.message, hint: error.hint } });
+  }
+});

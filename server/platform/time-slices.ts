@@ -1,0 +1,42 @@
+// Splits long computations on the main thread into slices, so that other callers are served in between.
+import { setImmediate } from 'node:timers/promises';
+
+const sliceMs = 10;
+
+/** Lets waiting requests be served. One immediate is not enough: after an I/O callback it runs before the next poll. */
+export const yieldToEventLoop = async (): Promise<void> => {
+  await setImmediate();
+  await setImmediate();
+};
+
+/** As `map`, one item after the other. Awaiting alone would not do: promises settle without a turn of the event loop. */
+export const mapInSlices = async <Item, Result>(
+  items: Iterable<Item>,
+  transform: (item: Item) => Result | Promise<Result>,
+): Promise<Result[]> => {
+  const results: Result[] = [];
+  let sliceEndMs = performance.now() + sliceMs;
+  for (const item of items) {
+    if (performance.now() >= sliceEndMs) {
+      await setImmediate();
+      sliceEndMs = performance.now() + sliceMs;
+    }
+    results.push(await transform(item));
+  }
+  return results;
+};
+
+/** As `Promise.all` of a `map`: all run side by side, but they are started in slices. */
+export const startInSlices = async <Item>(
+  items: Iterable<Item>,
+  run: (item: Item) => Promise<void>,
+): Promise<void> => {
+  const started: Promise<void>[] = [];
+  await mapInSlices(items, (item) => {
+    const running = run(item);
+    // One can fail before the last has started. `Promise.all` reports that afterwards.
+    running.catch(() => undefined);
+    started.push(running);
+  });
+  await Promise.all(started);
+};

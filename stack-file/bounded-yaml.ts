@@ -1,0 +1,118 @@
+// Bounds the work of reading YAML: the text is measured before it is parsed, and aliases before they are expanded.
+import {
+  type Alias,
+  CST,
+  isAlias,
+  isCollection,
+  isNode,
+  isPair,
+  isScalar,
+  Lexer,
+  type Node,
+  Parser,
+} from 'yaml';
+import { type Budget, LimitError, maxDepth } from './limits.ts';
+
+const tooDeep = (offset: number): LimitError =>
+  new LimitError(`it is nested too deeply; the limit is ${maxDepth} levels`, offset);
+
+/**
+ * Counts list items and mapping entries with the lexer alone, which is many times faster than the parser.
+ * @throws LimitError
+ */
+export const checkWrittenValues = (text: string, maxValues: number): void => {
+  if (text.length <= maxValues) return;
+  let [values, flowDepth, offset] = [0, 0, 0];
+  let isScalarText = false;
+  for (const lexeme of new Lexer().lex(text)) {
+    const type: string | null = isScalarText ? 'scalar-text' : CST.tokenType(lexeme);
+    isScalarText = type === 'scalar';
+    // These three are markers of the lexer, not part of the text.
+    if (type !== 'scalar' && type !== 'doc-mode' && type !== 'flow-error-end') offset += lexeme.length;
+    if (type === 'flow-seq-start' || type === 'flow-map-start') {
+      flowDepth += 1;
+      if (flowDepth > maxDepth) throw tooDeep(offset);
+    } else if (type === 'flow-seq-end' || type === 'flow-map-end') flowDepth = Math.max(0, flowDepth - 1);
+    else if (type === 'flow-error-end') flowDepth = 0;
+    else if (flowDepth > 0 ? type === 'comma' : type === 'seq-item-ind' || type === 'map-value-ind')
+      values += 1;
+    if (values > maxValues)
+      throw new LimitError(`the file exceeds the limit of ${maxValues} values; split the stack`, offset);
+  }
+};
+
+/**
+ * The parser's tokens up to the first that is wrong: a text of closing brackets has one error for each.
+ * @throws LimitError before the composer, which is recursive, can overflow the stack
+ */
+export function* parseTokens(text: string, onNewLine: (offset: number) => void): Generator<CST.Token> {
+  const parser = new Parser(onNewLine);
+  onNewLine(0);
+  for (const lexeme of new Lexer().lex(text)) {
+    for (const token of parser.next(lexeme)) {
+      yield token;
+      if (token.type === 'error') return;
+    }
+    // The parser's stack also holds the document and the current scalar.
+    if (parser.stack.length > maxDepth + 2) throw tooDeep(parser.offset);
+  }
+  yield* parser.end();
+}
+
+type Size = { values: number; characters: number; height: number };
+
+/**
+ * Charges the budget with what a document will be once its aliases and merges are expanded, without expanding them.
+ * @returns the node of each alias whose anchor exists
+ * @throws LimitError
+ */
+export const measureExpansion = (
+  root: unknown,
+  budget: Budget<'values' | 'characters'>,
+): Map<Alias, Node> => {
+  const anchors = new Map<string, Node>();
+  const anchoredSizes = new Map<Node, Size>();
+  const targets = new Map<Alias, Node>();
+
+  const charge = (size: Size, depth: number, offset: number): Size => {
+    if (depth + size.height > maxDepth) throw tooDeep(offset);
+    budget.spend('values', size.values, offset);
+    budget.spend('characters', size.characters, offset);
+    return size;
+  };
+
+  /** A key adds its characters, but it is not a value of its own. */
+  const measure = (node: unknown, depth: number, isKey = false): Size => {
+    if (!isNode(node)) return charge({ values: isKey ? 0 : 1, characters: 0, height: 0 }, depth, 0);
+    const offset = node.range?.[0] ?? 0;
+    if (isAlias(node)) {
+      const target = anchors.get(node.source);
+      if (!target) return charge({ values: 1, characters: 0, height: 0 }, depth, offset);
+      targets.set(node, target);
+      const size = anchoredSizes.get(target);
+      // A node that is not measured yet contains this alias, so it never ends.
+      if (!size) throw tooDeep(offset);
+      return charge({ ...size, values: Math.max(1, size.values) }, depth, offset);
+    }
+    if (node.anchor) anchors.set(node.anchor, node);
+    const size = isScalar(node)
+      ? { values: isKey ? 0 : 1, characters: node.source?.length ?? 0, height: 0 }
+      : { values: 1, characters: 0, height: 1 };
+    charge(size, depth, offset);
+    const add = (child: Size): void => {
+      size.values += child.values;
+      size.characters += child.characters;
+      size.height = Math.max(size.height, child.height + 1);
+    };
+    if (isCollection(node))
+      for (const item of node.items) {
+        if (isPair(item)) add(measure(item.key, depth + 1, true));
+        add(measure(isPair(item) ? item.value : item, depth + 1));
+      }
+    if (node.anchor) anchoredSizes.set(node, size);
+    return size;
+  };
+
+  measure(root, 0);
+  return targets;
+};
