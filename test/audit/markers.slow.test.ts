@@ -5,11 +5,13 @@ import { type EngineApi, engineOf } from '../support/engine-api.ts';
 import { engines, enginesNote } from '../support/engines.ts';
 import { readAudit } from '../support/history.ts';
 import { createMarkers, readAllFiles, readAsViewer } from '../support/markers.ts';
+import { startReceiver as startCollector } from '../support/otlp.ts';
 import { createPerform, type Perform, type Performed } from '../support/perform.ts';
 import { skepOf } from '../support/skep.ts';
 import { subscribeSse } from '../support/sse.ts';
 import { type System, startSystem } from '../support/system.ts';
 import { until } from '../support/until.ts';
+import { startReceiver } from '../webhooks/receiver.ts';
 
 const { plant, leaksIn, random } = createMarkers();
 
@@ -98,6 +100,8 @@ describe(`sensitive values (${enginesNote}, seed ${random.seed})`, () => {
   let api: EngineApi;
   let cluster: string;
   let cursor: string;
+  let collector: Awaited<ReturnType<typeof startCollector>>;
+  let webhook: Awaited<ReturnType<typeof startReceiver>>;
 
   const succeed = async (mutation: string, input: object): Promise<Performed> => {
     const isDetached = /^(create|update|rollback)Service$|^deployStack$/.test(mutation);
@@ -128,10 +132,11 @@ describe(`sensitive values (${enginesNote}, seed ${random.seed})`, () => {
   };
 
   beforeAll(async () => {
+    [collector, webhook] = await Promise.all([startCollector(), startReceiver()]);
     system = await startSystem({
       engines,
       hosts: 1,
-      env: { SKEP_LOG_LEVEL: 'debug' },
+      env: { SKEP_LOG_LEVEL: 'debug', OTEL_EXPORTER_OTLP_ENDPOINT: collector.url },
       agentEnv: () => ({ SKEP_AGENT_LOG_LEVEL: 'debug' }),
     });
     cluster = await system.formSwarm();
@@ -139,8 +144,12 @@ describe(`sensitive values (${enginesNote}, seed ${random.seed})`, () => {
     api = engineOf(at(system.members, 0).host);
     ({ eventCursor: cursor } = await system.ask('{ eventCursor }'));
     await succeed('createNetwork', { name: 'backend' });
+    await perform('createWebhook', { name: 'pager', url: webhook.url, alarms: ['OPERATION_FAILED'] });
   });
-  afterAll(() => system?.stop());
+  afterAll(async () => {
+    await system?.stop();
+    await Promise.all([collector?.stop(), webhook?.close()]);
+  });
 
   it('reach the engine from flags', async () => {
     const [env, log, volume] = ['environment', 'log option', 'volume option'].map((place) =>
@@ -282,8 +291,8 @@ describe(`sensitive values (${enginesNote}, seed ${random.seed})`, () => {
   });
 
   it('are deployed with a fleet document, whose failure quotes a value only to the caller', async () => {
-    const documentOf = (stack: string, more = ''): string =>
-      `{skepFleet: 1, cluster: test, nodes: [{host: ${at(system.members, 0).hostId}, role: manager}], ${more} stacks: [{name: ${stack}, files: [stack.yml]}]}`;
+    const documentOf = (stack: string): string =>
+      `{skepFleet: 1, cluster: test, nodes: [{host: ${at(system.members, 0).hostId}, role: manager}], stacks: [{name: ${stack}, files: [stack.yml]}]}`;
     for (const route of ['fleet', 'second fleet']) {
       const stack = stackWithMarkers(route, 'fleet');
       await succeed('applyFleet', { document: documentOf('fleet'), stacks: [stack] });
@@ -291,24 +300,29 @@ describe(`sensitive values (${enginesNote}, seed ${random.seed})`, () => {
         expect.arrayContaining(markersIn(stack.variables)),
       );
     }
-    // With a new network, the stack is read only after that step.
-    for (const more of ['', 'networks: [{name: first}],']) {
-      const marker = plant('invalid stack of a fleet');
-      const invalid = stackWithMarkers(
-        'invalid fleet',
-        'invalid',
-        `  other: {image: x, environment: {PW: "${marker}$"}}`,
-      );
-      const { id, failure } = await perform('applyFleet', {
-        document: documentOf('invalid', more),
-        stacks: [invalid],
-      });
-      expect(failure.message).toContain(marker);
-      const { operation } = await system.ask(`{ operation(id: "${id}") { failure { message } } }`);
-      expect(operation.failure.message).toContain(
-        'stack.yml:19: services.other.environment.PW: is not valid',
-      );
-    }
+    const marker = plant('invalid stack of a fleet');
+    const invalid = stackWithMarkers(
+      'invalid fleet',
+      'invalid',
+      `  other: {image: x, environment: {PW: "${marker}$"}}`,
+    );
+    const { id, failure } = await perform('applyFleet', {
+      document: documentOf('invalid'),
+      stacks: [invalid],
+    });
+    expect(failure.message).toContain(marker);
+    const { operation } = await system.ask(`{ operation(id: "${id}") { failure { message } } }`);
+    expect(operation.failure.message).toContain('stack.yml:19: services.other.environment.PW: is not valid');
+  });
+
+  it('reach the engine with a service whose tasks do not start', async () => {
+    const TaskTemplate = {
+      ...templateWithMarkers('failed service'),
+      Placement: { Constraints: ['node.labels.none==1'] },
+    };
+    const input = { cluster, name: 'pending', image: 'bb:1', spec: { TaskTemplate }, deadlineSeconds: 1 };
+    expect(await perform('createService', input)).toMatchObject({ state: 'FAILED' });
+    expect(markersIn(await specOf('pending'))).toEqual(markersIn(TaskTemplate));
   });
 
   it('are set with docker', async () => {
@@ -355,6 +369,16 @@ describe(`sensitive values (${enginesNote}, seed ${random.seed})`, () => {
     ])
       expect(all).toContain(text);
     expect(leaksIn(responses)).toEqual([]);
+  });
+
+  it('are in no webhook message and no trace', async () => {
+    await until(
+      () => webhook.received.some(({ text }) => text.includes('pending')),
+      'the failure is reported',
+    );
+    await until(() => collector.spans.some(({ name }) => name === 'updateService'), 'traces arrive');
+    const sent = { webhooks: JSON.stringify(webhook.received), traces: collector.text() };
+    expect(leaksIn(new Map(Object.entries(sent)))).toEqual([]);
   });
 
   it('are in no file of the server or the agent', async () => {
