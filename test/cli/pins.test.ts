@@ -12,6 +12,7 @@ import { freePort } from '../../lab/processes.ts';
 import { computePin } from '../../shared/certificate-pin.ts';
 import { startConnectProxy } from '../support/connect-proxy.ts';
 import { engines } from '../support/engines.ts';
+import { programOfRelease, releases } from '../support/releases.ts';
 import { createSkep, type Skep } from '../support/skep.ts';
 import { type System, startSystem } from '../support/system.ts';
 import { until } from '../support/until.ts';
@@ -170,6 +171,16 @@ describe('a context with a pin', () => {
     await skep(`context update main --pin ${first.file} --pin ${second.file}`);
     for (const { url } of [one, two])
       expect(await skep(`context update main --server ${url}`)).toMatchObject({ code: 0, err: '' });
+  });
+
+  it.each(releases)('is used by skep %s, which keeps the pin when it rewrites the file', async (release) => {
+    const front = await startFront(first);
+    const skep = await createContext(`--server ${front.url} --pin ${first.pin}`);
+    const env = { ...skep.env, NODE_EXTRA_CA_CERTS: first.file };
+    const older = createSkep(system.dir, env, programOfRelease(release, 'skep.cjs', system.dir));
+    for (const command of ['host ls', 'context use main'])
+      expect(await older(command)).toMatchObject({ code: 0 });
+    expect(await skep('host ls')).toMatchObject({ code: 0, err: '' });
   });
 
   it('refuses a pin that is cut off, a missing file, and plain HTTP', async () => {

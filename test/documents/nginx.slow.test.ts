@@ -135,6 +135,21 @@ describe.skipIf(skipReason !== null)(`behind nginx${skipReason === null ? '' : `
     });
   });
 
+  it('a stack with more than 10 MB of configs reaches the server', async () => {
+    const names = Array.from({ length: 22 }, (_, index) => `part${index}`);
+    for (const name of names) writeFileSync(join(system.dir, name), name.padEnd(480_000, '.'));
+    const stack = {
+      version: '3.8',
+      services: { app: { image: 'bb:1', configs: names } },
+      configs: Object.fromEntries(names.map((name) => [name, { file: name }])),
+    };
+    writeFileSync(join(system.dir, 'stack.yml'), JSON.stringify(stack));
+    expect(await skep(`stack deploy -c ${join(system.dir, 'stack.yml')} big --dry-run`)).toMatchObject({
+      code: 0,
+      out: expect.stringContaining('big_part21'),
+    });
+  });
+
   describe('without the lines for WebSockets', () => {
     it('skep names the cause, and still follows an operation to its end', async () => {
       const env = { SKEP_SERVER: originWithoutWebSockets };
