@@ -25,7 +25,7 @@ describe.skipIf(whyNoRealEngines() !== null)(`generated specs on a real engine, 
 
   beforeAll(async () => {
     system = await startSystem({
-      engines: engines.kind === 'real' ? engines : { kind: 'real', version: '28.5' },
+      engines: engines.kind === 'real' ? engines : { kind: 'real', version: 'newest' },
       hosts: 1,
       agentEnv: () => ({ SKEP_AGENT_ALLOW: 'default,services' }),
     });
