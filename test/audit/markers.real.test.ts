@@ -25,7 +25,12 @@ describe.skipIf(engines.kind !== 'real' || whyNoRealEngines())('errors of a real
   let cursor: string;
 
   beforeAll(async () => {
-    system = await startSystem({ engines, hosts: 1 });
+    system = await startSystem({
+      engines,
+      hosts: 1,
+      // A template in the options of a volume could name any host path.
+      agentEnv: () => ({ SKEP_AGENT_ALLOW: 'default,services:privileged,services:engine' }),
+    });
     cluster = await system.formSwarm();
     await at(system.members, 0).host.importImage?.();
     ({ eventCursor: cursor } = await system.ask('{ eventCursor }'));

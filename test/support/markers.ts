@@ -17,7 +17,7 @@ export const createMarkers = () => {
     random,
     /** A new marker, which is also a valid name of a variable. */
     plant: (place: string): string => {
-      const marker = `MARK${random.below(2 ** 40).toString(36)}_${places.size}_x`;
+      const marker = `MARK${random.below(2 ** 40).toString(36)}_${places.size}x`;
       places.set(marker, place);
       return marker;
     },
