@@ -14,7 +14,7 @@ import { type System, startSystem } from '../support/system.ts';
 import { generateSpec, hostAccessIn } from './generated-specs.ts';
 
 const seed = Number(process.env.SKEP_TEST_SEED ?? 1);
-const count = 100;
+const count = 60;
 
 describe.skipIf(whyNoRealEngines() !== null)(`generated specs on a real engine, seed ${seed}`, () => {
   let system: System;

@@ -4,7 +4,7 @@ import { at } from '../support/at.ts';
 import { engineOf } from '../support/engine-api.ts';
 import { engines, enginesNote } from '../support/engines.ts';
 import { createPerform } from '../support/perform.ts';
-import { createService } from '../support/services.ts';
+import { createService, obedient } from '../support/services.ts';
 import { type System, startSystem } from '../support/system.ts';
 
 describe(`a service without a Placement, on ${enginesNote}`, () => {
@@ -42,6 +42,24 @@ describe(`a service without a Placement, on ${enginesNote}`, () => {
     expect(pinned.PreviousSpec.TaskTemplate.Placement).toEqual({});
     const edit = { from: { TaskTemplate: { Placement: { Constraints } } }, spec: { TaskTemplate: {} } };
     expect((await change('updateService', 'pinned', edit)).Spec.TaskTemplate.Placement).toEqual({});
+  });
+
+  it('reports a failure when Docker undoes the update that stands in for a rollback', async () => {
+    await engineOf(at(system.members, 0).host).post('/services/create', {
+      Name: 'broken',
+      TaskTemplate: {
+        ContainerSpec: { Image: 'bb:1', Command: ['sh', '-c', 'exit 1'] },
+        RestartPolicy: { Delay: 1e8 },
+      },
+      Mode: { Replicated: { Replicas: 1 } },
+      UpdateConfig: { Parallelism: 1, FailureAction: 'rollback', Monitor: 5e9 },
+    });
+    await change('updateService', 'broken', { command: obedient });
+    const perform = createPerform(system.server.url, system.server.adminKey);
+    expect(await perform('rollbackService', { cluster, service: 'broken' })).toMatchObject({
+      state: 'FAILED',
+      failure: { code: 'ROLLED_BACK' },
+    });
   });
 
   it('is rolled back by an update that adds one', async () => {

@@ -1,6 +1,7 @@
 // One change of a service that is there: the command, what came of it, and the reads until it has converged.
 import * as z from 'zod';
 import type { BodyOf } from '../../../protocol/commands.ts';
+import { hasPlacement } from '../../../shared/spec-policy/placement.ts';
 import { type CommandResult, failureOf } from '../../hosts/agents/commands.ts';
 import type { Run } from '../../operations/action.ts';
 import type { Target } from '../../operations/operation.ts';
@@ -78,6 +79,9 @@ export const changeService = async (
     run.resumed && run.operation.steps.some(({ name, target: id }) => name === 'update' && id === serviceId);
   const allowances =
     body.kind === 'RollBackService' && !isBegun ? authorizeRollback(before, body) : (wanted.allowances ?? []);
+  // The agent restores a spec without a Placement by an update. If Docker then rolls back, that update has failed.
+  const { previous, isFromOlderAgent } = before.stored;
+  const isSentAsUpdate = !isBegun && !isFromOlderAgent && previous !== null && !hasPlacement(previous);
   const wasRunning = before.tasks.filter(
     ({ state, desiredState }) => state === 'RUNNING' && desiredState === 'RUNNING',
   );
@@ -113,7 +117,7 @@ export const changeService = async (
         // After a restart nobody knows which of them are new.
         known: new Set(run.resumed ? [] : wasRunning.map(({ id }) => id)),
         earlier: new Set(run.resumed ? [] : before.tasks.map(({ id }) => id)),
-        rollingBack,
+        rollingBack: rollingBack && !isSentAsUpdate,
         unchanged,
         detach: wanted.detach ?? false,
       },
