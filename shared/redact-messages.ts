@@ -15,11 +15,14 @@ export const engineMessages: readonly Rewrite[] = [
   [/(invalid environment variable:? )(?!\[redacted\]).*/gs, '$1[redacted]'],
 ];
 
-/** Even the name of a variable can be a part of a value: `ab$cd` may be a password. */
+/**
+ * Even the name of a variable can be a part of a value: `ab$cd` may be a password. A long message is shortened in the
+ * middle, so a pattern can rely only on its beginning and end.
+ */
 const stackWarnings: readonly Rewrite[] = [
   [/(docker ignores this error, because another variable follows): .*/s, '$1'],
-  [/docker takes the \S+ in .* for an operator, .*/s, 'docker takes a part of a variable for an operator'],
-  [/without braces, .* is one variable .*/s, 'without braces, all that follows belongs to the variable'],
+  [/docker takes the :?[-?] in \$.*/s, 'docker takes a part of a variable for an operator'],
+  [/without braces, \$.*/s, 'without braces, all that follows belongs to the variable'],
   [/(variables inside others are not replaced): .*/s, '$1'],
   [/the variable .* (is not set; it becomes empty)/s, 'a variable $1'],
   [/(line \d+: ).* (has no value, and is not set outside)/s, '$1a variable $2'],

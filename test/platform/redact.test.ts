@@ -2,6 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { redactCommandError } from '../../protocol/commands.ts';
 import { quotedValues, redact, redactFields, redactText } from '../../shared/redact.ts';
+import { readStack } from '../../stack-file/stack.ts';
 
 const logDriver = (Options: unknown) => ({ TaskTemplate: { LogDriver: { Name: 'splunk', Options } } });
 
@@ -63,4 +64,27 @@ describe('an error of the engine', () => {
     const command = { kind: 'CreateService', spec, mayPrivileged: false } as const;
     expect(redactCommandError(message, command)).toBe(expected);
   });
+});
+
+it.each([1, 3_000])('a stored warning has no part of a value that is %i markers long', (count) => {
+  const marker = 'MARK'.repeat(count);
+  const values = [
+    `${marker}$1\${H}`,
+    `a$${marker}`,
+    `$H-${marker}`,
+    `\${N:-\${${marker}}}`,
+    `\${H?${marker}-x}`,
+    `\${N?${marker}} $H`,
+  ];
+  const environment = Object.fromEntries(values.map((value, index) => [`V${index}`, value]));
+  const service = { image: 'x', env_file: 'e', volumes: [`/a:/b:${marker}`], environment };
+  const { warnings } = readStack('s', [{ name: 'a.yml', text: JSON.stringify({ services: { service } }) }], {
+    folder: '/',
+    variable: (name) => (name === 'H' ? 'h' : null),
+    read: () => Buffer.from(`A=1\n${marker}`),
+  });
+  expect(warnings.filter(({ message }) => message.includes('MARK'))).toHaveLength(8);
+  expect(
+    JSON.stringify(redact(warnings.map(({ message }) => ({ code: 'STACK_FILE', message })))),
+  ).not.toContain('MARK');
 });
