@@ -8,6 +8,7 @@ import WebSocket from 'ws';
 import { post } from '../../lab/client.ts';
 import { at } from '../support/at.ts';
 import { engineOf } from '../support/engine-api.ts';
+import { engines } from '../support/engines.ts';
 import { oversizedFleetDocuments, oversizedStackFiles } from '../support/oversized-input.ts';
 import { createPerform, type Perform } from '../support/perform.ts';
 import { skepOf } from '../support/skep.ts';
@@ -26,7 +27,7 @@ describe('a large stack', { timeout: 180_000 }, () => {
   let folder: string;
 
   beforeAll(async () => {
-    system = await startSystem({ engines: { kind: 'simulated', version: '29.0', speed: 10 }, hosts: 1 });
+    system = await startSystem({ engines, hosts: 1 });
     perform = createPerform(system.server.url, system.server.adminKey);
     cluster = await system.formSwarm();
     viewerKey = (await perform('createApiKey', { name: 'viewer', role: 'VIEWER' })).payload.key;
@@ -83,7 +84,9 @@ describe('a large stack', { timeout: 180_000 }, () => {
   };
 
   it('deploys with 10 MB of configs through skep', async () => {
-    expect(await skepOf(system)(`stack deploy -c ${folder}/10.yml cli`)).toMatchObject({ code: 0 });
+    expect(await skepOf(system)(`stack deploy -c ${folder}/10.yml --resolve-image never cli`)).toMatchObject({
+      code: 0,
+    });
     await expectDeployed('cli');
   });
 

@@ -106,6 +106,18 @@ describe.each(releases)('agents and skep of %s with today’s server', (name) =>
       expect(await read()).toMatchObject({ Image: 'bb:1', Secrets: [{ SecretName: 'shop_key' }] });
     });
 
+  if (aboutRelease(name).stack)
+    it('deploys more configs than that release’s server accepted, each of the largest size', async () => {
+      const content = Buffer.alloc(1_023_999, 'x');
+      writeFileSync(join(dir, 'large.txt'), content);
+      writeFileSync(join(dir, 'other.txt'), content);
+      writeFileSync(join(dir, 'large.yml'), 'configs: {a: {file: large.txt}, b: {file: other.txt}}');
+      await type(`stack deploy -c ${join(dir, 'large.yml')} large`);
+      const { Spec } = await engineOf(at(system.members, 0).host).get('/configs/large_b');
+      expect(Buffer.from(Spec.Data, 'base64').equals(content)).toBe(true);
+      await type('stack rm large');
+    });
+
   if (existsSync(fileOfRelease(name, 'client.js.br')))
     it('serves its TypeScript client, whose exports today’s client still has', async () => {
       const client = await import(programOfRelease(name, 'client.js', dir));

@@ -1,8 +1,11 @@
 // Readiness as a matrix, a fleet document as plan, application and drift, plans of stacks, and rolling maintenance, in the console.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { at } from '../support/at.ts';
 import { whyNoBrowser } from '../support/browser.ts';
 import { confirmAct, outcomeOf } from '../support/console-acts.ts';
 import { type Signed, signedIn } from '../support/console-visit.ts';
+import { engineOf } from '../support/engine-api.ts';
+import { until } from '../support/until.ts';
 
 describe.skipIf(whyNoBrowser)(
   `what is declared and planned, in the console (SIMULATED engines)${whyNoBrowser ?? ''}`,
@@ -76,6 +79,37 @@ describe.skipIf(whyNoBrowser)(
       await page.reload();
       await editor.getByText(file()).waitFor();
       expect(await name.inputValue()).toBe('shop');
+    });
+
+    it('a stack deploys with 10 MB of configs, and files above the limit are named', async () => {
+      const { system, page, go } = signed;
+      const attach = (names: readonly string[], bytes: number): Promise<void> =>
+        page
+          .getByLabel('Add files')
+          .setInputFiles(
+            names.map((name) => ({ name, mimeType: 'text/plain', buffer: Buffer.alloc(bytes, name) })),
+          );
+      const names = Array.from({ length: 10 }, (_, index) => `c${index}`);
+      await go('/stacks');
+      await page.getByRole('link', { name: 'Deploy a stack' }).click();
+      await page.getByRole('textbox', { name: 'Name' }).fill('large');
+      await page
+        .getByRole('textbox', { name: 'Stack file' })
+        .fill(`configs: {${names.map((name) => `${name}: {file: ${name}}`).join(', ')}}`);
+      await attach(names, 1_000_000);
+      await page.getByRole('button', { name: 'Leave out c9' }).waitFor();
+      await attach(['huge'], 9_000_000);
+      await page.getByText(/the limit is 16777216\. The largest are huge \(9000000 bytes\)/).waitFor();
+      await page.getByRole('button', { name: 'Leave out huge' }).click();
+      await page.locator('[data-step="large_c9"][data-action="CREATE"]').waitFor({ timeout: 60_000 });
+      await page.getByRole('button', { name: 'Deploy', exact: true }).click();
+      await confirmAct(page.getByRole('dialog'), 'Deploy', 'dashboards');
+      const engine = engineOf(at(system.members, 0).host);
+      const { Spec } = await until(async () => {
+        const config = await engine.get('/configs/large_c9');
+        return config.Spec ? config : null;
+      }, 'the last config exists');
+      expect(Buffer.from(Spec.Data, 'base64').equals(Buffer.alloc(1_000_000, 'c9'))).toBe(true);
     });
 
     it('maintenance is begun, waits for a go-ahead, and is cancelled', async () => {
