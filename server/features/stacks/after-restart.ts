@@ -4,6 +4,7 @@ import { failureOf, type SentBefore } from '../../hosts/agents/commands.ts';
 import type { Run } from '../../operations/action.ts';
 import type { Target } from '../../operations/operation.ts';
 import { interrupted } from '../../platform/failure.ts';
+import { byName } from './by-name.ts';
 import { awaitTasks, hasFailed, tasksTold } from './carry-out.ts';
 import type { StacksParts } from './checks.ts';
 import { withImageOf } from './compare.ts';
@@ -20,9 +21,10 @@ export const keptOf = (
   steps: readonly Step[],
   { credentials, judged }: Given,
 ): DeployPlan['kept'] => {
+  const [current, desired] = [byName(judged?.present.services ?? []), byName(judged?.stack.services ?? [])];
   const isSent = (name: string): boolean => {
-    const found = judged?.present.services.find((service) => service.name === name) ?? null;
-    const wanted = judged?.stack.services.find((service) => service.name === name);
+    const found = current.get(name) ?? null;
+    const wanted = desired.get(name);
     return (
       wanted !== undefined &&
       (found?.isPaused ||

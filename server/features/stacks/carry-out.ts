@@ -8,6 +8,7 @@ import type { Run } from '../../operations/action.ts';
 import type { Operation, Target } from '../../operations/operation.ts';
 import { skipRest } from '../../operations/skip-rest.ts';
 import { deadlineOf } from '../../operations/wait.ts';
+import { createConcurrencyLimit } from '../../platform/concurrency-limit.ts';
 import { Failure, failureIsNull } from '../../platform/failure.ts';
 import { startInSlices } from '../../platform/time-slices.ts';
 import { requiredAllowances } from '../../swarm/clusters/host-access.ts';
@@ -281,6 +282,9 @@ const deploy = async (context: Context, stack: Stack): Promise<void> => {
   );
 };
 
+/** A command times out after a minute, also in an agent's queue, so thousands must not be sent at once. */
+const maxOpenCommands = 64;
+
 export const carryOutPlan = async (
   parts: StacksParts,
   run: Run,
@@ -289,7 +293,16 @@ export const carryOutPlan = async (
 ): Promise<void> => {
   const { credentials, judged } = given;
   if (!judged) throw new Error('a deployment is carried out that was not judged');
-  const context = { parts, run, plan, ...judged, credentials, renewed: new Map(), written: new Map() };
+  const context = {
+    parts,
+    run,
+    plan,
+    ...judged,
+    credentials,
+    renewed: new Map(),
+    written: new Map(),
+    limitCommands: createConcurrencyLimit(maxOpenCommands),
+  };
   await deploy(context, judged.stack);
   await findOthersChanges(context);
   if (!hasFailed(run.operation)) await removeOldVersions(context, given);

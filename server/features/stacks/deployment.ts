@@ -1,6 +1,8 @@
 // What a deployment knows: its plan, which is stored, and what it holds in memory alone.
+
 import type { Stack } from '../../../stack-file/stack.ts';
 import type { Run } from '../../operations/action.ts';
+import type { ConcurrencyLimit } from '../../platform/concurrency-limit.ts';
 import type { Rights } from '../../swarm/services/privileged.ts';
 import type { StacksParts } from './checks.ts';
 import type { Taken } from './last-deployment.ts';
@@ -44,4 +46,5 @@ export type Context = {
   credentials: string | null;
   renewed: Map<string, Promise<void>>;
   written: Map<string, boolean>;
+  limitCommands: ConcurrencyLimit;
 } & Judged;
