@@ -15,6 +15,7 @@ import { createPerform } from '../support/perform.ts';
 import { aboutRelease, fileOfRelease, timeOfRelease } from '../support/releases.ts';
 import { runServerCommand } from '../support/server-command.ts';
 import { subscribeSse } from '../support/sse.ts';
+import { until } from '../support/until.ts';
 import { send } from '../transports/raw.ts';
 import { startReceiver } from '../webhooks/receiver.ts';
 
@@ -73,14 +74,15 @@ export const testReleaseData = (
   const permissions = new Set<string>(
     answers.flatMap(({ data }: any) => data.permissions ?? []).map((one) => one.name),
   );
+  const env = timeOfRelease(name);
   let dir: string;
   let server: ServerProcess;
   let ask: Ask;
 
   beforeAll(async () => {
     dir = mkdtempSync(join(tmpdir(), 'skep-'));
-    const settings = await install(join(dir, 'data'));
-    server = await startServer({ dir, env: { ...timeOfRelease(name), ...settings } });
+    Object.assign(env, await install(join(dir, 'data')));
+    server = await startServer({ dir, env });
     ask = createAsk(() => server.url, about.adminKey);
   });
   afterAll(async () => {
@@ -181,6 +183,14 @@ export const testReleaseData = (
     expect(await readOperation(ask, openMaintenance)).toMatchObject({ endedAt: null });
     expect(await readOperation(ask, openOperation)).toMatchObject({ endedAt: null });
     await begin(ask, 'cancelOperation', { id: openOperation });
+    await until(
+      async () => /^CANCELL/.test((await readOperation(ask, openOperation)).state),
+      'the cancellation is stored',
+    );
+    // An operation whose command was sent waits two minutes for its agent, which never connects here.
+    await server.stop();
+    env.SKEP_CLOCK_SPEED = '50';
+    await server.start();
     expect(await ended(ask, openOperation)).toMatchObject({ state: 'CANCELLED' });
     expect(await readAudit(ask, { operation: openOperation, phase: ['OUTCOME'] })).toHaveLength(1);
   });
