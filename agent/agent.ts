@@ -7,7 +7,7 @@ import { createServiceRules } from './commands/service-rules.ts';
 import type { Config } from './config.ts';
 import { createEngine } from './engine/engine.ts';
 import { createEngineTrace } from './engine/engine-trace.ts';
-import { createLastRead } from './engine/last-read.ts';
+import { createLastRead, type LastRead } from './engine/last-read.ts';
 import { lockFolder } from './folder-lock.ts';
 import { createRecordStatus } from './link/connection-status.ts';
 import type { Dialled } from './link/dial.ts';
@@ -44,12 +44,14 @@ export async function startAgent({
   log,
   dialled,
   clock = clockOf(config.clockSpeed, log),
+  lastRead = createLastRead(),
 }: {
   config: Config;
   version: string;
   log: Log;
   dialled?: Dialled | undefined;
   clock?: Clock;
+  lastRead?: LastRead;
 }): Promise<Agent> {
   const lock = await lockFolder(config.stateFolder);
   const identity = openIdentity(config.stateFolder);
@@ -86,7 +88,6 @@ export async function startAgent({
     clock,
     log,
   });
-  const lastRead = createLastRead();
   const commands = createCommands({
     journal,
     execute: createExecute({ engine, lastRead, serviceRules, update: createUpdateAgent(config) }),
