@@ -284,6 +284,14 @@ const deploy = async (context: Context, stack: Stack): Promise<void> => {
 
 /** A command times out after a minute, also in an agent's queue, so thousands must not be sent at once. */
 const maxOpenCommands = 64;
+/** Each read is a connection to the engine, whose socket refuses thousands at once. */
+const maxOpenReads = 64;
+
+const withLimitedReads = (parts: StacksParts): StacksParts => {
+  const limit = createConcurrencyLimit(maxOpenReads);
+  const { services } = parts;
+  return { ...parts, services: { ...services, one: (...args) => limit(() => services.one(...args)) } };
+};
 
 export const carryOutPlan = async (
   parts: StacksParts,
@@ -294,7 +302,7 @@ export const carryOutPlan = async (
   const { credentials, judged } = given;
   if (!judged) throw new Error('a deployment is carried out that was not judged');
   const context = {
-    parts,
+    parts: withLimitedReads(parts),
     run,
     plan,
     ...judged,
