@@ -6,6 +6,7 @@ import type { Transaction } from '../platform/database/database.ts';
 import { refuseUnrecorded } from '../platform/database/database-error.ts';
 import type { Emit } from '../platform/events/event.ts';
 import { failpoint } from '../platform/failpoints.ts';
+import { yieldToEventLoop } from '../platform/time-slices.ts';
 import { type Operation, openStates, operationOf, operationScalars, rowOf } from './operation.ts';
 import { redactOperation } from './redact-operation.ts';
 
@@ -18,6 +19,9 @@ const redacted = (snapshot: Operation): Operation => {
   redactedSnapshots.set(snapshot, result);
   return result;
 };
+
+/** With more targets, each part of a save takes tens of milliseconds, so other callers get a turn in between. */
+const manyTargets = 500;
 
 const emitOperation = (
   emit: Emit,
@@ -97,10 +101,14 @@ export const createOperationStore = ({
     ): Promise<void> => {
       await failpoint(ended ? 'audit.beforeOutcome' : 'operation.beforeSave');
       const write = async (tx: Transaction, emit: Emit): Promise<void> => {
+        const isLarge = operation.targets.length > manyTargets;
+        if (isLarge) await yieldToEventLoop();
         tx.$sql.update('Operation', operation.id, rowOf(redacted(operation)), rowOf(redacted(previous)));
+        if (isLarge) await yieldToEventLoop();
         if (unsaved) await emitOperation(emit, 'UPDATED', unsaved, previous);
         await emitOperation(emit, 'UPDATED', operation, unsaved ?? previous);
         if (!ended) return;
+        if (isLarge) await yieldToEventLoop();
         await outcome(tx, emit, operation);
         await failpoint('audit.outcomeWritten');
       };
