@@ -96,6 +96,12 @@ export const testReleaseData = (
     'gives the same answer to the query %s',
     async (_, { query, variables, data }) => {
       expect(permissions.size).toBeGreaterThan(20);
+      // The first comparison with a fleet document ends only after the server has waited for its agents.
+      if (/\bdriftSince\b/.test(query))
+        await until(async () => {
+          const { clusters } = await ask('{ clusters { fleet { failure { code } } } }');
+          return clusters.every(({ fleet }: any) => fleet === null || fleet.failure !== null);
+        }, 'the fleet documents were compared');
       expect(promised(await ask(query, variables), permissions)).toEqual(promised(data, permissions));
     },
   );
