@@ -8,7 +8,6 @@ import type { Run } from '../../operations/action.ts';
 import type { Operation, Target } from '../../operations/operation.ts';
 import { skipRest } from '../../operations/skip-rest.ts';
 import { deadlineOf } from '../../operations/wait.ts';
-import { createConcurrencyLimit } from '../../platform/concurrency-limit.ts';
 import { Failure, failureIsNull } from '../../platform/failure.ts';
 import { startInSlices } from '../../platform/time-slices.ts';
 import { requiredAllowances } from '../../swarm/clusters/host-access.ts';
@@ -282,17 +281,6 @@ const deploy = async (context: Context, stack: Stack): Promise<void> => {
   );
 };
 
-/** A command times out after a minute, also in an agent's queue, so thousands must not be sent at once. */
-const maxOpenCommands = 64;
-/** Each read is a connection to the engine, whose socket refuses thousands at once. */
-const maxOpenReads = 64;
-
-const withLimitedReads = (parts: StacksParts): StacksParts => {
-  const limit = createConcurrencyLimit(maxOpenReads);
-  const { services } = parts;
-  return { ...parts, services: { ...services, one: (...args) => limit(() => services.one(...args)) } };
-};
-
 export const carryOutPlan = async (
   parts: StacksParts,
   run: Run,
@@ -302,14 +290,13 @@ export const carryOutPlan = async (
   const { credentials, judged } = given;
   if (!judged) throw new Error('a deployment is carried out that was not judged');
   const context = {
-    parts: withLimitedReads(parts),
+    parts,
     run,
     plan,
     ...judged,
     credentials,
     renewed: new Map(),
     written: new Map(),
-    limitCommands: createConcurrencyLimit(maxOpenCommands),
   };
   await deploy(context, judged.stack);
   await findOthersChanges(context);

@@ -20,6 +20,7 @@ import { goOnAfterRestart, keptOf } from './after-restart.ts';
 import { byName } from './by-name.ts';
 import { carryOutPlan } from './carry-out.ts';
 import { forbidden, lackingFor, mayWrite, type StacksParts, warningsOf } from './checks.ts';
+import { withConcurrencyLimits } from './concurrency.ts';
 import type { DeployPlan, Given } from './deployment.ts';
 import { planStack } from './make-plan.ts';
 import { atPlace, type Step } from './plan.ts';
@@ -160,8 +161,9 @@ export const deployStackAction = (
     act: async (run, plan) => {
       const given = held.get(plan);
       await run.hold(locksOf(run.operation.targets), serviceWaitMs);
-      if (given) await carryOutPlan(parts, run, plan, given);
-      else await goOnAfterRestart(parts, run, plan);
+      const limited = withConcurrencyLimits(parts);
+      if (given) await carryOutPlan(limited, run, plan, given);
+      else await goOnAfterRestart(limited, run, plan);
     },
   };
 };

@@ -2,7 +2,6 @@
 
 import type { Stack } from '../../../stack-file/stack.ts';
 import type { Run } from '../../operations/action.ts';
-import type { ConcurrencyLimit } from '../../platform/concurrency-limit.ts';
 import type { Rights } from '../../swarm/services/privileged.ts';
 import type { StacksParts } from './checks.ts';
 import type { Taken } from './last-deployment.ts';
@@ -46,5 +45,4 @@ export type Context = {
   credentials: string | null;
   renewed: Map<string, Promise<void>>;
   written: Map<string, boolean>;
-  limitCommands: ConcurrencyLimit;
 } & Judged;

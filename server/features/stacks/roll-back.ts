@@ -14,6 +14,7 @@ import { isStuck } from '../../swarm/services/stuck.ts';
 import { createSum } from '../../swarm/services/sum.ts';
 import { mixedEngines } from '../../swarm/services/warnings.ts';
 import { forbidden, lackingFor, type StacksParts } from './checks.ts';
+import { withConcurrencyLimits } from './concurrency.ts';
 import { stackLock } from './deploy.ts';
 import { changedSince, lastDeployment, type Taken } from './last-deployment.ts';
 import { type Done, type Restoring, restoreOne } from './restore.ts';
@@ -58,14 +59,16 @@ export const rollbackStackAction = (parts: StacksParts & { db: Database }): Acti
   reachable: ({ clusterId }) => canAskManager(parts, clusterId),
   judge: async ({ clusterId, stack, of, done, ...rights }) => {
     const last = await lastDeployment(parts.db, clusterId, stack);
-    if (last.id !== of)
+    // A rollback that was earlier in the queue may have restored some of the services.
+    if (last.id !== of || last.done.length !== done.length)
       throw new Failure(
         'BUSY',
-        `${stack} was deployed again meanwhile`,
+        `${stack} was ${last.id === of ? 'partly rolled back' : 'deployed again'} meanwhile`,
         'check it, then run the command again',
       );
     const updated = done.filter((each) => isService(each) && each.did === 'UPDATE');
-    for (const read of await Promise.all(updated.map(({ id }) => parts.services.one(clusterId, id))))
+    const { services } = withConcurrencyLimits(parts);
+    for (const read of await Promise.all(updated.map(({ id }) => services.one(clusterId, id))))
       if (read) assertMayRollBack(parts, clusterId, read, rights);
     const left = done.filter((each) => !isKept(each));
     return {
@@ -87,13 +90,14 @@ export const rollbackStackAction = (parts: StacksParts & { db: Database }): Acti
     };
   },
   act: async (run, plan) => {
+    const limited = withConcurrencyLimits(parts);
     const sum = createSum((done, total) => run.progress({ done, total, unit: 'tasks' }));
     const { targets } = run.operation;
     const restore = (target: (typeof targets)[number]): Promise<void> =>
       run.carry(target, async (one) => {
         const done = plan.done.find(({ id }) => id === one.id);
         if (!done) return;
-        await restoreOne(parts, run, plan, done, one, { told: (now, all) => sum(done.id, now, all) });
+        await restoreOne(limited, run, plan, done, one, { told: (now, all) => sum(done.id, now, all) });
       });
     await Promise.all(targets.filter(isService).map(restore));
     if (targets.some(({ state }) => state === 'FAILED' || state === 'UNKNOWN')) skipRest(run);

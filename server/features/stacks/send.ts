@@ -20,7 +20,7 @@ const portMs = 20_000;
 const portEveryMs = 300;
 
 export const send = async (
-  { parts, run, plan, present, limitCommands }: Context,
+  { parts, run, plan, present }: Context,
   ...[target, body, needs = [], again = '']: Sent
 ): Promise<unknown> => {
   const step = `${body.kind}:${target.name}${again}`;
@@ -33,10 +33,7 @@ export const send = async (
         tried += 1;
         const change = { step: tried === 1 ? step : `${step}:port:${tried}`, body, needs };
         try {
-          return await limitCommands(() => {
-            run.signal.throwIfAborted();
-            return changeThroughManager(parts, run, plan.clusterId, change, tell);
-          });
+          return await changeThroughManager(parts, run, plan.clusterId, change, tell);
         } catch (error) {
           if (!(error instanceof Failure) || !isOwnPort(error, present)) throw error;
           tell(error.message);

@@ -3,6 +3,7 @@ import type { CommandBody } from '../../../protocol/commands.ts';
 import { type CommandResult, type Expectation, failureOf } from '../../hosts/agents/commands.ts';
 import type { Host } from '../../hosts/host.ts';
 import type { Run } from '../../operations/action.ts';
+import type { ConcurrencyLimit } from '../../platform/concurrency-limit.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { ManagerParts } from './ask-manager.ts';
 import { expectObjects } from './expect-objects.ts';
@@ -48,17 +49,12 @@ export type ManagerChange = {
 const nameOf = (step: string, sent: number): string =>
   sent === 0 ? step : `${step.replace(/:1$/, '')}:${sent + 1}`;
 
-/**
- * Sends it until a manager has taken it, or has refused it for good.
- * @returns DONE, or UNKNOWN: whether it took effect is not known, so only a read can tell.
- * @throws Failure what the engine or the agent refused it with, and those of `suitableManagers`.
- */
-export const changeThroughManager = async (
+const sendUntilAccepted = async (
   { clusters, managers, commands }: ManagerParts,
   run: Run,
   clusterId: string,
   { step, body, needs = [], expectations = expectObjects(clusterId, body) }: ManagerChange,
-  tell: (detail: string) => void = () => {},
+  tell: (detail: string) => void,
 ): Promise<CommandResult> => {
   const began = run.clock.monotonicMs();
   const until = began + run.clock.patienceMs(retryForMs);
@@ -97,4 +93,26 @@ export const changeThroughManager = async (
     await run.clock.delay(retryEveryMs, run.signal);
     run.signal.throwIfAborted();
   }
+};
+
+/** An operation with many targets sets this, so that its changes wait here instead of in the agent's queue. */
+export type LimitedChanges = { limitChanges?: ConcurrencyLimit };
+
+/**
+ * Sends it until a manager has taken it, or has refused it for good.
+ * @returns DONE, or UNKNOWN: whether it took effect is not known, so only a read can tell.
+ * @throws Failure what the engine or the agent refused it with, and those of `suitableManagers`.
+ */
+export const changeThroughManager = (
+  deps: ManagerParts & LimitedChanges,
+  run: Run,
+  clusterId: string,
+  change: ManagerChange,
+  tell: (detail: string) => void = () => {},
+): Promise<CommandResult> => {
+  const send = async (): Promise<CommandResult> => {
+    run.signal.throwIfAborted();
+    return sendUntilAccepted(deps, run, clusterId, change, tell);
+  };
+  return deps.limitChanges ? deps.limitChanges(send) : send();
 };
