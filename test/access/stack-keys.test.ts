@@ -232,6 +232,44 @@ describe('a key for one stack', () => {
     await admin('removeStack', { cluster, stack: 'vault' });
   });
 
+  it('creates nothing with the prefix of another stack', async () => {
+    for (const kind of ['secrets', 'networks'])
+      expect(await pipeline('deployStack', deploying('shop', declare(kind, 'bank_later')))).toMatchObject({
+        state: 'REFUSED',
+      });
+  });
+
+  it.each([
+    ['{{.Service.Name}}-{{.Task.Slot}}', 'SUCCEEDED'],
+    ['shop_data{{.Task.Slot}}', 'SUCCEEDED'],
+    ['{{.Node.Hostname}}_data', 'REFUSED'],
+    ['shop_{{index .Service.Labels "x"}}', 'REFUSED'],
+  ])('deploys the volume name %s: %s', async (name, state) => {
+    const content = file(
+      ', volumes: ["vol:/v"]',
+      `secrets: {key: {file: key.txt}}\nvolumes: {vol: {name: '${name}'}}`,
+    );
+    expect(await pipeline('deployStack', { ...deploying('shop', content), dryRun: true })).toMatchObject({
+      state,
+    });
+  });
+
+  it('warns without secret:write that a secret keeps its value, and plans no new one', async () => {
+    const { payload } = await admin('createApiKey', { name: 'weak', role: 'OPERATOR', stacks: ['shop'] });
+    const changed = { ...deploying('shop'), attachments: [{ path: 'key.txt', content: 'changed' }] };
+    expect(await createPerform(system.server.url, payload.key)('deployStack', changed)).toMatchObject({
+      state: 'SUCCEEDED',
+      warnings: [{ message: expect.stringMatching(/shop_key keeps its current value.*secret:write/) }],
+    });
+    const { planStack } = await system.as(payload.key)(
+      'query($input: PlanStackInput!) { planStack(input: $input) { steps { problems } } }',
+      { input: deploying('shop', declare('secrets', 'shop_new')) },
+    );
+    expect(planStack.steps.flatMap(({ problems }: any) => problems)).toEqual([
+      'shop_new needs the permission secret:write; ask an admin',
+    ]);
+  });
+
   it('moves no service into another stack', async () => {
     const labels = [{ key: 'com.docker.stack.namespace', value: 'bank' }];
     const Labels = { 'com.docker.stack.namespace': 'bank' };

@@ -15,12 +15,12 @@ import {
   whyRefused,
   whyStuck,
 } from './checks.ts';
-import { foreignVolume } from './foreign-volume.ts';
+import { createVolumeCheck } from './foreign-volume.ts';
 import { leftOver, planSteps, type Step, step } from './plan.ts';
 import { type Present, readPresent } from './present.ts';
-import { ownedObjects, refuseForeignNames, usableObjects } from './stack-scope.ts';
+import { createForeignPrefixTest, ownedObjects, refuseForeignNames, usableObjects } from './stack-scope.ts';
 import { surprisesOf } from './surprises.ts';
-import { type Comparing, unusedVersions, withVersions } from './versions.ts';
+import { type Comparing, unusedVersions, warnOfUncomparedValues, withVersions } from './versions.ts';
 
 export type StackPlan = {
   /** With the names that its secrets and configs have in the cluster. */
@@ -58,7 +58,8 @@ export const planStack = async (
   );
   const classify = createClassifier(stack, present);
   const steps = await planSteps(stack, present, may.prune);
-  if (may.within) refuseForeignNames(steps, all, may.within);
+  if (may.within) refuseForeignNames(steps, all, may.within, createForeignPrefixTest(may.within, known));
+  const findForeignVolume = may.within && createVolumeCheck(given.name, may.within, known);
   const idsOf = (does: Step['does']): Set<string | null> =>
     new Set(steps.filter((each) => each.kind === 'SERVICE' && each.does === does).map(({ id }) => id));
   const [removed, updated] = [idsOf('REMOVE'), idsOf('UPDATE')];
@@ -89,9 +90,11 @@ export const planStack = async (
       planned.problems.push(message);
       refusal ??= { step: planned, failure: new Failure(failure.code, message, failure.hint) };
     }
-    const foreign = may.within && foreignVolume(service, given.name, may.within, known);
+    const foreign = findForeignVolume?.(service);
     if (foreign)
-      planned.problems.push(`a key for stacks cannot use the volume ${foreign}: it is of no such stack`);
+      planned.problems.push(
+        `a key for stacks cannot use the volume ${foreign}; give it a name that starts with ${given.name}_ and that no other stack can have`,
+      );
     if (planned.id) planned.restarts ||= displacedBy(parts, clusterId, service, planned.id);
     const why = whyNotStarting(parts, clusterId, service, planned.id, may.within);
     if (why) planned.waits = why;
@@ -102,6 +105,10 @@ export const planStack = async (
   );
   const old = unusedVersions(given, stack, present, afterwards).filter(({ kind }) => may.mayWrite[kind]);
   steps.push(...old.map(({ kind, id, name }): Step => ({ ...step(kind, name, null), id, does: 'REMOVE' })));
-  const warnings = [...stack.warnings, ...(await surprisesOf(stack, present))];
+  const warnings = [
+    ...stack.warnings,
+    ...warnOfUncomparedValues(stack, present, may.mayWrite),
+    ...(await surprisesOf(stack, present)),
+  ];
   return { stack: { ...stack, warnings }, steps, refusal, present };
 };

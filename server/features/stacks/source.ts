@@ -34,9 +34,20 @@ export type AttachmentInput = z.output<typeof attached>;
 export type VariableInput = z.output<typeof variable>;
 
 export const sourceInput = {
-  files: asText(z.array(file).min(1, 'must name at least one stack file').max(50)),
-  attachments: asText(optional(z.array(attached).max(1_000))),
-  variables: asText(optional(z.array(variable).max(10_000))),
+  files: asText(
+    z
+      .array(file)
+      .min(1, 'must name at least one stack file')
+      .max(50, 'has more than the limit of 50 stack files'),
+  ),
+  attachments: asText(
+    optional(
+      z
+        .array(attached)
+        .max(1_000, 'has more than the limit of 1,000 configs, secrets and env files; split the stack'),
+    ),
+  ),
+  variables: asText(optional(z.array(variable).max(10_000, 'has more than the limit of 10,000 variables'))),
   credentials: optional(credentialsList),
   resolveImage: resolveImageInput,
   folder: optional(z.string().max(4_096).startsWith('/', 'must be an absolute path')),

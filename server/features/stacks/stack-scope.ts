@@ -1,4 +1,6 @@
 // Which networks, secrets and configs a deployment may use when its key is limited to stacks.
+import { stackNamed } from '../../swarm/clusters/stack-of.ts';
+import type { Service } from '../../swarm/services/swarm-service.ts';
 import type { Step } from './plan.ts';
 import { type Present, stackOf } from './present.ts';
 import { referencedIds } from './references.ts';
@@ -27,11 +29,34 @@ export const usableObjects = (present: Present, stacks: readonly string[] | null
 };
 
 /**
+ * Returns a test for names that belong to another existing stack by their prefix. The longest prefix decides:
+ * `shop_eu_data` belongs to the stack `shop_eu`, not to `shop`.
+ */
+export const createForeignPrefixTest = (
+  stacks: readonly string[],
+  services: readonly Service[],
+): ((name: string) => boolean) => {
+  const longestFirst = [
+    ...new Set([...stacks, ...services.flatMap((service) => stackNamed(service) ?? [])]),
+  ].sort((a, b) => b.length - a.length);
+  return (name) => {
+    const owner = longestFirst.find((stack) => name.toLowerCase().startsWith(`${stack.toLowerCase()}_`));
+    return owner !== undefined && !stacks.includes(owner);
+  };
+};
+
+/**
  * Refuses an object that the files declare under the name or id of an object of another stack. Deploying it would
- * relabel that object, fail halfway, or leave a name that the engine takes for an id.
+ * relabel that object, fail halfway, or leave a name that the engine takes for an id. A new object with the prefix of
+ * another stack could block that stack's next deployment.
  * An external object has a step only if it is missing, and that step already has its problem.
  */
-export const refuseForeignNames = (steps: readonly Step[], all: Present, stacks: readonly string[]): void => {
+export const refuseForeignNames = (
+  steps: readonly Step[],
+  all: Present,
+  stacks: readonly string[],
+  hasForeignPrefix: (name: string) => boolean,
+): void => {
   // SwarmKit compares names in lower case.
   const reserved = (objects: readonly SwarmObject[]): Set<string> =>
     new Set(
@@ -45,10 +70,13 @@ export const refuseForeignNames = (steps: readonly Step[], all: Present, stacks:
     CONFIG: reserved(all.configs),
   };
   for (const step of steps) {
-    if (step.problems.length > 0 || !reservedByKind[step.kind]?.has(step.name.toLowerCase())) continue;
+    const isForeign =
+      reservedByKind[step.kind]?.has(step.name.toLowerCase()) ||
+      (step.does === 'CREATE' && hasForeignPrefix(step.name));
+    if (step.problems.length > 0 || !isForeign) continue;
     step.changes = [];
     step.problems.push(
-      `a key for stacks cannot use the ${step.kind.toLowerCase()} name ${step.name}; choose another name, or set external: true if the stack already uses it`,
+      `a key for stacks cannot use the ${step.kind.toLowerCase()} name ${step.name}; choose another name${step.kind === 'SERVICE' ? '' : ', or set external: true if the stack already uses it'}`,
     );
   }
 };

@@ -3,6 +3,7 @@
 import * as z from 'zod';
 import { isObject, type Json, valueAt } from '../../../protocol/docker-json.ts';
 import type { MadeFile, Stack } from '../../../stack-file/stack.ts';
+import type { Remark } from '../../../stack-file/value.ts';
 import { Failure } from '../../platform/failure.ts';
 import { askManager, type ManagerParts } from '../../swarm/clusters/ask-manager.ts';
 import {
@@ -145,6 +146,26 @@ export const withVersions = async (comparing: Comparing, stack: Stack, present: 
   const services = stack.services.map((service) => ({ ...service, spec: renamed(service.spec, names) }));
   return { ...stack, services, secrets, configs };
 };
+
+/** Warns about each existing secret or config that keeps its value, whatever its file contains now. */
+export const warnOfUncomparedValues = (
+  stack: Stack,
+  present: Present,
+  mayWrite: Comparing['mayWrite'],
+): Remark[] =>
+  kinds
+    .filter((kind) => !mayWrite[kind])
+    .flatMap((kind) => {
+      const { all } = fileKinds[kind];
+      const existing = new Set(present[all].map(({ name }) => name));
+      return stack[all]
+        .filter(({ name, data }) => data !== null && existing.has(name))
+        .map(({ key, name, place }) => ({
+          ...place,
+          path: `${all}.${key}`,
+          message: `${name} keeps its current value, even if the file has changed; comparing and replacing it needs the permission ${kind.toLowerCase()}:write`,
+        }));
+    });
 
 export type Old = Kept & { kind: KeptKind };
 

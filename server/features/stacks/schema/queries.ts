@@ -5,7 +5,7 @@ import { Failure } from '../../../platform/failure.ts';
 import { clustersInScope } from '../../../swarm/clusters/find.ts';
 import { isInStacks } from '../../../swarm/clusters/stack-of.ts';
 import { rightsOf } from '../../../swarm/services/privileged.ts';
-import { mayWrite } from '../checks.ts';
+import { lackingFor, mayWrite } from '../checks.ts';
 import { planStack } from '../make-plan.ts';
 import { readSource, sourceInput, stackName } from '../source.ts';
 import { stacksOf } from '../stacks.ts';
@@ -61,12 +61,17 @@ builder.queryFields((t) => ({
         );
       const parts = { ...context, authorise: holders.authorise };
       const stack = await readSource(parts, found.id, given.data.stack, given.data);
-      return planStack(parts, found.id, stack, {
+      const may = (permission: string): boolean => holders.authorise(requester.actor, permission, found.id);
+      const plan = await planStack(parts, found.id, stack, {
         prune: input.prune ?? false,
-        mayWrite: mayWrite((permission) => holders.authorise(requester.actor, permission, found.id)),
+        mayWrite: mayWrite(may),
         within,
         ...rightsOf(parts, requester, found.id),
       });
+      for (const step of plan.steps)
+        for (const permission of lackingFor([step], may))
+          step.problems.push(`${step.name} needs the permission ${permission}; ask an admin`);
+      return plan;
     },
   }),
 }));
