@@ -8,7 +8,7 @@
 # SKEP_AGENT_STATE       folder of the agent; default /var/lib/skep-agent
 # SKEP_AGENT_SETTINGS    its settings; default /etc/skep/agent.env
 # SKEP_AGENT_CA_FILE     CA of a proxy in front of the server; default: what curl trusts
-# SKEP_AGENT_DOCKER_SOCKET, HTTPS_PROXY and NO_PROXY are saved in the settings too.
+# SKEP_AGENT_DOCKER_SOCKET, HTTPS_PROXY and NO_PROXY are saved in the settings too. An empty proxy variable is removed.
 
 say() { echo "skep: $*" >&2; }
 fail() {
@@ -18,6 +18,8 @@ fail() {
 
 # The pin decides whom curl trusts, so a self-signed certificate is fine.
 download() {
+  # Without these options, curl treats a redirect as a successful download of an empty file.
+  set -- --location --max-redirs 0 "$@"
   if [ -n "$tls_pin" ]; then
     curl -fsSk --pinnedpubkey "$tls_pin" "$@"
   elif [ -n "${SKEP_AGENT_CA_FILE:-}" ]; then
@@ -79,6 +81,11 @@ set_setting() {
   mv -f "$settings.new" "$settings"
 }
 
+# remove_setting NAME
+remove_setting() {
+  sed -i "/^[[:space:]]*$1=/d" "$settings"
+}
+
 # list_without LIST OTHER: prints the items of the comma-separated LIST that OTHER lacks, each once
 list_without() {
   rest=
@@ -118,6 +125,12 @@ write_rights() {
 
 # Node does not read the host's trust store, so an agent that checks certificates is told what curl trusts.
 write_ca() {
+  # The agent does not start without its CA file, and the copy is deleted with the agent's folder.
+  ca=$(get_setting SKEP_AGENT_CA_FILE)
+  if [ -n "$ca" ] && [ ! -e "$ca" ]; then
+    say "Removing SKEP_AGENT_CA_FILE from $settings, because $ca does not exist."
+    remove_setting SKEP_AGENT_CA_FILE
+  fi
   case $binding:$agent_urls in
     none:wss:*) ;;
     *) return 0 ;;
@@ -143,6 +156,20 @@ write_ca() {
   done
 }
 
+# write_proxy_setting NAME LOWER_CASE_NAME: an unset variable keeps the saved value, and an empty one removes it
+write_proxy_setting() {
+  printenv "$1" > /dev/null || printenv "$2" > /dev/null || return 0
+  # As in curl, the lower-case name wins.
+  value=$(printenv "$2" || true)
+  value=${value:-$(printenv "$1" || true)}
+  if [ -z "$value" ] && [ -n "$(get_setting "$1")$(get_setting "$2")" ]; then
+    say "Removing $1 from $settings, because it is empty in this shell."
+  fi
+  remove_setting "$1"
+  remove_setting "$2"
+  [ -z "$value" ] || set_setting "$1" "$value"
+}
+
 write_settings() {
   mkdir -p "$(dirname "$settings")"
   if [ ! -e "$settings" ]; then
@@ -156,12 +183,8 @@ write_settings() {
   write_rights
   write_ca
   [ -z "${SKEP_AGENT_DOCKER_SOCKET:-}" ] || set_setting SKEP_AGENT_DOCKER_SOCKET "$SKEP_AGENT_DOCKER_SOCKET"
-  # As in curl, the lower-case names win.
-  proxy=${https_proxy:-${HTTPS_PROXY:-}}
-  if [ -n "$proxy" ]; then
-    set_setting HTTPS_PROXY "$proxy"
-    set_setting NO_PROXY "${no_proxy:-${NO_PROXY:-}}"
-  fi
+  write_proxy_setting HTTPS_PROXY https_proxy
+  write_proxy_setting NO_PROXY no_proxy
 }
 
 # Sets $socket.
@@ -299,7 +322,8 @@ run_as_root() {
       SKEP_AGENT_CA_FILE CURL_CA_BUNDLE SSL_CERT_FILE HTTPS_PROXY https_proxy NO_PROXY no_proxy; do
       if value=$(printenv "$name"); then export_line "$name" "$value"; fi
     done
-    printf '%s\n' "$script"
+    # The script exits by itself, so only an empty download reaches the last command.
+    printf '%s\nexit 1\n' "$script"
   } | sudo sh
 }
 
@@ -320,6 +344,10 @@ main() {
   if [ "$how" != foreground ] && [ "$(id -u)" != 0 ]; then
     run_as_root
     exit
+  fi
+
+  if [ "$how" = container ] && ! command -v docker > /dev/null; then
+    fail "The docker command was not found. Without systemd, the agent runs in a container. Install the Docker CLI, or set SKEP_RUN=foreground before 'sh', and run the line again."
   fi
 
   umask 077

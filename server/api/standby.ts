@@ -2,6 +2,7 @@
 import type { ServerResponse } from 'node:http';
 import { refuseUpgrade } from '../access/socket-admission.ts';
 import type { Config } from '../config.ts';
+import { createFailingScript } from '../hosts/agents/install.ts';
 import type { Waiting } from '../platform/database/postgres/lease.ts';
 import { Failure, failureInfo } from '../platform/failure.ts';
 import type { Log } from '../platform/log.ts';
@@ -44,6 +45,21 @@ export const createStandby = ({
     send(response, 'application/json', JSON.stringify({ errors: [{ message, extensions }] }));
   };
   const readyz: Answer = (_, response) => send(response, 'text/plain', `standby: ${state.problem ?? hint()}`);
+  // The host line is not redirected: its pin and its enrolment secret are meant for the address that it names.
+  const install: Answer = (_, response) => {
+    // Behind one name, the status makes a load balancer try the other server.
+    if (state.activeUrl === config.consoleUrl && state.activeUrl !== null) {
+      send(response, 'text/plain', `standby: ${hint()}`);
+      return;
+    }
+    const advice =
+      state.activeUrl === null
+        ? 'Run the line again in a few seconds.'
+        : `The active server is ${state.activeUrl}. Print a new line with 'skep host add' and run that.`;
+    response
+      .writeHead(200, { 'content-type': 'application/octet-stream', 'cache-control': 'no-store' })
+      .end(createFailingScript(`Nothing was installed, because this server is on standby. ${advice}`));
+  };
 
   const start = async (): Promise<Listening | null> => {
     const refuse = (_: unknown, stream: Parameters<typeof refuseUpgrade>[0]): void =>
@@ -55,6 +71,7 @@ export const createStandby = ({
         answers: new Map([
           ['/graphql', graphql],
           ['/readyz', readyz],
+          ['/agent/install', install],
         ]),
         page: (request, response) => {
           // Both may be behind one name: it would lead here again.

@@ -1,5 +1,6 @@
 // One line on a host: it downloads the agent from the server that it pins, enrols the host and starts the agent.
-import { type ChildProcess, spawn } from 'node:child_process';
+import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
+import { once } from 'node:events';
 import {
   appendFileSync,
   existsSync,
@@ -7,8 +8,11 @@ import {
   mkdtempSync,
   readFileSync,
   rmSync,
+  symlinkSync,
   writeFileSync,
 } from 'node:fs';
+import { createServer, type ServerResponse } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
@@ -112,9 +116,47 @@ test('the line installs the agent, and pasted again it updates it and keeps its 
 test('a server with another key is not trusted, and nothing is installed', async () => {
   const line = (await add()).replace(/sha256\/\/\S+/, `sha256//${'A'.repeat(43)}=`);
   const refused = paste(line, 'second');
-  await refused.ended;
+  expect(await refused.ended).toBe(1);
   expect(refused.said()).toMatch(/pinned public key/i);
   expect(existsSync(join(folder, 'second'))).toBe(false);
+});
+
+test('the line fails when it does not get the whole script, and leaves the shell open', async () => {
+  const line = await add();
+  const download = paste(/curl [^|]*/.exec(line)?.[0] ?? '', 'download');
+  expect(await download.ended).toBe(0);
+  const script = download.said();
+  const responses: Record<string, (response: ServerResponse) => void> = {
+    error: (response) => response.writeHead(502).end(),
+    redirect: (response) => response.writeHead(307, { location: '/error' }).end(),
+    empty: (response) => response.end(),
+    reset: (response) => response.destroy(),
+  };
+  for (const length of [1, 5, script.indexOf('# Installs') + 5, script.lastIndexOf('main')])
+    responses[`truncated-${length}`] = (response) => response.end(script.slice(0, length));
+  const proxy = createServer((request, response) => responses[request.url?.slice(1) ?? '']?.(response));
+  await once(proxy.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => void proxy.close());
+  const { port } = proxy.address() as AddressInfo;
+
+  for (const name of Object.keys(responses)) {
+    const broken = line.replace(/https:\S+/, `http://127.0.0.1:${port}/${name}`);
+    const shell = paste(`${broken}; echo "status $?"; bash -ec '${broken}'; echo "status $?"`, 'broken');
+    await shell.ended;
+    expect(shell.said().match(/^status [1-9]/gm), `${name}: ${shell.said()}`).toHaveLength(2);
+  }
+  expect(existsSync(join(folder, 'broken'))).toBe(false);
+});
+
+test('a host that needs the Docker CLI is told so before any download', async () => {
+  const path = join(folder, 'path-without-docker');
+  mkdirSync(path);
+  for (const name of ['sh', 'curl'])
+    symlinkSync(execFileSync('which', [name], { encoding: 'utf8' }).trim(), join(path, name));
+  writeFileSync(join(path, 'id'), '#!/bin/sh\necho 0\n', { mode: 0o755 });
+  const refused = paste(`export PATH=${path} SKEP_RUN=container; ${await add()}`, 'no-cli');
+  expect(await refused.ended).toBe(1);
+  expect(refused.said()).toMatch(/^skep: The docker command was not found.*Install the Docker CLI.*\n$/);
 });
 
 test('a host of another server stays with it', async () => {
@@ -249,4 +291,31 @@ test('SKEP_ALLOW replaces the rights of a host, and says what it removes', async
   const { output, settings } = await install(`export SKEP_ALLOW=default; ${await add()}`, 'replaced');
   expect(settings).toContain('SKEP_AGENT_ALLOW=default\n');
   expect(output).toContain('SKEP_ALLOW removes update,exec');
+});
+
+test('the line removes the setting of a CA file that no longer exists', async () => {
+  await addHost('moved');
+  appendFileSync(join(folder, 'moved.env'), `SKEP_AGENT_CA_FILE=${join(folder, 'moved/ca.pem')}\n`);
+  const { output, settings } = await install(await add(), 'moved');
+  expect(settings).not.toContain('SKEP_AGENT_CA_FILE');
+  expect(output).toContain('Removing SKEP_AGENT_CA_FILE');
+});
+
+test('a proxy variable replaces its saved value, keeps it when unset, and removes it when empty', async () => {
+  await addHost('proxied');
+  appendFileSync(join(folder, 'proxied.env'), 'HTTPS_PROXY=http://127.0.0.1:1\nNO_PROXY=example.org\n');
+  // The agent never uses a proxy for loopback, and this file makes curl do the same.
+  writeFileSync(join(folder, '.curlrc'), 'noproxy = 127.0.0.1\n');
+  const line = await add();
+  const changed = await install(
+    `export CURL_HOME=${folder} https_proxy=http://127.0.0.1:2; ${line}`,
+    'proxied',
+  );
+  expect(changed.settings.match(/^.*_PROXY=.*/gm)?.sort()).toEqual([
+    'HTTPS_PROXY=http://127.0.0.1:2',
+    'NO_PROXY=example.org',
+  ]);
+  const cleared = await install(`export HTTPS_PROXY=; ${line}`, 'proxied');
+  expect(cleared.settings.match(/^.*_PROXY=.*/gm)).toEqual(['NO_PROXY=example.org']);
+  expect(cleared.output).toContain('Removing HTTPS_PROXY');
 });

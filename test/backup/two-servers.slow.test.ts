@@ -112,7 +112,7 @@ it('two servers are set up, the first is killed, and skep goes on', async () => 
       SKEP_AGENT_SETTINGS: join(dir, `${host.hostname}.env`),
       SKEP_AGENT_HOSTNAME: host.hostname,
     };
-    const line = /curl .* sh$/m.exec(output)?.[0] ?? 'false';
+    const line = /\(curl .* sh$/m.exec(output)?.[0] ?? 'false';
     agents.set(host, spawn('sh', ['-c', line], { env, detached: true, stdio: 'ignore' }));
   };
   const untilConnected = (count: number): Promise<unknown> =>
@@ -155,6 +155,10 @@ it('two servers are set up, the first is killed, and skep goes on', async () => 
   expect(await get(addresses.second, '/healthz')).toBe('ok\n200');
   expect(await get(addresses.second, '/nodes')).toBe('307');
   const line = await type(localise(addAddresses));
+  const standbyLine = /\(curl .* sh$/m.exec(line)?.[0].replace(addresses.first, addresses.second);
+  expect(await type(`${standbyLine} || echo "exit $?"`)).toBe(
+    `skep: Nothing was installed, because this server is on standby. The active server is https://${addresses.first}:${port}. Print a new line with 'skep host add' and run that.\nexit 1\n`,
+  );
   await pasteLine(older, line);
   await pasteLine(newer, line);
   await untilConnected(2);

@@ -38,6 +38,13 @@ const hashOfNode = async (): Promise<string | null> => {
 
 const quoted = (text: string): string => `'${text.replaceAll("'", "'\\''")}'`;
 
+/** Quotes a URL only where a shell would interpret it, as zsh does the brackets of an IPv6 address. */
+const quoteUrl = (url: string): string => (/^[\w:/.-]+$/.test(url) ? url : quoted(url));
+
+/** A script that prints the message and fails. curl does not show the body of an error response, so it is sent with 200. */
+export const createFailingScript = (message: string): string =>
+  `printf 'skep: %s\\n' ${quoted(message)} >&2\nexit 1\n`;
+
 /**
  * @param agentUrl what agents dial; the downloads are below it.
  * @param agentUrls the addresses of all servers, if they are configured.
@@ -93,7 +100,8 @@ export const createAgentInstall = ({
     const lines = Object.entries(settings).map(([name, value]) => `${name}=${quoted(value)}\n`);
     const unit = read('./skep-agent.service', '../../../packages/systemd/skep-agent.service').toString();
     const text = read('./install-agent.sh', '../../../packages/install/agent.sh').toString();
-    return `#!/bin/sh\n${lines.join('')}unit=${quoted(unit)}\n${text}`;
+    // The braces make a download that is truncated at any byte a syntax error, so nothing may precede them.
+    return `{\n${lines.join('')}unit=${quoted(unit)}\n${text}exit\n}\n`;
   };
 
   const sendNode = async (response: ServerResponse): Promise<void> => {
@@ -128,7 +136,9 @@ export const createAgentInstall = ({
       const pin = tlsPin();
       const curl = pin === null ? 'curl -fsS' : `curl -fsSk --pinnedpubkey ${pin}`;
       const allowed = allow.length === 0 ? '' : `SKEP_ALLOW_ADD=${allow.join()} `;
-      return `${curl} ${installUrl()} | ${allowed}SKEP_ENROL=${secret} sh`;
+      // sh succeeds on empty input, which it gets from a failed curl, a redirect or an empty response. The script exits
+      // before the appended `exit 1`, and `|| true` keeps a shell with `set -e` from skipping the echo.
+      return `(${curl} ${quoteUrl(installUrl())} || true; echo exit 1) | ${allowed}SKEP_ENROL=${secret} sh`;
     },
     /** SHA-256 of the agent that is installed, in hex. */
     program: (): string => readAgent().sha256,
