@@ -107,11 +107,13 @@ export const createApp = async ({
   const keyFile = join(config.dataDir, 'server-key.pem');
   /** Other servers wait to take over. */
   const isShared = config.database !== null;
+  let isTakeover = false;
   const db = await openData({
     folder: config.dataDir,
     postgres: config.database,
     migrations,
     waiting: (state) => {
+      isTakeover = true;
       standby.waiting({ ...state, problem: state.problem ?? keyProblem(keyFile, state.publicKey) });
     },
     lost,
@@ -185,6 +187,7 @@ export const createApp = async ({
     digestKey: identity.sign('skep: digests of environments'),
     seal: createSeal(identity.derive('registries')),
     openOperations: () => operations.open(),
+    isTakeover,
   });
   const features = await openFeatures({
     ...trail,

@@ -15,6 +15,7 @@ import {
   protocolName,
   type Welcome,
 } from '../../protocol/messages.ts';
+import { maxSilentHeartbeats } from '../../protocol/timing.ts';
 import { parseJson } from '../../shared/json.ts';
 import { findProxy } from '../../shared/proxy.ts';
 import { loadTunnelAgent } from './tunnel.ts';
@@ -190,11 +191,12 @@ export async function connect(url: string, hello: Hello, onOpen: () => void = ()
       hear = listener;
       return lost;
     },
-    /** Pings this often from now on; a connection silent for twice as long is cut. */
+    /** Pings this often from now on; a connection that stays silent is closed. */
     beat: (intervalMs: number): void => {
       clearInterval(heart);
       heart = setInterval(() => {
-        if (monotonicMs() - lastHeard > 2 * intervalMs) end(new ConnectionLost('the server fell silent'));
+        if (monotonicMs() - lastHeard > maxSilentHeartbeats * intervalMs)
+          end(new ConnectionLost('the server fell silent'));
         else if (socket.readyState === WebSocket.OPEN) socket.ping();
       }, intervalMs);
     },

@@ -6,6 +6,7 @@ import {
   type SignedHead,
   type Welcome,
 } from '../../protocol/messages.ts';
+import { maxReconnectDelayMs } from '../../protocol/timing.ts';
 import type { Clock } from '../../shared/clock.ts';
 import type { Remembered } from '../commands/journal.ts';
 import { failpoint } from '../failpoints.ts';
@@ -42,7 +43,6 @@ export interface Enrolment {
 
 /** Between two tries, twice as long after each failure. */
 const shortestMs = 200;
-const longestMs = 10_000;
 /** After the server refused this identity, or proved another than the trusted one: trying fast would not help. */
 const refusedMs = 10_000;
 const firstHeartbeatMs = 10_000;
@@ -220,7 +220,7 @@ function waitAfter(error: unknown, failures: number, servers: number): number {
 
 // Full jitter would let some agents hammer: half of each wait is fixed.
 function backOff(failures: number): number {
-  const ceiling = Math.min(longestMs, shortestMs * 2 ** failures);
+  const ceiling = Math.min(maxReconnectDelayMs, shortestMs * 2 ** failures);
   return Math.round(ceiling * (0.5 + Math.random() / 2));
 }
 

@@ -44,6 +44,7 @@ export type Swarm = Awaited<ReturnType<typeof openSwarm>>;
  * @param digestKey of this installation, for digests of environments
  * @param seal of registry credentials
  * @param openOperations all that have not ended, in the order in which they came
+ * @param isTakeover this server was a standby before it became active
  */
 export const openSwarm = async ({
   config,
@@ -54,6 +55,7 @@ export const openSwarm = async ({
   digestKey,
   seal,
   openOperations,
+  isTakeover,
   ...trail
 }: Audited &
   Pick<ClusterParts, 'hosts' | 'links' | 'commands' | 'scopeOf'> & {
@@ -61,10 +63,11 @@ export const openSwarm = async ({
     digestKey: string;
     seal: Seal;
     openOperations: () => readonly Operation[];
+    isTakeover: boolean;
   }) => {
   const { db, events, audit, clock, log } = trail;
   const clusters = await createClusters({ db, events, audit, clock });
-  const reconnects = createReconnects({ hosts, links, clock });
+  const reconnects = createReconnects({ hosts, links, isTakeover, clock });
   const managers = createManagers({ hosts, links, reconnects });
   const listCluster = createListCluster({ commands, links });
   const publish = createPublish({ clusters, hosts, audit, clock });

@@ -17,6 +17,7 @@ import {
   termProof,
   type Welcome,
 } from '../../../protocol/messages.ts';
+import { heartbeatSeconds } from '../../../protocol/timing.ts';
 import type { Usage } from '../../../protocol/usage.ts';
 import type { Clock } from '../../../shared/clock.ts';
 import { anonymous, type Denials } from '../../audit/denials.ts';
@@ -40,8 +41,6 @@ import { proves } from './signature.ts';
 import { linkSocketOf } from './socket.ts';
 import { channelOf } from './tls-channel.ts';
 
-/** Seconds between two pings, each way. */
-export const heartbeatSeconds = 10;
 /** Longer than an agent takes whose engine hangs, and than a probe of an older connection. */
 const attachWithinMs = 30_000;
 const mostRecalled = 500;

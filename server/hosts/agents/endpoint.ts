@@ -4,12 +4,13 @@ import type { Duplex } from 'node:stream';
 import { type WebSocket, WebSocketServer } from 'ws';
 import type { CommandBody } from '../../../protocol/commands.ts';
 import { protocolName } from '../../../protocol/messages.ts';
+import { heartbeatSeconds } from '../../../protocol/timing.ts';
 import { refuseUpgrade } from '../../access/socket-admission.ts';
 import { createBoundedTurns } from '../../platform/bounded-turns.ts';
 import { Failure, failureInfo } from '../../platform/failure.ts';
 import { createKeepAlive } from '../../platform/keep-alive.ts';
 import { agentLimits, createAgentAdmission } from './admission.ts';
-import { type ConverseParts, createConverse, heartbeatSeconds } from './conversation.ts';
+import { type ConverseParts, createConverse } from './conversation.ts';
 import { type Line, type Mask, speak } from './messages.ts';
 import { createSpeakToOlder, olderProtocol } from './older-agents/speak.ts';
 

@@ -1,15 +1,35 @@
 // After a restart or takeover, the server is ready seconds before its agents are back. Requests can wait for them here.
+import { heartbeatSeconds, maxReconnectDelayMs, maxSilentHeartbeats } from '../../../protocol/timing.ts';
 import type { Clock } from '../../../shared/clock.ts';
 import type { Host } from '../host.ts';
 import type { Hosts } from '../registry.ts';
 import type { Links } from './agent-connections.ts';
 
-/** An agent pauses for at most 10 seconds between two attempts. */
-const gracePeriodMs = 12_000;
+const attachMs = 2_000;
+/** A server that stops closes its connections, so agents notice at once. */
+const restartGraceMs = maxReconnectDelayMs + attachMs;
+/** An agent checks for silence only at each heartbeat, so it can notice it one heartbeat late. */
+const heartbeatTimeoutMs = (maxSilentHeartbeats + 1) * heartbeatSeconds * 1_000;
+/**
+ * A frozen server leaves its connections open until the agents' heartbeats time out. The sum must stay below the
+ * timeouts of callers: 60 seconds by default in nginx, 180 in the client.
+ */
+const takeoverGraceMs = heartbeatTimeoutMs + restartGraceMs;
 
 export type Reconnects = ReturnType<typeof createReconnects>;
 
-export const createReconnects = ({ hosts, links, clock }: { hosts: Hosts; links: Links; clock: Clock }) => {
+/** @param isTakeover this server was a standby before it became active. */
+export const createReconnects = ({
+  hosts,
+  links,
+  isTakeover,
+  clock,
+}: {
+  hosts: Hosts;
+  links: Links;
+  isTakeover: boolean;
+  clock: Clock;
+}) => {
   /** Ids of the hosts that have connected before, but not to this process. Empty after the grace period. */
   const pending = new Set(hosts.list().flatMap(({ id, status }) => (status === 'DISCONNECTED' ? id : [])));
   const waiters: (() => void)[] = [];
@@ -20,7 +40,7 @@ export const createReconnects = ({ hosts, links, clock }: { hosts: Hosts; links:
     pending.clear();
     wakeWaiters();
   };
-  clock.after(gracePeriodMs, stop);
+  clock.after(isTakeover ? takeoverGraceMs : restartGraceMs, stop);
   links.onOpen(({ hostId }) => {
     if (pending.delete(hostId)) wakeWaiters();
   });

@@ -1,0 +1,8 @@
+// How soon an agent notices a lost server and connects again. The server derives from this how long it waits for agents.
+
+/** Seconds between two pings, each way. */
+export const heartbeatSeconds = 10;
+/** An agent closes a connection that has been silent for more than this many heartbeats. */
+export const maxSilentHeartbeats = 2;
+/** The longest pause of an agent between two connection attempts. */
+export const maxReconnectDelayMs = 10_000;
