@@ -9,6 +9,7 @@ import type { Emit } from '../platform/events/event.ts';
 import { Failure, nameTaken } from '../platform/failure.ts';
 import { createGather } from '../platform/gather.ts';
 import type { Platform } from '../platform/platform.ts';
+import { sh } from '../platform/shell-word.ts';
 import { type Host, hostScalars, type Quarantine } from './host.ts';
 import { createHostIndex } from './host-index.ts';
 
@@ -18,6 +19,16 @@ const quarantineOf = (json: string): Quarantine => {
   const kept = JSON.parse(json);
   return { ...kept, at: new Date(kept.at) };
 };
+
+// Since Docker 23 the id is in engine-id, and is taken from the older key.json where that is missing (moby daemon/id.go).
+const copiedEngineHint =
+  'this machine is a copy, give its engine a new id: stop Docker, delete /var/lib/docker/engine-id and /etc/docker/key.json, then start Docker and the agent';
+
+/** A host that is still connected is another machine. Otherwise its agent was probably reinstalled. */
+const engineClaimedHint = ({ name, status }: Host): string =>
+  status === 'CONNECTED'
+    ? `if ${copiedEngineHint}`
+    : `if you reinstalled its agent, run ${sh`skep host revoke ${name} && skep host forget ${name}`} to remove the earlier host and free its name. If ${copiedEngineHint}`;
 
 const hostOf = ({ reportJson, quarantineJson, membershipId, clusterId, ...row }: Row): Host => ({
   ...row,
@@ -102,7 +113,7 @@ export const createHosts = async ({ db, events, clock, log }: Platform) => {
       throw new Failure(
         'ENGINE_CLAIMED',
         `engine ${engineId} already belongs to host ${holder.name}`,
-        `revoke that host first, or give this engine its own id`,
+        engineClaimedHint(holder),
       );
   };
 

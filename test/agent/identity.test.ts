@@ -208,6 +208,30 @@ test('an engine that is another host’s is refused: at enrolment, attached, rep
   await (await connect(first)).attach({ engineId: 'engine-1' });
 });
 
+test('a reinstalled agent is told to remove its earlier host, unless that is connected', async () => {
+  const earlier = await enrol('engine-1');
+  const listHosts = async () => (await server.ask('{ hosts { edges { node { name } } } }')).hosts.edges;
+  const { name } = (await listHosts())[0].node;
+  const secret = await server.enrolment();
+  const reinstall = () => enrolByHand(url, newAgentKey(), secret, { engineId: 'engine-1' });
+  const readRemedy = async (): Promise<string> => {
+    await expect(reinstall()).rejects.toThrow('ENGINE_CLAIMED');
+    return (await server.ask('{ rejectedAgents { remedy } }')).rejectedAgents[0].remedy;
+  };
+  expect(await readRemedy()).toContain(`skep host revoke ${name} && skep host forget ${name}`);
+
+  await (await connect(earlier)).attach({ engineId: 'engine-1' });
+  await until(async () => (await hostOf(earlier)).status === 'CONNECTED', 'the host is connected');
+  expect(await readRemedy()).toMatch(/^if this machine is a copy/);
+
+  for (const mutation of ['revokeHost', 'forgetHost'])
+    expect(await server.ask(`mutation { ${mutation}(input: { id: "${earlier.host}" }) { state } }`)).toEqual({
+      [mutation]: { state: 'SUCCEEDED' },
+    });
+  await reinstall();
+  expect(await listHosts()).toEqual([{ node: { name } }]);
+});
+
 describe('an agent that is revoked', () => {
   const revoke = (key: AgentKey) =>
     server.ask(`mutation { revokeHost(input: { id: "${key.host}" }) { state } }`);

@@ -17,15 +17,12 @@ type Machine = Pick<RejectedAgent, 'hostname' | 'sourceAddress' | 'engineId'>;
 
 export type RejectedAgents = ReturnType<typeof createRejectedAgents>;
 
-// Since Docker 23 the id is in engine-id, and is taken from the older key.json where that is missing (moby daemon/id.go).
 const remedies: Partial<Record<FailureCode, string>> = {
-  ENGINE_CLAIMED:
-    'if this machine is a copy, give its engine a new id: stop Docker, delete /var/lib/docker/engine-id and /etc/docker/key.json, then start Docker and the agent',
   KEY_KNOWN: 'if this machine is a copy, stop its agent, empty its state folder and enrol it again',
 };
 
 const remedyOf = ({ code, hint }: Failure): string | null | undefined =>
-  code === 'OTHER_SERVER' ? hint : remedies[code];
+  code === 'OTHER_SERVER' || code === 'ENGINE_CLAIMED' ? hint : remedies[code];
 
 const keptMs = 24 * 3_600_000;
 const most = 100;
