@@ -1,5 +1,6 @@
 // `skep context`: several servers by name, each with its key.
 import type { Command } from 'commander';
+import { shellWord } from '../../shared/shell-word.ts';
 import { examplesOf, givenBefore, group, repeated, type Setting } from '../command.ts';
 import { misuse } from '../complaint.ts';
 import {
@@ -29,8 +30,12 @@ const shown = ({ current, contexts }: Contexts) =>
 /** Longer than any server that works needs. */
 const mostWaitMs = 5_000;
 
-/** Says what is wrong with a new context, which is saved all the same: the server may not run yet. */
-const tryContext = async (name: string, env: NodeJS.ProcessEnv): Promise<void> => {
+/**
+ * Says what is wrong with a new context, which is saved all the same: the server may not run yet.
+ *
+ * @param retryCommand saves the context with another key
+ */
+const tryContext = async (name: string, env: NodeJS.ProcessEnv, retryCommand: string): Promise<void> => {
   const signal = AbortSignal.timeout(mostWaitMs);
   const session = openSession(resolveSettings({ context: name }, env), {
     format: 'table',
@@ -41,7 +46,10 @@ const tryContext = async (name: string, env: NodeJS.ProcessEnv): Promise<void> =
     await session.ask(ViewerDocument, {});
   } catch (error) {
     say(`Warning: Context ${name} is saved, but does not work yet.`);
-    if (signal.aborted) say(`Error: UNREACHABLE: ${session.settings.url} does not answer`);
+    if ((error as { code?: unknown }).code === 'UNAUTHENTICATED') {
+      say('Error: UNAUTHENTICATED: The server refused the key. It may be mistyped, expired or revoked.');
+      say(`Hint: Run this with a valid key: ${retryCommand}`);
+    } else if (signal.aborted) say(`Error: UNREACHABLE: ${session.settings.url} does not answer`);
     else explain(error);
   } finally {
     await session.close();
@@ -49,6 +57,23 @@ const tryContext = async (name: string, env: NodeJS.ProcessEnv): Promise<void> =
 };
 
 type ContextOptions = { server?: string; pin?: string[]; keyFile?: string; cluster?: string; on?: string };
+
+const formatReplaceCommand = (
+  name: string,
+  { server, pin = [], keyFile, cluster, on, use }: ContextOptions & { use?: boolean },
+): string => {
+  const flag = (option: string, value: string | undefined): string[] =>
+    value === undefined ? [] : [option, shellWord(value)];
+  return [
+    `skep context create ${name} --replace`,
+    ...flag('--server', server),
+    ...pin.flatMap((each) => flag('--pin', each)),
+    ...flag('--key-file', keyFile),
+    ...flag('--cluster', cluster),
+    ...flag('--on', on),
+    ...(use ? ['--use'] : []),
+  ].join(' ');
+};
 
 const pinOption = (more = '') =>
   repeated('--pin <pin>', `trust only this certificate: sha256//… or a PEM file; may be repeated${more}`);
@@ -91,7 +116,7 @@ export const addContext = ({ env }: Setting, program: Command): void => {
       };
       const current = options.use || all.current === null ? name : all.current;
       writeContexts(env, { current, contexts: { ...all.contexts, [name]: made } });
-      await tryContext(name, env);
+      await tryContext(name, env, formatReplaceCommand(name, options));
       out(name);
     });
 
@@ -117,7 +142,7 @@ export const addContext = ({ env }: Setting, program: Command): void => {
         on: on ?? saved.on,
       };
       writeContexts(env, { ...all, contexts: { ...all.contexts, [name]: updated } });
-      await tryContext(name, env);
+      await tryContext(name, env, `skep context update ${name} --key-file ${shellWord(keyFile ?? '-')}`);
       out(name);
     });
 

@@ -1,8 +1,7 @@
 // Commands to paste into a shell, with names that others chose.
+import { shellWord } from '../../shared/shell-word.ts';
 
-/** One word for a shell: what is in it is never run. */
-export const shellWord = (text: string): string =>
-  /^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
+export { shellWord };
 
 /** A command, each value in it as one word: sh`docker pull ${image}`. */
 export const sh = (texts: TemplateStringsArray, ...values: readonly (string | number)[]): string =>

@@ -41,6 +41,17 @@ describe('a server with a certificate of its own', () => {
     expect(await skep('key ls', { env: trusted })).toMatchObject({ code: 0, err: '' });
   });
 
+  it('refuses a mistyped key: the context is saved, and the printed command replaces it', async () => {
+    const options = `--server ${url} --pin ${trusted.NODE_EXTRA_CA_CERTS} --cluster shop`;
+    const { code, err } = await skep(`context create typo ${options}`, { input: `${server.adminKey}x` });
+    expect(code).toBe(0);
+    expect(err).toContain('UNAUTHENTICATED: The server refused the key');
+    const command = /valid key: skep (.*)/.exec(err)?.[1] ?? '';
+    expect(command).toBe(`context create typo --replace ${options}`);
+    expect(await skep(command, { input: server.adminKey })).toMatchObject({ code: 0, err: '' });
+    await skep('context rm typo');
+  });
+
   it('that listens only on its own machine: the line for a host says so, and an empty list what to do', async () => {
     expect((await skep('host add', { env: trusted })).err).toContain('SKEP_HOST=0.0.0.0');
     expect((await skep('host ls', { env: trusted })).err).toBe('Hint: Add a host: skep host add\n');
