@@ -46,6 +46,11 @@ const subPathHint = (message: string): string | null => {
     : `If a proxy serves Skep below this path, use the URL of its API: ${url}/graphql`;
 };
 
+const gatewayHint = (message: string): string | null =>
+  message.includes('cannot reach the Skep server')
+    ? 'Check that the server is running and that the proxy forwards to its address; the proxy’s log names the cause. A change that was already sent may still be made: skep op ls'
+    : null;
+
 /** Says on standard error what is wrong and what to do. @returns how the command ends */
 export const explain = (error: unknown): Ending => {
   if (error instanceof CommanderError) {
@@ -60,7 +65,7 @@ export const explain = (error: unknown): Ending => {
   const { name, message, code = 'INTERNAL', hint, requestId } = error as FromClient;
   if (name === 'SkepUnreachable') {
     say(`Error: UNREACHABLE: ${message}${because(error as Error)}`);
-    const advice = connectionHint(because(error as Error)) ?? subPathHint(message);
+    const advice = connectionHint(because(error as Error)) ?? gatewayHint(message) ?? subPathHint(message);
     if (advice) say(`Hint: ${advice}`);
     else
       say(

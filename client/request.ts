@@ -61,6 +61,13 @@ const isNotConnected = (error: unknown): boolean => {
   );
 };
 
+const gatewayStatuses: readonly number[] = [502, 503, 504];
+
+const describeForeignResponse = (url: URL, status: number): string =>
+  gatewayStatuses.includes(status)
+    ? `the proxy at ${url} cannot reach the Skep server`
+    : `${url} is not a Skep server`;
+
 /** @throws SkepError, SkepUnreachable, or the reason of the signal. */
 export const createSend =
   ({
@@ -117,7 +124,7 @@ export const createSend =
       answer = null;
     }
     if (!isAnswer(answer))
-      throw new SkepUnreachable(`${url} is not a Skep server (HTTP status ${status})`, {
+      throw new SkepUnreachable(`${describeForeignResponse(url, status)} (HTTP status ${status})`, {
         // A gateway says so of a server that is away.
         retryable: status >= 500,
       });

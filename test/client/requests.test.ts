@@ -84,6 +84,19 @@ describe('requests of the client', () => {
     });
   });
 
+  it.each([502, 503, 504])('says that a proxy cannot reach the server when it answers %i', async (status) => {
+    const proxy = createServer((_, response) => void response.writeHead(status).end('<html></html>'));
+    await new Promise<void>((resolve) => proxy.listen(0, '127.0.0.1', resolve));
+    const url = `http://127.0.0.1:${(proxy.address() as AddressInfo).port}/graphql`;
+    const error = await rejection(connect({ url, resends: 0 }).request('{ eventCursor }'));
+    proxy.close();
+    expect(error).toMatchObject({
+      name: 'SkepUnreachable',
+      message: `the proxy at ${url} cannot reach the Skep server (HTTP status ${status})`,
+      retryable: true,
+    });
+  });
+
   it('tries several addresses in turn, also for a mutation that may be sent only once', async () => {
     const waiting = createServer((_, response) => void response.writeHead(503).end('not ready'));
     await new Promise<void>((resolve) => waiting.listen(0, '127.0.0.1', resolve));
