@@ -331,6 +331,7 @@ describe.each(everyEngine)(`the seed on $kind $version (${enginesNote})`, (engin
   });
 
   it('rm of a node whose engine was let leave by hand waits for Down', async () => {
+    const resumeHeartbeatChecks = system.machines.world?.ignoreMissedHeartbeats();
     const gone = engineOf(cloud04.host);
     expect(await gone.post('/swarm/leave')).toMatchObject({ status: 200 });
     await until(async () => {
@@ -340,11 +341,20 @@ describe.each(everyEngine)(`the seed on $kind $version (${enginesNote})`, (engin
       return host.swarm.localState === 'INACTIVE';
     }, 'the agent has told that its engine left');
     expect((await manager.nodes())[name(cloud04)].Status.State).toBe('ready');
-    const done = await script.act(
+    const removing = script.act(
       'removeNodes',
       { nodes: [name(cloud04)], waitSeconds: 90 },
       { targets: [name(cloud04)] },
     );
+    await until(async () => {
+      const { operations } = await system.ask(
+        '{ operations(first: 1) { edges { node { action steps { name } } } } }',
+      );
+      const [{ node }] = operations.edges;
+      return node.action === 'removeNodes' && node.steps.some((step: any) => step.name === 'await down');
+    }, 'the removal waits for the node');
+    resumeHeartbeatChecks?.();
+    const done = await removing;
     expect(done.steps.map(({ name: step, state }: any) => `${step}: ${state}`)).toEqual([
       'await down: SUCCEEDED',
       'remove: SUCCEEDED',

@@ -232,6 +232,8 @@ export type World = {
   readonly effects: Effect[];
   /** Called back once at the next change of who can reach whom or who leads. */
   readonly waiters: Set<() => void>;
+  /** While this is set, no silent node becomes Down. */
+  ignoresMissedHeartbeats: boolean;
   readonly log: (message: string, fields: JsonObject) => void;
 };
 

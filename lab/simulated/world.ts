@@ -86,6 +86,8 @@ export type SimulatedWorld = {
   effects(): readonly Effect[];
   /** Its date, which runs as fast as all else. */
   now(): Date;
+  /** Keeps silent nodes Ready, for a test that must act before they are Down. @returns a function that ends this. */
+  ignoreMissedHeartbeats(): () => void;
   /** Closes all sockets and stops time. */
   close(): Promise<void>;
 };
@@ -259,6 +261,7 @@ export const createWorld = ({
     clusters: new Set(),
     effects: [],
     waiters: new Set(),
+    ignoresMissedHeartbeats: false,
     log,
   };
   const hosts = new Set<SimulatedEngine>();
@@ -294,6 +297,12 @@ export const createWorld = ({
       })),
     effects: () => world.effects,
     now: clock.now,
+    ignoreMissedHeartbeats: () => {
+      world.ignoresMissedHeartbeats = true;
+      return () => {
+        world.ignoresMissedHeartbeats = false;
+      };
+    },
     close: async () => {
       world.clock.stop();
       await Promise.all([...hosts].map((host) => host.down()));
