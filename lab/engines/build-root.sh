@@ -82,7 +82,7 @@ unpack() {
 # Does what the engine and the tests need of the packages' scripts, and creates what a sandbox mounts over.
 configure_root() {
   cd "$root"
-  mkdir -p etc/docker etc/ssl/certs var/lib/docker var/log mnt
+  mkdir -p etc/docker etc/ssl/certs var/lib/docker var/log mnt srv
   cp usr/share/base-passwd/passwd.master etc/passwd
   cp usr/share/base-passwd/group.master etc/group
   echo 'docker:x:999:' >> etc/group
