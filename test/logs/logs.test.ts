@@ -51,6 +51,14 @@ describe(`logs, on ${enginesNote}`, () => {
       )
     ).logs;
 
+  /** The tasks keep writing, so on a busy machine their lines no longer fit on one page. */
+  const readAllPages = async (before: string | null = null): Promise<any> => {
+    const newest = await page(`last: 1000, before: ${JSON.stringify(before)}`);
+    if (newest.before === null) return newest;
+    const earlier = await readAllPages(newest.before);
+    return { lines: [...earlier.lines, ...newest.lines], notices: [...earlier.notices, ...newest.notices] };
+  };
+
   it('stay in order where output and errors lead to the same file, as on a terminal', async () => {
     const line = `"${process.execPath}" "${skepFile}" service logs talk 2>&1`;
     const text = await until(async () => {
@@ -71,12 +79,12 @@ describe(`logs, on ${enginesNote}`, () => {
       ['STDERR', 'Trouble'],
     ]);
     expect(new Set(all.lines.map(({ task }: any) => task.node)).size).toBe(2);
-    const whole = await page('last: 1000');
+    const whole = await readAllPages();
     const times = whole.lines.map((line: any) => line.at);
     expect(times).toEqual([...times].sort());
-    expect(whole).toMatchObject({ before: null, notices: [] });
+    expect(whole.notices).toEqual([]);
     const last = await page('last: 5');
-    const before = await page(`last: 1000, before: "${last.before}"`);
+    const before = await readAllPages(last.before);
     const paged = [...before.lines, ...last.lines];
     // Each task is read up to a moment of its own.
     const latest = new Map<string, string>(whole.lines.map((line: any) => [line.task.id, line.at]));
@@ -95,7 +103,7 @@ describe(`logs, on ${enginesNote}`, () => {
         if (texts.length > 12 + 2 * round) break;
       }
     expect(new Set(texts).size).toBe(texts.length);
-    const whole = await page('last: 1000');
+    const whole = await readAllPages();
     const known = whole.lines.map((line: any) => `${line.task.id} ${line.at} ${line.text}`);
     // New lines of different tasks arrive independently, so each task has its own last line.
     const taskIds = new Set<string>(whole.lines.map(({ task }: any) => task.id));
@@ -130,7 +138,7 @@ describe(`logs, on ${enginesNote}`, () => {
       await restart();
       since = system.now().toISOString();
     }
-    const whole = await page('last: 1000');
+    const whole = await readAllPages();
     const known: string[] = whole.lines.map((line: any) => `${line.task.id} ${line.at} ${line.text}`);
     for (const id of new Set(whole.lines.map(({ task }: any) => task.id as string))) {
       const lines = seen.filter((line) => line.startsWith(String(id)));

@@ -62,12 +62,15 @@ describe.skipIf(engines.kind !== 'real')(`tasks (${enginesNote})`, { timeout: 12
       ({ logs }) => late.push(...logs.lines.map(({ text }: { text: string }) => text)),
     );
     slow.pause();
-    const { code, out } = await skep('service logs --raw many');
-    expect(code).toBe(0);
     const lines = Array.from({ length: 100_000 }, (_, index) => String(index + 1));
-    expect(out).toBe(`${lines.join('\n')}\n`);
+    const readingAll = skep('service logs --raw many');
+    // The server disconnects a reader after 30 seconds, so the pause lasts only as long as a shorter read.
+    expect((await skep('service logs --raw --tail 10000 many')).out).toBe(
+      `${lines.slice(-10_000).join('\n')}\n`,
+    );
     expect(late.length).toBeLessThan(40_000);
     slow.resume();
+    expect(await readingAll).toMatchObject({ code: 0, out: `${lines.join('\n')}\n` });
     await until(() => late.length === 40_000, 'the slow one has its lines too', 60_000);
     expect(late).toEqual(lines.slice(-40_000));
     slow.terminate();
