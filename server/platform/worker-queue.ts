@@ -41,9 +41,9 @@ export const createWorkerQueue = <Request, Response>(
   let isStopped = false;
 
   const terminate = async (): Promise<void> => {
-    const ending = worker;
+    const stopping = worker;
     worker = null;
-    await ending?.terminate();
+    await stopping?.terminate();
   };
 
   const fail = (error: unknown): void => {
