@@ -187,7 +187,10 @@ describe.skipIf(postgresLacks('a file to copy and to put back'))(
       expect(records).toMatchObject([{ phase: 'OBSERVED', input: { generation: second } }]);
       const { hosts } = await system.ask('{ hosts { edges { node { status } } } }');
       expect(hosts.edges.map(({ node }: any) => node.status)).not.toContain('CONNECTED');
-      const { problems } = await system.ask('{ problems { kind cause nextStep { text } } }');
+      const problems = await until(async () => {
+        const { problems: listed } = await system.ask('{ problems { kind cause nextStep { text } } }');
+        return listed.some(({ kind }: any) => kind === 'HOST_REJECTED') && listed;
+      }, 'the rejected agents are listed');
       expect(problems).toContainEqual({
         kind: 'HOST_REJECTED',
         cause: 'this server is an old copy, or a second one runs',

@@ -204,6 +204,7 @@ export const createProblems = async ({
   clusters.onForgotten(wake);
   hosts.onChange(wake);
   hosts.onRemove(wake);
+  rejectedAgents.onChange(wake);
   const forget = state.onChange(wake);
   let loop = Promise.resolve();
   const run = async (): Promise<void> => {

@@ -30,7 +30,12 @@ const most = 100;
 export const createRejectedAgents = (clock: Clock) => {
   const kept = new Map<string, RejectedAgent>();
   const keyOf = ({ hostname, sourceAddress }: Machine): string => `${sourceAddress} ${hostname}`;
+  const listeners: (() => void)[] = [];
+  const notify = (): void => {
+    for (const listener of listeners) listener();
+  };
   return {
+    onChange: (listener: () => void): void => void listeners.push(listener),
     /** Passes the error on; keeps it when a person has to do something about that machine. */
     note: (machine: Machine, error: unknown): never => {
       const remedy = error instanceof Failure ? remedyOf(error) : null;
@@ -40,11 +45,14 @@ export const createRejectedAgents = (clock: Clock) => {
         kept.set(key, { ...machine, code: error.code, message: error.message, remedy, at: clock.now() });
         const [oldest] = kept.keys();
         if (kept.size > most && oldest !== undefined) kept.delete(oldest);
+        notify();
       }
       throw error;
     },
     /** It was let in. */
-    forget: (machine: Machine): void => void kept.delete(keyOf(machine)),
+    forget: (machine: Machine): void => {
+      if (kept.delete(keyOf(machine))) notify();
+    },
     /** Of the last day, the newest first. */
     list: (): RejectedAgent[] =>
       [...kept.values()].filter(({ at }) => clock.now().getTime() - at.getTime() < keptMs).reverse(),
