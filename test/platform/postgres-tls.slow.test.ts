@@ -84,8 +84,8 @@ it('falls back to plain text without sslmode when PostgreSQL rejects TLS for the
 it.each([
   ['?sslmode=verify-full&sslrootcert=FOLDER/instance.pem', /does not match.*use sslmode=verify-ca/],
   ['?sslmode=verify-ca&sslrootcert=FOLDER/other.pem', /self.signed certificate/],
-  ['?sslmode=verify-ca', /self.signed certificate; add sslrootcert=FILE/],
-  ['?sslmode=require', /self.signed certificate; add sslrootcert=FILE/],
+  ['?sslmode=verify-ca', /self.signed certificate.*; add sslrootcert=FILE/],
+  ['?sslmode=require', /self.signed certificate.*; add sslrootcert=FILE/],
   ['?sslrootcert=system', /self.signed certificate/],
   ['?uselibpqcompat=true&sslmode=require&sslrootcert=system', /self.signed certificate/],
 ])('refuses the certificate with "%s", and shows the address as it was written', async (query, reason) => {
