@@ -17,7 +17,7 @@ const tooDeep = (offset: number): LimitError =>
   new LimitError(`it is nested too deeply; the limit is ${maxDepth} levels`, offset);
 
 /**
- * Counts list items and mapping entries with the lexer alone, which is many times faster than the parser.
+ * Counts list items, mapping entries, anchors and tags with the lexer alone, which is many times faster than the parser.
  * @throws LimitError
  */
 export const checkWrittenValues = (text: string, maxValues: number): void => {
@@ -34,6 +34,7 @@ export const checkWrittenValues = (text: string, maxValues: number): void => {
       if (flowDepth > maxDepth) throw tooDeep(offset);
     } else if (type === 'flow-seq-end' || type === 'flow-map-end') flowDepth = Math.max(0, flowDepth - 1);
     else if (type === 'flow-error-end') flowDepth = 0;
+    else if (type === 'anchor' || type === 'tag') values += 1;
     else if (flowDepth > 0 ? type === 'comma' : type === 'seq-item-ind' || type === 'map-value-ind')
       values += 1;
     if (values > maxValues)

@@ -61,6 +61,11 @@ const refused: [what: string, text: string, message: RegExp][] = [
     /line 1, skepFleet: is not a supported version/,
   ],
   ['no YAML', `${good}  bad: [`, /line \d+: /],
+  [
+    'mappings as keys inside each other',
+    without('production', `${'{'.repeat(60)}a${'}'.repeat(60)}`),
+    /line 2: a key must be text/,
+  ],
   ['a key twice', without('role: manager', 'role: manager\n    role: worker'), /line 6: duplicate key/],
   ['two documents', `${good}---\nskepFleet: 1\n`, /line 20: a second document begins/],
   ['brackets alone', ']'.repeat(131_000), /line 1: Unexpected flow-seq-end/],

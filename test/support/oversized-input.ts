@@ -36,6 +36,11 @@ export const oversizedStackFiles: readonly OversizedInput[] = [
     message: /stack\.yml:1: the file exceeds the limit of 200000 values/,
   },
   {
+    name: '200,000 anchors of one value',
+    text: `x-list: [${'&a '.repeat(200_000)}a]`,
+    message: /stack\.yml:1: the file exceeds the limit of 200000 values/,
+  },
+  {
     name: '5,000 nested brackets',
     text: `x-list: ${'['.repeat(5_000)}`,
     message: /stack\.yml:1: it is nested too deeply; the limit is 100 levels/,

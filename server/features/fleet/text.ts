@@ -55,6 +55,22 @@ const keyTwice = (parsed: Document.Parsed): number | null => {
   return at;
 };
 
+/**
+ * The offset of the first list or mapping that is used as a key, or null. The library would convert such a key to text,
+ * whose length doubles with each level of keys inside it.
+ */
+const findCollectionKey = (parsed: Document.Parsed): number | null => {
+  let offset: number | null = null;
+  visit(parsed, {
+    Pair: (_, { key }) => {
+      if (!isCollection(key)) return undefined;
+      offset = key.range?.[0] ?? 0;
+      return visit.BREAK;
+    },
+  });
+  return offset;
+};
+
 const compose = (text: string, lines: LineCounter): Document.Parsed => {
   const tokens = parseTokens(text, lines.addNewLine);
   // The composer’s own look at each pair of keys takes seconds for some thousands of them.
@@ -81,6 +97,12 @@ export const readText = (text: string): Read => {
     if (wrong)
       throw refusal(`line ${lines.linePos(wrong.pos[0]).line}: ${wrong.message}`, 'use YAML 1.2 or JSON');
     measureExpansion(parsed.contents, createFleetBudget());
+    const collectionKey = findCollectionKey(parsed);
+    if (collectionKey !== null)
+      throw refusal(
+        `line ${lines.linePos(collectionKey).line}: a key must be text, not a list or mapping`,
+        'put a template such as {{.Task.Slot}} in quotes',
+      );
     const again = keyTwice(parsed);
     if (again !== null) throw refusal(`line ${lines.linePos(again).line}: duplicate key`);
     const lineOf = (path: Path): number => {
