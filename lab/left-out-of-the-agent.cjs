@@ -2,7 +2,7 @@
 // uses it after all is told.
 module.exports = (name) => {
   const fail = () => {
-    throw new Error(`${name} is left out of the agent (lab/build-agent.mjs)`);
+    throw new Error(`${name} is left out of the agent (scripts/build-agent.mjs)`);
   };
   const stand = new Proxy(function leftOut() {}, {
     // Not the symbols: to be asked by `instanceof` is no use.

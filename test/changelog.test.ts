@@ -12,7 +12,7 @@ import {
   isObjectType,
 } from 'graphql';
 import { describe, expect, it } from 'vitest';
-import { type ContractChange, contractChanges } from '../lab/contract-changes.ts';
+import { type ContractChange, contractChanges } from '../scripts/schema-changes.ts';
 import { aboutRelease, fileOfRelease, newestRelease, releases } from './support/releases.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));

@@ -27,7 +27,7 @@ const inLanguage = (language: string): [title: string, snippet: Snippet][] =>
 const runnable = inLanguage('graphql').filter(([, { text }]) => changesNothing(text));
 
 const schemaText = read('schema.graphql');
-const source = ['server', 'agent', 'cli', 'lab'].flatMap((folder) => filesIn(folder, '.ts'));
+const source = ['server', 'agent', 'cli', 'lab', 'demo'].flatMap((folder) => filesIn(folder, '.ts'));
 
 describe('snippets', () => {
   // bash, js, python, ts and graphql are run, yaml is a fleet document; json is what its page's test receives; sh is typed by the test that takes it by its heading, ini is for another machine; nginx is run by documents/nginx.slow.test.ts; text is a drawing.

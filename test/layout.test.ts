@@ -105,7 +105,7 @@ const agent = readSources('agent');
 const protocol = [...readSources('protocol'), ...readSources('shared')];
 /** What reads stack files, for the server, the command line and the console. */
 const stackFile = readSources('stack-file');
-const others = ['cli', 'client', 'lab', 'web/src'].flatMap((folder) => readSources(folder));
+const others = ['cli', 'client', 'lab', 'demo', 'web/src'].flatMap((folder) => readSources(folder));
 const web = readSources('web/src');
 const written = (folder: string) =>
   existsSync(folder) ? readSources(folder).filter(({ path }) => !path.includes('/generated/')) : [];
@@ -197,7 +197,7 @@ describe('the layout', () => {
 
   it('keeps server/ and agent/ apart, and both from lab/, test/, web/, bench/, client/ and cli/', () => {
     const top = (path: string): string => path.split('/', 1)[0] ?? '';
-    const others = ['server', 'agent', 'lab', 'test', 'web', 'bench', 'client', 'cli'];
+    const others = ['server', 'agent', 'lab', 'demo', 'scripts', 'test', 'web', 'bench', 'client', 'cli'];
     const wrong = [...imports, ...protocol.flatMap((source) => source.imports)].filter(
       ({ from, to }) => others.includes(top(to)) && top(to) !== top(from),
     );
@@ -207,7 +207,7 @@ describe('the layout', () => {
   it('keeps the console to itself: it knows the others by schema.graphql alone', () => {
     const outside = web
       .flatMap((source) => source.imports)
-      .filter(({ to }) => /^(server|agent|lab|test|bench|prisma|cli)\//.test(to));
+      .filter(({ to }) => /^(server|agent|lab|demo|scripts|test|bench|prisma|cli)\//.test(to));
     expect(shown(outside)).toEqual([]);
     expect(web.length).toBeGreaterThan(50);
   });

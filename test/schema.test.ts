@@ -54,7 +54,7 @@ describe('npm run schema:diff', () => {
     expect(after).not.toBe(before);
     writeFileSync(path, after);
   };
-  const diff = (...args: string[]) => run('lab/schema-diff.ts', ['--folder', folder, ...args]);
+  const diff = (...args: string[]) => run('scripts/schema-diff.ts', ['--folder', folder, ...args]);
 
   beforeEach(() => {
     folder = mkdtempSync(join(tmpdir(), 'skep-diff-'));

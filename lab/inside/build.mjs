@@ -1,10 +1,10 @@
 // Bundles the server and the agent for tests that start them inside their own process. Quick when they are there.
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { buildAgent } from '../build-agent.mjs';
-import { buildServer } from '../build-server.mjs';
-import { hashFiles } from '../hash-files.mjs';
-import { buildFingerprint } from '../prepared-files.mjs';
+import { buildAgent } from '../../scripts/build-agent.mjs';
+import { buildFingerprint } from '../../scripts/build-inputs.mjs';
+import { buildServer } from '../../scripts/build-server.mjs';
+import { hashFiles } from '../../scripts/hash-files.mjs';
 
 const stamp = 'dist/.inside-stamp';
 

@@ -8,7 +8,7 @@ import type { FleetDocument } from './fleet/document.ts';
 import type { EncodedStack, ParserRequest, ParserResponse } from './parser-worker.ts';
 import type { ParseStack, StackFileInput } from './stacks/source.ts';
 
-/** The bundled program of parser-worker.ts; lab/build-server.mjs defines it. */
+/** The bundled program of parser-worker.ts; scripts/build-server.mjs defines it. */
 declare const SKEP_PARSER_WORKER: string | undefined;
 
 /** A server that runs from its sources has no bundle, and a thread does not inherit the TypeScript loader. */

@@ -142,7 +142,7 @@ test('a membership that cannot be read ends it, and the server is not dialled', 
 
 test('it stays small', () => {
   const { text, code } = keptCode(readFileSync(built, 'utf8'));
-  // 470 kB with its libraries; each further 100 kB costs every start and every host. lab/build-agent.mjs says which
+  // 470 kB with its libraries; each further 100 kB costs every start and every host. scripts/build-agent.mjs says which
   // packages are in it.
   expect(text.length).toBeLessThan(480_000);
   // What V8 compiled of it until the agent was attached: 500 kB by Node 20, 520 by Node 24.

@@ -52,7 +52,7 @@ const installations: [string, (folder: string) => Promise<string>][] = [
   [
     'the packed packages',
     async (folder) => {
-      await run(process.execPath, [join(root, 'lab/pack.mjs'), '--to', join(folder, 'dist/npm')]);
+      await run(process.execPath, [join(root, 'scripts/pack.mjs'), '--to', join(folder, 'dist/npm')]);
       return installPackages;
     },
   ],

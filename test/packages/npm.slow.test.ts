@@ -42,7 +42,7 @@ const installed = new Map<string, string>();
 const whereIs = (name: string): string => installed.get(name) ?? '';
 
 beforeAll(() => {
-  execFileSync(process.execPath, [join(root, 'lab/pack.mjs'), '--to', packed], { stdio: 'pipe' });
+  execFileSync(process.execPath, [join(root, 'scripts/pack.mjs'), '--to', packed], { stdio: 'pipe' });
   for (const file of readdirSync(packed)) {
     const name = file.replace(`-${manifest.version}.tgz`, '').replace(/^skep-client$/, '@skep/client');
     installed.set(name, install(file));

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, expect, it } from 'vitest';
 
-const script = fileURLToPath(new URL('../../lab/pack.mjs', import.meta.url));
+const script = fileURLToPath(new URL('../../scripts/pack.mjs', import.meta.url));
 const folder = mkdtempSync(join(tmpdir(), 'skep-pack-to-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 

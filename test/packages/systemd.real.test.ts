@@ -52,9 +52,13 @@ describe.skipIf(whyNoSystemd() !== null)(
       host = await lab.addHost({ version: '20.10' });
       machine = await bootMachine(host, { group: `skep-${prefix}/booted`, shown: [root] });
       mkdirSync(join(machine.folder, 'dist'));
-      execFileSync(process.execPath, [join(root, 'lab/pack.mjs'), '--to', join(machine.folder, 'dist/npm')], {
-        stdio: 'pipe',
-      });
+      execFileSync(
+        process.execPath,
+        [join(root, 'scripts/pack.mjs'), '--to', join(machine.folder, 'dist/npm')],
+        {
+          stdio: 'pipe',
+        },
+      );
       // What a machine with Node and Docker has: Node in systemd's PATH, the group of the engine's socket.
       await machine.type(`
       [ -x /usr/bin/node ] || ln -sf '${process.execPath}' /usr/local/bin/node

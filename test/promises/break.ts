@@ -43,7 +43,7 @@ const resultOf = async (copy: string, { test, name }: Shown): Promise<string> =>
     });
   const report = join(copy, 'report.json');
   rmSync(report, { force: true });
-  if ((await run('lab/build.mjs')) !== 0) return 'not built';
+  if ((await run('scripts/build.mjs')) !== 0) return 'not built';
   // The whole file: many tests need those before them.
   await run('node_modules/vitest/vitest.mjs', 'run', test, '--reporter=json', `--outputFile=${report}`);
   try {

@@ -41,7 +41,7 @@ const exit = (child: ChildProcess): Promise<number | null> =>
 
 /** @param data where data and demo.json go: no demo of a developer is disturbed. */
 export const startDemo = (data: string, args: readonly string[], env: NodeJS.ProcessEnv = {}): Demo => {
-  const child = spawn(process.execPath, ['--import', 'tsx', 'lab/demo.ts', ...args], {
+  const child = spawn(process.execPath, ['--import', 'tsx', 'demo/main.ts', ...args], {
     cwd: checkout,
     env: { ...process.env, SKEP_DEMO_DATA: data, ...env },
     stdio: ['ignore', 'pipe', 'pipe'],

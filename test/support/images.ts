@@ -74,7 +74,7 @@ export const makeImages = (): Images => {
   const [base, checkout] = [join(folder, 'base.tar'), join(folder, 'checkout')];
   makeBase(join(folder, 'base'));
   tar(join(folder, 'base'), base);
-  execFileSync(process.execPath, [join(root, 'lab/pack.mjs'), '--to', join(checkout, 'dist/npm')], {
+  execFileSync(process.execPath, [join(root, 'scripts/pack.mjs'), '--to', join(checkout, 'dist/npm')], {
     stdio: 'pipe',
   });
   copyFileSync(join(root, 'dist/agent.cjs'), join(checkout, 'dist/agent.cjs'));

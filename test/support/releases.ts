@@ -4,7 +4,7 @@ import { copyFileSync, cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSy
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { brotliDecompressSync } from 'node:zlib';
-import { keptReleases, releaseFolder } from '../../lab/kept-releases.ts';
+import { keptReleases, releaseFolder } from '../../scripts/releases.ts';
 import type { About } from '../fixtures/make-release.ts';
 
 const checkout = fileURLToPath(new URL('../..', import.meta.url));

@@ -4,8 +4,8 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
-import { contractChanges } from './contract-changes.ts';
-import { keptReleases, releaseFolder } from './kept-releases.ts';
+import { keptReleases, releaseFolder } from './releases.ts';
+import { contractChanges } from './schema-changes.ts';
 
 const usage = `Usage: npm run schema:diff -- [RELEASE|REVISION] [--allow-breaking] [--folder FOLDER]
 Compares schema.graphql with that of a release in test/fixtures/releases, or of a git revision.

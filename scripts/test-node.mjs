@@ -5,9 +5,9 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { otherNode } from './nodes.mjs';
-import { withLock } from './prepare-lock.mjs';
-import { documentFolders, generatedFolder } from './prepared-files.mjs';
+import { documentFolders, generatedFolder } from './build-inputs.mjs';
+import { withLock } from './file-lock.mjs';
+import { otherNode } from './install-node.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const [version = '', ...args] = process.argv.slice(2);
@@ -52,7 +52,7 @@ const test = (copy) => {
   };
   const run = (...command) => spawnSync(node, command, { cwd: copy, env, stdio: 'inherit' }).status ?? 1;
   console.log(`test: Node ${execFileSync(node, ['--version'], { encoding: 'utf8' }).trim()}, in ${copy}`);
-  const prepared = run('lab/prepare.mjs');
+  const prepared = run('scripts/prepare.mjs');
   if (prepared !== 0 || args[0] === '--prepare') return prepared;
   return run('--import', 'tsx', 'test/run.ts', ...args);
 };

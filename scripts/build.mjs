@@ -15,15 +15,15 @@ import { tmpdir } from 'node:os';
 import { dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
+import { programFile } from '../lab/program-file.mjs';
 import { buildAgent } from './build-agent.mjs';
 import { buildCli, cliFile } from './build-cli.mjs';
 import { buildClient } from './build-client.mjs';
+import { buildFingerprint, buildStamp, plansFingerprint } from './build-inputs.mjs';
 import { besideBundle, buildServer } from './build-server.mjs';
 import { buildWeb } from './build-web.mjs';
 import { bundleOptions } from './bundle-options.mjs';
 import { generateDocuments } from './generate-documents.mjs';
-import { buildFingerprint, buildStamp, plansFingerprint } from './prepared-files.mjs';
-import { programFile } from './program-file.mjs';
 
 process.chdir(fileURLToPath(new URL('..', import.meta.url)));
 

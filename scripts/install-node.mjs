@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { npm } from './prepare-packages.mjs';
+import { npm } from './npm.mjs';
 
 const folder = fileURLToPath(new URL('../.lab/nodes', import.meta.url));
 

@@ -1,6 +1,6 @@
 // The command line as one file that starts fast, dist/skep.cjs.
 import { build } from 'esbuild';
-import { programFile } from './program-file.mjs';
+import { programFile } from '../lab/program-file.mjs';
 
 /** Parts of Node that few commands use, and that take longer to load than a command takes to run. */
 const rarelyUsed = /^(node:)?(child_process|crypto|readline)$/;

@@ -11,10 +11,6 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { hashFiles, readStamp } from './hash-files.mjs';
-import { unlinkTemporaryClone } from './prepare-git-install.mjs';
-import { withLock } from './prepare-lock.mjs';
-import { hasPackages, npm } from './prepare-packages.mjs';
 import {
   buildFingerprint,
   buildStamp,
@@ -22,7 +18,11 @@ import {
   generatedFolder,
   generateInputs,
   generateStamp,
-} from './prepared-files.mjs';
+} from './build-inputs.mjs';
+import { withLock } from './file-lock.mjs';
+import { unlinkTemporaryClone } from './git-install.mjs';
+import { hashFiles, readStamp } from './hash-files.mjs';
+import { hasPackages, npm } from './npm.mjs';
 
 const log = '.lab/prepare.log';
 const say = (line) => console.log(`prepare: ${line}`);
@@ -112,7 +112,7 @@ const generate = () =>
 
 const build = () =>
   step('building the server and the agent', 'a second', () =>
-    must(run([process.execPath, 'lab/build.mjs']), 'the build'),
+    must(run([process.execPath, 'scripts/build.mjs']), 'the build'),
   );
 
 const steps = [

@@ -1,13 +1,13 @@
 // `npm run demo`: three machines, a swarm formed and managed through the API, and all of it left running until Ctrl-C.
 import { renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join, relative, resolve } from 'node:path';
-import { claimDemo } from './demo-claim.ts';
-import { demoCommands, writeSkepScript } from './demo-commands.ts';
-import { type DemoOptions, readOptions, usage } from './demo-options.ts';
-import { choosePort } from './demo-port.ts';
-import { playScenario } from './demo-scenario.ts';
-import { type DemoSystem, startDemoSystem } from './demo-system.ts';
-import { createLifetime, type Lifetime } from './lifetime.ts';
+import { createLifetime, type Lifetime } from '../lab/lifetime.ts';
+import { claimDemo } from './claim.ts';
+import { demoCommands, writeSkepScript } from './commands.ts';
+import { type DemoOptions, readOptions, usage } from './options.ts';
+import { choosePort } from './port.ts';
+import { playScenario } from './scenario.ts';
+import { type DemoSystem, startDemoSystem } from './system.ts';
 
 const checkout = resolve(import.meta.dirname, '..');
 const data = resolve(process.env.SKEP_DEMO_DATA || join(checkout, 'data'));

@@ -1,8 +1,8 @@
 // The server as one file, with all packages; SQLite's binaries are beside it. See docs/architecture.md.
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
+import { plansFingerprint } from './build-inputs.mjs';
 import { bundleOptions } from './bundle-options.mjs';
-import { plansFingerprint } from './prepared-files.mjs';
 
 const packages = fileURLToPath(new URL('../node_modules', import.meta.url));
 const explainLoad = fileURLToPath(new URL('./explain-sqlite-load.mjs', import.meta.url));

@@ -1,8 +1,8 @@
 // The demo's story, played through the API. Each step prints one line.
 import { setTimeout as delay } from 'node:timers/promises';
-import type { Ask } from './client.ts';
-import { showSummary } from './demo-report.ts';
-import type { DemoHost, DemoSystem } from './demo-system.ts';
+import type { Ask } from '../lab/client.ts';
+import { showSummary } from './report.ts';
+import type { DemoHost, DemoSystem } from './system.ts';
 
 const operationFields = 'state failure { code message } guards { guard } cluster { id }';
 

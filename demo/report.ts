@@ -1,5 +1,5 @@
 // The demo's summary: the state of the cluster and of the audit log.
-import type { Ask } from './client.ts';
+import type { Ask } from '../lab/client.ts';
 
 type Summary = {
   cluster: { state: string; quorum: { managers: number; tolerates: number } };

@@ -2,12 +2,12 @@
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { type Ask, createAsk } from './client.ts';
-import { startDemoMachines } from './demo-machines.ts';
-import type { LabHost } from './host.ts';
-import type { Lifetime } from './lifetime.ts';
-import type { Machines } from './machines.ts';
-import { type AgentProcess, startAgent, startServer } from './processes.ts';
+import { type Ask, createAsk } from '../lab/client.ts';
+import type { LabHost } from '../lab/host.ts';
+import type { Lifetime } from '../lab/lifetime.ts';
+import type { Machines } from '../lab/machines.ts';
+import { type AgentProcess, startAgent, startServer } from '../lab/processes.ts';
+import { startDemoMachines } from './machines.ts';
 
 /** A machine of the demo and its name in Skep. */
 export type DemoHost = { id: string; machine: LabHost };
@@ -23,7 +23,7 @@ export type DemoSystem = {
   ask: Ask;
 };
 
-const endWithParent = new URL('./end-with-parent.mjs', import.meta.url).href;
+const endWithParent = new URL('../lab/end-with-parent.mjs', import.meta.url).href;
 
 /** SIGTERM, and SIGKILL for what does not heed it. */
 const endProcess = async (child: { stop(): Promise<void>; kill9(): Promise<void> }): Promise<void> => {

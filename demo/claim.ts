@@ -2,9 +2,9 @@
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { z } from 'zod';
-import { labFolder } from './engines/lab.ts';
-import { sweep } from './engines/lab-claims.ts';
-import { identifyProcess } from './engines/processes.ts';
+import { labFolder } from '../lab/engines/lab.ts';
+import { sweep } from '../lab/engines/lab-claims.ts';
+import { identifyProcess } from '../lab/engines/processes.ts';
 
 const claimSchema = z.object({
   pid: z.number(),

@@ -1,15 +1,15 @@
 // The demo's machines: real engines where they can run, else simulated ones, and why.
-import { labFolder, ownPrefix } from './engines/lab.ts';
-import { prepareEngine, stableVersion } from './engines/packages.ts';
-import type { Lifetime } from './lifetime.ts';
+import { labFolder, ownPrefix } from '../lab/engines/lab.ts';
+import { prepareEngine, stableVersion } from '../lab/engines/packages.ts';
+import type { Lifetime } from '../lab/lifetime.ts';
 import {
   type EngineKind,
   type Machines,
   startMachines,
   toSimulatedVersion,
   whyNoRealEngines,
-} from './machines.ts';
-import { sayWhile } from './say-while.ts';
+} from '../lab/machines.ts';
+import { sayWhile } from './progress.ts';
 
 const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
 

@@ -120,7 +120,7 @@ export async function buildAgent(entry = 'agent/main.ts', outfile = 'dist/agent.
     .map(([path]) => packageOf(`/${path}`));
   const strangers = [...new Set(parts)].filter((name) => name !== '' && !letIn.includes(name));
   if (strangers.length > 0) {
-    throw new Error(`lab/build-agent.mjs: ${strangers.join(', ')} would come into the agent`);
+    throw new Error(`scripts/build-agent.mjs: ${strangers.join(', ')} would come into the agent`);
   }
   const contentsOf = (end) => built.outputFiles.find(({ path }) => path.endsWith(end)).contents;
   return { text: Buffer.from(contentsOf('.cjs')).toString('latin1'), map: contentsOf('.map') };

@@ -1,7 +1,7 @@
 // The port of the demo's server.
 import { createServer } from 'node:net';
 import { setTimeout as delay } from 'node:timers/promises';
-import { freePort } from './processes.ts';
+import { freePort } from '../lab/processes.ts';
 
 const isFree = (port: number): Promise<boolean> =>
   new Promise((resolve) => {

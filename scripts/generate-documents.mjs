@@ -6,7 +6,7 @@ import { codegen } from '@graphql-codegen/core';
 import * as typedDocumentNode from '@graphql-codegen/typed-document-node';
 import * as typescriptOperations from '@graphql-codegen/typescript-operations';
 import { buildASTSchema, parse } from 'graphql';
-import { parsedReady, printReady, readyDocuments } from './ready-documents.mjs';
+import { parsedReady, printReady, readyDocuments } from './default-documents.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 

@@ -1,7 +1,7 @@
 // Commands to paste into another terminal: `skep`, and the same API with curl.
 import { writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import type { DemoSystem } from './demo-system.ts';
+import type { DemoSystem } from './system.ts';
 
 /** For a shell, as one word. */
 const quote = (word: string): string =>
