@@ -1,6 +1,6 @@
 // What a service's specification names: networks, secrets and configs, looked up before anything is written.
 
-import { isObject, type Json, valueAt } from '../../protocol/docker-json.ts';
+import { isObject, type Json, valueAt } from '../../shared/json.ts';
 import { networksOf } from '../../shared/spec-policy/classify.ts';
 import type { Engine, EngineService } from '../engine/engine.ts';
 import { findNetwork, isNotFound } from './certain-networks.ts';

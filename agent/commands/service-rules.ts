@@ -1,6 +1,6 @@
 // Enforces the spec policy on this host: the agent's allow list and the caller's rights must both cover a spec.
 import { realpathSync } from 'node:fs';
-import type { Json } from '../../protocol/docker-json.ts';
+import type { Json } from '../../shared/json.ts';
 import { findDenial, type Rights } from '../../shared/spec-policy/authorize.ts';
 import { classifyService, classifyWrite } from '../../shared/spec-policy/classify.ts';
 import { networkFields, type StructField, serviceFields } from '../../shared/spec-policy/fields.ts';

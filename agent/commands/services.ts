@@ -1,7 +1,7 @@
 // Carries out what a manager does to services: list, create, change, roll back, remove.
 import { isDeepStrictEqual } from 'node:util';
 import type { BodyOf } from '../../protocol/commands.ts';
-import { type Json, valueAt } from '../../protocol/docker-json.ts';
+import { type Json, valueAt } from '../../shared/json.ts';
 import { withChange } from '../../shared/spec-policy/apply-change.ts';
 import { withDifference, withVariables } from '../../shared/spec-policy/apply-difference.ts';
 import type { Rights } from '../../shared/spec-policy/authorize.ts';

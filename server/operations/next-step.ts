@@ -1,5 +1,5 @@
 // What an operator does next about something that is wrong: in words, as a command to paste, and as a mutation.
-import type { Json } from '../../protocol/docker-json.ts';
+import type { Json } from '../../shared/json.ts';
 
 export type NextStep = {
   text: string;

@@ -1,6 +1,6 @@
 // The one place where a service's specification is changed: as the engine has it, with what was asked for and nothing
 // else. Unknown fields stay. Where docker writes a default that is not zero, so does this.
-import { isObject, type Json, valueAt } from '../../protocol/docker-json.ts';
+import { isObject, type Json, valueAt } from '../json.ts';
 
 const secondNs = 1_000_000_000;
 

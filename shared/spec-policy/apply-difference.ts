@@ -1,7 +1,7 @@
 // A change that was worked out from an earlier read of a service, made on the service as it is now: what others changed
 // in between stays.
 import { isDeepStrictEqual } from 'node:util';
-import { isObject, type Json, valueAt } from '../../protocol/docker-json.ts';
+import { isObject, type Json, valueAt } from '../json.ts';
 
 /** The present specification with what differs between the other two. They may be parts of one. */
 export function withDifference(now: Json, before: Json, after: Json): Json {

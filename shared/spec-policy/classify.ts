@@ -1,7 +1,7 @@
 // Decides what of a normalized ServiceSpec gives its tasks access to their hosts. Server and agent both use it.
 // Sysctls need no permission: the runtime accepts only those of the container's own namespaces.
 import { isDeepStrictEqual } from 'node:util';
-import { isObject, type Json, valueAt } from '../../protocol/docker-json.ts';
+import { isObject, type Json, valueAt } from '../json.ts';
 import { serviceFields } from './fields.ts';
 import type { Finding } from './finding.ts';
 import { type EnginePathTest, isEnginePath as isUsualEnginePath } from './host-paths.ts';

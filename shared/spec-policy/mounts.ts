@@ -1,5 +1,5 @@
 // Classifies the mounts of a service.
-import { type Json, valueAt } from '../../protocol/docker-json.ts';
+import { type Json, valueAt } from '../json.ts';
 import { foldCase } from './fields.ts';
 import type { AccessLevel, Finding } from './finding.ts';
 import type { EnginePathTest } from './host-paths.ts';

@@ -1,5 +1,5 @@
 // Rewrites a spec into the one spelling in which the engine returns it, so that a check and the engine read the same.
-import { isObject, type Json } from '../../protocol/docker-json.ts';
+import { isObject, type Json } from '../json.ts';
 import { type Field, findMember, foldCase, type StructField } from './fields.ts';
 
 /** A spec that the engine would refuse, or could read in more than one way. The message contains no value. */

@@ -1,7 +1,7 @@
 // Every spec that Skep writes has a Placement. SwarmKit dereferences it without a check when a task differs from its
 // service in nothing else, which crashes every manager in turn: https://github.com/moby/swarmkit/issues/2947
 import { isDeepStrictEqual } from 'node:util';
-import { type Json, valueAt } from '../../protocol/docker-json.ts';
+import { type Json, valueAt } from '../json.ts';
 
 export function hasPlacement(spec: Json): boolean {
   return valueAt(spec, 'TaskTemplate.Placement') != null;

@@ -1,5 +1,5 @@
 // Finds fields that are not in the allow list. A newer engine may give host access through any of them.
-import { isObject, type Json } from '../../protocol/docker-json.ts';
+import { isObject, type Json } from '../json.ts';
 import { type Field, findMember, type StructField } from './fields.ts';
 import type { Finding } from './finding.ts';
 

@@ -1,5 +1,5 @@
 // A fleet document, read: every key known, every value as the mutations take it; else the line and what is allowed.
-import { isObject, type Json } from '../../../protocol/docker-json.ts';
+import { isObject, type Json } from '../../../shared/json.ts';
 import type { Failure } from '../../platform/failure.ts';
 import type { FleetDocument, NetworkEntry, NodeEntry, ServiceEntry } from './document.ts';
 import {

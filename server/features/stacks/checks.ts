@@ -1,5 +1,5 @@
 // What stands in the way of a deployment, beyond the file: rights, ports of others, nodes that cannot run it.
-import type { Json } from '../../../protocol/docker-json.ts';
+import type { Json } from '../../../shared/json.ts';
 import { classifyWrite } from '../../../shared/spec-policy/classify.ts';
 import { serviceFields } from '../../../shared/spec-policy/fields.ts';
 import type { Finding } from '../../../shared/spec-policy/finding.ts';

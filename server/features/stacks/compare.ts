@@ -1,6 +1,6 @@
 // How a service differs from what a stack file wants, and what Docker will do to its tasks for it.
 import { isDeepStrictEqual } from 'node:util';
-import { isObject, type Json, valueAt } from '../../../protocol/docker-json.ts';
+import { isObject, type Json, valueAt } from '../../../shared/json.ts';
 import { redactFields } from '../../../shared/redact.ts';
 import { imageLabel } from '../../../stack-file/converting.ts';
 import { changesOf } from '../../platform/changes.ts';

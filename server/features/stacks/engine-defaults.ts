@@ -1,6 +1,6 @@
 // A ServiceSpec as an engine shows it: with what it adds where nothing was said, and names in the place of ids.
 // Without that, a service would differ from the specification that made it.
-import { isObject, type Json, valueAt } from '../../../protocol/docker-json.ts';
+import { isObject, type Json, valueAt } from '../../../shared/json.ts';
 import { filled } from '../../../stack-file/converting.ts';
 
 const policy = { FailureAction: 'pause', Monitor: 5e9, MaxFailureRatio: 0, Order: 'stop-first' };

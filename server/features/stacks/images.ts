@@ -1,7 +1,7 @@
 // The images of a stack as their registries have them now: with the digest, so that all nodes run the same one.
 // https://github.com/docker/cli/blob/master/cli/command/stack/deploy_composefile.go
 import * as z from 'zod';
-import { isObject, type Json, valueAt } from '../../../protocol/docker-json.ts';
+import { isObject, type Json, valueAt } from '../../../shared/json.ts';
 import { imageLabel } from '../../../stack-file/converting.ts';
 import type { Made, Stack } from '../../../stack-file/stack.ts';
 import { optional } from '../../operations/input.ts';

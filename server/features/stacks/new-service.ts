@@ -1,5 +1,5 @@
 // A stack's service as a command creates it: with nothing that the file does not say.
-import { isObject, type Json } from '../../../protocol/docker-json.ts';
+import { isObject, type Json } from '../../../shared/json.ts';
 
 const policy = { FailureAction: null, Monitor: null, MaxFailureRatio: null, Order: null };
 const restart = { Condition: null, Delay: null, MaxAttempts: null };

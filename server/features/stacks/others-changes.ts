@@ -1,6 +1,6 @@
 // What others did to the services of a stack while it was deployed: a deployment neither hides it nor claims it as its own.
 import { isDeepStrictEqual } from 'node:util';
-import { isObject } from '../../../protocol/docker-json.ts';
+import { isObject } from '../../../shared/json.ts';
 import { hiddenValue } from '../../../shared/redact.ts';
 import type { Made } from '../../../stack-file/stack.ts';
 import type { Target } from '../../operations/operation.ts';

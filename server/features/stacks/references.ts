@@ -1,5 +1,5 @@
 // The networks, secrets and configs that a service spec references.
-import { type Json, valueAt } from '../../../protocol/docker-json.ts';
+import { type Json, valueAt } from '../../../shared/json.ts';
 import { isPredefined } from '../../../stack-file/converting.ts';
 import { listIn } from './engine-defaults.ts';
 

@@ -1,5 +1,5 @@
 // What a key for stacks may change: services, secrets, configs and networks of these stacks, and its own operations.
-import { isObject } from '../../../protocol/docker-json.ts';
+import { isObject } from '../../../shared/json.ts';
 import type { Holders } from '../../access/holders.ts';
 import type { Requester } from '../../audit/actor.ts';
 import type { Target } from '../../operations/operation.ts';

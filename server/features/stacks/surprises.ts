@@ -1,7 +1,7 @@
 // What docker does without a word where parts of the stack exist: networks and volumes stay as they were made, and a service
 // without a number of replicas gets one: https://github.com/moby/moby/issues/37523, docker/cli issues 1279 and 2235.
 import { isDeepStrictEqual } from 'node:util';
-import { isObject, type Json, valueAt } from '../../../protocol/docker-json.ts';
+import { isObject, type Json, valueAt } from '../../../shared/json.ts';
 import type { Made, Stack } from '../../../stack-file/stack.ts';
 import type { Remark } from '../../../stack-file/value.ts';
 import { mapInSlices } from '../../platform/time-slices.ts';

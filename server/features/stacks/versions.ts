@@ -1,7 +1,7 @@
 // Docker cannot change the value of a secret or config. Another value is another one, called shop_key-v2, and its services
 // move to it; one with the same value stays, so that no task restarts.
 import * as z from 'zod';
-import { isObject, type Json, valueAt } from '../../../protocol/docker-json.ts';
+import { isObject, type Json, valueAt } from '../../../shared/json.ts';
 import type { MadeFile, Stack } from '../../../stack-file/stack.ts';
 import type { Remark } from '../../../stack-file/value.ts';
 import { Failure } from '../../platform/failure.ts';

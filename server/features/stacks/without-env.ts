@@ -1,5 +1,5 @@
 // A service's specification for a command, which takes the environment apart, for it is secret.
-import type { Json } from '../../../protocol/docker-json.ts';
+import type { Json } from '../../../shared/json.ts';
 
 export const withoutEnv = (spec: Json): { spec: Json; env: string[] | null } => {
   const task = spec.TaskTemplate as Json;

@@ -1,5 +1,5 @@
 // What can be set of a swarm, in Docker's own spec (GET /swarm, `Spec`): read, wished for, compared.
-import { type Json, valueAt } from '../../../protocol/docker-json.ts';
+import { type Json, valueAt } from '../../../shared/json.ts';
 
 /** Seconds where Docker has nanoseconds. Null, of what is wished for: as it is. */
 export type Settings = {

@@ -1,7 +1,7 @@
 // createNetwork: docker network create --driver overlay. https://docs.docker.com/engine/network/drivers/overlay/
 
 import * as z from 'zod';
-import type { Json } from '../../../protocol/docker-json.ts';
+import type { Json } from '../../../shared/json.ts';
 import { networkFields } from '../../../shared/spec-policy/fields.ts';
 import type { Finding } from '../../../shared/spec-policy/finding.ts';
 import { classifyUnknownFields } from '../../../shared/spec-policy/unknown-fields.ts';

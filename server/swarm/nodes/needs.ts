@@ -1,5 +1,5 @@
 // What the scheduler looks at of a task, taken from a ServiceSpec or from a task of Docker's API. Pure.
-import { type Json, valueAt } from '../../../protocol/docker-json.ts';
+import { type Json, valueAt } from '../../../shared/json.ts';
 import { type Generic, genericOf } from '../clusters/generic-resources.ts';
 
 export type Needs = {

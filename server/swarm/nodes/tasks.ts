@@ -1,6 +1,6 @@
 // A task as a manager told of it. Shapes: GET /tasks of the Docker API.
 import * as z from 'zod';
-import type { Json } from '../../../protocol/docker-json.ts';
+import type { Json } from '../../../shared/json.ts';
 import { quotedValues, redactText } from '../../../shared/redact.ts';
 
 const text = z

@@ -1,7 +1,7 @@
 // Which credentials an engine gets with a change of a service, for the nodes that pull its image.
 import * as z from 'zod';
 import type { CommandName } from '../../../protocol/commands.ts';
-import { isObject, type Json, valueAt } from '../../../protocol/docker-json.ts';
+import { isObject, type Json, valueAt } from '../../../shared/json.ts';
 import { registryName, registryOf } from '../../../stack-file/registry.ts';
 import { optional } from '../../operations/input.ts';
 import type { Registries } from './saved.ts';

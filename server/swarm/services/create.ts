@@ -2,7 +2,7 @@
 // https://docs.docker.com/engine/swarm/services/#create-a-service
 
 import * as z from 'zod';
-import type { Json } from '../../../protocol/docker-json.ts';
+import type { Json } from '../../../shared/json.ts';
 import { withPlacement } from '../../../shared/spec-policy/placement.ts';
 import { failureOf } from '../../hosts/agents/commands.ts';
 import { defineAction, type Run } from '../../operations/action.ts';

@@ -1,6 +1,6 @@
 // Commands of services as agents up to 0.1.0 know them: with a closed list of options in the place of Docker's ServiceSpec.
 import type { CommandBody } from '../../../protocol/commands.ts';
-import type { Json } from '../../../protocol/docker-json.ts';
+import type { Json } from '../../../shared/json.ts';
 import { Failure } from '../../platform/failure.ts';
 import { type OptionName, options, optionsIn } from './options.ts';
 

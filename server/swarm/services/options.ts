@@ -2,7 +2,7 @@
 // that knows an option, beside its fields in schema/. https://docs.docker.com/reference/api/engine/version/v1.51/#tag/Service
 
 import * as z from 'zod';
-import { type Json, valueAt } from '../../../protocol/docker-json.ts';
+import { type Json, valueAt } from '../../../shared/json.ts';
 import { optional } from '../../operations/input.ts';
 import { Failure, interrupted } from '../../platform/failure.ts';
 import { labelInput, lastOfEach } from '../nodes/labels.ts';

@@ -1,6 +1,6 @@
 // The image of a service as its registry has it now: with the digest of its tag, so that all nodes run the same one.
 // https://github.com/moby/moby/blob/master/client/service_create.go
-import type { Json } from '../../../protocol/docker-json.ts';
+import type { Json } from '../../../shared/json.ts';
 import { familiarImage } from '../../../stack-file/container.ts';
 import type { Warning } from '../../operations/operation.ts';
 import type { ManagerParts } from '../clusters/ask-manager.ts';

@@ -1,5 +1,5 @@
 // Which nodes cannot take the tasks of a service that is created or changed, and why: said before it is done.
-import type { Json } from '../../../protocol/docker-json.ts';
+import type { Json } from '../../../shared/json.ts';
 import type { Operation, Warning } from '../../operations/operation.ts';
 import { reasonsOf } from '../nodes/explain-placement.ts';
 import { type Needs, needsOf } from '../nodes/needs.ts';

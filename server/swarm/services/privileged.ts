@@ -1,5 +1,5 @@
 // Applies the spec policy to services on the server, before anything is sent. Older agents have a weaker check.
-import type { Json } from '../../../protocol/docker-json.ts';
+import type { Json } from '../../../shared/json.ts';
 import { classifyWrite, networksOf } from '../../../shared/spec-policy/classify.ts';
 import type { Finding } from '../../../shared/spec-policy/finding.ts';
 import type { Actor } from '../../audit/actor.ts';

@@ -1,6 +1,6 @@
 // Docker's own ServiceSpec from a caller, for what has no field of its own, and what the checks look at of it.
 import { isDeepStrictEqual } from 'node:util';
-import { isObject, type Json, valueAt } from '../../../protocol/docker-json.ts';
+import { isObject, type Json, valueAt } from '../../../shared/json.ts';
 import { redactFields, sensitiveValues } from '../../../shared/redact.ts';
 import { networksOf } from '../../../shared/spec-policy/classify.ts';
 import { serviceFields } from '../../../shared/spec-policy/fields.ts';

@@ -1,7 +1,7 @@
 // Services, read live through a manager that knows all of their fields.
 import * as z from 'zod';
-import type { Json } from '../../../protocol/docker-json.ts';
 import type { Clock } from '../../../shared/clock.ts';
+import type { Json } from '../../../shared/json.ts';
 import { redactFields } from '../../../shared/redact.ts';
 import { hostNetworkDescription, networksOf } from '../../../shared/spec-policy/classify.ts';
 import { Failure } from '../../platform/failure.ts';

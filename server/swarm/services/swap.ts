@@ -1,5 +1,5 @@
 // The swap settings of a service need Engine 29. Older engines and agents drop them without an error.
-import { type Json, valueAt } from '../../../protocol/docker-json.ts';
+import { type Json, valueAt } from '../../../shared/json.ts';
 import type { Warning } from '../../operations/operation.ts';
 import { Failure } from '../../platform/failure.ts';
 import { sh } from '../../platform/shell-word.ts';

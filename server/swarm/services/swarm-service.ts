@@ -1,7 +1,7 @@
 // A service as the managers have it: GET /services of the Docker API.
 
 import * as z from 'zod';
-import type { Json } from '../../../protocol/docker-json.ts';
+import type { Json } from '../../../shared/json.ts';
 import { sensitiveValues } from '../../../shared/redact.ts';
 import { classifyService, hostNetworkDescription, networksOf } from '../../../shared/spec-policy/classify.ts';
 import { optional } from '../../operations/input.ts';

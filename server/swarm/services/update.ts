@@ -2,7 +2,7 @@
 // https://docs.docker.com/engine/swarm/services/#update-a-service
 
 import * as z from 'zod';
-import { type Json, valueAt } from '../../../protocol/docker-json.ts';
+import { type Json, valueAt } from '../../../shared/json.ts';
 import { withChange } from '../../../shared/spec-policy/apply-change.ts';
 import { withDifference } from '../../../shared/spec-policy/apply-difference.ts';
 import { changesHostAccess } from '../../../shared/spec-policy/classify.ts';

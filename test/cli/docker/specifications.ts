@@ -1,5 +1,5 @@
 // Specifications as they are compared: what a swarm takes for the same is the same.
-import { isObject } from '../../../protocol/docker-json.ts';
+import { isObject } from '../../../shared/json.ts';
 
 /** Lists whose order means nothing. */
 const unordered = new Set([
