@@ -21,37 +21,37 @@ const longest = [
   'restart/services-killed.slow',
   'backup/refusals.slow',
   'maintenance/roll.slow',
-  'external/many-changes.slow',
-  'web/stories.real',
+  'swarm/external-changes-many.slow',
+  'web/scenarios.real',
   'packages/installed.real',
   'packages/systemd.real',
   'packages/service.real',
   'packages/add-host.real',
   'packages/containers.real',
   'contract/services',
-  'operations/decommission',
-  'operations/drain',
+  'membership/decommission',
+  'nodes/drain',
   'cli/commands',
   'access/matrix',
   'refusals/refusals',
   // Short files that take long. Vitest starts files by size, so these would run last.
   'audit/long-history',
-  'documents/swarm',
-  'documents/services',
-  'documents/access',
-  'documents/fleet',
-  'documents/maintenance',
-  'transports/defects',
+  'docs/swarm',
+  'docs/services',
+  'docs/access',
+  'docs/fleet',
+  'docs/maintenance',
+  'api/internal-errors',
   'platform/database-crash',
   'platform/migrate',
-  'operations/drain-own-host',
-  'schema',
+  'nodes/drain-own-host',
+  'api/schema',
 ];
 
 class LongestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const place = ({ moduleId }: TestSpecification): number => {
-      const found = longest.findIndex((name) => moduleId.endsWith(`test/${name}.test.ts`));
+      const found = longest.findIndex((name) => moduleId.endsWith(`/${name}.test.ts`));
       return found === -1 ? longest.length : found;
     };
     return (await super.sort(files)).sort((a, b) => place(a) - place(b));
@@ -68,7 +68,7 @@ export default defineConfig({
     testTimeout: 200_000,
     hookTimeout: 200_000,
     env: {
-      // One key does in a minute what people do in a day. test/transports has the limits themselves.
+      // One key does in a minute what people do in a day. test/server/api has the limits themselves.
       SKEP_MUTATIONS_PER_MINUTE: '1000000',
       SKEP_REVEALS_PER_HOUR: '1000000',
       ...(folder && { TMPDIR: folder }),

@@ -31,9 +31,12 @@ type Part = {
 
 const slow = '**/*.slow.test.ts';
 const real = '**/*.real.test.ts';
-const contract = 'test/contract/**';
-const mainJob = 'test/main-job.real.test.ts';
-const diskAndImages = ['test/usage/usage.real.test.ts', 'test/usage/images.real.test.ts'];
+const contract = 'test/lab/contract/**';
+const mainJob = 'test/e2e/main-job.real.test.ts';
+const diskAndImages = [
+  'test/server/features/usage/usage.real.test.ts',
+  'test/server/features/usage/images.real.test.ts',
+];
 const oldest = '20.10';
 
 const quick: readonly Part[] = [
@@ -50,16 +53,20 @@ const containerdStore: Part = {
 
 /** What `.ci/run` has after `npm test`. */
 const slowOnes: readonly Part[] = [
-  { name: 'slow tests, simulated engines', engines: 'simulated', files: ['.slow.test.ts', 'test/contract/'] },
+  {
+    name: 'slow tests, simulated engines',
+    engines: 'simulated',
+    files: ['.slow.test.ts', 'test/lab/contract/'],
+  },
   {
     name: 'PostgreSQL',
     engines: 'simulated',
     files: [
-      'test/seed.test.ts',
-      'test/platform/database.test.ts',
+      'test/e2e/seed.test.ts',
+      'test/server/platform/database.test.ts',
       'test/promises/recorded-first.test.ts',
-      'test/audit/history.test.ts',
-      'test/audit/seals.test.ts',
+      'test/server/audit/history.test.ts',
+      'test/server/audit/seals.test.ts',
     ],
     database: 'postgres',
   },
@@ -70,13 +77,13 @@ const realOnes: readonly Part[] = [
   {
     name: `Docker Engine ${oldest}`,
     engines: oldest,
-    files: ['.real.test.ts', 'test/contract/', 'test/agent/executors.test.ts'],
+    files: ['.real.test.ts', 'test/lab/contract/', 'test/agent/executors.test.ts'],
     workers: 3,
   },
   {
     name: 'newest Docker Engine',
     engines: 'newest',
-    files: ['test/contract/', mainJob, 'test/networks/networks.test.ts'],
+    files: ['test/lab/contract/', mainJob, 'test/server/swarm/networks/networks.test.ts'],
     workers: 3,
   },
   containerdStore,
@@ -85,11 +92,11 @@ const realOnes: readonly Part[] = [
 const everything: readonly Part[] = [
   { name: 'simulated engines', engines: 'simulated', files: [], exclude: [real] },
   { name: `Docker Engine ${oldest}`, engines: oldest, files: [] },
-  { name: `Docker Engine ${stableVersion}`, engines: stableVersion, files: ['test/contract/', mainJob] },
+  { name: `Docker Engine ${stableVersion}`, engines: stableVersion, files: ['test/lab/contract/', mainJob] },
   {
     name: 'newest Docker Engine',
     engines: 'newest',
-    files: ['.real.test.ts', 'test/contract/', 'test/networks/'],
+    files: ['.real.test.ts', 'test/lab/contract/', 'test/server/swarm/networks/'],
   },
   containerdStore,
 ];
@@ -139,7 +146,7 @@ const runVitest = (args: readonly string[], env: NodeJS.ProcessEnv): Promise<num
     child.once('error', reject).once('close', (code) => resolve(code ?? 1));
   });
 
-const reporters = ['default', fileURLToPath(new URL('tell-failed.ts', import.meta.url)), 'json'];
+const reporters = ['default', fileURLToPath(new URL('failure-reporter.ts', import.meta.url)), 'json'];
 
 /** Stands for a failure that no test reports. */
 const failureOf = (name: string): File => ({ name, seconds: 0, passed: 0, failed: 1, skipped: 0 });

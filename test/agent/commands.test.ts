@@ -9,8 +9,8 @@ import { readConfig } from '../../agent/config.ts';
 import { createLastRead } from '../../agent/engine/last-read.ts';
 import { createLog } from '../../agent/log.ts';
 import { createClock } from '../../shared/clock.ts';
-import { type EngineDouble, inactiveInfo, startEngineDouble } from './engine-double.ts';
-import { type StandInServer, startStandInServer } from './stand-in-server.ts';
+import { type EngineDouble, inactiveInfo, startEngineDouble } from './fake-engine.ts';
+import { type StandInServer, startStandInServer } from './fake-server.ts';
 import { until } from './until.ts';
 
 let folder: string;

@@ -6,8 +6,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { type EngineDouble, startEngineDouble } from './engine-double.ts';
-import { type StandInServer, startStandInServer } from './stand-in-server.ts';
+import { type EngineDouble, startEngineDouble } from './fake-engine.ts';
+import { type StandInServer, startStandInServer } from './fake-server.ts';
 import { until } from './until.ts';
 
 vi.setConfig({ testTimeout: 90_000 });

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { createEngine, type Engine } from '../../agent/engine/engine.ts';
 import { engineRefusal } from '../../agent/engine/engine-failures.ts';
-import { type EngineDouble, inactiveInfo, startEngineDouble } from './engine-double.ts';
+import { type EngineDouble, inactiveInfo, startEngineDouble } from './fake-engine.ts';
 import { until } from './until.ts';
 
 const deadlines = { readMs: 60_000, clusterReadMs: 60_000, writeMs: 60_000, joinMs: 60_000 };

@@ -19,7 +19,7 @@ import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { freePort } from '../../lab/processes.ts';
 import { type SecureApp, startSecureApp } from '../support/secure-app.ts';
 import { until } from '../support/until.ts';
-import { type EngineDouble, inactiveInfo, startEngineDouble } from './engine-double.ts';
+import { type EngineDouble, inactiveInfo, startEngineDouble } from './fake-engine.ts';
 
 let folder: string;
 let server: SecureApp;

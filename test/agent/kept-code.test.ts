@@ -6,9 +6,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { type EngineDouble, startEngineDouble } from './engine-double.ts';
+import { type EngineDouble, startEngineDouble } from './fake-engine.ts';
+import { type StandInServer, startStandInServer } from './fake-server.ts';
 import { keptCode, withKeptCode } from './kept-code.ts';
-import { type StandInServer, startStandInServer } from './stand-in-server.ts';
 import { until } from './until.ts';
 
 const built = readFileSync(fileURLToPath(new URL('../../dist/agent.cjs', import.meta.url)), 'latin1');

@@ -13,7 +13,7 @@ import { connectByHand, enrolByHand, newAgentKey } from '../support/hand-made-ag
 import { type SecureApp, securePost, startSecureApp } from '../support/secure-app.ts';
 import { startTlsRelay, type TlsRelay } from '../support/tls-relay.ts';
 import { until } from '../support/until.ts';
-import { type EngineDouble, startEngineDouble } from './engine-double.ts';
+import { type EngineDouble, startEngineDouble } from './fake-engine.ts';
 
 let folder: string;
 let server: SecureApp;

@@ -10,10 +10,10 @@ import { exceptions, notOfSwarms, testedElsewhere } from './docker/exceptions.ts
 import { otherCases } from './docker/other-cases.ts';
 import { printedMeaning } from './docker/printed.ts';
 import { expected, isRecording, readHelp, writeRecord } from './docker/recorded.ts';
+import { typeSkep } from './docker/run-command.ts';
+import { startWorld, type World } from './docker/sample-swarm.ts';
 import { baseSpec, createCases, updateCases, webSpec } from './docker/service-cases.ts';
 import { meaningOf } from './docker/specifications.ts';
-import { typeSkep } from './docker/type.ts';
-import { startWorld, type World } from './docker/world.ts';
 
 type Case = { flag: string; line: string };
 type By = 'docker' | 'skep';

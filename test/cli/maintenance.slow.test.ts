@@ -1,6 +1,6 @@
 // `skep maintenance`: refused, begun, let go on, paused, resumed, seen through.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { type HookServer, startHookServer } from '../maintenance/hook-server.ts';
+import { type HookServer, startHookServer } from '../server/features/maintenance/hook-server.ts';
 import { createPerform } from '../support/perform.ts';
 import { type Skep, skepOf } from '../support/skep.ts';
 import { type System, startSystem } from '../support/system.ts';

@@ -1,6 +1,6 @@
 // `skep cluster advice` and `skep cluster recover`: nothing to do, refused, then a quorum that is lost for good.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { clusterIs, readCluster } from '../recovery/steps.ts';
+import { clusterIs, readCluster } from '../server/swarm/membership/recovery-steps.ts';
 import { at } from '../support/at.ts';
 import { createPerform } from '../support/perform.ts';
 import { type Skep, skepOf } from '../support/skep.ts';

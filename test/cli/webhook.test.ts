@@ -3,11 +3,16 @@ import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { alarmKinds } from '../../cli/commands/webhook.ts';
+import {
+  type Receiver,
+  secretOfAddress,
+  startReceiver,
+  verified,
+} from '../server/features/webhooks/receiver.ts';
 import { createPerform } from '../support/perform.ts';
 import { type Skep, skepOf } from '../support/skep.ts';
 import { type System, startSystem } from '../support/system.ts';
 import { until } from '../support/until.ts';
-import { type Receiver, secretOfAddress, startReceiver, verified } from '../webhooks/receiver.ts';
 
 describe('skep webhook, on SIMULATED engines', () => {
   let system: System;

@@ -50,7 +50,7 @@ describe.skipIf(whyNoRealEngines() !== null)('a mirror without Debian’s signat
   const runTests = (ci: string): Promise<{ code: unknown; output: string }> =>
     new Promise((resolve) => {
       const env = { ...process.env, CI: ci, SKEP_ENGINES: stableVersion, SKEP_LAB_DIR: dir };
-      const args = ['--import', 'tsx', 'test/run.ts', 'test/main-job.real.test.ts'];
+      const args = ['--import', 'tsx', 'test/run.ts', 'test/e2e/main-job.real.test.ts'];
       execFile(process.execPath, args, { env }, (error, output) =>
         resolve({ code: error?.code ?? 0, output }),
       );

@@ -39,7 +39,7 @@ export const pledges: readonly Pledge[] = [
         },
       },
       {
-        test: 'test/platform/database.test.ts',
+        test: 'test/server/platform/database.test.ts',
         name: 'runs each with the settings that the promises rest on',
         broken: {
           file: 'server/platform/database/sqlite-connection.ts',
@@ -48,7 +48,7 @@ export const pledges: readonly Pledge[] = [
         },
       },
       {
-        test: 'test/platform/write-groups.test.ts',
+        test: 'test/server/platform/write-groups.test.ts',
         name: 'acknowledges nothing, and calls nothing, before the COMMIT',
         broken: {
           file: 'server/platform/database/write-queue.ts',
@@ -57,7 +57,7 @@ export const pledges: readonly Pledge[] = [
         },
       },
       {
-        test: 'test/platform/write-groups.test.ts',
+        test: 'test/server/platform/write-groups.test.ts',
         name: 'keeps nine of ten when one fails, in their order, and shows none of them before the COMMIT',
         broken: {
           file: 'server/platform/database/write-queue.ts',
@@ -72,7 +72,7 @@ export const pledges: readonly Pledge[] = [
     says: 'Every recorded change gets exactly one outcome, also after a crash.',
     shown: [
       {
-        test: 'test/operations/door.test.ts',
+        test: 'test/server/operations/lifecycle.test.ts',
         name: 'each operation has one intent and one outcome, and the chain of records holds',
         broken: {
           file: 'server/operations/store.ts',
@@ -81,7 +81,7 @@ export const pledges: readonly Pledge[] = [
         },
       },
       {
-        test: 'test/restart/server-killed.slow.test.ts',
+        test: 'test/e2e/restart/server-killed.slow.test.ts',
         name: 'leaves a history without a fault: no command begun twice, nothing EXTERNAL, one outcome each',
         broken: {
           file: 'server/operations/operations.ts',
@@ -96,7 +96,7 @@ export const pledges: readonly Pledge[] = [
     says: 'A command takes effect at most once, even if the server, an agent or an engine is killed.',
     shown: [
       {
-        test: 'test/restart/lost-answers.slow.test.ts',
+        test: 'test/e2e/restart/lost-responses.slow.test.ts',
         name: 'never says SUCCEEDED, nor tries again, when nothing was taken and nobody knows',
         broken: {
           file: 'agent/commands/journal.ts',
@@ -105,7 +105,7 @@ export const pledges: readonly Pledge[] = [
         },
       },
       {
-        test: 'test/restart/lost-answers.slow.test.ts',
+        test: 'test/e2e/restart/lost-responses.slow.test.ts',
         name: 'goes on observing when another program held the database’s lock meanwhile',
         broken: {
           file: 'server/swarm/clusters/read.ts',
@@ -120,7 +120,7 @@ export const pledges: readonly Pledge[] = [
     says: '`SUCCEEDED` means that Skep saw the cluster in the new state after the change.',
     shown: [
       {
-        test: 'test/restart/lost-answers.slow.test.ts',
+        test: 'test/e2e/restart/lost-responses.slow.test.ts',
         name: 'never says SUCCEEDED, nor tries again, when nothing was taken and nobody knows',
         broken: {
           file: 'server/swarm/nodes/change.ts',
@@ -129,7 +129,7 @@ export const pledges: readonly Pledge[] = [
         },
       },
       {
-        test: 'test/operations/drain.test.ts',
+        test: 'test/server/swarm/nodes/drain.test.ts',
         name: 'ends when the node is empty, not when drain is set, and tells how far it is',
         broken: {
           file: 'server/swarm/nodes/empty.ts',
@@ -144,7 +144,7 @@ export const pledges: readonly Pledge[] = [
     says: 'Skep never breaks the majority of managers. To give up fault tolerance, you must override a check with a reason.',
     shown: [
       {
-        test: 'test/refusals/quorum.test.ts',
+        test: 'test/server/refusals/quorum.test.ts',
         name: 'no override loses the quorum',
         broken: {
           file: 'server/swarm/clusters/quorum.ts',
@@ -153,7 +153,7 @@ export const pledges: readonly Pledge[] = [
         },
       },
       {
-        test: 'test/quorum/rule.test.ts',
+        test: 'test/server/swarm/nodes/quorum-rule.test.ts',
         name: 'allows no sequence of steps that loses the majority, plural calls and people between them too',
         broken: {
           file: 'server/swarm/nodes/role-rules.ts',
@@ -162,7 +162,7 @@ export const pledges: readonly Pledge[] = [
         },
       },
       {
-        test: 'test/quorum/rule.test.ts',
+        test: 'test/server/swarm/nodes/quorum-rule.test.ts',
         name: 'counts a demotion that the managers put off both ways',
         broken: {
           file: 'server/swarm/nodes/role-rules.ts',
@@ -171,7 +171,7 @@ export const pledges: readonly Pledge[] = [
         },
       },
       {
-        test: 'test/operations/drain.test.ts',
+        test: 'test/server/swarm/nodes/drain.test.ts',
         name: 'of several drains that come at once, one is carried out',
         broken: {
           file: 'server/swarm/nodes/drain-guards.ts',
@@ -180,7 +180,7 @@ export const pledges: readonly Pledge[] = [
         },
       },
       {
-        test: 'test/maintenance/rule.test.ts',
+        test: 'test/server/features/maintenance/rule.test.ts',
         name: 'never takes more than allowed and never loses quorum, whatever else goes away and comes back',
         broken: {
           file: 'server/features/maintenance/rule.ts',
@@ -195,7 +195,7 @@ export const pledges: readonly Pledge[] = [
     says: 'A subscriber gets every change after its cursor once and in order, or the error `CURSOR_TOO_OLD`. Slow subscribers do not affect others.',
     shown: [
       {
-        test: 'test/live/cursors.test.ts',
+        test: 'test/server/api/live/cursors.test.ts',
         name: 'lets each query go on as a subscription that leads to the final state',
         broken: {
           file: 'server/platform/events/recent-events.ts',
@@ -204,7 +204,7 @@ export const pledges: readonly Pledge[] = [
         },
       },
       {
-        test: 'test/live/without-engines.slow.test.ts',
+        test: 'test/server/api/live/without-engines.slow.test.ts',
         name: 'refuse a cursor that is too old, or of another server, over both transports',
         broken: {
           file: 'server/platform/events/event-reader.ts',
@@ -213,7 +213,7 @@ export const pledges: readonly Pledge[] = [
         },
       },
       {
-        test: 'test/live/shared-subscriptions.test.ts',
+        test: 'test/server/api/live/shared-subscriptions.test.ts',
         name: 'go on from where they began or were held up, without a gap and once, however each reads',
         broken: {
           file: 'server/platform/events/followers.ts',
@@ -222,7 +222,7 @@ export const pledges: readonly Pledge[] = [
         },
       },
       {
-        test: 'test/transports/slow-connections.slow.test.ts',
+        test: 'test/server/api/slow-connections.slow.test.ts',
         name: 'is cut off with its connection, over a WebSocket and SSE; who reads hears all',
         broken: {
           file: 'server/api/live/slow-readers.ts',
@@ -237,7 +237,7 @@ export const pledges: readonly Pledge[] = [
     says: 'No secret, environment value or driver option value is written to logs, records, errors or journals, or unencrypted to the database.',
     shown: [
       {
-        test: 'test/audit/secrets.test.ts',
+        test: 'test/server/audit/secrets.test.ts',
         name: 'one that somebody wrote where it does not belong is struck out',
         broken: {
           file: 'server/operations/operations.ts',
@@ -246,7 +246,7 @@ export const pledges: readonly Pledge[] = [
         },
       },
       {
-        test: 'test/upgrade/masking.test.ts',
+        test: 'test/e2e/upgrade/masking.test.ts',
         name: 'are masked in the CSV export',
         broken: {
           file: 'server/audit/export-endpoint.ts',
@@ -264,7 +264,7 @@ export const pledges: readonly Pledge[] = [
         },
       },
       {
-        test: 'test/audit/secrets.test.ts',
+        test: 'test/server/audit/secrets.test.ts',
         name: 'no file that the server or an agent keeps or writes has one, but for the line of the first start',
         broken: {
           file: 'server/features/webhooks/webhook.ts',
@@ -279,7 +279,7 @@ export const pledges: readonly Pledge[] = [
     says: 'Changed, deleted or reordered history is detected, even after it was rebuilt and signed again.',
     shown: [
       {
-        test: 'test/audit/history.test.ts',
+        test: 'test/server/audit/history.test.ts',
         name: 'an edit of it shows, even by somebody who took the triggers away for it',
         broken: {
           file: 'server/audit/chain.ts',
@@ -288,7 +288,7 @@ export const pledges: readonly Pledge[] = [
         },
       },
       {
-        test: 'test/audit/witness.test.ts',
+        test: 'test/server/audit/witness.test.ts',
         name: 'a history that was chained and signed anew with the server’s key shows by what they keep',
         broken: {
           file: 'server/audit/compare-heads.ts',
@@ -297,7 +297,7 @@ export const pledges: readonly Pledge[] = [
         },
       },
       {
-        test: 'test/audit/seals.test.ts',
+        test: 'test/server/audit/seals.test.ts',
         name: 'a seal that somebody invented, to hide what he deleted below it, is found out',
         broken: {
           file: 'server/audit/verify-seals.ts',
@@ -375,7 +375,7 @@ export const beside: readonly Omit<Pledge, 'number'>[] = [
         },
       },
       {
-        test: 'test/access/agents.test.ts',
+        test: 'test/server/hosts/agent-authentication.test.ts',
         name: 'of a hundred that try one secret at once, one is enrolled',
         broken: {
           file: 'server/hosts/enrolments.ts',
@@ -389,7 +389,7 @@ export const beside: readonly Omit<Pledge, 'number'>[] = [
     says: 'A key can see and do only what its role and clusters allow, over every transport. Guessing is limited.',
     shown: [
       {
-        test: 'test/transports/lane.slow.test.ts',
+        test: 'test/server/api/fast-path.slow.test.ts',
         name: 'never gives a key the bytes that were kept for another with other rights',
         broken: {
           file: 'server/api/compiled/answer-cache.ts',
@@ -398,7 +398,7 @@ export const beside: readonly Omit<Pledge, 'number'>[] = [
         },
       },
       {
-        test: 'test/access/sight.test.ts',
+        test: 'test/server/access/cluster-scope.test.ts',
         name: 'a key for no cluster holds nothing anywhere, but may ask who it is',
         broken: {
           file: 'server/access/holders.ts',
@@ -407,7 +407,7 @@ export const beside: readonly Omit<Pledge, 'number'>[] = [
         },
       },
       {
-        test: 'test/transports/rate-limits.test.ts',
+        test: 'test/server/api/rate-limits.test.ts',
         name: '120 from one address: after 20 it is told to wait; the right key is taken, from there and from elsewhere',
         broken: {
           file: 'server/api/authenticate.ts',
@@ -421,7 +421,7 @@ export const beside: readonly Omit<Pledge, 'number'>[] = [
     says: 'Forged answers of an OpenID provider are refused. A person gets the rights of one group until the session ends.',
     shown: [
       {
-        test: 'test/access/oidc-protocol.test.ts',
+        test: 'test/server/access/oidc-protocol.test.ts',
         name: 'an ID token with groups that were written in later',
         broken: {
           file: 'server/access/oidc-provider.ts',
@@ -430,7 +430,7 @@ export const beside: readonly Omit<Pledge, 'number'>[] = [
         },
       },
       {
-        test: 'test/access/oidc-protocol.test.ts',
+        test: 'test/server/access/oidc-protocol.test.ts',
         name: 'with another state, without one, in another browser, or a second time, leads nowhere',
         broken: {
           file: 'server/access/oidc-endpoint.ts',
@@ -439,7 +439,7 @@ export const beside: readonly Omit<Pledge, 'number'>[] = [
         },
       },
       {
-        test: 'test/access/oidc.test.ts',
+        test: 'test/server/access/oidc.test.ts',
         name: 'that is revoked ends at once, with what is open over it, and no other of its person',
         broken: {
           file: 'server/access/sessions.ts',
@@ -453,7 +453,7 @@ export const beside: readonly Omit<Pledge, 'number'>[] = [
     says: 'After a restore, old cursors are refused and no command is sent again.',
     shown: [
       {
-        test: 'test/restart/restore.slow.test.ts',
+        test: 'test/e2e/restart/restore.slow.test.ts',
         name: 'begins a new generation when the database is older than the folder knows',
         broken: {
           file: 'server/operations/operations.ts',
@@ -467,7 +467,7 @@ export const beside: readonly Omit<Pledge, 'number'>[] = [
     says: 'An alarm is delivered with the same id, even if the server is killed in between.',
     shown: [
       {
-        test: 'test/webhooks/killed.slow.test.ts',
+        test: 'test/server/features/webhooks/killed.slow.test.ts',
         name: 'an alarm of which the event alone is known yet comes all the same',
         broken: {
           file: 'server/features/webhooks/watch.ts',
@@ -476,7 +476,7 @@ export const beside: readonly Omit<Pledge, 'number'>[] = [
         },
       },
       {
-        test: 'test/webhooks/parts.test.ts',
+        test: 'test/server/features/webhooks/units.test.ts',
         name: 'what is over within the grace is told to nobody, however often it comes',
         broken: {
           file: 'server/features/webhooks/conditions.ts',
@@ -499,7 +499,7 @@ export const beside: readonly Omit<Pledge, 'number'>[] = [
         },
       },
       {
-        test: 'test/recovery/split.test.ts',
+        test: 'test/server/swarm/clusters/split.test.ts',
         name: 'is two when two hosts claim to be one node',
         broken: {
           file: 'server/swarm/clusters/split.ts',

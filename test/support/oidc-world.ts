@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type Ask, createAsk } from '../../lab/client.ts';
 import { freePort, type ServerProcess, startServer } from '../../lab/processes.ts';
-import { send } from '../transports/raw.ts';
+import { send } from '../server/api/raw.ts';
 import { originOf } from './console.ts';
 import { signInAt } from './oidc-browser.ts';
 import { type Account, type RunningProvider, startProvider } from './oidc-provider.ts';

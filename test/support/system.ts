@@ -76,7 +76,7 @@ export const startSystem = async ({
   const dir = mkdtempSync(join(tmpdir(), 'skep-'));
   const machines = await startMachines({ engines, count: hosts, prefix: prefix ?? ownPrefix(`s${letter}`) });
   const pace = isInStep ? machines.pace : {};
-  // One key does in a minute what people do in a day; test/transports has the limits themselves.
+  // One key does in a minute what people do in a day; test/server/api has the limits themselves.
   const unlimited = { SKEP_MUTATIONS_PER_MINUTE: '1000000', SKEP_REVEALS_PER_HOUR: '1000000' };
   // The caller's own object, not a copy: it is read anew at each start.
   const server = await launch({ dir, env: Object.assign(env, { ...unlimited, ...env, ...pace }) });

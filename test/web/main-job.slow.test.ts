@@ -1,4 +1,4 @@
-// The main job in the browser: form a swarm of hosts, drain, undo, find it all again. What happens from bare hosts on is in stories.real.test.ts.
+// The main job in the browser: form a swarm of hosts, drain, undo, find it all again. What happens from bare hosts on is in scenarios.real.test.ts.
 import type { Browser, Locator } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../support/at.ts';

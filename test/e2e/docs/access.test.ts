@@ -1,0 +1,82 @@
+// The examples about access: links, accounts, keys and sessions. They need no engines.
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { type Ask, createAsk } from '../../../lab/client.ts';
+import { type ServerProcess, startServer } from '../../../lab/processes.ts';
+import { send } from '../../server/api/raw.ts';
+import { boxesBelow } from '../../support/boxes.ts';
+import { askSession, originOf, signIn } from '../../support/console.ts';
+import { runServerCommand } from '../../support/server-command.ts';
+import { createSkep } from '../../support/skep.ts';
+import { snippet, snippetsOf } from '../../support/snippets.ts';
+
+describe('access as documented, on no engines', () => {
+  let dir: string;
+  let server: ServerProcess;
+  let ask: Ask;
+
+  beforeAll(async () => {
+    dir = mkdtempSync(join(tmpdir(), 'skep-'));
+    server = await startServer({ dir });
+    ask = createAsk(() => server.url, server.adminKey);
+  });
+  afterAll(async () => {
+    await server?.stop();
+    rmSync(dir, { recursive: true, force: true });
+  });
+
+  it('docs/console.md and docs/access.md: a link signs in once, until its session is revoked', async () => {
+    const { createSignInLink } = await ask(snippet('docs/console.md', 'SignIn'));
+    expect(createSignInLink.operation).toEqual({ state: 'SUCCEEDED', failure: null });
+    const link = new URL(createSignInLink.link);
+    expect(link.origin).toBe(originOf(server));
+    const left = Date.parse(createSignInLink.expiresAt) - Date.now();
+    expect(left).toBeLessThanOrEqual(300_000);
+    const [ticket = ''] = /skep_ticket_[\w-]+/.exec(link.href) ?? [];
+    const cookie = await signIn(server, { ticket });
+    expect((await askSession(server, { body: { ticket } })).code).toBe('UNAUTHENTICATED');
+
+    const query = () =>
+      send(server, {
+        key: null,
+        body: JSON.stringify({ query: '{ viewer { name } }' }),
+        headers: { cookie, origin: originOf(server) },
+      });
+    expect((await query()).status).toBe(200);
+    const { sessions } = await ask('{ sessions { id } }');
+    expect(sessions).toHaveLength(1);
+    const { revokeSession } = await ask(snippet('docs/access.md', 'Revoke'), sessions[0]);
+    expect(revokeSession).toEqual({ state: 'SUCCEEDED', failure: null });
+    expect((await query()).status).toBe(401);
+    expect((await ask('{ sessions { id } }')).sessions).toEqual([]);
+  });
+
+  it('docs/access.md: accounts and keys, as typed', async () => {
+    const skep = createSkep(dir, { SKEP_SERVER: server.url, SKEP_KEY: server.adminKey });
+    const lines = snippetsOf('docs/access.md')
+      .filter(({ language }) => language === 'bash')
+      .flatMap(({ text }) => text.trim().split('\n'));
+    expect(lines.length).toBeGreaterThan(8);
+    for (const line of lines) {
+      const { code, err } = await skep(line.replace(/^skep /, ''), { input: 'a long password\n' });
+      expect([line, code, code === 0 ? '' : err]).toEqual([line, 0, '']);
+    }
+  });
+
+  it('docs/access.md: commands on the server', async () => {
+    await createSkep(dir, { SKEP_SERVER: server.url, SKEP_KEY: server.adminKey })('account create alice', {
+      input: 'a long password',
+    });
+    for (const [heading, printed] of [
+      ['## Sign in for the first time', /#ticket=skep_ticket_/],
+      ['## Accounts', /^[\w-]{20}$/m],
+    ] as const) {
+      const box = boxesBelow('docs/access.md', heading).find((text) => text.startsWith('skep-server'));
+      const [program, ...words] = (box ?? '').trim().replace('/var/lib/skep', join(dir, 'data')).split(' ');
+      expect(program).toBe('skep-server');
+      expect(await runServerCommand(words)).toMatchObject({ code: 0, text: expect.stringMatching(printed) });
+    }
+  });
+});

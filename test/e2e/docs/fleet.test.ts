@@ -1,0 +1,65 @@
+// docs/fleet.md, on SIMULATED engines: the examples from the first to the last, then a change without Skep.
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { at } from '../../support/at.ts';
+import { changeNode } from '../../support/docker.ts';
+import { engineOf } from '../../support/engine-api.ts';
+import type { Subscriber } from '../../support/live.ts';
+import { createReader, examplesOf, type Reader } from '../../support/reader.ts';
+import { snippet, snippetsOf } from '../../support/snippets.ts';
+import { type System, startSystem } from '../../support/system.ts';
+import { transports } from '../../support/transports.ts';
+
+const page = 'docs/fleet.md';
+
+describe('docs/fleet.md, on SIMULATED engines', () => {
+  let system: System;
+  let reader: Reader;
+  let drift: Subscriber;
+
+  beforeAll(async () => {
+    system = await startSystem({
+      engines: { kind: 'simulated', version: '28.5', speed: 4 },
+      env: { SKEP_DRIFT_INTERVAL_MS: '2000' },
+    });
+    reader = createReader(system);
+    reader.save('fleet.yaml', snippetsOf(page).find(({ language }) => language === 'yaml')?.text ?? '');
+  });
+  afterAll(async () => {
+    drift?.stop();
+    await system?.stop();
+  });
+
+  it.each(examplesOf(page))('%s plans, applies and shows the document', async (_, example) => {
+    const { code, output } = await reader.paste(example);
+    expect(code, output).toBe(0);
+    expect(output).toContain('exit code 7');
+    const { clusters, nodes } = await system.ask(
+      '{ clusters { id name } nodes { edges { node { role labels { key value } } } } }',
+    );
+    expect(clusters).toMatchObject([{ name: 'production' }]);
+    const worker = { node: { role: 'WORKER', labels: [{ key: 'disk', value: 'ssd' }] } };
+    expect(nodes.edges).toEqual(
+      expect.arrayContaining([{ node: { role: 'MANAGER', labels: [] } }, worker, worker]),
+    );
+    // A second time nothing differs, which the first line says by its exit code.
+    const again = await reader.paste('skep fleet plan fleet.yaml');
+    expect(again.code, again.output).toBe(0);
+  });
+
+  it('tells what somebody changes without Skep, and its end', async () => {
+    const { clusters } = await system.ask('{ clusters { id } }');
+    drift = at(transports, 0).listen(system, snippet('docs/fleet.md', 'Drift'), { cluster: clusters[0].id });
+    const { hostname } = at(system.members, 1).host;
+    const manager = at(system.members, 0).host;
+    const { ID } = (await engineOf(manager).nodes())[hostname];
+    const setDisk = (disk: string) => changeNode(manager, ID, () => ({ Labels: { disk } }));
+    const difference = { kind: 'NODE', name: hostname, path: 'labels.disk' };
+    await setDisk('hdd');
+    const [appeared] = (await drift.next((item) => item.appeared.length > 0, 'drift is told')).appeared;
+    expect(appeared).toMatchObject({ ...difference, declared: 'ssd', actual: 'hdd' });
+    await setDisk('ssd');
+    const [gone] = (await drift.next((item) => item.gone.length > 0, 'its end is told')).gone;
+    expect(gone).toMatchObject(difference);
+    expect(drift.errors).toEqual([]);
+  });
+});

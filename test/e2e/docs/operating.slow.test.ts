@@ -1,0 +1,185 @@
+// The commands of docs/operating.md for upgrade, way back, backup, restore and moving, typed one after the other.
+import { spawn } from 'node:child_process';
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { afterEach, beforeEach, expect, it } from 'vitest';
+import { createAsk } from '../../../lab/client.ts';
+import { freePort } from '../../../lab/processes.ts';
+import { boxesBelow } from '../../support/boxes.ts';
+import { readAudit } from '../../support/history.ts';
+import {
+  aboutRelease,
+  laterRelease,
+  newestRelease,
+  timeOfRelease,
+  unpackRelease,
+} from '../../support/releases.ts';
+
+const checkout = fileURLToPath(new URL('../../..', import.meta.url));
+const snippets = (heading: string): string[] => boxesBelow('docs/operating.md', heading);
+
+let dir: string;
+let port: number;
+let program: string;
+const data = (): string => join(dir, 'lib/skep');
+
+beforeEach(async () => {
+  dir = mkdtempSync(join(tmpdir(), 'skep-'));
+  port = await freePort();
+  program = join(checkout, 'dist/server.cjs');
+  mkdirSync(join(dir, 'lib'));
+  writeFileSync(join(dir, 'backup-passphrase'), 'for a test\n', { mode: 0o600 });
+});
+afterEach(async () => {
+  await type('systemctl stop skep-server; gpgconf --kill gpg-agent');
+  rmSync(dir, { recursive: true, force: true });
+});
+
+/** A machine with a service manager of a few lines, and the folders of the page in a folder of the test. */
+const type = (text: string): Promise<{ code: number | null; told: string }> => {
+  const here = text
+    .replaceAll('/var/lib/skep', data())
+    .replaceAll('/root/backup-passphrase', join(dir, 'backup-passphrase'))
+    .replaceAll(/(?<=[\s"'(])\/backup/g, join(dir, 'backup'));
+  const machine = `
+    set -e
+    export GNUPGHOME=${dir}/gnupg
+    mkdir -p -m 700 $GNUPGHOME
+    skep-server() { '${process.execPath}' '${program}' "$@"; }
+    docker() {
+      case "$1" in
+        stop|start) systemctl "$1" ;;
+        *)
+          until [ "$1" = skep-server ]; do shift; done
+          SKEP_DATA_DIR=${data()} "$@" ;;
+      esac
+    }
+    systemctl() {
+      case "$*" in
+        *stop*|*disable*)
+          if [ -f ${dir}/pid ]; then
+            kill "$(cat ${dir}/pid)" 2>/dev/null && tail --pid="$(cat ${dir}/pid)" -f /dev/null
+            rm -f ${dir}/pid
+          fi ;;
+        *)
+          # That of before says that it listens, too.
+          rm -f ${dir}/log
+          touch ${dir}/log
+          SKEP_DATA_DIR=${data()} SKEP_PORT=${port} nohup '${process.execPath}' '${program}' > ${dir}/log 2>&1 < /dev/null &
+          echo $! > ${dir}/pid
+          until grep -q '"msg":"listening"' ${dir}/log; do kill -0 "$(cat ${dir}/pid)"; sleep 0.1; done ;;
+      esac
+    }
+    cd ${dir}
+    ${here}`;
+  return new Promise((resolve, reject) => {
+    const shell = spawn('bash', ['-c', machine], {
+      env: { ...process.env, ...timeOfRelease(newestRelease) },
+      stdio: ['ignore', 'pipe', 'pipe'],
+    });
+    let told = '';
+    for (const stream of [shell.stdout, shell.stderr])
+      stream.setEncoding('utf8').on('data', (part: string) => {
+        told += part;
+      });
+    shell.once('error', reject);
+    shell.once('exit', (code) => resolve({ code, told }));
+  });
+};
+const types = async (...texts: string[]): Promise<string> => {
+  let all = '';
+  for (const text of texts) {
+    const { code, told } = await type(text);
+    expect(code, `${text}\n${told}`).toBe(0);
+    all += told;
+  }
+  return all;
+};
+const about = aboutRelease(newestRelease);
+const ask = createAsk(() => `http://127.0.0.1:${port}/graphql`, about.adminKey);
+const restores = async (): Promise<number> => (await readAudit(ask, { action: 'restored' })).length;
+const generationNow = (): string =>
+  JSON.parse(readFileSync(join(data(), 'generation.json'), 'utf8')).generation;
+const isWhole = async (): Promise<void> =>
+  expect((await ask('{ verifyAudit { ok } }')).verifyAudit).toEqual({ ok: true });
+
+it('upgrade, and going back', { timeout: 60_000 }, async () => {
+  unpackRelease(newestRelease, data());
+  const { version } = JSON.parse(readFileSync(join(checkout, 'package.json'), 'utf8'));
+  const old = program;
+  program = laterRelease(dir, 'CREATE TABLE later (id TEXT);');
+  expect(await types(...snippets('## Upgrade'))).toContain(version);
+  expect(await restores()).toBe(0);
+  await isWhole();
+  await ask('mutation { createEnrolment(input: { name: "lost" }) { secret } }');
+  program = old;
+  await types(...snippets('### Going back'));
+  expect(await restores()).toBe(1);
+  await isWhole();
+});
+
+it('a lost key or a damaged database: says what to do', { timeout: 60_000 }, async () => {
+  unpackRelease(newestRelease, data());
+  await types('rm /var/lib/skep/server-key.pem', 'systemctl start skep-server', 'systemctl stop skep-server');
+  expect(readFileSync(join(dir, 'log'), 'utf8')).toContain('put the old file back from a backup');
+  await types('systemctl start skep-server', 'systemctl stop skep-server');
+  expect(readFileSync(join(dir, 'log'), 'utf8')).not.toContain('put the old file back');
+  const elsewhere = `SKEP_DATABASE=postgres://skep@127.0.0.1:${await freePort()}/skep`;
+  expect(
+    (
+      await type(
+        `export SKEP_DATA_DIR=/var/lib/skep ${elsewhere}; timeout 5 '${process.execPath}' '${program}'`,
+      )
+    ).told,
+  ).toContain('skep.db is not used, because SKEP_DATABASE is set');
+  await types('dd if=/dev/zero of=/var/lib/skep/skep.db bs=4096 seek=3 count=40 conv=notrunc');
+  expect(await type('skep-server backup --data /var/lib/skep --to /backup/')).toMatchObject({
+    code: 2,
+    told: expect.stringContaining('The database file is damaged. Stop the server and restore a backup'),
+  });
+});
+
+it('backup, restore and moving', { timeout: 120_000 }, async () => {
+  unpackRelease(newestRelease, data());
+  await types('systemctl start skep-server');
+  const told = await types(...snippets('## Backup'));
+  expect(told).toContain('is a valid backup');
+  expect(readdirSync(join(dir, 'backup')).sort()).toEqual([
+    expect.stringMatching(/^skep-\d{8}T\d{6}Z\.tar\.gz$/),
+    'skep.tar.gz.gpg',
+  ]);
+  expect(await type('skep-server backup --verify /backup/skep.tar.gz.gpg')).toMatchObject({
+    code: 1,
+    told: expect.stringContaining('If it is encrypted, decrypt it first: gpg --output'),
+  });
+  expect(await type('skep-server backup --verify /backup')).toMatchObject({
+    code: 2,
+    told: expect.stringContaining('is a folder; name the file in it'),
+  });
+
+  await types(...snippets('## Restore'), 'skep-server backup --verify /backup/opened.tar.gz');
+  expect(await restores()).toBe(1);
+  await isWhole();
+  expect(readdirSync(data())).toEqual(
+    expect.arrayContaining([expect.stringMatching(/^before-restore-/), 'server-key.pem', 'sealed']),
+  );
+
+  // With a real engine: test/e2e/packages/containers.real.test.ts.
+  const [taken = '', given = ''] = snippets('### In containers');
+  await types(taken);
+  expect(statSync(join(dir, 'backup/skep.tar.gz')).mode & 0o777).toBe(0o600);
+  await types(given);
+  expect(await restores()).toBe(2);
+  await isWhole();
+
+  const [leave = '', arrive = ''] = snippets('## Move to another machine');
+  await types(leave);
+  const generation = generationNow();
+  rmSync(data(), { recursive: true });
+  await types(arrive);
+  expect(await restores()).toBe(2);
+  await isWhole();
+  expect(generationNow()).toBe(generation);
+});

@@ -1,0 +1,55 @@
+// docs/swarm.md: a cluster that lost its majority goes on with one manager. On SIMULATED engines.
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { clusterIs } from '../../server/swarm/membership/recovery-steps.ts';
+import { at } from '../../support/at.ts';
+import { boxesBelow } from '../../support/boxes.ts';
+import { createReader, type Reader } from '../../support/reader.ts';
+import { type System, startSystem } from '../../support/system.ts';
+import { until } from '../../support/until.ts';
+
+describe('recovery as documented, on SIMULATED engines', () => {
+  let system: System;
+  let reader: Reader;
+  let cluster: string;
+
+  beforeAll(async () => {
+    system = await startSystem({ engines: { kind: 'simulated', version: '28.5', speed: 4 } });
+    cluster = await system.formSwarm({ managers: 3 });
+    reader = createReader(system);
+  });
+  afterAll(() => system?.stop());
+
+  it('is refused until a majority is gone for good', { timeout: 150_000 }, async () => {
+    const [box = ''] = boxesBelow('docs/swarm.md', '## Recover a cluster without a majority');
+    const [advice = '', recover = ''] = box.replaceAll('production', 'test').split('\n');
+    const refused = async (code: string) => {
+      const told = await reader.paste(recover);
+      expect(told.code, told.output).toBe(3);
+      expect(told.output.toUpperCase()).toContain(code);
+    };
+    expect((await reader.paste(advice)).code).toBe(0);
+    await refused('HAS_QUORUM');
+
+    const lost = [at(system.members, 1), at(system.members, 2)];
+    await Promise.all(lost.map(({ host }) => host.powerOff()));
+    await clusterIs(system.ask, cluster, 'QUORUM_LOST', 120_000);
+    expect((await reader.paste(advice)).code).toBe(7);
+    // Two agents say that their engines only need to be started.
+    await refused('MAJORITY-RECOVERABLE');
+
+    // The machines themselves are gone.
+    await Promise.all(lost.map(({ agent }) => agent.stop()));
+    await until(async () => {
+      const { hosts } = await system.ask('{ hosts { edges { node { status } } } }');
+      const away = hosts.edges.filter(({ node }: any) => node.status !== 'CONNECTED');
+      return away.length === lost.length;
+    }, 'their agents are away');
+    const done = await reader.paste(recover);
+    expect(done.code, done.output).toBe(0);
+    const seen = await clusterIs(system.ask, cluster, 'AT_RISK');
+    expect(seen).toMatchObject({ id: cluster, quorum: { managers: 1, reachable: 1 } });
+    const next = await reader.paste(advice);
+    expect(next.code).toBe(7);
+    for (const { host } of lost) expect(next.output).toContain(host.hostname);
+  });
+});

@@ -1,0 +1,77 @@
+// docs/services.md, on SIMULATED engines, which have every image at once: real ones would fetch nginx from a registry.
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { at } from '../../support/at.ts';
+import type { Subscriber } from '../../support/live.ts';
+import { createReader, examplesOf, type Reader } from '../../support/reader.ts';
+import { snippet } from '../../support/snippets.ts';
+import { type System, startSystem } from '../../support/system.ts';
+import { transports } from '../../support/transports.ts';
+
+const page = 'docs/services.md';
+
+describe('docs/services.md, on SIMULATED engines', () => {
+  let system: System;
+  let reader: Reader;
+  let cluster: string;
+  let followed: Subscriber;
+
+  const succeeded = { state: 'SUCCEEDED', failure: null };
+
+  beforeAll(async () => {
+    system = await startSystem({ engines: { kind: 'simulated', version: '28.5', speed: 4 } });
+    cluster = await system.formSwarm();
+    reader = createReader(system);
+    followed = at(transports, 0).listen(system, snippet('docs/services.md', 'Follow'), { cluster });
+  });
+  afterAll(async () => {
+    followed?.stop();
+    await system?.stop();
+  });
+
+  it.each(examplesOf(page))('%s runs', async (_, example) => {
+    const { code, output } = await reader.paste(example);
+    expect(code, output).toBe(0);
+  });
+
+  it('leaves the service as the examples say, and tells each change', async () => {
+    const { service } = await system.ask(
+      'query($cluster: ID!) { service(id: "web", cluster: $cluster) { image replicas runningTasks history(first: 5) { action reason } } }',
+      { cluster },
+    );
+    expect(service).toMatchObject({ image: 'nginx:1.28', replicas: 2, runningTasks: 2 });
+    expect(service.history).toContainEqual({ action: 'rollbackService', reason: 'back to two' });
+    for (const action of ['createService', 'updateService', 'scaleService', 'rollbackService'])
+      await followed.next(({ operation }) => operation?.action === action, `${action} is told`);
+    expect(followed.errors).toEqual([]);
+  });
+
+  it('creates a service through the API', async () => {
+    const { createService } = await system.ask(snippet('docs/services.md', 'Create'), { cluster });
+    expect(createService).toMatchObject({ ...succeeded, progress: { done: 3, total: 3, unit: 'tasks' } });
+  });
+
+  it('shows the names of a network’s services', async () => {
+    const { networks } = await system.ask(snippet('docs/services.md', 'Discovery'), { cluster });
+    const { services } = networks.edges.find(({ node }: any) => node.name === 'backend').node;
+    const names = services[0].discovery.map(({ name, kind }: any) => [name, kind]);
+    expect(names).toEqual(
+      expect.arrayContaining([
+        ['web', 'VIRTUAL_IP'],
+        ['tasks.web', 'TASKS'],
+      ]),
+    );
+  });
+
+  it('moves services to the new version of a secret', async () => {
+    const { rotateSecret } = await system.ask(snippet('docs/services.md', 'Rotate'), {
+      cluster,
+      value: 'battery staple',
+    });
+    expect(rotateSecret).toMatchObject(succeeded);
+    const { secrets } = await system.ask(
+      'query($cluster: ID!) { secrets(cluster: $cluster) { edges { node { name services { name } } } } }',
+      { cluster },
+    );
+    expect(secrets.edges).toContainEqual({ node: { name: 'db-password-v2', services: [{ name: 'web' }] } });
+  });
+});

@@ -1,0 +1,71 @@
+// docs/swarm.md, on SIMULATED engines: a swarm is adopted, then another one is made and changed, as the page says.
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { at } from '../../support/at.ts';
+import { boxesBelow } from '../../support/boxes.ts';
+import { engineOf } from '../../support/engine-api.ts';
+import { createReader, examplesOf, type Reader } from '../../support/reader.ts';
+import { type System, startSystem } from '../../support/system.ts';
+import { until } from '../../support/until.ts';
+
+describe('docs/swarm.md, on SIMULATED engines', () => {
+  let system: System;
+  let reader: Reader;
+
+  const [create, ...changes] = examplesOf('docs/swarm.md');
+  /** @returns what it printed */
+  const paste = async (example = '', exitCode = 0): Promise<string> => {
+    const { code, output } = await reader.paste(example);
+    expect(code, output).toBe(exitCode);
+    return output;
+  };
+  const roles = async (): Promise<string[]> => {
+    const { nodes } = await system.ask('{ nodes { edges { node { role } } } }');
+    return nodes.edges.map(({ node }: any) => node.role).sort();
+  };
+
+  beforeAll(async () => {
+    system = await startSystem({ engines: { kind: 'simulated', version: '28.5', speed: 4 } });
+    reader = createReader(system);
+  });
+  afterAll(() => system?.stop());
+
+  it('adopts a swarm that was made without Skep', async () => {
+    const { host } = at(system.members, 0);
+    const init = { ListenAddr: '0.0.0.0:2377', AdvertiseAddr: host.address };
+    expect(await engineOf(host).post('/swarm/init', init)).toMatchObject({ status: 200 });
+    await until(async () => (await system.ask('{ clusters { id } }')).clusters.length === 1, 'it is found');
+    const [adopt] = boxesBelow('docs/swarm.md', '## Adopt an existing swarm');
+    expect(await paste(adopt)).toContain('Root CA');
+    expect((await system.ask('{ clusters { name state } }')).clusters).toMatchObject([
+      { name: 'production', state: 'AT_RISK' },
+    ]);
+    await paste('skep cluster dissolve production --confirm production && skep cluster forget production');
+  });
+
+  it('tests the connections between hosts', async () => {
+    const [preflight] = boxesBelow('docs/swarm.md', '## Check hosts before they join');
+    // The ports of simulated engines cannot be tested.
+    await paste(preflight, 7);
+  });
+
+  it('makes a cluster of three managers', async () => {
+    await paste(create?.[1]);
+    expect(await roles()).toEqual(['MANAGER', 'MANAGER', 'MANAGER']);
+  });
+
+  it('says what a demotion would cost, and changes nothing', async () => {
+    const [demote] = boxesBelow('docs/swarm.md', '## Managers');
+    expect(await paste(demote, 3)).toContain('no-fault-tolerance');
+    expect(await roles()).toEqual(['MANAGER', 'MANAGER', 'MANAGER']);
+  });
+
+  it.each(changes)('%s runs', async (_, example) => {
+    await paste(example);
+  });
+
+  it('leaves one manager and one worker, with autolock on', async () => {
+    expect(await roles()).toEqual(['MANAGER', 'WORKER']);
+    const { clusters } = await system.ask('{ clusters { settings { autolock certificateExpirySeconds } } }');
+    expect(clusters).toEqual([{ settings: { autolock: true, certificateExpirySeconds: 2_592_000 } }]);
+  });
+});

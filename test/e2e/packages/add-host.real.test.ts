@@ -1,0 +1,273 @@
+// One line on real hosts: with systemd over an agent of an earlier release, in a container over one in a container, and
+// in a container on a host that has Docker, a shell and curl.
+import { execFileSync, spawn } from 'node:child_process';
+import { copyFileSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import type { LabHost } from '../../../lab/engines/host.ts';
+import { createLab, type Lab, labFolder, ownPrefix } from '../../../lab/engines/lab.ts';
+import { at } from '../../support/at.ts';
+import {
+  type BareServer,
+  bring,
+  bringCurl,
+  ownFolder,
+  paste,
+  startBareServer,
+} from '../../support/bare-hosts.ts';
+import { type BootedMachine, bootMachine, whyNoSystemd } from '../../support/booted.ts';
+import { boxesBelow, typeOn } from '../../support/boxes.ts';
+import { newestRelease, programOfRelease } from '../../support/releases.ts';
+import { callServerOn, type ServerInside } from '../../support/server-inside.ts';
+import { skepFile } from '../../support/skep.ts';
+import { until } from '../../support/until.ts';
+
+const root = fileURLToPath(new URL('../../..', import.meta.url));
+
+const [addOne = '', addMany = ''] = boxesBelow('docs/install.md', '## Add hosts');
+const [uninstall = '', uninstallContainer = ''] = boxesBelow('docs/install.md', '## Uninstall');
+const [addUpdate = ''] = boxesBelow('docs/install.md', '### Update agents');
+
+describe.skipIf(whyNoSystemd() !== null)('one line a host, on real engines 20.10', () => {
+  let lab: Lab;
+  let hosts: LabHost[];
+  let folder: string;
+  let machine: BootedMachine;
+  let running: BareServer;
+  let server: ServerInside;
+  let skepEnv: NodeJS.ProcessEnv;
+  const host = (index: number): LabHost => at(hosts, index);
+
+  /** Types a command of the manual. @returns its standard output */
+  const type = (line: string): string =>
+    execFileSync(
+      'nsenter',
+      [`--net=${host(0).netns}`, process.execPath, skepFile, ...line.trim().split(' ').slice(1)],
+      { encoding: 'utf8', env: skepEnv, stdio: ['ignore', 'pipe', 'pipe'] },
+    ).trim();
+  const agentOf = async (name: string): Promise<{ id: string; status: string; agentVersion: string }> => {
+    const { hosts: page } = await server.ask(
+      '{ hosts { edges { node { id name status agentVersion engine { id } } } } }',
+    );
+    return page.edges.find(({ node }: any) => node.name === name)?.node;
+  };
+  const isConnected = (name: string): Promise<unknown> =>
+    until(async () => (await agentOf(name))?.status === 'CONNECTED', `${name} is connected`, 60_000);
+
+  beforeAll(async () => {
+    folder = mkdtempSync(join(tmpdir(), 'skep-add-'));
+    lab = createLab({ dir: labFolder(), prefix: ownPrefix('ah'), subnet: '10.84.0' });
+    hosts = await Promise.all([0, 1, 2].map(() => lab.addHost({ version: '20.10' })));
+    hosts.sort((a, b) => a.index - b.index);
+    machine = await bootMachine(host(0), { group: `skep-${ownPrefix('ah')}/booted`, shown: [root] });
+    await bringCurl(hosts.slice(1));
+    const { netns, address } = host(0);
+    running = await startBareServer({ netns, address, dataDir: join(folder, 'data') });
+    skepEnv = {
+      ...process.env,
+      SKEP_SERVER: `https://${address}:4000`,
+      SKEP_KEY: running.key,
+      NODE_EXTRA_CA_CERTS: join(folder, 'data/tls-certificate.pem'),
+    };
+    server = await callServerOn(lab, host(0), running.key);
+    await server.answers();
+  }, 300_000);
+
+  afterAll(async () => {
+    await server?.close();
+    await running?.end();
+    await lab?.down();
+    machine?.remove();
+    rmSync(folder, { recursive: true, force: true });
+  }, 120_000);
+
+  it('an agent of the last release under systemd becomes this one, and stays the same host', {
+    timeout: 180_000,
+  }, async () => {
+    const secret = type('skep host enrol booted');
+    programOfRelease(newestRelease, 'agent.cjs', machine.folder);
+    await machine.type(`
+      getent group docker || groupadd --system docker
+      chgrp docker /run/docker.sock
+      chmod 660 /run/docker.sock
+      { echo '#!/usr/bin/env node'; cat agent.cjs; } > /usr/local/bin/skep-agent
+      chmod 755 /usr/local/bin/skep-agent
+      install -D -m 600 /dev/stdin /etc/skep/agent.env <<'END'
+SKEP_AGENT_SERVER=wss://${host(0).address}:4000/agent
+SKEP_AGENT_ENROLMENT=${secret}
+SKEP_AGENT_ALLOW=default
+END
+      cp ${root}/packages/systemd/skep-agent.service /etc/systemd/system/
+      systemctl daemon-reload
+      systemctl enable --now skep-agent`);
+    await isConnected('booted');
+    const before = await agentOf('booted');
+
+    const told = await machine.type(type(addOne));
+    expect(told).toContain('The agent runs');
+    expect(await machine.type('systemctl cat skep-agent')).toContain('/var/lib/skep-agent/bin/agent.cjs');
+    await isConnected('booted');
+    expect((await agentOf('booted')).id).toBe(before.id);
+    // What the host allows is for the host to say, and the secret has gone.
+    const settings = await machine.type('cat /etc/skep/agent.env');
+    expect(settings).toContain('SKEP_AGENT_ALLOW=default\n');
+    expect(settings).not.toContain('skep_enr_');
+
+    const pid = await machine.type('systemctl show --property MainPID --value skep-agent');
+    await machine.type('systemctl kill --signal KILL skep-agent');
+    await until(
+      async () =>
+        !['0\n', pid].includes(await machine.type('systemctl show --property MainPID --value skep-agent')),
+      'it runs again',
+      60_000,
+    );
+    await isConnected('booted');
+  });
+
+  it('a host without systemd and without Node runs it in a container, which starts again', {
+    timeout: 180_000,
+  }, async () => {
+    const line = type(`${addMany.trim()} plain`);
+    const used = line.replace(/skep_enr_\w+/, 'skep_enr_000000000000');
+    // Twenty slow readers take all the downloads of Node that the server allows at a time.
+    const downloads = mkdtempSync(join(folder, 'downloads-'));
+    const readers = spawn('nsenter', [
+      `--net=${host(0).netns}`,
+      ...['curl', '--silent', '--insecure', '--parallel', '--parallel-immediate', '--limit-rate', '1k'],
+      ...['--output', `${downloads}/#1`, `https://${host(0).address}:4000/agent/install/node?[1-20]`],
+    ]);
+    onTestFinished(() => void readers.kill());
+    await until(() => readdirSync(downloads).length === 20, 'the server is busy');
+    const output = (): string => readFileSync(join(dirname(host(1).socketPath), 'line.log'), 'utf8');
+    const refused = paste(host(1), `(${used}) 2> /run/skep/line.log || true`);
+    await until(() => output().includes('503'), 'the host has to wait', 60_000);
+    readers.kill();
+    await refused;
+    expect(output()).toContain('Not enrolled: the enrolment secret is unknown');
+    expect(await paste(host(1), line)).toContain('The agent runs');
+    await isConnected('plain');
+    expect(await typeOn(host(1), `cat ${ownFolder}/etc/agent.env; ls ${ownFolder}/agent`)).not.toMatch(
+      /skep_enr_|^enrolment$/m,
+    );
+    const pidOf = (): Promise<string> =>
+      typeOn(host(1), "docker inspect --format '{{.State.Pid}}' skep-agent");
+    const pid = await pidOf();
+    await typeOn(host(1), `kill -KILL ${pid}`);
+    await until(async () => !['0\n', pid].includes(await pidOf()), 'it runs again', 60_000);
+    await isConnected('plain');
+    // Again, for the same host.
+    await paste(host(1), line);
+    await isConnected('plain');
+    expect((await server.ask('{ hosts { totalCount } }')).hosts.totalCount).toBe(2);
+  });
+
+  it('both tell how full their hosts are, and the one in a container tells of tasks too', {
+    timeout: 120_000,
+  }, async () => {
+    const usageOf = async (name: string): Promise<Record<string, number | null>> => {
+      const { hosts: page } = await server.ask(
+        '{ hosts { edges { node { name usage { cpuPercent memoryUsedBytes receivedBytesPerSecond diskUsedBytes } } } } }',
+      );
+      return page.edges.find(({ node }: any) => node.name === name)?.node.usage ?? {};
+    };
+    const known = expect.any(Number);
+    const all = { cpuPercent: known, memoryUsedBytes: known, receivedBytesPerSecond: known };
+    // The booted machine has the engine’s socket, and not its disk.
+    await until(async () => {
+      expect(await usageOf('booted')).toMatchObject(all);
+      expect(await usageOf('plain')).toMatchObject({ ...all, diskUsedBytes: known });
+      return true;
+    }, 'all is known of both');
+    await host(1).importImage();
+    await typeOn(
+      host(1),
+      'docker swarm init --advertise-addr 127.0.0.1; docker service create --detach --name idle bb:1 sleep 1000',
+    );
+    await until(
+      async () => {
+        const { nodes } = await server.ask(
+          '{ nodes { edges { node { tasks { usage { memoryUsedBytes } } } } } }',
+        );
+        return nodes.edges[0]?.node.tasks?.[0]?.usage?.memoryUsedBytes > 0;
+      },
+      'the task is known',
+      60_000,
+    );
+  });
+
+  it('an agent of the last release in a container becomes this one, and stays the same host', {
+    timeout: 180_000,
+  }, async () => {
+    const old = join(folder, 'old');
+    mkdirSync(old);
+    programOfRelease(newestRelease, 'agent.cjs', old);
+    copyFileSync(process.execPath, join(old, 'node'));
+    await bring(host(2), old, 'old');
+    await typeOn(
+      host(2),
+      `head -c 10240 /dev/zero | docker import - old-agent
+      docker run --detach --name skep-agent --restart always --network host --cap-drop ALL \\
+        --volume /var/run/docker.sock:/var/run/docker.sock --volume skep-agent:/var/lib/skep-agent \\
+        --volume ${ownFolder}/old:/old --volume /usr:/usr:ro --volume /lib:/lib:ro --volume /lib64:/lib64:ro \\
+        --env SKEP_AGENT_SERVER=wss://${host(0).address}:4000/agent \\
+        --env SKEP_AGENT_ENROLMENT=${type('skep host enrol contained')} \\
+        old-agent /old/node /old/agent.cjs`,
+    );
+    await isConnected('contained');
+    const before = await agentOf('contained');
+    expect(await paste(host(2), type(addUpdate))).toContain('moving the agent out of its container');
+    await isConnected('contained');
+    expect((await agentOf('contained')).id).toBe(before.id);
+    expect(await typeOn(host(2), `cat ${ownFolder}/etc/agent.env`)).not.toContain('skep_enr_');
+
+    // As an older one would be: the server replaces it.
+    await typeOn(host(2), `echo '// older' >> ${ownFolder}/agent/bin/agent.cjs; docker restart skep-agent`);
+    await isConnected('contained');
+    expect(type('skep host update')).toBe('contained');
+    expect(await typeOn(host(2), `tail -n 1 ${ownFolder}/agent/bin/agent.cjs`)).not.toContain('older');
+  });
+
+  it('behind a proxy, the line names a certificate that the agent does not trust, and passes curl’s CA on', async () => {
+    const restartServer = async (env: NodeJS.ProcessEnv): Promise<void> => {
+      await running.end();
+      const { netns, address } = host(0);
+      running = await startBareServer({ netns, address, dataDir: join(folder, 'data'), env });
+    };
+    // The server's own certificate stands in for that of a proxy with a private CA.
+    await restartServer({ SKEP_BEHIND_PROXY: 'yes' });
+    onTestFinished(() => restartServer({}));
+    const line = type(addOne);
+    const shared = dirname(host(1).socketPath);
+    copyFileSync(join(folder, 'data/tls-certificate.pem'), join(shared, 'ca.pem'));
+
+    // The script cannot see this setting of curl, so the enrolled agent does not get it.
+    await typeOn(host(1), 'echo cacert=/run/skep/ca.pem > /run/skep/.curlrc');
+    const refused = await paste(host(1), `export CURL_HOME=/run/skep; ${line} || echo "exit $?"`);
+    expect(refused).toMatch(/Not connected: self-signed certificate.*SKEP_AGENT_CA_FILE.*\nexit 1\n$/);
+    expect((await agentOf('plain')).status).toBe('DISCONNECTED');
+
+    const trusted = await paste(host(1), `export CURL_CA_BUNDLE=/run/skep/ca.pem; ${line}`);
+    expect(trusted).toContain('is connected to the server');
+    expect((await agentOf('plain')).status).toBe('CONNECTED');
+  });
+
+  it('the line says when the agent does not run in its container', async () => {
+    await typeOn(host(1), `echo SKEP_AGENT_LOG_LEVEL=loud >> ${ownFolder}/etc/agent.env`);
+    expect(await paste(host(1), `${type(addOne)} || echo "exit $?"`)).toMatch(
+      /skep-agent: SKEP_AGENT_LOG_LEVEL.*\nskep: The agent does not run.*\nexit 1\n$/,
+    );
+  });
+
+  it('is uninstalled as the manual says', { timeout: 60_000 }, async () => {
+    await machine.type(uninstall);
+    expect(await machine.type('ls /var/lib /var/lib/private /etc/skep')).not.toMatch(/skep-agent|agent.env/);
+    const here = uninstallContainer
+      .replace('/var/lib/skep-agent', `${ownFolder}/agent`)
+      .replace('/etc/skep', `${ownFolder}/etc`);
+    await typeOn(host(1), here);
+    const left = 'docker ps --all --quiet --filter name=skep-agent; docker images --quiet skep-agent-host';
+    expect(await typeOn(host(1), `${left}; ls ${ownFolder}`)).toBe('etc\ntools\n');
+  });
+});

@@ -1,0 +1,141 @@
+// The programs as people install them, outside the checkout: by the README's line from a git URL, and from the packed
+// packages. Each installation adds real hosts, forms a swarm and drains a node.
+import { type ChildProcess, execFile, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { lstatSync, mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath, pathToFileURL } from 'node:url';
+import { promisify } from 'node:util';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import type { LabHost } from '../../../lab/engines/host.ts';
+import { createLab, type Lab, labFolder, ownPrefix } from '../../../lab/engines/lab.ts';
+import { whyNoRealEngines } from '../../../lab/machines.ts';
+import { at } from '../../support/at.ts';
+import { bringCurl, makeBare, paste } from '../../support/bare-hosts.ts';
+import { boxesBelow, commandsOf, typeOn } from '../../support/boxes.ts';
+import { firstKeyIn } from '../../support/server-inside.ts';
+import { until } from '../../support/until.ts';
+
+const run = promisify(execFile);
+const root = fileURLToPath(new URL('../../..', import.meta.url));
+
+const readme = boxesBelow('README.md', '## Install it').join('');
+const [installFromGit = ''] = commandsOf(readme, 'npm install');
+const [startServer = ''] = commandsOf(readme, 'SKEP_HOST=');
+const [installPackages = ''] = boxesBelow('docs/install.md', '## Server with systemd');
+
+/** Commits the working tree to a new repository, so that uncommitted changes are tested too. @returns its URL */
+const publishRepository = async (folder: string): Promise<string> => {
+  const repository = join(folder, 'skep.git');
+  await run('git', ['init', '--bare', '--template=', repository]);
+  // In .gitignore the name matches only a folder, but it can be a link.
+  writeFileSync(join(folder, 'exclude'), '/node_modules\n');
+  const settings = [
+    'user.name=Test',
+    'user.email=test@example.org',
+    'commit.gpgSign=false',
+    `core.excludesFile=${join(folder, 'exclude')}`,
+  ].flatMap((setting) => ['-c', setting]);
+  const git = [...settings, '--git-dir', repository, '--work-tree', root];
+  await run('git', [...git, 'add', '--all'], { cwd: root });
+  await run('git', [...git, 'commit', '--quiet', '--message', 'Snapshot'], { cwd: root });
+  return pathToFileURL(repository).href;
+};
+
+/** Each prepares its source in a folder, and returns the command to type there. */
+const installations: [string, (folder: string) => Promise<string>][] = [
+  [
+    'the README’s install line',
+    async (folder) => installFromGit.replace('https://…', await publishRepository(folder)),
+  ],
+  [
+    'the packed packages',
+    async (folder) => {
+      await run(process.execPath, [join(root, 'scripts/pack.mjs'), '--to', join(folder, 'dist/npm')]);
+      return installPackages;
+    },
+  ],
+];
+
+describe.skipIf(whyNoRealEngines() !== null)('installed programs, on real engines 20.10', () => {
+  let lab: Lab;
+  let hosts: LabHost[];
+
+  beforeAll(async () => {
+    lab = createLab({ dir: labFolder(), prefix: ownPrefix('in'), subnet: '10.82.0' });
+    hosts = await Promise.all([0, 1].map(() => lab.addHost({ version: '20.10' })));
+    hosts.sort((a, b) => a.index - b.index);
+    await Promise.all([bringCurl(hosts), ...hosts.map((host) => host.importImage())]);
+  }, 300_000);
+  afterAll(() => lab?.down());
+
+  it.each(installations)(
+    '%s: a swarm is formed and a node drained',
+    { timeout: 900_000 },
+    async (_, prepare) => {
+      const [manager, worker] = [at(hosts, 0), at(hosts, 1)];
+      const folder = realpathSync(mkdtempSync(join(tmpdir(), 'skep-installed-')));
+      let server: ChildProcess | undefined;
+      onTestFinished(async () => {
+        if (server?.kill('SIGKILL')) await once(server, 'exit');
+        rmSync(folder, { recursive: true, force: true });
+        await Promise.all(hosts.map(makeBare));
+      });
+
+      const prefix = join(folder, 'prefix');
+      mkdirSync(prefix);
+      await run('bash', ['-e', '-c', await prepare(folder)], {
+        cwd: folder,
+        env: { ...process.env, npm_config_prefix: prefix },
+      });
+      // npm reports success also when it has left only a link to its temporary clone.
+      expect(lstatSync(join(prefix, 'lib/node_modules/skep')).isDirectory()).toBe(true);
+
+      const options = { cwd: folder, env: { PATH: `${prefix}/bin:${process.env.PATH}`, HOME: folder } };
+      const onManager = [`--net=${manager.netns}`, 'bash', '-c'];
+      let log = '';
+      server = spawn('nsenter', [...onManager, `exec env ${startServer}`], options);
+      for (const stream of [server.stdout, server.stderr])
+        stream?.setEncoding('utf8').on('data', (text: string) => {
+          log += text;
+        });
+      await until(
+        () => log.includes('"msg":"listening"') || server?.exitCode !== null,
+        'the server has started',
+      );
+      expect(server.exitCode, log).toBeNull();
+      const env = {
+        ...options.env,
+        SKEP_SERVER: `https://${manager.address}:4000`,
+        SKEP_KEY: firstKeyIn(log),
+        NODE_EXTRA_CA_CERTS: join(folder, 'data/tls-certificate.pem'),
+      };
+      const type = async (command: string): Promise<string> =>
+        (await run('nsenter', [...onManager, command], { ...options, env })).stdout.trim();
+      expect(await type('curl -fsS --cacert "$NODE_EXTRA_CA_CERTS" "$SKEP_SERVER"')).toContain(
+        '<title>Skep</title>',
+      );
+
+      await Promise.all([
+        paste(manager, await type('skep host add one')),
+        paste(worker, await type('skep host add two')),
+      ]);
+      await type(`skep swarm init --host one --advertise-addr ${manager.address}`);
+      await type('skep swarm join --host two');
+      await type('skep service create --name idle --replicas 2 --stop-grace-period 1s bb:1 sleep 1000');
+      const countTasks = async (host: LabHost): Promise<number> =>
+        Number(
+          await typeOn(host, 'docker ps --quiet --filter label=com.docker.swarm.service.name=idle | wc -l'),
+        );
+      expect(await countTasks(worker)).toBe(1);
+
+      await type(`skep drain ${worker.hostname} --reason 'new disks'`);
+      expect(
+        await typeOn(manager, `docker node inspect --format '{{.Spec.Availability}}' ${worker.hostname}`),
+      ).toBe('drain\n');
+      expect(await countTasks(worker)).toBe(0);
+      await until(async () => (await countTasks(manager)) === 2, 'the task has moved');
+    },
+  );
+});

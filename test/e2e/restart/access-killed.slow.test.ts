@@ -1,0 +1,64 @@
+// The server is killed right after it changed an account, a key or a webhook: what it says of that afterwards is true.
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { askSession, signIn } from '../../support/console.ts';
+import { faultsOfHistory, readAudit } from '../../support/history.ts';
+import { killedAt } from '../../support/killed.ts';
+import { createPerform, type Performed } from '../../support/perform.ts';
+import { type System, startSystem } from '../../support/system.ts';
+
+describe('a server that is killed after a change of its own data', { timeout: 120_000 }, () => {
+  const env: NodeJS.ProcessEnv = {};
+  let system: System;
+
+  beforeAll(async () => {
+    const engines = { kind: 'simulated', version: '29.0', speed: 10 } as const;
+    system = await startSystem({ processes: 'server', engines, hosts: 0, env });
+  });
+  afterAll(() => system?.stop());
+
+  const perform = (mutation: string, input: Record<string, unknown>): Promise<Performed> =>
+    createPerform(system.server.url, system.server.adminKey)(mutation, input);
+  const killed = (mutation: string, input: Record<string, unknown>) =>
+    killedAt(system, env, 'operation.observed', mutation, input);
+
+  it('setPassword: the new password is set, and sessions have ended', async () => {
+    const [before, after] = ['correct horse battery', 'another long password'];
+    await perform('createAccount', { name: 'ann', password: before, role: 'VIEWER' });
+    expect(await killed('setPassword', { account: 'ann', password: after })).toMatchObject({
+      state: 'SUCCEEDED',
+    });
+    await signIn(system.server, { name: 'ann', password: after });
+    const { code } = await askSession(system.server, { body: { name: 'ann', password: before } });
+    expect(code).toBe('UNAUTHENTICATED');
+  });
+
+  it.each([
+    ['createApiKey', { name: 'lost', role: 'VIEWER' }],
+    ['createSignInLink', {}],
+    ['createEnrolment', { name: 'web-1' }],
+  ])('%s: a secret that its caller did not get has to be made again', async (mutation, input) => {
+    expect(await killed(mutation, input)).toMatchObject({
+      state: 'FAILED',
+      failure: { code: 'INTERRUPTED', message: expect.stringContaining('before it could return') },
+    });
+    const { apiKeys } = await system.ask('{ apiKeys { name revokedAt } }');
+    for (const { name, revokedAt } of apiKeys) if (name === 'lost') expect(revokedAt).not.toBeNull();
+  });
+
+  it('createWebhook and updateWebhook: the history has the old and the new address', async () => {
+    const webhook = { name: 'pager', url: 'http://127.0.0.1:9/', alarms: ['NODE_DOWN'] };
+    const changesOf = async ({ id }: Record<string, any>) =>
+      (await readAudit(system.ask, { operation: id, phase: ['OUTCOME'] }))[0]?.changes;
+    const made = await killed('createWebhook', webhook);
+    const { id } = made.targets[0];
+    expect(await changesOf(made)).toEqual([{ path: `${id}.host`, old: null, new: '127.0.0.1:9' }]);
+    const changed = await killed('updateWebhook', { id, url: 'http://127.0.0.1:19/' });
+    expect(await changesOf(changed)).toEqual([
+      { path: `${id}.host`, old: '127.0.0.1:9', new: '127.0.0.1:19' },
+    ]);
+  });
+
+  it('leaves a history without a fault', async () => {
+    expect(await faultsOfHistory(system.ask)).toEqual([]);
+  });
+});

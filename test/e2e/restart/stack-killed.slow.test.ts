@@ -1,0 +1,83 @@
+// The server is killed while it deploys a stack: it knows what it sent, and the next deployment finishes the rest.
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { at } from '../../support/at.ts';
+import { type EngineApi, engineOf } from '../../support/engine-api.ts';
+import { killedAt } from '../../support/killed.ts';
+import { createPerform } from '../../support/perform.ts';
+import { obedient } from '../../support/services.ts';
+import { type System, startSystem } from '../../support/system.ts';
+
+describe('a server that is killed while it deploys a stack', { timeout: 120_000 }, () => {
+  const env: NodeJS.ProcessEnv = {};
+  let system: System;
+  let cluster: string;
+  let api: EngineApi;
+
+  beforeAll(async () => {
+    const engines = { kind: 'simulated', version: '29.0', speed: 10 } as const;
+    system = await startSystem({ processes: 'server', engines, hosts: 1, env });
+    cluster = await system.formSwarm();
+    api = engineOf(at(system.members, 0).host);
+  });
+  afterAll(() => system?.stop());
+
+  it.each<[place: string, ended: string[]]>([
+    ['command.beforeSend@2', ['SUCCEEDED', 'INTERRUPTED', 'INTERRUPTED']],
+    ['command.afterResult@3', ['SUCCEEDED', 'SUCCEEDED', 'SUCCEEDED']],
+    ['audit.beforeOutcome', ['SUCCEEDED', 'SUCCEEDED', 'SUCCEEDED']],
+  ])('at %s', async (place, ended) => {
+    const stack = place.replace(/\W/g, '-').toLowerCase();
+    const service = `{image: bb:1, entrypoint: ${JSON.stringify(obedient)}, deploy: {replicas: 1, update_config: {monitor: 10ms}}}`;
+    const content = `services:\n  a: ${service}\n  b: ${service}\n`;
+    const files = [{ name: 'stack.yml', content }];
+    const input = { cluster, stack, files, resolveImage: 'NEVER' };
+    const operation = await killedAt(system, env, place, 'deployStack', input);
+    expect(operation.targets.map(({ state, failure }: any) => failure?.code ?? state)).toEqual(ended);
+    const perform = createPerform(system.server.url, system.server.adminKey);
+    expect(await perform('deployStack', input)).toMatchObject({ state: 'SUCCEEDED', failure: null });
+    const names = (await api.get('/services')).map(({ Spec }: any) => Spec.Name);
+    expect(names.filter((name: string) => name.startsWith(stack)).sort()).toEqual([
+      `${stack}_a`,
+      `${stack}_b`,
+    ]);
+  });
+
+  it('knows what needed no change, also when its first command was not sent', async () => {
+    const perform = createPerform(system.server.url, system.server.adminKey);
+    const ask = (value: string) => {
+      const service = `{image: bb:1, entrypoint: ${JSON.stringify(obedient)}, environment: {VALUE: ${value}}}`;
+      const files = [{ name: 'stack.yml', content: `services:\n  a: ${service}\n` }];
+      return { cluster, stack: 'kept', files, resolveImage: 'NEVER' };
+    };
+    expect(await perform('deployStack', ask('1'))).toMatchObject({ state: 'SUCCEEDED' });
+    const { targets } = await killedAt(system, env, 'command.beforeSend', 'deployStack', ask('2'));
+    expect(targets).toMatchObject([
+      { kind: 'NETWORK', state: 'SUCCEEDED' },
+      { kind: 'SERVICE', failure: { code: 'INTERRUPTED' } },
+    ]);
+  });
+
+  it('restores what it had done with --rollback-on-failure, and nothing of it is stored', async () => {
+    const perform = createPerform(system.server.url, system.server.adminKey);
+    const ask = (value: string) => {
+      const service = `{image: bb:1, entrypoint: ${JSON.stringify(obedient)}, environment: {VALUE: ${value}}, deploy: {replicas: 1, update_config: {monitor: 10ms}}}`;
+      const files = [{ name: 'stack.yml', content: `services:\n  a: ${service}\n  b: ${service}\n` }];
+      return { cluster, stack: 'back', files, resolveImage: 'NEVER', rollbackOnFailure: true };
+    };
+    expect(await perform('deployStack', ask('first-value'))).toMatchObject({ state: 'SUCCEEDED' });
+    const operation = await killedAt(system, env, 'command.beforeSend@2', 'deployStack', ask('other-value'));
+    expect(operation).toMatchObject({ state: 'FAILED', failure: { code: 'PARTIAL' } });
+    const values = await Promise.all(
+      ['a', 'b'].map(async (name) => {
+        const { Spec } = await api.get(`/services/back_${name}`);
+        return Spec.TaskTemplate.ContainerSpec.Env;
+      }),
+    );
+    expect(values).toEqual([['VALUE=first-value'], ['VALUE=first-value']]);
+    const again = createPerform(system.server.url, system.server.adminKey);
+    expect(await again('deployStack', ask('other-value'))).toMatchObject({ state: 'SUCCEEDED' });
+    expect(await again('rollbackStack', { cluster, stack: 'back' })).toMatchObject({ state: 'SUCCEEDED' });
+    const key = { name: 'pipeline', role: 'OPERATOR', stacks: ['back'] };
+    expect(await again('createApiKey', key)).toMatchObject({ state: 'SUCCEEDED' });
+  });
+});

@@ -1,0 +1,88 @@
+// A server that is killed after a command has gone out, and before it was saved that its operation had begun: the command
+// on record says so. On SIMULATED engines.
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { readLog } from '../../../lab/processes.ts';
+import { at } from '../../support/at.ts';
+import { begunTwice, effects } from '../../support/commands.ts';
+import { callDocker, listNodes } from '../../support/docker.ts';
+import { faultsOfHistory } from '../../support/history.ts';
+import { startsAgain } from '../../support/killed.ts';
+import { begin, connected, ended } from '../../support/operations.ts';
+import { createPerform } from '../../support/perform.ts';
+import { createService, stubborn } from '../../support/services.ts';
+import { type System, startSystem } from '../../support/system.ts';
+import { until } from '../../support/until.ts';
+
+describe('an operation whose beginning was not saved, on SIMULATED engines', () => {
+  let system: System;
+  let cluster: string;
+  /** Read at each start of the server. */
+  const env: Record<string, string> = {};
+  const restart = async (): Promise<void> => {
+    await system.server.kill9();
+    await system.server.start();
+    await connected(system.ask);
+  };
+
+  beforeAll(async () => {
+    system = await startSystem({
+      processes: 'server',
+      engines: { kind: 'simulated', version: '28.5', speed: 4 },
+      hosts: 2,
+      env,
+    });
+    cluster = await system.formSwarm();
+  });
+  afterAll(() => system?.stop());
+
+  it('it is gone on with, and its command is not sent anew', async () => {
+    env.SKEP_FAILPOINTS = 'operation.beforeSave=sleep(600000)';
+    await restart();
+    const { id } = await begin(system.ask, 'updateCluster', { cluster, taskHistoryLimit: 7 });
+    const done = () => effects(system.members).filter((effect) => effect.kind === 'UpdateSwarm');
+    await until(() => done().at(-1)?.outcome === 'DONE', 'the agent has carried it out');
+    delete env.SKEP_FAILPOINTS;
+    await restart();
+    expect(await ended(system.ask, id)).toMatchObject({ state: 'SUCCEEDED', failure: null });
+    expect(done()).toHaveLength(1);
+    expect(readLog(system.server.logPath)).not.toContain('unexpectedly');
+  });
+
+  it('a drain knows what a node was before: cancelled after the kill, it is paused again', async () => {
+    const { host } = at(system.members, 0);
+    const { hostname } = at(system.members, 1).host;
+    const node = (await listNodes(host)).find(({ Description }) => Description.Hostname === hostname)?.ID;
+    const availability = async () => (await listNodes(host)).find(({ ID }) => ID === node)?.Spec.Availability;
+    const template = { Placement: { Constraints: [`node.id == ${node}`] } };
+    await createService(host, { name: 'web', command: stubborn, template });
+    await until(async () => {
+      const tasks = await callDocker<any[]>(host, 'GET', '/tasks');
+      return tasks.some(({ Status }) => Status.State === 'running');
+    }, 'its task runs');
+    await createPerform(system.server.url, system.server.adminKey)('setNodeAvailability', {
+      cluster,
+      nodes: [node],
+      availability: 'PAUSE',
+    });
+    env.SKEP_FAILPOINTS = 'command.afterSend=kill';
+    await restart();
+    await expect(
+      begin(system.ask, 'drainNodes', { cluster, nodes: [node], waitSeconds: 60 }),
+    ).rejects.toThrow();
+    delete env.SKEP_FAILPOINTS;
+    await startsAgain(system);
+    await until(async () => (await availability()) === 'drain', 'it is being drained');
+    const { operations } = await system.ask(
+      '{ operations(filter: { action: "drainNodes" }, first: 1) { edges { node { id } } } }',
+    );
+    const { id } = operations.edges[0].node;
+    await createPerform(system.server.url, system.server.adminKey)('cancelOperation', { id });
+    expect(await ended(system.ask, id)).toMatchObject({ state: 'CANCELLED' });
+    expect(await availability()).toBe('pause');
+  });
+
+  it('leaves a history without a fault', async () => {
+    expect(begunTwice(system.members)).toEqual([]);
+    expect(await faultsOfHistory(system.ask)).toEqual([]);
+  });
+});

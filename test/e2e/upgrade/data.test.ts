@@ -1,0 +1,112 @@
+// Today's server on the data of earlier releases, what happens when a migration fails, and the way back.
+
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { createAsk } from '../../../lab/client.ts';
+import { type ServerProcess, startServer } from '../../../lab/processes.ts';
+import { openSqlite } from '../../../server/platform/database/open-sqlite.ts';
+import { at } from '../../support/at.ts';
+import { readAudit } from '../../support/history.ts';
+import { readOperation } from '../../support/operations.ts';
+import {
+  aboutRelease,
+  addMigration,
+  fileOfRelease,
+  laterRelease,
+  newestRelease,
+  releases,
+  timeOfRelease,
+  unpackRelease,
+} from '../../support/releases.ts';
+import { runServerCommand } from '../../support/server-command.ts';
+import { holdsHistory, testReleaseData } from './release-data.ts';
+
+const checkout = fileURLToPath(new URL('../../..', import.meta.url));
+const migrations = readdirSync(join(checkout, 'prisma/migrations'))
+  .filter((name) => /^\d/.test(name))
+  .sort();
+
+const lastMigrationIn = (file: string): string => {
+  const db = openSqlite(file, { readonly: true });
+  try {
+    expect(db.pragma('integrity_check')).toBe('ok');
+    return db.prepare<string>('SELECT max(migration_name) FROM _prisma_migrations').pluck().get() ?? '';
+  } finally {
+    db.close();
+  }
+};
+const copiesIn = (data: string): string[] => readdirSync(data).filter((file) => file.includes('.before-'));
+
+describe.each(releases)('today’s server on the data of %s', (name) => {
+  const about = aboutRelease(name);
+  const running = testReleaseData(name, async (data) => {
+    unpackRelease(name, data);
+    return {};
+  });
+
+  it('has made a copy if it had to migrate', () => {
+    const { data, server } = running();
+    expect(lastMigrationIn(join(data, 'skep.db'))).toBe(migrations.at(-1));
+    const pending = migrations.filter((migration) => migration > about.lastMigration);
+    expect(copiesIn(data)).toEqual(pending.slice(0, 1).map((first) => `skep.db.before-${first}`));
+    if (pending.length > 0) expect(readFileSync(server.logPath, 'utf8')).toContain('updating the database');
+    for (const copy of copiesIn(data)) expect(lastMigrationIn(join(data, copy))).toBe(about.lastMigration);
+  });
+});
+
+describe('today’s server on a restored backup of the last release', () => {
+  const name = newestRelease;
+  const about = aboutRelease(name);
+  const ask = createAsk(() => server?.url ?? '', about.adminKey);
+  let dir: string;
+  let data: string;
+  /** A later release. */
+  let later: string;
+  let server: ServerProcess | null = null;
+  const start = async (entry?: string): Promise<void> => {
+    server = await startServer({ dir, env: timeOfRelease(name), ...(entry === undefined ? {} : { entry }) });
+  };
+  const stop = async (): Promise<void> => {
+    await server?.stop();
+    server = null;
+  };
+
+  beforeAll(async () => {
+    dir = mkdtempSync(join(tmpdir(), 'skep-'));
+    data = join(dir, 'data');
+    const from = fileOfRelease(name, 'backup.tar.gz');
+    expect(await runServerCommand(['restore', '--from', from, '--to', data])).toMatchObject({ code: 0 });
+  });
+  afterAll(async () => {
+    await stop();
+    rmSync(dir, { recursive: true, force: true });
+  });
+
+  it('starts after a later release whose migration failed', async () => {
+    later = laterRelease(dir, 'CREATE TABLE later (id TEXT); INSERT INTO none VALUES (1);');
+    await expect(start(later)).rejects.toThrow(
+      /The migration 20990101000000_later failed and was undone: .*a copy from before the first one is .*skep\.db\.before-/s,
+    );
+    expect(lastMigrationIn(join(data, at(copiesIn(data), 0)))).toBe(about.lastMigration);
+    await start();
+    await holdsHistory(ask, name);
+    expect(await readAudit(ask, { action: 'restored' })).toHaveLength(1);
+    for (const id of [about.openOperation, about.openMaintenance])
+      expect(await readOperation(ask, id)).toMatchObject({ failure: { code: 'RESTORED' } });
+  });
+
+  // The way back is typed by docs/operating.slow.test.ts.
+  it('refuses the database of a later release', async () => {
+    await stop();
+    rmSync(join(dirname(later), 'migrations/20990101000000_later'), { recursive: true });
+    addMigration(later, '20990102000000_later', 'CREATE TABLE later (id TEXT);');
+    await start(later);
+    await stop();
+    await expect(start()).rejects.toThrow(
+      'The database went through 20990102000000_later, which this version does not know yet.',
+    );
+  });
+});

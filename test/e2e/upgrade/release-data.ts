@@ -1,0 +1,205 @@
+// The tests that today's server must pass on the stored data of a release, on either database.
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { gunzipSync } from 'node:zlib';
+import { Webhook } from 'standardwebhooks';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { type Ask, createAsk, post } from '../../../lab/client.ts';
+import { type ServerProcess, startServer } from '../../../lab/processes.ts';
+import type { Answered } from '../../fixtures/ask-all.ts';
+import { send } from '../../server/api/raw.ts';
+import { startReceiver } from '../../server/features/webhooks/receiver.ts';
+import { originOf, signIn } from '../../support/console.ts';
+import { readAudit } from '../../support/history.ts';
+import { begin, ended, readOperation } from '../../support/operations.ts';
+import { createPerform } from '../../support/perform.ts';
+import { aboutRelease, fileOfRelease, timeOfRelease } from '../../support/releases.ts';
+import { runServerCommand } from '../../support/server-command.ts';
+import { subscribeSse } from '../../support/sse.ts';
+import { until } from '../../support/until.ts';
+
+/** Checks that the audit log verifies and still contains the last signed record of the release. */
+export const holdsHistory = async (ask: Ask, name: string): Promise<void> => {
+  const { head } = aboutRelease(name);
+  const { verifyAudit, auditLog } = await ask(
+    'query($filter: AuditFilter) { verifyAudit { ok fault { seq message } } auditLog(filter: $filter) { edges { node { hash } } } }',
+    { filter: { fromSeq: head.seq, toSeq: head.seq + 1 } },
+  );
+  expect(verifyAudit).toEqual({ ok: true, fault: null });
+  expect(auditLog.edges).toEqual([{ node: { hash: head.hash } }]);
+};
+
+/**
+ * Sentences are not promised. A start can find problems, which are events and move the cursor, and the key that asks is used
+ * by that.
+ */
+const wordy = new Set([
+  'advice',
+  'description',
+  'detail',
+  'eventCursor',
+  'hint',
+  'lastUsedAt',
+  'message',
+  'remedy',
+  'trouble',
+]);
+/** @param known permissions of the release: later ones may be added. */
+const promised = (value: unknown, known: ReadonlySet<string>): unknown =>
+  JSON.parse(
+    JSON.stringify(value, (name, inner) => {
+      if (name === 'permissions' && Array.isArray(inner))
+        return inner.filter((one) => known.has(one.name ?? one));
+      // Values of driver options are masked now; masking.test.ts checks that.
+      if (name === 'Options') return Object.keys(inner ?? {});
+      if (/\.Options\./.test(inner?.path)) return inner.path;
+      return wordy.has(name) && inner !== null ? '…' : inner;
+    }),
+  );
+
+/**
+ * Declares the tests in the current suite.
+ * @param name of the fixture's folder, such as `8663e03` or `8663e03/postgres`.
+ * @param install puts the release's data into the data folder, and returns the settings that the server needs for it.
+ */
+export const testReleaseData = (
+  name: string,
+  install: (data: string) => Promise<NodeJS.ProcessEnv>,
+): (() => { data: string; server: ServerProcess }) => {
+  const about = aboutRelease(name);
+  const answers: Answered[] = JSON.parse(
+    gunzipSync(readFileSync(fileOfRelease(name, 'answers.json.gz'))).toString(),
+  );
+  const permissions = new Set<string>(
+    answers.flatMap(({ data }: any) => data.permissions ?? []).map((one) => one.name),
+  );
+  const env = timeOfRelease(name);
+  let dir: string;
+  let server: ServerProcess;
+  let ask: Ask;
+
+  beforeAll(async () => {
+    dir = mkdtempSync(join(tmpdir(), 'skep-'));
+    Object.assign(env, await install(join(dir, 'data')));
+    server = await startServer({ dir, env });
+    ask = createAsk(() => server.url, about.adminKey);
+  });
+  afterAll(async () => {
+    await server?.stop();
+    rmSync(dir, { recursive: true, force: true });
+  });
+
+  // Problems are not stored data: they depend on how long the server has run without its agents.
+  const stored = answers.filter(({ query }) => !query.startsWith('query Problems'));
+  it.each(stored.map((answer) => [/\w+ (\w+)/.exec(answer.query)?.[1], answer] as const))(
+    'gives the same answer to the query %s',
+    async (_, { query, variables, data }) => {
+      expect(permissions.size).toBeGreaterThan(20);
+      // The first comparison with a fleet document ends only after the server has waited for its agents.
+      if (/\bdriftSince\b/.test(query))
+        await until(async () => {
+          const { clusters } = await ask('{ clusters { fleet { failure { code } } } }');
+          return clusters.every(({ fleet }: any) => fleet === null || fleet.failure !== null);
+        }, 'the fleet documents were compared');
+      expect(promised(await ask(query, variables), permissions)).toEqual(promised(data, permissions));
+    },
+  );
+
+  it('has the whole history', async () => {
+    await holdsHistory(ask, name);
+    expect(await readAudit(ask, { action: 'restored' })).toEqual([]);
+  });
+
+  it('verifies an export of the history that the release made', async () => {
+    const data = join(dir, 'data');
+    const sealed = readdirSync(join(data, 'sealed')).map((file) => join(data, 'sealed', file));
+    const files = [...sealed, fileOfRelease(name, 'export.ndjson')];
+    const verified = await runServerCommand([
+      'verify-audit',
+      '--server-key',
+      join(data, 'server-key.pem'),
+      ...files,
+    ]);
+    expect(verified).toMatchObject({ code: 0 });
+  });
+
+  it('lets in the same keys and sessions', async () => {
+    const viewer = '{ viewer { name } }';
+    expect((await createAsk(() => server.url, about.viewerKey)(viewer)).viewer).toEqual({ name: 'screens' });
+    const { body } = await post(server.url, about.revokedKey, viewer);
+    expect(body.errors?.[0]?.extensions?.code).toBe('UNAUTHENTICATED');
+    const headers = { cookie: about.cookie, origin: originOf(server) };
+    const { data } = await send(server, { key: null, body: JSON.stringify({ query: viewer }), headers });
+    expect(data?.viewer).toEqual({ name: 'screens' });
+  });
+
+  const { stack } = about;
+  if (stack)
+    it('keeps the deployments of a stack, the key limited to it, and accounts', async () => {
+      expect(await readOperation(ask, stack.deployment)).toMatchObject({
+        action: 'deployStack',
+        state: 'SUCCEEDED',
+        targets: expect.arrayContaining([expect.objectContaining({ name: `${stack.name}_web` })]),
+      });
+      const { viewer } = await createAsk(() => server.url, stack.key)('{ viewer { stacks } }');
+      expect(viewer.stacks).toEqual([stack.name]);
+      const headers = { cookie: await signIn(server, stack.account), origin: originOf(server) };
+      const body = JSON.stringify({ query: '{ viewer { name } }' });
+      expect((await send(server, { key: null, body, headers })).data?.viewer).toEqual({
+        name: stack.account.name,
+      });
+    });
+
+  it('goes on from a cursor', async () => {
+    const events = subscribeSse(
+      server.url,
+      about.adminKey,
+      'subscription($after: String) { operationChanged(after: $after) { operation { id state } } }',
+      { after: about.cursor },
+    );
+    await events.next(
+      ({ operation }) => operation.id === about.endedOperation && operation.state === 'SUCCEEDED',
+      'the end of the operation after the cursor',
+    );
+    events.stop();
+    expect(events.errors).toEqual([]);
+  });
+
+  it('sends an old delivery again, signed with the old secret', async () => {
+    const receiver = await startReceiver();
+    try {
+      const perform = createPerform(server.url, about.adminKey);
+      const { id, secret, delivery } = about.webhook;
+      await perform('updateWebhook', { id, url: receiver.url, enabled: true });
+      await perform('redeliver', { delivery });
+      const received = await receiver.of('operation.failed');
+      expect(received.id).toBe(delivery);
+      const at = new Date(Number(received.headers['webhook-timestamp']) * 1_000);
+      expect(received.headers['webhook-signature']).toBe(
+        new Webhook(secret).sign(delivery, at, received.text),
+      );
+    } finally {
+      await receiver.close();
+    }
+  });
+
+  it('still has open operations open, and cancels one', async () => {
+    const { openOperation, openMaintenance } = about;
+    expect(await readOperation(ask, openMaintenance)).toMatchObject({ endedAt: null });
+    expect(await readOperation(ask, openOperation)).toMatchObject({ endedAt: null });
+    await begin(ask, 'cancelOperation', { id: openOperation });
+    await until(
+      async () => /^CANCELL/.test((await readOperation(ask, openOperation)).state),
+      'the cancellation is stored',
+    );
+    // An operation whose command was sent waits two minutes for its agent, which never connects here.
+    await server.stop();
+    env.SKEP_CLOCK_SPEED = '50';
+    await server.start();
+    expect(await ended(ask, openOperation)).toMatchObject({ state: 'CANCELLED' });
+    expect(await readAudit(ask, { operation: openOperation, phase: ['OUTCOME'] })).toHaveLength(1);
+  });
+
+  return () => ({ data: join(dir, 'data'), server });
+};

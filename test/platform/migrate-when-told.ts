@@ -1,7 +1,0 @@
-// A process for apply-migrations.test.ts: says that it begins, then migrates.
-import { applyMigrations } from '../../server/platform/database/apply-migrations.ts';
-
-const [file = '', folder = ''] = process.argv.slice(2);
-process.stdout.write('begin\n');
-await applyMigrations({ file, folder });
-process.stdout.write('done\n');

@@ -1,0 +1,117 @@
+// `skep-server move`: from SQLite to PostgreSQL and back, with backups on the way. Nothing is lost, and cursors go on.
+import { execFile } from 'node:child_process';
+import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { type Ask, createAsk } from '../../../../lab/client.ts';
+import { type Postgres, startPostgres } from '../../../../lab/postgres.ts';
+import { startServerInside } from '../../../support/inside.ts';
+import { createPerform } from '../../../support/perform.ts';
+
+const program = fileURLToPath(new URL('../../../../dist/server.cjs', import.meta.url));
+
+let postgres: Postgres;
+let dir: string;
+beforeAll(async () => {
+  dir = mkdtempSync(join(tmpdir(), 'skep-'));
+  postgres = await startPostgres();
+});
+afterAll(async () => {
+  await postgres.stop();
+  rmSync(dir, { recursive: true, force: true });
+});
+
+type Ended = { code: number; told: string };
+const type = (...args: string[]): Promise<Ended> =>
+  new Promise((resolve) =>
+    execFile(process.execPath, [program, ...args], (error, out, err) =>
+      resolve({ code: Number(error?.code ?? 0), told: out + err }),
+    ),
+  );
+
+const addKey = (ask: Ask, name: string) =>
+  ask(
+    'mutation($name: String!) { createApiKey(input: { name: $name, role: VIEWER }) { operation { state } } }',
+    {
+      name,
+    },
+  );
+const stateOf = async (ask: Ask) => {
+  const { apiKeys, verifyAudit, eventCursor } = await ask(
+    '{ apiKeys { name } verifyAudit { ok checked signedHeads } eventCursor }',
+  );
+  const [generation] = Buffer.from(eventCursor, 'base64url').toString().split(':');
+  return { names: apiKeys.map(({ name }: { name: string }) => name).sort(), verifyAudit, generation };
+};
+
+it('moves a server to PostgreSQL and back, and backs it up there', { timeout: 240_000 }, async () => {
+  const data = join(dir, 'data');
+  const url = await postgres.createDatabase('skep');
+  const env: NodeJS.ProcessEnv = { SKEP_DATABASE: undefined };
+  const server = await startServerInside({ dir, env, web: null });
+  const ask = createAsk(() => server.url, server.adminKey);
+  const perform = createPerform(server.url, server.adminKey);
+  const seal = () => perform('sealAudit', { before: new Date().toISOString() });
+  await addKey(ask, 'made on SQLite');
+  expect(await seal()).toMatchObject({ state: 'SUCCEEDED' });
+  expect(await type('move', '--data', data, '--to', url)).toMatchObject({
+    code: 2,
+    told: expect.stringContaining('Another Skep server uses the database'),
+  });
+  const first = await stateOf(ask);
+  await server.stop();
+
+  expect(await type('move', '--data', data, '--to', url)).toMatchObject({
+    code: 0,
+    told: expect.stringContaining('The audit log is valid on both sides'),
+  });
+  await expect(server.start()).rejects.toThrow('was moved to PostgreSQL');
+  env.SKEP_DATABASE = url;
+  await server.start();
+  const second = await stateOf(ask);
+  expect(second.generation).toBe(first.generation);
+  expect(second.names).toEqual(first.names);
+  expect(second.verifyAudit).toMatchObject({ ok: true });
+  expect(second.verifyAudit.checked).toBeGreaterThanOrEqual(first.verifyAudit.checked);
+  await addKey(ask, 'made on PostgreSQL');
+  expect(await seal()).toMatchObject({ state: 'SUCCEEDED' });
+
+  const backup = await type('backup', '--data', data, '--database', url, '--to', dir);
+  expect(backup).toMatchObject({ code: 0, told: expect.stringContaining('is saved and verified') });
+  expect(await type('move', '--data', data, '--from', url)).toMatchObject({
+    code: 2,
+    told: expect.stringContaining('a server uses this PostgreSQL database'),
+  });
+  const third = await stateOf(ask);
+  await server.stop();
+
+  expect(await type('move', '--data', data, '--from', url)).toMatchObject({ code: 0 });
+  await expect(server.start()).rejects.toThrow('was moved to SQLite');
+  env.SKEP_DATABASE = undefined;
+  await server.start();
+  const last = await stateOf(ask);
+  expect(last).toMatchObject({ generation: first.generation, names: third.names });
+  expect(last.verifyAudit).toMatchObject({ ok: true });
+  expect(last.names).toContain('made on PostgreSQL');
+  await server.stop();
+
+  // The backup of PostgreSQL is restored as any other, and moved into an empty database.
+  const archive = readdirSync(dir).find((name) => name.endsWith('.tar.gz')) ?? '';
+  const restored = join(dir, 'restored');
+  expect(await type('restore', '--from', join(dir, archive), '--to', restored)).toMatchObject({ code: 0 });
+  expect(await type('move', '--data', restored, '--to', url)).toMatchObject({
+    code: 2,
+    told: expect.stringContaining('create an empty one'),
+  });
+  expect(existsSync(join(restored, 'skep.db'))).toBe(true);
+  const other = await postgres.createDatabase('restored');
+  expect(await type('move', '--data', restored, '--to', other)).toMatchObject({ code: 0 });
+  Object.assign(env, { SKEP_DATABASE: other, SKEP_DATA_DIR: restored });
+  await server.start();
+  const again = await stateOf(ask);
+  expect(again.names).toEqual(third.names);
+  expect(again.generation).not.toBe(first.generation);
+  await server.stop();
+});

@@ -1,0 +1,88 @@
+// Stacks in a fleet document: planned, applied, and found missing when somebody removes them without Skep.
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { at } from '../../../support/at.ts';
+import { type EngineApi, engineOf } from '../../../support/engine-api.ts';
+import { createPerform, type Perform } from '../../../support/perform.ts';
+import { obedient } from '../../../support/services.ts';
+import { type System, startSystem } from '../../../support/system.ts';
+import { until } from '../../../support/until.ts';
+
+const file = (replicas: number): string =>
+  `services: {web: {image: bb:1, entrypoint: ${JSON.stringify(obedient)}, environment: {TOKEN: $TOKEN}, deploy: {replicas: ${replicas}, update_config: {monitor: 10ms}}}}`;
+
+describe('stacks of a fleet document', () => {
+  let system: System;
+  let perform: Perform;
+  let cluster: string;
+  let engine: EngineApi;
+  let document: string;
+
+  beforeAll(async () => {
+    const engines = { kind: 'simulated', version: '29.0', speed: 10 } as const;
+    system = await startSystem({ engines, hosts: 1, env: { SKEP_DRIFT_INTERVAL_MS: '2000' } });
+    perform = createPerform(system.server.url, system.server.adminKey);
+    cluster = await system.formSwarm();
+    engine = engineOf(at(system.members, 0).host);
+    const { hostname } = at(system.members, 0).host;
+    document = `skepFleet: 1\ncluster: test\nnodes: [{host: ${hostname}, role: manager}]\nstacks: [{name: shop, files: [shop.yml]}]\n`;
+  });
+  afterAll(() => system?.stop());
+
+  const stacks = (replicas: number) => [
+    {
+      stack: 'shop',
+      files: [{ name: 'shop.yml', content: file(replicas) }],
+      variables: [{ name: 'TOKEN', value: 'value-of-the-shell' }],
+      resolveImage: 'NEVER',
+    },
+  ];
+  const plan = async (replicas: number): Promise<any> => {
+    const query =
+      'query($document: String!, $stacks: [FleetStackInput!]) { planFleet(document: $document, stacks: $stacks) { inSync differences { kind name path declared actual } steps { mutation name } undeclared { name } } }';
+    return (await system.ask(query, { document, stacks: stacks(replicas) })).planFleet;
+  };
+
+  it('are deployed, and their files are not stored', async () => {
+    expect(await plan(1)).toMatchObject({
+      differences: [{ kind: 'STACK', name: 'shop', path: '', declared: ['shop.yml'], actual: null }],
+      steps: [{ mutation: 'deployStack', name: 'shop' }],
+    });
+    expect(await perform('applyFleet', { document, stacks: stacks(1), dryRun: true })).toMatchObject({
+      state: 'SUCCEEDED',
+    });
+    expect(await engine.get('/services')).toEqual([]);
+    const operation = await perform('applyFleet', { document, stacks: stacks(1) });
+    expect(operation).toMatchObject({ state: 'SUCCEEDED', failure: null });
+    expect(JSON.stringify(operation)).not.toContain('value-of-the-shell');
+    expect(await plan(1)).toEqual({ inSync: true, differences: [], steps: [], undeclared: [] });
+  });
+
+  it('are changed where their files differ', async () => {
+    expect((await plan(2)).differences).toEqual([
+      { kind: 'STACK', name: 'shop', path: 'shop_web.Replicas', declared: 2, actual: 1 },
+    ]);
+    expect(await perform('applyFleet', { document, stacks: stacks(2) })).toMatchObject({
+      state: 'SUCCEEDED',
+    });
+    expect((await engine.get('/services/shop_web')).Spec.Mode.Replicated.Replicas).toBe(2);
+  });
+
+  it('are asked for with their files', async () => {
+    expect(await perform.error('applyFleet', { document })).toMatchObject({
+      code: 'BAD_USER_INPUT',
+      message: 'line 4: the files of the stack shop were not sent',
+    });
+  });
+
+  it('are drift when they are gone', async () => {
+    expect(await perform('removeStack', { cluster, stack: 'shop' })).toMatchObject({ state: 'SUCCEEDED' });
+    const drift = async () =>
+      (
+        await system.ask('query($id: ID!) { cluster(id: $id) { fleet { drift { kind name path } } } }', {
+          id: cluster,
+        })
+      ).cluster.fleet.drift;
+    await until(async () => (await drift()).length > 0, 'drift');
+    expect(await drift()).toEqual([{ kind: 'STACK', name: 'shop', path: '' }]);
+  });
+});

@@ -1,0 +1,139 @@
+// `skep exec` on the real engines of logs.real.test.ts, where the service `many` runs.
+
+import type { ChildProcess } from 'node:child_process';
+import { beforeAll, expect, it } from 'vitest';
+import { at } from '../../../support/at.ts';
+import { queryDatabase } from '../../../support/database.ts';
+import { createPerform } from '../../../support/perform.ts';
+import { createService } from '../../../support/services.ts';
+import { createSkep, type Skep } from '../../../support/skep.ts';
+import type { System } from '../../../support/system.ts';
+import { typeInTerminal } from '../../../support/terminal.ts';
+import { until } from '../../../support/until.ts';
+
+/** Longer than a connection may be silent. */
+const long = 25;
+
+const outputOf = (child: ChildProcess): Promise<string> =>
+  new Promise((resolve) => {
+    let out = '';
+    child.stdout?.setEncoding('utf8').on('data', (text: string) => {
+      out += text;
+    });
+    child.once('close', () => resolve(out));
+  });
+
+export const execStories = (of: { system: () => System; skep: () => Skep }): void => {
+  let skep: Skep;
+  let slowProgram: ReturnType<Skep>;
+  let slowReader: ChildProcess;
+
+  beforeAll(async () => {
+    skep = of.skep();
+    await until(async () => (await skep("exec many.1 sh -c ''")).code === 0, 'many runs', 60_000);
+    // These take their time while the others run.
+    const input = 'x'.repeat(5_000_000);
+    slowProgram = skep(`exec -i many.1 sh -c 'sleep ${long}; wc -c; exit 4'`, { input });
+    slowReader = skep.start("exec many.1 sh -c 'seq 1000000; exit 5'");
+  }, 90_000);
+
+  it('a program gets input and gives its output and exit code', async () => {
+    const script = "sh -c 'cat; echo wrong >&2; exit 7'";
+    // Input that comes together with the request is not lost.
+    const all = await Promise.all(
+      Array.from({ length: 5 }, () => skep(`exec -i many.1 ${script}`, { input: 'typed\n' })),
+    );
+    for (const one of all) expect(one).toEqual({ code: 7, out: 'typed\n', err: 'wrong\n' });
+    expect(await skep('exec --privileged many.1 id')).toMatchObject({ code: 2 });
+    const { auditLog } = await of
+      .system()
+      .ask(
+        '{ auditLog(first: 1, filter: { phase: [ACCESS], action: "runInTask" }) { edges { node { input targets { name } } } } }',
+      );
+    expect(auditLog.edges[0].node).toMatchObject({ input: { program: 'sh' }, targets: [{ name: 'many.1' }] });
+  });
+
+  it.each([
+    ['mysql -phunter2/x', 'mysql'],
+    ['PGPASSWORD=hunter2 psql', 'PGPASSWORD'],
+  ])('only the first word is recorded of a command that was quoted as one: %s', async (command, program) => {
+    await skep(`exec many.1 '${command}'`);
+    const [record] = await queryDatabase(
+      of.system().dir,
+      'SELECT "inputJson" FROM "AuditRecord" WHERE "action" = ? ORDER BY "seq" DESC LIMIT 1',
+      'runInTask',
+    );
+    expect(JSON.parse(record?.inputJson)).toMatchObject({ program });
+  });
+
+  it('a program ends when its user vanishes', async () => {
+    const started = skep.start("exec many.1 sh -c 'echo up; sleep 4242'");
+    await new Promise((resolve) => started.stdout?.once('data', resolve));
+    const isThere = async () =>
+      (await skep("exec many.1 sh -c 'cat /proc/[0-9]*/cmdline'")).out.includes('sleep\u00004242');
+    expect(await isThere()).toBe(true);
+    started.kill('SIGKILL');
+    await until(async () => !(await isThere()), 'nothing of it runs', 30_000);
+  });
+
+  it('a shell has the size of the terminal, follows it, and gets every key at once', async () => {
+    const terminal = typeInTerminal(skep, 'exec -it many.1 sh', [101, 33]);
+    const shows = (text: RegExp, what: string) => until(() => text.test(terminal.shown()), what);
+    await shows(/[#$] /, 'a prompt');
+    terminal.type('stty size; echo o""ne\n');
+    await shows(/33 101\r\none\r/, 'the size at the start');
+    terminal.resize(120, 40);
+    await until(() => {
+      terminal.type('stty size\n');
+      return terminal.shown().includes('40 120\r');
+    }, 'the new size');
+    terminal.type('echo la""st\n');
+    await shows(/last\r[\s\S]*[#$] /, 'the shell is ready');
+    const before = terminal.shown().length;
+    // Docker would keep this key back: it begins what leaves a container.
+    terminal.type('\u0010');
+    await until(() => terminal.shown().slice(before).includes('echo la""st'), 'the previous command');
+    terminal.type('\u0015exit 6\n');
+    expect(await terminal.ended).toBe(6);
+  });
+
+  it('is refused in privileged tasks without that permission, and in Skep itself for everyone', async () => {
+    const system = of.system();
+    const manager = at(system.members, 0).host;
+    const Mounts = [{ Type: 'bind', Source: '/srv', Target: '/srv' }];
+    await createService(manager, { name: 'mounts', container: { Mounts } });
+    await createService(manager, { name: 'own', container: { Env: ['SKEP_DATA_DIR=/data'] } });
+    const perform = createPerform(system.server.url, system.server.adminKey);
+    const { payload } = await perform('createApiKey', {
+      name: 'dev',
+      role: 'VIEWER',
+      permissions: ['task:exec'],
+    });
+    const dev = createSkep(system.dir, { SKEP_SERVER: system.server.url, SKEP_KEY: payload.key });
+    const answer = (who: Skep, task: string) =>
+      until(async () => {
+        const told = await who(`exec ${task} sh -c ''`);
+        return /does not run|NOT_FOUND/.test(told.err) ? undefined : told;
+      }, `${task} runs`);
+    expect(await answer(dev, 'many.1')).toMatchObject({ code: 0 });
+    expect(await answer(dev, 'mounts.1')).toMatchObject({
+      err: expect.stringContaining(
+        'a bind mount of /srv: the caller lacks the permission service:privileged',
+      ),
+    });
+    expect(await answer(skep, 'mounts.1')).toMatchObject({ code: 0 });
+    expect(await answer(skep, 'own.1')).toMatchObject({ err: expect.stringContaining('it is Skep itself') });
+    // 126 or 127, as the engine has it.
+    expect(await dev('exec many.1 nosuch')).toMatchObject({
+      out: expect.stringContaining('executable file not found'),
+    });
+  });
+
+  it('waits for a program that takes its input late, and for a reader that takes the output late', async () => {
+    expect(await slowProgram).toEqual({ code: 4, out: '5000000\n', err: '' });
+    const ended = new Promise((resolve) => slowReader.once('exit', resolve));
+    const out = await outputOf(slowReader);
+    expect(out.length).toBe(6_888_896);
+    expect(await ended).toBe(5);
+  }, 90_000);
+};

@@ -1,0 +1,73 @@
+// Why tasks fail, in words, from what real engines say.
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { whyNoRealEngines } from '../../../../lab/machines.ts';
+import { engines } from '../../../support/engines.ts';
+import { createService, stubborn } from '../../../support/services.ts';
+import { type System, startSystem } from '../../../support/system.ts';
+import { until } from '../../../support/until.ts';
+
+describe.runIf(whyNoRealEngines() === null)('failures, on a real engine', { timeout: 60_000 }, () => {
+  let system: System;
+  let cluster: string;
+
+  beforeAll(async () => {
+    const version = engines.kind === 'real' ? engines.version : 'newest';
+    system = await startSystem({ engines: { kind: 'real', version }, hosts: 1 });
+    await system.members[0]?.host.importImage?.();
+    cluster = await system.formSwarm();
+  }, 120_000);
+  afterAll(() => system?.stop());
+
+  const once = { RestartPolicy: { Condition: 'none' } };
+  const ms = 1_000_000;
+  const cases = {
+    image: [{ container: { Image: 'nosuch:1' } }, /^its image nosuch:1 could not be pulled on /],
+    folder: [
+      { container: { Mounts: [{ Type: 'bind', Source: '/nope/x', Target: '/x' }] } },
+      /^the folder \/nope\/x, which it mounts, is missing on /,
+    ],
+    program: [{ command: ['nosuchcmd'] }, /^its image has no program nosuchcmd$/],
+    user: [{ container: { User: 'nosuch' } }, /^its image has no user nosuch$/],
+    exit: [{ command: ['sh', '-c', 'exit 3'] }, /^its program ended with exit code 3$/],
+    memory: [
+      {
+        command: ['sh', '-c', 'text=aaaaaaaa; while true; do text=$text$text; done'],
+        template: { ...once, Resources: { Limits: { MemoryBytes: 20_000_000 } } },
+      },
+      /^killed for lack of memory: it exceeded its memory limit of 20 MB$/,
+    ],
+    health: [
+      {
+        command: stubborn,
+        container: {
+          StopGracePeriod: 1,
+          Healthcheck: {
+            Test: ['CMD-SHELL', 'echo the database is away; exit 1'],
+            Interval: 300 * ms,
+            Timeout: 5_000 * ms,
+            Retries: 1,
+          },
+        },
+      },
+      /^its health check failed: the database is away$/,
+    ],
+  } as const;
+
+  it('are explained for each task, with a next step', async () => {
+    const { host } = system.members[0] ?? expect.fail();
+    for (const [name, [given]] of Object.entries(cases))
+      await createService(host, { template: once, endpoint: { Mode: 'dnsrr' }, ...given, name });
+    const found: Record<string, string> = {};
+    const isTold = async (): Promise<boolean> => {
+      const { services } = await system.ask(
+        'query($cluster: ID!) { services(cluster: $cluster) { edges { node { name tasks { cause { text nextStep { text } } } } } } }',
+        { cluster },
+      );
+      for (const { node } of services.edges) found[node.name] = node.tasks[0]?.cause?.text ?? '';
+      return Object.entries(cases).every(([name, [, text]]) => text.test(found[name] ?? ''));
+    };
+    await until(isTold, 'all causes are told', 50_000).catch(() => {
+      for (const [name, [, text]] of Object.entries(cases)) expect(found[name], name).toMatch(text);
+    });
+  });
+});

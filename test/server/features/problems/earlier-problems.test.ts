@@ -1,0 +1,31 @@
+// The server starts with the problems of before, however many there were.
+import { expect, it } from 'vitest';
+import { toldBefore } from '../../../../server/features/problems/watch.ts';
+import { createEvents } from '../../../../server/platform/events/events.ts';
+import { createClock } from '../../../../shared/clock.ts';
+import { temporaryDatabase } from '../../platform/temporary-database.ts';
+
+it('knows the open ones of 2,000', async () => {
+  const { db } = await temporaryDatabase();
+  const events = await createEvents({ db, clock: createClock(), generation: 'g' });
+  const since = new Date('2026-01-01T00:00:00Z');
+  await events.transact(async (_, emit) => {
+    for (const kind of ['ADDED', 'REMOVED'] as const)
+      for (let index = 0; index < 2_000; index += 1)
+        if (kind === 'ADDED' || index % 2 === 0)
+          await emit({
+            topic: 'PROBLEM',
+            kind,
+            clusterId: null,
+            subjectId: `p${index}`,
+            before: null,
+            after: { id: `p${index}`, since },
+            changes: [],
+            operationId: null,
+          });
+  });
+  const known = await toldBefore(db);
+  expect(known.size).toBe(1_000);
+  expect(known.get('p1')).toEqual({ id: 'p1', since });
+  expect(known.has('p2')).toBe(false);
+});

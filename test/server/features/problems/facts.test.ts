@@ -1,0 +1,348 @@
+// What counts as a problem, and how bad it is, on shapes as engines and agents report them.
+import { expect, it } from 'vitest';
+import { factsOfCluster } from '../../../../server/features/problems/of-clusters.ts';
+import { factsOfContainers } from '../../../../server/features/problems/of-containers.ts';
+import { factsOfHost, factsOfNode } from '../../../../server/features/problems/of-hosts.ts';
+import { factsOfServices } from '../../../../server/features/problems/of-services.ts';
+import type { Fact } from '../../../../server/features/problems/problem.ts';
+import type { Host } from '../../../../server/hosts/host.ts';
+import type { Hosts } from '../../../../server/hosts/registry.ts';
+import type { Cluster, SeenNode } from '../../../../server/swarm/clusters/cluster.ts';
+import type { Task } from '../../../../server/swarm/nodes/tasks.ts';
+import type { Service } from '../../../../server/swarm/services/swarm-service.ts';
+import type { WhyTask } from '../../../../server/swarm/services/why-task.ts';
+
+const now = new Date('2026-12-19T03:12:00Z');
+const ago = (seconds: number): string => new Date(now.getTime() - seconds * 1_000).toISOString();
+const shown = (facts: readonly Fact[]) => facts.map(({ kind, severity, what }) => [kind, severity, what]);
+
+const service = (more: object = {}) =>
+  ({
+    id: 's',
+    name: 'web',
+    mode: 'REPLICATED',
+    replicas: 2,
+    constraints: [],
+    networks: [],
+    ports: [],
+    resources: {},
+    restartPolicy: null,
+    updateStatus: null,
+    ...more,
+  }) as unknown as Service;
+let tasks = 0;
+const task = (slot: number, state: string, seconds: number, more: object = {}): Task => {
+  tasks += 1;
+  const ended = ['FAILED', 'REJECTED', 'COMPLETE', 'SHUTDOWN'].includes(state);
+  const desiredState = ended ? 'SHUTDOWN' : 'RUNNING';
+  const at = ago(seconds);
+  const id = `t${tasks}`;
+  return {
+    id,
+    slot,
+    state,
+    desiredState,
+    nodeId: 'n',
+    error: null,
+    stateAt: at,
+    createdAt: at,
+    ...more,
+  } as Task;
+};
+const whyTask = {
+  of: async (_: string, { error, state }: Task) => ({
+    text: error ?? `is ${state}`,
+    next: { text: 'Look', command: null, mutation: null },
+    excluded: [],
+    nodes: 0,
+  }),
+  placement: () => ({ nodes: 0, excluded: [], room: 0 }),
+} as unknown as WhyTask;
+const ofService = (of: Service, own: readonly Task[]): Promise<Fact[]> =>
+  factsOfServices([of], () => own, { clusterId: 'c', whyTask, now });
+
+const failed = (slot: number, seconds: number, error = 'task: non-zero exit (1)'): Task =>
+  task(slot, 'FAILED', seconds, { error });
+const paused = {
+  state: 'paused',
+  message: 'update paused due to failure of task x',
+  startedAt: null,
+  completedAt: null,
+};
+const updating = { state: 'updating', message: '', startedAt: new Date(ago(900)), completedAt: null };
+
+it.each<[string, object, Task[], unknown[][]]>([
+  ['all run', {}, [task(1, 'RUNNING', 60), task(2, 'RUNNING', 60)], []],
+  [
+    'one failed once',
+    {},
+    [task(1, 'RUNNING', 60), task(2, 'READY', 1), failed(2, 2)],
+    [['TASKS_MISSING', 'WARNING', 'web has 1 of 2 tasks']],
+  ],
+  [
+    'one fails again and again, and runs between',
+    {},
+    [task(1, 'RUNNING', 60), task(2, 'RUNNING', 3), failed(2, 10), failed(2, 20), failed(2, 30)],
+    [['CRASH_LOOP', 'WARNING', 'web has 1 of 2 tasks']],
+  ],
+  [
+    'the only one fails again and again: it is as bad while it runs between',
+    { replicas: 1 },
+    [task(1, 'RUNNING', 3), failed(1, 10), failed(1, 20), failed(1, 30)],
+    [['CRASH_LOOP', 'ERROR', 'web has 0 of 1 tasks']],
+  ],
+  [
+    'it failed again and again until it was updated',
+    { replicas: 1, updateStatus: { ...updating, state: 'completed', startedAt: new Date(ago(5)) } },
+    [task(1, 'RUNNING', 3), failed(1, 10), failed(1, 20), failed(1, 30)],
+    [],
+  ],
+  [
+    'it has run for a while since',
+    {},
+    [task(1, 'RUNNING', 99), task(2, 'RUNNING', 99), failed(2, 100), failed(2, 101), failed(2, 102)],
+    [],
+  ],
+  [
+    'out of memory',
+    { replicas: 1 },
+    [task(1, 'READY', 1), failed(1, 2, 'task: non-zero exit (137): killed for lack of memory')],
+    [['OUT_OF_MEMORY', 'ERROR', 'web has 0 of 1 tasks']],
+  ],
+  [
+    'restart given up',
+    { replicas: 1 },
+    [failed(1, 60)],
+    [['RESTART_GIVEN_UP', 'ERROR', 'web has 0 of 1 tasks']],
+  ],
+  [
+    'ended well, and not to be restarted',
+    { replicas: 1, restartPolicy: { condition: 'none' } },
+    [task(1, 'COMPLETE', 60)],
+    [],
+  ],
+  // https://github.com/moby/moby/issues/42215
+  [
+    'a waiting task of before that Docker never removes',
+    { replicas: 1 },
+    [task(1, 'RUNNING', 60), task(1, 'PENDING', 600)],
+    [],
+  ],
+  ['scaled to none', { replicas: 0 }, [task(1, 'SHUTDOWN', 60)], []],
+  [
+    'a job that is done, and a task of it that failed',
+    { mode: 'REPLICATED_JOB' },
+    [task(1, 'COMPLETE', 60), failed(2, 60)],
+    [['RESTART_GIVEN_UP', 'ERROR', '1 task of the job web cannot run']],
+  ],
+  [
+    'a global service on a node that lost its label',
+    { mode: 'GLOBAL' },
+    [
+      task(0, 'RUNNING', 60, { nodeId: 'a' }),
+      task(0, 'REJECTED', 60, { nodeId: 'b', error: 'assigned node no longer meets constraints' }),
+    ],
+    [],
+  ],
+  [
+    'a paused update',
+    { updateStatus: paused },
+    [task(1, 'RUNNING', 60), task(2, 'RUNNING', 60)],
+    [['UPDATE_PAUSED', 'WARNING', 'the update of web is paused']],
+  ],
+  [
+    'an update whose new task fits no node while the old one runs',
+    { replicas: 1, updateStatus: updating },
+    [task(1, 'PENDING', 40), task(1, 'RUNNING', 600)],
+    [['UPDATE_STUCK', 'WARNING', 'the update of web makes no progress']],
+  ],
+  [
+    'an update that waits for ever',
+    { replicas: 1, updateStatus: updating },
+    [task(1, 'PREPARING', 600)],
+    [
+      ['TASKS_MISSING', 'ERROR', 'web has 0 of 1 tasks'],
+      ['UPDATE_STUCK', 'WARNING', 'the update of web makes no progress'],
+    ],
+  ],
+])('services: %s', async (_, given, own, problems) => {
+  expect(shown(await ofService(service(given), own))).toEqual(problems);
+});
+
+it('a task that failed is a problem at once, one that begins has time', async () => {
+  const graceOf = async (own: Task[]) => (await ofService(service({ replicas: 1 }), own))[0]?.graceMs;
+  expect(await graceOf([task(1, 'READY', 1), failed(1, 2)])).toBe(0);
+  expect(await graceOf([task(1, 'PREPARING', 1)])).toBe(120_000);
+  expect(await graceOf([task(1, 'PENDING', 1)])).toBe(2_000);
+});
+
+const node = (id: string, state: string, hostId: string | null = null) =>
+  ({ id, hostname: id, status: { state }, downSince: state === 'DOWN' ? ago(60) : null, hostId }) as SeenNode;
+const cluster = (...nodes: SeenNode[]) =>
+  ({ id: 'c', nodes: new Map(nodes.map((one) => [one.id, one])) }) as unknown as Cluster;
+const noHosts = { ofMember: () => null };
+
+// https://github.com/moby/moby/issues/33862
+it('containers: one that docker restart started again beside its successor', () => {
+  const host = { name: 'w', status: 'CONNECTED', membership: { clusterId: 'c' } } as unknown as Host;
+  const own = [task(1, 'RUNNING', 9), task(1, 'SHUTDOWN', 9), task(1, 'SHUTDOWN', 9)];
+  const told = new Map(
+    [own[0]?.id, own[1]?.id, 'forgotten'].map((id) => [
+      id ?? '',
+      { service: 's', serviceName: 'web', isPaused: false },
+    ]),
+  );
+  const left = (known: readonly Task[] | null) => factsOfContainers(host, told, () => known, 0);
+  expect(left(own).map(({ kind, next }) => [kind, next.command])).toEqual([
+    [
+      'TASK_LEFT_RUNNING',
+      `docker stop $(docker ps -q --filter label=com.docker.swarm.task.id=${own[1]?.id})`,
+    ],
+    ['TASK_LEFT_RUNNING', 'docker stop $(docker ps -q --filter label=com.docker.swarm.task.id=forgotten)'],
+  ]);
+  expect(left(null)).toEqual([]);
+});
+
+it('nodes that are down though their engine runs: the network, or the engine left the swarm', () => {
+  const next = (localState: string) => {
+    const host = { name: 'w', status: 'CONNECTED', report: { swarm: { localState } } } as unknown as Host;
+    const [fact] = factsOfNode(cluster(), node('a', 'DOWN'), { ofMember: () => host }, 30_000);
+    return [fact?.cause, fact?.next.command];
+  };
+  expect(next('ACTIVE')).toEqual([
+    'its engine runs, but the managers do not hear from it. Its tasks may run there and on other nodes, too',
+    'skep preflight w',
+  ]);
+  expect(next('INACTIVE')).toEqual(['its engine left the swarm', 'skep node rm a']);
+  const addresses = [{ address: '10.0.0.33', interface: 'eth0' }];
+  const host = { name: 'w', status: 'CONNECTED', report: { addresses, swarm: { localState: 'ACTIVE' } } };
+  const manager = { ...node('a', 'DOWN'), managerStatus: { address: '10.0.0.3:2377' } } as SeenNode;
+  const [moved] = factsOfNode(cluster(), manager, { ofMember: () => host as unknown as Host }, 30_000);
+  expect(moved?.cause).toBe('the other managers expect it at 10.0.0.3, but its address is now 10.0.0.33');
+  expect(moved?.next.command).toBe('skep decommission a && skep swarm join --host w --role manager');
+});
+
+it('nodes: down, unknown, and left behind by a host that joined again', () => {
+  const facts = (of: SeenNode, ...others: SeenNode[]) =>
+    shown(factsOfNode(cluster(of, ...others), of, noHosts, 30_000));
+  expect(facts(node('a', 'READY'))).toEqual([]);
+  expect(facts(node('a', 'DOWN'))).toEqual([['NODE_DOWN', 'ERROR', 'a is down']]);
+  expect(facts(node('a', 'UNKNOWN'))).toEqual([
+    ['NODE_DISCONNECTED', 'WARNING', 'the state of a is unknown'],
+  ]);
+  // Its host says why, and what to do.
+  const silent = { id: 'h', name: 'a', status: 'CONNECTED', report: { swarm: null } } as unknown as Host;
+  expect(factsOfNode(cluster(), node('a', 'UNKNOWN'), { ofMember: () => silent }, 30_000)).toEqual([]);
+  const expired = { ...silent, report: { swarm: { localState: 'ERROR' } } } as unknown as Host;
+  const [down] = factsOfNode(cluster(), node('a', 'DOWN'), { ofMember: () => expired }, 30_000);
+  expect(down?.coveredBy).toBe('host:h');
+  expect(facts(node('a', 'DOWN', 'h'), node('b', 'READY', 'h'))).toEqual([
+    ['NODE_STALE', 'WARNING', 'an old node of a is still listed'],
+  ]);
+});
+
+it('clusters: most managers are lost long before they say that they have no leader', () => {
+  const manager = (id: string, reachability: string): SeenNode =>
+    ({
+      ...node(id, 'READY'),
+      role: 'MANAGER',
+      managerStatus: { reachability, leader: id === 'a' },
+    }) as SeenNode;
+  const facts = (others: string, trouble: object | null) => {
+    const lost = {
+      ...cluster(manager('a', 'REACHABLE'), manager('b', others), manager('c', 'UNREACHABLE')),
+      ...{
+        name: 'test',
+        lockedManagers: [],
+        formerManagers: [],
+        adoptedAt: now,
+        trouble,
+        swarm: null,
+        unlockKey: {},
+        tokens: {},
+      },
+    } as unknown as Cluster;
+    const hosts = { ofMember: () => null, ofNode: () => null, list: () => [] } as unknown as Hosts;
+    return factsOfCluster(lost, hosts, null, now, 30_000).map(({ what, graceMs }) => [what, graceMs]);
+  };
+  const silent = { code: 'CLUSTER_UNREACHABLE', message: '', since: now, leaderlessSince: null };
+  const missing = [['2 of 3 managers of test are missing', 10_000]];
+  expect(facts('UNREACHABLE', null)).toEqual(missing);
+  expect(facts('UNREACHABLE', silent)).toEqual(missing);
+  expect(facts('REACHABLE', null)).toEqual([['test loses quorum if one more manager fails', 30_000]]);
+});
+
+it('hosts: agents, engines, certificates, clocks, disks', () => {
+  const host = (more: object) =>
+    ({
+      id: 'h',
+      name: 'w',
+      status: 'CONNECTED',
+      membership: null,
+      lastSeenAt: null,
+      quarantine: null,
+      report: { swarm: { localState: 'ACTIVE' } },
+      ...more,
+    }) as unknown as Host;
+  const usage = (more: object) => ({ usage: more as never, clockAheadMs: 0 });
+  const none = { usage: null, clockAheadMs: null };
+  const facts = (of: Host, told: Parameters<typeof factsOfHost>[1] = none) => shown(factsOfHost(of, told, 0));
+  expect(facts(host({}))).toEqual([]);
+  expect(facts(host({ status: 'DISCONNECTED' }))).toEqual([
+    ['AGENT_SILENT', 'WARNING', 'the agent of w is not connected'],
+  ]);
+  const member = host({ status: 'DISCONNECTED', membership: { nodeId: 'n' } });
+  expect(factsOfHost(member, none, 0)[0]?.coveredBy).toBe('node:n');
+  expect(facts(host({ report: { swarm: null } }))).toEqual([
+    ['ENGINE_DOWN', 'ERROR', 'the engine of w does not answer'],
+  ]);
+  const expired = {
+    localState: 'ERROR',
+    error: 'error while loading TLS Certificate: certificate (1 - x) has expired. y',
+  };
+  expect(facts(host({ report: { swarm: expired } }))).toEqual([
+    ['SWARM_ERROR', 'ERROR', 'the certificate of w has expired'],
+  ]);
+  expect(facts(host({}), usage({ diskUsedBytes: 84, diskTotalBytes: 100 }))).toEqual([]);
+  expect(facts(host({}), usage({ diskUsedBytes: 96, diskTotalBytes: 100 }))).toEqual([
+    ['DISK_FULL', 'ERROR', 'the disk of w is nearly full'],
+  ]);
+  expect(facts(host({}), usage({ memoryUsedBytes: 90, memoryTotalBytes: 100 }))).toEqual([
+    ['MEMORY_FULL', 'WARNING', 'the memory of w is nearly full'],
+  ]);
+  expect(facts(host({}), { usage: null, clockAheadMs: -9_000 })).toEqual([
+    ['CLOCK_DIFFERENCE', 'WARNING', 'the clock of w is behind the server’s'],
+  ]);
+});
+
+it('an update that paused because a node was lost is continued, not rolled back', async () => {
+  const lost = task(1, 'SHUTDOWN', 5);
+  const whyNot = { ...whyTask, of: async () => null } as unknown as WhyTask;
+  const updateStatus = {
+    ...paused,
+    message: `update paused due to failure or early termination of task ${lost.id}`,
+  };
+  const facts = await factsOfServices(
+    [service({ replicas: 1, updateStatus })],
+    () => [task(1, 'RUNNING', 60), lost],
+    { clusterId: 'c', whyTask: whyNot, now },
+  );
+  expect(facts.map(({ kind, next }) => [kind, next.command])).toEqual([
+    ['UPDATE_PAUSED', 'skep service update --force web'],
+  ]);
+});
+
+it('a task that was rejected until its folder was made is well once it runs', async () => {
+  const rejected = [9, 12, 15].map((seconds) => task(1, 'REJECTED', seconds, { error: 'no folder' }));
+  expect(await ofService(service({ replicas: 1 }), [task(1, 'RUNNING', 3), ...rejected])).toEqual([]);
+});
+
+it('a task that is started again is a moment without a node, which is not why it fails', async () => {
+  const [fact] = await ofService(service({ replicas: 1 }), [
+    task(1, 'PENDING', 1),
+    failed(1, 2),
+    failed(1, 9),
+    failed(1, 16),
+  ]);
+  expect(fact).toMatchObject({ kind: 'CRASH_LOOP', cause: 'task: non-zero exit (1)' });
+});

@@ -1,0 +1,115 @@
+// The texts of failures, as engines 20.10 and 28.5 gave them, in words.
+import { expect, it } from 'vitest';
+import { causeOf } from '../../../../server/swarm/nodes/task-cause.ts';
+import type { Task } from '../../../../server/swarm/nodes/tasks.ts';
+
+const oci28 =
+  'starting container failed: failed to create task for container: failed to create shim task: OCI runtime create failed: runc create failed: unable to start container process: error during container init: ';
+const oci20 =
+  'starting container failed: failed to create shim task: OCI runtime create failed: runc create failed: unable to start container process: ';
+const reached = { networks: [], ports: [] };
+const about = { cluster: 'c', node: 'w-1', service: 'web', memoryLimitBytes: null, reached };
+const ended = (error: string | null, state = 'FAILED') =>
+  ({ state, error, desiredState: 'SHUTDOWN' }) as Task;
+
+it.each([
+  ['No such image: nosuch:1', 'its image nosuch:1 could not be pulled on w-1', 'docker pull nosuch:1'],
+  ['No command specified', 'its image has no command', 'skep service update --args COMMAND web'],
+  [
+    'invalid mount config for type "bind": bind source path does not exist: /nope/x',
+    'the folder /nope/x, which it mounts, is missing on w-1',
+    'mkdir -p /nope/x',
+  ],
+  [
+    'invalid mount config for type "bind": bind source path does not exist: /a; reboot',
+    'the folder /a; reboot, which it mounts, is missing on w-1',
+    "mkdir -p '/a; reboot'",
+  ],
+  [
+    'node is missing network attachments, ip addresses may be exhausted',
+    'one of its networks has no free IP address',
+    'network with a larger subnet',
+  ],
+  ['mkdir /var/lib/docker/x: no space left on device', 'the disk of w-1 is full', 'skep host prune w-1'],
+  [
+    'Range of CPUs is from 0.01 to 2.00, as there are only 2 CPUs available',
+    'its CPU limit is above the 2 CPUs of w-1',
+    '--limit-cpu 2 web',
+  ],
+  [
+    `${oci28}exec: "nosuchcmd": executable file not found in $PATH`,
+    'its image has no program nosuchcmd',
+    '--args',
+  ],
+  [
+    `${oci20}exec: "/no/such": stat /no/such: no such file or directory: unknown`,
+    'its image has no program /no/such',
+    '--args',
+  ],
+  [`${oci28}exec: "/x": is a directory: permission denied`, '/x in its image must not be executed', '--args'],
+  [
+    'starting container failed: unable to find user nosuch: no matching entries in passwd file',
+    'its image has no user nosuch',
+    '--user',
+  ],
+  [
+    'starting container failed: driver failed programming external connectivity on endpoint x: failed to bind host port for 0.0.0.0:8081:172.17.0.4:80/tcp: address already in use',
+    'port 8081 of w-1 is in use by a program outside the swarm',
+    "ss -ltnp 'sport = :8081'",
+  ],
+  [
+    'starting container failed: driver failed programming external connectivity: Error starting userland proxy: listen tcp4 0.0.0.0:8081: bind: address already in use',
+    'port 8081 of w-1 is in use by a program outside the swarm',
+    'ss -ltnp',
+  ],
+  [
+    'starting container failed: failed to initialize logging driver: dial tcp 127.0.0.1:5140: connect: connection refused',
+    'its log driver does not start: dial tcp 127.0.0.1:5140: connect: connection refused',
+    'log server',
+  ],
+  [
+    'task: non-zero exit (137): dockerexec: unhealthy container',
+    'its health check failed',
+    'skep service logs',
+  ],
+  [
+    'task: non-zero exit (137): killed for lack of memory',
+    'killed for lack of memory: w-1 had none left',
+    'skep node ps w-1',
+  ],
+  ['task: non-zero exit (139)', 'its program crashed (SIGSEGV) with exit code 139', 'skep service logs'],
+  [
+    'task: non-zero exit (255)',
+    'its node w-1 or the engine there stopped while it ran, or its program ended with exit code 255',
+    'skep service update --force web',
+  ],
+  ['task: non-zero exit (3)', 'its program ended with exit code 3', 'skep service logs --tail 50 web'],
+  ['starting container failed: something new', 'something new', 'skep service ps web'],
+])('%s', (error, text, next) => {
+  const cause = causeOf(ended(error), about);
+  expect(cause?.text).toBe(text);
+  expect(`${cause?.next.text}: ${cause?.next.command}`).toContain(next);
+});
+
+it('says where a task waits that has a node, and nothing of one that runs or ended well', () => {
+  expect(causeOf(ended(null, 'PREPARING'), about)?.text).toContain('being prepared on w-1');
+  const waiting = (more: object) =>
+    causeOf(ended(null, 'NEW'), { ...about, reached: { ...reached, ...more } })?.text;
+  expect(waiting({ networks: [{}], ports: [{}] })).toContain('an IP address');
+  expect(waiting({ ports: [{}] })).toBe('waits for a free published port');
+  expect(waiting({})).toBe('waits for the managers');
+  expect(causeOf(ended(null, 'RUNNING'), about)).toBeNull();
+  expect(causeOf(ended(null, 'SHUTDOWN'), about)).toBeNull();
+  const limited = { ...about, memoryLimitBytes: 50_000_000 };
+  expect(causeOf(ended('task: non-zero exit (137): killed for lack of memory'), limited)).toEqual({
+    text: 'killed for lack of memory: it exceeded its memory limit of 50 MB',
+    next: {
+      text: 'Raise its memory limit',
+      command: 'skep service update --limit-memory 96m web',
+      mutation: {
+        name: 'updateService',
+        input: { cluster: 'c', service: 'web', resources: { memoryLimitBytes: 96 * 2 ** 20 } },
+      },
+    },
+  });
+});

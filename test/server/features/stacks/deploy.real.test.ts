@@ -1,0 +1,52 @@
+// What only real engines do with a stack's networks: they show one while its tasks end, and give the host's own an id.
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { at } from '../../../support/at.ts';
+import { callDocker } from '../../../support/docker.ts';
+import { engineOf } from '../../../support/engine-api.ts';
+import { createPerform } from '../../../support/perform.ts';
+import { type System, startSystem } from '../../../support/system.ts';
+
+let system: System;
+let cluster: string;
+beforeAll(async () => {
+  system = await startSystem({
+    engines: { kind: 'real', version: 'newest' },
+    hosts: 1,
+    agentEnv: () => ({ SKEP_AGENT_ALLOW: 'default,services:privileged' }),
+  });
+  cluster = await system.formSwarm();
+  await at(system.members, 0).host.importImage?.();
+}, 120_000);
+afterAll(() => system?.stop());
+
+it('gets networks that the swarm has', { timeout: 120_000 }, async () => {
+  const perform = createPerform(system.server.url, system.server.adminKey);
+  const { host } = at(system.members, 0);
+  const content =
+    'services: {web: {image: "bb:1", command: ["sleep", "1000"], stop_grace_period: 3s, deploy: {update_config: {monitor: 10ms}}}}';
+  const input = { cluster, stack: 'shop', files: [{ name: 's.yml', content }], resolveImage: 'NEVER' };
+  expect(await perform('deployStack', input)).toMatchObject({ state: 'SUCCEEDED' });
+  await callDocker(host, 'DELETE', '/services/shop_web');
+  await callDocker(host, 'DELETE', '/networks/shop_default');
+  const again = await perform('deployStack', input);
+  expect(again).toMatchObject({ state: 'SUCCEEDED', failure: null });
+  expect(again.steps.map(({ name }: any) => name)).toContain('wait');
+  const { Spec } = await engineOf(host).get('/services/shop_web');
+  const { Id } = await engineOf(host).get('/networks/shop_default');
+  expect(Spec.TaskTemplate.Networks[0].Target).toBe(Id);
+});
+
+it('stay as they are when a service is in the network of its host', { timeout: 120_000 }, async () => {
+  const perform = createPerform(system.server.url, system.server.adminKey);
+  const deploy = (network: string) => {
+    const content = `services: {web: {image: "bb:1", command: sleep 1000, stop_grace_period: 1s}}\nnetworks: {default: {external: true, name: ${network}}}`;
+    const files = [{ name: 's.yml', content }];
+    return perform('deployStack', { cluster, stack: 'own', files, resolveImage: 'NEVER', detach: true });
+  };
+  const sent = ({ steps }: any): string[] =>
+    steps.filter(({ name }: any) => name === 'send').map(({ state }: any) => state);
+  expect(sent(await deploy('host'))).toEqual(['SUCCEEDED']);
+  expect(sent(await deploy('host'))).toEqual(['SKIPPED']);
+  expect(sent(await deploy('bridge'))).toEqual(['SUCCEEDED']);
+  expect(sent(await deploy('bridge'))).toEqual(['SKIPPED']);
+});

@@ -1,0 +1,150 @@
+// Freeing disks: what a dry run names goes, and nothing that a service, the history of tasks or Skep needs.
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { at } from '../../../support/at.ts';
+import { callDocker } from '../../../support/docker.ts';
+import { createPerform, type Perform } from '../../../support/perform.ts';
+import { createService, listTasks } from '../../../support/services.ts';
+import { type Skep, skepOf } from '../../../support/skep.ts';
+import { type System, startSystem } from '../../../support/system.ts';
+import { until } from '../../../support/until.ts';
+
+const digest = `sha256:${'a'.repeat(64)}`;
+
+describe('host prune, on simulated engines', () => {
+  let system: System;
+  let perform: Perform;
+  let skep: Skep;
+  let cluster: string;
+  let service: string;
+  const hostId = (index: number): string => at(system.members, index).hostId;
+  const names = async (index: number): Promise<string[]> =>
+    (
+      await callDocker<{ RepoTags: string[]; RepoDigests: string[] }[]>(
+        at(system.members, index).host,
+        'GET',
+        '/images/json',
+      )
+    ).flatMap(({ RepoTags, RepoDigests }) => [...RepoTags, ...RepoDigests]);
+
+  beforeAll(async () => {
+    system = await startSystem({
+      engines: { kind: 'simulated', version: '28.5', speed: 8 },
+      agentEnv: ({ index }) => (index === 3 ? { SKEP_AGENT_ALLOW: 'reads,membership' } : {}),
+    });
+    perform = createPerform(system.server.url, system.server.adminKey);
+    skep = skepOf(system);
+    cluster = await system.formSwarm();
+    service = await createService(at(system.members, 0).host, {
+      name: 'shop',
+      replicas: 3,
+      container: { Image: 'shop:1' },
+    });
+    // Its previous version is what a rollback needs.
+    await perform('updateService', { cluster, service, image: `registry.example/shop:2@${digest}` });
+    const { disk } = at(system.machines.world?.engines() ?? [], 1);
+    const image = (id: string, tags: string[], digests: string[] = []) =>
+      disk.images.set(`sha256:${id.repeat(64)}`, { tags, digests, bytes: 2 ** 20 });
+    // Pulled by its digest: without a tag, and so removed by `docker image prune`.
+    image('1', [], [`registry.example/shop@${digest}`]);
+    image('2', [], [`registry.example/shop@sha256:${'b'.repeat(64)}`]);
+    image('3', ['old:1', 'old:latest']);
+    image('6', ['shop:1']);
+    image('4', ['skep-agent:latest']);
+    image('5', []);
+    disk.volumes.set('data', 5 * 2 ** 20).set('old-data', 2 ** 20);
+    disk.cacheBytes = 2 ** 21;
+  });
+  afterAll(() => system?.stop());
+
+  it('shows first what would go, and changes nothing', async () => {
+    const before = await names(1);
+    const { code, err, out } = await skep(
+      `host prune ${at(system.members, 1).host.hostname} --all --dry-run`,
+    );
+    expect({ code, err }).toEqual({ code: 0, err: expect.stringContaining('frees about 5 MiB') });
+    expect(err).toContain('3 images: registry.example/shop@sha256:bbbb');
+    expect(err).toContain('Unused volumes stay: data, old-data.');
+    expect(out).toContain('Nothing was changed');
+    expect(await names(1)).toEqual(before);
+    // Nobody can be asked.
+    expect(await skep(`host prune ${at(system.members, 1).host.hostname}`)).toMatchObject({
+      code: 2,
+      err: expect.stringContaining('--force'),
+    });
+  });
+
+  it('removes images without a tag, build cache and the volume that was named', async () => {
+    const { payload, ...operation } = await perform('pruneHosts', {
+      hosts: [hostId(1)],
+      volumes: ['old-data'],
+    });
+    expect(operation).toMatchObject({ state: 'SUCCEEDED', warnings: [] });
+    expect(payload.hosts).toMatchObject([
+      { volumes: ['old-data'], unusedVolumes: ['data'], buildCacheBytes: 2 ** 21 },
+    ]);
+    expect(await names(1)).toEqual([
+      'bb:1',
+      `registry.example/shop@${digest}`,
+      'old:1',
+      'old:latest',
+      'shop:1',
+      'skep-agent:latest',
+    ]);
+    const disk = await skep(`host df ${at(system.members, 1).host.hostname}`);
+    expect(disk.out).toMatch(/^Local Volumes +1 +0 +5 MiB +5 MiB$/m);
+    expect(disk.out).toMatch(/^data +5 MiB +no$/m);
+  });
+
+  it('with --all removes unused images with a tag too, but those of services and of Skep stay', async () => {
+    expect(await skep(`host prune ${at(system.members, 1).host.hostname} --all --force`)).toMatchObject({
+      code: 0,
+    });
+    expect(await names(1)).toEqual(
+      expect.arrayContaining([`registry.example/shop@${digest}`, 'skep-agent:latest']),
+    );
+    expect(await names(1)).not.toContain('old:1');
+    expect(await names(1)).toContain('shop:1');
+  });
+
+  it('removes old images of services as the containerd image store lists them', async () => {
+    const { disk } = at(system.machines.world?.engines() ?? [], 1);
+    const [old, bare] = [`sha256:${'c'.repeat(64)}`, `sha256:${'d'.repeat(64)}`];
+    disk.images.set(old, { tags: [`shop:0@${old}`], digests: [], bytes: 1 });
+    disk.images.set(bare, { tags: [], digests: [bare], bytes: 1 });
+    disk.images.set(digest, { tags: [`registry.example/shop:2@${digest}`], digests: [], bytes: 1 });
+    expect(await perform('pruneHosts', { hosts: [hostId(1)] })).toMatchObject({ state: 'SUCCEEDED' });
+    expect([old, bare, digest].filter((id) => disk.images.has(id))).toEqual([digest]);
+  });
+
+  it('keeps containers in the history of tasks', async () => {
+    const { host } = at(system.members, 0);
+    const ended = async (): Promise<string[]> =>
+      (await callDocker<{ Id: string; State: string }[]>(host, 'GET', '/containers/json?all=true'))
+        .filter(({ State }) => State === 'exited')
+        .map(({ Id }) => Id);
+    const ofShop = async (state: string) =>
+      (await listTasks(host)).filter(({ Status }) => Status.State === state).length;
+    await until(async () => (await ofShop('running')) === 3, 'the tasks run');
+    await perform('updateService', { cluster, service, forceUpdate: true });
+    await until(async () => (await ofShop('shutdown')) >= 6, 'they were replaced');
+    const before = await ended();
+    expect(before).not.toEqual([]);
+    expect(await perform('pruneHosts', { hosts: [hostId(0)] })).toMatchObject({ state: 'SUCCEEDED' });
+    expect(await ended()).toEqual(expect.arrayContaining(before));
+  });
+
+  it('refuses a volume that is not there, a host that nobody knows, and an agent that does not allow it', async () => {
+    const refused = async (input: Record<string, unknown>) => (await perform('pruneHosts', input)).failure;
+    expect(await refused({ hosts: [hostId(1)], volumes: ['nosuch'] })).toMatchObject({ code: 'NOT_FOUND' });
+    expect(await refused({ hosts: ['nosuch'] })).toMatchObject({ code: 'NOT_FOUND' });
+    expect(await refused({ hosts: [hostId(2)] })).toMatchObject({
+      code: 'NOT_ALLOWED',
+      hint: expect.stringContaining('SKEP_AGENT_ALLOW=reads,membership,disk in /etc/skep/agent.env'),
+    });
+    await at(system.members, 1).agent.stop();
+    await until(
+      async () => (await refused({ hosts: [hostId(1)] }))?.code === 'HOST_OFFLINE',
+      'the agent is gone',
+    );
+  });
+});

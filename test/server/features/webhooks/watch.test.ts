@@ -1,0 +1,230 @@
+// The watch of alarms where no server shows it in a short time: events deleted before they were read, one that cannot be
+// parsed, a clock that is set back, an alarm of a later version. What is wrong comes from the list of problems.
+import { expect, it, onTestFinished } from 'vitest';
+import type { Message } from '../../../../server/features/webhooks/message.ts';
+import { createWatchAlarms } from '../../../../server/features/webhooks/watch.ts';
+import type { Topic } from '../../../../server/platform/events/event.ts';
+import { createEvents } from '../../../../server/platform/events/events.ts';
+import { createLog } from '../../../../server/platform/log.ts';
+import type { Cluster, SeenNode } from '../../../../server/swarm/clusters/cluster.ts';
+import { createClock } from '../../../../shared/clock.ts';
+import { until } from '../../../support/until.ts';
+import { temporaryDatabase } from '../../platform/temporary-database.ts';
+
+const graceMs = 100;
+const hourMs = 3_600_000;
+
+const node = (id: string, state: string, reachability: string | null) =>
+  ({
+    id,
+    hostname: id,
+    role: reachability === null ? 'WORKER' : 'MANAGER',
+    status: { state },
+    managerStatus: reachability === null ? null : { reachability, leader: id === 'm1' },
+  }) as unknown as SeenNode;
+
+/** Three managers, of which one is away, and a worker that is Down. */
+const cluster = {
+  id: 'c',
+  name: 'test',
+  adoptedAt: new Date(0),
+  dissolvedAt: null,
+  split: null,
+  trouble: null,
+  formerManagers: [],
+  lockedManagers: [],
+  swarm: null,
+  watchedThrough: null,
+  nodes: new Map(
+    [
+      node('m1', 'READY', 'REACHABLE'),
+      node('m2', 'READY', 'REACHABLE'),
+      node('m3', 'DOWN', 'UNREACHABLE'),
+      node('w1', 'DOWN', null),
+      node('w2', 'READY', null),
+    ].map((each) => [each.id, each]),
+  ),
+} as unknown as Cluster;
+const declared = {
+  clusterId: 'c',
+  drift: { differences: [{ kind: 'NODE', id: 'w1', name: 'w1', path: 'labels' }], since: null },
+};
+
+const hosts = new Map<string, object>();
+type Listed = { kind: string; subject: { id: string }; clusterId: string; since: Date };
+let problems: Listed[] = [];
+const listeners = new Set<() => void>();
+const list = (...found: Listed[]): void => {
+  problems = found;
+  for (const listener of listeners) listener();
+};
+const problem = (kind: string, id: string, since = new Date()): Listed => ({
+  kind,
+  subject: { id },
+  clusterId: 'c',
+  since,
+});
+const world = {
+  problems: { all: () => problems, onChange: (listener: () => void) => void listeners.add(listener) },
+  hosts: {
+    ofMember: () => null,
+    find: (id: string) => hosts.get(id) ?? null,
+    list: () => [...hosts.values()],
+  },
+  clusters: { find: (id: string) => (id === 'c' ? cluster : null), list: () => [cluster] },
+  declarations: { find: () => declared, list: () => [declared] },
+} as unknown as Parameters<typeof createWatchAlarms>[0]['world'];
+
+const opened = async () => {
+  problems = [];
+  listeners.clear();
+  const { db } = await temporaryDatabase();
+  let offsetMs = 0;
+  const clock = { ...createClock(), now: () => new Date(Date.now() + offsetMs) };
+  const events = await createEvents({ db, clock, generation: 'g' });
+  const told: Message[] = [];
+  /** Messages of each transaction. */
+  const written = new Map<unknown, number>();
+  /** @param read as after a restart, when nothing is in memory. */
+  const watch = async (read = events): Promise<void> => {
+    const made = await createWatchAlarms({
+      ...{ db, events: read, world, graceMs, clock, log: createLog({ level: 'silent' }) },
+      deliveries: {
+        add: async (tx: unknown, message: Message) => {
+          written.set(tx, (written.get(tx) ?? 0) + 1);
+          return told.push(message);
+        },
+      } as never,
+      deliver: { wake: () => undefined, unwritten: async () => undefined } as never,
+    });
+    onTestFinished(() => made.stop());
+  };
+  const emit = (topic: Topic, before: unknown, after: unknown): Promise<void> =>
+    events.transact((_, write) =>
+      write({
+        topic,
+        kind: 'UPDATED',
+        clusterId: 'c',
+        subjectId: 's',
+        before,
+        after,
+        changes: [],
+        operationId: null,
+      }),
+    );
+  return {
+    db,
+    clock,
+    events,
+    told,
+    written,
+    watch,
+    emit,
+    goesDown: (id: string) => list(problem('NODE_DOWN', id, clock.now())),
+    fails: (id: string) =>
+      emit('OPERATION', null, { id, state: 'FAILED', action: 'a', actor: {}, targets: [] }),
+    setBack: (ms: number): void => {
+      offsetMs -= ms;
+    },
+  };
+};
+const typesOf = (messages: readonly Message[]): string[] =>
+  messages.map(({ type, told }) => `${type} ${told.node?.id ?? told.cluster?.id}`).sort();
+
+it('tells what is so when the events were deleted before they were read', async () => {
+  const { db, events, told, watch, emit } = await opened();
+  await db.write(
+    async (tx) => void (await tx.setting.create({ data: { key: 'webhooks.position', value: '0' } })),
+  );
+  for (let count = 0; count < 5; count += 1) await emit('NETWORK', null, {});
+  events.reader.forget(4);
+  list(
+    problem('NODE_DOWN', 'm3'),
+    problem('NODE_STALE', 'w1'),
+    problem('QUORUM_AT_RISK', 'c'),
+    problem('FLEET_DRIFT', 'c'),
+    // No alarm of its own.
+    problem('CRASH_LOOP', 's'),
+  );
+  await watch();
+  await until(() => told.length >= 4, 'all is told');
+  expect(typesOf(told)).toEqual(['fleet.drift c', 'node.down m3', 'node.down w1', 'quorum.at_risk c']);
+  const position = await db.read.setting.findUniqueOrThrow({ where: { key: 'webhooks.position' } });
+  expect(position.value).toBe('5');
+});
+
+it('passes over an event that cannot be parsed, and tells of the next', async () => {
+  const { db, clock, told, watch, fails } = await opened();
+  await db.write(
+    async (tx) => void (await tx.setting.create({ data: { key: 'webhooks.position', value: '0' } })),
+  );
+  await fails('o1');
+  await db.write(async (tx) => void (await tx.$executeRawUnsafe(`UPDATE "Event" SET "afterJson" = 'x'`)));
+  await fails('o2');
+  await watch(await createEvents({ db, clock, generation: 'g' }));
+  await until(() => told.length > 0, 'it is told');
+  expect(told.map(({ type, told: { operation } }) => [type, operation?.id])).toEqual([
+    ['operation.failed', 'o2'],
+  ]);
+});
+
+it('tells within the grace when the clock was set back by an hour', async () => {
+  const { told, watch, goesDown, setBack } = await opened();
+  await watch();
+  setBack(hourMs);
+  goesDown('w1');
+  await until(() => told.length > 0, 'it is told', 5_000);
+  expect(typesOf(told)).toEqual(['node.down w1']);
+});
+
+it('tells of what began before the clock was set back', async () => {
+  const { told, watch, goesDown, emit, setBack } = await opened();
+  await watch();
+  goesDown('w1');
+  setBack(hourMs);
+  await emit('NETWORK', null, {});
+  await until(() => told.length > 0, 'it is told', 5_000);
+  expect(told[0]?.alarm?.since.getTime()).toBeLessThan(Date.now() - hourMs / 2);
+});
+
+it('leaves an alarm of a later version as it is, and tells of the others', async () => {
+  const { db, told, watch, goesDown } = await opened();
+  const later = { id: 'a', kind: 'OF_A_LATER_VERSION', subjectId: 's', clusterId: 'c', toldJson: '{}' };
+  await db.write(
+    async (tx) =>
+      void (await tx.alarmCondition.create({ data: { ...later, since: new Date(), toldAt: null } })),
+  );
+  await watch();
+  goesDown('w1');
+  await until(() => told.length > 0, 'it is told', 5_000);
+  expect(typesOf(told)).toEqual(['node.down w1']);
+  expect(await db.read.alarmCondition.count({ where: { kind: later.kind } })).toBe(1);
+});
+
+it('writes what comes all at once in many transactions, and all of it once', async () => {
+  const { told, written, watch, goesDown } = await opened();
+  onTestFinished(() => hosts.clear());
+  const names = Array.from({ length: 300 }, (_, index) => `n${index}`);
+  const all = async (status: string, to: string): Promise<void> => {
+    for (const id of names) {
+      hosts.set(id, { id, name: id, status, lastSeenAt: null, report: null, membership: null });
+      (cluster.nodes as Map<string, SeenNode>).set(id, node(id, to, null));
+    }
+    list(
+      ...(to === 'DOWN'
+        ? names.flatMap((id) => [problem('NODE_DOWN', id), problem('AGENT_SILENT', id)])
+        : []),
+    );
+  };
+  await watch();
+  await all('DISCONNECTED', 'DOWN');
+  await until(() => told.length >= 600, 'all are told');
+  await all('CONNECTED', 'READY');
+  await until(() => told.length >= 1_200, 'their ends are told');
+  // One more: what was told twice would be there by now.
+  goesDown('w1');
+  await until(() => told.some(({ told: { node: of } }) => of?.id === 'w1'), 'the last is told');
+  const count = (type: string) => told.filter((each) => each.type === type).length;
+  expect(['node.down', 'node.up', 'agent.silent', 'agent.back'].map(count)).toEqual([301, 300, 300, 300]);
+  expect(Math.max(...written.values())).toBeLessThanOrEqual(100);
+});

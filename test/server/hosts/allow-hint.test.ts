@@ -1,0 +1,49 @@
+// The hint of a refusal that an agent lacks a right: the whole value to set, which allows nothing else.
+import { expect, test } from 'vitest';
+import { readConfig } from '../../../agent/config.ts';
+import { allowHint, allowValue } from '../../../server/hosts/agents/allow-hint.ts';
+
+const allowedBy = (value: string): string[] => {
+  const { allow, allowsPrivileged } = readConfig({
+    args: ['--allow', value],
+    environment: { SKEP_AGENT_SERVER: 'wss://server:4000/agent' },
+  });
+  return [...allow, ...(allowsPrivileged ? ['services:privileged'] : [])].sort();
+};
+const withoutReading = allowedBy('default').filter((name) => name !== 'ReadServices');
+
+test.each([
+  // An agent of the release before reading services was allowed by default.
+  [withoutReading, ['ReadServices'], 'default,services'],
+  [allowedBy('default'), ['CreateService'], 'default,services'],
+  [allowedBy('default'), ['RunInTask'], 'default,exec'],
+  [allowedBy('default'), ['CreateService', 'services:privileged'], 'default,services:privileged'],
+  [allowedBy('default,services'), ['services:privileged'], 'default,services:privileged'],
+  [allowedBy('default,update'), ['CreateService'], 'default,services,update'],
+  [allowedBy('reads'), ['ReadServices'], 'reads,ReadServices'],
+  [allowedBy('reads,UpdateNode'), ['CreateService'], 'reads,services,UpdateNode'],
+  [allowedBy('reads,nodes'), ['CreateNetwork'], 'reads,nodes,networks'],
+])('%#: the value keeps what there is and adds what is lacking', (allow, lacking, value) => {
+  expect(allowValue(allow, lacking)).toBe(value);
+  expect(allowedBy(value)).toEqual(expect.arrayContaining([...allow, ...lacking]));
+});
+
+test('what the line for a host can allow is done by pasting it', () => {
+  const hosts = ['a', 'b'].map((name) => ({ name, report: { allow: allowedBy('default,services') } }));
+  expect(allowHint(hosts as never, ['services:privileged'])).toBe(
+    'run skep host add --hosts 2 --allow services:privileged, and paste its line on a, b',
+  );
+});
+
+test('other rights are set in the settings file of the agent', () => {
+  const hosts = [{ name: 'a', report: { allow: allowedBy('default,update') } }];
+  expect(allowHint(hosts as never, ['CreateService'])).toBe(
+    'set SKEP_AGENT_ALLOW=default,services,update in /etc/skep/agent.env on a, and restart its agent',
+  );
+});
+
+test('a restricted agent does not gain rights by an update', () => {
+  expect(allowedBy('reads')).toEqual(['ReadCluster', 'ReadContainers', 'ReadTasks', 'ReadWorkload']);
+  expect(allowedBy('default')).toContain('ReadServices');
+  expect(allowedBy('default')).not.toContain('UpdateService');
+});

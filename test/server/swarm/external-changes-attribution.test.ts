@@ -1,0 +1,34 @@
+// Changes of a service that follow each other at once: none of them is taken for one that was made without Skep.
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { at } from '../../support/at.ts';
+import { engines } from '../../support/engines.ts';
+import { auditHead, readExternal } from '../../support/history.ts';
+import { createPerform } from '../../support/perform.ts';
+import { obedient } from '../../support/services.ts';
+import { type System, startSystem } from '../../support/system.ts';
+
+let system: System;
+// The change before it is read meanwhile.
+const env = { SKEP_FAILPOINTS: 'command.beforeSend=sleep(100)' };
+
+beforeAll(async () => {
+  system = await startSystem({ engines, hosts: 1, processes: 'server', env });
+});
+afterAll(() => system?.stop());
+
+it('a change that follows another at once is still Skep’s own', async () => {
+  const cluster = await system.formSwarm();
+  await at(system.members, 0).host.importImage?.();
+  const perform = createPerform(system.server.url, system.server.adminKey);
+  const service = { cluster, image: 'bb:1', command: obedient, endpointMode: 'DNSRR' };
+  await perform('createService', { ...service, name: 'busy' });
+  const head = await auditHead(system.ask);
+  const changes = Array.from({ length: 20 }, (_, index) => ({ key: 'n', value: `${index}` }));
+  const ended = await Promise.all(
+    changes.map((label) =>
+      perform('updateService', { cluster, service: 'busy', labels: [label], waitSeconds: 120 }),
+    ),
+  );
+  expect(ended.map(({ state }) => state)).toEqual(changes.map(() => 'SUCCEEDED'));
+  expect(await readExternal(system.ask, head)).toEqual([]);
+});

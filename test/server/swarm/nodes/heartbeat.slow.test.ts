@@ -1,0 +1,67 @@
+// Nodes that are away, or that the managers miss only after minutes: what waits for them says so, and ends.
+import { once } from 'node:events';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { at } from '../../../support/at.ts';
+import { begin, ended, readOperation } from '../../../support/operations.ts';
+import { createPerform, type Perform } from '../../../support/perform.ts';
+import { createService, runningOn } from '../../../support/services.ts';
+import { skepOf } from '../../../support/skep.ts';
+import { type System, startSystem } from '../../../support/system.ts';
+import { until } from '../../../support/until.ts';
+
+const speed = 30;
+let system: System;
+let perform: Perform;
+let cluster: string;
+
+beforeAll(async () => {
+  system = await startSystem({
+    engines: { kind: 'simulated', version: '28.5', speed },
+    hosts: 2,
+    processes: 'server',
+    env: { SKEP_CLOCK_SPEED: String(speed) },
+  });
+  perform = createPerform(system.server.url, system.server.adminKey);
+  cluster = await system.formSwarm();
+}, 60_000);
+afterAll(() => system?.stop());
+
+it('a drain says that its node is down, and a second one that another change runs first', {
+  timeout: 60_000,
+}, async () => {
+  const [manager, { host }] = [at(system.members, 0).host, at(system.members, 1)];
+  const { nodes } = await system.ask('{ nodes { edges { node { id hostname } } } }');
+  const { node } = nodes.edges.find(({ node }: any) => node.hostname === host.hostname);
+  const template = { Placement: { Constraints: [`node.id == ${node.id}`] } };
+  await createService(manager, { name: 'web', template });
+  await until(async () => (await runningOn(manager, node.id)).length === 1, 'its task runs');
+  await host.powerOff();
+  const { id } = await begin(system.ask, 'drainNodes', { cluster, nodes: [node.id] });
+  const reason = `${host.hostname} is down; its tasks can end only when it is back`;
+  await until(
+    async () => (await readOperation(system.ask, id)).steps.some(({ detail }: any) => detail === reason),
+    'it says why',
+  );
+  const second = skepOf(system).start(`drain ${host.hostname}`);
+  let said = '';
+  second.stderr?.on('data', (text) => {
+    said += text;
+  });
+  await until(
+    () => said.includes(`runs first. Cancel that one: skep op cancel ${id}`),
+    'the second says why',
+  );
+  await perform('cancelOperation', { id });
+  await until(() => said.includes(reason), 'it begins');
+  const hasEnded = once(second, 'close');
+  await host.start();
+  expect(await hasEnded).toEqual([0, null]);
+  await perform('setNodeAvailability', { cluster, nodes: [node.id], availability: 'ACTIVE' });
+});
+
+it('a leave waits as long as the managers need to see the node Down', { timeout: 120_000 }, async () => {
+  const settings = { cluster, heartbeatPeriodSeconds: 150 };
+  expect(await perform('updateCluster', settings)).toMatchObject({ state: 'SUCCEEDED' });
+  const { id } = await begin(system.ask, 'leaveSwarm', { hosts: [at(system.members, 1).hostId] });
+  expect(await ended(system.ask, id)).toMatchObject({ state: 'SUCCEEDED', failure: null });
+});

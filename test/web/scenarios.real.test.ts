@@ -1,0 +1,127 @@
+// Four stories of operators on real engines, from three bare hosts on: each with the mouse, and with the keyboard alone.
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { Browser } from 'playwright-core';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import type { LabHost } from '../../lab/engines/host.ts';
+import { createLab, type Lab, labFolder, ownPrefix } from '../../lab/engines/lab.ts';
+import { whyNoRealEngines } from '../../lab/machines.ts';
+import { type BareServer, bringCurl, makeBare, paste, startBareServer } from '../support/bare-hosts.ts';
+import { openBrowser, signIn, visit, whyNoBrowser } from '../support/browser.ts';
+import { engines } from '../support/engines.ts';
+import { type Hand, handOf } from '../support/hands.ts';
+import { callServerOn, type ServerInside } from '../support/server-inside.ts';
+import { deployAndRollBack, formSwarm, giveTasksBack, readLogsWhileDrained } from './scenarios.ts';
+
+const version = engines.kind === 'real' ? engines.version : '20.10';
+
+describe.skipIf(whyNoBrowser ?? whyNoRealEngines())(
+  `stories in the console (real engines ${version})`,
+  {
+    timeout: 180_000,
+  },
+  () => {
+    let folder: string;
+    let lab: Lab;
+    let hosts: LabHost[];
+    let browser: Browser;
+    let running: BareServer;
+    let server: ServerInside;
+    let hands: Hand[] = [];
+    const faults: string[][] = [];
+
+    const enter = async (name: Hand['name']): Promise<Hand> => {
+      const visited = await visit(browser, { ignoreHTTPSErrors: true });
+      visited.page.setDefaultTimeout(60_000);
+      faults.push(visited.faults);
+      await signIn(visited.page, server.url, running.key);
+      return handOf(name, visited.page);
+    };
+    /** An empty one. */
+    const startServer = async (name: string): Promise<void> => {
+      const { netns, address } = lab;
+      running = await startBareServer({ netns, address, dataDir: join(folder, name) });
+      server = await callServerOn(lab, lab, running.key);
+    };
+    const form = async (name: Hand['name']): Promise<Hand> => {
+      const hand = await enter(name);
+      await formSwarm(hand, {
+        hosts: hosts.length,
+        paste: (line) => Promise.all(hosts.map((host) => paste(host, line))),
+      });
+      return hand;
+    };
+    /** As two people who work at the same time. */
+    const both = <Result>(story: (hand: Hand) => Promise<Result>): Promise<Result[]> =>
+      Promise.all(hands.map(story));
+
+    beforeAll(async () => {
+      folder = mkdtempSync(join(tmpdir(), 'skep-stories-'));
+      lab = createLab({ dir: labFolder(), prefix: ownPrefix('st'), subnet: '10.85.0' });
+      const opening = openBrowser();
+      hosts = await Promise.all([0, 1, 2].map(() => lab.addHost({ version })));
+      await Promise.all([startServer('first'), bringCurl(hosts), ...hosts.map((host) => host.importImage())]);
+      browser = await opening;
+    }, 180_000);
+
+    afterAll(async () => {
+      await browser?.close();
+      await server?.close();
+      await running?.end();
+      await lab?.down();
+      rmSync(folder, { recursive: true, force: true });
+    });
+
+    it('three hosts are added, and are a swarm: with the keyboard', async () => {
+      const { page } = await form('keyboard');
+      await page.context().close();
+      await Promise.all([server.close(), running.end(), ...hosts.map(makeBare)]);
+    });
+
+    it('and with the mouse', async () => {
+      await startServer('second');
+      hands = [await form('mouse'), await enter('keyboard')];
+      expect(hands[0]?.count()).toBeLessThan(10);
+    });
+
+    it('a stack is deployed and rolled back', async () => {
+      const { nodes } = await server.ask('{ nodes { edges { node { id } } } }');
+      const all = nodes.edges.map(({ node }: { node: { id: string } }) => node.id);
+      await server.perform('updateNodeLabels', {
+        nodes: all,
+        set: hands.map(({ name }) => ({ key: name, value: 'yes' })),
+      });
+      await both((hand) => deployAndRollBack(hand, hand.name));
+    });
+
+    it('logs go on while a node is drained, say why, and lose no line', async () => {
+      const node = hosts[2]?.hostname ?? '';
+      let drained: Promise<unknown> | null = null;
+      let reading = 0;
+      await both((hand) =>
+        readLogsWhileDrained(hand, async () => {
+          reading += 1;
+          // Once, when everybody reads.
+          if (reading === hands.length)
+            drained = server.perform('drainNodes', { nodes: [node], reason: 'new kernel' });
+          await drained;
+          return node;
+        }),
+      );
+    });
+
+    it('a service without a running task is fixed from the overview, in at most four clicks', async () => {
+      const { nodes } = await server.ask('{ nodes { edges { node { id } } } }');
+      for (const { name } of hands)
+        await server.perform('updateNodeLabels', {
+          nodes: nodes.edges.map(({ node }: { node: { id: string } }) => node.id),
+          remove: [name],
+          reason: 'relabel after disk swap',
+        });
+      for (const clicks of await both((hand) => giveTasksBack(hand, hand.name)))
+        expect(clicks).toBeLessThanOrEqual(4);
+      expect(faults.flat()).toEqual([]);
+    });
+  },
+);
