@@ -133,7 +133,7 @@ describe('the layout', () => {
   it('is read: the sources import one another', () => {
     expect(server.length).toBeGreaterThan(40);
     expect(agent.length).toBeGreaterThan(5);
-    expect(shown(imports)).toContain('server/app.ts imports server/context.ts');
+    expect(shown(imports)).toContain('server/app.ts imports server/graphql/context.ts');
     expect(shown(imports)).toContain('server/main.ts imports server/app.ts');
     const targets = new Set([...server, ...agent, ...protocol, ...stackFile].map(({ path }) => path));
     const generated = (to: string) => to.startsWith('prisma/generated/');
@@ -190,7 +190,11 @@ describe('the layout', () => {
       ({ from, to, isTypeOnly }) =>
         isTop(to) &&
         !isTop(from) &&
-        !(isTypeOnly && isGraphqlEdge(from) && (to === 'server/context.ts' || sliceOf(from) === 'api')),
+        !(
+          isTypeOnly &&
+          isGraphqlEdge(from) &&
+          (to === 'server/graphql/context.ts' || sliceOf(from) === 'api')
+        ),
     );
     expect(shown(wrong)).toEqual([]);
   });

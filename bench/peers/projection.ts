@@ -1,6 +1,6 @@
 // The server's own schema over a projection made by hand, for peers that answer the same queries of the same data.
 
-import type { Context } from '../../server/context.ts';
+import type { Context } from '../../server/graphql/context.ts';
 import type { Cluster } from '../../server/swarm/clusters/cluster.ts';
 import { createSortedNodes } from '../../server/swarm/nodes/list.ts';
 

@@ -8,7 +8,7 @@ import {
   OperationTypeNode,
 } from 'graphql';
 import { createTake } from '../access/attempts.ts';
-import type { Asker, Parts } from '../context.ts';
+import type { Asker, Parts } from '../graphql/context.ts';
 import { Failure } from '../platform/failure.ts';
 import { costOf, mostCost } from './document-cost.ts';
 import { checkStackFields } from './stack-fields.ts';

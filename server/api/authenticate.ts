@@ -6,7 +6,7 @@ import type { Permission } from '../access/permissions.ts';
 import type { SessionCookie } from '../access/session-cookie.ts';
 import type { Actor } from '../audit/actor.ts';
 import { anonymous } from '../audit/denials.ts';
-import type { Asker, Parts } from '../context.ts';
+import type { Asker, Parts } from '../graphql/context.ts';
 import { Failure } from '../platform/failure.ts';
 import { uuidv7 } from '../platform/ids.ts';
 import type { Origins } from './origins.ts';

@@ -3,7 +3,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { DocumentNode, ExecutionArgs, GraphQLError } from 'graphql';
 import { createYoga, type Plugin } from 'graphql-yoga';
-import type { Context } from '../context.ts';
+import type { Context } from '../graphql/context.ts';
 import type { Admit } from './admit-document.ts';
 import { createAnswerCache } from './compiled/answer-cache.ts';
 import type { ReadDocument } from './document.ts';

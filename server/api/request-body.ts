@@ -4,7 +4,7 @@ import { GraphQLError } from 'graphql';
 import type { GraphQLParams } from 'graphql-yoga';
 import * as z from 'zod';
 import { stackLimits } from '../../stack-file/limits.ts';
-import type { Asker } from '../context.ts';
+import type { Asker } from '../graphql/context.ts';
 import { readBytes } from '../platform/read-bytes.ts';
 import { yieldToEventLoop } from '../platform/time-slices.ts';
 import type { ReadDocument } from './document.ts';

@@ -20,6 +20,6 @@ import '../features/problems/schema.ts';
 import '../features/undo/schema.ts';
 import '../features/webhooks/schema.ts';
 import type { GraphQLSchema } from 'graphql';
-import { builder } from './builder.ts';
+import { builder } from '../graphql/builder.ts';
 
 export const schema: GraphQLSchema = builder.toSchema({ sortSchema: false });

@@ -1,6 +1,6 @@
 // What the endpoints for GraphQL have in common, over HTTP and over WebSockets.
 
-import type { Parts } from '../context.ts';
+import type { Parts } from '../graphql/context.ts';
 import type { Log } from '../platform/log.ts';
 import type { Admit } from './admit-document.ts';
 import type { Authenticate, CredentialsOf } from './authenticate.ts';

@@ -324,7 +324,7 @@ export const pledges: readonly Pledge[] = [
         test: 'test/promises/lists.test.ts',
         name: 'pages add up to the whole, and more than a page may hold is refused, never clamped',
         broken: {
-          file: 'server/api/connection.ts',
+          file: 'server/graphql/pagination.ts',
           find: 'next: start + size < sorted.length,',
           replace: 'next: false,',
         },

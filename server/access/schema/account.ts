@@ -1,5 +1,5 @@
 // Accounts: people who sign in with a name and a password.
-import { builder, guarded } from '../../api/builder.ts';
+import { builder, guarded } from '../../graphql/builder.ts';
 import { operationMutation } from '../../operations/schema/operation-mutation.ts';
 import type { Account } from '../accounts.ts';
 import { within } from '../rights.ts';

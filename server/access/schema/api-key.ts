@@ -1,7 +1,7 @@
 // An API key, and whoever asks with one.
 
-import { builder } from '../../api/builder.ts';
 import { ActorKindEnum } from '../../audit/schema/enums.ts';
+import { builder } from '../../graphql/builder.ts';
 import type { ApiKey } from '../api-keys.ts';
 import type { Holder } from '../holders.ts';
 import { type Permission, permissions, roleNames, roles } from '../permissions.ts';

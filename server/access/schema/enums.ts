@@ -1,5 +1,5 @@
 // Enums of access.
-import { builder } from '../../api/builder.ts';
+import { builder } from '../../graphql/builder.ts';
 import type { roleNames } from '../permissions.ts';
 
 export const RoleEnum = builder.enumType('Role', {

@@ -1,5 +1,5 @@
 // Queries of who asks, and of API keys.
-import { builder, guarded } from '../../api/builder.ts';
+import { builder, guarded } from '../../graphql/builder.ts';
 import { isPermission, permissions } from '../permissions.ts';
 import { within } from '../rights.ts';
 import { ApiKeyRef, PermissionRef, Viewer } from './api-key.ts';

@@ -1,7 +1,7 @@
 // Sessions: the browsers that are signed in.
 
-import { builder } from '../../api/builder.ts';
 import { ActorRef } from '../../audit/schema/record.ts';
+import { builder } from '../../graphql/builder.ts';
 import { operationMutation } from '../../operations/schema/operation-mutation.ts';
 import { actorOf } from '../holders.ts';
 import { maySee } from '../revoke-session.ts';

@@ -2,7 +2,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { type GraphQLSchema, getOperationAST } from 'graphql';
 import { LRUCache } from 'lru-cache';
-import type { Parts } from '../../context.ts';
+import type { Parts } from '../../graphql/context.ts';
 import type { Admit, Operation } from '../admit-document.ts';
 import type { ReadDocument } from '../document.ts';
 import { createPermissionsKey } from '../permissions-key.ts';

@@ -23,8 +23,8 @@ import {
 } from 'graphql';
 import { collectFields, collectSubfields } from 'graphql/execution/collectFields.js';
 import type { Permission } from '../../access/permissions.ts';
-import type { Context } from '../../context.ts';
-import { dependencyOf, permissionOf } from './projection.ts';
+import type { Context } from '../../graphql/context.ts';
+import { dependencyOf, permissionOf } from '../../graphql/projection.ts';
 
 type Variables = { readonly [name: string]: unknown };
 type Run = { context: Context; variables: Variables };

@@ -10,7 +10,7 @@ import {
   visit,
 } from 'graphql';
 import type { Holders } from '../../access/holders.ts';
-import type { Context } from '../../context.ts';
+import type { Context } from '../../graphql/context.ts';
 import { createPermissionsKey } from '../permissions-key.ts';
 
 /** `send`: sends the JSON of a result at once. False: the connection is busy. */

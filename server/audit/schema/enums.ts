@@ -1,5 +1,5 @@
 // Enums of the audit log.
-import { builder } from '../../api/builder.ts';
+import { builder } from '../../graphql/builder.ts';
 
 export const ActorKindEnum = builder.enumType('ActorKind', {
   description: 'More values may be added.',

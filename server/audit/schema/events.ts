@@ -1,8 +1,8 @@
 // The audit log's live feed.
 import type { AuditRecord as Row } from '../../../prisma/generated/client.ts';
-import { builder, guarded } from '../../api/builder.ts';
-import { changeStream, type EventOrFailure, eventOf } from '../../api/live/event-stream.ts';
-import type { Context } from '../../context.ts';
+import { builder, guarded } from '../../graphql/builder.ts';
+import type { Context } from '../../graphql/context.ts';
+import { changeStream, type EventOrFailure, eventOf } from '../../graphql/event-stream.ts';
 import { AuditFilter, auditMatches } from './filter.ts';
 import { AuditRecordRef } from './record.ts';
 

@@ -1,6 +1,6 @@
 // The filter of audit records, as an input and as a rule.
 import type { AuditRecord as Row } from '../../../prisma/generated/client.ts';
-import { builder } from '../../api/builder.ts';
+import { builder } from '../../graphql/builder.ts';
 import type { AuditTarget } from '../record.ts';
 import { AuditPhase } from './enums.ts';
 

@@ -1,7 +1,7 @@
 // A signed head of the history.
 
 import type { SignedHead } from '../../../protocol/messages.ts';
-import { builder } from '../../api/builder.ts';
+import { builder } from '../../graphql/builder.ts';
 
 export const SignedHeadRef = builder.objectRef<SignedHead>('SignedAuditHead').implement({
   description:

@@ -1,7 +1,7 @@
 // Queries of the audit log.
 import type { AuditRecord as Row } from '../../../prisma/generated/client.ts';
-import { builder, guarded, keysetArgs } from '../../api/builder.ts';
-import { keysetPage } from '../../api/connection.ts';
+import { builder, guarded, keysetArgs } from '../../graphql/builder.ts';
+import { keysetPage } from '../../graphql/pagination.ts';
 import { readRecords } from '../read-records.ts';
 import { AuditFilter } from './filter.ts';
 import { SignedHeadRef } from './head.ts';

@@ -1,9 +1,9 @@
 // An audit record and its parts: who acted, on what, what changed, why it failed.
 import type { AuditRecord as Row } from '../../../prisma/generated/client.ts';
-import { builder } from '../../api/builder.ts';
-import { pageSize } from '../../api/connection.ts';
-import { filterEngineMessage } from '../../api/engine-messages.ts';
-import type { Context } from '../../context.ts';
+import { builder } from '../../graphql/builder.ts';
+import type { Context } from '../../graphql/context.ts';
+import { filterEngineMessage } from '../../graphql/engine-messages.ts';
+import { pageSize } from '../../graphql/pagination.ts';
 import type { Change } from '../../platform/events/event.ts';
 import type { Actor } from '../actor.ts';
 import type { AuditTarget } from '../record.ts';

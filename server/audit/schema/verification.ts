@@ -1,5 +1,5 @@
 // What reading the whole history gives.
-import { builder } from '../../api/builder.ts';
+import { builder } from '../../graphql/builder.ts';
 import type { FullVerification, WitnessVerdict } from '../verify.ts';
 import { SignedHeadRef } from './head.ts';
 

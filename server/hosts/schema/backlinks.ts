@@ -1,5 +1,5 @@
 // The field that leads from an operation's target to its host.
-import { builder, guarded } from '../../api/builder.ts';
+import { builder, guarded } from '../../graphql/builder.ts';
 import { OperationTargetRef } from '../../operations/schema/operation.ts';
 import { inScope } from '../actions.ts';
 import { HostRef } from './host.ts';

@@ -1,5 +1,5 @@
 // An enrolment.
-import { builder } from '../../api/builder.ts';
+import { builder } from '../../graphql/builder.ts';
 import type { Enrolment } from '../enrolments.ts';
 import { HostRef } from './host.ts';
 

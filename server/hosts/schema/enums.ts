@@ -1,7 +1,7 @@
 // Enums of hosts.
 
 import { localStates } from '../../../protocol/report.ts';
-import { builder } from '../../api/builder.ts';
+import { builder } from '../../graphql/builder.ts';
 import { hostStatuses, quarantineReasons } from '../host.ts';
 import type { featureStates } from '../kernel.ts';
 

@@ -1,6 +1,6 @@
 // The live feed of hosts.
 
-import { builder } from '../../api/builder.ts';
+import { builder } from '../../graphql/builder.ts';
 import { type ChangeEvent, ChangeEventRef, changeSubscription } from '../../operations/schema/events.ts';
 import type { HostScalars } from '../host.ts';
 import { HostStatusEnum } from './enums.ts';

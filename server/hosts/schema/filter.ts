@@ -1,5 +1,5 @@
 // The filter of hosts, as an input and as a rule.
-import { builder } from '../../api/builder.ts';
+import { builder } from '../../graphql/builder.ts';
 import type { HostScalars } from '../host.ts';
 import { HostStatusEnum, LocalStateEnum } from './enums.ts';
 

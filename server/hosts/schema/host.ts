@@ -1,9 +1,9 @@
 // A host and its parts: engine, addresses, swarm, quarantine.
 
 import type { Report } from '../../../protocol/report.ts';
-import { builder } from '../../api/builder.ts';
-import { counted, followed } from '../../api/connection.ts';
-import type { Context } from '../../context.ts';
+import { builder } from '../../graphql/builder.ts';
+import type { Context } from '../../graphql/context.ts';
+import { counted, followed } from '../../graphql/pagination.ts';
 import { inScope } from '../actions.ts';
 import type { Host, Quarantine } from '../host.ts';
 import { featureOf, kernelFeatures, whatIsLost } from '../kernel.ts';

@@ -1,6 +1,6 @@
 // The mutation preflight.
 
-import { builder } from '../../api/builder.ts';
+import { builder } from '../../graphql/builder.ts';
 import { payloadMutation } from '../../operations/schema/operation-mutation.ts';
 import { readinessOf } from '../preflight/readiness.ts';
 import { ReadinessRef } from './readiness.ts';

@@ -1,6 +1,6 @@
 // Queries of hosts and enrolments.
-import { builder, guarded, pageArgs } from '../../api/builder.ts';
-import { pageOfSorted } from '../../api/connection.ts';
+import { builder, guarded, pageArgs } from '../../graphql/builder.ts';
+import { pageOfSorted } from '../../graphql/pagination.ts';
 import { byName } from '../../platform/order.ts';
 import { inScope } from '../actions.ts';
 import { hostScalars } from '../host.ts';

@@ -1,7 +1,7 @@
 // What a preflight found, in GraphQL: hosts, links between them, findings.
 
-import { builder, guarded } from '../../api/builder.ts';
-import type { Context } from '../../context.ts';
+import { builder, guarded } from '../../graphql/builder.ts';
+import type { Context } from '../../graphql/context.ts';
 import { OperationRef } from '../../operations/schema/operation.ts';
 import { probeResults } from '../preflight/probe-ports.ts';
 import {

@@ -1,5 +1,5 @@
 // An agent that was turned away.
-import { builder } from '../../api/builder.ts';
+import { builder } from '../../graphql/builder.ts';
 import type { RejectedAgent } from '../agents/rejected-agents.ts';
 
 export const RejectedAgentRef = builder.objectRef<RejectedAgent>('RejectedAgent').implement({

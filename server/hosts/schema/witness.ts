@@ -1,7 +1,7 @@
 // A host's agent as a witness of the history.
 
-import { builder, guarded } from '../../api/builder.ts';
 import { SignedHeadRef } from '../../audit/schema/head.ts';
+import { builder, guarded } from '../../graphql/builder.ts';
 import type { Contradiction, Witness } from '../agents/history-witness.ts';
 import { HostRef } from './host.ts';
 

@@ -1,7 +1,7 @@
 // The field that leads from a record to its operation.
 
-import { builder, guarded } from '../../api/builder.ts';
 import { AuditRecordRef } from '../../audit/schema/record.ts';
+import { builder, guarded } from '../../graphql/builder.ts';
 import { OperationRef } from './operation.ts';
 
 builder.objectField(AuditRecordRef, 'operation', (t) =>

@@ -1,5 +1,5 @@
 // Enums of operations and events.
-import { builder } from '../../api/builder.ts';
+import { builder } from '../../graphql/builder.ts';
 import { finalStates, type guardNames, openStates, targetStates } from '../operation.ts';
 
 export const OperationStateEnum = builder.enumType('OperationState', {

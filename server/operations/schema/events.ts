@@ -2,10 +2,10 @@
 
 import type { ArgBuilder, InputFieldMap, InputShapeFromFields, ObjectRef } from '@pothos/core';
 import { redact } from '../../../shared/redact.ts';
-import { builder, guarded } from '../../api/builder.ts';
-import { changeStream, type EventOrFailure, eventOf } from '../../api/live/event-stream.ts';
 import { ChangeRef } from '../../audit/schema/record.ts';
-import type { Context } from '../../context.ts';
+import { builder, guarded } from '../../graphql/builder.ts';
+import type { Context } from '../../graphql/context.ts';
+import { changeStream, type EventOrFailure, eventOf } from '../../graphql/event-stream.ts';
 import type { Change, EventKind, Topic } from '../../platform/events/event.ts';
 import type { Operation } from '../operation.ts';
 import { EventKindEnum } from './enums.ts';

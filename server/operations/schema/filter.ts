@@ -1,5 +1,5 @@
 // The filter of operations, as an input and as a rule.
-import { builder } from '../../api/builder.ts';
+import { builder } from '../../graphql/builder.ts';
 import { type Operation, openStates } from '../operation.ts';
 import { OperationStateEnum } from './enums.ts';
 

@@ -1,5 +1,5 @@
 // What an operation means in numbers.
-import { builder } from '../../api/builder.ts';
+import { builder } from '../../graphql/builder.ts';
 import type { Impact } from '../operation.ts';
 
 const nullableInt = { nullable: true } as const;

@@ -1,5 +1,5 @@
 // What to do next about something that is wrong.
-import { builder } from '../../api/builder.ts';
+import { builder } from '../../graphql/builder.ts';
 import type { NextStep } from '../next-step.ts';
 
 const MutationCall = builder.objectRef<NonNullable<NextStep['mutation']>>('MutationCall').implement({

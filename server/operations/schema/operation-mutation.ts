@@ -1,8 +1,8 @@
 // How a mutation becomes an operation: its input, its field, its call.
 
 import type { FieldMap } from '@pothos/core';
-import { builder, type guarded } from '../../api/builder.ts';
-import type { Context } from '../../context.ts';
+import { builder, type guarded } from '../../graphql/builder.ts';
+import type { Context } from '../../graphql/context.ts';
 import type { Operation } from '../operation.ts';
 import { GuardEnum } from './enums.ts';
 import { asOwnResponse, OperationRef } from './operation.ts';

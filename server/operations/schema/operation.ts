@@ -1,9 +1,9 @@
 // An operation and its parts: targets, steps, guards, warnings, progress.
 
 import { redact } from '../../../shared/redact.ts';
-import { builder, guarded } from '../../api/builder.ts';
-import { filterEngineMessage } from '../../api/engine-messages.ts';
 import { ActorRef, AuditRecordRef, FailureRef } from '../../audit/schema/record.ts';
+import { builder, guarded } from '../../graphql/builder.ts';
+import { filterEngineMessage } from '../../graphql/engine-messages.ts';
 import type { Guard, Operation, Progress, Step, Target, Warning } from '../operation.ts';
 import { GuardEnum, OperationStateEnum, TargetStateEnum } from './enums.ts';
 import { ImpactRef } from './impact.ts';

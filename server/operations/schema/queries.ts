@@ -1,7 +1,7 @@
 // Queries of operations.
 import type { Operation as Row } from '../../../prisma/generated/client.ts';
-import { builder, guarded, keysetArgs } from '../../api/builder.ts';
-import { keysetPage } from '../../api/connection.ts';
+import { builder, guarded, keysetArgs } from '../../graphql/builder.ts';
+import { keysetPage } from '../../graphql/pagination.ts';
 import { finalStates, type Operation, openStates, operationOf } from '../operation.ts';
 import { OperationFilter } from './filter.ts';
 import { OperationRef } from './operation.ts';

@@ -1,7 +1,7 @@
 // What a cluster was declared to be, and what differs from it now.
 
-import { builder, guarded } from '../../../api/builder.ts';
 import { ActorRef, FailureRef } from '../../../audit/schema/record.ts';
+import { builder, guarded } from '../../../graphql/builder.ts';
 import { OperationRef } from '../../../operations/schema/operation.ts';
 import { failureInfo } from '../../../platform/failure.ts';
 import { ClusterRef } from '../../../swarm/clusters/schema/cluster.ts';

@@ -1,5 +1,5 @@
 // Enums of the declared fleet.
-import { builder } from '../../../api/builder.ts';
+import { builder } from '../../../graphql/builder.ts';
 import type { FleetKind } from '../fleet-plan.ts';
 
 export const FleetKindEnum = builder.enumType('FleetKind', {

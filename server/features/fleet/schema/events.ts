@@ -1,7 +1,7 @@
 // The live feed of drift.
 
-import { builder } from '../../../api/builder.ts';
-import { eventOf } from '../../../api/live/event-stream.ts';
+import { builder } from '../../../graphql/builder.ts';
+import { eventOf } from '../../../graphql/event-stream.ts';
 import {
   type ChangeEvent,
   ChangeEventRef,

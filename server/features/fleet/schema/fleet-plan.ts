@@ -1,5 +1,5 @@
 // A plan of a fleet document, with its differences and steps.
-import { builder } from '../../../api/builder.ts';
+import { builder } from '../../../graphql/builder.ts';
 import type { Difference, FleetPlan, Step, Undeclared } from '../fleet-plan.ts';
 import { FleetKindEnum } from './enums.ts';
 

@@ -1,5 +1,5 @@
 // Mutations of declared fleets, and the operations that an apply is made of.
-import { builder, guarded } from '../../../api/builder.ts';
+import { builder, guarded } from '../../../graphql/builder.ts';
 import { OperationRef } from '../../../operations/schema/operation.ts';
 import { operationMutation } from '../../../operations/schema/operation-mutation.ts';
 import { FleetStackInput } from '../../stacks/schema/inputs.ts';

@@ -1,5 +1,5 @@
 // Queries of the declared fleet.
-import { builder, guarded } from '../../../api/builder.ts';
+import { builder, guarded } from '../../../graphql/builder.ts';
 import { FleetStackInput } from '../../stacks/schema/inputs.ts';
 import { readStackFiles } from '../stack-files.ts';
 import { FleetPlanRef } from './fleet-plan.ts';

@@ -1,6 +1,6 @@
 // Lines of logs, and how it is said whose are meant.
-import { type Arg, builder } from '../../../api/builder.ts';
-import type { Context } from '../../../context.ts';
+import { type Arg, builder } from '../../../graphql/builder.ts';
+import type { Context } from '../../../graphql/context.ts';
 import { Failure } from '../../../platform/failure.ts';
 import { clustersInScope, findCluster } from '../../../swarm/clusters/find.ts';
 import type { PlacedTask, Selection } from '../find-tasks.ts';

@@ -1,6 +1,6 @@
 // The query for past lines, a page at a time from the newest back.
-import { builder, guarded } from '../../../api/builder.ts';
-import { pageSize } from '../../../api/connection.ts';
+import { builder, guarded } from '../../../graphql/builder.ts';
+import { pageSize } from '../../../graphql/pagination.ts';
 import { Failure } from '../../../platform/failure.ts';
 import type { LogEntry } from '../read-logs.ts';
 import type { Notice } from '../task-log.ts';

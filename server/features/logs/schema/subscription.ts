@@ -1,8 +1,8 @@
 // The subscription for lines as they are written, or for many past ones: as fast as the subscriber takes them.
 
 import { onAccessEnd } from '../../../api/authenticate.ts';
-import { builder, guarded } from '../../../api/builder.ts';
-import type { Context } from '../../../context.ts';
+import { builder, guarded } from '../../../graphql/builder.ts';
+import type { Context } from '../../../graphql/context.ts';
 import { Failure } from '../../../platform/failure.ts';
 import { readCursor } from '../cursor.ts';
 import type { Asked, LogBatch } from '../read-logs.ts';

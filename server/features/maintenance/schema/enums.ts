@@ -1,5 +1,5 @@
 // Enums of rolling maintenance.
-import { builder } from '../../../api/builder.ts';
+import { builder } from '../../../graphql/builder.ts';
 import { phases, proceedKinds } from '../plan.ts';
 
 export const ProceedOnEnum = builder.enumType('ProceedOn', {

@@ -1,6 +1,6 @@
 // Mutations of rolling maintenance.
 
-import { builder } from '../../../api/builder.ts';
+import { builder } from '../../../graphql/builder.ts';
 import { type InputFields, operationMutation } from '../../../operations/schema/operation-mutation.ts';
 import { NodeRoleEnum } from '../../../swarm/clusters/schema/enums.ts';
 import { LabelInput } from '../../../swarm/nodes/schema/inputs.ts';

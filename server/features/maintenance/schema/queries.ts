@@ -1,5 +1,5 @@
 // Queries of rolling maintenance.
-import { builder, guarded } from '../../../api/builder.ts';
+import { builder, guarded } from '../../../graphql/builder.ts';
 
 builder.queryFields((t) => ({
   maintenanceHooks: t.stringList({

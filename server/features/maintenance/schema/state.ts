@@ -1,5 +1,5 @@
 // How a rolling maintenance stands: what its operation keeps of each node.
-import { builder, guarded } from '../../../api/builder.ts';
+import { builder, guarded } from '../../../graphql/builder.ts';
 import { OperationRef } from '../../../operations/schema/operation.ts';
 import { AvailabilityEnum } from '../../../swarm/nodes/schema/enums.ts';
 import type { Plan, Work } from '../plan.ts';

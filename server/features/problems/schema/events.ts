@@ -1,5 +1,5 @@
 // The live feed of problems.
-import { builder } from '../../../api/builder.ts';
+import { builder } from '../../../graphql/builder.ts';
 import { type ChangeEvent, ChangeEventRef, changeSubscription } from '../../../operations/schema/events.ts';
 import type { Problem } from '../problem.ts';
 import { ProblemRef } from './problem.ts';

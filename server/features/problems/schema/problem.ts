@@ -1,5 +1,5 @@
 // One thing that is wrong, with its cause and the next step.
-import { builder, described } from '../../../api/builder.ts';
+import { builder, described } from '../../../graphql/builder.ts';
 import { NextStepRef } from '../../../operations/schema/next-step.ts';
 import { type Problem, problemKinds, type Subject, severities } from '../problem.ts';
 

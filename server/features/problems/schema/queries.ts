@@ -1,6 +1,6 @@
 // The list of problems, and whether a cluster is healthy.
-import { builder, guarded } from '../../../api/builder.ts';
-import type { Context } from '../../../context.ts';
+import { builder, guarded } from '../../../graphql/builder.ts';
+import type { Context } from '../../../graphql/context.ts';
 import { ClusterRef } from '../../../swarm/clusters/schema/cluster.ts';
 import type { Problem } from '../problem.ts';
 import { ProblemRef } from './problem.ts';

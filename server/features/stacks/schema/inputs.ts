@@ -1,5 +1,5 @@
 // What a caller sends of a stack.
-import { builder } from '../../../api/builder.ts';
+import { builder } from '../../../graphql/builder.ts';
 import type { InputFields } from '../../../operations/schema/operation-mutation.ts';
 import { RegistryCredentialsInput } from '../../../swarm/registries/schema/registry-credentials.ts';
 import { ValueEncodingEnum } from '../../../swarm/secrets/schema/enums.ts';

@@ -1,6 +1,6 @@
 // Queries of stacks.
 import * as z from 'zod';
-import { builder, guarded } from '../../../api/builder.ts';
+import { builder, guarded } from '../../../graphql/builder.ts';
 import { Failure } from '../../../platform/failure.ts';
 import { clustersInScope } from '../../../swarm/clusters/find.ts';
 import { isInStacks } from '../../../swarm/clusters/stack-of.ts';

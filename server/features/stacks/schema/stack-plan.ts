@@ -1,8 +1,8 @@
 // What a deployment would do.
 
 import type { Remark } from '../../../../stack-file/value.ts';
-import { builder } from '../../../api/builder.ts';
 import { ChangeRef } from '../../../audit/schema/record.ts';
+import { builder } from '../../../graphql/builder.ts';
 import type { StackPlan } from '../make-plan.ts';
 import type { Step } from '../plan.ts';
 

@@ -1,6 +1,6 @@
 // A stack: the services with docker's label of one name, whoever made them.
-import { builder } from '../../../api/builder.ts';
-import { dependsOn } from '../../../api/compiled/projection.ts';
+import { builder } from '../../../graphql/builder.ts';
+import { dependsOn } from '../../../graphql/projection.ts';
 import { stackNamed } from '../../../swarm/clusters/stack-of.ts';
 import { ServiceRef, type ServiceView } from '../../../swarm/services/schema/swarm-service.ts';
 

@@ -1,5 +1,5 @@
 // What lies on the disks of hosts, and the mutation that frees them.
-import { builder } from '../../../api/builder.ts';
+import { builder } from '../../../graphql/builder.ts';
 import { HostRef } from '../../../hosts/schema/host.ts';
 import { payloadMutation } from '../../../operations/schema/operation-mutation.ts';
 import { type DiskPart, type HostDisk, readHostDisk } from '../disk.ts';

@@ -1,6 +1,6 @@
 // How full hosts, nodes, services and tasks are.
-import { builder } from '../../../api/builder.ts';
-import { dependsOn, ofProjection } from '../../../api/compiled/projection.ts';
+import { builder } from '../../../graphql/builder.ts';
+import { dependsOn, ofProjection } from '../../../graphql/projection.ts';
 import { HostRef } from '../../../hosts/schema/host.ts';
 import { NodeRef } from '../../../swarm/nodes/schema/node.ts';
 import { TaskRef } from '../../../swarm/nodes/schema/task.ts';

@@ -1,5 +1,5 @@
 // A delivery, and what was tried of it.
-import { builder } from '../../../api/builder.ts';
+import { builder } from '../../../graphql/builder.ts';
 import type { Attempt, Delivery } from '../delivery.ts';
 import { WebhookDeliveryErrorEnum, WebhookDeliveryStateEnum } from './enums.ts';
 import { WebhookRef } from './webhook-ref.ts';

@@ -1,5 +1,5 @@
 // Enums of webhooks.
-import { builder, described } from '../../../api/builder.ts';
+import { builder, described } from '../../../graphql/builder.ts';
 import { type AlarmKind, alarmKinds, alarms } from '../alarms.ts';
 import type { DeliveryState } from '../delivery.ts';
 import { postErrors } from '../post.ts';

@@ -1,6 +1,6 @@
 // Mutations of webhooks and their deliveries.
 
-import type { builder } from '../../../api/builder.ts';
+import type { builder } from '../../../graphql/builder.ts';
 import {
   type Answered,
   operationMutation,

@@ -1,6 +1,6 @@
 // Queries of webhooks.
 import { within } from '../../../access/rights.ts';
-import { builder, guarded } from '../../../api/builder.ts';
+import { builder, guarded } from '../../../graphql/builder.ts';
 import { WebhookRef } from './webhook-ref.ts';
 
 builder.queryFields((t) => ({

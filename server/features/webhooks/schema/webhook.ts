@@ -1,6 +1,6 @@
 // A webhook, and what was delivered to it.
-import { builder, keysetArgs } from '../../../api/builder.ts';
-import { keysetPage } from '../../../api/connection.ts';
+import { builder, keysetArgs } from '../../../graphql/builder.ts';
+import { keysetPage } from '../../../graphql/pagination.ts';
 import type { Delivery } from '../delivery.ts';
 import { WebhookDeliveryRef } from './delivery.ts';
 import { AlarmKindEnum, WebhookDeliveryStateEnum, WebhookDisabledReasonEnum } from './enums.ts';

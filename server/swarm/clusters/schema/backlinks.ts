@@ -1,7 +1,7 @@
 // Fields that lead from hosts, operations and records to their cluster.
 
-import { builder, guarded } from '../../../api/builder.ts';
 import { AuditRecordRef } from '../../../audit/schema/record.ts';
+import { builder, guarded } from '../../../graphql/builder.ts';
 import { HostSwarmRef } from '../../../hosts/schema/host.ts';
 import { OperationRef } from '../../../operations/schema/operation.ts';
 import { membershipOf } from '../membership-of-hosts.ts';

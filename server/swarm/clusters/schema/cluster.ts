@@ -1,6 +1,6 @@
 // A cluster and its counts.
-import { builder } from '../../../api/builder.ts';
-import { ofProjection } from '../../../api/compiled/projection.ts';
+import { builder } from '../../../graphql/builder.ts';
+import { ofProjection } from '../../../graphql/projection.ts';
 import { adviceFor, quorumSeen } from '../advice.ts';
 import { type Cluster, stateOf } from '../cluster.ts';
 import { remindersOf } from '../reminders.ts';

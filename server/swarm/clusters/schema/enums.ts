@@ -1,5 +1,5 @@
 // Enums of clusters.
-import { builder, described } from '../../../api/builder.ts';
+import { builder, described } from '../../../graphql/builder.ts';
 import type { clusterStates } from '../cluster.ts';
 import { memberships } from '../membership-of-hosts.ts';
 import { reminderCodes } from '../reminders.ts';

@@ -1,6 +1,6 @@
 // The live feed of clusters.
 
-import { builder } from '../../../api/builder.ts';
+import { builder } from '../../../graphql/builder.ts';
 import { type ChangeEvent, ChangeEventRef, changeSubscription } from '../../../operations/schema/events.ts';
 import type { ClusterScalars } from '../cluster.ts';
 import { ClusterRef } from './cluster.ts';

@@ -1,5 +1,5 @@
 // The filter of clusters, as an input and as a rule.
-import { builder } from '../../../api/builder.ts';
+import { builder } from '../../../graphql/builder.ts';
 import type { ClusterScalars } from '../cluster.ts';
 import { ClusterStateEnum } from './enums.ts';
 

@@ -1,5 +1,5 @@
 // What is known of a join token.
-import { builder } from '../../../api/builder.ts';
+import { builder } from '../../../graphql/builder.ts';
 import { type Cluster, fingerprintOf, type TokenRole } from '../cluster.ts';
 import { NodeRoleEnum } from './enums.ts';
 

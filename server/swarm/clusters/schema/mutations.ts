@@ -1,6 +1,6 @@
 // Mutations of clusters: made, adopted, changed, their secrets rotated and revealed.
 
-import { builder } from '../../../api/builder.ts';
+import { builder } from '../../../graphql/builder.ts';
 import {
   type InputFields,
   operationMutation,

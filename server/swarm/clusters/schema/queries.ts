@@ -1,8 +1,8 @@
 // Queries of clusters.
 
-import { builder, guarded } from '../../../api/builder.ts';
-import { dependsOn } from '../../../api/compiled/projection.ts';
-import type { Context } from '../../../context.ts';
+import { builder, guarded } from '../../../graphql/builder.ts';
+import type { Context } from '../../../graphql/context.ts';
+import { dependsOn } from '../../../graphql/projection.ts';
 import type { Cluster } from '../cluster.ts';
 import { clustersInScope } from '../find.ts';
 import { ClusterRef } from './cluster.ts';

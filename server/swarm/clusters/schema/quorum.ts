@@ -1,5 +1,5 @@
 // A cluster's quorum.
-import { builder } from '../../../api/builder.ts';
+import { builder } from '../../../graphql/builder.ts';
 import type { Quorum } from '../quorum.ts';
 
 export const QuorumRef = builder.objectRef<{ quorum: Quorum; advice: string | null }>('Quorum').implement({

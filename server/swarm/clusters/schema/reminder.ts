@@ -1,5 +1,5 @@
 // What should be done about a cluster.
-import { builder } from '../../../api/builder.ts';
+import { builder } from '../../../graphql/builder.ts';
 import type { Reminder } from '../reminders.ts';
 import { ReminderCodeEnum } from './enums.ts';
 

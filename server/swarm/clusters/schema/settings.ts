@@ -1,6 +1,6 @@
 // What of a cluster's spec can be set.
-import { builder } from '../../../api/builder.ts';
-import { ofProjection } from '../../../api/compiled/projection.ts';
+import { builder } from '../../../graphql/builder.ts';
+import { ofProjection } from '../../../graphql/projection.ts';
 import type { Settings } from '../settings.ts';
 
 export const SettingsRef = builder.objectRef<Settings>('ClusterSettings').implement({

@@ -1,5 +1,5 @@
 // What is known of the unlock key.
-import { builder } from '../../../api/builder.ts';
+import { builder } from '../../../graphql/builder.ts';
 import { type Cluster, fingerprintOf } from '../cluster.ts';
 
 export const UnlockKeyRef = builder.objectRef<Cluster>('UnlockKey').implement({

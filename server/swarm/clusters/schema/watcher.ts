@@ -1,5 +1,5 @@
 // Who reads a cluster, and how old that is.
-import { builder, guarded } from '../../../api/builder.ts';
+import { builder, guarded } from '../../../graphql/builder.ts';
 import { HostRef, visibleHost } from '../../../hosts/schema/host.ts';
 import type { Cluster } from '../cluster.ts';
 

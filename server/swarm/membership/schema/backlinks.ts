@@ -1,6 +1,6 @@
 // The field that leads from a cluster to what is left over in it.
 
-import { builder } from '../../../api/builder.ts';
+import { builder } from '../../../graphql/builder.ts';
 import { Failure } from '../../../platform/failure.ts';
 import { ClusterRef } from '../../clusters/schema/cluster.ts';
 import { cleanupOf } from '../cleanup.ts';

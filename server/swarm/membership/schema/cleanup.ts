@@ -1,5 +1,5 @@
 // What is left over in a cluster.
-import { builder, guarded } from '../../../api/builder.ts';
+import { builder, guarded } from '../../../graphql/builder.ts';
 import { inScope } from '../../../hosts/actions.ts';
 import { HostRef } from '../../../hosts/schema/host.ts';
 import { nodeView } from '../../nodes/node.ts';

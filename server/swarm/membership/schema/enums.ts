@@ -1,5 +1,5 @@
 // Enums of membership.
-import { builder } from '../../../api/builder.ts';
+import { builder } from '../../../graphql/builder.ts';
 import type { cleanupKinds } from '../cleanup.ts';
 
 export const CleanupKindEnum = builder.enumType('CleanupKind', {

@@ -1,6 +1,6 @@
 // Mutations of membership: join, leave, remove, unlock, recover, dissolve.
 
-import { builder } from '../../../api/builder.ts';
+import { builder } from '../../../graphql/builder.ts';
 import { operationMutation } from '../../../operations/schema/operation-mutation.ts';
 import { NodeRoleEnum } from '../../clusters/schema/enums.ts';
 import { AvailabilityEnum } from '../../nodes/schema/enums.ts';

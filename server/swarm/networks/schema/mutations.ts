@@ -1,5 +1,5 @@
 // Mutations of networks.
-import { builder } from '../../../api/builder.ts';
+import { builder } from '../../../graphql/builder.ts';
 import { operationMutation } from '../../../operations/schema/operation-mutation.ts';
 import { LabelInput } from '../../nodes/schema/inputs.ts';
 

@@ -1,7 +1,7 @@
 // A network and its parts.
 
-import { builder, guarded } from '../../../api/builder.ts';
-import { counted } from '../../../api/connection.ts';
+import { builder, guarded } from '../../../graphql/builder.ts';
+import { counted } from '../../../graphql/pagination.ts';
 import { clusterOf } from '../../../hosts/host.ts';
 import { featureOf } from '../../../hosts/kernel.ts';
 import { HostRef } from '../../../hosts/schema/host.ts';

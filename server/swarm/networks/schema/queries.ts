@@ -1,8 +1,8 @@
 // Queries of networks.
 
-import { builder, guarded, pageArgs } from '../../../api/builder.ts';
-import { pageOfSorted } from '../../../api/connection.ts';
-import type { Context } from '../../../context.ts';
+import { builder, guarded, pageArgs } from '../../../graphql/builder.ts';
+import type { Context } from '../../../graphql/context.ts';
+import { pageOfSorted } from '../../../graphql/pagination.ts';
 import { byName, sortedBy } from '../../../platform/order.ts';
 import { clustersAsked } from '../../clusters/asked.ts';
 import { seenByStack } from '../../clusters/stack-of.ts';

@@ -1,8 +1,8 @@
 // Fields that lead from clusters, hosts and operations to their nodes.
 
-import { builder, guarded, pageArgs } from '../../../api/builder.ts';
-import { dependsOn } from '../../../api/compiled/projection.ts';
-import type { Context } from '../../../context.ts';
+import { builder, guarded, pageArgs } from '../../../graphql/builder.ts';
+import type { Context } from '../../../graphql/context.ts';
+import { dependsOn } from '../../../graphql/projection.ts';
 import { HostRef } from '../../../hosts/schema/host.ts';
 import { OperationTargetRef } from '../../../operations/schema/operation.ts';
 import { clustersInScope } from '../../clusters/find.ts';

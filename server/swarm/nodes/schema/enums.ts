@@ -1,5 +1,5 @@
 // Enums of nodes.
-import { builder } from '../../../api/builder.ts';
+import { builder } from '../../../graphql/builder.ts';
 
 export const AvailabilityEnum = builder.enumType('Availability', {
   description:

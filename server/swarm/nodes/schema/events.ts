@@ -1,7 +1,7 @@
 // The live feed of nodes.
 
-import { builder, guarded } from '../../../api/builder.ts';
-import { pageSize } from '../../../api/connection.ts';
+import { builder, guarded } from '../../../graphql/builder.ts';
+import { pageSize } from '../../../graphql/pagination.ts';
 import {
   type ChangeEvent,
   ChangeEventRef,

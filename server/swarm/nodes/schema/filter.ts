@@ -1,6 +1,6 @@
 // The filter and the order of nodes.
 
-import { builder } from '../../../api/builder.ts';
+import { builder } from '../../../graphql/builder.ts';
 import { NodeRoleEnum } from '../../clusters/schema/enums.ts';
 import type { nodeOrderFields } from '../list.ts';
 import { AvailabilityEnum, NodeStateEnum, ReachabilityEnum } from './enums.ts';

@@ -1,5 +1,5 @@
 // Inputs that mutations of nodes share.
-import { builder } from '../../../api/builder.ts';
+import { builder } from '../../../graphql/builder.ts';
 import type { InputFields } from '../../../operations/schema/operation-mutation.ts';
 
 export const LabelInput = builder.inputType('LabelInput', {

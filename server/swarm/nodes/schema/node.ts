@@ -1,9 +1,9 @@
 // A node and its parts.
 
-import { builder, guarded } from '../../../api/builder.ts';
-import { ofProjection } from '../../../api/compiled/projection.ts';
-import { counted, followed } from '../../../api/connection.ts';
 import { AuditRecordRef, historyOf } from '../../../audit/schema/record.ts';
+import { builder, guarded } from '../../../graphql/builder.ts';
+import { counted, followed } from '../../../graphql/pagination.ts';
+import { ofProjection } from '../../../graphql/projection.ts';
 import { HostRef, visibleHost } from '../../../hosts/schema/host.ts';
 import { knownCluster } from '../../clusters/find.ts';
 import { ClusterRef } from '../../clusters/schema/cluster.ts';

@@ -1,9 +1,9 @@
 // Queries of nodes.
 
-import { builder, guarded, pageArgs } from '../../../api/builder.ts';
-import { dependsOn } from '../../../api/compiled/projection.ts';
-import { type PageArgs, pageOfSorted } from '../../../api/connection.ts';
-import type { Context } from '../../../context.ts';
+import { builder, guarded, pageArgs } from '../../../graphql/builder.ts';
+import type { Context } from '../../../graphql/context.ts';
+import { type PageArgs, pageOfSorted } from '../../../graphql/pagination.ts';
+import { dependsOn } from '../../../graphql/projection.ts';
 import { Failure } from '../../../platform/failure.ts';
 import type { Cluster } from '../../clusters/cluster.ts';
 import { clustersInScope } from '../../clusters/find.ts';

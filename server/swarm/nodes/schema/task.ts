@@ -1,6 +1,6 @@
 // A task, as Docker has it.
-import { builder } from '../../../api/builder.ts';
-import { ofProjection } from '../../../api/compiled/projection.ts';
+import { builder } from '../../../graphql/builder.ts';
+import { ofProjection } from '../../../graphql/projection.ts';
 import type { Task } from '../tasks.ts';
 
 export const TaskRef = builder.objectRef<Task>('Task').implement({

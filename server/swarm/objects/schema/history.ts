@@ -1,7 +1,7 @@
 // What the history has of a service.
 
-import { builder, guarded } from '../../../api/builder.ts';
 import { AuditRecordRef, historyOf } from '../../../audit/schema/record.ts';
+import { builder, guarded } from '../../../graphql/builder.ts';
 import { ServiceRef } from '../../services/schema/swarm-service.ts';
 
 builder.objectField(ServiceRef, 'history', (t) =>

@@ -1,6 +1,6 @@
 // The live feeds of networks, secrets and configs: what came, went or got other labels.
 
-import { builder } from '../../../api/builder.ts';
+import { builder } from '../../../graphql/builder.ts';
 import { type ChangeEvent, ChangeEventRef, changeSubscription } from '../../../operations/schema/events.ts';
 import { LabelRef, labelsOf } from '../../nodes/schema/node.ts';
 import type { ObjectKind, Told } from '../object.ts';

@@ -1,6 +1,6 @@
 // The live feed of services.
 
-import { builder } from '../../../api/builder.ts';
+import { builder } from '../../../graphql/builder.ts';
 import { type ChangeEvent, ChangeEventRef, changeSubscription } from '../../../operations/schema/events.ts';
 import { ServiceFilterInput, serviceMatches } from '../../services/schema/queries.ts';
 import { ServiceRef, type ServiceView } from '../../services/schema/swarm-service.ts';

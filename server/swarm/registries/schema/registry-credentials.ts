@@ -1,5 +1,5 @@
 // Registry credentials in the API: what a caller sends with an image, and what is saved for a cluster.
-import { builder, guarded } from '../../../api/builder.ts';
+import { builder, guarded } from '../../../graphql/builder.ts';
 import { type InputFields, operationMutation } from '../../../operations/schema/operation-mutation.ts';
 import { clustersAsked } from '../../clusters/asked.ts';
 import { knownCluster } from '../../clusters/find.ts';

@@ -1,5 +1,5 @@
 // Enums of secrets and configs.
-import { builder } from '../../../api/builder.ts';
+import { builder } from '../../../graphql/builder.ts';
 import type { encodings } from '../value.ts';
 
 export const ValueEncodingEnum = builder.enumType('ValueEncoding', {

@@ -1,8 +1,8 @@
 // Queries of secrets and configs.
 
-import { type Arg, builder, guarded, pageArgs } from '../../../api/builder.ts';
-import { type PageArgs, pageOfSorted } from '../../../api/connection.ts';
-import type { Context } from '../../../context.ts';
+import { type Arg, builder, guarded, pageArgs } from '../../../graphql/builder.ts';
+import type { Context } from '../../../graphql/context.ts';
+import { type PageArgs, pageOfSorted } from '../../../graphql/pagination.ts';
 import { sortedBy } from '../../../platform/order.ts';
 import { clustersAsked } from '../../clusters/asked.ts';
 import { seenByStack } from '../../clusters/stack-of.ts';

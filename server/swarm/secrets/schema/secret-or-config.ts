@@ -1,7 +1,7 @@
 // A secret and a config: all that is told of them.
 
-import { builder } from '../../../api/builder.ts';
-import { counted } from '../../../api/connection.ts';
+import { builder } from '../../../graphql/builder.ts';
+import { counted } from '../../../graphql/pagination.ts';
 import { knownCluster } from '../../clusters/find.ts';
 import { ClusterRef } from '../../clusters/schema/cluster.ts';
 import { LabelRef, labelsOf } from '../../nodes/schema/node.ts';

@@ -1,5 +1,5 @@
 // Enums of services: the engine's words in capitals.
-import { builder } from '../../../api/builder.ts';
+import { builder } from '../../../graphql/builder.ts';
 
 export const ServiceModeEnum = builder.enumType('ServiceMode', {
   description: 'REPLICATED or GLOBAL. Jobs made with Docker’s CLI are also shown.',

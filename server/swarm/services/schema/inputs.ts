@@ -1,5 +1,5 @@
 // Inputs of services: the parts that createService and updateService share.
-import { builder } from '../../../api/builder.ts';
+import { builder } from '../../../graphql/builder.ts';
 import type { InputFields } from '../../../operations/schema/operation-mutation.ts';
 import { LabelInput } from '../../nodes/schema/inputs.ts';
 import {

@@ -1,9 +1,9 @@
 // Queries of services.
 
-import { builder, guarded, pageArgs } from '../../../api/builder.ts';
-import { dependsOn } from '../../../api/compiled/projection.ts';
-import { pageOfSorted } from '../../../api/connection.ts';
-import type { Context } from '../../../context.ts';
+import { builder, guarded, pageArgs } from '../../../graphql/builder.ts';
+import type { Context } from '../../../graphql/context.ts';
+import { pageOfSorted } from '../../../graphql/pagination.ts';
+import { dependsOn } from '../../../graphql/projection.ts';
 import { byName, sortedBy } from '../../../platform/order.ts';
 import { clustersInScope } from '../../clusters/find.ts';
 import { isInStacks } from '../../clusters/stack-of.ts';

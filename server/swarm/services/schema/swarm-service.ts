@@ -1,7 +1,7 @@
 // A service, as Docker has it.
-import { builder } from '../../../api/builder.ts';
-import { ofProjection } from '../../../api/compiled/projection.ts';
-import { counted } from '../../../api/connection.ts';
+import { builder } from '../../../graphql/builder.ts';
+import { counted } from '../../../graphql/pagination.ts';
+import { ofProjection } from '../../../graphql/projection.ts';
 import type { Cluster } from '../../clusters/cluster.ts';
 import { LabelRef } from '../../nodes/schema/node.ts';
 import { TaskRef } from '../../nodes/schema/task.ts';

@@ -1,5 +1,5 @@
 // Why a task does not run.
-import { builder } from '../../../api/builder.ts';
+import { builder } from '../../../graphql/builder.ts';
 import { NextStepRef } from '../../../operations/schema/next-step.ts';
 import { clustersInScope } from '../../clusters/find.ts';
 import type { ExcludedNode } from '../../nodes/explain-placement.ts';

@@ -1,6 +1,6 @@
 // The ports of a task on its node.
-import { builder } from '../../../api/builder.ts';
-import { dependsOn } from '../../../api/compiled/projection.ts';
+import { builder } from '../../../graphql/builder.ts';
+import { dependsOn } from '../../../graphql/projection.ts';
 import { TaskRef } from '../../nodes/schema/task.ts';
 import { PortRef } from './swarm-service.ts';
 

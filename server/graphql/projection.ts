@@ -1,6 +1,6 @@
 // Which fields only read what is in memory, so compiled queries can answer them. Each type lists its own.
 import type { GraphQLField, GraphQLObjectType } from 'graphql';
-import { isPermission, type Permission } from '../../access/permissions.ts';
+import { isPermission, type Permission } from '../access/permissions.ts';
 
 /**
  * What a field depends on, besides its arguments and the caller's permissions: its object, the known state of clusters

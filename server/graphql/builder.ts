@@ -4,9 +4,9 @@ import RelayPlugin from '@pothos/plugin-relay';
 import ScopeAuthPlugin from '@pothos/plugin-scope-auth';
 import { DateTimeISOResolver, JSONResolver } from 'graphql-scalars';
 import type { Permission } from '../access/permissions.ts';
-import type { Context } from '../context.ts';
 import { Failure } from '../platform/failure.ts';
-import { ofProjection } from './compiled/projection.ts';
+import type { Context } from './context.ts';
+import { ofProjection } from './projection.ts';
 
 export const builder = new SchemaBuilder<{
   Context: Context;

@@ -1,24 +1,24 @@
 // What every resolver is given: who asks, and the parts of the server.
 
 import type { IncomingMessage } from 'node:http';
-import type { Holder } from './access/holders.ts';
-import type { Access } from './access/open.ts';
-import type { RequestCounts } from './api/request-counts.ts';
-import type { Requester } from './audit/actor.ts';
-import type { Denials } from './audit/denials.ts';
-import type { Heads } from './audit/heads.ts';
-import type { HistoryLock } from './audit/history-lock.ts';
-import type { FullVerification } from './audit/verify.ts';
-import type { Features } from './features/open.ts';
-import type { Witnesses } from './hosts/agents/history-witness.ts';
-import type { AgentInstall } from './hosts/agents/install.ts';
-import type { RejectedAgents } from './hosts/agents/rejected-agents.ts';
-import type { Enrolments } from './hosts/enrolments.ts';
-import type { Operations } from './operations/operations.ts';
-import type { StoredEvent } from './platform/events/event.ts';
-import type { RequestTrace } from './platform/trace.ts';
-import type { ClusterParts } from './swarm/clusters/parts.ts';
-import type { Swarm } from './swarm/open.ts';
+import type { Holder } from '../access/holders.ts';
+import type { Access } from '../access/open.ts';
+import type { Requester } from '../audit/actor.ts';
+import type { Denials } from '../audit/denials.ts';
+import type { Heads } from '../audit/heads.ts';
+import type { HistoryLock } from '../audit/history-lock.ts';
+import type { FullVerification } from '../audit/verify.ts';
+import type { Features } from '../features/open.ts';
+import type { Witnesses } from '../hosts/agents/history-witness.ts';
+import type { AgentInstall } from '../hosts/agents/install.ts';
+import type { RejectedAgents } from '../hosts/agents/rejected-agents.ts';
+import type { Enrolments } from '../hosts/enrolments.ts';
+import type { Operations } from '../operations/operations.ts';
+import type { StoredEvent } from '../platform/events/event.ts';
+import type { RequestTrace } from '../platform/trace.ts';
+import type { ClusterParts } from '../swarm/clusters/parts.ts';
+import type { Swarm } from '../swarm/open.ts';
+import type { RequestCounts } from './request-counts.ts';
 
 /** The parts of the server that resolvers use. */
 export type Parts = Access &

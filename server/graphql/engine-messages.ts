@@ -1,5 +1,5 @@
 // Docker's errors name whatever is in the way. A key limited to stacks must not learn those names.
-import type { Context } from '../context.ts';
+import type { Context } from './context.ts';
 
 /** The phrases come from SwarmKit's manager/controlapi and from libnetwork's error for active endpoints. */
 const phrases: readonly [pattern: RegExp, replacement: string][] = [
