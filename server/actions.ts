@@ -50,13 +50,17 @@ import type { AnyAction } from './operations/action.ts';
 import { cancelOperationAction } from './operations/cancel.ts';
 import type { Operations } from './operations/operations.ts';
 import { sealAuditAction } from './operations/seal-audit.ts';
-import { adoptClusterAction, forgetClusterAction, renameClusterAction } from './swarm/clusters/adopt.ts';
-import type { Discover } from './swarm/clusters/discover.ts';
-import { initClusterAction } from './swarm/clusters/init.ts';
-import { rotateCaAction } from './swarm/clusters/rotate-ca.ts';
-import { revealJoinTokenAction, rotateJoinTokenAction } from './swarm/clusters/tokens.ts';
-import { revealUnlockKeyAction, rotateUnlockKeyAction } from './swarm/clusters/unlock-key.ts';
-import { updateClusterAction } from './swarm/clusters/update.ts';
+import {
+  adoptClusterAction,
+  forgetClusterAction,
+  renameClusterAction,
+} from './swarm/clusters/actions/adopt.ts';
+import { initClusterAction } from './swarm/clusters/actions/init.ts';
+import { revealJoinTokenAction, rotateJoinTokenAction } from './swarm/clusters/actions/join-tokens.ts';
+import { rotateCaAction } from './swarm/clusters/actions/rotate-ca.ts';
+import { revealUnlockKeyAction, rotateUnlockKeyAction } from './swarm/clusters/actions/unlock-key.ts';
+import { updateClusterAction } from './swarm/clusters/actions/update.ts';
+import type { Discover } from './swarm/clusters/observe/discover.ts';
 import { decommissionNodesAction } from './swarm/membership/decommission.ts';
 import { dissolveClusterAction } from './swarm/membership/dissolve.ts';
 import type { MembershipParts } from './swarm/membership/join.ts';

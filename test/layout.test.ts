@@ -63,7 +63,7 @@ const inRealTime = [
   'agent/update.ts',
   'agent/observe/watch.ts',
   'server/api/certificate.ts',
-  'server/swarm/clusters/ask-manager.ts',
+  'server/swarm/clusters/managers/query-manager.ts',
   'server/commands.ts',
   'server/api/live/slow-readers.ts',
   'server/hosts/agents/conversation.ts',

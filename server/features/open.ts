@@ -7,7 +7,7 @@ import type { RejectedAgents } from '../hosts/agents/rejected-agents.ts';
 import type { ServerIdentity } from '../hosts/agents/server-identity.ts';
 import type { Authorise } from '../operations/action.ts';
 import type { Operations } from '../operations/operations.ts';
-import type { ClusterParts } from '../swarm/clusters/parts.ts';
+import type { ClusterParts } from '../swarm/clusters/deps.ts';
 import type { Swarm } from '../swarm/open.ts';
 import { createDeclarations } from './fleet/declarations.ts';
 import { createPlanFleet } from './fleet/plan.ts';

@@ -16,7 +16,7 @@ import type { Enrolments } from '../hosts/enrolments.ts';
 import type { Operations } from '../operations/operations.ts';
 import type { StoredEvent } from '../platform/events/event.ts';
 import type { RequestTrace } from '../platform/trace.ts';
-import type { ClusterParts } from '../swarm/clusters/parts.ts';
+import type { ClusterParts } from '../swarm/clusters/deps.ts';
 import type { Swarm } from '../swarm/open.ts';
 import type { RequestCounts } from './request-counts.ts';
 

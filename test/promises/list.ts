@@ -108,7 +108,7 @@ export const pledges: readonly Pledge[] = [
         test: 'test/e2e/restart/lost-responses.slow.test.ts',
         name: 'goes on observing when another program held the database’s lock meanwhile',
         broken: {
-          file: 'server/swarm/clusters/read.ts',
+          file: 'server/swarm/clusters/observe/read.ts',
           find: 'if (error instanceof DatabaseError) return false;',
           replace: '',
         },
@@ -147,7 +147,7 @@ export const pledges: readonly Pledge[] = [
         test: 'test/server/refusals/quorum.test.ts',
         name: 'no override loses the quorum',
         broken: {
-          file: 'server/swarm/clusters/quorum.ts',
+          file: 'server/swarm/clusters/health/quorum.ts',
           find: 'const needed = managers === 0 ? 0 : Math.floor(managers / 2) + 1;',
           replace: 'const needed = managers === 0 ? 0 : 1;',
         },
@@ -502,7 +502,7 @@ export const beside: readonly Omit<Pledge, 'number'>[] = [
         test: 'test/server/swarm/clusters/split.test.ts',
         name: 'is two when two hosts claim to be one node',
         broken: {
-          file: 'server/swarm/clusters/split.ts',
+          file: 'server/swarm/clusters/health/split-brain.ts',
           find: 'const key = twins.length > 0 ?',
           replace: 'const key = twins.length > 9 ?',
         },

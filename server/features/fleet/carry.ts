@@ -5,7 +5,7 @@ import type { Target } from '../../operations/operation.ts';
 import type { Operations } from '../../operations/operations.ts';
 import { waitFor } from '../../operations/wait.ts';
 import { Failure, failureInfo } from '../../platform/failure.ts';
-import type { ClusterParts } from '../../swarm/clusters/parts.ts';
+import type { ClusterParts } from '../../swarm/clusters/deps.ts';
 import type { ChangeNode } from '../../swarm/nodes/change.ts';
 import { awaitChild, type Begun, beginChild, earlierChild, failureOfChild, requesterOf } from './child.ts';
 import type { Declarations } from './declarations.ts';

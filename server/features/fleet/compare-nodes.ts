@@ -1,7 +1,7 @@
 // Declared hosts against the nodes of the cluster: who joins, and what differs of those that are nodes.
 
 import { clusterOf, type Host } from '../../hosts/host.ts';
-import type { NodeObservation } from '../../swarm/clusters/observation.ts';
+import type { NodeObservation } from '../../swarm/clusters/observe/observation.ts';
 import type { DeclaredHost } from './declared-hosts.ts';
 import type { Difference, Undeclared } from './fleet-plan.ts';
 import type { FleetState } from './state.ts';

@@ -1,7 +1,7 @@
 // Declared stacks against those of the swarm: what a deployment of their files would change.
 import type { Requester } from '../../audit/actor.ts';
 import { Failure } from '../../platform/failure.ts';
-import { stackNamed } from '../../swarm/clusters/stack-of.ts';
+import { stackNamed } from '../../swarm/clusters/object-rules/stack-scope.ts';
 import type { Service } from '../../swarm/services/swarm-service.ts';
 import { mayWrite, type StacksParts } from '../stacks/checks.ts';
 import { planStack } from '../stacks/make-plan.ts';

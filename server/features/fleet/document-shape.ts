@@ -2,7 +2,7 @@
 
 import * as z from 'zod';
 import { optional } from '../../operations/input.ts';
-import { clusterName, joinAddressParts, swarmParts } from '../../swarm/clusters/init.ts';
+import { clusterName, joinAddressParts, swarmParts } from '../../swarm/clusters/actions/init.ts';
 import { createNetworkParts } from '../../swarm/networks/create.ts';
 import { labelKey } from '../../swarm/nodes/labels.ts';
 import { createServiceParts, replicasFitMode, replicasMisfit } from '../../swarm/services/create.ts';

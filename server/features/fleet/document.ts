@@ -1,6 +1,6 @@
 // The fleet document: which hosts are which nodes, and which networks and services there are to be.
 import type * as z from 'zod';
-import type { Availability, NodeRole } from '../../swarm/clusters/observation.ts';
+import type { Availability, NodeRole } from '../../swarm/clusters/observe/observation.ts';
 import type { createNetworkParts } from '../../swarm/networks/create.ts';
 import type { Given } from '../../swarm/services/options.ts';
 

@@ -1,7 +1,7 @@
 // What a fleet document would change: every difference, and the mutations that take them away, in their order.
 import { LRUCache } from 'lru-cache';
 import { namespaceLabel } from '../../../stack-file/converting.ts';
-import { stackNamed } from '../../swarm/clusters/stack-of.ts';
+import { stackNamed } from '../../swarm/clusters/object-rules/stack-scope.ts';
 import { compareNetworks } from './compare-networks.ts';
 import { compareNodes, type NodeWork, undeclaredNodes } from './compare-nodes.ts';
 import { compareServices } from './compare-services.ts';

@@ -1,5 +1,5 @@
 // The steps that make hosts the nodes that they are declared to be.
-import type { Availability, NodeRole } from '../../swarm/clusters/observation.ts';
+import type { Availability, NodeRole } from '../../swarm/clusters/observe/observation.ts';
 import type { NodeWork } from './compare-nodes.ts';
 import type { FleetDocument } from './document.ts';
 import { type Difference, type Step, stages } from './fleet-plan.ts';

@@ -2,8 +2,8 @@
 
 import type { Clock } from '../../../shared/clock.ts';
 import { Failure } from '../../platform/failure.ts';
+import { isInStacks, stackNamed } from '../../swarm/clusters/object-rules/stack-scope.ts';
 import type { Clusters } from '../../swarm/clusters/registry.ts';
-import { isInStacks, stackNamed } from '../../swarm/clusters/stack-of.ts';
 import { hasNotEnded, type Task } from '../../swarm/nodes/tasks.ts';
 import type { ReadServices } from '../../swarm/services/read.ts';
 import type { SwarmState } from '../../swarm/services/state.ts';

@@ -5,7 +5,7 @@ import { offline, whySilent } from '../../hosts/host.ts';
 import type { Run } from '../../operations/action.ts';
 import { deadlineOf, waitFor } from '../../operations/wait.ts';
 import { Failure, failureIsAnswer } from '../../platform/failure.ts';
-import { isReachable } from '../../swarm/clusters/quorum.ts';
+import { isReachable } from '../../swarm/clusters/health/quorum.ts';
 import type { MaintenanceParts } from './parts.ts';
 import type { Plan, Work } from './plan.ts';
 

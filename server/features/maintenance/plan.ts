@@ -2,7 +2,7 @@
 
 import * as z from 'zod';
 import { optional } from '../../operations/input.ts';
-import type { Availability } from '../../swarm/clusters/observation.ts';
+import type { Availability } from '../../swarm/clusters/observe/observation.ts';
 import { nodesInput } from '../../swarm/nodes/plan.ts';
 
 /** What a drained node waits for. */

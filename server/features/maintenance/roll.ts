@@ -4,7 +4,7 @@ import { defineAction, type Run } from '../../operations/action.ts';
 import type { Target } from '../../operations/operation.ts';
 import { skipRest } from '../../operations/skip-rest.ts';
 import { together } from '../../operations/verdict.ts';
-import { quorumNow, quorumOf } from '../../swarm/clusters/quorum.ts';
+import { quorumNow, quorumOf } from '../../swarm/clusters/health/quorum.ts';
 import { presentNodes } from '../../swarm/nodes/plan.ts';
 import { impactOf } from '../../swarm/nodes/role-rules.ts';
 import { maintainOne } from './maintain.ts';

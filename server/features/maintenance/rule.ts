@@ -2,8 +2,8 @@
 
 import type { Guard, Warning } from '../../operations/operation.ts';
 import { Failure } from '../../platform/failure.ts';
-import type { NodeObservation } from '../../swarm/clusters/observation.ts';
-import { isMember, isReachable, quorumNow, quorumOf } from '../../swarm/clusters/quorum.ts';
+import { isMember, isReachable, quorumNow, quorumOf } from '../../swarm/clusters/health/quorum.ts';
+import type { NodeObservation } from '../../swarm/clusters/observe/observation.ts';
 
 /** Takes no tasks, or may not be there at all. A paused node is there and goes on with its tasks. */
 export const isUnavailable = ({ availability, status }: NodeObservation): boolean =>

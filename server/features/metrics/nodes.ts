@@ -1,6 +1,6 @@
 // Gauges of nodes, as last seen.
 import type { Cluster, SeenNode } from '../../swarm/clusters/cluster.ts';
-import { isReachable } from '../../swarm/clusters/quorum.ts';
+import { isReachable } from '../../swarm/clusters/health/quorum.ts';
 import type { Clusters } from '../../swarm/clusters/registry.ts';
 import { gauge, gaugesOf, type Source } from './family.ts';
 

@@ -2,10 +2,10 @@
 import type { Hosts } from '../../hosts/registry.ts';
 import { type NextStep, nextStep } from '../../operations/next-step.ts';
 import { sh } from '../../platform/shell-word.ts';
-import { adviceFor } from '../../swarm/clusters/advice.ts';
 import { type Cluster, quorumOfCluster, stateOf } from '../../swarm/clusters/cluster.ts';
-import { awayMajority, managersSeen } from '../../swarm/clusters/managers-seen.ts';
-import { type ReminderCode, remindersOf } from '../../swarm/clusters/reminders.ts';
+import { adviceFor } from '../../swarm/clusters/health/advice.ts';
+import { awayMajority, managersSeen } from '../../swarm/clusters/health/manager-states.ts';
+import { type ReminderCode, remindersOf } from '../../swarm/clusters/health/reminders.ts';
 import type { Watched } from '../fleet/declarations.ts';
 import type { Fact, ProblemKind, Severity } from './problem.ts';
 

@@ -5,7 +5,7 @@ import { changesOf } from '../../platform/changes.ts';
 import type { Database } from '../../platform/database/database.ts';
 import type { Platform } from '../../platform/platform.ts';
 import { createLookAgain } from '../../platform/wake-signal.ts';
-import type { ClusterParts } from '../../swarm/clusters/parts.ts';
+import type { ClusterParts } from '../../swarm/clusters/deps.ts';
 import type { SwarmState } from '../../swarm/services/state.ts';
 import type { WhyTask } from '../../swarm/services/why-task.ts';
 import type { Declarations } from '../fleet/declarations.ts';

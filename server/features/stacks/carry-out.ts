@@ -10,7 +10,7 @@ import { skipRest } from '../../operations/skip-rest.ts';
 import { deadlineOf } from '../../operations/wait.ts';
 import { Failure, failureIsNull } from '../../platform/failure.ts';
 import { startInSlices } from '../../platform/time-slices.ts';
-import { requiredAllowances } from '../../swarm/clusters/host-access.ts';
+import { requiredAllowances } from '../../swarm/clusters/object-rules/host-access.ts';
 import { converge } from '../../swarm/services/converge.ts';
 import { rightsIn } from '../../swarm/services/privileged.ts';
 import { standingOf } from '../../swarm/services/standing.ts';

@@ -1,6 +1,6 @@
 // Bounds the commands and reads that one operation on a stack has open at a time.
 import { createConcurrencyLimit } from '../../platform/concurrency-limit.ts';
-import type { LimitedChanges } from '../../swarm/clusters/change-through-manager.ts';
+import type { LimitedChanges } from '../../swarm/clusters/managers/change-through-manager.ts';
 import type { StacksParts } from './checks.ts';
 
 /** A command times out after a minute, also in an agent's queue, so thousands must not be sent at once. */

@@ -5,7 +5,7 @@ import { isObject, type Json, valueAt } from '../../../shared/json.ts';
 import { imageLabel } from '../../../stack-file/converting.ts';
 import type { Made, Stack } from '../../../stack-file/stack.ts';
 import { optional } from '../../operations/input.ts';
-import type { ManagerParts } from '../../swarm/clusters/ask-manager.ts';
+import type { ManagerParts } from '../../swarm/clusters/managers/query-manager.ts';
 import { pulledOf, registryAuthFor } from '../../swarm/registries/credentials.ts';
 import {
   hasDigest,

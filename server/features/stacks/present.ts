@@ -1,7 +1,7 @@
 // What a cluster has of a stack, whoever made it: read live, by docker's label.
 import * as z from 'zod';
 import { namespaceLabel } from '../../../stack-file/converting.ts';
-import { askManager, type ManagerParts } from '../../swarm/clusters/ask-manager.ts';
+import { askManager, type ManagerParts } from '../../swarm/clusters/managers/query-manager.ts';
 import { type Network, readNetworks } from '../../swarm/networks/network.ts';
 import { type Kept, readKept } from '../../swarm/secrets/secret-or-config.ts';
 

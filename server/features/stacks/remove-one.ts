@@ -4,8 +4,8 @@ import type { Run } from '../../operations/action.ts';
 import type { Target } from '../../operations/operation.ts';
 import { waitFor } from '../../operations/wait.ts';
 import { Failure } from '../../platform/failure.ts';
-import type { ManagerParts } from '../../swarm/clusters/ask-manager.ts';
-import { changeThroughManager } from '../../swarm/clusters/change-through-manager.ts';
+import { changeThroughManager } from '../../swarm/clusters/managers/change-through-manager.ts';
+import type { ManagerParts } from '../../swarm/clusters/managers/query-manager.ts';
 
 /** A network is free when the last task on it has ended. */
 const endingMs = 120_000;

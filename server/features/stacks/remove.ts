@@ -2,8 +2,8 @@
 import * as z from 'zod';
 import type { Action } from '../../operations/action.ts';
 import { Failure } from '../../platform/failure.ts';
-import { canAskManager } from '../../swarm/clusters/ask-manager.ts';
 import { changeableCluster, clusterNow } from '../../swarm/clusters/find.ts';
+import { canAskManager } from '../../swarm/clusters/managers/query-manager.ts';
 import { lockOf } from '../../swarm/services/parts.ts';
 import { isStuck } from '../../swarm/services/stuck.ts';
 import { mixedEngines } from '../../swarm/services/warnings.ts';

@@ -4,7 +4,7 @@ import { failureOf } from '../../hosts/agents/commands.ts';
 import type { Target } from '../../operations/operation.ts';
 import { waitFor } from '../../operations/wait.ts';
 import { Failure } from '../../platform/failure.ts';
-import { changeThroughManager } from '../../swarm/clusters/change-through-manager.ts';
+import { changeThroughManager } from '../../swarm/clusters/managers/change-through-manager.ts';
 import type { Context } from './deployment.ts';
 import type { Present } from './present.ts';
 

@@ -3,8 +3,8 @@
 import * as z from 'zod';
 import type { Stack } from '../../../stack-file/stack.ts';
 import { optional } from '../../operations/input.ts';
-import type { ManagerParts } from '../../swarm/clusters/ask-manager.ts';
-import { objectName } from '../../swarm/clusters/object-name.ts';
+import type { ManagerParts } from '../../swarm/clusters/managers/query-manager.ts';
+import { objectName } from '../../swarm/clusters/object-rules/object-name.ts';
 import { credentialsList } from '../../swarm/registries/credentials.ts';
 import type { Registries } from '../../swarm/registries/saved.ts';
 import { resolveImageInput, withDigests } from './images.ts';

@@ -1,5 +1,5 @@
 // Which networks, secrets and configs a deployment may use when its key is limited to stacks.
-import { stackNamed } from '../../swarm/clusters/stack-of.ts';
+import { stackNamed } from '../../swarm/clusters/object-rules/stack-scope.ts';
 import type { Service } from '../../swarm/services/swarm-service.ts';
 import type { Step } from './plan.ts';
 import { type Present, stackOf } from './present.ts';

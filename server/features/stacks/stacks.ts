@@ -1,5 +1,5 @@
 // The stacks of a cluster, by docker's label of their services.
-import { stackNamed } from '../../swarm/clusters/stack-of.ts';
+import { stackNamed } from '../../swarm/clusters/object-rules/stack-scope.ts';
 import type { Service } from '../../swarm/services/swarm-service.ts';
 
 /** As docker sorts them: a2 before a10. */

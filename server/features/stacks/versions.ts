@@ -5,7 +5,7 @@ import { isObject, type Json, valueAt } from '../../../shared/json.ts';
 import type { MadeFile, Stack } from '../../../stack-file/stack.ts';
 import type { Remark } from '../../../stack-file/value.ts';
 import { Failure } from '../../platform/failure.ts';
-import { askManager, type ManagerParts } from '../../swarm/clusters/ask-manager.ts';
+import { askManager, type ManagerParts } from '../../swarm/clusters/managers/query-manager.ts';
 import {
   type Kept,
   type KeptKind,

@@ -1,5 +1,5 @@
 // Labels, availability and role of a node, as they were before.
-import type { NodeObservation } from '../../swarm/clusters/observation.ts';
+import type { NodeObservation } from '../../swarm/clusters/observe/observation.ts';
 import type { Recorded } from './recorded.ts';
 import { type Describe, type Restore, type Restoring, shown, standingOf } from './restore.ts';
 

@@ -7,7 +7,7 @@ import { clusterOf, type Host, whySilent } from '../../hosts/host.ts';
 import type { Action, Run } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import { Failure } from '../../platform/failure.ts';
-import type { ClusterParts } from '../../swarm/clusters/parts.ts';
+import type { ClusterParts } from '../../swarm/clusters/deps.ts';
 import type { ReadWorkload } from '../../swarm/nodes/workload.ts';
 import type { ReadServices } from '../../swarm/services/read.ts';
 import { whyNotDisk } from './disk.ts';

@@ -9,7 +9,7 @@ import { optional } from '../../operations/input.ts';
 import { Failure, interrupted, nameTaken } from '../../platform/failure.ts';
 import { uuidv7 } from '../../platform/ids.ts';
 import type { Seal } from '../../platform/seal.ts';
-import type { ClusterParts } from '../../swarm/clusters/parts.ts';
+import type { ClusterParts } from '../../swarm/clusters/deps.ts';
 import type { Deliver } from './deliver.ts';
 import type { Deliveries } from './deliveries.ts';
 import { addressInput, alarmsInput, clustersInput, webhookName } from './input.ts';

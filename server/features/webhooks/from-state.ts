@@ -2,8 +2,8 @@
 import type { PreparedRead } from '../../platform/database/prepared-sql.ts';
 import { pastEvents } from '../../platform/events/past-events.ts';
 import { clusterScalars } from '../../swarm/clusters/cluster.ts';
-import type { ClusterParts } from '../../swarm/clusters/parts.ts';
-import { overdueTokens } from '../../swarm/clusters/reminders.ts';
+import type { ClusterParts } from '../../swarm/clusters/deps.ts';
+import { overdueTokens } from '../../swarm/clusters/health/reminders.ts';
 import type { Declarations } from '../fleet/declarations.ts';
 import type { ProblemKind } from '../problems/problem.ts';
 import type { Problems } from '../problems/watch.ts';

@@ -1,6 +1,7 @@
 // What is known of a cluster, and what events tell of it.
-import type { NodeObservation, SwarmObservation } from './observation.ts';
-import { type Quorum, quorumNow, quorumOf } from './quorum.ts';
+
+import { type Quorum, quorumNow, quorumOf } from './health/quorum.ts';
+import type { NodeObservation, SwarmObservation } from './observe/observation.ts';
 import { isAutolocked } from './settings.ts';
 
 export const clusterStates = [

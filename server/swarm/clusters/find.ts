@@ -4,7 +4,7 @@ import type { Requester } from '../../audit/actor.ts';
 import type { ScopeOf } from '../../hosts/actions.ts';
 import { Failure } from '../../platform/failure.ts';
 import { type Cluster, isLockedOut } from './cluster.ts';
-import { howToUnlock } from './locked.ts';
+import { howToUnlock } from './health/locked-managers.ts';
 import type { Clusters } from './registry.ts';
 
 export const clustersInScope = (clusters: Clusters, scope: readonly string[] | null): readonly Cluster[] =>

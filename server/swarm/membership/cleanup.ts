@@ -3,7 +3,7 @@
 import type { Host } from '../../hosts/host.ts';
 import type { Hosts } from '../../hosts/registry.ts';
 import type { Cluster, SeenNode } from '../clusters/cluster.ts';
-import { membershipOf, nodesLeft } from '../clusters/membership-of-hosts.ts';
+import { membershipOf, nodesLeft } from '../clusters/observe/host-membership.ts';
 import type { Clusters } from '../clusters/registry.ts';
 
 /**

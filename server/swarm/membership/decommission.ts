@@ -9,7 +9,7 @@ import { skipTarget } from '../../operations/skip-rest.ts';
 import { deadlineOf } from '../../operations/wait.ts';
 import { Failure, needsPermission } from '../../platform/failure.ts';
 import { isFormerManager } from '../clusters/cluster.ts';
-import type { Availability, NodeObservation } from '../clusters/observation.ts';
+import type { Availability, NodeObservation } from '../clusters/observe/observation.ts';
 import { setAvailability } from '../nodes/availability.ts';
 import { createTaskProgress, type DrainParts, deadlineSeconds } from '../nodes/drain.ts';
 import { awaitEmpty, restore } from '../nodes/empty.ts';

@@ -9,9 +9,9 @@ import type { ProbeEnd, ProbeLink, ProbePorts } from '../../hosts/preflight/prob
 import type { Finding } from '../../hosts/preflight/readiness.ts';
 import type { Guard, Warning } from '../../operations/operation.ts';
 import { Failure } from '../../platform/failure.ts';
-import type { SwarmObservation } from '../clusters/observation.ts';
-import { isReachable } from '../clusters/quorum.ts';
-import type { FreshRead } from '../clusters/read.ts';
+import { isReachable } from '../clusters/health/quorum.ts';
+import type { SwarmObservation } from '../clusters/observe/observation.ts';
+import type { FreshRead } from '../clusters/observe/read.ts';
 
 /** A host that is about to join, and how it is to be reached. */
 export type Joining = {

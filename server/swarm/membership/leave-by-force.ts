@@ -3,8 +3,8 @@
 import { clusterOf, type Host } from '../../hosts/host.ts';
 import { Failure } from '../../platform/failure.ts';
 import { isFormerManager } from '../clusters/cluster.ts';
-import { managersSeen } from '../clusters/managers-seen.ts';
-import { membershipOf } from '../clusters/membership-of-hosts.ts';
+import { managersSeen } from '../clusters/health/manager-states.ts';
+import { membershipOf } from '../clusters/observe/host-membership.ts';
 import type { MembershipParts } from './join.ts';
 
 type Parts = Pick<MembershipParts, 'clusters' | 'hosts'>;

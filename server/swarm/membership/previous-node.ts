@@ -3,7 +3,7 @@
 import type { Host } from '../../hosts/host.ts';
 import type { Warning } from '../../operations/operation.ts';
 import type { Cluster, SeenNode } from '../clusters/cluster.ts';
-import type { Availability } from '../clusters/observation.ts';
+import type { Availability } from '../clusters/observe/observation.ts';
 
 type Label = { key: string; value: string };
 export type Kept = { nodeId: string; labels: readonly Label[]; availability: Availability };

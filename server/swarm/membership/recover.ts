@@ -9,12 +9,12 @@ import { defineAction, type Run, type Verdict } from '../../operations/action.ts
 import type { Guard, Warning } from '../../operations/operation.ts';
 import { untilSeen } from '../../operations/wait.ts';
 import { Failure } from '../../platform/failure.ts';
-import { rotationsOf } from '../clusters/ca-rotation.ts';
+import { defaultListenAddr, joinAddressParts, notLocal } from '../clusters/actions/init.ts';
+import { rotationsOf } from '../clusters/changes/ca-rotation.ts';
 import type { Cluster } from '../clusters/cluster.ts';
 import { checkConfirmed, checkWritable, findCluster, knownCluster } from '../clusters/find.ts';
-import { defaultListenAddr, joinAddressParts, notLocal } from '../clusters/init.ts';
-import { isRecoverable, managersSeen } from '../clusters/managers-seen.ts';
-import { quorumNow, quorumOf } from '../clusters/quorum.ts';
+import { isRecoverable, managersSeen } from '../clusters/health/manager-states.ts';
+import { quorumNow, quorumOf } from '../clusters/health/quorum.ts';
 import { isAutolocked } from '../clusters/settings.ts';
 import { impactOf } from '../nodes/role-rules.ts';
 import type { MembershipParts } from './join.ts';

@@ -9,9 +9,9 @@ import { defineAction, type Run } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import { waitFor } from '../../operations/wait.ts';
 import { Failure, interrupted } from '../../platform/failure.ts';
+import { readUnlockKey } from '../clusters/actions/unlock-key.ts';
 import { checkWritable } from '../clusters/find.ts';
 import { isAutolocked } from '../clusters/settings.ts';
-import { readUnlockKey } from '../clusters/unlock-key.ts';
 import type { MembershipParts } from './join.ts';
 
 const input = z.object({

@@ -1,7 +1,7 @@
 // The overlay networks of a cluster and the services that are attached to them, read live through a manager.
 import * as z from 'zod';
 import { Failure } from '../../platform/failure.ts';
-import { askManager, type ManagerParts } from '../clusters/ask-manager.ts';
+import { askManager, type ManagerParts } from '../clusters/managers/query-manager.ts';
 
 const subnet = z.object({
   subnet: z.string(),

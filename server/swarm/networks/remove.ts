@@ -4,10 +4,10 @@ import * as z from 'zod';
 import { defineAction } from '../../operations/action.ts';
 import { untilSeen } from '../../operations/wait.ts';
 import { Failure } from '../../platform/failure.ts';
-import { canAskManager, type ObjectParts } from '../clusters/ask-manager.ts';
-import { changeThroughManager } from '../clusters/change-through-manager.ts';
 import { changeableCluster, clusterNow } from '../clusters/find.ts';
-import { listServiceNames } from '../clusters/visible-names.ts';
+import { changeThroughManager } from '../clusters/managers/change-through-manager.ts';
+import { canAskManager, type ObjectParts } from '../clusters/managers/query-manager.ts';
+import { listServiceNames } from '../clusters/object-rules/visible-names.ts';
 import { attachedTo, findNetwork, readNetworks } from './network.ts';
 
 const input = z.object({ cluster: z.string().min(1), network: z.string().trim().min(1) });

@@ -2,7 +2,7 @@
 // https://docs.docker.com/engine/swarm/manage-nodes/#change-node-availability
 import * as z from 'zod';
 import { defineAction, type Run } from '../../operations/action.ts';
-import type { Availability } from '../clusters/observation.ts';
+import type { Availability } from '../clusters/observe/observation.ts';
 import type { ChangeNode } from './change.ts';
 import { type DrainGuards, judgeAvailability } from './drain-guards.ts';
 import { namedNodes, nodesInput, presentNodes, resolveNodes } from './plan.ts';

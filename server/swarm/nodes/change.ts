@@ -5,13 +5,13 @@ import type { Run } from '../../operations/action.ts';
 import { waitFor } from '../../operations/wait.ts';
 import { changesOf } from '../../platform/changes.ts';
 import { Failure, failureIsNull } from '../../platform/failure.ts';
-import type { ReadAgreed } from '../clusters/agree.ts';
-import type { ManagerParts } from '../clusters/ask-manager.ts';
-import { changeThroughManager, type ManagerChange } from '../clusters/change-through-manager.ts';
 import { clusterNow, knownCluster } from '../clusters/find.ts';
-import type { UnlessLeaderless } from '../clusters/leaderless.ts';
-import type { NodeObservation } from '../clusters/observation.ts';
-import type { FreshRead, ReadCluster, SeenAlone } from '../clusters/read.ts';
+import type { UnlessLeaderless } from '../clusters/health/leaderless.ts';
+import { changeThroughManager, type ManagerChange } from '../clusters/managers/change-through-manager.ts';
+import type { ManagerParts } from '../clusters/managers/query-manager.ts';
+import type { ReadAgreed } from '../clusters/observe/confirmed-read.ts';
+import type { NodeObservation } from '../clusters/observe/observation.ts';
+import type { FreshRead, ReadCluster, SeenAlone } from '../clusters/observe/read.ts';
 
 export type NodeChange = {
   role?: 'worker' | 'manager';

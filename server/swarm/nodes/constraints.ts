@@ -1,6 +1,6 @@
 // Placement constraints, evaluated as swarmkit does: manager/constraint/constraint.go. Pure.
 import { BlockList, isIP, isIPv4 } from 'node:net';
-import type { NodeObservation } from '../clusters/observation.ts';
+import type { NodeObservation } from '../clusters/observe/observation.ts';
 
 const nodeLabel = 'node.labels.';
 const engineLabel = 'engine.labels.';

@@ -3,8 +3,8 @@
 import type { IsOwnHost } from '../../hosts/own-host.ts';
 import type { Hosts } from '../../hosts/registry.ts';
 import type { Guard, Operation } from '../../operations/operation.ts';
-import { nodesLeft } from '../clusters/membership-of-hosts.ts';
-import type { Availability, NodeObservation } from '../clusters/observation.ts';
+import { nodesLeft } from '../clusters/observe/host-membership.ts';
+import type { Availability, NodeObservation } from '../clusters/observe/observation.ts';
 
 const takesTasks = ({ availability, status }: NodeObservation): boolean =>
   availability === 'ACTIVE' && status.state === 'READY';

@@ -9,7 +9,7 @@ import { skipTarget } from '../../operations/skip-rest.ts';
 import { checkGuards } from '../../operations/verdict.ts';
 import { deadlineOf } from '../../operations/wait.ts';
 import { Failure } from '../../platform/failure.ts';
-import type { Availability } from '../clusters/observation.ts';
+import type { Availability } from '../clusters/observe/observation.ts';
 import { setAvailability } from './availability.ts';
 import type { DrainGuards } from './drain-guards.ts';
 import { awaitEmpty, type EmptyParts, restore } from './empty.ts';

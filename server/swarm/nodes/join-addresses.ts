@@ -4,8 +4,8 @@ import * as z from 'zod';
 import { hasFault } from '../../hosts/preflight/engine-faults.ts';
 import type { Warning } from '../../operations/operation.ts';
 import type { Database } from '../../platform/database/database.ts';
-import type { NodeObservation } from '../clusters/observation.ts';
-import { isReachable } from '../clusters/quorum.ts';
+import { isReachable } from '../clusters/health/quorum.ts';
+import type { NodeObservation } from '../clusters/observe/observation.ts';
 
 /** Node id to the address, with port, that it joined by; only of nodes that Skep let join. */
 export type JoinAddresses = ReadonlyMap<string, string>;

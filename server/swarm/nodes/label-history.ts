@@ -2,7 +2,7 @@
 import type { Actor } from '../../audit/actor.ts';
 import type { Database } from '../../platform/database/database.ts';
 import { pastEvents } from '../../platform/events/past-events.ts';
-import type { NodeObservation } from '../clusters/observation.ts';
+import type { NodeObservation } from '../clusters/observe/observation.ts';
 
 /** `by`: null: it was done without Skep. */
 export type LabelLoss = { nodes: NodeObservation[]; at: Date; by: string | null; reason: string | null };

@@ -2,7 +2,7 @@
 
 import type { Warning } from '../../operations/operation.ts';
 import { Failure, failureIsAnswer } from '../../platform/failure.ts';
-import type { NodeObservation } from '../clusters/observation.ts';
+import type { NodeObservation } from '../clusters/observe/observation.ts';
 import { fits } from './placement.ts';
 import type { ReadWorkload, Workload } from './workload.ts';
 

@@ -2,7 +2,7 @@
 import { LRUCache } from 'lru-cache';
 import { type Order, sortedBy } from '../../platform/order.ts';
 import type { Cluster } from '../clusters/cluster.ts';
-import type { Availability, NodeRole, NodeState, Reachability } from '../clusters/observation.ts';
+import type { Availability, NodeRole, NodeState, Reachability } from '../clusters/observe/observation.ts';
 import { type NodeView, nodeView } from './node.ts';
 
 export type NodeFilter = {

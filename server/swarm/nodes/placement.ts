@@ -1,7 +1,7 @@
 // Where a task may run, and what keeps it from the other nodes. Pure. The rules and their order are those of swarmkit's
 // scheduler: manager/scheduler/filter.go and nodeinfo.go. Not evaluated: network drivers, and cluster volumes (CSI).
-import type { Generic } from '../clusters/generic-resources.ts';
-import type { NodeObservation } from '../clusters/observation.ts';
+import type { Generic } from '../clusters/observe/generic-resources.ts';
+import type { NodeObservation } from '../clusters/observe/observation.ts';
 import { holds, labelOf, meets, mismatchOf } from './constraints.ts';
 import type { Needs } from './needs.ts';
 import { hasNotEnded } from './tasks.ts';

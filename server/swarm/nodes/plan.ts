@@ -5,8 +5,8 @@ import type { Requester } from '../../audit/actor.ts';
 import type { Resolved } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import { Failure } from '../../platform/failure.ts';
-import type { NodeObservation } from '../clusters/observation.ts';
-import type { FreshRead } from '../clusters/read.ts';
+import type { NodeObservation } from '../clusters/observe/observation.ts';
+import type { FreshRead } from '../clusters/observe/read.ts';
 import type { FindNodes } from './reference.ts';
 
 export const nodesInput = z.object({

@@ -2,7 +2,7 @@
 
 import type { Impact, Warning } from '../../operations/operation.ts';
 import { Failure, failureIsAnswer } from '../../platform/failure.ts';
-import type { NodeObservation } from '../clusters/observation.ts';
+import type { NodeObservation } from '../clusters/observe/observation.ts';
 import { isGlobal, roomFor, roomsOf } from './placement.ts';
 import { noImpact } from './role-rules.ts';
 import { hasNotEnded } from './tasks.ts';

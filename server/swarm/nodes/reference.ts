@@ -4,8 +4,8 @@ import type { Hosts } from '../../hosts/registry.ts';
 import { Failure } from '../../platform/failure.ts';
 import { isSameMachine, probablyMeant } from '../../platform/similar-names.ts';
 import type { Cluster, SeenNode } from '../clusters/cluster.ts';
+import type { ClusterParts } from '../clusters/deps.ts';
 import { clustersInScope, findCluster } from '../clusters/find.ts';
-import type { ClusterParts } from '../clusters/parts.ts';
 
 export type Found = { cluster: Cluster; node: SeenNode };
 

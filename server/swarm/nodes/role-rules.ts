@@ -3,7 +3,6 @@
 import type { Verdict } from '../../operations/action.ts';
 import type { Guard, Impact, Warning } from '../../operations/operation.ts';
 import { Failure } from '../../platform/failure.ts';
-import type { NodeObservation } from '../clusters/observation.ts';
 import {
   isLeaving,
   isMember,
@@ -12,7 +11,8 @@ import {
   quorumNow,
   quorumWith,
   quorumWithout,
-} from '../clusters/quorum.ts';
+} from '../clusters/health/quorum.ts';
+import type { NodeObservation } from '../clusters/observe/observation.ts';
 
 export const noImpact: Impact = {
   managersBefore: null,

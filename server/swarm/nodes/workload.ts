@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import type { HostParts } from '../../hosts/parts.ts';
 import { failureIsNull } from '../../platform/failure.ts';
-import { askManager, type ManagerParts } from '../clusters/ask-manager.ts';
+import { askManager, type ManagerParts } from '../clusters/managers/query-manager.ts';
 import type { ExplainKills } from './out-of-memory.ts';
 import { type Task, tasksAnswer } from './tasks.ts';
 

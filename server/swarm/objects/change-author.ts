@@ -1,8 +1,8 @@
 // Whose a difference is: an operation's, the managers' own, or somebody's without Skep.
 
 import type { Change } from '../../platform/events/event.ts';
-import { objectPath } from '../clusters/expect-objects.ts';
-import { anyValue, type Explanation } from '../clusters/explain.ts';
+import { anyValue, type Explanation } from '../clusters/changes/attribution.ts';
+import { objectPath } from '../clusters/changes/object-expectations.ts';
 import { isSetByPeople, type ObjectDifference, partOf } from './compare.ts';
 import type { ObjectKind, Told } from './object.ts';
 

@@ -4,7 +4,7 @@ import { external } from '../../audit/actor.ts';
 import type { Audited } from '../../audit/audited.ts';
 import type { Transaction } from '../../platform/database/database.ts';
 import { mapInSlices } from '../../platform/time-slices.ts';
-import { explain } from '../clusters/explain.ts';
+import { explain } from '../clusters/changes/attribution.ts';
 import type { Clusters } from '../clusters/registry.ts';
 import { authorOf } from './change-author.ts';
 import { compareObjects, type ObjectDifference } from './compare.ts';

@@ -1,7 +1,7 @@
 // Reads what changed of a cluster's services, networks, secrets or configs, without what is secret of them.
 import { createHmac } from 'node:crypto';
 import { mapInSlices } from '../../platform/time-slices.ts';
-import type { ManagerParts } from '../clusters/ask-manager.ts';
+import type { ManagerParts } from '../clusters/managers/query-manager.ts';
 import { readNetworks } from '../networks/network.ts';
 import { readKept } from '../secrets/secret-or-config.ts';
 import type { ReadChanges } from '../services/read-changes.ts';

@@ -3,7 +3,7 @@
 import type { Notice } from '../../../protocol/messages.ts';
 import type { Host } from '../../hosts/host.ts';
 import { Failure } from '../../platform/failure.ts';
-import type { ClusterParts } from '../clusters/parts.ts';
+import type { ClusterParts } from '../clusters/deps.ts';
 import type { Kills } from '../nodes/out-of-memory.ts';
 import { hasNotEnded, type Task } from '../nodes/tasks.ts';
 import type { ReadChanges } from '../services/read-changes.ts';

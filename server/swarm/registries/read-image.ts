@@ -3,7 +3,7 @@ import * as z from 'zod';
 import { registryOf } from '../../../stack-file/registry.ts';
 import { Failure } from '../../platform/failure.ts';
 import { sh } from '../../platform/shell-word.ts';
-import { askManager, type ManagerParts } from '../clusters/ask-manager.ts';
+import { askManager, type ManagerParts } from '../clusters/managers/query-manager.ts';
 import { noLogin } from './credentials.ts';
 
 const answer = z.object({ digest: z.string(), platforms: z.array(z.record(z.string(), z.string())) });

@@ -5,8 +5,8 @@ import type { Run } from '../../operations/action.ts';
 import type { Target } from '../../operations/operation.ts';
 import { untilSeen } from '../../operations/wait.ts';
 import { Failure, interrupted } from '../../platform/failure.ts';
-import type { ObjectParts } from '../clusters/ask-manager.ts';
-import { changeThroughManager } from '../clusters/change-through-manager.ts';
+import { changeThroughManager } from '../clusters/managers/change-through-manager.ts';
+import type { ObjectParts } from '../clusters/managers/query-manager.ts';
 import { type Kept, type KeptKind, keptKinds, readKept } from './secret-or-config.ts';
 
 /** Never the value: that is in `run.given.value`, in base64, while the process lives that was asked. */

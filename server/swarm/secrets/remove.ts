@@ -5,10 +5,10 @@ import type { CommandBody } from '../../../protocol/commands.ts';
 import { defineAction, type Run } from '../../operations/action.ts';
 import { untilSeen } from '../../operations/wait.ts';
 import { Failure } from '../../platform/failure.ts';
-import { canAskManager, type ObjectParts } from '../clusters/ask-manager.ts';
-import { changeThroughManager } from '../clusters/change-through-manager.ts';
 import { changeableCluster, clusterNow } from '../clusters/find.ts';
-import { listServiceNames } from '../clusters/visible-names.ts';
+import { changeThroughManager } from '../clusters/managers/change-through-manager.ts';
+import { canAskManager, type ObjectParts } from '../clusters/managers/query-manager.ts';
+import { listServiceNames } from '../clusters/object-rules/visible-names.ts';
 import { findKept, type KeptKind, keptKinds, readKept, usersOf } from './secret-or-config.ts';
 
 const ref = z.string().trim().min(1);

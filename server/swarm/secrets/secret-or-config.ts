@@ -1,7 +1,7 @@
 // What a swarm keeps for its services: secrets and configs, read live through a manager and without any value.
 import * as z from 'zod';
 import { Failure } from '../../platform/failure.ts';
-import { askManager, type ManagerParts } from '../clusters/ask-manager.ts';
+import { askManager, type ManagerParts } from '../clusters/managers/query-manager.ts';
 
 /**
  * `most`: of a value in bytes, as the managers have it: less than 500 KiB and 1,000 KiB (Docker's documents say 500 kB and

@@ -4,8 +4,8 @@ import { classifyService } from '../../../shared/spec-policy/classify.ts';
 import { differsOnlyInPlacement, hasPlacement } from '../../../shared/spec-policy/placement.ts';
 import { Failure } from '../../platform/failure.ts';
 import { knownCluster } from '../clusters/find.ts';
-import { authorizeHostAccess } from '../clusters/host-access.ts';
-import { suitableManagers } from '../clusters/suitable-managers.ts';
+import { suitableManagers } from '../clusters/managers/suitable-managers.ts';
+import { authorizeHostAccess } from '../clusters/object-rules/host-access.ts';
 import type { ServicesParts } from './parts.ts';
 import type { ServiceRead } from './read.ts';
 

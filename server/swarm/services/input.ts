@@ -2,7 +2,7 @@
 
 import * as z from 'zod';
 import { optional } from '../../operations/input.ts';
-import { objectName } from '../clusters/object-name.ts';
+import { objectName } from '../clusters/object-rules/object-name.ts';
 
 /**
  * A secret of the caller: it leaves here as one text, which `act` finds in `run.given` and nobody else does. The message

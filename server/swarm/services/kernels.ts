@@ -2,7 +2,7 @@
 
 import type { Hosts } from '../../hosts/registry.ts';
 import type { Warning } from '../../operations/operation.ts';
-import { lacking } from '../clusters/kernel.ts';
+import { lacking } from '../clusters/object-rules/kernel-support.ts';
 import type { Clusters } from '../clusters/registry.ts';
 
 /** As it will be. `endpointMode`, `mode`: the engine's words, in any case. */

@@ -1,7 +1,7 @@
 // A network, secret or config that no service uses may still be what a rollback needs: its removal warns.
 import { type Action, defineAction } from '../../operations/action.ts';
 import { failureIsNull } from '../../platform/failure.ts';
-import { listServiceNames } from '../clusters/visible-names.ts';
+import { listServiceNames } from '../clusters/object-rules/visible-names.ts';
 import type { ServicesParts } from './parts.ts';
 import type { SettableParts } from './swarm-service.ts';
 

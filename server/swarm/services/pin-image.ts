@@ -3,7 +3,7 @@
 import type { Json } from '../../../shared/json.ts';
 import { familiarImage } from '../../../stack-file/container.ts';
 import type { Warning } from '../../operations/operation.ts';
-import type { ManagerParts } from '../clusters/ask-manager.ts';
+import type { ManagerParts } from '../clusters/managers/query-manager.ts';
 import { type Pulled, registryAuthFor } from '../registries/credentials.ts';
 import { hasDigest, readImage, unresolvedWarning, withDigest } from '../registries/read-image.ts';
 import type { Registries } from '../registries/saved.ts';

@@ -4,7 +4,7 @@ import { classifyWrite, networksOf } from '../../../shared/spec-policy/classify.
 import type { Finding } from '../../../shared/spec-policy/finding.ts';
 import type { Actor } from '../../audit/actor.ts';
 import type { Authorise } from '../../operations/action.ts';
-import type { ManagerParts } from '../clusters/ask-manager.ts';
+import type { ManagerParts } from '../clusters/managers/query-manager.ts';
 import { type Network, noNetworks, readNetworks } from '../networks/network.ts';
 import type { Given } from './options.ts';
 

@@ -8,7 +8,7 @@ import { optional } from '../../operations/input.ts';
 import { changesOf } from '../../platform/changes.ts';
 import type { Change } from '../../platform/events/event.ts';
 import { Failure } from '../../platform/failure.ts';
-import { normalizedInput } from '../clusters/spec-input.ts';
+import { normalizedInput } from '../clusters/object-rules/spec-input.ts';
 import { type Given, type Label, nothingGiven, type OptionName, options } from './options.ts';
 
 const variables = 'TaskTemplate.ContainerSpec.Env';

@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import type { Clock } from '../../../shared/clock.ts';
 import { mapInSlices } from '../../platform/time-slices.ts';
-import { askManager, type ManagerParts } from '../clusters/ask-manager.ts';
+import { askManager, type ManagerParts } from '../clusters/managers/query-manager.ts';
 import type { ExplainKills } from '../nodes/out-of-memory.ts';
 import { engineTask } from '../nodes/tasks.ts';
 import type { KeepState } from './state.ts';

@@ -7,11 +7,11 @@ import { defineAction, type Verdict } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import type { Operation } from '../../operations/operation.ts';
 import { Failure, nameTaken, needsPermission } from '../../platform/failure.ts';
-import { canAskManager } from '../clusters/ask-manager.ts';
 import { changeableCluster, clusterNow } from '../clusters/find.ts';
-import { authorizeHostAccess } from '../clusters/host-access.ts';
-import { suitableManagers } from '../clusters/suitable-managers.ts';
-import { createNameFilter, listServiceNames } from '../clusters/visible-names.ts';
+import { canAskManager } from '../clusters/managers/query-manager.ts';
+import { suitableManagers } from '../clusters/managers/suitable-managers.ts';
+import { authorizeHostAccess } from '../clusters/object-rules/host-access.ts';
+import { createNameFilter, listServiceNames } from '../clusters/object-rules/visible-names.ts';
 import { createCommands } from '../secrets/make.ts';
 import {
   findKept,

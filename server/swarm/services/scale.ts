@@ -5,7 +5,7 @@ import { defineAction } from '../../operations/action.ts';
 import type { Warning } from '../../operations/operation.ts';
 import { Failure } from '../../platform/failure.ts';
 import { changeableCluster, clusterNow } from '../clusters/find.ts';
-import { suitableManagers } from '../clusters/suitable-managers.ts';
+import { suitableManagers } from '../clusters/managers/suitable-managers.ts';
 import { changeService } from './change.ts';
 import { deadlineInput, detachInput, serviceRef } from './input.ts';
 import { changeOf } from './options.ts';

@@ -4,7 +4,7 @@ import type { Warning } from '../../operations/operation.ts';
 import { Failure } from '../../platform/failure.ts';
 import { sh } from '../../platform/shell-word.ts';
 import { type Cluster, leaderOf } from '../clusters/cluster.ts';
-import { compareVersions } from '../clusters/suitable-managers.ts';
+import { compareVersions } from '../clusters/managers/suitable-managers.ts';
 
 const swapPaths = ['TaskTemplate.Resources.SwapBytes', 'TaskTemplate.Resources.MemorySwappiness'];
 const swapFlags = '--memory-swap and --memory-swappiness';

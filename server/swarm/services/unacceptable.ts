@@ -2,9 +2,9 @@
 // manager/controlapi/service.go.
 
 import { Failure, failureIsNull } from '../../platform/failure.ts';
-import type { ManagerParts } from '../clusters/ask-manager.ts';
-import { isInStacks } from '../clusters/stack-of.ts';
-import { hiddenServiceName } from '../clusters/visible-names.ts';
+import type { ManagerParts } from '../clusters/managers/query-manager.ts';
+import { isInStacks } from '../clusters/object-rules/stack-scope.ts';
+import { hiddenServiceName } from '../clusters/object-rules/visible-names.ts';
 import { readNetworks } from '../networks/network.ts';
 import { type KeptKind, keptKinds, readKept } from '../secrets/secret-or-config.ts';
 import type { Given } from './options.ts';

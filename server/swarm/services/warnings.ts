@@ -1,7 +1,7 @@
 // What is said of a change of a service before it is made, for it can be done and may surprise.
 import type { Warning } from '../../operations/operation.ts';
 import { type Cluster, leaderOf } from '../clusters/cluster.ts';
-import { compareVersions } from '../clusters/suitable-managers.ts';
+import { compareVersions } from '../clusters/managers/suitable-managers.ts';
 
 const versionsOf = (cluster: Cluster): { leader: string | null; newest: string | null } => {
   const managers = [...cluster.nodes.values()].filter(({ managerStatus }) => managerStatus !== null);

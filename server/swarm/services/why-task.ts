@@ -1,8 +1,8 @@
 // Why a task does not run, from what is known in memory: where it waits, what ended it, or why no node takes it.
 import type { NextStep } from '../../operations/next-step.ts';
 import type { SeenNode } from '../clusters/cluster.ts';
+import { createNameFilter } from '../clusters/object-rules/visible-names.ts';
 import type { Clusters } from '../clusters/registry.ts';
-import { createNameFilter } from '../clusters/visible-names.ts';
 import { type ExcludedNode, type Placement, placementOf, whyNowhere } from '../nodes/explain-placement.ts';
 import { type FindLabelLoss, lossInWords } from '../nodes/label-history.ts';
 import { hostPortsOf, type Needs, needsOf } from '../nodes/needs.ts';

@@ -3,7 +3,7 @@ import * as z from 'zod';
 import { builder, guarded } from '../../../graphql/builder.ts';
 import { Failure } from '../../../platform/failure.ts';
 import { clustersInScope } from '../../../swarm/clusters/find.ts';
-import { isInStacks } from '../../../swarm/clusters/stack-of.ts';
+import { isInStacks } from '../../../swarm/clusters/object-rules/stack-scope.ts';
 import { rightsOf } from '../../../swarm/services/privileged.ts';
 import { lackingFor, mayWrite } from '../checks.ts';
 import { planStack } from '../make-plan.ts';

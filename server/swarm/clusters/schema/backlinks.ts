@@ -4,7 +4,7 @@ import { AuditRecordRef } from '../../../audit/schema/record.ts';
 import { builder, guarded } from '../../../graphql/builder.ts';
 import { HostSwarmRef } from '../../../hosts/schema/host.ts';
 import { OperationRef } from '../../../operations/schema/operation.ts';
-import { membershipOf } from '../membership-of-hosts.ts';
+import { membershipOf } from '../observe/host-membership.ts';
 import { ClusterRef } from './cluster.ts';
 import { MembershipEnum } from './enums.ts';
 import { visible } from './queries.ts';

@@ -1,9 +1,9 @@
 // A cluster and its counts.
 import { builder } from '../../../graphql/builder.ts';
 import { ofProjection } from '../../../graphql/projection.ts';
-import { adviceFor, quorumSeen } from '../advice.ts';
 import { type Cluster, stateOf } from '../cluster.ts';
-import { remindersOf } from '../reminders.ts';
+import { adviceFor, quorumSeen } from '../health/advice.ts';
+import { remindersOf } from '../health/reminders.ts';
 import { settingsOf } from '../settings.ts';
 import { ClusterStateEnum } from './enums.ts';
 import { JoinTokenRef } from './join-token.ts';

@@ -1,8 +1,8 @@
 // Enums of clusters.
 import { builder, described } from '../../../graphql/builder.ts';
 import type { clusterStates } from '../cluster.ts';
-import { memberships } from '../membership-of-hosts.ts';
-import { reminderCodes } from '../reminders.ts';
+import { reminderCodes } from '../health/reminders.ts';
+import { memberships } from '../observe/host-membership.ts';
 
 export const NodeRoleEnum = builder.enumType('NodeRole', { values: ['MANAGER', 'WORKER'] as const });
 export const ClusterStateEnum = builder.enumType('ClusterState', {

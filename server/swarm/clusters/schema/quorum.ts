@@ -1,6 +1,6 @@
 // A cluster's quorum.
 import { builder } from '../../../graphql/builder.ts';
-import type { Quorum } from '../quorum.ts';
+import type { Quorum } from '../health/quorum.ts';
 
 export const QuorumRef = builder.objectRef<{ quorum: Quorum; advice: string | null }>('Quorum').implement({
   description: 'The managers’ raft group. See https://docs.docker.com/engine/swarm/admin_guide/',

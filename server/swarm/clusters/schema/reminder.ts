@@ -1,6 +1,6 @@
 // What should be done about a cluster.
 import { builder } from '../../../graphql/builder.ts';
-import type { Reminder } from '../reminders.ts';
+import type { Reminder } from '../health/reminders.ts';
 import { ReminderCodeEnum } from './enums.ts';
 
 export const ReminderRef = builder.objectRef<Reminder>('Reminder').implement({

@@ -1,8 +1,8 @@
 // Registry credentials in the API: what a caller sends with an image, and what is saved for a cluster.
 import { builder, guarded } from '../../../graphql/builder.ts';
 import { type InputFields, operationMutation } from '../../../operations/schema/operation-mutation.ts';
-import { clustersAsked } from '../../clusters/asked.ts';
 import { knownCluster } from '../../clusters/find.ts';
+import { clustersAsked } from '../../clusters/query-scope.ts';
 import { ClusterRef } from '../../clusters/schema/cluster.ts';
 import type { SavedCredentials } from '../saved.ts';
 

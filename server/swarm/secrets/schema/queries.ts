@@ -4,8 +4,8 @@ import { type Arg, builder, guarded, pageArgs } from '../../../graphql/builder.t
 import type { Context } from '../../../graphql/context.ts';
 import { type PageArgs, pageOfSorted } from '../../../graphql/pagination.ts';
 import { sortedBy } from '../../../platform/order.ts';
-import { clustersAsked } from '../../clusters/asked.ts';
-import { seenByStack } from '../../clusters/stack-of.ts';
+import { seenByStack } from '../../clusters/object-rules/stack-scope.ts';
+import { clustersAsked } from '../../clusters/query-scope.ts';
 import { type KeptKind, readKept } from '../secret-or-config.ts';
 import { ConfigConnection, type KeptView, SecretConnection } from './secret-or-config.ts';
 

@@ -6,7 +6,7 @@ import { pageOfSorted } from '../../../graphql/pagination.ts';
 import { dependsOn } from '../../../graphql/projection.ts';
 import { byName, sortedBy } from '../../../platform/order.ts';
 import { clustersInScope } from '../../clusters/find.ts';
-import { isInStacks } from '../../clusters/stack-of.ts';
+import { isInStacks } from '../../clusters/object-rules/stack-scope.ts';
 import { ServiceModeEnum } from './enums.ts';
 import { ServiceConnection, ServiceRef, type ServiceView } from './swarm-service.ts';
 

@@ -1,0 +1,204 @@
+// initCluster: docker swarm init on a host. https://docs.docker.com/reference/cli/docker/swarm/init/
+
+import * as z from 'zod';
+import { answeringHost, findHost } from '../../../hosts/actions.ts';
+import { bareAddress, onlyAddress } from '../../../hosts/addresses.ts';
+import type { Links } from '../../../hosts/agents/agent-connections.ts';
+import { changeHost } from '../../../hosts/agents/commands.ts';
+import type { Host } from '../../../hosts/host.ts';
+import { poolFindings } from '../../../hosts/preflight/address-pool.ts';
+import { firewallFindings } from '../../../hosts/preflight/check-hosts.ts';
+import { changeSetting, whyIncompatible } from '../../../hosts/preflight/engine-faults.ts';
+import type { Hosts } from '../../../hosts/registry.ts';
+import { defineAction } from '../../../operations/action.ts';
+import { optional } from '../../../operations/input.ts';
+import type { Guard } from '../../../operations/operation.ts';
+import { untilSeen } from '../../../operations/wait.ts';
+import { Failure, nameTaken } from '../../../platform/failure.ts';
+import { type Discover, nameOf } from '../observe/discover.ts';
+import type { SpecParts } from './write-swarm-spec.ts';
+
+export const clusterName = z.string().trim().min(1).max(100);
+const address = z.string().trim().min(1).max(255);
+
+/** Which of its addresses a host uses in the swarm. */
+export const joinAddressParts = {
+  advertiseAddr: optional(address),
+  listenAddr: optional(address),
+  dataPathAddr: optional(address),
+};
+
+/** What can be said of a swarm when it is made, and never afterwards. */
+export const swarmParts = {
+  dataPathPort: optional(z.number().int().min(1_024).max(49_151)),
+  defaultAddrPool: optional(z.array(z.string().min(1)).min(1).max(100)),
+  subnetSize: optional(z.number().int().min(1).max(30)),
+};
+
+const input = z.object({
+  host: z.string().min(1),
+  name: optional(clusterName),
+  ...joinAddressParts,
+  ...swarmParts,
+  autolock: optional(z.boolean(), false),
+});
+
+/** Docker's default: the manager's port on all addresses. */
+export const defaultListenAddr = '0.0.0.0:2377';
+
+/** An IP or interface that the host's agent does not have, with or without a port. */
+export const notLocal = (host: Host, wanted: string | null): Guard[] => {
+  if (wanted === null || !host.report) return [];
+  const bare = bareAddress(wanted);
+  const has = host.report.addresses.some((own) => own.address === bare || own.interface === bare);
+  return has
+    ? []
+    : [{ guard: 'ADDRESS_NOT_LOCAL', message: `host ${host.name} does not have the address ${bare}` }];
+};
+
+/** @throws Failure of `answeringHost`; JOIN_PENDING, SWARM_LOCKED, ALREADY_IN_SWARM, ENGINE_UNSUPPORTED */
+export const freeHost = (parts: { hosts: Hosts; links: Links }, id: string): Host => {
+  const host = answeringHost(parts, id);
+  const swarm = host.report?.swarm;
+  const leave = `run: skep swarm leave --host ${host.name}`;
+  if (swarm?.localState === 'PENDING')
+    throw new Failure('JOIN_PENDING', `host ${host.name} is still trying an earlier join`, leave);
+  if (swarm?.localState === 'LOCKED')
+    throw new Failure(
+      'SWARM_LOCKED',
+      `host ${host.name} is a manager that needs its unlock key`,
+      `run: skep swarm unlock --host ${host.name}`,
+    );
+  // Such an engine runs no node, and is still a member.
+  if (swarm?.localState === 'ERROR')
+    throw new Failure(
+      'ALREADY_IN_SWARM',
+      `host ${host.name} is in a swarm, but its engine reports an error: ${swarm.error ?? 'no reason given'}`,
+      leave,
+    );
+  if (swarm?.localState !== 'INACTIVE')
+    throw new Failure('ALREADY_IN_SWARM', `host ${host.name} is already in a swarm`, leave);
+  const setting = whyIncompatible(host);
+  if (setting)
+    throw new Failure(
+      'ENGINE_UNSUPPORTED',
+      `the engine of host ${host.name} does not support swarms: ${setting}`,
+      changeSetting(host),
+    );
+  return host;
+};
+
+export const initClusterAction = ({
+  clusters,
+  hosts,
+  links,
+  commands,
+  read,
+  discover,
+  scopeOf,
+}: SpecParts & { hosts: Hosts; links: Links; discover: Discover }) =>
+  defineAction({
+    name: 'initCluster',
+    permission: 'cluster:init',
+    input,
+    named: ({ host }) => [{ kind: 'HOST', name: host }],
+    resolve: async (asked, requester) => {
+      const host = findHost(hosts, asked.host, scopeOf(requester));
+      const advertiseAddr = asked.advertiseAddr ?? (host.report && onlyAddress(host.report));
+      if (!advertiseAddr)
+        throw new Failure(
+          'INVALID_ARGUMENT',
+          `host ${host.name} has no address, or more than one`,
+          'set advertiseAddr',
+        );
+      return {
+        clusterId: null,
+        plan: { ...asked, advertiseAddr, listenAddr: asked.listenAddr ?? defaultListenAddr },
+        targets: [{ kind: 'HOST', id: host.id, name: host.name }],
+        locks: [`host:${host.id}`, ...(asked.name ? [`name:${asked.name}`] : [])],
+      };
+    },
+    reachable: async ({ host }) => links.of(host) !== null,
+    judge: async (plan) => {
+      const host = freeHost({ hosts, links }, plan.host);
+      if (clusters.list().some(({ name }) => name === plan.name)) throw nameTaken(plan.name, 'cluster');
+      return {
+        guards: notLocal(host, plan.advertiseAddr),
+        warnings: [
+          ...[...poolFindings([host], plan), ...firewallFindings([host])].map(
+            ({ code, message, remedy }) => ({
+              code,
+              message: `${message}; ${remedy}`,
+              target: host.id,
+            }),
+          ),
+          {
+            code: 'SINGLE_MANAGER',
+            message: 'the cluster has only one manager; if you lose it, you lose the cluster. Use three',
+            target: host.id,
+          },
+        ],
+      };
+    },
+    act: async (run, { host: hostId, name, ...args }) => {
+      const release = discover.claim(hostId);
+      try {
+        await run.each(async () => {
+          const made = await run.step('init', hostId, async () => {
+            await changeHost(commands, { run, hostId, step: 'init', body: { kind: 'InitSwarm', ...args } });
+            // Also after an unknown outcome: what the host reports decides.
+            return untilSeen(
+              run,
+              async () => {
+                const swarm = hosts.find(hostId)?.report?.swarm;
+                return (
+                  swarm?.controlAvailable &&
+                  swarm.clusterId &&
+                  swarm.nodeId && {
+                    clusterId: swarm.clusterId,
+                    nodeId: swarm.nodeId,
+                    caDigest: swarm.caDigest,
+                  }
+                );
+              },
+              () =>
+                new Failure(
+                  'OUTCOME_UNKNOWN',
+                  'the host did not report its new swarm in time',
+                  'check the host: skep host ls',
+                ),
+              { intervalMs: 20 },
+            );
+          });
+          run.operation.clusterId = made.clusterId;
+          const { clusterId, nodeId } = made;
+          await run.step('observe', hostId, async () => {
+            if (!clusters.find(clusterId))
+              await clusters.create({
+                id: clusterId,
+                name: name ?? nameOf(clusterId),
+                adopted: true,
+                caDigest: made.caDigest,
+              });
+            await hosts.change(hostId, { membership: { nodeId, clusterId } }, run.operation.id);
+            await untilSeen(
+              run,
+              async () => {
+                const { nodes } = await read.fresh(clusterId);
+                const node = nodes.find(({ id }) => id === nodeId);
+                return node?.status.state === 'READY' && node.managerStatus?.leader;
+              },
+              () =>
+                new Failure(
+                  'NOT_OBSERVED',
+                  'the new manager did not become a Ready leader in time',
+                  'check the cluster: skep cluster ls',
+                ),
+            );
+          });
+        });
+      } finally {
+        release();
+      }
+    },
+  });

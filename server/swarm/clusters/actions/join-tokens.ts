@@ -1,0 +1,118 @@
+// Join tokens: read only by their own audited mutation, rotated, never stored.
+// https://docs.docker.com/reference/cli/docker/swarm/join-token/
+import * as z from 'zod';
+import type { ScopeOf } from '../../../hosts/actions.ts';
+import { defineAction, type Run } from '../../../operations/action.ts';
+import { answerOfOne, refuseUnanswered } from '../../../operations/answer.ts';
+import { untilSeen } from '../../../operations/wait.ts';
+import { Failure } from '../../../platform/failure.ts';
+import { anyValue } from '../changes/attribution.ts';
+import type { TokenRole } from '../cluster.ts';
+import { findCluster } from '../find.ts';
+import { changeThroughManager } from '../managers/change-through-manager.ts';
+import { askManager, type ManagerParts } from '../managers/query-manager.ts';
+import type { Clusters } from '../registry.ts';
+import { readToChange, type SpecParts } from './write-swarm-spec.ts';
+
+const tokenAnswer = z.object({ token: z.string().startsWith('SWMTKN-'), address: z.string().min(1) });
+const rotateAnswer = z.object({ digest: z.string() });
+const tokenInput = z.object({ cluster: z.string().min(1), role: z.enum(['WORKER', 'MANAGER']) });
+type TokenInput = z.infer<typeof tokenInput>;
+
+export const engineRole = (role: TokenRole): 'worker' | 'manager' =>
+  role === 'MANAGER' ? 'manager' : 'worker';
+
+/** The token of a role and the address to join at, from a manager, for at once and nowhere else. */
+export const readJoinToken = async (
+  parts: ManagerParts,
+  clusterId: string,
+  role: TokenRole,
+): Promise<z.infer<typeof tokenAnswer>> =>
+  tokenAnswer.parse(await askManager(parts, clusterId, { kind: 'ReadJoinToken', role: engineRole(role) }));
+
+const aboutToken = (name: string, permission: string, { clusters, scopeOf }: SpecParts) => ({
+  name,
+  permission,
+  input: tokenInput,
+  named: ({ cluster, role }: TokenInput) => [
+    { kind: 'JOIN_TOKEN', name: `${role.toLowerCase()} of ${cluster}` },
+  ],
+  resolve: async ({ cluster: id, role }: TokenInput, requester: Parameters<ScopeOf>[0]) => {
+    const { name: ofCluster } = findCluster(clusters, id, scopeOf, requester);
+    return {
+      clusterId: id,
+      /** As judged: another rotation may be before this one in the queue. */
+      plan: { cluster: id, role, digestBefore: null as string | null },
+      targets: [{ kind: 'JOIN_TOKEN', id: `${id}:${role}`, name: `${role.toLowerCase()} of ${ofCluster}` }],
+      locks: [`spec:${id}`],
+    };
+  },
+});
+
+const noteToken = (
+  clusters: Clusters,
+  id: string,
+  role: TokenRole,
+  at: 'rotatedAt' | 'revealedAt',
+  when: Date,
+  run: Run,
+) =>
+  clusters.change(
+    id,
+    ({ tokens }) => ({ tokens: { ...tokens, [role]: { ...tokens[role], [at]: when } } }),
+    run.operation.id,
+  );
+
+/** Also of a cluster that is only discovered: reading changes nothing. */
+export const revealJoinTokenAction = (parts: SpecParts) =>
+  defineAction({
+    ...aboutToken('revealJoinToken', 'secret:reveal', parts),
+    judge: async ({ cluster: id }) => {
+      const cluster = parts.clusters.find(id);
+      if (cluster) parts.managers.first(cluster);
+    },
+    act: (run, { cluster: id, role }) =>
+      answerOfOne(run, async () => {
+        refuseUnanswered(run, 'token');
+        await run.secretRead();
+        const { token, address } = await readJoinToken(parts, id, role);
+        await noteToken(parts.clusters, id, role, 'revealedAt', parts.clock.now(), run);
+        return { token, command: `docker swarm join --token ${token} ${address}` };
+      }),
+  });
+
+export const rotateJoinTokenAction = (parts: SpecParts) =>
+  defineAction({
+    ...aboutToken('rotateJoinToken', 'secret:rotate', parts),
+    reachable: ({ cluster: id }) => parts.read.reachable(id),
+    judge: async (plan) => {
+      plan.digestBefore = (await readToChange(parts, plan.cluster)).swarm.tokens[plan.role];
+    },
+    act: (run, { cluster: id, role, digestBefore }) =>
+      run.each(async (target) => {
+        const digest = await run.step('rotate', target.id, async () => {
+          const { outcome, result } = await changeThroughManager(parts, run, id, {
+            step: 'rotate',
+            body: { kind: 'RotateJoinToken', role: engineRole(role) },
+            expectations: [{ clusterId: id, subjectId: id, path: `joinTokens.${role}`, value: anyValue }],
+          });
+          return outcome === 'DONE' ? rotateAnswer.parse(result).digest : null;
+        });
+        await run.step('observe', target.id, async () => {
+          await untilSeen(
+            run,
+            async () => {
+              const now = (await parts.read.fresh(id)).swarm.tokens[role];
+              return digest === null ? now !== digestBefore : now === digest;
+            },
+            () =>
+              new Failure(
+                'OUTCOME_UNKNOWN',
+                'the token did not change in time',
+                'compare its fingerprint, then try again',
+              ),
+          );
+          await noteToken(parts.clusters, id, role, 'rotatedAt', parts.clock.now(), run);
+        });
+      }),
+  });

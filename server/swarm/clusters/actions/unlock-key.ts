@@ -1,0 +1,128 @@
+// The unlock key of a cluster with autolock: read only by its own audited mutation, rotated, never stored.
+// https://docs.docker.com/engine/swarm/swarm_manager_locking/
+import * as z from 'zod';
+import { defineAction } from '../../../operations/action.ts';
+import { answerOfOne, refuseUnanswered } from '../../../operations/answer.ts';
+import type { Warning } from '../../../operations/operation.ts';
+import { untilSeen } from '../../../operations/wait.ts';
+import { Failure } from '../../../platform/failure.ts';
+import { anyValue } from '../changes/attribution.ts';
+import { findCluster } from '../find.ts';
+import { isReachable } from '../health/quorum.ts';
+import { askManager, type ManagerParts } from '../managers/query-manager.ts';
+import type { Clusters } from '../registry.ts';
+import { isAutolocked } from '../settings.ts';
+import { readToChange, type SpecParts, sendSpec } from './write-swarm-spec.ts';
+
+const input = z.object({ cluster: z.string().min(1) });
+type Input = z.infer<typeof input>;
+
+const keyAnswer = z.object({ unlockKey: z.string() });
+
+/** The unlock key, from a manager, for at once and nowhere else; empty with autolock off. */
+export const readUnlockKey = async (parts: ManagerParts, clusterId: string): Promise<string> =>
+  keyAnswer.parse(await askManager(parts, clusterId, { kind: 'ReadUnlockKey' })).unlockKey;
+
+export const noteUnlockKey = (
+  clusters: Clusters,
+  id: string,
+  at: 'rotatedAt' | 'revealedAt',
+  when: Date,
+  operationId: string,
+): Promise<void> =>
+  clusters.change(id, ({ unlockKey }) => ({ unlockKey: { ...unlockKey, [at]: when } }), operationId);
+
+export const keepTheKey = (cluster: string): Warning => ({
+  code: 'UNLOCK_KEY_TO_KEEP',
+  message:
+    'managers now need the new unlock key after a restart; run revealUnlockKey and save the key outside the swarm',
+  target: cluster,
+});
+
+const aboutKey = (name: string, permission: string, { clusters, scopeOf }: SpecParts) => ({
+  name,
+  permission,
+  input,
+  named: ({ cluster }: Input) => [{ kind: 'UNLOCK_KEY', name: `unlock key of ${cluster}` }],
+  resolve: async ({ cluster: id }: Input, requester: Parameters<SpecParts['scopeOf']>[0]) => {
+    const cluster = findCluster(clusters, id, scopeOf, requester);
+    return {
+      clusterId: id,
+      /** As judged: another rotation may be before this one in the queue. */
+      plan: { cluster: id, digestBefore: null as string | null },
+      targets: [{ kind: 'UNLOCK_KEY', id, name: `unlock key of ${cluster.name}` }],
+      locks: [`spec:${id}`],
+    };
+  },
+});
+
+/** Null in the answer with autolock off. Also of a cluster that is only discovered: reading changes nothing. */
+export const revealUnlockKeyAction = (parts: SpecParts) =>
+  defineAction({
+    ...aboutKey('revealUnlockKey', 'secret:reveal', parts),
+    judge: async ({ cluster: id }) => {
+      const cluster = parts.clusters.find(id);
+      if (cluster) parts.managers.first(cluster);
+    },
+    act: (run, { cluster: id }) =>
+      answerOfOne(run, async () => {
+        refuseUnanswered(run, 'key');
+        await run.secretRead();
+        const unlockKey = await readUnlockKey(parts, id);
+        if (unlockKey === '') return null;
+        await noteUnlockKey(parts.clusters, id, 'revealedAt', parts.clock.now(), run.operation.id);
+        return { unlockKey };
+      }),
+  });
+
+/** The new key is told by revealUnlockKey alone. */
+export const rotateUnlockKeyAction = (parts: SpecParts) =>
+  defineAction({
+    ...aboutKey('rotateUnlockKey', 'secret:rotate', parts),
+    reachable: ({ cluster: id }) => parts.read.reachable(id),
+    judge: async (plan) => {
+      const { cluster: id } = plan;
+      const { swarm, nodes } = await readToChange(parts, id);
+      plan.digestBefore = swarm.unlockKeyDigest ?? null;
+      if (!isAutolocked(swarm.spec))
+        throw new Failure(
+          'AUTOLOCK_OFF',
+          'autolock is off, so there is no unlock key',
+          'turn autolock on: skep swarm update --autolock yes',
+        );
+      const away = nodes.filter((node) => node.managerStatus !== null && !isReachable(node));
+      return {
+        warnings: [
+          keepTheKey(id),
+          ...away.map((node) => ({
+            code: 'OLD_UNLOCK_KEY_TO_KEEP',
+            message: `manager ${node.hostname} is not reachable; it may still need the old key when it comes back`,
+            target: node.id,
+          })),
+        ],
+      };
+    },
+    act: (run, { cluster: id, digestBefore }) =>
+      run.each(async () => {
+        const answer = await run.step('rotate', id, () =>
+          sendSpec(parts, run, id, { rotateUnlockKey: true }, [{ path: 'unlockKey', value: anyValue }]),
+        );
+        await run.step('observe', id, async () => {
+          const wanted = answer?.unlockKeyDigest;
+          await untilSeen(
+            run,
+            async () => {
+              const now = (await parts.read.fresh(id)).swarm.unlockKeyDigest;
+              return now !== null && (wanted ? now === wanted : now !== digestBefore);
+            },
+            () =>
+              new Failure(
+                'OUTCOME_UNKNOWN',
+                'the unlock key did not change in time',
+                'compare its fingerprint, then try again',
+              ),
+          );
+          await noteUnlockKey(parts.clusters, id, 'rotatedAt', parts.clock.now(), run.operation.id);
+        });
+      }),
+  });

@@ -1,0 +1,62 @@
+// Writing the swarm's own spec: the command UpdateSwarm.
+
+import * as z from 'zod';
+import type { CommandBody } from '../../../../protocol/commands.ts';
+import type { Expectation } from '../../../hosts/agents/commands.ts';
+import type { Run } from '../../../operations/action.ts';
+import type { Change } from '../../../platform/events/event.ts';
+import { clusterNow } from '../find.ts';
+import { changeThroughManager } from '../managers/change-through-manager.ts';
+import type { ManagerParts, ObjectParts } from '../managers/query-manager.ts';
+import type { FreshRead, ReadCluster } from '../observe/read.ts';
+
+export type SpecParts = ObjectParts & { read: ReadCluster };
+
+type Body = Extract<CommandBody, { kind: 'UpdateSwarm' }>;
+
+const answer = z.object({
+  changed: z.boolean(),
+  changes: z.array(
+    z.object({ path: z.string(), old: z.unknown(), new: z.unknown() }).transform(
+      (change): Change => ({
+        path: `spec.${change.path}`,
+        old: change.old ?? null,
+        new: change.new ?? null,
+      }),
+    ),
+  ),
+  unlockKeyDigest: z.string().nullish(),
+});
+/** What was changed, by path (`spec.CAConfig.NodeCertExpiry`), in Docker's units. */
+export type SpecAnswer = z.infer<typeof answer>;
+
+/** As it is now, to judge a change of it. @throws Failure of `clusterNow`, and what a read throws. */
+export const readToChange = async (
+  { clusters, read }: Pick<SpecParts, 'clusters' | 'read'>,
+  id: string,
+): Promise<FreshRead> => {
+  clusterNow({ clusters }, id);
+  return read.fresh(id);
+};
+
+/**
+ * Sends it. @returns null: whether it took effect is not known, observation must tell.
+ * @param expectations without their cluster: what the watcher will see of it.
+ * @throws Failure as `changeThroughManager`
+ */
+export const sendSpec = async (
+  parts: ManagerParts,
+  run: Run,
+  clusterId: string,
+  wanted: Partial<Omit<Body, 'kind'>>,
+  expectations: readonly Omit<Expectation, 'clusterId' | 'subjectId'>[],
+): Promise<SpecAnswer | null> => {
+  const { outcome, result } = await changeThroughManager(parts, run, clusterId, {
+    step: 'update',
+    // Earlier agents would leave it out.
+    needs: wanted.externalCas ? ['ReplaceService'] : [],
+    body: { kind: 'UpdateSwarm', rotateUnlockKey: false, ...wanted },
+    expectations: expectations.map((expected) => ({ ...expected, clusterId, subjectId: clusterId })),
+  });
+  return outcome === 'DONE' ? answer.parse(result) : null;
+};

@@ -1,0 +1,19 @@
+// What one host's engine lists of its cluster now. Its agent sends only the nodes that changed since it was asked last.
+import type { Links } from '../../../hosts/agents/agent-connections.ts';
+import type { Commands } from '../../../hosts/agents/commands.ts';
+import { type ListedCluster, type Observation, observationOf } from './observation.ts';
+
+/** A read begun now. @throws Failure HOST_OFFLINE, ENGINE_TIMEOUT, or the engine's. */
+export type ListCluster = (hostId: string, timeoutMs?: number) => Promise<Observation>;
+
+export const createListCluster = ({ commands, links }: { commands: Commands; links: Links }): ListCluster => {
+  const last = new Map<string, ListedCluster>();
+  links.onShut((hostId) => void last.delete(hostId));
+  return async (hostId, timeoutMs) => {
+    const before = last.get(hostId) ?? null;
+    const body = { kind: 'ReadCluster', known: before?.state ?? null } as const;
+    const listed = observationOf(await commands.read(hostId, body, timeoutMs), before);
+    last.set(hostId, listed);
+    return listed;
+  };
+};
