@@ -116,7 +116,7 @@ export const buildServer = async (
     supported: { 'dynamic-import': false },
     define: {
       // Libraries look for mistakes of development, at each call, unless this says that it is none. Our own setting of
-      // that name is read at the start (server/config.ts) and stays.
+      // that name is read at the start (server/config/config.ts) and stays.
       'process.env.NODE_ENV': '"production"',
       SKEP_PLANS: JSON.stringify(plansFingerprint()),
       SKEP_PARSER_WORKER: JSON.stringify(await buildParserWorker()),

@@ -21,7 +21,7 @@ import { startRetention } from './audit/retention.ts';
 import { createSealHistory } from './audit/seal-history.ts';
 import { fetchSharedFiles } from './audit/shared-files.ts';
 import { createVerifyAudit } from './audit/verify.ts';
-import type { Config } from './config.ts';
+import type { Config } from './config/config.ts';
 import { openFeatures } from './features/open.ts';
 import { createOpenShell } from './features/shell/open-shell.ts';
 import { createStackLimits } from './features/stacks/stack-limits.ts';
@@ -41,7 +41,6 @@ import { keyProblem, openServerIdentity } from './hosts/agents/server-identity.t
 import { createEnrolments } from './hosts/enrolments.ts';
 import { createProbePorts } from './hosts/preflight/probe-ports.ts';
 import { createHosts } from './hosts/registry.ts';
-import { createNumbers } from './numbers.ts';
 import { openData } from './open-data.ts';
 import { createOperations, type Operations } from './operations/operations.ts';
 import { factOf, sharedKey, storeShared } from './platform/database/fact.ts';
@@ -53,6 +52,7 @@ import { noNetworks, readNetworks } from './swarm/networks/network.ts';
 import { createNodeChangesSeen } from './swarm/nodes/changes-seen.ts';
 import { openSwarm } from './swarm/open.ts';
 import { forOlderAgents } from './swarm/services/for-older-agents.ts';
+import { createNumbers } from './telemetry.ts';
 import { version } from './version.ts';
 
 export type App = {

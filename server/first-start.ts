@@ -5,7 +5,7 @@ import type { Tickets } from './access/tickets.ts';
 import { listenLocally } from './api/local-requests.ts';
 import { system } from './audit/actor.ts';
 import type { Audited } from './audit/audited.ts';
-import type { Config } from './config.ts';
+import type { Config } from './config/config.ts';
 import type { Operations } from './operations/operations.ts';
 import { Failure } from './platform/failure.ts';
 import { uuidv7 } from './platform/ids.ts';

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { findAddressWarnings } from './api/address-warnings.ts';
 import type { App } from './app.ts';
-import { mistyped, readConfig } from './config.ts';
+import { mistyped, readConfig } from './config/config.ts';
 import { type FirstStart, firstStartText } from './first-start.ts';
 import { armFailpoints } from './platform/failpoints.ts';
 import { createLog } from './platform/log.ts';

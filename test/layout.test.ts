@@ -114,18 +114,26 @@ const client = written('client');
 const cli = written('cli');
 const imports = [...server, ...agent].flatMap((source) => source.imports);
 
-/** The folder of server/ that a file belongs to, null for the top: app.ts, main.ts, context.ts … */
+/** The folder of server/ that a file belongs to, null for the top: app.ts, main.ts … */
 const sliceOf = (path: string): string | null =>
   /^server\/((?:swarm\/|features\/)?[^/]+)\//.exec(path)?.[1] ?? null;
-const isTop = (path: string): boolean => path.startsWith('server/') && sliceOf(path) === null;
 /** A slice's `schema.ts` and the files of the folder `schema/` beside it, which lie no deeper. */
 const isSchema = (path: string): boolean =>
+  slices.includes(sliceOf(path) ?? '') &&
   /^server\/(?:swarm\/|features\/)?[^/]+\/schema(\/[^/]+)?\.ts$/.test(path);
 
 /** Agents of before 0.2 speak GraphQL. */
 const isOlderAgents = (path: string): boolean => path.startsWith('server/hosts/agents/older-agents/');
-const isGraphqlEdge = (path: string): boolean =>
-  isTop(path) || isSchema(path) || sliceOf(path) === 'api' || isOlderAgents(path);
+
+/**
+ * The layers of server/, lowest first. Resolvers can use every slice through the context, so the
+ * schemas of all slices lie above graphql/, which lies above the rest of the slices' code.
+ */
+const layers = [...slices, 'config', 'graphql', ...slices.map((slice) => `${slice}/schema`), 'api', 'top'];
+const layerOf = (path: string): string => `${sliceOf(path) ?? 'top'}${isSchema(path) ? '/schema' : ''}`;
+const rankOf = (path: string): number => layers.indexOf(layerOf(path));
+const mayUseGraphql = (path: string): boolean =>
+  rankOf(path) >= layers.indexOf('graphql') || isOlderAgents(path);
 
 const shown = (found: readonly Import[]): string[] => found.map(({ from, to }) => `${from} imports ${to}`);
 
@@ -143,33 +151,25 @@ describe('the layout', () => {
     expect(shown(unknown)).toEqual([]);
   });
 
-  it('knows every folder of server/', () => {
-    const folders = new Set(server.map(({ path }) => sliceOf(path)).filter((slice) => slice !== null));
-    expect([...folders].filter((folder) => folder !== 'api' && !slices.includes(folder))).toEqual([]);
+  it('assigns every file of server/ to a layer', () => {
+    expect(server.map(({ path }) => path).filter((path) => rankOf(path) === -1)).toEqual([]);
   });
 
-  it('has slices in a line, which import only to the left', () => {
-    const wrong = imports.filter(({ from, to }) => {
-      const [here, there] = [sliceOf(from), sliceOf(to)];
-      if (here === null || there === null || here === there) return false;
-      if (here === 'api' || there === 'api') return false;
-      return slices.indexOf(there) > slices.indexOf(here);
-    });
+  it('never imports from a higher layer of server/, not even types', () => {
+    const wrong = imports.filter(({ from, to }) => to.startsWith('server/') && rankOf(to) > rankOf(from));
     expect(shown(wrong)).toEqual([]);
   });
 
-  it('lets only the edge of GraphQL know its folder and its packages', () => {
-    const isGraphql = ({ to }: Import) =>
-      sliceOf(to) === 'api' || /^(graphql|graphql-.*|@pothos\/.*)(\/|$)/.test(to);
-    const wrong = imports.filter(
-      (each) => each.from.startsWith('server/') && isGraphql(each) && !isGraphqlEdge(each.from),
-    );
+  it('keeps the schema of a slice from importing later slices', () => {
+    const position = (path: string): number => slices.indexOf(sliceOf(path) ?? '');
+    const wrong = imports.filter(({ from, to }) => isSchema(from) && position(to) > position(from));
     expect(shown(wrong)).toEqual([]);
   });
 
-  it('lets nobody import a schema but the schema’s assembly and schemas to the right', () => {
+  it('keeps GraphQL packages out of the layers below graphql/', () => {
+    const isGraphql = ({ to }: Import) => /^(graphql|graphql-.*|@pothos\/.*)(\/|$)/.test(to);
     const wrong = imports.filter(
-      ({ from, to }) => isSchema(to) && !isSchema(from) && sliceOf(from) !== 'api' && !isTop(from),
+      (each) => each.from.startsWith('server/') && isGraphql(each) && !mayUseGraphql(each.from),
     );
     expect(shown(wrong)).toEqual([]);
   });
@@ -183,20 +183,6 @@ describe('the layout', () => {
       return [...left, ...folder.filter((path) => !own.includes(path))].map((to) => `${stem}.ts: ${to}`);
     });
     expect(wrong).toEqual([]);
-  });
-
-  it('lets slices know the top only by its context, in schemas', () => {
-    const wrong = imports.filter(
-      ({ from, to, isTypeOnly }) =>
-        isTop(to) &&
-        !isTop(from) &&
-        !(
-          isTypeOnly &&
-          isGraphqlEdge(from) &&
-          (to === 'server/graphql/context.ts' || sliceOf(from) === 'api')
-        ),
-    );
-    expect(shown(wrong)).toEqual([]);
   });
 
   it('keeps server/ and agent/ apart, and both from lab/, test/, web/, bench/, client/ and cli/', () => {

@@ -1,5 +1,5 @@
 // Warnings at the start about addresses that are valid, but with which a part of Skep will not work.
-import type { Config } from '../config.ts';
+import type { Config } from '../config/config.ts';
 
 export const findAddressWarnings = ({
   behindProxy,

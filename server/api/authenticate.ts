@@ -6,6 +6,7 @@ import type { Permission } from '../access/permissions.ts';
 import type { SessionCookie } from '../access/session-cookie.ts';
 import type { Actor } from '../audit/actor.ts';
 import { anonymous } from '../audit/denials.ts';
+import { onAccessEnd } from '../graphql/access-end.ts';
 import type { Asker, Parts } from '../graphql/context.ts';
 import { Failure } from '../platform/failure.ts';
 import { uuidv7 } from '../platform/ids.ts';
@@ -123,14 +124,6 @@ export const createAuthenticate = (
     return asker(found.holder, found.session.id);
   };
 };
-
-/** Calls once when the caller's key or session ends. @returns cancels that. */
-export const onAccessEnd = (
-  { apiKeys, sessions }: Pick<Parts, 'apiKeys' | 'sessions'>,
-  { viewer, session }: Pick<Asker, 'viewer' | 'session'>,
-  listener: () => void,
-): (() => void) =>
-  session === null ? apiKeys.onEnd(viewer.id, listener) : sessions.onEnd(session, listener);
 
 /** Who sends a request to an endpoint outside GraphQL, after a check of one permission. */
 export const createAdmitRequest =

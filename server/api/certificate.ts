@@ -5,11 +5,9 @@ import { isIP } from 'node:net';
 import { join } from 'node:path';
 import { createSecureContext } from 'node:tls';
 
-/** Both in PEM. `key` is never logged. */
-export type Certificate = { cert: string; key: string };
+/** Both in PEM. `key` is never logged. */ import type { CertificateSource } from '../config/config.ts';
 
-/** Null: no TLS. */
-export type CertificateSource = { kind: 'files'; cert: string; key: string } | { kind: 'self-signed' } | null;
+export type Certificate = { cert: string; key: string };
 
 /** The longest that browsers accept. */
 const lifetimeMs = 825 * 86_400_000;

@@ -1,7 +1,7 @@
 // The addresses for browsers and agents: from the settings, or this machine's.
 import { readFileSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
-import type { Config } from '../config.ts';
+import type { Config } from '../config/config.ts';
 import { isUnusable } from '../hosts/addresses.ts';
 
 /** The interface of the default route; null: unknown. */

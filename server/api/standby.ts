@@ -1,7 +1,7 @@
 // What a server answers while it waits for the lease: that it is well, not ready, and where the active server is.
 import type { ServerResponse } from 'node:http';
 import { refuseUpgrade } from '../access/socket-admission.ts';
-import type { Config } from '../config.ts';
+import type { Config } from '../config/config.ts';
 import { createFailingScript } from '../hosts/agents/install.ts';
 import type { Waiting } from '../platform/database/postgres/lease.ts';
 import { Failure, failureInfo } from '../platform/failure.ts';

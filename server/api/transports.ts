@@ -8,7 +8,7 @@ import { createSessionCookie, createSignInCookie, createSignOutCookie } from '..
 import { createSessionEndpoint } from '../access/session-endpoint.ts';
 import type { Audited } from '../audit/audited.ts';
 import { createExportEndpoint } from '../audit/export-endpoint.ts';
-import type { Config } from '../config.ts';
+import type { Config } from '../config/config.ts';
 import { createMetricsEndpoint } from '../features/metrics/endpoint.ts';
 import type { Scrape } from '../features/metrics/scrape.ts';
 import { createShellEndpoint } from '../features/shell/endpoint.ts';

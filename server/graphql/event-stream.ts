@@ -1,9 +1,9 @@
 // What subscription fields subscribe to: the events after a cursor that the caller may see and the filter matches.
 import type { Permission } from '../access/permissions.ts';
-import { onAccessEnd } from '../api/authenticate.ts';
 import type { Operation } from '../operations/operation.ts';
 import type { StoredEvent, Topic } from '../platform/events/event.ts';
 import { Failure } from '../platform/failure.ts';
+import { onAccessEnd } from './access-end.ts';
 import type { Context } from './context.ts';
 
 /** An event, or the reason why the subscription ends. */

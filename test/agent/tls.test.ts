@@ -7,7 +7,7 @@ import { type Agent, startAgent } from '../../agent/agent.ts';
 import { readConfig } from '../../agent/config.ts';
 import { createLog } from '../../agent/log.ts';
 import { openCertificate } from '../../server/api/certificate.ts';
-import { readConfig as readServerConfig } from '../../server/config.ts';
+import { readConfig as readServerConfig } from '../../server/config/config.ts';
 import { createClock } from '../../shared/clock.ts';
 import { connectByHand, enrolByHand, newAgentKey } from '../support/hand-made-agent.ts';
 import { type SecureApp, securePost, startSecureApp } from '../support/secure-app.ts';

@@ -1,6 +1,6 @@
 // Settings as people mistype them: the server says what to write instead, and never repeats a value.
 import { expect, it } from 'vitest';
-import { mistyped, readConfig } from '../../server/config.ts';
+import { mistyped, readConfig } from '../../server/config/config.ts';
 
 it.each([
   ['SKEP_PORT', 'abc', 'use a number'],

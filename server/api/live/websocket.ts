@@ -7,10 +7,11 @@ import { CloseCode, handleProtocols, makeServer } from 'graphql-ws';
 import { type WebSocket, WebSocketServer } from 'ws';
 import { createSocketAdmission, refuseUpgrade, type SocketLimits } from '../../access/socket-admission.ts';
 import type { Requester } from '../../audit/actor.ts';
+import { onAccessEnd } from '../../graphql/access-end.ts';
 import { Failure } from '../../platform/failure.ts';
 import { createKeepAlive } from '../../platform/keep-alive.ts';
 import { textFrame } from '../../platform/text-frame.ts';
-import { type Credentials, onAccessEnd } from '../authenticate.ts';
+import type { Credentials } from '../authenticate.ts';
 import { createMaskError, withoutHttp } from '../errors.ts';
 import { readParams } from '../request-body.ts';
 import {

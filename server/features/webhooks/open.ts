@@ -10,7 +10,7 @@ import { createPost } from './post.ts';
 import { createWebhooks } from './registry.ts';
 import { createWatchAlarms, type WatchAlarms } from './watch.ts';
 
-/** As `server/config.ts` has them. */
+/** As `server/config/config.ts` has them. */
 export type WebhookSettings = {
   consoleUrl: string | null;
   webhookGraceSeconds: number;

@@ -1,6 +1,6 @@
 // What the scheduler looks at of a task, taken from a ServiceSpec or from a task of Docker's API. Pure.
 import { type Json, valueAt } from '../../../shared/json.ts';
-import { type Generic, genericOf } from '../clusters/generic-resources.ts';
+import { type Generic, genericOf } from '../clusters/observe/generic-resources.ts';
 
 export type Needs = {
   constraints: readonly string[];

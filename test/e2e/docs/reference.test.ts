@@ -34,7 +34,7 @@ Set them as environment variables. If a value is invalid, the server names the v
 
 | variable | default | meaning |
 | --- | --- | --- |
-${settingsIn('server/config.ts')}
+${settingsIn('server/config/config.ts')}
 
 ## Agent settings
 

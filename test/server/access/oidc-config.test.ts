@@ -13,7 +13,7 @@ import {
   rightsOfGroups,
 } from '../../../server/access/oidc-groups.ts';
 import { personId } from '../../../server/access/persons.ts';
-import { readConfig } from '../../../server/config.ts';
+import { readConfig } from '../../../server/config/config.ts';
 
 let dir: string;
 let groups: string;

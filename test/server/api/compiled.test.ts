@@ -12,9 +12,9 @@ import {
 } from 'graphql';
 import { describe, expect, it } from 'vitest';
 import { createCompileQuery } from '../../../server/api/compiled/compile-query.ts';
-import { dependencyOf } from '../../../server/api/compiled/projection.ts';
 import { schema } from '../../../server/api/schema.ts';
-import type { Context } from '../../../server/context.ts';
+import type { Context } from '../../../server/graphql/context.ts';
+import { dependencyOf } from '../../../server/graphql/projection.ts';
 import type { Cluster } from '../../../server/swarm/clusters/cluster.ts';
 import { createSortedNodes } from '../../../server/swarm/nodes/list.ts';
 

@@ -3,8 +3,8 @@
 import { getNamedType, getOperationAST, isLeafType, isObjectType, parse } from 'graphql';
 import { describe, expect, it } from 'vitest';
 import { createCompileQuery } from '../../../server/api/compiled/compile-query.ts';
-import { dependencyOf, permissionOf } from '../../../server/api/compiled/projection.ts';
 import { schema } from '../../../server/api/schema.ts';
+import { dependencyOf, permissionOf } from '../../../server/graphql/projection.ts';
 import { heldQueries, heldServices } from './cached-queries.ts';
 
 const objects = Object.values(schema.getTypeMap()).flatMap((type) =>

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { findAddressWarnings } from '../../../server/api/address-warnings.ts';
 import { openCertificate } from '../../../server/api/certificate.ts';
-import { readConfig } from '../../../server/config.ts';
+import { readConfig } from '../../../server/config/config.ts';
 import { firstStartText } from '../../../server/first-start.ts';
 import { computePin } from '../../../shared/certificate-pin.ts';
 

@@ -1,6 +1,6 @@
 // The subscription for lines as they are written, or for many past ones: as fast as the subscriber takes them.
 
-import { onAccessEnd } from '../../../api/authenticate.ts';
+import { onAccessEnd } from '../../../graphql/access-end.ts';
 import { builder, guarded } from '../../../graphql/builder.ts';
 import type { Context } from '../../../graphql/context.ts';
 import { Failure } from '../../../platform/failure.ts';

@@ -1,10 +1,10 @@
 // Following a rotation of the root CA that Skep began: the pinned digest moves in the same step in which the new root is
 // seen, whoever saw it and whenever, so that Skep never takes its own rotation for another cluster. Pure.
 import { X509Certificate } from 'node:crypto';
-import { valueAt } from '../../../shared/json.ts';
-import type { Change } from '../../platform/events/event.ts';
-import type { CaRotation, Cluster } from './cluster.ts';
-import type { NodeObservation, Observation, SwarmObservation } from './observation.ts';
+import { valueAt } from '../../../../shared/json.ts';
+import type { Change } from '../../../platform/events/event.ts';
+import type { CaRotation, Cluster } from '../cluster.ts';
+import type { NodeObservation, Observation, SwarmObservation } from '../observe/observation.ts';
 
 /** `CAConfig.ForceRotate`: Docker counts the rotations that were asked for. */
 export const rotationsOf = (spec: Record<string, unknown>): number => {

@@ -1,8 +1,8 @@
 // Raw Docker JSON in the input of an action. It is normalized once, here, so that plans, checks and commands agree.
 import * as z from 'zod';
-import type { Json } from '../../../shared/json.ts';
-import type { StructField } from '../../../shared/spec-policy/fields.ts';
-import { InvalidSpecError, normalizeSpec } from '../../../shared/spec-policy/normalize.ts';
+import type { Json } from '../../../../shared/json.ts';
+import type { StructField } from '../../../../shared/spec-policy/fields.ts';
+import { InvalidSpecError, normalizeSpec } from '../../../../shared/spec-policy/normalize.ts';
 
 export const normalizedInput = (fields: StructField) =>
   z.record(z.string(), z.unknown()).transform((spec, context): Json => {

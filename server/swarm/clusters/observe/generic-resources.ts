@@ -1,5 +1,5 @@
 // Generic resources such as GPUs, as Docker lists them: https://docs.docker.com/reference/cli/docker/service/create/#generic-resource
-import { type Json, valueAt } from '../../../shared/json.ts';
+import { type Json, valueAt } from '../../../../shared/json.ts';
 
 /** How many of each kind. */
 export type Generic = Readonly<Record<string, number>>;

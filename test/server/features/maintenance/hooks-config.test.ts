@@ -1,6 +1,6 @@
 // Hooks in the server's configuration: which are taken, and that a refusal names no address.
 import { expect, it } from 'vitest';
-import { readConfig } from '../../../../server/config.ts';
+import { readConfig } from '../../../../server/config/config.ts';
 
 const hooksOf = (SKEP_MAINTENANCE_HOOKS: string): [string, string][] => [
   ...readConfig({ SKEP_MAINTENANCE_HOOKS }).maintenanceHooks,

@@ -9,7 +9,7 @@ import {
   whyNever,
   whyWait,
 } from '../../../../server/features/maintenance/rule.ts';
-import type { NodeObservation } from '../../../../server/swarm/clusters/observation.ts';
+import type { NodeObservation } from '../../../../server/swarm/clusters/observe/observation.ts';
 
 type Model = { id: string; isManager: boolean; up: boolean; drained: boolean };
 

@@ -1,6 +1,9 @@
 // The scheduler's rules, on nodes and tasks as engines list them; real.test.ts compares them with the engine's own counts.
 import { expect, it } from 'vitest';
-import { type NodeObservation, nodeObservation } from '../../../../server/swarm/clusters/observation.ts';
+import {
+  type NodeObservation,
+  nodeObservation,
+} from '../../../../server/swarm/clusters/observe/observation.ts';
 import { placementOf, reasonsOf, whyNowhere } from '../../../../server/swarm/nodes/explain-placement.ts';
 import { hostPortsOf, needsOf } from '../../../../server/swarm/nodes/needs.ts';
 import { type PlacedTask, refusalsOf, roomsOf } from '../../../../server/swarm/nodes/placement.ts';

@@ -2,7 +2,7 @@
 // SKEP_TEST_SEED.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { whyNoRealEngines } from '../../../../lab/machines.ts';
-import { nodeObservation } from '../../../../server/swarm/clusters/observation.ts';
+import { nodeObservation } from '../../../../server/swarm/clusters/observe/observation.ts';
 import { hostPortsOf, needsOf } from '../../../../server/swarm/nodes/needs.ts';
 import { refusalsOf, roomsOf } from '../../../../server/swarm/nodes/placement.ts';
 import { engineTask, type Task } from '../../../../server/swarm/nodes/tasks.ts';

@@ -1,6 +1,6 @@
 // The settings of metrics and traces: what does not fit is named, and not repeated, for an address may hold a secret.
 import { expect, it } from 'vitest';
-import { readConfig } from '../../../../server/config.ts';
+import { readConfig } from '../../../../server/config/config.ts';
 
 it.each([
   ['OTEL_EXPORTER_OTLP_ENDPOINT', 'collector-canary:4317'],

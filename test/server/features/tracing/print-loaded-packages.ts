@@ -4,7 +4,7 @@ import { Module } from 'node:module';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { createApp } from '../../../../server/app.ts';
-import { readConfig } from '../../../../server/config.ts';
+import { readConfig } from '../../../../server/config/config.ts';
 import { createLog } from '../../../../server/platform/log.ts';
 
 const folder = process.argv[2] ?? '';

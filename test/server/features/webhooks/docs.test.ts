@@ -10,7 +10,7 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { freePort, readLog } from '../../../../lab/processes.ts';
 import { openCertificate } from '../../../../server/api/certificate.ts';
-import { readConfig } from '../../../../server/config.ts';
+import { readConfig } from '../../../../server/config/config.ts';
 import { alarmKinds, alarms } from '../../../../server/features/webhooks/alarms.ts';
 import { headersOf } from '../../../../server/features/webhooks/deliver.ts';
 import { postgresLacks } from '../../../support/database.ts';

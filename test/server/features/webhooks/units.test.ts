@@ -4,7 +4,7 @@ import { randomBytes } from 'node:crypto';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { expect, it } from 'vitest';
-import { readConfig } from '../../../../server/config.ts';
+import { readConfig } from '../../../../server/config/config.ts';
 import { applySteps, type Step, tellDue } from '../../../../server/features/webhooks/conditions.ts';
 import { nextAttempt } from '../../../../server/features/webhooks/delivery.ts';
 import type { Message } from '../../../../server/features/webhooks/message.ts';

@@ -2,9 +2,9 @@
 import { createHash } from 'node:crypto';
 import { expect, it } from 'vitest';
 import { createCertificateAuthority } from '../../../../lab/simulated/certificate-authority.ts';
-import { followRotation } from '../../../../server/swarm/clusters/ca-rotation.ts';
+import { followRotation } from '../../../../server/swarm/clusters/changes/ca-rotation.ts';
 import type { CaRotation } from '../../../../server/swarm/clusters/cluster.ts';
-import type { SwarmObservation } from '../../../../server/swarm/clusters/observation.ts';
+import type { SwarmObservation } from '../../../../server/swarm/clusters/observe/observation.ts';
 
 const [old, ours, other] = [
   createCertificateAuthority(),

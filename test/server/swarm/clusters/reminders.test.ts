@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { createCertificateAuthority } from '../../../../lab/simulated/certificate-authority.ts';
 import type { Hosts } from '../../../../server/hosts/registry.ts';
 import type { Cluster, SeenNode } from '../../../../server/swarm/clusters/cluster.ts';
-import { remindersOf } from '../../../../server/swarm/clusters/reminders.ts';
+import { remindersOf } from '../../../../server/swarm/clusters/health/reminders.ts';
 
 const start = new Date('2026-01-15T00:00:00Z');
 const later = ({ months = 0, days = 0, years = 0 }): Date => {

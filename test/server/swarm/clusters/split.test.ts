@@ -1,6 +1,6 @@
 // Two live swarms with one id: recognised, no change is sent to either, and one of them is left by force.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { sidesOf } from '../../../../server/swarm/clusters/split.ts';
+import { sidesOf } from '../../../../server/swarm/clusters/health/split-brain.ts';
 import { at } from '../../../support/at.ts';
 import { effects } from '../../../support/commands.ts';
 import { engineOf } from '../../../support/engine-api.ts';

@@ -3,8 +3,8 @@
 import { expect, it } from 'vitest';
 import type { Run } from '../../../../server/operations/action.ts';
 import { Failure } from '../../../../server/platform/failure.ts';
-import { createReadAgreed } from '../../../../server/swarm/clusters/agree.ts';
-import { createListCluster } from '../../../../server/swarm/clusters/list-cluster.ts';
+import { createReadAgreed } from '../../../../server/swarm/clusters/observe/confirmed-read.ts';
+import { createListCluster } from '../../../../server/swarm/clusters/observe/read-from-host.ts';
 import { createSettle } from '../../../../server/swarm/nodes/settle.ts';
 import { createClock } from '../../../../shared/clock.ts';
 import { temporaryDatabase } from '../../platform/temporary-database.ts';

@@ -5,8 +5,8 @@ import { describe, expect, it } from 'vitest';
 import type { Verdict } from '../../../../server/operations/action.ts';
 import { type GuardName, guardNames } from '../../../../server/operations/operation.ts';
 import { checkGuards } from '../../../../server/operations/verdict.ts';
-import type { NodeObservation } from '../../../../server/swarm/clusters/observation.ts';
-import { isReachable, quorumOf } from '../../../../server/swarm/clusters/quorum.ts';
+import { isReachable, quorumOf } from '../../../../server/swarm/clusters/health/quorum.ts';
+import type { NodeObservation } from '../../../../server/swarm/clusters/observe/observation.ts';
 import { demotionOrder, judgeDemotion, judgePromotion } from '../../../../server/swarm/nodes/role-rules.ts';
 
 /** A node as the raft group knows it. `wished`: `Spec.Role`. */

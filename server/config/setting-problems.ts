@@ -1,6 +1,6 @@
 // What is wrong with the server's settings, in words for the person who starts it.
 import type * as z from 'zod';
-import { probablyMeant } from './platform/similar-names.ts';
+import { probablyMeant } from '../platform/similar-names.ts';
 
 /** Never repeats the value, which can be secret. */
 export const problemOf = (issue: z.core.$ZodIssue): string => {

@@ -1,12 +1,14 @@
 // The server's configuration: environment variables, checked at start.
 import { resolve } from 'node:path';
 import * as z from 'zod';
-import { type OidcConfig, oidcOf } from './access/oidc-config.ts';
+import { type OidcConfig, oidcOf } from '../access/oidc-config.ts';
+import { addressProblem } from '../platform/database/postgres/addresses.ts';
+import { postAddress } from '../platform/post-address.ts';
 import { agentUrlList, findOwnAgentUrl } from './agent-urls.ts';
-import type { CertificateSource } from './api/certificate.ts';
-import { addressProblem } from './platform/database/postgres/addresses.ts';
-import { postAddress } from './platform/post-address.ts';
 import { mistypedSettings, problemOf } from './setting-problems.ts';
+
+/** Where the TLS certificate comes from. Null turns TLS off. */
+export type CertificateSource = { kind: 'files'; cert: string; key: string } | { kind: 'self-signed' } | null;
 
 const yes = z
   .enum(['yes', 'no'])

@@ -2,7 +2,7 @@
 
 import type { Clock } from '../shared/clock.ts';
 import type { FullVerification } from './audit/verify.ts';
-import type { Config } from './config.ts';
+import type { Config } from './config/config.ts';
 import { createCounts } from './features/metrics/counts.ts';
 import { createMetrics } from './features/metrics/metrics.ts';
 import type { Scrape } from './features/metrics/scrape.ts';

@@ -1,6 +1,6 @@
 // SKEP_AGENT_URL: the address of each server that agents connect to, and which of them is this server's.
 import * as z from 'zod';
-import { withAgentPath } from '../shared/agent-address.ts';
+import { withAgentPath } from '../../shared/agent-address.ts';
 
 const isAgentUrl = (text: string): boolean => URL.canParse(text) && /^wss?:$/.test(new URL(text).protocol);
 
