@@ -1,6 +1,5 @@
 // The shapes of tokens and keys, which redact.ts removes from all text that is stored or shown.
 
-/** The command line, which imports nothing of this, has the same list: a test holds them equal. */
 export const secretShapes: readonly (readonly [pattern: RegExp, replacement: string])[] = [
   // Version 2 of a join token is that of a swarm in FIPS mode.
   [/(SWMTKN-\d+|SWMKEY-\d+)-[\w+/=-]+/g, '$1-[redacted]'],
