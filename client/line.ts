@@ -1,8 +1,10 @@
 // The one socket that all subscriptions share: dialled when there is one to serve, again after each break, and closed after the last.
-import { CloseCode, createClient, type Client as Socket } from 'graphql-ws/client';
+
+import { CloseCode, type Client as Socket } from 'graphql-ws/client';
 import type { Addresses } from './addresses.ts';
 import { type ApiError, SkepError, SkepUnreachable } from './errors.ts';
 import { pause, waitMs } from './pause.ts';
+import { createReconnectingSocket } from './reconnecting-socket.ts';
 
 /** What `new` makes a socket of: the browser's WebSocket, Node's, or that of the package ws. */
 export type WebSocketClass = new (url: string, protocols: string) => object;
@@ -67,7 +69,6 @@ export const createLine = ({
   const listeners = new Set<Listener>();
   let isUp = false;
   let open: { onmessage: unknown } | null = null;
-  let ponged: ReturnType<typeof setTimeout> | undefined;
   let noKey: unknown = null;
   let isOver = false;
 
@@ -86,15 +87,19 @@ export const createLine = ({
   };
 
   let dialled = addresses.current();
-  const socket: Socket = createClient({
+  const socket: Socket = createReconnectingSocket({
     url: () => {
       dialled = addresses.current();
       // http: becomes ws:, and https: wss:.
       return dialled.href.replace(/^http/i, 'ws');
     },
     webSocketImpl: webSocket,
-    lazy: true,
-    keepAlive: pingMs,
+    pingMs,
+    onPongTimeout: () => {
+      // Messages that are still buffered in a frozen connection would arrive again on the next one.
+      if (open) open.onmessage = null;
+      socket.terminate();
+    },
     connectionAckWaitTimeout: ackTimeoutMs,
     connectionParams: async () => {
       try {
@@ -104,7 +109,6 @@ export const createLine = ({
         throw error;
       }
     },
-    retryAttempts: Number.POSITIVE_INFINITY,
     shouldRetry: (cause) => cause !== noKey && !(isClosed(cause) && cause.code === CloseCode.Forbidden),
     retryWait: wait,
     on: {
@@ -112,21 +116,8 @@ export const createLine = ({
         open = connected as { onmessage: unknown };
         tell(true);
       },
-      ping: (received) => {
-        if (received) return;
-        clearTimeout(ponged);
-        ponged = setTimeout(() => {
-          // What a frozen line still holds would come a second time, over the next one.
-          if (open) open.onmessage = null;
-          socket.terminate();
-        }, pingMs / 2);
-      },
-      pong: (received) => {
-        if (received) clearTimeout(ponged);
-      },
       closed: (event) => {
         if (!isClosed(event) || event.code !== 1000) addresses.failed(dialled);
-        clearTimeout(ponged);
         open = null;
         tell(false);
       },

@@ -1,7 +1,9 @@
 // What the console can do, as values: one dialog asks for all of them.
+
+import type { TypedDocument } from '../../../client/document.ts';
 import type { Guard } from '../../generated/documents.ts';
 import type { LiveOperation } from '../live/store.ts';
-import type { Ask, TypedDocument } from '../live/transport.ts';
+import type { Ask } from '../live/transport.ts';
 
 /** The arguments that every mutation takes. */
 export type ActionArguments = {

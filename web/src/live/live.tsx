@@ -10,9 +10,10 @@ import {
   useRef,
   useSyncExternalStore,
 } from 'react';
+import type { TypedDocument } from '../../../client/document.ts';
 import type { Read, Reads } from './reads.ts';
 import { changedBetween, type Live, type Store, type Topic } from './store.ts';
-import { type Answer, type ApiError, type Ask, request, type TypedDocument } from './transport.ts';
+import { type Answer, type ApiError, type Ask, request } from './transport.ts';
 
 type Shared = {
   store: Store;

@@ -1,6 +1,6 @@
 // One subscription that survives disconnects: after each, it continues behind the last event that came.
 import type { Client as Socket } from 'graphql-ws';
-import type { TypedDocument } from './transport.ts';
+import type { TypedDocument } from '../../../client/document.ts';
 
 export type SubscriptionDocument<Data, More = object> = TypedDocument<
   Data,

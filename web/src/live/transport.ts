@@ -1,11 +1,8 @@
 // The two ways to the server: requests over HTTP, subscriptions over one socket. The browser's cookie says who asks.
-import { createClient, type Client as Socket } from 'graphql-ws';
-
-/** A document that npm run generate typed. */
-export type TypedDocument<Data, Variables> = {
-  toString(): string;
-  __apiType?: (variables: Variables) => Data;
-};
+import type { Client as Socket } from 'graphql-ws';
+import type { TypedDocument } from '../../../client/document.ts';
+import type { ApiError as ResponseError } from '../../../client/errors.ts';
+import { createReconnectingSocket } from '../../../client/reconnecting-socket.ts';
 
 export type ApiError = { code: string; message: string; hint: string | null };
 
@@ -23,9 +20,7 @@ export type Answer<Data> = { data: Data | undefined; errors: readonly ApiError[]
 
 const unreachable = (message: string, hint: string): ApiError[] => [{ code: 'UNREACHABLE', message, hint }];
 
-type Told = { message: string; extensions?: { code?: unknown; hint?: unknown } };
-
-const apiError = ({ message, extensions: { code, hint } = {} }: Told): ApiError => ({
+const apiError = ({ message, extensions: { code, hint } = {} }: ResponseError): ApiError => ({
   code: typeof code === 'string' ? code : 'INTERNAL',
   // `input.name: must not be empty`: people fill in a form.
   message: message.replace(/^input\./, ''),
@@ -45,7 +40,7 @@ export const request = async <Data, Variables>(
       body: JSON.stringify({ query: document.toString(), variables }),
     });
     status = response.status;
-    const { data, errors = [] } = (await response.json()) as { data?: Data | null; errors?: Told[] };
+    const { data, errors = [] } = (await response.json()) as { data?: Data | null; errors?: ResponseError[] };
     return { data: data ?? undefined, errors: errors.map(apiError) };
   } catch (error) {
     // Of a proxy’s answer, or none at all: what the JSON parser says helps nobody.
@@ -75,8 +70,6 @@ export const ask: Ask = async (document, variables) => {
 export const socketAddress = (path: string): string =>
   `${location.protocol === 'https:' ? 'wss' : 'ws'}://${location.host}${path}`;
 
-/** How long a ping may stay unanswered before the line counts as cut: the browser itself would notice after minutes. */
-const pongTimeoutMs = 5_000;
 const longestWaitMs = 5_000;
 
 /** Closed by the server because the session or its key ended. */
@@ -93,12 +86,10 @@ export const createSocket = ({
   onEnded: () => void;
 }): Socket => {
   let open: WebSocket | null = null;
-  let timer: ReturnType<typeof setTimeout> | undefined;
-  return createClient({
+  return createReconnectingSocket({
     url: socketAddress('/graphql'),
-    lazy: true,
-    keepAlive: 10_000,
-    retryAttempts: Number.POSITIVE_INFINITY,
+    pingMs: 10_000,
+    onPongTimeout: () => open?.close(4408, 'No answer to a ping'),
     shouldRetry: () => true,
     retryWait: (retries) =>
       new Promise((resolve) =>
@@ -109,16 +100,7 @@ export const createSocket = ({
         open = socket as WebSocket;
         onOpen();
       },
-      ping: (received) => {
-        if (received) return;
-        clearTimeout(timer);
-        timer = setTimeout(() => open?.close(4408, 'No answer to a ping'), pongTimeoutMs);
-      },
-      pong: (received) => {
-        if (received) clearTimeout(timer);
-      },
       closed: (event) => {
-        clearTimeout(timer);
         if ((event as CloseEvent).code === forbidden) onEnded();
         else onCut();
       },

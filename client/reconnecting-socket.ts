@@ -1,0 +1,41 @@
+// A graphql-ws client that keeps reconnecting and detects frozen connections. The console uses it too.
+import { type Client, type ClientOptions, createClient } from 'graphql-ws/client';
+
+type ReconnectingSocketOptions = Omit<ClientOptions, 'lazy' | 'keepAlive' | 'retryAttempts' | 'on'> & {
+  /** The interval between pings. A pong may take half as long. */
+  pingMs: number;
+  /** Must close the connection, because the WebSocket itself would only notice the failure after minutes. */
+  onPongTimeout: () => void;
+  on: Omit<NonNullable<ClientOptions['on']>, 'ping' | 'pong'>;
+};
+
+/** Connects at the first subscription and disconnects after the last one. */
+export const createReconnectingSocket = ({
+  pingMs,
+  onPongTimeout,
+  on,
+  ...options
+}: ReconnectingSocketOptions): Client => {
+  let pongTimer: ReturnType<typeof setTimeout> | undefined;
+  return createClient({
+    ...options,
+    lazy: true,
+    keepAlive: pingMs,
+    retryAttempts: Number.POSITIVE_INFINITY,
+    on: {
+      ...on,
+      ping: (received) => {
+        if (received) return;
+        clearTimeout(pongTimer);
+        pongTimer = setTimeout(onPongTimeout, pingMs / 2);
+      },
+      pong: (received) => {
+        if (received) clearTimeout(pongTimer);
+      },
+      closed: (event) => {
+        clearTimeout(pongTimer);
+        on.closed?.(event);
+      },
+    },
+  });
+};
