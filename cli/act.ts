@@ -1,7 +1,8 @@
 // A change from asking for it to knowing how it ended.
 import { randomUUID } from 'node:crypto';
+import { isFinal } from '../shared/operation-states.ts';
 import { Complaint } from './complaint.ts';
-import { type Ending, endingOf, endingOfError, isFinal } from './exit-codes.ts';
+import { type Ending, endingOf, endingOfError } from './exit-codes.ts';
 import { follow, isAway, pauseForServer } from './follow.ts';
 import type { Guard, OperationToldFragment, TypedDocumentString } from './generated/documents.ts';
 import { createProgress } from './progress.ts';

@@ -51,7 +51,3 @@ export const endingOf = (operation: { state: string; failure: { code: string } |
   const ending = endingOfState(operation.state);
   return ending === 'refused' ? (byErrorCode[operation.failure?.code ?? ''] ?? ending) : ending;
 };
-
-/** Whether an operation in this state changes no more. */
-export const isFinal = (state: string): boolean =>
-  ['SUCCEEDED', 'FAILED', 'REFUSED', 'CANCELLED', 'UNRESOLVED'].includes(state);

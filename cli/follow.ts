@@ -1,7 +1,7 @@
 // An operation step by step, until it has ended.
 import { setTimeout } from 'node:timers/promises';
+import { isFinal } from '../shared/operation-states.ts';
 import { notFound } from './complaint.ts';
-import { isFinal } from './exit-codes.ts';
 import {
   EventCursorDocument,
   OperationByIdDocument,

@@ -1,4 +1,5 @@
 // How an operation ended, in words.
+import { isOpen } from '../shared/operation-states.ts';
 import type { OperationToldFragment } from './generated/documents.ts';
 import { inOwnWords, targetInWords } from './own-words.ts';
 import { capitalised } from './print.ts';
@@ -74,7 +75,7 @@ export const describeTrouble = (operation: OperationToldFragment): string => {
           `${targetInWords(target.name)}: ${target.state} ${target.failure.code}: ${inOwnWords(target.failure.message)}`,
         );
   if (dryRun) return lines.join('\n');
-  if (['QUEUED', 'RUNNING', 'CANCELLING', 'UNKNOWN'].includes(state))
+  if (isOpen(state))
     lines.push(`The operation continues. Follow it: skep op wait ${id}; cancel it: skep op cancel ${id}`);
   lines.push(`Operation: ${id}`);
   return lines.join('\n');

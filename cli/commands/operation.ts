@@ -1,9 +1,9 @@
 // `skep op`: what was asked for, how far it is, and how it ended.
 import type { Command } from 'commander';
+import { isFinal } from '../../shared/operation-states.ts';
 import { act, perform, tell } from '../act.ts';
 import { group, leaf, parsed, plain, type Setting } from '../command.ts';
 import { Complaint, notFound } from '../complaint.ts';
-import { isFinal } from '../exit-codes.ts';
 import { chosenCluster } from '../find.ts';
 import { follow } from '../follow.ts';
 import {

@@ -1,9 +1,9 @@
 // `skep stack`: in Docker's words. https://docs.docker.com/reference/cli/docker/stack/
 import type { Command } from 'commander';
+import { isFinal } from '../../shared/operation-states.ts';
 import { act, onEach, perform, tell } from '../act.ts';
 import { group, leaf, manyParsed, parsed, plain, type Setting } from '../command.ts';
 import { notFound } from '../complaint.ts';
-import { isFinal } from '../exit-codes.ts';
 import { theCluster } from '../find.ts';
 import {
   DeployStackDocument,

@@ -1,8 +1,8 @@
 // cancelOperation: lets an open operation end early, itself an operation on record.
 import * as z from 'zod';
+import { isFinal } from '../../shared/operation-states.ts';
 import { Failure } from '../platform/failure.ts';
 import { type Authorise, defineAction } from './action.ts';
-import { isFinal } from './operation.ts';
 import type { Operations } from './operations.ts';
 
 const permission = 'operation:cancel';

@@ -1,15 +1,10 @@
 // One mutation at work: what is known of it, and its row.
+
 import type { Operation as Row } from '../../prisma/generated/client.ts';
+import type { OperationState } from '../../shared/operation-states.ts';
 import type { Actor } from '../audit/actor.ts';
 import type { Change } from '../platform/events/event.ts';
 import type { FailureInfo } from '../platform/failure.ts';
-
-/** UNKNOWN: an effect is not known yet and is being observed. */
-export const openStates = ['QUEUED', 'RUNNING', 'CANCELLING', 'UNKNOWN'] as const;
-export const finalStates = ['SUCCEEDED', 'FAILED', 'REFUSED', 'CANCELLED', 'UNRESOLVED'] as const;
-export type OpenState = (typeof openStates)[number];
-export type FinalState = (typeof finalStates)[number];
-export type OperationState = OpenState | FinalState;
 
 export const targetStates = ['PENDING', 'RUNNING', 'SUCCEEDED', 'FAILED', 'SKIPPED', 'UNKNOWN'] as const;
 export type TargetState = (typeof targetStates)[number];
@@ -102,9 +97,6 @@ export type Operation = {
   endedAt: Date | null;
   observedAt: Date | null;
 };
-
-export const isFinal = (state: OperationState): state is FinalState =>
-  finalStates.some((final) => final === state);
 
 const orNull = (value: unknown): string | null => (value === null ? null : JSON.stringify(value));
 const parsed = <T>(text: string | null): T | null => (text === null ? null : JSON.parse(text));

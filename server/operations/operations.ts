@@ -1,5 +1,6 @@
 // The one door for change. It knows no domain: what can be asked for are the actions that it is given.
 
+import { isFinal } from '../../shared/operation-states.ts';
 import { redact, redactText } from '../../shared/redact.ts';
 import type { Requester } from '../audit/actor.ts';
 import type { Audited } from '../audit/audited.ts';
@@ -11,7 +12,7 @@ import { noTrace, type Trace } from '../platform/trace.ts';
 import type { AnyAction, Authorise } from './action.ts';
 import { type ChangesSeen, createAddSeen } from './add-seen.ts';
 import { type CommonInput, inputHash, parseInput, withoutSecrets } from './input.ts';
-import { isFinal, type Operation } from './operation.ts';
+import type { Operation } from './operation.ts';
 import { createOperationRunner, type OperationRunner } from './run-operation.ts';
 import { createOperationStore } from './store.ts';
 import { judged } from './verdict.ts';

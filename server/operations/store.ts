@@ -1,5 +1,6 @@
 // The operations' table, and the events that tell of it. Every change of an operation passes here.
 
+import { openStates } from '../../shared/operation-states.ts';
 import type { Audited } from '../audit/audited.ts';
 import type { AuditEntry } from '../audit/record.ts';
 import type { Transaction } from '../platform/database/database.ts';
@@ -7,7 +8,7 @@ import { refuseUnrecorded } from '../platform/database/database-error.ts';
 import type { Emit } from '../platform/events/event.ts';
 import { failpoint } from '../platform/failpoints.ts';
 import { yieldToEventLoop } from '../platform/time-slices.ts';
-import { type Operation, openStates, operationOf, operationScalars, rowOf } from './operation.ts';
+import { type Operation, operationOf, operationScalars, rowOf } from './operation.ts';
 import { redactOperation } from './redact-operation.ts';
 
 export type OperationStore = ReturnType<typeof createOperationStore>;

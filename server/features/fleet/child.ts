@@ -1,8 +1,9 @@
 // A step of a fleet document, carried out as an operation of its own: begun once, found again by its key after a restart.
 import { hash } from 'node:crypto';
+import { isFinal } from '../../../shared/operation-states.ts';
 import type { Requester } from '../../audit/actor.ts';
 import type { Run } from '../../operations/action.ts';
-import { isFinal, type Operation } from '../../operations/operation.ts';
+import type { Operation } from '../../operations/operation.ts';
 import type { Operations } from '../../operations/operations.ts';
 import { waitFor } from '../../operations/wait.ts';
 import { Failure } from '../../platform/failure.ts';

@@ -1,9 +1,10 @@
 // proceedMaintenance, pauseMaintenance, resumeMaintenance: what is said to a rolling maintenance while it runs. Each is an
 // operation of its own, on record; what it says is kept in the plan of the one that it is said to.
 import * as z from 'zod';
+import { isFinal } from '../../../shared/operation-states.ts';
 import type { Requester } from '../../audit/actor.ts';
 import { defineAction } from '../../operations/action.ts';
-import { isFinal, type Operation } from '../../operations/operation.ts';
+import type { Operation } from '../../operations/operation.ts';
 import type { Operations } from '../../operations/operations.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { MaintenanceParts } from './parts.ts';

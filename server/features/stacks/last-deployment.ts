@@ -1,5 +1,5 @@
 // The last deployment of a stack that can be taken back, by the record of its operation.
-import { openStates } from '../../operations/operation.ts';
+import { isOpen } from '../../../shared/operation-states.ts';
 import type { Database } from '../../platform/database/database.ts';
 import { pastEvents } from '../../platform/events/past-events.ts';
 import { Failure } from '../../platform/failure.ts';
@@ -55,7 +55,7 @@ export const lastDeployment = async (
   for (const { id, action, state, planJson, endedAt } of rows) {
     const { plan }: { plan: Taken } = JSON.parse(planJson ?? '{"plan":{}}');
     if (plan.stack !== stack) continue;
-    if (openStates.some((open) => open === state)) {
+    if (isOpen(state)) {
       // What it changes is not known before its end.
       if (action === 'deployStack')
         throw new Failure(

@@ -1,8 +1,9 @@
 // undoOperation: puts back what an operation changed, by the mutations that anybody would use, each an operation of its own.
 import * as z from 'zod';
+import { isFinal } from '../../../shared/operation-states.ts';
 import type { Authorise, Run } from '../../operations/action.ts';
 import { defineAction } from '../../operations/action.ts';
-import { isFinal, type Operation } from '../../operations/operation.ts';
+import type { Operation } from '../../operations/operation.ts';
 import type { Operations } from '../../operations/operations.ts';
 import { Failure } from '../../platform/failure.ts';
 import { awaitChild, type Begun, beginChild, earlierChild, failureOfChild } from '../fleet/child.ts';

@@ -1,6 +1,7 @@
 // From an operation that failed to its alarm.
 
-import { finalStates, type Operation } from '../../operations/operation.ts';
+import { isFinal } from '../../../shared/operation-states.ts';
+import type { Operation } from '../../operations/operation.ts';
 import type { StoredEvent, Topic } from '../../platform/events/event.ts';
 import type { Step } from './conditions.ts';
 import type { Told } from './message.ts';
@@ -16,7 +17,6 @@ export const topic = 'OPERATION' satisfies Topic;
 
 type Between<T> = { before: T | null; after: T };
 
-const isFinalState = (state: string): boolean => finalStates.some((final) => final === state);
 /** Whoever asks for a test hears how it went. */
 const quiet: ReadonlySet<string> = new Set(['testWebhook']);
 
@@ -28,7 +28,7 @@ export const ofOperation = (
 ): Step[] => {
   const { id, action, state, actor, failure, targets } = after;
   if (state !== 'FAILED' && state !== 'UNRESOLVED') return [];
-  if ((before && isFinalState(before.state)) || quiet.has(action)) return [];
+  if ((before && isFinal(before.state)) || quiet.has(action)) return [];
   const told: Told = {
     cluster: names.cluster(clusterId),
     operation: {

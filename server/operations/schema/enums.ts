@@ -1,6 +1,8 @@
 // Enums of operations and events.
+
+import { finalStates, openStates } from '../../../shared/operation-states.ts';
 import { builder } from '../../graphql/builder.ts';
-import { finalStates, type guardNames, openStates, targetStates } from '../operation.ts';
+import { type guardNames, targetStates } from '../operation.ts';
 
 export const OperationStateEnum = builder.enumType('OperationState', {
   description:

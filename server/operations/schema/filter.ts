@@ -1,6 +1,8 @@
 // The filter of operations, as an input and as a rule.
+
+import { isOpen } from '../../../shared/operation-states.ts';
 import { builder } from '../../graphql/builder.ts';
-import { type Operation, openStates } from '../operation.ts';
+import type { Operation } from '../operation.ts';
 import { OperationStateEnum } from './enums.ts';
 
 export const OperationFilter = builder.inputType('OperationFilter', {
@@ -15,7 +17,6 @@ export const OperationFilter = builder.inputType('OperationFilter', {
 });
 type Filter = typeof OperationFilter.$inferInput;
 
-const isOpen = (state: string): boolean => openStates.some((open) => open === state);
 export const operationMatches = (filter: Filter | null | undefined, operation: Operation): boolean =>
   !filter ||
   ((filter.cluster == null || operation.clusterId === filter.cluster) &&

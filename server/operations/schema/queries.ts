@@ -1,8 +1,9 @@
 // Queries of operations.
 import type { Operation as Row } from '../../../prisma/generated/client.ts';
+import { finalStates, openStates } from '../../../shared/operation-states.ts';
 import { builder, guarded, keysetArgs } from '../../graphql/builder.ts';
 import { keysetPage } from '../../graphql/pagination.ts';
-import { finalStates, type Operation, openStates, operationOf } from '../operation.ts';
+import { type Operation, operationOf } from '../operation.ts';
 import { OperationFilter } from './filter.ts';
 import { OperationRef } from './operation.ts';
 

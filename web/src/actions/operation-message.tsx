@@ -1,10 +1,11 @@
 // The message that follows an action until it has ended.
 import { useEffect } from 'react';
 import { Link } from 'wouter';
+import { isFinal } from '../../../shared/operation-states.ts';
 import { OperationProgressDocument } from '../../generated/documents.ts';
 import { actionText, capital } from '../activity/verbs.ts';
 import { useLiveQuery } from '../live/live.tsx';
-import { isFinal, type LiveOperation } from '../live/store.ts';
+import type { LiveOperation } from '../live/store.ts';
 import { showMessage } from '../ui/message.tsx';
 
 /** Success needs no answer. */
@@ -13,7 +14,7 @@ const shownMs = 6_000;
 export const OperationMessage = ({ operation: started }: { operation: LiveOperation }) => {
   const { data } = useLiveQuery(OperationProgressDocument, { id: started.id }, { topics: ['operation'] });
   const { id, action, state, targets, progress, failure } = data?.operation ?? started;
-  const isEnded = isFinal({ state });
+  const isEnded = isFinal(state);
   useEffect(() => {
     if (state !== 'SUCCEEDED') return;
     const timer = setTimeout(() => showMessage(null), shownMs);

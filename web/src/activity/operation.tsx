@@ -1,12 +1,12 @@
 // One operation: how far it is, what it changed, and how to stop or undo it.
 import { Link } from 'wouter';
+import { isFinal } from '../../../shared/operation-states.ts';
 import {
   OperationPageDocument,
   type OperationPageQuery,
   OperationRecordsDocument,
 } from '../../generated/documents.ts';
 import { useLiveQuery } from '../live/live.tsx';
-import { isFinal } from '../live/store.ts';
 import { usePermission } from '../session/viewer.tsx';
 import { Errors, Loading } from '../ui/notice.tsx';
 import { Page, Section } from '../ui/page.tsx';
@@ -40,7 +40,7 @@ export const titleOf = ({
   targets,
 }: Pick<Operation, 'action' | 'state' | 'targets'>): string => {
   if (state === 'SUCCEEDED') return capital(actionText(action, targets, 'done'));
-  return isFinal({ state })
+  return isFinal(state)
     ? `Tried to ${actionText(action, targets, 'base')}`
     : capital(actionText(action, targets, 'doing'));
 };
@@ -88,7 +88,7 @@ const Steps = ({ operation: { action, steps, targets } }: { operation: Operation
 
 const Buttons = ({ operation }: { operation: Operation }) => {
   const { id, action, targets, state, actor } = operation;
-  if (isFinal({ state }))
+  if (isFinal(state))
     return mayUndo(operation) && (state === 'SUCCEEDED' || state === 'FAILED') ? (
       <UndoButton
         id={id}
@@ -158,7 +158,7 @@ export const OperationPage = ({ id }: { id: string }) => {
       actions={<Buttons operation={operation} />}
     >
       <div data-operation={state}>
-        <Progress progress={progress} isOpen={!isFinal({ state })} />
+        <Progress progress={progress} isOpen={!isFinal(state)} />
         {failure && (
           <div className="warning bad" role="alert" data-code={failure.code}>
             <b>{failure.message}</b>

@@ -3,10 +3,6 @@ import type { OperationPartsFragment } from '../../generated/documents.ts';
 
 export type LiveOperation = OperationPartsFragment;
 
-/** Final states: nothing more happens. */
-export const isFinal = ({ state }: { state: string }): boolean =>
-  ['SUCCEEDED', 'FAILED', 'REFUSED', 'CANCELLED', 'UNRESOLVED'].includes(state);
-
 /** What can change. */
 export type Topic =
   | 'node'

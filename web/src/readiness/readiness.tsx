@@ -1,10 +1,10 @@
 // Whether hosts can form or join a swarm: the newest check, or the one in the address.
 import { Link, useSearchParams } from 'wouter';
+import { isFinal } from '../../../shared/operation-states.ts';
 import { PreflightsDocument, ReadinessOfDocument } from '../../generated/documents.ts';
 import { ChangeRow } from '../activity/rows.tsx';
 import { actorName } from '../activity/sentence.ts';
 import { useLiveQuery } from '../live/live.tsx';
-import { isFinal } from '../live/store.ts';
 import { usePermission } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
@@ -82,7 +82,7 @@ const Checked = ({ id }: { id: string }) => {
     );
   const { readiness, failure, state } = operation;
   if (!readiness)
-    return isFinal({ state }) ? (
+    return isFinal(state) ? (
       <p>{failure?.message ?? 'The check did not finish. There are no results.'}</p>
     ) : (
       <State is="busy">Checking</State>
