@@ -1,13 +1,12 @@
 // The stack files that a fleet document names, read here and sent along: the server does not store them.
+
 import { dirname, resolve } from 'node:path';
 import { Composer } from 'yaml';
+import { isObject } from '../shared/json.ts';
 import { measureExpansion, parseTokens } from '../stack-file/bounded-yaml.ts';
 import { createFleetBudget, fleetLimits } from '../stack-file/limits.ts';
 import type { FleetStackInput } from './generated/documents.ts';
 import { readSource } from './stack-source.ts';
-
-const isObject = (value: unknown): value is Record<string, unknown> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
 
 /** What is wrong with the document itself the server says, with its line. */
 const stacksIn = (document: string): { name: string; files: string[] }[] => {

@@ -1,5 +1,6 @@
 // Several stack files as one, as docker merges them, losses included.
 // https://github.com/docker/cli/blob/master/cli/compose/loader/merge.go
+import { isObject } from '../shared/json.ts';
 import type { StackFile } from './file-shape.ts';
 import type { Service } from './service-shape.ts';
 import type { Path } from './value.ts';
@@ -8,8 +9,6 @@ type Warn = (path: Path, message: string) => void;
 type Parts = Record<string, unknown>;
 type Rule = (before: unknown, after: unknown, at: Path, warn: Warn) => unknown;
 
-const isParts = (value: unknown): value is Parts =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
 const isEmpty = (value: unknown): boolean =>
   value == null ||
   value === '' ||
@@ -105,7 +104,7 @@ const rules: Record<string, Rule> = {
 const mergeValue: Rule = (before, after, at, warn) => {
   if (before === undefined) return after;
   if (Array.isArray(before) && Array.isArray(after)) return [...before, ...after];
-  if (!isParts(before) || !isParts(after)) return laterUnlessEmpty(before, after, at, warn);
+  if (!isObject(before) || !isObject(after)) return laterUnlessEmpty(before, after, at, warn);
   const merged: Parts = { ...before };
   for (const [key, value] of Object.entries(after)) {
     const rule = (Object.hasOwn(rules, key) ? rules[key] : undefined) ?? mergeValue;

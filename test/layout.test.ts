@@ -1,5 +1,7 @@
 // The rules of the layout (docs/architecture.md), read from the imports of the sources.
+
 import { existsSync } from 'node:fs';
+import { isBuiltin } from 'node:module';
 import { basename } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { type Import, readSources } from './source-imports.ts';
@@ -194,12 +196,28 @@ describe('the layout', () => {
     expect(shown(wrong)).toEqual([]);
   });
 
-  it('keeps the console to itself: it knows the others by schema.graphql alone', () => {
+  it('keeps the console from importing the other programs', () => {
     const outside = web
       .flatMap((source) => source.imports)
-      .filter(({ to }) => /^(server|agent|lab|demo|scripts|test|bench|prisma|cli)\//.test(to));
+      .filter(({ to }) => /^(server|agent|lab|demo|scripts|test|bench|prisma|protocol|cli)\//.test(to));
     expect(shown(outside)).toEqual([]);
     expect(web.length).toBeGreaterThan(50);
+  });
+
+  it('lets the console import only shared code that runs in a browser', () => {
+    const sources = new Map([...protocol, ...stackFile, ...client].map((source) => [source.path, source]));
+    // A Set also iterates over the entries that are added meanwhile, so this follows imports transitively.
+    const reached = new Set(web.flatMap((source) => source.imports));
+    for (const { to, isTypeOnly } of reached)
+      if (!isTypeOnly) for (const next of sources.get(to)?.imports ?? []) reached.add(next);
+    const browserPackages = ['graphql', 'graphql-ws/client', 'yaml'];
+    const forbidden = [...reached].filter(
+      ({ from, to, isTypeOnly }) =>
+        !isTypeOnly &&
+        (isBuiltin(to) || (sources.has(from) && !sources.has(to) && !browserPackages.includes(to))),
+    );
+    expect(shown(forbidden)).toEqual([]);
+    expect([...reached].map(({ to }) => to)).toContain('shared/json.ts');
   });
 
   it('keeps the client to itself, and lets the command line know it alone', () => {
@@ -222,10 +240,10 @@ describe('the layout', () => {
     expect([...new Set(packages)].sort()).toEqual(['graphql', 'graphql-ws/client', 'ws']);
   });
 
-  it('lets the reader of stack files run anywhere: it knows the YAML library and nothing else', () => {
+  it('lets the reader of stack files run anywhere: it imports only the YAML library and the JSON helpers', () => {
     const others = stackFile
       .flatMap((source) => source.imports)
-      .filter(({ to }) => !to.startsWith('stack-file/') && to !== 'yaml');
+      .filter(({ to }) => !to.startsWith('stack-file/') && !['yaml', 'shared/json.ts'].includes(to));
     expect(shown(others)).toEqual([]);
   });
 

@@ -1,6 +1,7 @@
 // `skep service create` and `skep service update`, with docker's flags.
 import { randomBytes } from 'node:crypto';
 import type { Command } from 'commander';
+import { isObject, type Json, valueAt } from '../../shared/json.ts';
 import { act } from '../act.ts';
 import { leaf, parsed, type Setting } from '../command.ts';
 import { misuse, notFound } from '../complaint.ts';
@@ -12,7 +13,7 @@ import {
   UpdateServiceDocument,
 } from '../generated/documents.ts';
 import { registryCredentials } from '../registry-auth.ts';
-import { container, isObject, type Json, valueAt } from '../service/draft.ts';
+import { container } from '../service/draft.ts';
 import { environmentOf } from '../service/environment.ts';
 import { withNetworkIds } from '../service/network-ids.ts';
 import { addServiceFlags, givenOf } from '../service/options.ts';

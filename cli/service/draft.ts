@@ -1,13 +1,7 @@
 // A specification that is being changed: values at paths such as `TaskTemplate.Resources.Limits`.
+import { isObject, valueAt } from '../../shared/json.ts';
 
 export type Draft = { [key: string]: unknown };
-export type Json = Readonly<Draft>;
-
-export const isObject = (value: unknown): value is Json =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
-
-export const valueAt = (from: unknown, path: string): unknown =>
-  path.split('.').reduce<unknown>((value, key) => (isObject(value) ? value[key] : undefined), from);
 
 /** Makes the objects on the way. Undefined removes what is there. */
 export const put = (draft: Draft, path: string, value: unknown): void => {

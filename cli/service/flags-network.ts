@@ -1,5 +1,7 @@
 // Flags of how a service is reached, and its own labels.
-import { type Draft, put, valueAt } from './draft.ts';
+
+import { valueAt } from '../../shared/json.ts';
+import { type Draft, put } from './draft.ts';
 import { type Flag, listFlags, mapFlags, setting } from './flag.ts';
 import { type Network, type Port, parseNetwork, parsePublished } from './references.ts';
 import { oneOf } from './units.ts';

@@ -1,17 +1,10 @@
 // Flags of what happens when tasks fail, are replaced, or go back.
-import { isObject, put, valueAt } from './draft.ts';
+
+import { isObject, valueAt } from '../../shared/json.ts';
+import { defaultRestartPolicy, defaultUpdateConfig } from '../../shared/service-defaults.ts';
+import { put } from './draft.ts';
 import { after, type Flag, type Part, setting } from './flag.ts';
 import { nanoseconds, oneOf, ratio, wholeNumber } from './units.ts';
-
-/** Docker's defaults (swarmkit api/defaults), which stand beside what is given. */
-const policy = {
-  Parallelism: 1,
-  FailureAction: 'pause',
-  Monitor: 5e9,
-  MaxFailureRatio: 0,
-  Order: 'stop-first',
-};
-const restart = { Condition: 'any', Delay: 5e9, MaxAttempts: 0 };
 
 const policyFlag = (at: string, defaults: object, ...[name, value, part, help, parse]: Part): Flag =>
   after(
@@ -24,7 +17,7 @@ const policyFlag = (at: string, defaults: object, ...[name, value, part, help, p
 const changeFlags = (of: 'update' | 'rollback'): Flag[] => {
   const at = of === 'update' ? 'UpdateConfig' : 'RollbackConfig';
   const actions = of === 'update' ? ['pause', 'continue', 'rollback'] : ['pause', 'continue'];
-  const flag = (...[name, ...rest]: Part) => policyFlag(at, policy, `${of}-${name}`, ...rest);
+  const flag = (...[name, ...rest]: Part) => policyFlag(at, defaultUpdateConfig, `${of}-${name}`, ...rest);
   return [
     flag('parallelism', '<count>', 'Parallelism', 'tasks to change at a time; 0 for all', wholeNumber),
     flag('delay', '<duration>', 'Delay', `delay between task ${of}s`, nanoseconds),
@@ -54,7 +47,7 @@ const changeFlags = (of: 'update' | 'rollback'): Flag[] => {
 };
 
 const restartFlag = (...[name, ...rest]: Part) =>
-  policyFlag('TaskTemplate.RestartPolicy', restart, `restart-${name}`, ...rest);
+  policyFlag('TaskTemplate.RestartPolicy', defaultRestartPolicy, `restart-${name}`, ...rest);
 
 export const restartFlags: readonly Flag[] = [
   restartFlag(

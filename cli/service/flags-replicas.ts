@@ -1,5 +1,7 @@
 // Flags of how many tasks a service has, and where.
-import { type Draft, isObject, put, valueAt } from './draft.ts';
+
+import { isObject, valueAt } from '../../shared/json.ts';
+import { type Draft, put } from './draft.ts';
 import { type Flag, type Given, listFlags, setting } from './flag.ts';
 import { oneOf, wholeNumber } from './units.ts';
 

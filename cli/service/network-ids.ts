@@ -1,8 +1,9 @@
 // Networks as a specification has them: by id, so that one that is attached already is known by any of its names.
+
+import type { Json } from '../../shared/json.ts';
 import { NetworksDocument } from '../generated/documents.ts';
 import { allOf } from '../pages.ts';
 import type { Session } from '../session.ts';
-import type { Json } from './draft.ts';
 import type { Given } from './flag.ts';
 
 const flags = ['network', 'network-add', 'network-rm'];

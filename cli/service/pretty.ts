@@ -1,8 +1,9 @@
 // A service as `docker service inspect --pretty` lays it out.
+
+import { isObject, type Json, valueAt } from '../../shared/json.ts';
 import { durationText } from '../../stack-file/form.ts';
 import { goText } from '../go-text.ts';
 import { ago, inBytes } from '../print.ts';
-import { isObject, type Json, valueAt } from './draft.ts';
 
 type Line = string | false | undefined | null;
 

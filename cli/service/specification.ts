@@ -1,7 +1,8 @@
 // From typed flags to a specification, or to a change of one.
 import { isDeepStrictEqual } from 'node:util';
+import { isObject, type Json } from '../../shared/json.ts';
 import { misuse } from '../complaint.ts';
-import { container, type Draft, isObject, type Json, listAt, put } from './draft.ts';
+import { container, type Draft, listAt, put } from './draft.ts';
 import type { Given } from './flag.ts';
 import { flagsOf } from './table.ts';
 

@@ -1,16 +1,11 @@
 // What the swarm does where a service says nothing, as `docker service inspect` shows it.
-// https://github.com/moby/swarmkit/blob/master/api/defaults/service.go
-import { type Json, valueAt } from './draft.ts';
 
-const second = 1e9;
-const policy = {
-  Parallelism: 1,
-  FailureAction: 'pause',
-  Monitor: 5 * second,
-  MaxFailureRatio: 0,
-  Order: 'stop-first',
-};
-const restart = { Condition: 'any', Delay: 5 * second, MaxAttempts: 0 };
+import { type Json, valueAt } from '../../shared/json.ts';
+import {
+  defaultRestartPolicy,
+  defaultStopGracePeriodNs,
+  defaultUpdateConfig,
+} from '../../shared/service-defaults.ts';
 
 /** Only to be shown: sent back, the defaults would become the service's own. */
 export const withDefaults = (service: Json): Json => {
@@ -19,17 +14,19 @@ export const withDefaults = (service: Json): Json => {
   if (!service.Spec) return service;
   const given = (path: string, otherwise: object, part: object): object =>
     valueAt(service, path) == null ? otherwise : { ...part, ...at(path) };
+  const { Delay } = defaultRestartPolicy;
+  const { Monitor } = defaultUpdateConfig;
   return {
     ...service,
     Spec: {
       ...at('Spec'),
       TaskTemplate: {
         ...at('Spec.TaskTemplate'),
-        ...(container ? { ContainerSpec: { StopGracePeriod: 10 * second, ...container } } : {}),
-        RestartPolicy: given('Spec.TaskTemplate.RestartPolicy', restart, { Delay: restart.Delay }),
+        ...(container ? { ContainerSpec: { StopGracePeriod: defaultStopGracePeriodNs, ...container } } : {}),
+        RestartPolicy: given('Spec.TaskTemplate.RestartPolicy', defaultRestartPolicy, { Delay }),
       },
-      UpdateConfig: given('Spec.UpdateConfig', policy, { Monitor: policy.Monitor }),
-      RollbackConfig: given('Spec.RollbackConfig', policy, { Monitor: policy.Monitor }),
+      UpdateConfig: given('Spec.UpdateConfig', defaultUpdateConfig, { Monitor }),
+      RollbackConfig: given('Spec.RollbackConfig', defaultUpdateConfig, { Monitor }),
     },
   };
 };

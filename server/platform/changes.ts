@@ -1,9 +1,11 @@
 // The difference of two things, value by value.
+
 import { isDeepStrictEqual } from 'node:util';
+import { isObject } from '../../shared/json.ts';
 import type { Change } from './events/event.ts';
 
 const parts = (value: unknown): [string, unknown][] | null =>
-  value !== null && typeof value === 'object' && !Array.isArray(value) ? Object.entries(value) : null;
+  isObject(value) ? Object.entries(value) : null;
 
 /**
  * Each value that differs, by path: `role`, `labels.zone`, `status.state`. Lists are values. A part of a map that

@@ -1,24 +1,17 @@
 // The one place where a service's specification is changed: as the engine has it, with what was asked for and nothing
 // else. Unknown fields stay. Where docker writes a default that is not zero, so does this.
-import { isObject, type Json, valueAt } from '../json.ts';
 
-const secondNs = 1_000_000_000;
+import { isObject, type Json, valueAt } from '../json.ts';
+import { defaultRestartPolicy, defaultUpdateConfig } from '../service-defaults.ts';
 
 /**
  * What docker writes beside the one value that was asked for, where the service had no policy (docker/cli
  * cli/command/service/opts.go). Left out, `Parallelism` would be 0: all tasks at once.
  */
-const policy = {
-  Parallelism: 1,
-  FailureAction: 'pause',
-  Monitor: 5 * secondNs,
-  MaxFailureRatio: 0,
-  Order: 'stop-first',
-};
 const defaults: Json = {
-  UpdateConfig: policy,
-  RollbackConfig: policy,
-  RestartPolicy: { Condition: 'any', Delay: 5 * secondNs, MaxAttempts: 0 },
+  UpdateConfig: defaultUpdateConfig,
+  RollbackConfig: defaultUpdateConfig,
+  RestartPolicy: defaultRestartPolicy,
 };
 
 /** Replaced as a whole, as lists are: names and values that people choose. */

@@ -1,4 +1,9 @@
 // The parts of a service, declared and as Docker shows them, in one form in which they can be compared.
+import {
+  defaultRestartPolicy,
+  defaultStopGracePeriodNs,
+  defaultUpdateConfig,
+} from '../../../shared/service-defaults.ts';
 import type { Network } from '../../swarm/networks/network.ts';
 import type { Given, GivenFile } from '../../swarm/services/options.ts';
 import type { Service } from '../../swarm/services/swarm-service.ts';
@@ -32,16 +37,21 @@ const setOf = (list: readonly string[]): string[] => [...new Set(list)].sort();
 const byText = <T>(list: readonly T[]): T[] =>
   [...list].sort((a, b) => (JSON.stringify(a) < JSON.stringify(b) ? -1 : 1));
 
-/** What Docker does where a policy says nothing of it: swarmkit api/defaults/service.go. */
+/** Docker's defaults, with the field names and units of the API. */
 const usualPolicy = {
-  parallelism: 1,
+  parallelism: defaultUpdateConfig.Parallelism,
   delaySeconds: 0,
-  failureAction: 'pause',
-  monitorSeconds: 5,
-  maxFailureRatio: 0,
-  order: 'stop-first',
+  failureAction: defaultUpdateConfig.FailureAction,
+  monitorSeconds: defaultUpdateConfig.Monitor / 1e9,
+  maxFailureRatio: defaultUpdateConfig.MaxFailureRatio,
+  order: defaultUpdateConfig.Order,
 };
-const usualRestart = { condition: 'any', delaySeconds: 5, maxAttempts: 0, windowSeconds: 0 };
+const usualRestart = {
+  condition: defaultRestartPolicy.Condition,
+  delaySeconds: defaultRestartPolicy.Delay / 1e9,
+  maxAttempts: defaultRestartPolicy.MaxAttempts,
+  windowSeconds: 0,
+};
 const noResources = { cpuLimit: 0, memoryLimitBytes: 0, cpuReservation: 0, memoryReservationBytes: 0 };
 
 export type Compared = { path: string; declared: unknown; actual: unknown };
@@ -126,7 +136,10 @@ export const comparedParts = (wanted: Given, service: Service, networks: readonl
     ...of('args', (list) => [list, service.args]),
     ...of('user', (user) => [user, service.user]),
     ...of('workingDirectory', (path) => [path, service.workingDirectory]),
-    ...of('stopGraceSeconds', (seconds) => [nano(seconds), service.stopGraceSeconds ?? 10]),
+    ...of('stopGraceSeconds', (seconds) => [
+      nano(seconds),
+      service.stopGraceSeconds ?? defaultStopGracePeriodNs / 1e9,
+    ]),
     ...of('labels', (labels) => [labelsOf(labels), labelsOf(service.labels)]),
     ...of('containerLabels', (labels) => [labelsOf(labels), labelsOf(service.containerLabels)]),
     ...of('mounts', (mounts) => [byText(mounts), byText(service.mounts)]),

@@ -6,6 +6,7 @@
 //
 // Each side may stop reading for hours: the program when it is busy, the caller when its output is read slowly. So no ping must
 // be answered in time; TCP finds out which callers are gone.
+
 import { on } from 'node:events';
 import type { IncomingMessage } from 'node:http';
 import { Socket } from 'node:net';
@@ -14,6 +15,7 @@ import { type WebSocket, WebSocketServer } from 'ws';
 import * as z from 'zod';
 import type { Channel } from '../../../protocol/channel.ts';
 import { readShellPiece, type ShellPiece } from '../../../protocol/streams.ts';
+import { parseJson } from '../../../shared/json.ts';
 import { createSocketAdmission, refuseUpgrade } from '../../access/socket-admission.ts';
 import type { Requester } from '../../audit/actor.ts';
 import { Failure, failureInfo } from '../../platform/failure.ts';
@@ -45,13 +47,6 @@ const mostHeld = { program: 1, page: 64 };
 const mostReadingMs = 24 * 3_600_000;
 const closeWithinMs = 2_000;
 
-const parse = (text: string): unknown => {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return null;
-  }
-};
 const send = (socket: WebSocket, data: string | Buffer): Promise<void> =>
   new Promise((resolve) => {
     if (socket.readyState === socket.OPEN) socket.send(data, () => resolve());
@@ -66,7 +61,7 @@ const firstOf = async (messages: Messages): Promise<ShellRequest> => {
   clearTimeout(timer);
   if (!first?.value) throw new Failure('BAD_USER_INPUT', 'no request came');
   const [data, isBinary] = first.value;
-  const { data: asked, error } = shellRequest.safeParse(isBinary ? null : parse(String(data)));
+  const { data: asked, error } = shellRequest.safeParse(isBinary ? null : (parseJson(String(data)) ?? null));
   if (asked) return asked;
   const [issue] = error.issues;
   throw new Failure('BAD_USER_INPUT', `${issue?.path.join('.') || 'request'}: ${issue?.message}`);
@@ -76,7 +71,7 @@ const sendInput = async (messages: Messages, channel: Channel): Promise<void> =>
   for await (const [data, isBinary] of messages) {
     const piece: ShellPiece | undefined = isBinary
       ? { input: data.toString('base64') }
-      : control.safeParse(parse(String(data))).data;
+      : control.safeParse(parseJson(String(data))).data;
     if (piece) await channel.write(piece);
   }
 };
@@ -136,7 +131,7 @@ export const createShellEndpoint = ({
     const isPage = isWebPage(request);
     const highWaterMark = isPage ? mostHeld.page : mostHeld.program;
     const messages = on(socket, 'message', { close: ['close'], highWaterMark }) as Messages;
-    const pace = isPage ? pacePage(socket, parse) : undefined;
+    const pace = isPage ? pacePage(socket) : undefined;
     if (isPage) pages.add(socket);
     try {
       const asking = firstOf(messages);

@@ -2,9 +2,11 @@
 //
 // A page confirms what it has shown: text frames { shown: BYTES }. Only so much is sent ahead of that, or output that is
 // written quickly would fill the page's memory, and ctrl-c would seem to do nothing. It gets text frames { ping: true }.
+
 import type { IncomingMessage } from 'node:http';
 import type { WebSocket } from 'ws';
 import * as z from 'zod';
+import { parseJson } from '../../../shared/json.ts';
 
 const mostAhead = 128 * 1_024;
 
@@ -16,11 +18,8 @@ export const pingText = JSON.stringify({ ping: true });
 /** Browsers name the origin of the page, programs do not. */
 export const isWebPage = ({ headers }: IncomingMessage): boolean => headers.origin !== undefined;
 
-/** @param parse null: it is no JSON. @returns waits until the page has room, after so many bytes were sent. */
-export const pacePage = (
-  socket: WebSocket,
-  parse: (text: string) => unknown,
-): ((bytes: number) => Promise<void>) => {
+/** @returns waits until the page has room, after so many bytes were sent. */
+export const pacePage = (socket: WebSocket): ((bytes: number) => Promise<void>) => {
   let ahead = 0;
   let proceed = (): void => {};
   const confirmed = (bytes: number): void => {
@@ -29,7 +28,7 @@ export const pacePage = (
   };
   // Not in turn with what is typed: that may wait for the program, and the program for this.
   socket.on('message', (data: Buffer, isBinary: boolean) => {
-    const told = isBinary ? undefined : confirmation.safeParse(parse(String(data))).data;
+    const told = isBinary ? undefined : confirmation.safeParse(parseJson(String(data))).data;
     if (told) confirmed(told.shown);
   });
   socket.once('close', () => confirmed(Number.POSITIVE_INFINITY));

@@ -1,14 +1,18 @@
 // A ServiceSpec as an engine shows it: with what it adds where nothing was said, and names in the place of ids.
 // Without that, a service would differ from the specification that made it.
+
 import { isObject, type Json, valueAt } from '../../../shared/json.ts';
+import {
+  defaultRestartPolicy,
+  defaultStopGracePeriodNs,
+  defaultUpdateConfig,
+} from '../../../shared/service-defaults.ts';
 import { filled } from '../../../stack-file/converting.ts';
 
-const policy = { FailureAction: 'pause', Monitor: 5e9, MaxFailureRatio: 0, Order: 'stop-first' };
 const amountsOf: Record<string, Json> = {
   Replicated: { Replicas: 1 },
   ReplicatedJob: { MaxConcurrent: 1, TotalCompletions: 1 },
 };
-const restart = { Condition: 'any', Delay: 5e9, MaxAttempts: 0 };
 
 const objectIn = (from: unknown, path: string): Json => {
   const found = valueAt(from, path);
@@ -39,8 +43,8 @@ const tidy = (value: unknown): unknown => {
 
 const policyOf = (given: Json): Json =>
   Object.keys(given).length === 0
-    ? { Parallelism: 1, ...policy }
-    : { Parallelism: 0, ...policy, ...filled(given) };
+    ? defaultUpdateConfig
+    : { ...defaultUpdateConfig, Parallelism: 0, ...filled(given) };
 
 const inOrder = (list: readonly Json[]): Json[] =>
   list.toSorted((a, b) => (JSON.stringify(a) < JSON.stringify(b) ? -1 : 1));
@@ -57,7 +61,7 @@ export const asEngineShows = (spec: Json, networkName: (target: string) => strin
       Runtime: 'container',
       ...without(objectIn(spec, 'TaskTemplate'), 'ForceUpdate'),
       ContainerSpec: {
-        StopGracePeriod: 1e10,
+        StopGracePeriod: defaultStopGracePeriodNs,
         Isolation: 'default',
         ...container,
         Privileges: tidy(filled(objectIn(container, 'Privileges'))),
@@ -66,7 +70,7 @@ export const asEngineShows = (spec: Json, networkName: (target: string) => strin
         Secrets: files('Secret'),
         Configs: files('Config'),
       },
-      RestartPolicy: { ...restart, ...objectIn(spec, 'TaskTemplate.RestartPolicy') },
+      RestartPolicy: { ...defaultRestartPolicy, ...objectIn(spec, 'TaskTemplate.RestartPolicy') },
       Networks: listIn(spec, 'TaskTemplate.Networks').map(({ Target, ...rest }) => ({
         ...rest,
         Target: networkName(String(Target)),

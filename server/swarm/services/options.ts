@@ -2,7 +2,7 @@
 // that knows an option, beside its fields in schema/. https://docs.docker.com/reference/api/engine/version/v1.51/#tag/Service
 
 import * as z from 'zod';
-import { type Json, valueAt } from '../../../shared/json.ts';
+import { isObject, type Json, valueAt } from '../../../shared/json.ts';
 import { optional } from '../../operations/input.ts';
 import { Failure, interrupted } from '../../platform/failure.ts';
 import { labelInput, lastOfEach } from '../nodes/labels.ts';
@@ -342,8 +342,6 @@ export const seenOf = <Name extends OptionName = OptionName>(
     (only.length > 0 ? only : names).map((name) => [name, options[name].read(spec)]),
   ) as Pick<Seen, Name>;
 
-const isObject = (value: unknown): value is Json =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
 /** One in the other, which it changes. */
 const putInto = (all: Record<string, unknown>, change: Json): void => {
   for (const [key, value] of Object.entries(change)) {

@@ -1,4 +1,5 @@
 // What somebody typed about a service: the input that it makes, and what differs from before.
+import { valueAt } from '../../../shared/json.ts';
 import type { ServiceOptionsQuery } from '../../generated/documents.ts';
 import type { Changed } from './difference.tsx';
 import { type Kind, kinds, linesOf } from './kinds.ts';
@@ -9,11 +10,6 @@ export type Variable = { id: number; name: string; value: string };
 export type Draft = { texts: Readonly<Record<string, string>>; env: readonly Variable[] };
 
 export const emptyDraft: Draft = { texts: {}, env: [] };
-
-const valueAt = (value: unknown, path: string): unknown =>
-  path
-    .split('.')
-    .reduce<unknown>((inner, key) => (inner as Record<string, unknown> | null | undefined)?.[key], value);
 
 const textOf = (service: ServiceOptions, { at, kind, choices }: Option): string => {
   const value = valueAt(service, at);

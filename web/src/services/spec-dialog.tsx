@@ -1,5 +1,7 @@
 // Docker's own specification of a service as JSON: for options that have no field.
+
 import { useEffect, useState } from 'react';
+import { isObject, type Json, parseJson } from '../../../shared/json.ts';
 import { ServiceSpecDocument, UpdateServiceDocument } from '../../generated/documents.ts';
 import { createAction } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
@@ -10,18 +12,9 @@ import { Errors } from '../ui/notice.tsx';
 import { type Changed, Difference } from './difference.tsx';
 import type { ServiceSeen } from './service-actions.ts';
 
-type Json = Record<string, unknown>;
-
-const isObject = (value: unknown): value is Json =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
-
-const parsed = (text: string): Json | null => {
-  try {
-    const value: unknown = JSON.parse(text);
-    return isObject(value) ? value : null;
-  } catch {
-    return null;
-  }
+const parseSpec = (text: string): Json | null => {
+  const value = parseJson(text);
+  return isObject(value) ? value : null;
 };
 
 /** `TaskTemplate.RestartPolicy.Delay` and its value. */
@@ -41,7 +34,7 @@ const changesOf = (before: Json, after: Json): Changed[] => {
 /** The environment is set by the form: it may hold secrets. */
 const withoutEnv = (docker: unknown): Json => {
   const spec = structuredClone((docker as { Spec?: Json } | null)?.Spec ?? {});
-  const { ContainerSpec } = (spec.TaskTemplate ?? {}) as { ContainerSpec?: Json };
+  const { ContainerSpec } = (spec.TaskTemplate ?? {}) as { ContainerSpec?: { Env?: unknown } };
   if (ContainerSpec) delete ContainerSpec.Env;
   return spec;
 };
@@ -65,7 +58,7 @@ export const SpecDialog = ({ service, onClose }: { service: ServiceSeen; onClose
       },
     );
   }, [ask, clusterId, id]);
-  const spec = parsed(text);
+  const spec = parseSpec(text);
   const changes = from && spec ? changesOf(from, spec) : [];
   const action = createAction(
     ask,
