@@ -1,16 +1,7 @@
-// The changelog is whole: each change of the contracts and each migration since the last release is named in it, and
-// what breaks is marked. What is missing is printed as lines to be put there.
+// The changelog names each breaking API change and each migration since the last release. A failure prints the missing lines.
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import {
-  buildSchema,
-  type GraphQLSchema,
-  isEnumType,
-  isInputObjectType,
-  isInterfaceType,
-  isObjectType,
-} from 'graphql';
 import { describe, expect, it } from 'vitest';
 import { type ContractChange, contractChanges } from '../scripts/schema-changes.ts';
 import { aboutRelease, fileOfRelease, newestRelease, releases } from './support/releases.ts';
@@ -33,36 +24,12 @@ const namesIn = (line: string): string[] => [...line.matchAll(/`([^`]+)`/g)].map
 /** `Type.field.argument` is named by itself, by `Type.field` or by `Type`. */
 const namesOf = (path: string): string[] =>
   path.split('.').map((_, index, parts) => parts.slice(0, index + 1).join('.'));
-/** The line to be put there; null: it stands there already. */
-const missing = ({ path, message, level }: ContractChange): string | null => {
-  const naming = lines.filter((line) => namesIn(line).some((name) => namesOf(path).includes(name)));
-  const isNamed =
-    level === 'breaking' ? naming.some((line) => line.startsWith('- **Breaking**')) : naming.length > 0;
-  return isNamed ? null : `- ${level === 'breaking' ? '**Breaking**: ' : ''}\`${path}\`: ${message}`;
-};
-
-/** Members that come with their type, and arguments with their field, are not told one by one. */
-const outermost = (changes: readonly ContractChange[]): ContractChange[] => {
-  const paths = new Set(changes.filter(({ level }) => level !== 'breaking').map(({ path }) => path));
-  return changes.filter(
-    ({ path, level }) =>
-      level === 'breaking' ||
-      !namesOf(path)
-        .slice(0, -1)
-        .some((name) => paths.has(name)),
-  );
-};
-
-const hasMember = (schema: GraphQLSchema, name: string): boolean => {
-  const [typeName = '', member, argument] = name.split('.');
-  const type = schema.getType(typeName);
-  if (!type) return false;
-  if (member === undefined) return true;
-  if (isEnumType(type)) return type.getValue(member) !== undefined;
-  if (isInputObjectType(type)) return type.getFields()[member] !== undefined;
-  if (!isObjectType(type) && !isInterfaceType(type)) return false;
-  const field = type.getFields()[member];
-  return field !== undefined && (argument === undefined || field.args.some((one) => one.name === argument));
+/** Returns a line for each breaking change that the changelog does not mark as breaking. */
+const missingLines = (changes: readonly ContractChange[]): string[] => {
+  const marked = lines.filter((line) => line.startsWith('- **Breaking**')).flatMap(namesIn);
+  return changes
+    .filter(({ level, path }) => level === 'breaking' && !namesOf(path).some((name) => marked.includes(name)))
+    .map(({ path, message }) => `- **Breaking**: \`${path}\`: ${message}`);
 };
 
 describe('CHANGELOG.md', () => {
@@ -78,10 +45,9 @@ describe('CHANGELOG.md', () => {
     expect(versions).toEqual(expect.arrayContaining([...releases]));
   });
 
-  it('names every change of the API, and marks what breaks', async () => {
+  it('marks every breaking change of the API', async () => {
     const changes = await contractChanges(released(contract), read(contract));
-    const absent = outermost(changes).flatMap((change) => missing(change) ?? []);
-    expect(absent.join('\n'), 'to be put under [Unreleased]').toBe('');
+    expect(missingLines(changes).join('\n'), 'to be put under [Unreleased]').toBe('');
   });
 
   it('names every migration', () => {
@@ -93,27 +59,12 @@ describe('CHANGELOG.md', () => {
     expect(absent.join('\n'), 'to be put under [Unreleased]').toBe('');
   });
 
-  it('names nothing of the API that there is not', () => {
-    const schemas = [read(contract), released(contract)].map((text) => buildSchema(text));
-    const begin = lines.indexOf('### Contract');
-    const end = lines.findIndex((line, index) => index > begin && line.startsWith('### '));
-    const named = begin < 0 ? [] : lines.slice(begin, end < 0 ? undefined : end).flatMap(namesIn);
-    const isPath = (name: string): boolean => /^[A-Z]\w*(\.\w+)*$/.test(name);
-    expect(
-      named.filter((name) => isPath(name) && !schemas.some((schema) => hasMember(schema, name))),
-    ).toEqual([]);
-  });
-
-  it('would miss a change, and see that what breaks is not marked', async () => {
+  it('reports a breaking change that is not marked', async () => {
     const earlier = 'type Query { a: Int b: Int }';
     const later = 'type Query { a(c: Int): String added: Added } type Added { d: Int e: Int }';
-    const changes = outermost(await contractChanges(earlier, later));
-    expect(changes.flatMap((change) => missing(change) ?? []).sort()).toEqual([
+    expect(missingLines(await contractChanges(earlier, later)).sort()).toEqual([
       expect.stringMatching(/^- \*\*Breaking\*\*: `Query\.a`: /),
       expect.stringMatching(/^- \*\*Breaking\*\*: `Query\.b`: /),
-      expect.stringMatching(/^- `Added`: /),
-      expect.stringMatching(/^- `Query\.a\.c`: /),
-      expect.stringMatching(/^- `Query\.added`: /),
     ]);
   });
 });

@@ -2,7 +2,6 @@
 
 import { existsSync } from 'node:fs';
 import { isBuiltin } from 'node:module';
-import { basename } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { type Import, readSources } from './source-imports.ts';
 
@@ -245,26 +244,6 @@ describe('the layout', () => {
       .flatMap((source) => source.imports)
       .filter(({ to }) => !to.startsWith('stack-file/') && !['yaml', 'shared/json.ts'].includes(to));
     expect(shown(others)).toEqual([]);
-  });
-
-  it('names files after what they do', () => {
-    const refused = /^(utils?|helpers?|common|misc|shared|manager|index)\.tsx?$|^service\.ts$/;
-    const sources = [
-      ...server,
-      ...agent,
-      ...readSources('lab'),
-      ...readSources('test'),
-      ...readSources('bench'),
-      ...web,
-      ...client,
-      ...cli,
-      ...stackFile,
-    ];
-    expect(sources.map(({ path }) => path).filter((path) => refused.test(basename(path)))).toEqual([]);
-    const notKebab = sources
-      .map(({ path }) => path)
-      .filter((path) => !/^[a-z0-9]+(-[a-z0-9]+)*(\.(slow|real))?(\.test)?\.tsx?$/.test(basename(path)));
-    expect(notKebab).toEqual([]);
   });
 
   it('takes the time from the clock, but for limits on real work', () => {

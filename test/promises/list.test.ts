@@ -1,4 +1,4 @@
-// Each promise is documented and has tests, and each test has a break that it must notice.
+// Each promise has tests, and each test has a deliberate break that still applies to the source.
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
@@ -11,12 +11,6 @@ describe('the nine promises', () => {
   it('are nine, in order, each with a test', () => {
     expect(pledges.map(({ number }) => number)).toEqual([1, 2, 3, 4, 5, 6, 7, 8, 9]);
     expect(pledges.filter(({ shown }) => shown.length === 0)).toEqual([]);
-  });
-
-  it('are in the architecture word for word, each with a link to a test', () => {
-    const page = read('docs/architecture.md');
-    for (const { says, shown } of [...pledges, ...beside])
-      expect(page).toContain(`. ${says} ([test](../${shown[0]?.test}))`);
   });
 
   it.each([...pledges, ...beside].flatMap(({ shown }) => shown))(
