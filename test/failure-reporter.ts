@@ -1,44 +1,38 @@
+// A Vitest reporter that ends the output with a compact list of what failed and why.
 import { stripVTControlCharacters } from 'node:util';
-import type { Reporter, TestCase, TestModule } from 'vitest/node';
+import type { Reporter } from 'vitest/node';
 
-/** Begins each line; .ci/run finds them by it and tells them again beside the count. */
-const failedMark = '✗ ';
+/** Starts each line. .ci/run collects these lines and repeats them at the end of its output. */
+export const failureMark = '✗ ';
 
-/** Of one error: what it says, what differs, and where, without the stacks of libraries. */
-const linesOfError = 30;
+const maxLinesPerError = 30;
 
-type Failure = { message?: string; diff?: string; stacks?: { file: string; line: number }[] };
+type TestError = { message?: string; diff?: string; stacks?: { file: string; line: number }[] };
 
-const linesOf = ({ message = '', diff = '', stacks = [] }: Failure): string[] => [
-  ...[message, diff].flatMap((text) => (text === '' ? [] : text.split('\n'))).slice(0, linesOfError),
-  ...stacks.map(({ file, line }) => `at ${file}:${line}`).filter((place) => !place.includes('node_modules')),
+const formatError = ({ message = '', diff = '', stacks = [] }: TestError): string[] => [
+  ...[message, diff].flatMap((text) => (text === '' ? [] : text.split('\n'))).slice(0, maxLinesPerError),
+  ...stacks.map(({ file, line }) => `at ${file}:${line}`).filter((frame) => !frame.includes('node_modules')),
 ];
 
-const tell = (name: string, failures: readonly Failure[]): void => {
-  const lines = failures.flatMap(linesOf).map((line) => `    ${stripVTControlCharacters(line)}`);
-  for (const line of [name, ...lines]) console.log(`${failedMark}${line}`);
+const printErrors = (title: string, errors: readonly unknown[] = []): void => {
+  if (errors.length === 0) return;
+  const lines = (errors as readonly TestError[]).flatMap(formatError);
+  for (const line of [title, ...lines.map((text) => `    ${stripVTControlCharacters(text)}`)])
+    console.log(`${failureMark}${line}`);
 };
 
-const tellCase = (test: TestCase): void => {
-  const name = `${test.module.relativeModuleId} > ${test.fullName}`;
-  const { state, errors } = test.result();
-  if (state === 'failed') tell(name, errors as readonly Failure[]);
-  else if (test.diagnostic()?.flaky)
-    tell(`${name}: passed when tried once more`, errors as readonly Failure[]);
-};
-
-/** A reporter of vitest: what failed and why, as the last thing of the output. */
-export default function tellFailed(): Reporter {
-  return {
-    onTestRunEnd: (modules: readonly TestModule[], unhandled) => {
-      for (const module of modules) {
-        if (module.errors().length > 0) tell(module.relativeModuleId, module.errors() as readonly Failure[]);
-        for (const suite of module.children.allSuites())
-          if (suite.errors().length > 0)
-            tell(`${module.relativeModuleId} > ${suite.fullName}`, suite.errors() as readonly Failure[]);
-        for (const test of module.children.allTests()) tellCase(test);
+export const createFailureReporter = (): Reporter => ({
+  onTestRunEnd: (modules, unhandledErrors) => {
+    for (const module of modules) {
+      const file = [module.project.name, module.relativeModuleId].filter(Boolean).join(' ');
+      printErrors(file, module.errors());
+      for (const suite of module.children.allSuites())
+        printErrors(`${file} > ${suite.fullName}`, suite.errors());
+      for (const test of module.children.allTests()) {
+        const note = test.diagnostic()?.flaky ? ': passed on a retry' : '';
+        printErrors(`${file} > ${test.fullName}${note}`, test.result().errors);
       }
-      if (unhandled.length > 0) tell('outside of any test', unhandled as readonly Failure[]);
-    },
-  };
-}
+    }
+    printErrors('outside of any test', unhandledErrors);
+  },
+});

@@ -1,253 +1,105 @@
-// `npm test`, `npm run test:all`, and the parts of `.ci/run`: which test files run on which engines, and one last line that counts.
-import { spawn } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join, relative } from 'node:path';
+// Runs a suite of test/suites.config.ts (`--quick` by default, `--slow`, `--real`, `--all`), or Vitest with any other
+// arguments. It adds what Vitest cannot do: it prepares real engines, reports those that are unavailable, and ends with
+// the line `N passed, N failed`.
 import { fileURLToPath } from 'node:url';
-import { z } from 'zod';
+import { type CliOptions, parseCLI, startVitest } from 'vitest/node';
 import { whyNoRealEngines } from '../lab/engines/can-run.ts';
-import type { ImageStore } from '../lab/engines/image-store.ts';
 import { labFolder } from '../lab/engines/lab.ts';
 import { sweep } from '../lab/engines/lab-claims.ts';
-import { type EngineVersion, prepareEngine, stableVersion, versionOfRoot } from '../lab/engines/packages.ts';
+import { isEngineVersion, prepareEngine, versionOfRoot } from '../lab/engines/packages.ts';
+import { createFailureReporter, failureMark } from './failure-reporter.ts';
+import { suiteProjects } from './suites.config.ts';
 import { whyNoBrowser } from './support/browser.ts';
 
-const say = (line: string): void => console.log(`test: ${line}`);
+const root = fileURLToPath(new URL('..', import.meta.url));
+const isCI = process.env.CI === 'true';
+const totals = { passed: 0, failed: 0, skipped: 0 };
 
-/** One call of vitest. */
-type Part = {
-  name: string;
-  /** What SKEP_ENGINES says. */
-  engines: 'simulated' | EngineVersion;
-  files: readonly string[];
-  exclude?: readonly string[];
-  /** @default SQLite */
-  database?: 'postgres';
-  /** @default what SKEP_IMAGE_STORE says */
-  imageStore?: ImageStore;
-  /** Files that run at once. @default see vitest.config.ts */
-  workers?: number;
-};
+const log = (line: string): void => console.log(`test: ${line}`);
+const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
 
-const slow = '**/*.slow.test.ts';
-const real = '**/*.real.test.ts';
-const contract = 'test/lab/contract/**';
-const mainJob = 'test/e2e/main-job.real.test.ts';
-const diskAndImages = [
-  'test/server/features/usage/usage.real.test.ts',
-  'test/server/features/usage/images.real.test.ts',
-];
-const oldest = '20.10';
-
-const quick: readonly Part[] = [
-  { name: 'simulated engines', engines: 'simulated', files: [], exclude: [slow, real, contract] },
-  { name: `Docker Engine ${stableVersion}`, engines: stableVersion, files: [mainJob] },
-];
-
-const containerdStore: Part = {
-  name: 'newest Docker Engine, containerd image store',
-  engines: 'newest',
-  files: diskAndImages,
-  imageStore: 'containerd',
-};
-
-/** What `.ci/run` has after `npm test`. */
-const slowOnes: readonly Part[] = [
-  {
-    name: 'slow tests, simulated engines',
-    engines: 'simulated',
-    files: ['.slow.test.ts', 'test/lab/contract/'],
-  },
-  {
-    name: 'PostgreSQL',
-    engines: 'simulated',
-    files: [
-      'test/e2e/seed.test.ts',
-      'test/server/platform/database.test.ts',
-      'test/promises/recorded-first.test.ts',
-      'test/server/audit/history.test.ts',
-      'test/server/audit/seals.test.ts',
-    ],
-    database: 'postgres',
-  },
-];
-
-/** What `.ci/run` has beside all that: real engines wait more than they compute. */
-const realOnes: readonly Part[] = [
-  {
-    name: `Docker Engine ${oldest}`,
-    engines: oldest,
-    files: ['.real.test.ts', 'test/lab/contract/', 'test/agent/executors.test.ts'],
-    workers: 3,
-  },
-  {
-    name: 'newest Docker Engine',
-    engines: 'newest',
-    files: ['test/lab/contract/', mainJob, 'test/server/swarm/networks/networks.test.ts'],
-    workers: 3,
-  },
-  containerdStore,
-];
-
-const everything: readonly Part[] = [
-  { name: 'simulated engines', engines: 'simulated', files: [], exclude: [real] },
-  { name: `Docker Engine ${oldest}`, engines: oldest, files: [] },
-  { name: `Docker Engine ${stableVersion}`, engines: stableVersion, files: ['test/lab/contract/', mainJob] },
-  {
-    name: 'newest Docker Engine',
-    engines: 'newest',
-    files: ['.real.test.ts', 'test/lab/contract/', 'test/server/swarm/networks/'],
-  },
-  containerdStore,
-];
-
-/** What vitest's JSON reporter writes, as far as it is counted here. */
-const reportSchema = z.object({
-  testResults: z.array(
-    z.object({
-      status: z.string(),
-      name: z.string(),
-      startTime: z.number(),
-      endTime: z.number(),
-      assertionResults: z.array(z.object({ status: z.string() })),
-    }),
-  ),
-});
-
-type File = { name: string; seconds: number; passed: number; failed: number; skipped: number };
-
-const readReport = (path: string): File[] =>
-  reportSchema
-    .parse(JSON.parse(readFileSync(path, 'utf8')))
-    .testResults.map(({ status, name, startTime, endTime, assertionResults }) => {
-      const count = (wanted: string): number =>
-        assertionResults.filter((test) => test.status === wanted).length;
-      const [passed, failed] = [count('passed'), count('failed')];
-      return {
-        name: relative(process.cwd(), name),
-        seconds: (endTime - startTime) / 1000,
-        passed,
-        // A file can fail outside its tests: it did not load, or a hook threw.
-        failed: status === 'failed' ? Math.max(failed, 1) : failed,
-        skipped: assertionResults.length - passed - failed,
-      };
-    });
-
-/** Runs vitest with its output in sight. Signals are passed on to it. */
-const runVitest = (args: readonly string[], env: NodeJS.ProcessEnv): Promise<number> =>
-  new Promise((resolve, reject) => {
-    const vitest = fileURLToPath(new URL('../node_modules/vitest/vitest.mjs', import.meta.url));
-    const child = spawn(process.execPath, [vitest, 'run', ...args], {
-      cwd: fileURLToPath(new URL('..', import.meta.url)),
-      stdio: 'inherit',
-      env: { ...process.env, ...env },
-    });
-    for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => child.kill(signal));
-    child.once('error', reject).once('close', (code) => resolve(code ?? 1));
+/** Runs Vitest and adds its results to the totals. */
+const runVitest = async (filters: string[], options: CliOptions): Promise<void> => {
+  const reporters = ['default', createFailureReporter()];
+  const vitest = await startVitest('test', filters, { root, reporters, ...options, watch: false });
+  const states = vitest.state.getTestModules().flatMap((file) => {
+    const tests = [...file.children.allTests()].map((test) => test.result().state);
+    // A file also fails if it cannot be loaded or if a hook throws.
+    return file.state() === 'failed' && !tests.includes('failed') ? [...tests, 'failed'] : tests;
   });
-
-const reporters = ['default', fileURLToPath(new URL('failure-reporter.ts', import.meta.url)), 'json'];
-
-/** Stands for a failure that no test reports. */
-const failureOf = (name: string): File => ({ name, seconds: 0, passed: 0, failed: 1, skipped: 0 });
-
-/** @param options.skip loads the files and reports each of their tests as skipped. */
-const runPart = async (part: Part, { skip = false } = {}): Promise<File[]> => {
-  const { name, engines, files, exclude = [], database, imageStore, workers } = part;
-  const folder = mkdtempSync(join(tmpdir(), 'skep-test-'));
-  const report = join(folder, 'report.json');
-  try {
-    const code = await runVitest(
-      [
-        ...reporters.map((reporter) => `--reporter=${reporter}`),
-        `--outputFile.json=${report}`,
-        ...exclude.map((pattern) => `--exclude=${pattern}`),
-        ...(workers === undefined ? [] : [`--maxWorkers=${workers}`]),
-        // This pattern matches no name.
-        ...(skip ? ['--testNamePattern=(?!)'] : []),
-        ...files,
-      ],
-      {
-        SKEP_ENGINES: engines,
-        ...(database && { SKEP_TEST_DATABASE: database }),
-        ...(imageStore && { SKEP_IMAGE_STORE: imageStore }),
-        ...(skip && { SKEP_TESTS_SKIPPED: 'yes' }),
-      },
-    );
-    const results = readReport(report);
-    // Vitest also fails for errors outside of any test.
-    const isLost = code !== 0 && results.every(({ failed }) => failed === 0);
-    return isLost ? [...results, failureOf(name)] : results;
-  } finally {
-    rmSync(folder, { recursive: true, force: true });
-  }
+  for (const state of states) totals[state === 'passed' || state === 'failed' ? state : 'skipped'] += 1;
+  // Vitest sets the exit code for failures outside of any file, such as an unhandled rejection.
+  if (process.exitCode && totals.failed === 0) totals.failed += 1;
 };
 
-/** The version of a prepared engine, or why there is none. */
-type Preparation = { version: string } | { problem: string };
-
-const prepare = async (version: EngineVersion): Promise<Preparation> => {
-  const problem = whyNoRealEngines();
-  if (problem !== null) return { problem };
+/** @returns why the engine is unavailable, or null if it is ready */
+const prepare = async (version: string): Promise<string | null> => {
+  if (!isEngineVersion(version)) return null;
+  const reason = whyNoRealEngines();
+  if (reason !== null) return reason;
   try {
-    return { version: versionOfRoot(await prepareEngine({ dir: labFolder(), version })) };
+    log(`using Docker Engine ${versionOfRoot(await prepareEngine({ dir: labFolder(), version }))}`);
+    return null;
   } catch (error) {
-    return { problem: error instanceof Error ? error.message : String(error) };
+    return messageOf(error);
   }
 };
 
-const removeAbandonedLabs = async (): Promise<void> => {
-  const swept = await sweep({ dir: labFolder() });
-  if (swept.length > 0) say(`removed what interrupted runs had left: ${swept.join(', ')}`);
-};
+/** Tests that need the same engines. */
+type Target = { name: string; engines: string };
 
-const partsFor = (args: readonly string[]): readonly Part[] => {
-  if (args[0] === '--all') return everything;
-  if (args[0] === '--slow') return slowOnes;
-  if (args[0] === '--real') return realOnes;
-  if (args.length === 0) return quick;
-  const wanted = process.env.SKEP_ENGINES as Part['engines'] | undefined;
-  return [{ name: args.join(' '), engines: wanted ?? 'simulated', files: args }];
-};
-
-const main = async (): Promise<void> => {
-  const began = performance.now();
-  const parts = partsFor(process.argv.slice(2));
-  const isCI = process.env.CI === 'true';
-  const why = whyNoRealEngines();
-  if (why !== null && isCI) throw new Error(`CI needs real engines: ${why}`);
-  if (why === null) await removeAbandonedLabs();
-  if (whyNoBrowser !== null) say(`tests of the console are SKIPPED: ${whyNoBrowser}`);
-  // All downloads start now, so that they overlap the parts that need no engine.
-  const preparations = parts.map(({ engines }) => (engines === 'simulated' ? null : prepare(engines)));
-  const files: File[] = [];
-  const notRun: string[] = [];
-  for (const [index, part] of parts.entries()) {
-    const preparation = await preparations[index];
-    if (preparation && 'problem' in preparation) {
-      notRun.push(
-        `${isCI ? '✗' : 'test:'} ${part.name}: ${isCI ? 'FAILED' : 'SKIPPED'}. ${preparation.problem}`,
-      );
-      files.push(...(isCI ? [failureOf(part.name)] : await runPart(part, { skip: true })));
-    } else {
-      say(part.engines === 'newest' ? `${part.name} (${preparation?.version})` : part.name);
-      files.push(...(await runPart(part)));
-    }
+/** Runs the targets whose engines are available. The others fail in CI, and count as skipped elsewhere. */
+const runTargets = async (
+  targets: readonly Target[],
+  run: (names: string[], options?: CliOptions) => Promise<void>,
+): Promise<void> => {
+  const versions = [...new Set(targets.map(({ engines }) => engines))];
+  const reasons = await Promise.all(versions.map(prepare));
+  const prepared = targets.map(({ name, engines }) => ({ name, reason: reasons[versions.indexOf(engines)] }));
+  const available = prepared.filter(({ reason }) => reason === null).map(({ name }) => name);
+  const unavailable = prepared.filter(({ reason }) => reason !== null);
+  if (available.length > 0) await run(available);
+  if (unavailable.length === 0) return;
+  if (isCI) totals.failed += unavailable.length;
+  else {
+    process.env.SKEP_TESTS_SKIPPED = 'yes';
+    // The pattern matches no title, so Vitest loads the files and skips each test.
+    await run(
+      unavailable.map(({ name }) => name),
+      { testNamePattern: '(?!)' },
+    );
   }
-  console.log('\nThe slowest files:');
-  for (const { name, seconds } of [...files].sort((a, b) => b.seconds - a.seconds).slice(0, 10))
-    console.log(`${seconds.toFixed(1).padStart(7)} s  ${name}`);
-  if (notRun.length > 0) console.log(`\n${notRun.join('\n')}`);
-  const sum = (key: 'passed' | 'failed' | 'skipped'): number =>
-    files.reduce((total, file) => total + file[key], 0);
-  const skipped = sum('skipped');
-  console.log(`\nTotal time: ${Math.round((performance.now() - began) / 1000)} s`);
-  console.log(`${sum('passed')} passed, ${sum('failed')} failed${skipped > 0 ? `, ${skipped} skipped` : ''}`);
-  process.exitCode = sum('failed') > 0 ? 1 : 0;
+  for (const { name, reason } of unavailable)
+    console.log(isCI ? `${failureMark}${name}: FAILED. ${reason}` : `test: ${name}: SKIPPED. ${reason}`);
 };
 
-main().catch((error: unknown) => {
-  say(error instanceof Error ? error.message : String(error));
-  console.log('\n0 passed, 1 failed');
-  process.exitCode = 1;
-});
+const main = async (args: readonly string[]): Promise<void> => {
+  const reason = whyNoRealEngines();
+  if (reason !== null && isCI) throw new Error(`CI needs real engines: ${reason}`);
+  const removed = reason === null ? await sweep({ dir: labFolder() }) : [];
+  if (removed.length > 0) log(`removed labs of interrupted runs: ${removed.join(', ')}`);
+  if (whyNoBrowser !== null) log(`tests of the console are SKIPPED: ${whyNoBrowser}`);
+
+  const [first = '--quick', ...rest] = args;
+  const projects = suiteProjects.filter(({ name }) => `--${name}`.startsWith(`${first}:`));
+  const { filter, options } = parseCLI(['vitest', 'run', ...(projects.length > 0 ? rest : args)]);
+  if (projects.length > 0)
+    return runTargets(projects, (project, overrides) =>
+      runVitest(filter, { ...options, ...overrides, config: 'test/suites.config.ts', project }),
+    );
+  process.env.SKEP_ENGINES ??= 'simulated';
+  return runTargets([{ name: args.join(' '), engines: process.env.SKEP_ENGINES }], (_, overrides) =>
+    runVitest(filter, { ...options, ...overrides }),
+  );
+};
+
+try {
+  await main(process.argv.slice(2));
+} catch (error) {
+  log(messageOf(error));
+  totals.failed += 1;
+}
+const { passed, failed, skipped } = totals;
+console.log(`\nTotal time: ${Math.round(process.uptime())} s`);
+console.log(`${passed} passed, ${failed} failed${skipped > 0 ? `, ${skipped} skipped` : ''}`);
+process.exitCode = failed > 0 ? 1 : 0;

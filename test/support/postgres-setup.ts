@@ -1,9 +1,18 @@
-// For vitest, before the first test: with SKEP_TEST_DATABASE=postgres, servers of the tests use PostgreSQL.
+// A global setup of Vitest: starts PostgreSQL for a project that has SKEP_TEST_DATABASE=postgres.
+import type { TestProject } from 'vitest/node';
 import { startPostgres } from '../../lab/postgres.ts';
 
-export const setup = async (): Promise<(() => Promise<void>) | undefined> => {
-  if (process.env.SKEP_TEST_DATABASE !== 'postgres') return undefined;
+declare module 'vitest' {
+  interface ProvidedContext {
+    postgresUrl?: string;
+  }
+}
+
+export const setup = async (project: TestProject): Promise<(() => Promise<void>) | undefined> => {
+  const { SKEP_TEST_DATABASE } = { ...process.env, ...project.config.env };
+  if (SKEP_TEST_DATABASE !== 'postgres') return undefined;
   const postgres = await startPostgres();
-  process.env.SKEP_TEST_POSTGRES = postgres.url;
+  // Setting process.env here would put the other projects of the run on PostgreSQL too.
+  project.provide('postgresUrl', postgres.url);
   return postgres.stop;
 };

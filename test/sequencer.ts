@@ -1,0 +1,57 @@
+// The order in which Vitest starts test files.
+import { BaseSequencer, type TestSpecification } from 'vitest/node';
+
+/** Vitest starts files by size, but a long-running file that starts late delays the end of the whole run. */
+const longestFiles = [
+  'web/pages.slow',
+  'backup/refusals.slow',
+  'maintenance/roll.slow',
+  'web/main-job.slow',
+  'restart/services-killed.slow',
+  'web/live.slow',
+  'docs/operating.slow',
+  'docs/two-servers.slow',
+  'api/slow-connections.slow',
+  'restart/takeover.slow',
+  'audit/denials.slow',
+  'packages/installed.real',
+  'web/scenarios.real',
+  'packages/add-host.real',
+  'packages/systemd.real',
+  'packages/service.real',
+  'packages/containers.real',
+  'contract/quorum',
+  'contract/services',
+  'membership/decommission',
+  'nodes/drain',
+  'cli/commands',
+  'access/matrix',
+  'refusals/refusals',
+  'upgrade/data',
+  'promises/recorded-first',
+  'audit/long-history',
+  'docs/swarm',
+  'docs/services',
+  'docs/access',
+  'docs/fleet',
+  'docs/maintenance',
+  'api/internal-errors',
+  'platform/database-crash',
+  'platform/migrate',
+  'nodes/drain-own-host',
+];
+
+const fileRank = ({ moduleId }: TestSpecification): number => {
+  const index = longestFiles.findIndex((name) => moduleId.endsWith(`/${name}.test.ts`));
+  return index === -1 ? longestFiles.length : index;
+};
+
+/** Keeps the files of a project together, because a worker is reused only within a project. */
+export class LongestFirstSequencer extends BaseSequencer {
+  override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
+    const projectRank = ({ project }: TestSpecification): number => this.ctx.projects.indexOf(project);
+    return (await super.sort(files)).sort(
+      (a, b) => projectRank(a) - projectRank(b) || fileRank(a) - fileRank(b),
+    );
+  }
+}
