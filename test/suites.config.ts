@@ -70,7 +70,7 @@ export const suiteProjects: readonly SuiteProject[] = [
       'test/e2e/seed.test.ts',
       'test/promises/recorded-first.test.ts',
       'test/server/audit/history.test.ts',
-      'test/server/audit/seals.test.ts',
+      'test/server/audit/seals.slow.test.ts',
       'test/server/platform/database.test.ts',
     ],
     env: { SKEP_TEST_DATABASE: 'postgres' },

@@ -246,7 +246,7 @@ export const pledges: readonly Pledge[] = [
         },
       },
       {
-        test: 'test/e2e/upgrade/masking.test.ts',
+        test: 'test/e2e/upgrade/masking.slow.test.ts',
         name: 'are masked in the CSV export',
         broken: {
           file: 'server/audit/export-endpoint.ts',
@@ -297,7 +297,7 @@ export const pledges: readonly Pledge[] = [
         },
       },
       {
-        test: 'test/server/audit/seals.test.ts',
+        test: 'test/server/audit/seals.slow.test.ts',
         name: 'a seal that somebody invented, to hide what he deleted below it, is found out',
         broken: {
           file: 'server/audit/verify-seals.ts',
@@ -421,7 +421,7 @@ export const beside: readonly Omit<Pledge, 'number'>[] = [
     says: 'Forged answers of an OpenID provider are refused. A person gets the rights of one group until the session ends.',
     shown: [
       {
-        test: 'test/server/access/oidc-protocol.test.ts',
+        test: 'test/server/access/oidc-protocol.slow.test.ts',
         name: 'an ID token with groups that were written in later',
         broken: {
           file: 'server/access/oidc-provider.ts',
@@ -430,7 +430,7 @@ export const beside: readonly Omit<Pledge, 'number'>[] = [
         },
       },
       {
-        test: 'test/server/access/oidc-protocol.test.ts',
+        test: 'test/server/access/oidc-protocol.slow.test.ts',
         name: 'with another state, without one, in another browser, or a second time, leads nowhere',
         broken: {
           file: 'server/access/oidc-endpoint.ts',

@@ -51,7 +51,7 @@ const promised = (value: unknown, known: ReadonlySet<string>): unknown =>
     JSON.stringify(value, (name, inner) => {
       if (name === 'permissions' && Array.isArray(inner))
         return inner.filter((one) => known.has(one.name ?? one));
-      // Values of driver options are masked now; masking.test.ts checks that.
+      // Values of driver options are masked now; masking.slow.test.ts checks that.
       if (name === 'Options') return Object.keys(inner ?? {});
       if (/\.Options\./.test(inner?.path)) return inner.path;
       return wordy.has(name) && inner !== null ? '…' : inner;

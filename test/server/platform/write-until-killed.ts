@@ -1,4 +1,4 @@
-// A process for database-crash.test.ts: writes to the database given, says which writes were acknowledged, never ends.
+// A process for database-crash.slow.test.ts: writes to the database given, says which writes were acknowledged, never ends.
 import { createDatabase } from '../../../server/platform/database/database.ts';
 
 const [file = '', prefix = ''] = process.argv.slice(2);

@@ -733,7 +733,7 @@ export const elsewhere: Record<string, readonly string[]> = {
     'NO_OTHER_AGENT',
     'DEMOTION_PUT_OFF',
   ],
-  // agent/install.test.ts
+  // agent/install.slow.test.ts
   updateAgents: ['HOST_OFFLINE'],
   // undo/undo.test.ts
   undoOperation: ['CHANGED_SINCE', 'NOT_FOUND', 'NOT_UNDOABLE'],
@@ -813,7 +813,7 @@ export const elsewhere: Record<string, readonly string[]> = {
   proceedMaintenance: ['NOT_WAITING', 'NOT_CANCELLABLE'],
   pauseMaintenance: ['NOT_CANCELLABLE'],
   resumeMaintenance: ['NOT_CANCELLABLE'],
-  // membership/decommission.test.ts
+  // membership/decommission.slow.test.ts
   decommissionNodes: ['NODE_NOT_DOWN', 'WOULD_LOSE_QUORUM', 'LAST_MANAGER', 'DRAIN_DEADLINE', 'FORBIDDEN'],
   drainNodes: ['LAST_ACTIVE_NODE', 'CONCURRENT_DRAIN', 'HOSTS_SKEP', 'DRAIN_DEADLINE', 'ALREADY_DRAINED'],
 };
