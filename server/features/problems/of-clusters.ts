@@ -38,11 +38,10 @@ const ofState = (
   const state = stateOf(cluster);
   const broken = brokenStates[state];
   const advice = (): { cause: string; next: NextStep } => {
-    // Its first sentence is the cause, the rest what to do.
-    const [cause = '', ...rest] = (adviceFor(cluster, hosts) ?? '').split(/\. (?=[A-Z])/);
+    const { cause = '', remedy = 'See what each manager needs' } = adviceFor(cluster, hosts) ?? {};
     return {
       cause,
-      next: nextStep(rest.join('. ') || 'See what each manager needs', sh`skep cluster advice ${name}`),
+      next: nextStep(remedy, sh`skep cluster advice ${name}`),
     };
   };
   // When most managers are lost, a minute can pass before the state is QUORUM_LOST. The leader says it sooner, if it is
@@ -120,13 +119,13 @@ export const factsOfCluster = (
     subject: { kind: 'CLUSTER' as const, id: cluster.id, name: cluster.name },
   };
   const reminders = remindersOf(cluster, hosts, now).map(
-    ({ code, message, next, since, due }, at): Fact => ({
+    ({ code, key, title, message, next, since, due }): Fact => ({
       ...fact,
       // Two tokens can be old, and two managers locked.
-      topic: `${code}-${next.command?.split(' ').at(-1) ?? at}`,
+      topic: `${code}-${key}`,
       kind: code,
       severity: code === 'ROOT_CERTIFICATE_EXPIRES' && due && due < now ? 'ERROR' : severityOf[code],
-      what: message.split(/[;,] /)[0] ?? message,
+      what: title,
       since,
       cause: message,
       next,

@@ -1,5 +1,6 @@
 // What is wrong, as an operator is told of it. The only list: the console, `skep problems`, webhooks and metrics use it.
 import type { NextStep } from '../../operations/next-step.ts';
+import { reminderCodes } from '../../swarm/clusters/health/reminders.ts';
 
 /** NOTE: a choice that can stay as it is. It changes neither whether a cluster is healthy nor the exit code of `skep`. */
 export const severities = ['ERROR', 'WARNING', 'NOTE'] as const;
@@ -32,14 +33,8 @@ export const problemKinds = {
   MEMORY_FULL: 'The memory of a host is nearly full.',
   CLOCK_DIFFERENCE: 'The clock of a host differs from the server’s.',
   QUORUM_AT_RISK: 'A cluster has lost most of its managers, or would with the next one.',
-  MANAGER_LOCKED: 'A manager needs its unlock key.',
-  ROOT_CERTIFICATE_EXPIRES: 'The root certificate expires within 90 days or has expired.',
-  CA_ROTATION_BLOCKED: 'A rotation of the root CA waits for nodes that are not Ready.',
   FLEET_DRIFT: 'A cluster differs from its fleet document.',
-  JOIN_TOKEN_OLD: 'A join token is at least six months old.',
-  UNLOCK_KEY_NOT_KEPT: 'Autolock is on, and the current unlock key was never fetched through Skep.',
-  SINGLE_MANAGER: 'There is only one manager.',
-  EVEN_MANAGERS: 'An even number of managers tolerates no more failures than one fewer.',
+  ...reminderCodes,
 } as const;
 export type ProblemKind = keyof typeof problemKinds;
 

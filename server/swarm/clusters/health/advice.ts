@@ -13,6 +13,26 @@ import {
 } from './manager-states.ts';
 import { adviceOf, type Quorum, quorumOf } from './quorum.ts';
 
+export type Advice = {
+  /** What is wrong, in one sentence. */
+  cause: string;
+  /** The sentences that follow the cause and say what to do. */
+  remedy?: string;
+};
+
+export const formatAdvice = ({ cause, remedy }: Advice): string =>
+  remedy === undefined ? cause : `${cause}. ${remedy}`;
+
+/** Joins advice about several managers with semicolons. The first remedy ends the first sentence, and so the cause. */
+const joinAdvice = (heading: string, items: readonly Advice[]): Advice => {
+  const { cause, remedy } = items.reduce((joined, item) =>
+    joined.remedy === undefined
+      ? { ...item, cause: `${joined.cause}; ${item.cause}` }
+      : { cause: joined.cause, remedy: `${joined.remedy}; ${formatAdvice(item)}` },
+  );
+  return { cause: `${heading}: ${cause}`, remedy };
+};
+
 const names = (list: readonly { name: string }[]): string => list.map(({ name }) => name).join(', ');
 const inState = (all: readonly ManagerSeen[], state: ManagerSeen['state']): ManagerSeen[] =>
   all.filter((manager) => manager.state === state);
@@ -23,9 +43,10 @@ const howToBringBack = (managers: readonly ManagerSeen[]): string[] => {
     const some = inState(managers, state);
     return some.length > 0 ? [what(names(some))] : [];
   };
+  const lockedNames = inState(managers, 'LOCKED').map(({ name }) => name);
   return [
     ...step('ENGINE_DOWN', (of) => `start the engine of ${of}`),
-    ...step('LOCKED', (of) => `unlock ${of}; ${howToUnlock(of.split(', '), false)}`),
+    ...step('LOCKED', (of) => `unlock ${of}; ${howToUnlock(lockedNames, false)}`),
     ...step('AGENT_AWAY', (of) => `check ${of}: no connected agent`),
     ...step('GONE', (of) => `${of} left the swarm and cannot come back`),
     ...step('NOT_MANAGER', (of) => `${of} does not work as a manager`),
@@ -45,41 +66,62 @@ export const movedFrom = ({
 };
 
 /** Why one manager is missing while the others go on, and what to type. */
-const whyMissing = (manager: ManagerSeen): string => {
+const whyMissing = (manager: ManagerSeen): Advice => {
   const { name, node, host, state } = manager;
   const remove = `skep decommission ${node.id}`;
   const replace = `run: ${remove}, then: skep swarm join --host ${name} --role manager`;
   const moved = movedFrom(manager);
   switch (state) {
     case 'LOCKED':
-      return `${name} needs the unlock key; ${howToUnlock([name], true)}`;
+      return { cause: `${name} needs the unlock key; ${howToUnlock([name], true)}` };
     case 'ENGINE_DOWN':
-      return `the engine of ${name} does not answer: start it, or restart it if it hangs (systemctl restart docker)`;
+      return {
+        cause: `the engine of ${name} does not answer: start it, or restart it if it hangs (systemctl restart docker)`,
+      };
     case 'GONE':
       if (host?.report?.swarm?.localState === 'ERROR')
-        return `the engine of ${name} reports an error: ${host.report.swarm.error?.split('. ')[0]}; ${replace}`;
-      return `${name} has left the swarm; ${replace}`;
+        return {
+          cause: `the engine of ${name} reports an error: ${host.report.swarm.error?.split('. ')[0]}; ${replace}`,
+        };
+      return { cause: `${name} has left the swarm; ${replace}` };
     case 'AGENT_AWAY':
       return host
-        ? `${name} has no connected agent: start the machine or its agent. If it does not come back or was reinstalled, run: ${remove}`
-        : `${name} has no agent: start its engine. If it does not come back, run: ${remove}`;
+        ? {
+            cause: `${name} has no connected agent: start the machine or its agent`,
+            remedy: `If it does not come back or was reinstalled, run: ${remove}`,
+          }
+        : {
+            cause: `${name} has no agent: start its engine`,
+            remedy: `If it does not come back, run: ${remove}`,
+          };
     case 'NOT_MANAGER':
-      return `the engine of ${name} does not work as a manager: restart it. If that does not help, ${replace}`;
+      return {
+        cause: `the engine of ${name} does not work as a manager: restart it`,
+        remedy: `If that does not help, ${replace}`,
+      };
     default:
       return moved
-        ? `the other managers expect ${name} at ${moved.old}, but its address is now ${moved.now}. Docker does not update this; ${replace}`
-        : `${name} runs, but the other managers cannot reach it at ${node.managerStatus?.address}: check the network and port 2377`;
+        ? {
+            cause: `the other managers expect ${name} at ${moved.old}, but its address is now ${moved.now}`,
+            remedy: `Docker does not update this; ${replace}`,
+          }
+        : {
+            cause: `${name} runs, but the other managers cannot reach it at ${node.managerStatus?.address}: check the network and port 2377`,
+          };
   }
 };
 
 /** Managers that the leader does not reach, or that are locked. */
-const ofMissing = (managers: readonly ManagerSeen[]): string | null => {
+const ofMissing = (managers: readonly ManagerSeen[]): Advice | null => {
   const missing = managers.filter(
     ({ node, state }) => node.managerStatus?.reachability !== 'REACHABLE' || state === 'LOCKED',
   );
   return missing.length === 0
     ? null
-    : `${missing.length} of ${managers.length} managers ${missing.length === 1 ? 'is' : 'are'} missing: ${missing.map(whyMissing).join('; ')}`;
+    : joinAdvice(
+        `${missing.length} of ${managers.length} managers ${missing.length === 1 ? 'is' : 'are'} missing`,
+        missing.map(whyMissing),
+      );
 };
 
 const upOf = (managers: readonly ManagerSeen[]): string => {
@@ -87,7 +129,7 @@ const upOf = (managers: readonly ManagerSeen[]): string => {
   return `${up.length} of ${managers.length} managers are up (${up.length > 0 ? names(up) : 'none'})`;
 };
 
-const ofLostQuorum = (managers: readonly ManagerSeen[], isLocked: boolean): string => {
+const ofLostQuorum = (managers: readonly ManagerSeen[], isLocked: boolean): Advice => {
   const { needed } = quorumOf(managers.length, 0);
   const up = inState(managers, 'UP');
   const back = managers.filter(isRecoverable).length;
@@ -99,18 +141,24 @@ const ofLostQuorum = (managers: readonly ManagerSeen[], isLocked: boolean): stri
       ? `${manager.name} is expected at ${addresses.old}, but its address is now ${addresses.now}; give it its old address back`
       : [];
   });
-  if (missing <= 0 && moved.length > 0) return `quorum is lost: ${moved.join('; ')}`;
+  if (missing <= 0 && moved.length > 0) return { cause: `quorum is lost: ${moved.join('; ')}` };
   if (missing <= 0)
-    return `quorum is lost although ${upOf(managers)} and only ${needed} are needed: they cannot reach each other. Check the network between them (ports 2377 and 7946)`;
+    return {
+      cause: `quorum is lost although ${upOf(managers)} and only ${needed} are needed: they cannot reach each other`,
+      remedy: 'Check the network between them (ports 2377 and 7946)',
+    };
   const lost = `quorum is lost: ${upOf(managers)}, and ${needed} are needed`;
   if (back >= needed)
-    return `${lost}. Bring back ${missing}: ${steps}. Then the cluster continues by itself, and nothing is lost`;
+    return {
+      cause: lost,
+      remedy: `Bring back ${missing}: ${steps}. Then the cluster continues by itself, and nothing is lost`,
+    };
   const next = isLocked
     ? 'Autolock is on, so Docker cannot start over with one manager: restore the missing managers from a backup of their /var/lib/docker/swarm'
     : up.length > 0
       ? `If the others cannot come back, run recoverCluster on ${up.length > 1 ? 'one of ' : ''}${names(up)}: the cluster starts over with one manager and keeps its services`
       : 'Nothing can be recovered without a manager that is up';
-  return `${lost}: ${steps}. ${next}`;
+  return { cause: `${lost}: ${steps}`, remedy: next };
 };
 
 /** So many are known to be down that the others are too few. One without an agent may be up. */
@@ -125,36 +173,45 @@ const ofUnreachable = (managers: readonly ManagerSeen[]): string => {
 };
 
 /** The guided return of one that was a manager before a recovery. */
-const nextStep = ({ name, host, state, node }: ManagerSeen): string => {
+const nextStep = ({ name, host, state, node }: ManagerSeen): Advice => {
   if (host === null)
-    return `${name} has no agent: keep its engine stopped, then run: skep node rm ${node.id}`;
+    return { cause: `${name} has no agent: keep its engine stopped, then run: skep node rm ${node.id}` };
   if (state === 'GONE')
-    return `${name} has left the swarm; run: skep node rm ${node.id}, then: skep swarm join --host ${name} --role manager`;
+    return {
+      cause: `${name} has left the swarm; run: skep node rm ${node.id}, then: skep swarm join --host ${name} --role manager`,
+    };
   if (state === 'AGENT_AWAY' || state === 'ENGINE_DOWN')
-    return `${name} is offline: start such engines one at a time, because two together can form a second swarm. When it is back, run: skep swarm leave --force --host ${name}. If it does not come back, run: skep node rm ${node.id}`;
-  return `${name} is back; run: skep swarm leave --force --host ${name}`;
+    return {
+      cause: `${name} is offline: start such engines one at a time, because two together can form a second swarm`,
+      remedy: `When it is back, run: skep swarm leave --force --host ${name}. If it does not come back, run: skep node rm ${node.id}`,
+    };
+  return { cause: `${name} is back; run: skep swarm leave --force --host ${name}` };
 };
 
-const ofFormer = (former: readonly ManagerSeen[]): string =>
-  `old managers from before the recovery, which no longer work: ${former.map(nextStep).join('; ')}`;
+const ofFormer = (former: readonly ManagerSeen[]): Advice =>
+  joinAdvice('old managers from before the recovery, which no longer work', former.map(nextStep));
 
 /**
  * Why before they meet: a manager begun anew has removed the others from its raft group and answers their messages so,
  * upon which they stop and wipe their state (swarmkit, manager/state/raft/raft.go ProcessRaftMessage, transport/peer.go
  * and node/node.go runManager).
  */
-const ofSplit = ({ sides }: Split, cluster: Cluster, hosts: Hosts): string => {
+const ofSplit = ({ sides }: Split, cluster: Cluster, hosts: Hosts): Advice => {
   const side = ({ leader, hosts: ids }: Split['sides'][number]): string => {
     const on = ids.map((id) => hosts.find(id)?.name ?? id).join(', ');
     return `${on} (leader: ${cluster.nodes.get(leader)?.hostname ?? leader})`;
   };
-  return `two running swarms have this id: ${sides.map(side).join(' and ')}. Skep sends no changes. Decide which one is wrong. Keep the two apart until all its hosts have left: skep swarm leave --force --host HOST. If they meet before, a recovered manager removes the others from the raft group`;
+  return {
+    cause: `two running swarms have this id: ${sides.map(side).join(' and ')}`,
+    remedy:
+      'Skep sends no changes. Decide which one is wrong. Keep the two apart until all its hosts have left: skep swarm leave --force --host HOST. If they meet before, a recovered manager removes the others from the raft group',
+  };
 };
 
 /** Null: all is well. */
-export const adviceFor = (cluster: Cluster, hosts: Hosts): string | null => {
+export const adviceFor = (cluster: Cluster, hosts: Hosts): Advice | null => {
   const managers = managersSeen(cluster, hosts);
-  const lostQuorum = (): string => ofLostQuorum(managers, isAutolocked(cluster.swarm?.spec));
+  const lostQuorum = (): Advice => ofLostQuorum(managers, isAutolocked(cluster.swarm?.spec));
   switch (stateOf(cluster)) {
     case 'DISSOLVED':
       return null;
@@ -163,18 +220,21 @@ export const adviceFor = (cluster: Cluster, hosts: Hosts): string | null => {
     case 'NO_LEADER':
       return hasNoMajority(managers) || awayMajority(managers).length > 0
         ? lostQuorum()
-        : `the managers have no leader: ${upOf(managers)}. Wait for the election: it takes up to 30 seconds`;
+        : {
+            cause: `the managers have no leader: ${upOf(managers)}`,
+            remedy: 'Wait for the election: it takes up to 30 seconds',
+          };
     case 'QUORUM_LOST':
       return lostQuorum();
     case 'UNREACHABLE':
-      return ofUnreachable(managers);
+      return { cause: ofUnreachable(managers) };
     default: {
       const former = formerManagersSeen(cluster, hosts);
       if (former.length > 0) return ofFormer(former);
       // A leader continues for up to half a minute without a majority, but can change nothing.
-      return hasNoMajority(managers)
-        ? lostQuorum()
-        : (ofMissing(managers) ?? adviceOf(quorumOfCluster(cluster)));
+      if (hasNoMajority(managers)) return lostQuorum();
+      const cause = adviceOf(quorumOfCluster(cluster));
+      return ofMissing(managers) ?? (cause === null ? null : { cause });
     }
   }
 };

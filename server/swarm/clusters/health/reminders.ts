@@ -24,6 +24,10 @@ export type ReminderCode = keyof typeof reminderCodes;
 
 export type Reminder = {
   code: ReminderCode;
+  /** Tells reminders with the same code apart. It is a part of stored problem ids, so a value never changes. */
+  key: string;
+  /** The message without its consequences. */
+  title: string;
   message: string;
   next: NextStep;
   /** The same in one line. */
@@ -59,10 +63,17 @@ export const overdueTokens = (
 
 type Told = Omit<Reminder, 'hint'>;
 
+/** @param rest continues the title, with its own punctuation. */
+const wording = (title: string, rest = ''): Pick<Reminder, 'title' | 'message'> => ({
+  title,
+  message: `${title}${rest}`,
+});
+
 const ofTokens = (cluster: Cluster, now: Date): Told[] =>
   overdueTokens(cluster, now).map(({ role, since, due }) => ({
     code: 'JOIN_TOKEN_OLD',
-    message: `the ${role.toLowerCase()} join token is at least six months old`,
+    key: role.toLowerCase(),
+    ...wording(`the ${role.toLowerCase()} join token is at least six months old`),
     next: nextStep(
       'Rotate it; members are not affected',
       `skep swarm join-token --rotate ${role.toLowerCase()}`,
@@ -98,7 +109,11 @@ const ofRoot = ({ id, swarm }: Cluster, now: Date): Told[] => {
     : [
         {
           code: 'ROOT_CERTIFICATE_EXPIRES',
-          message: `the root certificate ${due < now ? 'expired' : 'expires'} on ${due.toISOString().slice(0, 10)}; without it, no node can join or renew its certificate`,
+          key: '--rotate',
+          ...wording(
+            `the root certificate ${due < now ? 'expired' : 'expires'} on ${due.toISOString().slice(0, 10)}`,
+            '; without it, no node can join or renew its certificate',
+          ),
           next: nextStep('Rotate the root CA', 'skep swarm ca --rotate', {
             name: 'rotateCA',
             input: { cluster: id },
@@ -119,7 +134,10 @@ const ofRotation = ({ swarm, nodes }: Cluster): Told[] => {
     : [
         {
           code: 'CA_ROTATION_BLOCKED',
-          message: `the rotation of the root CA waits for ${waits.map(({ hostname, status }) => `${hostname} (${status.state})`).join(', ')}`,
+          key: 'ls',
+          ...wording(
+            `the rotation of the root CA waits for ${waits.map(({ hostname, status }) => `${hostname} (${status.state})`).join(', ')}`,
+          ),
           next: nextStep(
             'Bring these nodes back or remove them; the rotation then continues',
             'skep node ls',
@@ -136,8 +154,11 @@ const ofUnlockKey = ({ swarm, unlockKey: { revealedAt, seenAt } }: Cluster): Tol
     : [
         {
           code: 'UNLOCK_KEY_NOT_KEPT',
-          message:
-            'autolock is on, but the current unlock key was never fetched through Skep; without it, managers cannot start again',
+          key: 'unlock-key',
+          ...wording(
+            'autolock is on, but the current unlock key was never fetched through Skep',
+            '; without it, managers cannot start again',
+          ),
           next: nextStep('Save the key outside the swarm', 'skep swarm unlock-key'),
           since: seenAt,
           due: null,
@@ -154,7 +175,8 @@ const ofManagers = (cluster: Cluster, hosts: Hosts): Told[] => {
       .map(({ name, host }) => ({
         ...now,
         code: 'MANAGER_LOCKED' as const,
-        message: `${name} needs its unlock key and does not work as a manager until then`,
+        key: name,
+        ...wording(`${name} needs its unlock key and does not work as a manager until then`),
         next: nextStep(
           'Unlock it',
           sh`skep swarm unlock --host ${name}`,
@@ -166,7 +188,8 @@ const ofManagers = (cluster: Cluster, hosts: Hosts): Told[] => {
           {
             ...now,
             code: 'SINGLE_MANAGER' as const,
-            message: 'there is only one manager; if you lose it, you lose the cluster',
+            key: 'node',
+            ...wording('there is only one manager', '; if you lose it, you lose the cluster'),
             next: nextStep('Promote two more nodes', 'skep node promote NODE NODE'),
           },
         ]
@@ -176,7 +199,11 @@ const ofManagers = (cluster: Cluster, hosts: Hosts): Told[] => {
           {
             ...now,
             code: 'EVEN_MANAGERS' as const,
-            message: `${managers.length} managers tolerate the loss of ${tolerates}, the same as ${managers.length - 1}`,
+            key: 'node',
+            ...wording(
+              `${managers.length} managers tolerate the loss of ${tolerates}`,
+              `, the same as ${managers.length - 1}`,
+            ),
             next: nextStep('Promote one more manager', 'skep node promote NODE'),
           },
         ]

@@ -2,7 +2,7 @@
 import { builder } from '../../../graphql/builder.ts';
 import { ofProjection } from '../../../graphql/projection.ts';
 import { type Cluster, stateOf } from '../cluster.ts';
-import { adviceFor, quorumSeen } from '../health/advice.ts';
+import { adviceFor, formatAdvice, quorumSeen } from '../health/advice.ts';
 import { remindersOf } from '../health/reminders.ts';
 import { settingsOf } from '../settings.ts';
 import { ClusterStateEnum } from './enums.ts';
@@ -71,10 +71,10 @@ export const ClusterRef = builder.objectRef<Cluster>('Cluster').implement({
     counts: t.field({ type: CountsRef, resolve: (cluster) => cluster }),
     quorum: t.field({
       type: QuorumRef,
-      resolve: (cluster, _, { hosts }) => ({
-        quorum: quorumSeen(cluster, hosts),
-        advice: adviceFor(cluster, hosts),
-      }),
+      resolve: (cluster, _, { hosts }) => {
+        const advice = adviceFor(cluster, hosts);
+        return { quorum: quorumSeen(cluster, hosts), advice: advice && formatAdvice(advice) };
+      },
     }),
     joinTokens: t.field({
       type: [JoinTokenRef],

@@ -1,6 +1,8 @@
 // What a cluster reminds of, at times that no test can wait for.
 import { expect, it } from 'vitest';
 import { createCertificateAuthority } from '../../../../lab/simulated/certificate-authority.ts';
+import { factsOfCluster } from '../../../../server/features/problems/of-clusters.ts';
+import { idOf } from '../../../../server/features/problems/problem.ts';
 import type { Hosts } from '../../../../server/hosts/registry.ts';
 import type { Cluster, SeenNode } from '../../../../server/swarm/clusters/cluster.ts';
 import { remindersOf } from '../../../../server/swarm/clusters/health/reminders.ts';
@@ -152,4 +154,36 @@ it('a rotation of the root that a node which is Down keeps open', () => {
   ]);
   expect(codes({ nodes, swarm }, start)).toEqual([]);
   expect(codes({ swarm: rotating }, start)).toEqual([]);
+});
+
+const problemTitles = (overrides: Partial<Cluster>): string[] =>
+  factsOfCluster({ ...cluster, ...overrides }, noHosts, null, start, 0).map(({ what }) => what);
+
+it('the problem about an unsaved unlock key names the key in its title', () => {
+  expect(problemTitles({ swarm: { ...swarm, unlockKeyDigest: 'k' } })).toEqual([
+    'autolock is on, but the current unlock key was never fetched through Skep',
+  ]);
+});
+
+it('the problem about a blocked CA rotation names all its nodes in its title', () => {
+  const tlsInfo = { trustRoot, certIssuerSubject: '', certIssuerPublicKey: 'previous' };
+  const down = { tlsInfo, status: { state: 'DOWN', message: '', address: '' } } as const;
+  const nodes = new Map([node('a'), node('b', down), node('c', down)]);
+  expect(problemTitles({ nodes, swarm: { ...swarm, rootRotationInProgress: true } })).toContain(
+    'the rotation of the root CA waits for b (DOWN), c (DOWN)',
+  );
+});
+
+it('the problems that come from reminders keep the ids that earlier versions stored', () => {
+  const neglected = { ...cluster, nodes: new Map([node('a')]), swarm: { ...swarm, unlockKeyDigest: 'k' } };
+  const inThirtyYears = new Date(Date.now() + 30 * 365 * 86_400_000);
+  expect(factsOfCluster(neglected, noHosts, null, inThirtyYears, 0).map(idOf)).toEqual(
+    [
+      'single-manager-node',
+      'unlock-key-not-kept-unlock-key',
+      'root-certificate-expires---rotate',
+      'join-token-old-worker',
+      'join-token-old-manager',
+    ].map((topic) => `${topic}:${cluster.id}`),
+  );
 });
