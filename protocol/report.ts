@@ -64,6 +64,10 @@ export const report = z.object({
   /** Null while the engine does not answer, with the reason beside it. */
   engine: maybe(engine),
   engineFailure: maybe(text.check(z.maxLength(1_000))),
+  /** The parts of `engineFailure`. Agents of earlier versions leave it out. */
+  engineError: z.optional(
+    z.object({ code: text.check(z.maxLength(100)), message: text.check(z.maxLength(1_000)) }),
+  ),
   swarm: maybe(swarm),
   kernel: maybe(kernel),
 });

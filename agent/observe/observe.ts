@@ -89,7 +89,7 @@ export function createObserve({
         ...host,
         hostname: hostname ?? engineName ?? osHostname(),
         engine: null,
-        engineFailure: `${error.code}: ${error.message}`,
+        ...engineFailureFields(error),
         swarm: null,
         kernel: kernel ?? null,
       };
@@ -167,4 +167,14 @@ function readBootId(): string {
 
 function compare(left: string, right: string): number {
   return left < right ? -1 : left > right ? 1 : 0;
+}
+
+export function engineFailureFields({
+  code,
+  message,
+}: {
+  code: string;
+  message: string;
+}): Pick<Report, 'engineFailure' | 'engineError'> {
+  return { engineFailure: `${code}: ${message}`, engineError: { code, message } };
 }

@@ -5,11 +5,14 @@ import type { Clock } from '../../shared/clock.ts';
 import { failpoint } from '../failpoints.ts';
 import type { Session } from '../link/link.ts';
 import type { Log } from '../log.ts';
-import type { Observe } from './observe.ts';
+import { engineFailureFields, type Observe } from './observe.ts';
 
 /** Between two looks: one costs the engine 6 to 9 ms (GET /info). */
 const intervalMs = 1000;
-const brokeOff = 'ENGINE_UNREACHABLE: the engine ended its stream of events';
+const brokeOff = engineFailureFields({
+  code: 'ENGINE_UNREACHABLE',
+  message: 'the engine ended its stream of events',
+});
 const soonMs = 250;
 
 export function createReporter({ observe, clock, log }: { observe: Observe; clock: Clock; log: Log }) {
@@ -37,7 +40,7 @@ export function createReporter({ observe, clock, log }: { observe: Observe; cloc
       const seen = await observe();
       await send(
         wasBroken && seen.engine !== null
-          ? { ...seen, engine: null, engineFailure: brokeOff, swarm: null, kernel: null }
+          ? { ...seen, engine: null, ...brokeOff, swarm: null, kernel: null }
           : seen,
       );
     } catch (error) {

@@ -1,5 +1,6 @@
 // When engines were last seen not to answer, as their own agents report it: an engine that is started anew within a
 // second shows nowhere else.
+import { getEngineError } from '../../hosts/engine-error.ts';
 import type { Hosts } from '../../hosts/registry.ts';
 
 export type Away = {
@@ -14,7 +15,7 @@ export const createAway = (hosts: Hosts): Away => {
     // The report, not the connection, has to be new: an agent that comes back is not an engine that went away.
     if (report === null || report === before?.report || !lastSeenAt) return;
     // One that only took too long was not stopped.
-    if (!report.engineFailure?.startsWith('ENGINE_UNREACHABLE')) return;
+    if (getEngineError(report)?.code !== 'ENGINE_UNREACHABLE') return;
     last.set(id, lastSeenAt);
   });
   hosts.onRemove((id) => last.delete(id));

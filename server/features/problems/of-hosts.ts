@@ -1,5 +1,7 @@
 // What is wrong with the hosts and nodes of a cluster, as managers and agents tell it.
+
 import type { UnreadableDisk } from '../../../protocol/usage.ts';
+import { getEngineError } from '../../hosts/engine-error.ts';
 import { clusterOf, type Host } from '../../hosts/host.ts';
 import type { Hosts } from '../../hosts/registry.ts';
 import { type NextStep, nextStep } from '../../operations/next-step.ts';
@@ -21,7 +23,7 @@ const idOfOne = (topic: 'host' | 'node', id: string): string =>
   idOf({ topic, kind: 'NODE_DOWN', subject: { kind: 'NODE', id, name: '' } });
 
 /** Its socket refuses. An engine that is only slow may wait for an election of the managers. */
-const isGone = ({ report }: Host): boolean => /^ENGINE_UNREACHABLE/.test(report?.engineFailure ?? '');
+const isGone = ({ report }: Host): boolean => getEngineError(report)?.code === 'ENGINE_UNREACHABLE';
 
 const whyDown = (node: SeenNode, host: Host | null): Pick<Fact, 'cause' | 'next'> => {
   const { id, hostname } = node;
@@ -265,7 +267,7 @@ export const factsOfHost = (
         kind: 'ENGINE_DOWN',
         severity: 'ERROR',
         what: `the engine of ${name} does not answer`,
-        cause: report.engineFailure?.replace(/^[A-Z_]+: /, '') ?? 'Docker is stopped or hangs',
+        cause: getEngineError(report)?.message ?? 'Docker is stopped or hangs',
         next: nextStep(`Restart it on ${name}`, 'systemctl restart docker'),
         graceMs: isGone(host) ? Math.min(10_000, shortMs) : shortMs,
         coveredBy,

@@ -4,7 +4,6 @@ import { setImmediate } from 'node:timers/promises';
 import { nextStep } from '../../operations/next-step.ts';
 import { sh } from '../../platform/shell-word.ts';
 import { whyNowhere } from '../../swarm/nodes/explain-placement.ts';
-import { lackOfMemory } from '../../swarm/nodes/out-of-memory.ts';
 import { stepFor } from '../../swarm/nodes/placement-step.ts';
 import { hasNotEnded, type Task } from '../../swarm/nodes/tasks.ts';
 import { byPlace, isComplete, isJob } from '../../swarm/services/standing.ts';
@@ -66,7 +65,7 @@ const placeOf = (own: readonly Task[], updatedAt: Date | null, now: Date): Place
   // One that waits to be started again says nothing of why.
   const telling = last ?? newest;
   const isGivenUp = !running && isFailed(newest) && newest.desiredState !== 'READY';
-  const kind = telling.error?.endsWith(lackOfMemory)
+  const kind = telling.endedByOomKill
     ? 'OUT_OF_MEMORY'
     : isCrashing
       ? 'CRASH_LOOP'

@@ -20,7 +20,7 @@ const grouped = <T>(items: readonly T[], keyOf: (item: T) => string): T[][] => {
 };
 
 /** Its own packets find no way, which a firewall of the others would not do. */
-const hasNoWay = ({ detail }: ProbedLink): boolean => detail?.startsWith('no route') === true;
+const hasNoWay = ({ sendFailure }: ProbedLink): boolean => sendFailure === 'NO_ROUTE';
 
 /**
  * Hosts that are cut off: nothing that was tested leads to or from them. Of two that only lack each other, one is told.
@@ -91,7 +91,7 @@ export const blockedPorts = (ends: readonly ProbeEnd[], links: readonly ProbedLi
     const shown = sources.slice(0, namedSources).map(({ name, address }) => `${name} (${address})`);
     const more = sources.length - shown.length;
     const port = `${first.port}/${first.protocol}`;
-    const isOwnFirewall = first.detail?.startsWith('the sender’s own firewall') === true;
+    const isOwnFirewall = first.sendFailure === 'OWN_FIREWALL';
     const isNoRoute = hasNoWay(first);
     const addresses = sources.map(({ address }) => address).join(', ');
     const names = sources.map(({ name }) => name).join(', ');

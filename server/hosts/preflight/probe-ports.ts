@@ -41,8 +41,16 @@ export type ProbeLink = {
 export const probeResults = ['OPEN', 'CLOSED', 'FILTERED', 'UNTESTABLE'] as const;
 export type ProbeResult = (typeof probeResults)[number];
 
+/** Why a probe could not leave its sender. */
+export type SendFailure = 'NO_ROUTE' | 'OWN_FIREWALL';
+
 /** `taken`: somebody holds the port of the target already. */
-export type ProbedLink = ProbeLink & { result: ProbeResult; detail: string | null; taken: boolean };
+export type ProbedLink = ProbeLink & {
+  result: ProbeResult;
+  detail: string | null;
+  sendFailure?: SendFailure;
+  taken: boolean;
+};
 
 const answering = z.object({
   points: z.array(
@@ -97,15 +105,22 @@ const pointOf = (ends: readonly ProbeEnd[], { to, port, protocol, isData }: Prob
 };
 const keyOf = ({ address, port, protocol }: ProbePoint): string => `${address} ${port}/${protocol}`;
 
-/** No way there, or a packet that the sender's own firewall threw away. */
-const noWay: Readonly<Record<string, string>> = {
-  EHOSTUNREACH: 'no route to the host',
-  ENETUNREACH: 'no route to the network',
-  EPERM: 'the sender’s own firewall blocks it',
-  EACCES: 'the sender’s own firewall blocks it',
-};
+type Said = Pick<ProbedLink, 'result' | 'detail' | 'sendFailure'>;
 
-type Said = { result: ProbeResult; detail: string | null };
+const ownFirewall: Said = {
+  result: 'FILTERED',
+  sendFailure: 'OWN_FIREWALL',
+  detail: 'the sender’s own firewall blocks it',
+};
+/** By the error code of the sender's operating system. */
+const sendErrors = new Map<string | null, Said>([
+  ['EHOSTUNREACH', { result: 'FILTERED', sendFailure: 'NO_ROUTE', detail: 'no route to the host' }],
+  ['ENETUNREACH', { result: 'FILTERED', sendFailure: 'NO_ROUTE', detail: 'no route to the network' }],
+  ['EPERM', ownFirewall],
+  ['EACCES', ownFirewall],
+  ['EADDRNOTAVAIL', { result: 'UNTESTABLE', detail: 'the sender does not have this address' }],
+]);
+
 /** What the target's state and what came back mean together. */
 const judged = (state: PointState, { outcome, detail }: Outcome): Said => {
   if (outcome === 'REFUSED')
@@ -118,13 +133,7 @@ const judged = (state: PointState, { outcome, detail }: Outcome): Said => {
     };
   if (outcome === 'SILENT') return { result: 'FILTERED', detail: 'no answer in time' };
   if (outcome === 'ANSWERED') return { result: 'OPEN', detail: null };
-  if (outcome === 'FAILED')
-    return detail !== null && detail in noWay
-      ? { result: 'FILTERED', detail: noWay[detail] ?? detail }
-      : {
-          result: 'UNTESTABLE',
-          detail: detail === 'EADDRNOTAVAIL' ? 'the sender does not have this address' : detail,
-        };
+  if (outcome === 'FAILED') return sendErrors.get(detail) ?? { result: 'UNTESTABLE', detail };
   return state === 'LISTENING'
     ? { result: 'FILTERED', detail: 'another program answers there, not the host’s agent' }
     : { result: 'OPEN', detail: null };

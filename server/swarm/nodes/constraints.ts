@@ -1,6 +1,8 @@
 // Placement constraints, evaluated as swarmkit does: manager/constraint/constraint.go. Pure.
+
 import { BlockList, isIP, isIPv4 } from 'node:net';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
+import { type Predicate, predicate } from './predicate.ts';
 
 const nodeLabel = 'node.labels.';
 const engineLabel = 'engine.labels.';
@@ -71,17 +73,19 @@ export const labelOf = (text: string): { key: string; value: string } | null => 
 };
 
 /** What is wrong with a node that does not match: `lacks disk=ssd`. */
-export const mismatchOf = (text: string): string => {
+export const mismatchOf = (text: string): Predicate => {
   const constraint = constraintOf(text);
-  if (!constraint) return `does not match ${text}`;
+  if (!constraint) return predicate('does', `not match ${text}`);
   const { key, isEqual, value } = constraint;
   const lower = key.toLowerCase();
   const label = [nodeLabel, engineLabel].find((prefix) => lower.startsWith(prefix));
   if (label) {
     const name = `${label === engineLabel ? 'engine label ' : ''}${key.slice(label.length)}=${value}`;
-    return isEqual ? `lacks ${name}` : `has ${name}`;
+    return predicate(isEqual ? 'lacks' : 'has', name);
   }
-  if (lower === 'node.role') return `${isEqual ? 'is not' : 'is'} a ${value.toLowerCase()}`;
-  if (lower === 'node.hostname') return isEqual ? `is not ${value}` : `is ${value}`;
-  return `does not match ${key}${isEqual ? '==' : '!='}${value}`;
+  const negation = isEqual ? 'not ' : '';
+  const role = value.toLowerCase();
+  if (lower === 'node.role') return predicate('is', `${negation}a ${role}`, `${negation}${role}s`);
+  if (lower === 'node.hostname') return predicate('is', `${negation}${value}`);
+  return predicate('does', `not match ${key}${isEqual ? '==' : '!='}${value}`);
 };

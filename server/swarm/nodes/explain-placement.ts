@@ -25,34 +25,30 @@ export const placementOf = (needs: Needs, serviceId: string | null, rooms: reado
   placed: rooms.reduce((sum, room) => sum + (room.replicas.get(serviceId ?? '') ?? 0), 0),
 });
 
-const verbs: Readonly<Record<string, string>> = { is: 'are', has: 'have', lacks: 'lack', does: 'do' };
-/** `is a manager` of one node, `are managers` of two. */
-const ofSeveral = (text: string): string =>
-  text
-    .replace(/^\w+/, (verb) => verbs[verb] ?? verb)
-    .replace(/^(are(?: not)?) an? (\w+)$/, '$1 $2s')
-    .replace(/, its maximum$/, ' each, their maximum');
-
 const namedNodes = 3;
 
-/** @param named with the names of some nodes. */
-export const reasonsOf = ({ excluded }: Placement, named = false): string => {
-  const groups = new Map<string, string[]>();
+/** The excluded nodes by their first refusal, the largest group first. */
+const groupByRefusal = ({ excluded }: Placement): { refusal: Refusal; names: string[] }[] => {
+  const groups = new Map<string, { refusal: Refusal; names: string[] }>();
   for (const { hostname, refusals } of excluded) {
-    const text = refusals[0]?.text ?? '';
-    const group = groups.get(text);
-    if (group) group.push(hostname);
-    else groups.set(text, [hostname]);
+    const [refusal] = refusals;
+    if (!refusal) continue;
+    const group = groups.get(refusal.text);
+    if (group) group.names.push(hostname);
+    else groups.set(refusal.text, { refusal, names: [hostname] });
   }
-  return [...groups]
-    .sort(([, a], [, b]) => b.length - a.length)
-    .map(([text, names]) => {
+  return [...groups.values()].sort((a, b) => b.names.length - a.names.length);
+};
+
+/** @param named with the names of some nodes. */
+export const reasonsOf = (placement: Placement, named = false): string =>
+  groupByRefusal(placement)
+    .map(({ refusal, names }) => {
       const some = names.slice(0, namedNodes).join(', ');
       const more = names.length > namedNodes ? ` and ${names.length - namedNodes} more` : '';
-      return `${names.length} ${names.length === 1 ? text : ofSeveral(text)}${named ? ` (${some}${more})` : ''}`;
+      return `${names.length} ${names.length === 1 ? refusal.text : refusal.pluralText}${named ? ` (${some}${more})` : ''}`;
     })
     .join(', ');
-};
 
 /** `none of the 12 nodes can run it: 9 lack disk=ssd, 3 are drained`. Null: a node can take it. */
 export const whyNowhere = (placement: Placement): string | null => {
@@ -61,8 +57,8 @@ export const whyNowhere = (placement: Placement): string | null => {
   if (!first || excluded.length < nodes) return null;
   const details = first.refusals.map(({ detail }) => detail).join(' and ');
   if (nodes === 1) return `no node can run it: ${first.hostname} ${details}`;
-  const reasons = reasonsOf(placement);
-  return reasons.startsWith(`${nodes} `)
-    ? `no node can run it: all ${nodes} nodes${reasons.slice(`${nodes}`.length)}`
-    : `none of the ${nodes} nodes can run it: ${reasons}`;
+  const [largest] = groupByRefusal(placement);
+  return largest?.names.length === nodes
+    ? `no node can run it: all ${nodes} nodes ${largest.refusal.pluralText}`
+    : `none of the ${nodes} nodes can run it: ${reasonsOf(placement)}`;
 };

@@ -24,8 +24,6 @@ export const createKills = () => {
   };
 };
 
-export const lackOfMemory = 'killed for lack of memory';
-
 /** Agents of earlier versions leave it out. */
 const answer = z.object({
   outOfMemory: z.array(z.string()).default([]),
@@ -75,7 +73,12 @@ export const createExplainKills = ({
     );
     return tasks.map((task) => {
       if (kills.lackedMemory(task.id) && isKilled(task))
-        return { ...task, outOfMemory: true, error: `${task.error}: ${lackOfMemory}` };
+        return {
+          ...task,
+          outOfMemory: true,
+          endedByOomKill: true,
+          error: `${task.error}: killed for lack of memory`,
+        };
       const health = kills.health(task.id);
       return health && isUnhealthy(task) ? { ...task, error: `${task.error}: ${health}` } : task;
     });

@@ -8,7 +8,7 @@ type Of = { cluster: string; service: string };
 
 /** Docker replaces the tasks of a node that is down: what they take there is free when it is back. */
 const lasting = (refusals: readonly Refusal[]): readonly Refusal[] =>
-  refusals[0]?.text === 'is down'
+  refusals[0]?.nodeState === 'DOWN'
     ? refusals.filter(({ rule }) => rule !== 'HOST_PORT' && rule !== 'MAX_REPLICAS')
     : refusals;
 
@@ -63,7 +63,7 @@ export const stepFor = (
       },
     );
   }
-  const resting = near.find(({ rule, text }) => rule === 'AVAILABILITY' && /drained|paused/.test(text));
+  const resting = near.find(({ nodeState }) => nodeState === 'DRAIN' || nodeState === 'PAUSE');
   if (resting) {
     const { id, hostname } = resting.node;
     return nextStep(`Make ${hostname} active again`, sh`skep node update --availability active ${hostname}`, {

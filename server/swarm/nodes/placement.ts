@@ -4,6 +4,7 @@ import type { Generic } from '../clusters/observe/generic-resources.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
 import { holds, labelOf, meets, mismatchOf } from './constraints.ts';
 import type { Needs } from './needs.ts';
+import { type Predicate, predicate } from './predicate.ts';
 import { hasNotEnded } from './tasks.ts';
 import type { Service } from './workload.ts';
 
@@ -18,11 +19,21 @@ export const placementRules = [
 ] as const;
 export type PlacementRule = (typeof placementRules)[number];
 
-/** `text` follows the node's name, and is the same for nodes with the same fault; `detail`: with this node's own numbers. */
-export type Refusal = {
+const unavailableStates = {
+  DOWN: 'down',
+  DISCONNECTED: 'disconnected',
+  UNKNOWN: 'not ready',
+  DRAIN: 'drained',
+  PAUSE: 'paused',
+} as const;
+type UnavailableState = keyof typeof unavailableStates;
+
+/** `text` is the same for nodes with the same fault; `detail` has this node's own numbers. */
+export type Refusal = Predicate & {
   rule: PlacementRule;
-  text: string;
   detail: string;
+  /** Set for the rule AVAILABILITY. */
+  nodeState?: UnavailableState;
   /** That the node lacks. */
   label?: { key: string; value: string } | null;
   /** The most that a task can reserve there, as a flag; null: nothing. */
@@ -111,21 +122,25 @@ const cpus = (nano: number): string => `${rounded(nano / 1e9)} ${nano === 1e9 ? 
 const memory = (bytes: number): string =>
   Math.abs(bytes) >= 2 ** 30 ? `${rounded(bytes / 2 ** 30)} GiB` : `${rounded(bytes / 2 ** 20)} MiB`;
 
-const unavailable = ({ status, availability }: NodeObservation): string | null => {
-  if (status.state !== 'READY')
-    return `is ${status.state === 'UNKNOWN' ? 'not ready' : status.state.toLowerCase()}`;
-  return availability === 'ACTIVE' ? null : `is ${availability === 'DRAIN' ? 'drained' : 'paused'}`;
+const unavailable = ({ status, availability }: NodeObservation): UnavailableState | null => {
+  if (status.state !== 'READY') return status.state;
+  return availability === 'ACTIVE' ? null : availability;
 };
 
 const lacking = (needs: Needs, room: Room): Refusal[] => {
-  const lack = (needed: number, free: number, show: (amount: number) => string): Refusal[] =>
+  const lack = (
+    needed: number,
+    free: number,
+    show: (amount: number) => string,
+    shortage = 'too few',
+  ): Refusal[] =>
     needed <= free || needed === 0
       ? []
       : [
           {
             rule: 'RESOURCES',
-            text: `has less than ${show(needed)} unreserved`,
-            detail: `has ${show(Math.max(0, free))} unreserved, ${show(needed - Math.max(0, free))} too few`,
+            ...predicate('has', `less than ${show(needed)} unreserved`),
+            detail: `has ${show(Math.max(0, free))} unreserved, ${show(needed - Math.max(0, free))} ${shortage}`,
           },
         ];
   const fitting = (option: string, amount: number, unit = ''): Pick<Refusal, 'fitting'> => ({
@@ -136,11 +151,12 @@ const lacking = (needs: Needs, room: Room): Refusal[] => {
       ...one,
       ...fitting('--reserve-cpu', Math.floor(room.nanoCpus / 1e7) / 100),
     })),
-    ...lack(needs.memoryBytes, room.memoryBytes, (bytes) => `${memory(bytes)} of memory`).map((one) => ({
-      ...one,
-      detail: one.detail.replace(/too few$/, 'too little'),
-      ...fitting('--reserve-memory', Math.floor(room.memoryBytes / 2 ** 20), 'm'),
-    })),
+    ...lack(needs.memoryBytes, room.memoryBytes, (bytes) => `${memory(bytes)} of memory`, 'too little').map(
+      (one) => ({
+        ...one,
+        ...fitting('--reserve-memory', Math.floor(room.memoryBytes / 2 ** 20), 'm'),
+      }),
+    ),
     ...Object.entries(needs.generic ?? {}).flatMap(([kind, count]) =>
       lack(count, room.generic[kind] ?? 0, (amount) => `${amount} ${kind}`),
     ),
@@ -150,27 +166,44 @@ const lacking = (needs: Needs, room: Room): Refusal[] => {
 /** All that keeps a task from the node, in the scheduler's order, which charges a node to the first. None: it may run there. */
 export const refusalsOf = (needs: Needs, serviceId: string | null, room: Room): Refusal[] => {
   const { node } = room;
-  const same = (rule: PlacementRule, text: string): Refusal => ({ rule, text, detail: text });
+  const same = (rule: PlacementRule, wording: Predicate): Refusal => ({
+    rule,
+    ...wording,
+    detail: wording.text,
+  });
   const gone = unavailable(node);
   const { os, architecture } = node.platform;
   const own = room.replicas.get(serviceId ?? '') ?? 0;
+  const replicas = `${own} ${own === 1 ? 'replica' : 'replicas'}`;
   return [
-    ...(gone === null ? [] : [same('AVAILABILITY', gone)]),
+    ...(gone === null
+      ? []
+      : [{ ...same('AVAILABILITY', predicate('is', unavailableStates[gone])), nodeState: gone }]),
     ...lacking(needs, room),
     ...(needs.plugins ?? [])
       .filter((plugin) => !hasPlugin(node, plugin))
-      .map((plugin) => same('PLUGIN', `lacks the plugin ${plugin.replace(/^\w+\//, '')}`)),
+      .map((plugin) => same('PLUGIN', predicate('lacks', `the plugin ${plugin.replace(/^\w+\//, '')}`))),
     ...needs.constraints
       .filter((constraint) => !holds(constraint, node))
       .map((constraint) => ({ ...same('CONSTRAINT', mismatchOf(constraint)), label: labelOf(constraint) })),
     ...(fitsPlatform(needs, node)
       ? []
-      : [same('PLATFORM', `is ${os}/${architectureOf(architecture)}, which the image does not support`)]),
+      : [
+          same(
+            'PLATFORM',
+            predicate('is', `${os}/${architectureOf(architecture)}, which the image does not support`),
+          ),
+        ]),
     ...(needs.hostPorts ?? [])
       .filter((port) => room.ports.has(port))
-      .map((port) => same('HOST_PORT', `has port ${port} in use by ${room.ports.get(port)}`)),
+      .map((port) => same('HOST_PORT', predicate('has', `port ${port} in use by ${room.ports.get(port)}`))),
     ...(needs.maxReplicas > 0 && own >= needs.maxReplicas
-      ? [same('MAX_REPLICAS', `has ${own} ${own === 1 ? 'replica' : 'replicas'}, its maximum`)]
+      ? [
+          same(
+            'MAX_REPLICAS',
+            predicate('has', `${replicas}, its maximum`, `${replicas} each, their maximum`),
+          ),
+        ]
       : []),
   ];
 };

@@ -3,7 +3,6 @@
 import { registryOf } from '../../../stack-file/registry.ts';
 import { type NextStep, nextStep } from '../../operations/next-step.ts';
 import { sh } from '../../platform/shell-word.ts';
-import { lackOfMemory } from './out-of-memory.ts';
 import { isPullError } from './pull-error.ts';
 import { hasNotEnded, type Task } from './tasks.ts';
 
@@ -195,7 +194,6 @@ const rules: readonly (readonly [RegExp, Say])[] = [
       nextStep('The service starts a new task by itself', sh`skep service ps ${service}`),
     ],
   ],
-  [new RegExp(`${lackOfMemory}$`), outOfMemory],
   [
     // What an engine says of containers that it finds dead when it starts.
     /non-zero exit \(255\)$/,
@@ -266,6 +264,10 @@ export const causeOf = (task: Task, about: About): Cause | null => {
   if (hasNotEnded(task)) return waits(task, about);
   const error = task.error?.trim();
   if (!error) return null;
+  if (task.endedByOomKill) {
+    const [text, next] = outOfMemory([], about);
+    return { text, next };
+  }
   for (const [pattern, say] of rules) {
     const match = pattern.exec(error);
     if (!match) continue;

@@ -70,6 +70,8 @@ export const engineTask = z
       : (task.Status.ContainerStatus?.ExitCode ?? null),
     /** Its program was killed since it needed more memory than it may have. False also where that is not known. */
     outOfMemory: false,
+    /** Its agent confirmed that this is why it ended. `outOfMemory` is also true when only a child process was killed. */
+    endedByOomKill: false,
     /** Of its node, published with the mode `host`. */
     ports: task.Status.PortStatus?.Ports ?? none,
     containerId: task.Status.ContainerStatus?.ContainerID ?? null,

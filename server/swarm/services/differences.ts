@@ -95,17 +95,18 @@ export const changedByRollback = (service: Service, networks: readonly Network[]
     const [old, next] = [texts(now[part]), texts(then[part])];
     const gone = old.filter((text) => !next.includes(text)).map((text) => `without ${text}`);
     const back = next.filter((text) => !old.includes(text)).map((text) => `with ${text}`);
-    return gone.length + back.length > 0 ? [`${titleOf(part)} ${[...gone, ...back].join(', ')}`] : [];
+    return gone.length + back.length > 0
+      ? [{ part, text: `${titleOf(part)} ${[...gone, ...back].join(', ')}` }]
+      : [];
   });
   const hasOtherValues =
-    ofLists.every((text) => !text.startsWith(titleOf('env'))) &&
-    service.env.join('\0') !== previous.env.join('\0');
+    ofLists.every(({ part }) => part !== 'env') && service.env.join('\0') !== previous.env.join('\0');
   const ofValues = changesOf(setByPeople(service), setByPeople(previous))
     .filter(({ path }) => !parts.includes(path as keyof typeof now))
     .map(({ path, old, new: next }) => `${path} ${shown(old)} → ${shown(next)}`);
   const changes = [
     ...ofValues,
-    ...ofLists,
+    ...ofLists.map(({ text }) => text),
     ...(hasOtherValues ? ['other values of environment variables'] : []),
     ...(service.driverOptions.join('\0') === previous.driverOptions.join('\0')
       ? []

@@ -1,6 +1,5 @@
 // How far a service is, and what keeps it, told by its tasks. Pure. What an orchestrator does with a task that ends:
 // swarmkit manager/orchestrator/restart/restart.go.
-import { lackOfMemory } from '../nodes/out-of-memory.ts';
 import { isPullError } from '../nodes/pull-error.ts';
 import { exceeded, waitsForAddress } from '../nodes/task-cause.ts';
 import { hasNotEnded, type Task } from '../nodes/tasks.ts';
@@ -73,8 +72,10 @@ export const standingOf = ({ service, tasks, upToDate }: Omit<ServiceRead, 'bega
 /** What the engine says of a task that failed, and what that leaves out. */
 const errorOf = (service: Service, task: Task): string | null => {
   const { memoryLimitBytes } = service.resources;
-  return task.error && memoryLimitBytes && /non-zero exit \(137\)(?:: [^:]*)?$/.test(task.error)
-    ? `${task.error}: ${task.error.endsWith(lackOfMemory) ? '' : 'killed, most likely because '}${exceeded(memoryLimitBytes)}`
+  return task.error &&
+    memoryLimitBytes &&
+    (task.endedByOomKill || /non-zero exit \(137\)(?:: [^:]*)?$/.test(task.error))
+    ? `${task.error}: ${task.endedByOomKill ? '' : 'killed, most likely because '}${exceeded(memoryLimitBytes)}`
     : task.error;
 };
 

@@ -106,7 +106,7 @@ it.each<[string, object, Task[], unknown[][]]>([
   [
     'out of memory',
     { replicas: 1 },
-    [task(1, 'READY', 1), failed(1, 2, 'task: non-zero exit (137): killed for lack of memory')],
+    [task(1, 'READY', 1), { ...failed(1, 2, 'task: non-zero exit (137)'), endedByOomKill: true }],
     [['OUT_OF_MEMORY', 'ERROR', 'web has 0 of 1 tasks']],
   ],
   [

@@ -72,11 +72,6 @@ it.each([
     'its health check failed',
     'skep service logs',
   ],
-  [
-    'task: non-zero exit (137): killed for lack of memory',
-    'killed for lack of memory: w-1 had none left',
-    'skep node ps w-1',
-  ],
   ['task: non-zero exit (139)', 'its program crashed (SIGSEGV) with exit code 139', 'skep service logs'],
   [
     'task: non-zero exit (255)',
@@ -101,7 +96,12 @@ it('says where a task waits that has a node, and nothing of one that runs or end
   expect(causeOf(ended(null, 'RUNNING'), about)).toBeNull();
   expect(causeOf(ended(null, 'SHUTDOWN'), about)).toBeNull();
   const limited = { ...about, memoryLimitBytes: 50_000_000 };
-  expect(causeOf(ended('task: non-zero exit (137): killed for lack of memory'), limited)).toEqual({
+  const killed = { ...ended('task: non-zero exit (137)'), endedByOomKill: true };
+  expect(causeOf(killed, about)).toMatchObject({
+    text: 'killed for lack of memory: w-1 had none left',
+    next: { command: 'skep node ps w-1' },
+  });
+  expect(causeOf(killed, limited)).toEqual({
     text: 'killed for lack of memory: it exceeded its memory limit of 50 MB',
     next: {
       text: 'Raise its memory limit',

@@ -205,7 +205,7 @@ describe('ports', () => {
     const links = pairs.flatMap(([from, to]) =>
       [2_377, 7_946].map((port) =>
         from === 1
-          ? link(from, to, { port, detail: 'no route to the host' })
+          ? link(from, to, { port, sendFailure: 'NO_ROUTE', detail: 'no route to the host' })
           : link(from, to, { port, ...(to === 1 ? {} : { result: 'OPEN' as const }) }),
       ),
     );
@@ -229,8 +229,8 @@ describe('ports', () => {
   });
   it('a missing route and the sender’s own firewall are mended elsewhere', () => {
     const [route, firewall] = blockedPorts(ends, [
-      link(0, 1, { detail: 'no route to the host' }),
-      link(2, 1, { detail: 'the sender’s own firewall blocks it' }),
+      link(0, 1, { sendFailure: 'NO_ROUTE', detail: 'no route to the host' }),
+      link(2, 1, { sendFailure: 'OWN_FIREWALL', detail: 'the sender’s own firewall blocks it' }),
     ]);
     expect(route).toMatchObject({
       code: 'NO_ROUTE',

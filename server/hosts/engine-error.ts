@@ -1,0 +1,14 @@
+// Why the engine of a host does not answer, according to its agent.
+import type { Report } from '../../protocol/report.ts';
+
+type EngineError = { code: string | null; message: string };
+
+/** Agents of earlier versions, and the reports that were stored for them, only have the text `CODE: message`. */
+const parseOlderAgentEngineFailure = (text: string): EngineError => {
+  const [, code = null, message = text] = /^([A-Z_]+): (.*)$/s.exec(text) ?? [];
+  return { code, message };
+};
+
+/** Returns null while the engine answers. */
+export const getEngineError = (report: Report | null): EngineError | null =>
+  report?.engineFailure ? (report.engineError ?? parseOlderAgentEngineFailure(report.engineFailure)) : null;
