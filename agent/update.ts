@@ -1,16 +1,18 @@
 // The agent replaces its own program by the server's, where the host's settings allow it.
+
 import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync, realpathSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import type { ResultOf } from '../protocol/results.ts';
 import { findProxy } from '../shared/proxy.ts';
 import { CommandFailure } from './commands/failure.ts';
 import type { ServerAddress } from './link/dial.ts';
 import { loadTunnelAgent } from './link/tunnel.ts';
 
 /** Becomes the program with this SHA-256 (hex). `isCurrent` false: it is replaced, and this process ends to start it. */
-export type UpdateAgent = (sha256: string) => Promise<{ isCurrent: boolean }>;
+export type UpdateAgent = (sha256: string) => Promise<ResultOf<'UpdateAgent'>>;
 
 const downloadMs = 60_000;
 /** For the answer to reach the server. */

@@ -21,9 +21,10 @@ export const leastWindow = 64 * 1024;
 /** A sender that goes beyond this does not keep to the window. */
 const mostHeld = 32 * 1024 * 1024;
 
-export type Channel = {
+/** `Outgoing` is what this side may send. What it receives is unknown until a reader of streams.ts has validated it. */
+export type Channel<Outgoing = never> = {
   /** Waits until there is room. False: the channel has ended, and it was not sent. */
-  write(data: unknown): Promise<boolean>;
+  write: (data: Outgoing) => Promise<boolean>;
   /** What the other side sends, until the channel ends; what came before the end is still given. */
   read(): AsyncGenerator<unknown>;
   /** Ends it from this side; again is as good as once. */
@@ -40,11 +41,11 @@ export type Channel = {
  * @param send resolves when the text has left this machine, so that nothing piles up before the socket.
  * @param windowSize how much this side sends ahead, in characters
  */
-export const createChannel = (
+export const createChannel = <Outgoing>(
   id: string,
   send: (text: string) => Promise<void> | void,
   windowSize: number = leastWindow,
-): Channel => {
+): Channel<Outgoing> => {
   const sent: number[] = [];
   const held: { data: unknown; size: number }[] = [];
   const ended = new AbortController();

@@ -55,27 +55,24 @@ const command = <Args extends z.core.$ZodLooseShape>(
   secrets: readonly (keyof Args & string)[] = [],
 ) => ({ does, group, args: z.object(args), secrets: secrets as readonly string[] });
 
-/** Each answers what its comment says, where it is DONE. */
+/** Their results are in results.ts. */
 export const commands = {
-  /**
-   * Listens at the points for some seconds and answers probes that carry the nonce: { points: [{ address, port, protocol,
-   * state, detail }], interfaces: [{ name, mtu }], clockMs }. State: LISTENING, HELD, NOT_LOCAL or FAILED.
-   */
+  /** Listens at the points for some seconds and answers probes that carry the nonce. */
   AnswerProbes: command('read', 'probes', {
     nonce: text,
     points: z.array(z.object(point)).check(z.maxLength(100)),
     seconds: z.number(),
   }),
-  /** { accepted }: whether the registry takes this login, as the engine is told. Rejects when it gives no answer. */
+  /** Asks the engine whether the registry accepts this login. Fails if the registry does not respond. */
   CheckRegistryLogin: command('read', 'services', { registry: text, username: text, password: text }, [
     'password',
   ]),
-  /** { isSame }: whether it has this value, as its engine says. `spec`: as it is. Changes nothing. */
+  /** Asks the engine whether the object has this value, and changes nothing. `spec` is its current spec. */
   CompareConfig: command('read', 'swarm-secrets', keptAgain, ['value']),
   CompareSecret: command('read', 'swarm-secrets', keptAgain, ['value']),
-  /** { id }. The value is in base64. */
+  /** The value is in base64. */
   CreateConfig: command('effect', 'swarm-secrets', kept, ['value']),
-  /** { networkId }, at once: the swarm gives out the network’s addresses later, or never. */
+  /** Returns at once: the swarm allocates the network’s addresses later, or never. */
   CreateNetwork: command('effect', 'networks', {
     name: text,
     attachable: yes,
@@ -87,10 +84,10 @@ export const commands = {
     /** Docker's own request: then all else but the name is ignored. */
     spec: z.nullish(docker),
   }),
-  /** { id }. The value is in base64. */
+  /** The value is in base64. */
   CreateSecret: command('effect', 'swarm-secrets', kept, ['value']),
   /**
-   * { id, warnings }. `spec`: a ServiceSpec, in which networks, secrets and configs may stand by name. `mayPrivileged`: the
+   * `spec`: a ServiceSpec, in which networks, secrets and configs may stand by name. `mayPrivileged`: the
    * caller may use what reaches into hosts. `mayControlEngine`: also what controls an engine, such as its socket.
    * `registryAuth`: Docker's X-Registry-Auth, for the nodes that pull the image.
    */
@@ -100,17 +97,14 @@ export const commands = {
     { spec: docker, env: z.nullish(texts), registryAuth: optionalText, ...rights },
     ['env', 'registryAuth'],
   ),
-  /**
-   * { removed, freedBytes, kept: [{ name, reason }] }. Removes what is named, and nothing that is in use by then. `images`:
-   * names, or ids of those without one. `freedBytes`: of the build cache.
-   */
+  /** Removes what is named, unless it is in use by then. `images` has names, or the ids of images without one. */
   FreeDisk: command('effect', 'disk', {
     containers: texts,
     images: texts,
     volumes: texts,
     buildCache: z.enum(['none', 'unused', 'all']),
   }),
-  /** { nodeId, clusterId }. Done already if the host is the manager of a one-node swarm that this command made. */
+  /** Done already if the host is the manager of a one-node swarm that this command made. */
   InitSwarm: command('effect', 'membership', {
     advertiseAddr: text,
     listenAddr: text,
@@ -120,7 +114,7 @@ export const commands = {
     subnetSize: optionalCount,
     autolock: yes,
   }),
-  /** { nodeId }. `cluster`: the token’s, for the report. */
+  /** `cluster`: the token’s, for the report. */
   JoinSwarm: command(
     'effect',
     'membership',
@@ -135,32 +129,22 @@ export const commands = {
     },
     ['token'],
   ),
-  /** { left: true }. A host with another node id refuses with NOT_IN_SWARM. */
+  /** A host with another node id refuses with NOT_IN_SWARM. */
   LeaveSwarm: command('effect', 'membership', { nodeId: text, force: yes }),
-  /**
-   * { swarm, nodes, joinTokenDigests: { worker, manager }, unlockKeyDigest, state, since, gone }: Docker’s own, without
-   * tokens. `known`: the `state` of an earlier answer. Where the agent still knows it, `since` is the same, and `nodes` and
-   * `gone` are only what changed after it; otherwise `nodes` are all.
-   */
+  /** `known` is the `state` of an earlier result. If the agent still has that list, it sends only the changed nodes. */
   ReadCluster: command('read', 'reads', { known: optionalText }),
-  /** { kept: [{ id, version, createdAt, updatedAt, name, labels }], services: [{ id, name, uses: [{ id, file }] }] }. */
   ReadConfigs: command('read', 'swarm-secrets', { withoutServices }),
-  /** { running, standalone, names, outOfMemory }: containers that no task has, and which of the ended tasks lacked memory. */
+  /** Counts the host’s containers, and finds out why the `endedTasks` ended. */
   ReadContainers: command('read', 'reads', { endedTasks: z.nullish(texts) }),
-  /** { images, containers, volumes, buildCache }: each with its size. Takes minutes where volumes are large. */
+  /** Takes minutes if volumes are large. */
   ReadDisk: command('read', 'disk', {}),
-  /** { digest, platforms: [{ Architecture, OS }] }, as the image's registry tells them to the engine. */
   ReadImage: command('read', 'services', { image: text, registryAuth: optionalText }, ['registryAuth']),
-  /** { token, address }: secret, never logged or journaled. */
   ReadJoinToken: command('read', 'secrets', { role }),
-  /** { networks, services }: the overlay networks and who is on them. */
   ReadNetworks: command('read', 'networks', { withoutServices }),
-  /** As ReadConfigs. */
   ReadSecrets: command('read', 'swarm-secrets', { withoutServices }),
   /**
-   * { services, tasks, upToDate }: all without their tasks, or the one of an id or exact name with them. With `known`, the
-   * marks of earlier answers by id: of all services, or of the `ids`, those that differ from it, and beside them { marks, gone }.
-   * `ofStack`: only those with docker's label of this stack.
+   * Lists all services without tasks, or with `ofService` (an id or exact name) one service with its tasks. With `known`,
+   * the marks of earlier results, it lists only the services that changed. `ids` and `ofStack` filter the list.
    */
   ReadServices: command('read', 'services', {
     ofService: optionalText,
@@ -168,20 +152,15 @@ export const commands = {
     ids: z.nullish(texts),
     known: marks,
   }),
-  /**
-   * { tasks, of }: of these services what changed since the answers whose marks are `known`. `of`: for each service with a
-   * change its new mark, and the ids of all tasks that it has.
-   */
+  /** Lists the tasks of these services that changed after the results whose marks are `known`. */
   ReadServiceTasks: command('read', 'services', { services: texts, known: marks }),
-  /** { tasks } of a node. */
   ReadTasks: command('read', 'reads', { node: text }),
-  /** { images, containers, volumes, buildCacheBytes }: all but the containers that run and the volumes in use, in a moment. */
+  /** Lists what could be removed. It is fast, because it does not measure volumes. */
   ReadRemovable: command('read', 'disk', {}),
-  /** { unlockKey }, empty with autolock off: secret, never logged or journaled. */
   ReadUnlockKey: command('read', 'secrets', {}),
-  /** { services, tasks }: as far as placement goes. */
+  /** Lists services and tasks with the fields that decide placement. */
   ReadWorkload: command('read', 'reads', {}),
-  /** { nodeId }. Begins the swarm anew with this manager alone, which has no leader. */
+  /** Begins the swarm anew with this manager alone, which has no leader. */
   RecoverSwarm: command('effect', 'recovery', {
     nodeId: text,
     advertiseAddr: text,
@@ -190,7 +169,6 @@ export const commands = {
     /** CAConfig.ForceRotate of the swarm’s spec: with another value the engine replaces the root CA. */
     forceRotate: optionalCount,
   }),
-  /** { removed: true }, as with all that remove: done already if it is gone. */
   RemoveConfig: command('effect', 'swarm-secrets', { config: text }),
   RemoveNetwork: command('effect', 'networks', { network: text }),
   RemoveNode: command('effect', 'nodes', { node: text, force: yes }),
@@ -203,25 +181,20 @@ export const commands = {
     { service: text, spec: docker, env: z.nullish(texts), registryAuth: optionalText, ...rights },
     ['env', 'registryAuth'],
   ),
-  /** { changed: true, version, attempts, warnings }. */
   RollBackService: command('effect', 'services', { service: text, ...rights }),
-  /** { digest }: SHA-256, hex, of the new token. */
   RotateJoinToken: command('effect', 'secrets', { role }),
-  /** { outcomes: [{ outcome, detail }] }: ANSWERED, CONNECTED, REFUSED, SILENT or FAILED. */
   SendProbes: command('read', 'probes', {
     nonce: text,
     /** `greet`: an agent answers there; otherwise it only connects. */
     probes: z.array(z.object({ ...point, source: optionalText, greet: yes })).check(z.maxLength(2_000)),
     timeoutMs: count,
   }),
-  /** { unlocked }; false: the engine was not locked. */
   UnlockSwarm: command('effect', 'membership', { unlockKey: text }, ['unlockKey']),
-  /** { changed: true }. */
   UpdateConfig: command('effect', 'swarm-secrets', keptAgain, ['value']),
   UpdateSecret: command('effect', 'swarm-secrets', keptAgain, ['value']),
-  /** { isCurrent }; false: the agent ends now, to be started with its new program. Asked again it has that already. */
+  /** Replaces the agent’s program unless it has this digest already, so it is safe to repeat. */
   UpdateAgent: command('read', 'update', { sha256: text }),
-  /** { changed, version, attempts }, and the node as it was then. What is null stays. */
+  /** Arguments that are null change nothing. The completion also has the node as it was read afterwards, in `seen`. */
   UpdateNode: command('effect', 'nodes', {
     node: text,
     role: z.nullish(role),
@@ -230,7 +203,7 @@ export const commands = {
     removeLabels: texts,
   }),
   /**
-   * { changed, version, attempts, warnings }. `change`: what is to be other in the ServiceSpec, and nothing else: a list
+   * `change`: what is to be other in the ServiceSpec, and nothing else: a list
    * replaces the whole, null takes away, all else stays. `registryAuth`: left out, the service keeps what it has.
    * `renewAuth`: written even if nothing else changes. With `before`, only what differs between the two is changed; the
    * agents that know it know CheckRegistryLogin. `setEnv`, `removeEnv`: single variables.
@@ -252,7 +225,7 @@ export const commands = {
     },
     ['env', 'setEnv', 'registryAuth'],
   ),
-  /** { changed, attempts, changes: [{ path, old, new }], unlockKeyDigest }. What is null stays. */
+  /** Arguments that are null change nothing. */
   UpdateSwarm: command('effect', 'spec', {
     autolock: z.nullish(yes),
     certificateExpirySeconds: optionalCount,
@@ -277,6 +250,8 @@ export type BodyOf<Name extends CommandName> = {
   ? unknown
   : Fixed<z.infer<(typeof commands)[Name]['args']>>);
 export type CommandBody = { [Name in CommandName]: BodyOf<Name> }[CommandName];
+/** A command whose name a generic function infers, so that it can return the matching result. */
+export type NamedCommand<Name extends CommandName> = CommandBody & { readonly kind: Name };
 
 export const isCommand = (kind: string): kind is CommandName => Object.hasOwn(commands, kind);
 

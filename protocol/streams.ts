@@ -1,5 +1,7 @@
 // What a server can open a channel (channel.ts) to an agent for: who may allow it, its arguments, and what is sent both ways.
+
 import * as z from 'zod/mini';
+import type { Channel } from './channel.ts';
 import type { Fixed } from './fixed.ts';
 
 const text = z.string();
@@ -15,7 +17,7 @@ const position = z.object({ at: moment, count: z.int() });
 const size = z.object({ columns: z.int(), rows: z.int() });
 
 export const streams = {
-  /** The log of a task’s container on this host. The agent sends LogPiece; the server sends nothing. */
+  /** The log of a task’s container on this host. */
   ReadLogs: {
     group: 'logs',
     args: z.object({
@@ -37,8 +39,8 @@ export const streams = {
     }),
   },
   /**
-   * A program in the container of a task that runs on this host. Both sides send ShellPiece; the agent’s last one has the
-   * exit code. When the server ends the channel, the program is ended.
+   * A program in the container of a task that runs on this host. The agent’s last item has the exit
+   * code. When the server ends the channel, the program is ended.
    */
   RunInTask: {
     group: 'exec',
@@ -87,16 +89,31 @@ export type LogPiece = {
   readonly hasGap: boolean;
 };
 
-/** `bytes` and `input` in base64. `input` null: there is no more. */
-const shellPiece = z.union([
+/** `bytes` is in base64. */
+const shellOutput = z.union([
   z.object({ stream: z.union([z.literal(1), z.literal(2)]), bytes: text }),
-  z.object({ input: z.nullable(text) }),
-  z.object({ size }),
   z.object({ exitCode: z.int() }),
 ]);
-export type ShellPiece = z.infer<typeof shellPiece>;
-/** Null: it is none. */
-export const readShellPiece = (data: unknown): ShellPiece | null => shellPiece.safeParse(data).data ?? null;
+export type ShellOutput = z.infer<typeof shellOutput>;
+/** Returns null for anything else. */
+export const readShellOutput = (data: unknown): ShellOutput | null =>
+  shellOutput.safeParse(data).data ?? null;
+
+/** `input` is in base64, or null at the end of the input. */
+const shellInput = z.union([z.object({ input: z.nullable(text) }), z.object({ size })]);
+export type ShellInput = z.infer<typeof shellInput>;
+/** Returns null for anything else. */
+export const readShellInput = (data: unknown): ShellInput | null => shellInput.safeParse(data).data ?? null;
+
+/** The items that each side sends. */
+type StreamItems = {
+  ReadLogs: { agent: LogPiece; server: never };
+  RunInTask: { agent: ShellOutput; server: ShellInput };
+};
+/** The agent's end of a stream. */
+export type AgentChannel<Name extends StreamName> = Channel<StreamItems[Name]['agent']>;
+/** The server's end of a stream. */
+export type ServerChannel<Name extends StreamName> = Channel<StreamItems[Name]['server']>;
 
 const isPosition = (value: unknown): boolean => value === null || position.safeParse(value).success;
 const isLine = (line: unknown): boolean =>

@@ -1,18 +1,14 @@
 // Which nodes changed since an earlier list, so that a list of a thousand is not sent again and again.
-import { randomUUID } from 'node:crypto';
 
-/** `nodes` and `gone` (ids): what changed after the list `since`; with null, all nodes of this one. */
-export interface ChangedNodes {
-  /** Names this list. */
-  readonly state: string;
-  readonly since: string | null;
-  readonly nodes: readonly object[];
-  readonly gone: readonly string[];
-}
+import { randomUUID } from 'node:crypto';
+import type { ResultOf } from '../../protocol/results.ts';
+import type { Json } from '../../shared/json.ts';
+
+type ChangedNodes = Required<Pick<ResultOf<'ReadCluster'>, 'state' | 'since' | 'nodes' | 'gone'>>;
 
 /** @returns compares a list with the one that the server knows. Lists of an earlier process are not known. */
 export function createChangedNodes(): (
-  nodes: readonly { readonly ID: string }[],
+  nodes: (Json & { readonly ID: string })[],
   known: string | null,
 ) => ChangedNodes {
   const life = randomUUID();

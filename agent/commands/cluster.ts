@@ -1,6 +1,8 @@
 // Carries out what a manager reads of its cluster, and the rotation of a join token.
+
 import { createHash } from 'node:crypto';
 import type { BodyOf } from '../../protocol/commands.ts';
+import type { ResultOf } from '../../protocol/results.ts';
 import type { Engine } from '../engine/engine.ts';
 import { type EngineSwarm, isAutolocked, writeSwarm } from '../engine/write-swarm.ts';
 import { afterWrite, CommandFailure } from './failure.ts';
@@ -32,7 +34,10 @@ export async function readUnlockKeyDigest(engine: Engine): Promise<string | null
 }
 
 /** The join token of a role and this manager's address, as `docker swarm join-token` prints them. */
-export async function readJoinToken(engine: Engine, body: BodyOf<'ReadJoinToken'>): Promise<object> {
+export async function readJoinToken(
+  engine: Engine,
+  body: BodyOf<'ReadJoinToken'>,
+): Promise<ResultOf<'ReadJoinToken'>> {
   const [swarm, info] = await Promise.all([engine.swarm(), engine.info()]);
   const self = await engine.node(info.Swarm.NodeID ?? '');
   const address = self.ManagerStatus?.Addr;
@@ -41,12 +46,15 @@ export async function readJoinToken(engine: Engine, body: BodyOf<'ReadJoinToken'
 }
 
 /** GET /swarm/unlockkey. */
-export async function readUnlockKey(engine: Engine): Promise<object> {
+export async function readUnlockKey(engine: Engine): Promise<ResultOf<'ReadUnlockKey'>> {
   return { unlockKey: (await engine.unlockKey()).UnlockKey ?? '' };
 }
 
 /** Writes the spec as it is, with the flag that rotates. Answers the digest of the new token. */
-export async function rotateJoinToken(engine: Engine, { role }: BodyOf<'RotateJoinToken'>): Promise<object> {
+export async function rotateJoinToken(
+  engine: Engine,
+  { role }: BodyOf<'RotateJoinToken'>,
+): Promise<ResultOf<'RotateJoinToken'>> {
   const rotate: Record<string, string> =
     role === 'worker' ? { rotateWorkerToken: 'true' } : { rotateManagerToken: 'true' };
   let before = '';

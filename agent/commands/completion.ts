@@ -1,6 +1,9 @@
 // How a command ended, as the journal keeps it and the server is told.
+
 import * as z from 'zod/mini';
+import type { CommandName } from '../../protocol/commands.ts';
 import { type EngineTimes, failureCodes } from '../../protocol/messages.ts';
+import type { ResultOf } from '../../protocol/results.ts';
 
 export const completion = z.discriminatedUnion('outcome', [
   z.object({ outcome: z.literal('DONE'), result: z.unknown() }),
@@ -20,7 +23,7 @@ export type Ending = Completion & {
 };
 
 /** What came of a command: its answer, and what a read begun after its effect showed. */
-export interface Carried {
-  readonly result: object;
+export interface Carried<Name extends CommandName = CommandName> {
+  readonly result: ResultOf<Name>;
   readonly seen?: object | undefined;
 }

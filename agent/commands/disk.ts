@@ -1,5 +1,8 @@
 // What lies on this host's disk for the engine, and its removal.
+
 import type { BodyOf } from '../../protocol/commands.ts';
+import type { DiskContainer, DiskImage } from '../../protocol/results/disk.ts';
+import type { ResultOf } from '../../protocol/results.ts';
 import type { Engine } from '../engine/engine.ts';
 import { CommandFailure } from './failure.ts';
 
@@ -11,16 +14,15 @@ const namesOf = (names: readonly string[]): string[] => names.filter((name) => !
 const sizeOf = (size: number | null | undefined): number | null =>
   size === null || size === undefined || size < 0 ? null : size;
 
-const toldImage = ({ Id, RepoTags, RepoDigests, Size, SharedSize }: EngineImage) => ({
+const toldImage = ({ Id, RepoTags, RepoDigests, Size, SharedSize }: EngineImage): DiskImage => ({
   id: Id,
   tags: namesOf(RepoTags),
   digests: namesOf(RepoDigests),
   bytes: sizeOf(Size),
-  /** Also in other images: not freed with this one. */
   sharedBytes: sizeOf(SharedSize),
 });
 
-const toldContainer = ({ Id, Names, ImageID, State, Labels, SizeRw }: EngineContainer) => ({
+const toldContainer = ({ Id, Names, ImageID, State, Labels, SizeRw }: EngineContainer): DiskContainer => ({
   id: Id,
   name: (Names[0] ?? Id.slice(0, 12)).replace(/^\//, ''),
   image: ImageID,
@@ -33,9 +35,9 @@ const toldContainer = ({ Id, Names, ImageID, State, Labels, SizeRw }: EngineCont
  * GET /system/df, once at a time: who asks meanwhile gets the same answer. Engines before 23.0 refuse a second one, and all
  * walk the disk for each.
  */
-export function readDisk(engine: Engine): () => Promise<object> {
-  let reading: Promise<object> | undefined;
-  const read = async (): Promise<object> => {
+export function readDisk(engine: Engine): () => Promise<ResultOf<'ReadDisk'>> {
+  let reading: Promise<ResultOf<'ReadDisk'>> | undefined;
+  const read = async (): Promise<ResultOf<'ReadDisk'>> => {
     const { LayersSize, Images, Containers, Volumes, BuildCache } = await engine.diskUsage();
     return {
       layersBytes: sizeOf(LayersSize),
@@ -62,7 +64,7 @@ export function readDisk(engine: Engine): () => Promise<object> {
 }
 
 /** What can be removed, without a walk over the disk. */
-export async function readRemovable(engine: Engine): Promise<object> {
+export async function readRemovable(engine: Engine): Promise<ResultOf<'ReadRemovable'>> {
   const { ApiVersion } = await engine.version();
   const [images, containers, { Volumes }, cache] = await Promise.all([
     engine.images(),
@@ -83,8 +85,8 @@ export async function readRemovable(engine: Engine): Promise<object> {
 }
 
 /** Removes one after the other. What is in use by now stays, and the answer lists it. */
-export async function freeDisk(engine: Engine, body: BodyOf<'FreeDisk'>): Promise<object> {
-  const kept: { name: string; reason: string }[] = [];
+export async function freeDisk(engine: Engine, body: BodyOf<'FreeDisk'>): Promise<ResultOf<'FreeDisk'>> {
+  const kept: ResultOf<'FreeDisk'>['kept'] = [];
   let removed = 0;
   // Containers first: they use images and volumes.
   for (const kind of ['containers', 'images', 'volumes'] as const)

@@ -1,5 +1,7 @@
 // One executor a command type.
+
 import type { BodyOf, CommandBody, CommandName } from '../../protocol/commands.ts';
+import type { ResultOf } from '../../protocol/results.ts';
 import type { Engine } from '../engine/engine.ts';
 import { createLastRead, type LastRead } from '../engine/last-read.ts';
 import { createLastServices } from '../engine/last-services.ts';
@@ -33,6 +35,9 @@ import { readContainers, readWorkload } from './workload.ts';
 /** All but the one that also tells what it saw. */
 type Answering = Exclude<CommandName, 'UpdateNode'>;
 
+/** An executor of a result with fields that older agents omit returns `Required<…>`, so that it cannot omit one itself. */
+type Executors = { readonly [Name in Answering]: (body: BodyOf<Name>) => Promise<ResultOf<Name>> };
+
 /** Carries out one command. Rejects with CommandFailure. */
 export type Execute = (body: CommandBody) => Promise<Carried>;
 
@@ -59,12 +64,14 @@ export function createExecute({
   const readDiskOnce = readDisk(engine);
   const changedNodes = createChangedNodes();
   const lastServices = createLastServices();
-  const listed = async ({ known = null }: BodyOf<'ReadCluster'>): Promise<object> => {
+  const listed = async ({
+    known = null,
+  }: BodyOf<'ReadCluster'>): Promise<Required<ResultOf<'ReadCluster'>>> => {
     const { nodes, ...cluster } = await readCluster(engine);
     lastRead.list(nodes);
     return { ...cluster, ...changedNodes(nodes, known) };
   };
-  const executors: { readonly [Name in Answering]: (body: BodyOf<Name>) => Promise<object> } = {
+  const executors: Executors = {
     AnswerProbes: (body) => answerProbes(listener, body),
     CheckRegistryLogin: (body) => checkRegistryLogin(engine, body),
     CompareConfig: (body) => compareKept(engine, 'configs', body),
@@ -108,9 +115,10 @@ export function createExecute({
     UpdateService: (body) => updateService(engine, body, serviceRules),
     UpdateSwarm: (body) => updateSwarm(engine, body),
   };
+  const dispatch = <Name extends Answering>(kind: Name, body: BodyOf<Name>): Promise<ResultOf<Name>> =>
+    executors[kind](body);
   return async (body) => {
     if (body.kind === 'UpdateNode') return updateNode(engine, body, lastRead);
-    const answer = executors[body.kind] as (body: CommandBody) => Promise<object>;
-    return { result: await answer(body) };
+    return { result: await dispatch(body.kind, body) };
   };
 }

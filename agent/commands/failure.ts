@@ -1,6 +1,8 @@
 // The one error that says why a command did not end as DONE, and how it becomes a completion.
+
 import { type CommandBody, redactCommandError } from '../../protocol/commands.ts';
 import type { FailureCode } from '../../protocol/messages.ts';
+import type { RemoveResult } from '../../protocol/results/common.ts';
 import { redactText } from '../../shared/redact.ts';
 import type { Completion } from './completion.ts';
 
@@ -27,7 +29,7 @@ export function hasCode(error: unknown, code: FailureCode): boolean {
 }
 
 /** Answers a removal. What is gone already, as the failure `gone` says: done. */
-export async function removed(gone: FailureCode, remove: () => Promise<unknown>): Promise<object> {
+export async function removed(gone: FailureCode, remove: () => Promise<unknown>): Promise<RemoveResult> {
   await remove().catch((error: unknown) => {
     if (!hasCode(error, gone)) throw error;
   });

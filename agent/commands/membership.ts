@@ -1,6 +1,8 @@
 // Carries out what changes this host's own membership: init, join, leave, unlock.
+
 import { setTimeout as delay } from 'node:timers/promises';
 import type { BodyOf } from '../../protocol/commands.ts';
+import type { ResultOf } from '../../protocol/results.ts';
 import type { Engine } from '../engine/engine.ts';
 import type { EngineInfo } from '../engine/engine-shapes.ts';
 import { afterWrite, CommandFailure, hasCode } from './failure.ts';
@@ -9,7 +11,7 @@ const settleIntervalMs = 100;
 const settleAttempts = 100;
 
 /** POST /swarm/init. Answers the ids of the new node and cluster, once /info shows both. */
-export async function initSwarm(engine: Engine, body: BodyOf<'InitSwarm'>): Promise<object> {
+export async function initSwarm(engine: Engine, body: BodyOf<'InitSwarm'>): Promise<ResultOf<'InitSwarm'>> {
   await requireNoSwarm(engine);
   const nodeId = await engine.initSwarm({
     ListenAddr: body.listenAddr,
@@ -26,7 +28,7 @@ export async function initSwarm(engine: Engine, body: BodyOf<'InitSwarm'>): Prom
 }
 
 /** POST /swarm/join. The engine's answer names no node: it is read from /info. */
-export async function joinSwarm(engine: Engine, body: BodyOf<'JoinSwarm'>): Promise<object> {
+export async function joinSwarm(engine: Engine, body: BodyOf<'JoinSwarm'>): Promise<ResultOf<'JoinSwarm'>> {
   await requireNoSwarm(engine);
   await engine.joinSwarm({
     ListenAddr: body.listenAddr,
@@ -40,7 +42,10 @@ export async function joinSwarm(engine: Engine, body: BodyOf<'JoinSwarm'>): Prom
 }
 
 /** POST /swarm/leave, of the membership named and no other. A pending or locked host has no node id: the empty one. */
-export async function leaveSwarm(engine: Engine, body: BodyOf<'LeaveSwarm'>): Promise<object> {
+export async function leaveSwarm(
+  engine: Engine,
+  body: BodyOf<'LeaveSwarm'>,
+): Promise<ResultOf<'LeaveSwarm'>> {
   const { Swarm: swarm } = await engine.info();
   if (swarm.LocalNodeState === 'inactive') return { left: true };
   if ((swarm.NodeID ?? '') !== body.nodeId) {
@@ -63,7 +68,10 @@ export async function leaveSwarm(engine: Engine, body: BodyOf<'LeaveSwarm'>): Pr
  * would do so to a healthy swarm too; one that sees a leader is refused here. It stops its node before it looks at the
  * addresses, so they are always given. https://docs.docker.com/engine/swarm/admin_guide/#recover-from-losing-the-quorum
  */
-export async function recoverSwarm(engine: Engine, body: BodyOf<'RecoverSwarm'>): Promise<object> {
+export async function recoverSwarm(
+  engine: Engine,
+  body: BodyOf<'RecoverSwarm'>,
+): Promise<ResultOf<'RecoverSwarm'>> {
   const { Swarm: swarm } = await engine.info();
   if (swarm.NodeID !== body.nodeId) {
     throw new CommandFailure(
@@ -97,7 +105,10 @@ function explainLocked(error: unknown): never {
 }
 
 /** POST /swarm/unlock. An engine that is not locked, or no longer: nothing is sent to it. */
-export async function unlockSwarm(engine: Engine, { unlockKey }: BodyOf<'UnlockSwarm'>): Promise<object> {
+export async function unlockSwarm(
+  engine: Engine,
+  { unlockKey }: BodyOf<'UnlockSwarm'>,
+): Promise<ResultOf<'UnlockSwarm'>> {
   const { LocalNodeState: state } = (await engine.info()).Swarm;
   if (state !== 'locked') return { unlocked: false };
   await engine.unlockSwarm(unlockKey);

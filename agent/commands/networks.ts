@@ -1,6 +1,9 @@
 // Carries out what a manager does with the swarm's networks: list them with who is attached, create one, remove one.
+
 import type * as z from 'zod/mini';
 import type { BodyOf } from '../../protocol/commands.ts';
+import type { AttachedService, Network } from '../../protocol/results/networks.ts';
+import type { ResultOf } from '../../protocol/results.ts';
 import type { Engine } from '../engine/engine.ts';
 import type { attachedServicesShape, networksShape } from '../engine/network-shapes.ts';
 import { swarmNetworks } from './certain-networks.ts';
@@ -14,7 +17,7 @@ type EngineService = z.infer<typeof attachedServicesShape>[number];
 export async function readNetworks(
   engine: Engine,
   { withoutServices }: BodyOf<'ReadNetworks'>,
-): Promise<object> {
+): Promise<ResultOf<'ReadNetworks'>> {
   const [networks, services] = await Promise.all([
     swarmNetworks(engine),
     withoutServices ? [] : engine.attachedServices(),
@@ -27,7 +30,7 @@ export async function createNetwork(
   engine: Engine,
   body: BodyOf<'CreateNetwork'>,
   rules: ServiceRules,
-): Promise<object> {
+): Promise<ResultOf<'CreateNetwork'>> {
   // Engines before 25.0 check for a network with the same name only on request.
   const always = { Name: body.name, CheckDuplicate: true };
   if (body.spec != null)
@@ -57,7 +60,10 @@ export async function createNetwork(
 }
 
 /** DELETE /networks/{id}. A network that is gone: done. */
-export async function removeNetwork(engine: Engine, body: BodyOf<'RemoveNetwork'>): Promise<object> {
+export async function removeNetwork(
+  engine: Engine,
+  body: BodyOf<'RemoveNetwork'>,
+): Promise<ResultOf<'RemoveNetwork'>> {
   try {
     await engine.removeNetwork(body.network);
   } catch (error) {
@@ -72,7 +78,7 @@ export async function removeNetwork(engine: Engine, body: BodyOf<'RemoveNetwork'
 /** `encrypted` is reported as a field, and the swarm assigns the VXLAN ids itself. */
 const reportedOrAssigned = ['encrypted', 'com.docker.network.driver.overlay.vxlanid_list'];
 
-function told(network: EngineNetwork): object {
+function told(network: EngineNetwork): Network {
   const optionNames = Object.keys({ ...network.Options, ...network.IPAM?.Options }).filter(
     (name) => !reportedOrAssigned.includes(name),
   );
@@ -92,12 +98,12 @@ function told(network: EngineNetwork): object {
       ipRange: IPRange || null,
     })),
     labels: network.Labels ?? {},
-    ...(optionNames.length > 0 && { optionNames }),
+    optionNames: optionNames.length > 0 ? optionNames : undefined,
   };
 }
 
 /** The ingress network stands in no spec: that a service is attached to it shows in its virtual IP there. */
-function attached({ ID, Spec, Endpoint }: EngineService): object {
+function attached({ ID, Spec, Endpoint }: EngineService): AttachedService {
   const virtualIps = new Map((Endpoint?.VirtualIPs ?? []).map(({ NetworkID, Addr }) => [NetworkID, Addr]));
   const aliases = new Map(
     [...(Spec.Networks ?? []), ...(Spec.TaskTemplate?.Networks ?? [])].map(({ Target, Aliases }) => [

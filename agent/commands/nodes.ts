@@ -1,5 +1,7 @@
 // Carries out what a manager does to nodes: change one, remove one, list its tasks.
+
 import type { BodyOf } from '../../protocol/commands.ts';
+import type { ResultOf } from '../../protocol/results.ts';
 import type { Engine, EngineNode } from '../engine/engine.ts';
 import type { LastRead } from '../engine/last-read.ts';
 import { writeAgain } from '../engine/write-again.ts';
@@ -16,7 +18,7 @@ export async function updateNode(
   engine: Engine,
   body: BodyOf<'UpdateNode'>,
   lastRead: LastRead,
-): Promise<Carried> {
+): Promise<Carried<'UpdateNode'>> {
   const last = lastRead.take(body.node);
   let known = last && body.role == null && wantedSpec(last, body) ? last : undefined;
   return await writeAgain(async (attempts) => {
@@ -40,14 +42,17 @@ export async function updateNode(
 }
 
 /** DELETE /nodes/{id}. A node that is gone: done. */
-export async function removeNode(engine: Engine, body: BodyOf<'RemoveNode'>): Promise<object> {
+export async function removeNode(
+  engine: Engine,
+  body: BodyOf<'RemoveNode'>,
+): Promise<ResultOf<'RemoveNode'>> {
   return await removed('NODE_NOT_FOUND', async () =>
     engine.removeNode((await nodeOf(engine, body.node)).ID, body.force),
   );
 }
 
 /** GET /tasks of one node. */
-export async function readTasks(engine: Engine, body: BodyOf<'ReadTasks'>): Promise<object> {
+export async function readTasks(engine: Engine, body: BodyOf<'ReadTasks'>): Promise<ResultOf<'ReadTasks'>> {
   return { tasks: await engine.tasksOf(body.node) };
 }
 

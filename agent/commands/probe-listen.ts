@@ -1,7 +1,9 @@
 // Answers probes of ports for a few seconds: the only time at which an agent listens.
+
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { createServer, type Server, type Socket } from 'node:net';
+import type { ListeningPoint } from '../../protocol/results/probes.ts';
 import {
   codeOf,
   type ProbePoint,
@@ -12,12 +14,6 @@ import {
   whyBadPoint,
 } from './probe-wire.ts';
 
-/** HELD: somebody listens there already, the engine as a rule. NOT_LOCAL: the host does not have the address. */
-export type Listening = ProbePoint & {
-  readonly state: 'LISTENING' | 'HELD' | 'NOT_LOCAL' | 'FAILED';
-  readonly detail: string | null;
-};
-
 /** Sockets that answer probes. */
 export interface ProbeListener {
   /**
@@ -26,7 +22,7 @@ export interface ProbeListener {
    * @param seconds - 10 at most, more is taken as 10
    * @returns what became of each point; when it resolves, those that are LISTENING answer, and those of 0 seconds are free
    */
-  answer(order: { nonce: string; points: readonly ProbePoint[]; seconds: number }): Promise<Listening[]>;
+  answer(order: { nonce: string; points: readonly ProbePoint[]; seconds: number }): Promise<ListeningPoint[]>;
   /** Frees every port: an engine is about to need them. */
   close(): Promise<void>;
 }
@@ -64,7 +60,7 @@ export function createProbeListener(): ProbeListener {
     );
   };
 
-  const listenAt = async (nonce: string, point: ProbePoint): Promise<Listening> => {
+  const listenAt = async (nonce: string, point: ProbePoint): Promise<ListeningPoint> => {
     const why = whyBadPoint(point);
     if (why !== null) return { ...point, state: 'FAILED', detail: why };
     const key = `${point.protocol} ${point.address} ${point.port}`;

@@ -1,7 +1,9 @@
 // Sends probes to ports of other hosts and says what came back; what it means is judged by the server.
+
 import { createSocket } from 'node:dgram';
 import { connect } from 'node:net';
 import { setTimeout as delay } from 'node:timers/promises';
+import type { ProbeOutcome } from '../../protocol/results/probes.ts';
 import { codeOf, type ProbePoint, probeWords, udpOf, whyBadPoint } from './probe-wire.ts';
 
 /** One port of another host. */
@@ -11,13 +13,6 @@ export type Probe = ProbePoint & {
   /** Whether an agent answers there. Otherwise nothing is sent: a connection that is accepted says enough. */
   readonly greet: boolean;
 };
-
-/** ANSWERED by who has the nonce. CONNECTED: accepted, and no such answer. SILENT: nothing in time. */
-export interface ProbeOutcome {
-  readonly outcome: 'ANSWERED' | 'CONNECTED' | 'REFUSED' | 'SILENT' | 'FAILED';
-  /** The system's word for it, such as EHOSTUNREACH. */
-  readonly detail: string | null;
-}
 
 /** A packet may be lost without anybody having dropped it on purpose. */
 const resendMs = 300;

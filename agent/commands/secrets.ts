@@ -1,5 +1,7 @@
 // Carries out what a manager does with secrets and configs: list them with who uses them, create one, remove one.
+
 import type { BodyOf } from '../../protocol/commands.ts';
+import type { ResultOf } from '../../protocol/results.ts';
 import type { Engine, Kept } from '../engine/engine.ts';
 import { CommandFailure, removed } from './failure.ts';
 
@@ -8,7 +10,7 @@ export async function readKept(
   engine: Engine,
   kind: Kept,
   { withoutServices }: BodyOf<'ReadSecrets'> | BodyOf<'ReadConfigs'>,
-): Promise<object> {
+): Promise<ResultOf<'ReadSecrets' | 'ReadConfigs'>> {
   const [kept, services] = await Promise.all([
     engine.kept(kind),
     withoutServices ? [] : engine.usingServices(),
@@ -38,7 +40,7 @@ export async function createKept(
   engine: Engine,
   kind: Kept,
   body: BodyOf<'CreateSecret'> | BodyOf<'CreateConfig'>,
-): Promise<object> {
+): Promise<ResultOf<'CreateSecret' | 'CreateConfig'>> {
   const { ID } = await engine.createKept(kind, {
     Name: body.name,
     Data: body.value,
@@ -53,7 +55,7 @@ export async function updateKept(
   engine: Engine,
   kind: Kept,
   body: BodyOf<'UpdateSecret'> | BodyOf<'UpdateConfig'>,
-): Promise<object> {
+): Promise<ResultOf<'UpdateSecret' | 'UpdateConfig'>> {
   const found = (await engine.kept(kind)).find(({ ID }) => ID === body.id);
   if (!found) throw new CommandFailure('FAILED', 'NOT_FOUND', `${kind.slice(0, -1)} ${body.id} not found`);
   await engine.updateKept(kind, found.ID, found.Version.Index, { ...body.spec, Data: body.value });
@@ -68,7 +70,7 @@ export async function compareKept(
   engine: Engine,
   kind: Kept,
   { id, spec, value }: BodyOf<'CompareSecret'> | BodyOf<'CompareConfig'>,
-): Promise<object> {
+): Promise<ResultOf<'CompareSecret' | 'CompareConfig'>> {
   try {
     await engine.updateKept(kind, id, 0, { ...spec, Data: value });
   } catch (error) {
@@ -80,6 +82,10 @@ export async function compareKept(
 }
 
 /** DELETE /secrets/{id} or DELETE /configs/{id}. One that is gone: done. */
-export async function removeKept(engine: Engine, kind: Kept, id: string): Promise<object> {
+export async function removeKept(
+  engine: Engine,
+  kind: Kept,
+  id: string,
+): Promise<ResultOf<'RemoveSecret' | 'RemoveConfig'>> {
   return await removed('NOT_FOUND', async () => engine.removeKept(kind, id));
 }

@@ -1,5 +1,7 @@
 // Tells what of the services and their tasks is other than the server has it: little, wherever little changes.
+
 import type { BodyOf } from '../../protocol/commands.ts';
+import type { ResultOf } from '../../protocol/results.ts';
 import type { Engine, EngineService } from '../engine/engine.ts';
 import { hasCode } from './failure.ts';
 
@@ -32,7 +34,7 @@ export function changedServices(
 export async function readServiceTasks(
   engine: Engine,
   { services, known }: BodyOf<'ReadServiceTasks'>,
-): Promise<object> {
+): Promise<ResultOf<'ReadServiceTasks'>> {
   const all = new Map<string, EngineTask[]>(services.map((id) => [id, []]));
   for (const task of await tasksOf(engine, services)) all.get(task.ServiceID ?? '')?.push(task);
   const earlier = new Map(Object.entries(known ?? {}));

@@ -1,10 +1,12 @@
 // Carries out what a manager does to services: list, create, change, roll back, remove.
+
 import { isDeepStrictEqual } from 'node:util';
 import type { BodyOf } from '../../protocol/commands.ts';
+import type { ServiceAnnotations, ServiceWriteResult } from '../../protocol/results/services.ts';
+import type { ResultOf } from '../../protocol/results.ts';
 import { type Json, valueAt } from '../../shared/json.ts';
 import { withChange } from '../../shared/spec-policy/apply-change.ts';
 import { withDifference, withVariables } from '../../shared/spec-policy/apply-difference.ts';
-import type { Rights } from '../../shared/spec-policy/authorize.ts';
 import { changesHostAccess, networksOf } from '../../shared/spec-policy/classify.ts';
 import { hasPlacement, needsPlacementFirst, withPlacement } from '../../shared/spec-policy/placement.ts';
 import type { Engine, EngineService } from '../engine/engine.ts';
@@ -22,7 +24,7 @@ export async function readServices(
   body: BodyOf<'ReadServices'>,
   rules: ServiceRules,
   lastServices: LastServices,
-): Promise<object> {
+): Promise<Required<ResultOf<'ReadServices'>>> {
   const ref = body.ofService ?? null;
   const filters =
     body.ofStack == null
@@ -44,7 +46,7 @@ export async function readServices(
     ),
   ]);
   return {
-    services: found.map((service) => ({
+    services: found.map((service): Json & Required<ServiceAnnotations> => ({
       ...service,
       Privileged: rules.privilegedIn(service.Spec, hostNetworks),
       MissingToRollBack: missing,
@@ -62,12 +64,14 @@ function withEnv(spec: Json, env: readonly string[] | null | undefined): Json {
 }
 
 /** GET /distribution/{image}/json. Docker leaves out what is no platform, and the variants of arm. */
-export async function readImage(engine: Engine, body: BodyOf<'ReadImage'>): Promise<object> {
+export async function readImage(engine: Engine, body: BodyOf<'ReadImage'>): Promise<ResultOf<'ReadImage'>> {
   const { Descriptor, Platforms } = await engine.distribution(body.image, body.registryAuth);
-  const platforms = (Platforms ?? []).map(({ architecture, os }) => ({
-    ...(architecture && architecture !== 'arm' && { Architecture: architecture }),
-    ...(os && { OS: os }),
-  }));
+  const platforms = (Platforms ?? []).map(
+    ({ architecture, os }): ResultOf<'ReadImage'>['platforms'][number] => ({
+      Architecture: architecture && architecture !== 'arm' ? architecture : undefined,
+      OS: os || undefined,
+    }),
+  );
   return { digest: Descriptor.digest, platforms };
 }
 
@@ -78,7 +82,7 @@ const refusedLogin = /unauthorized|incorrect username|denied|forbidden|failed wi
 export async function checkRegistryLogin(
   engine: Engine,
   { registry, username, password }: BodyOf<'CheckRegistryLogin'>,
-): Promise<object> {
+): Promise<ResultOf<'CheckRegistryLogin'>> {
   try {
     await engine.logIn({ username, password, serveraddress: registry });
     return { accepted: true };
@@ -93,7 +97,7 @@ export async function createService(
   engine: Engine,
   body: BodyOf<'CreateService'>,
   rules: ServiceRules,
-): Promise<object> {
+): Promise<ResultOf<'CreateService'>> {
   const wanted = await withReferences(engine, withEnv(normalizeService(body.spec), body.env));
   const spec = withPlacement(withChange({}, wanted));
   rules.check(spec, await hostNetworksOf(engine, [spec]), body);
@@ -109,7 +113,7 @@ export async function updateService(
   engine: Engine,
   body: BodyOf<'UpdateService'>,
   rules: ServiceRules,
-): Promise<object> {
+): Promise<ServiceWriteResult> {
   const change = await withReferences(engine, normalizeService(body.change));
   const before = body.before && normalizeService(body.before);
   return await writing(engine, body.service, async (service, attempts) => {
@@ -120,13 +124,7 @@ export async function updateService(
     const spec = withPlacement(withChange(withVariables(withEnv(changed, body.env), body), restart));
     if (isDeepStrictEqual(spec, withPlacement(service.Spec)) && !body.renewAuth)
       return { changed: false, version, attempts, warnings: [] };
-    await checkChange(engine, rules, service, spec, body);
-    return {
-      changed: true,
-      version,
-      attempts,
-      warnings: await writeSpec(engine, service, spec, body.registryAuth),
-    };
+    return await checkAndWrite(engine, rules, { service, spec, attempts }, body);
   });
 }
 
@@ -139,31 +137,27 @@ export async function replaceService(
   body: BodyOf<'ReplaceService'>,
   rules: ServiceRules,
   lastServices: LastServices,
-): Promise<object> {
+): Promise<ServiceWriteResult> {
   const wanted = await withReferences(engine, withEnv(normalizeService(body.spec), body.env));
-  const write = async (service: EngineService, attempts: number): Promise<object> => {
-    const version = service.Version.Index;
+  const write = async (service: EngineService, attempts: number): Promise<ServiceWriteResult> => {
     const ForceUpdate = Number(valueAt(service.Spec, 'TaskTemplate.ForceUpdate') ?? 0);
     const spec = withPlacement(withChange(wanted, { TaskTemplate: { ForceUpdate } }));
-    await checkChange(engine, rules, service, spec, body);
-    return {
-      changed: true,
-      version,
-      attempts,
-      warnings: await writeSpec(engine, service, spec, body.registryAuth),
-    };
+    return await checkAndWrite(engine, rules, { service, spec, attempts }, body);
   };
   return await writing(engine, body.service, write, lastServices.take(body.service));
 }
 
-async function checkChange(
+/** Checks the host access of a new spec against the caller's rights, then writes it over the version that was read. */
+async function checkAndWrite(
   engine: Engine,
   rules: ServiceRules,
-  { Spec }: EngineService,
-  spec: Json,
-  may: Rights,
-): Promise<void> {
-  if (changesHostAccess(Spec, spec)) rules.check(spec, await hostNetworksOf(engine, [spec]), may, Spec);
+  { service, spec, attempts }: { service: EngineService; spec: Json; attempts: number },
+  body: BodyOf<'UpdateService'> | BodyOf<'ReplaceService'>,
+): Promise<ServiceWriteResult> {
+  if (changesHostAccess(service.Spec, spec))
+    rules.check(spec, await hostNetworksOf(engine, [spec]), body, service.Spec);
+  const warnings = await writeSpec(engine, service, spec, body.registryAuth);
+  return { changed: true, version: service.Version.Index, attempts, warnings };
 }
 
 /** Writes a checked spec over the version that was read. @returns the engine's warnings */
@@ -172,7 +166,7 @@ async function writeSpec(
   { ID, Spec, Version }: EngineService,
   spec: Json,
   registryAuth: string | null | undefined,
-): Promise<readonly string[]> {
+): Promise<string[]> {
   let version = Version.Index;
   if (needsPlacementFirst(Spec, spec)) {
     await engine.updateService(ID, version, withPlacement(Spec));
@@ -193,7 +187,7 @@ export async function rollBackService(
   engine: Engine,
   body: BodyOf<'RollBackService'>,
   rules: ServiceRules,
-): Promise<object> {
+): Promise<ServiceWriteResult> {
   return await writing(engine, body.service, async (service, attempts) => {
     const { PreviousSpec: previous, Spec, Version } = service;
     if (previous == null)
@@ -217,7 +211,10 @@ export async function rollBackService(
 }
 
 /** DELETE /services/{id}. A service that is gone: done. */
-export async function removeService(engine: Engine, body: BodyOf<'RemoveService'>): Promise<object> {
+export async function removeService(
+  engine: Engine,
+  body: BodyOf<'RemoveService'>,
+): Promise<ResultOf<'RemoveService'>> {
   return await removed('SERVICE_NOT_FOUND', async () =>
     engine.removeService((await serviceOf(engine, body.service)).ID),
   );
@@ -234,9 +231,9 @@ async function serviceNamed(engine: Engine, ref: string): Promise<readonly Engin
 async function writing(
   engine: Engine,
   id: string,
-  write: (service: EngineService, attempts: number) => Promise<object>,
+  write: (service: EngineService, attempts: number) => Promise<ServiceWriteResult>,
   read?: EngineService,
-): Promise<object> {
+): Promise<ServiceWriteResult> {
   return await writeAgain(async (attempts) => {
     const service = attempts === 1 ? read : undefined;
     return await write(service ?? (await serviceOf(engine, id)), attempts);
@@ -258,6 +255,6 @@ async function hostNetworksOf(engine: Engine, specs: readonly object[]): Promise
   return new Set(names.filter((_, index) => drivers[index] === 'host'));
 }
 
-function warningsOf(warnings: readonly string[] | null | undefined): readonly string[] {
+function warningsOf(warnings: string[] | null | undefined): string[] {
   return warnings ?? [];
 }

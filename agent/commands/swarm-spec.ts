@@ -1,6 +1,8 @@
 // Carries out what changes the swarm's own spec: its settings, the rotation of the unlock key and of the CA.
+
 import { isDeepStrictEqual } from 'node:util';
 import type { BodyOf } from '../../protocol/commands.ts';
+import type { ResultOf } from '../../protocol/results.ts';
 import type { Engine } from '../engine/engine.ts';
 import { partOf, type SwarmWrite, writeSwarm } from '../engine/write-swarm.ts';
 import { readUnlockKeyDigest } from './cluster.ts';
@@ -12,8 +14,11 @@ const secondNs = 1_000_000_000;
 type Wanted = readonly [section: string, name: string, value: number | boolean | readonly unknown[]];
 
 /** Changes what is given and nothing else. Answers what each value was, and the digest of a new unlock key. */
-export async function updateSwarm(engine: Engine, body: BodyOf<'UpdateSwarm'>): Promise<object> {
-  let changes: { path: string; old: unknown; new: unknown }[] = [];
+export async function updateSwarm(
+  engine: Engine,
+  body: BodyOf<'UpdateSwarm'>,
+): Promise<ResultOf<'UpdateSwarm'>> {
+  let changes: ResultOf<'UpdateSwarm'>['changes'] = [];
   const attempts = await writeSwarm(engine, ({ Spec }): SwarmWrite | null => {
     const wanted = wantedOf(body).filter(([section, name, value]) => {
       const old = partOf(Spec, section)[name];
@@ -31,12 +36,14 @@ export async function updateSwarm(engine: Engine, body: BodyOf<'UpdateSwarm'>): 
     };
   });
   if (!body.rotateUnlockKey) return { changed: attempts > 0, attempts, changes };
-  return await afterWrite(async () => ({
-    changed: attempts > 0,
-    attempts,
-    changes,
-    unlockKeyDigest: await readUnlockKeyDigest(engine),
-  }));
+  return await afterWrite(
+    async (): Promise<ResultOf<'UpdateSwarm'>> => ({
+      changed: attempts > 0,
+      attempts,
+      changes,
+      unlockKeyDigest: await readUnlockKeyDigest(engine),
+    }),
+  );
 }
 
 function wantedOf(body: BodyOf<'UpdateSwarm'>): Wanted[] {

@@ -1,5 +1,7 @@
 // What runs: services and tasks of the cluster as far as placement goes, and the containers of this host's own engine.
+
 import type { BodyOf } from '../../protocol/commands.ts';
+import type { ResultOf } from '../../protocol/results.ts';
 import type { Engine } from '../engine/engine.ts';
 
 /** Named in an answer; all are counted. */
@@ -12,7 +14,7 @@ const mostHealthCharacters = 300;
 const taskLabel = 'com.docker.swarm.task.id';
 
 /** GET /services and GET /tasks, without anything that a container is given. */
-export async function readWorkload(engine: Engine): Promise<object> {
+export async function readWorkload(engine: Engine): Promise<ResultOf<'ReadWorkload'>> {
   const services = await engine.services();
   // Tasks are of services: where there are none the second call is spared.
   const tasks = services.length === 0 ? [] : await engine.runningTasks();
@@ -54,7 +56,10 @@ async function endOf(engine: Engine, task: string): Promise<{ outOfMemory: boole
  * GET /containers/json: the running containers that no task has, which a drain leaves where they are; and which of the
  * tasks that ended had too little memory.
  */
-export async function readContainers(engine: Engine, body: BodyOf<'ReadContainers'>): Promise<object> {
+export async function readContainers(
+  engine: Engine,
+  body: BodyOf<'ReadContainers'>,
+): Promise<Required<ResultOf<'ReadContainers'>>> {
   const running = await engine.containers();
   const outOfMemory: string[] = [];
   const health: { task: string; output: string }[] = [];

@@ -1,12 +1,8 @@
 // The MTU of each network interface of this host.
+
 import { readFileSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
-
-/** An interface and the largest packet that it sends, in bytes. */
-export interface InterfaceMtu {
-  readonly name: string;
-  readonly mtu: number;
-}
+import type { InterfaceMtu } from '../../protocol/results/probes.ts';
 
 // /proc/sys/net is of the network namespace that asks, /sys of the one that it was mounted in: they differ for an agent
 // that was put into another one. The first is absent where IPv6 is turned off.

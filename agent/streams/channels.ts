@@ -1,12 +1,12 @@
 // The channels that the server opens to this agent: whether it may, what serves each, and turns on the one socket.
 import { type Channel, type ChannelFailure, createChannel } from '../../protocol/channel.ts';
-import { readStream, type StreamBody } from '../../protocol/streams.ts';
+import { type AgentChannel, readStream, type StreamBody, type StreamName } from '../../protocol/streams.ts';
 import { completionOf } from '../commands/failure.ts';
 import type { ChannelTold, Sender } from '../link/link.ts';
 import type { Log } from '../log.ts';
 
 /** Serves one channel until it ends; what it throws is the channel's failure. */
-export type Serve = (body: StreamBody, channel: Channel) => Promise<void>;
+export type Serve = (body: StreamBody, channel: AgentChannel<StreamName>) => Promise<void>;
 
 type Opening = Extract<ChannelTold, { open: unknown }>['open'];
 

@@ -1,6 +1,5 @@
 // Serves the log of one task: what was written, then what is written, each line once and in order.
-import type { Channel } from '../../protocol/channel.ts';
-import { behind, type LogLine, type LogPiece, type StreamArgs } from '../../protocol/streams.ts';
+import { type AgentChannel, behind, type LogLine, type StreamArgs } from '../../protocol/streams.ts';
 import type { Clock } from '../../shared/clock.ts';
 import { CommandFailure } from '../commands/failure.ts';
 import type { Engine } from '../engine/engine.ts';
@@ -19,7 +18,7 @@ const rotatedSize = 20 * 1024 * 1024;
 export async function readLogs(
   engine: Engine,
   asked: StreamArgs<'ReadLogs'>,
-  channel: Channel,
+  channel: AgentChannel<'ReadLogs'>,
   clock: Clock,
 ): Promise<void> {
   const [container] = await engine.containersOfTask(asked.task);
@@ -60,7 +59,7 @@ export async function readLogs(
   let sentAt = clock.monotonicMs();
   const send = async (lines: readonly LogLine[], hasGap = false): Promise<boolean> => {
     sentAt = clock.monotonicMs();
-    return channel.write({ lines, position, isLive, hasGap } satisfies LogPiece);
+    return channel.write({ lines, position, isLive, hasGap });
   };
   /** Reads on until there is no more, or more than `most` came. @returns how much came; null: nothing more is wanted */
   const take = async (follow: boolean, most: number): Promise<number | null> => {

@@ -3,7 +3,12 @@ import { randomUUID } from 'node:crypto';
 import type { Duplex } from 'node:stream';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Channel } from '../../protocol/channel.ts';
-import { readShellPiece, type ShellPiece, type StreamArgs } from '../../protocol/streams.ts';
+import {
+  type AgentChannel,
+  readShellInput,
+  type ShellOutput,
+  type StreamArgs,
+} from '../../protocol/streams.ts';
 import type { Rights } from '../../shared/spec-policy/authorize.ts';
 import { CommandFailure } from '../commands/failure.ts';
 import type { ServiceRules } from '../commands/service-rules.ts';
@@ -26,7 +31,7 @@ const detachKeys = 'ctrl-^,ctrl-@,ctrl-^,ctrl-@,ctrl-^,ctrl-@';
 export async function runInTask(
   { engine, serviceRules, log }: { engine: Engine; serviceRules: ServiceRules; log: Log },
   asked: StreamArgs<'RunInTask'>,
-  channel: Channel,
+  channel: AgentChannel<'RunInTask'>,
 ): Promise<void> {
   const [found] = await engine.containersOfTask(asked.task);
   const container = found && (await engine.wholeContainer(found.Id));
@@ -62,7 +67,7 @@ export async function runInTask(
     if (channel.ended.aborted && !(await endProgram(engine, found.Id, { id, user })))
       log.warn({ task: asked.task }, 'a program whose user went away may still run in this task');
   }
-  await channel.write({ exitCode: await exitCodeOf(engine, exec) } satisfies ShellPiece);
+  await channel.write({ exitCode: await exitCodeOf(engine, exec) });
 }
 
 /** @throws CommandFailure NOT_ALLOWED */
@@ -117,11 +122,11 @@ function takeInput(
   setSize(first);
   const take = async (): Promise<void> => {
     for await (const data of channel.read()) {
-      const piece = readShellPiece(data);
+      const piece = readShellInput(data);
       if (piece === null) continue;
       if ('size' in piece) setSize(piece.size);
-      else if ('input' in piece && piece.input === null) program.end();
-      else if ('input' in piece && !program.write(Buffer.from(piece.input ?? '', 'base64')))
+      else if (piece.input === null) program.end();
+      else if (!program.write(Buffer.from(piece.input, 'base64')))
         await Promise.race([drained(program), ended(channel)]);
     }
   };
@@ -140,13 +145,13 @@ const ended = ({ ended: signal }: Channel): Promise<void> =>
 
 async function sendOutput(
   output: AsyncIterable<Buffer>,
-  channel: Channel,
+  channel: AgentChannel<'RunInTask'>,
   isTerminal: boolean,
 ): Promise<void> {
   let left: Buffer = Buffer.alloc(0);
   try {
     for await (const chunk of output) {
-      const pieces: ShellPiece[] = [];
+      const pieces: ShellOutput[] = [];
       const add = (stream: 1 | 2, bytes: Buffer): void =>
         void pieces.push({ stream, bytes: bytes.toString('base64') });
       if (isTerminal) add(1, chunk);

@@ -34,9 +34,7 @@ const update = async ({ commands, agentProgram }: UpdateAgentsParts, run: Run, h
     async () => {
       try {
         const body = { kind: 'UpdateAgent', sha256: agentProgram() } as const;
-        const { isCurrent } = z
-          .object({ isCurrent: z.boolean() })
-          .parse(await commands.read(host.id, body, readMs));
+        const { isCurrent } = await commands.read(host.id, body, readMs);
         if (isCurrent) return true;
         wasReplaced = true;
       } catch (error) {

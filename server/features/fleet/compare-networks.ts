@@ -1,5 +1,5 @@
 // Declared networks against those of the swarm. Docker changes nothing of a network that is there.
-import type { Network } from '../../swarm/networks/network.ts';
+import type { Network } from '../../../protocol/results/networks.ts';
 import type { NetworkEntry } from './document.ts';
 import type { Difference } from './fleet-plan.ts';
 

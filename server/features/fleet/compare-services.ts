@@ -1,6 +1,7 @@
 // Declared services against those of the swarm: only what the document says, all else is left alone.
+
 import { isDeepStrictEqual } from 'node:util';
-import type { Network } from '../../swarm/networks/network.ts';
+import type { Network } from '../../../protocol/results/networks.ts';
 import type { Service } from '../../swarm/services/swarm-service.ts';
 import type { ServiceEntry } from './document.ts';
 import type { Difference } from './fleet-plan.ts';

@@ -1,10 +1,11 @@
 // The parts of a service, declared and as Docker shows them, in one form in which they can be compared.
+
+import type { Network } from '../../../protocol/results/networks.ts';
 import {
   defaultRestartPolicy,
   defaultStopGracePeriodNs,
   defaultUpdateConfig,
 } from '../../../shared/service-defaults.ts';
-import type { Network } from '../../swarm/networks/network.ts';
 import type { Given, GivenFile } from '../../swarm/services/options.ts';
 import type { Service } from '../../swarm/services/swarm-service.ts';
 

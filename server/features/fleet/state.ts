@@ -1,4 +1,5 @@
 // What is there of what a fleet document speaks of: read live, in the caller's scope.
+import type { Network } from '../../../protocol/results/networks.ts';
 import type { Requester } from '../../audit/actor.ts';
 import { inScope } from '../../hosts/actions.ts';
 import type { Host } from '../../hosts/host.ts';
@@ -7,7 +8,7 @@ import type { Cluster } from '../../swarm/clusters/cluster.ts';
 import { clustersInScope } from '../../swarm/clusters/find.ts';
 import type { NodeObservation } from '../../swarm/clusters/observe/observation.ts';
 import type { ReadCluster } from '../../swarm/clusters/observe/read.ts';
-import { type Network, readNetworks } from '../../swarm/networks/network.ts';
+import { readNetworks } from '../../swarm/networks/network.ts';
 import type { Service } from '../../swarm/services/swarm-service.ts';
 import type { StacksParts } from '../stacks/checks.ts';
 import type { ParseStack } from '../stacks/source.ts';

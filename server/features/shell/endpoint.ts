@@ -13,8 +13,7 @@ import { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { type WebSocket, WebSocketServer } from 'ws';
 import * as z from 'zod';
-import type { Channel } from '../../../protocol/channel.ts';
-import { readShellPiece, type ShellPiece } from '../../../protocol/streams.ts';
+import { readShellOutput, type ServerChannel, type ShellInput } from '../../../protocol/streams.ts';
 import { parseJson } from '../../../shared/json.ts';
 import { createSocketAdmission, refuseUpgrade } from '../../access/socket-admission.ts';
 import type { Requester } from '../../audit/actor.ts';
@@ -67,9 +66,9 @@ const firstOf = async (messages: Messages): Promise<ShellRequest> => {
   throw new Failure('BAD_USER_INPUT', `${issue?.path.join('.') || 'request'}: ${issue?.message}`);
 };
 
-const sendInput = async (messages: Messages, channel: Channel): Promise<void> => {
+const sendInput = async (messages: Messages, channel: ServerChannel<'RunInTask'>): Promise<void> => {
   for await (const [data, isBinary] of messages) {
-    const piece: ShellPiece | undefined = isBinary
+    const piece: ShellInput | undefined = isBinary
       ? { input: data.toString('base64') }
       : control.safeParse(parseJson(String(data))).data;
     if (piece) await channel.write(piece);
@@ -78,18 +77,18 @@ const sendInput = async (messages: Messages, channel: Channel): Promise<void> =>
 
 /** @param pace waits for a slow reader, after so many bytes */
 const sendOutput = async (
-  channel: Channel,
+  channel: ServerChannel<'RunInTask'>,
   socket: WebSocket,
   pace?: (bytes: number) => Promise<void>,
 ): Promise<void> => {
   for await (const data of channel.read()) {
-    const piece = readShellPiece(data);
+    const piece = readShellOutput(data);
     if (piece === null) continue;
     if ('bytes' in piece) {
       const bytes = Buffer.from(piece.bytes, 'base64');
       await send(socket, Buffer.concat([Buffer.of(piece.stream), bytes]));
       await pace?.(bytes.length);
-    } else if ('exitCode' in piece) await send(socket, JSON.stringify(piece));
+    } else await send(socket, JSON.stringify({ exitCode: piece.exitCode }));
   }
 };
 

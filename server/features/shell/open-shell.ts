@@ -1,5 +1,5 @@
 // Opens a program in a task: finds where it runs, checks who asks, and records it before anything starts.
-import type { Channel } from '../../../protocol/channel.ts';
+import type { ServerChannel } from '../../../protocol/streams.ts';
 import type { Holders } from '../../access/holders.ts';
 import type { Requester } from '../../audit/actor.ts';
 import { programName } from '../../audit/redact-record.ts';
@@ -15,7 +15,7 @@ export type OpenShell = (
   requester: Requester,
   asked: ShellRequest,
 ) => Promise<{
-  channel: Channel;
+  channel: ServerChannel<'RunInTask'>;
   /** Why it ended, when it has; null: the program did. */
   failure: () => Failure | null;
 }>;

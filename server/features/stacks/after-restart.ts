@@ -1,5 +1,6 @@
 // Goes on with a deployment that an earlier process began. The stack files are gone with it, but its commands are stored:
 // what was sent is waited for, and the rest has to be asked for again.
+import { parseResult } from '../../../protocol/results.ts';
 import { failureOf, type SentBefore } from '../../hosts/agents/commands.ts';
 import type { Run } from '../../operations/action.ts';
 import type { Target } from '../../operations/operation.ts';
@@ -45,9 +46,11 @@ const lastOf = (sent: readonly SentBefore[], { kind: of, name }: Target): SentBe
 const didOf = (kind: string): Done['did'] =>
   kind.startsWith('Create') ? 'CREATE' : kind.startsWith('Remove') ? 'REMOVE' : 'UPDATE';
 
-const idOf = ({ args, result }: SentBefore): string => {
-  const { networkId, id } = Object(result);
-  return String(networkId ?? id ?? args.service ?? args.id);
+const idOf = ({ kind, args, result }: SentBefore): string => {
+  if (kind === 'CreateNetwork') return parseResult(kind, result).networkId;
+  if (kind === 'CreateService' || kind === 'CreateSecret' || kind === 'CreateConfig')
+    return parseResult(kind, result).id;
+  return String(args.service ?? args.id);
 };
 
 export const goOnAfterRestart = async (parts: StacksParts, run: Run, plan: DeployPlan): Promise<void> => {

@@ -1,7 +1,9 @@
 // The steps of a deployment, each a target of its operation: what is sent to the managers, and the wait for the tasks.
+
 import { isDeepStrictEqual } from 'node:util';
-import * as z from 'zod';
-import type { BodyOf } from '../../../protocol/commands.ts';
+import type { NamedCommand } from '../../../protocol/commands.ts';
+import type { ResultOf } from '../../../protocol/results.ts';
+import type { Json } from '../../../shared/json.ts';
 import type { Finding } from '../../../shared/spec-policy/finding.ts';
 import type { Made, MadeFile, Stack } from '../../../stack-file/stack.ts';
 import type { Run } from '../../operations/action.ts';
@@ -32,9 +34,6 @@ import { send } from './send.ts';
 import { fileKinds, unusedVersions } from './versions.ts';
 import { withoutEnv } from './without-env.ts';
 
-const made = z.object({ id: z.string(), warnings: z.array(z.string()).optional() });
-const replaced = z.object({ /** That it was written over. */ version: z.number() });
-
 /** The failure with the line of the file that it is about. */
 const withPlace = async (part: Made, work: () => Promise<void>): Promise<void> => {
   try {
@@ -57,15 +56,15 @@ const findPlannedId = ({ run, present }: Context, kind: ReferenceKind, name: str
 };
 
 /** Sends the service a second time if one of its networks had to be created again, which changes the network's id. */
-const sendService = async (
+const sendService = async <Name extends 'CreateService' | 'ReplaceService'>(
   context: Context,
   target: Target,
-  body: BodyOf<'CreateService'> | BodyOf<'ReplaceService'>,
+  body: NamedCommand<Name> & { readonly spec: Json },
   needs: readonly string[],
-): Promise<unknown> => {
-  const attempt = (suffix: string): Promise<unknown> => {
+): Promise<ResultOf<Name>> => {
+  const attempt = (suffix: string): Promise<ResultOf<Name>> => {
     const spec = withReferenceIds(body.spec, (kind, name) => findPlannedId(context, kind, name));
-    return send(context, target, { ...body, spec }, needs, suffix);
+    return send<Name>(context, target, { ...body, spec }, needs, suffix);
   };
   try {
     return await attempt('');
@@ -92,7 +91,7 @@ const makeFile = async (
   const value = Buffer.from(data ?? []).toString('base64');
   if (target.id === null) {
     const body = { kind: `Create${one}` as const, name, value, labels: [], spec };
-    target.id = made.parse(await send(context, target, body)).id;
+    target.id = (await send(context, target, body)).id;
     context.run.changed(target.id, [{ path: 'name', old: replaces ?? null, new: name }]);
     context.plan.done.push({ kind, id: target.id, name, did: 'CREATE' });
     return;
@@ -146,13 +145,11 @@ const deployService = async (
   const registryAuth = loginFor(parts.registries, clusterId, wanted, found, context.credentials);
   const body = { ...withoutEnv(wanted), ...(registryAuth !== null && { registryAuth }), ...rightsIn(plan) };
   if (!found) {
-    const { id, warnings = [] } = made.parse(
-      await sendService(
-        context,
-        target,
-        { kind: 'CreateService', ...body, spec: asNewService(body.spec) },
-        needs,
-      ),
+    const { id, warnings } = await sendService(
+      context,
+      target,
+      { kind: 'CreateService', ...body, spec: asNewService(body.spec) },
+      needs,
     );
     target.id = id;
     context.written.set(id, true);
@@ -185,7 +182,7 @@ const deployService = async (
         ? goneMeanwhile(service.name)
         : error;
     });
-    context.written.set(found.id, replaced.parse(sent).version === found.version);
+    context.written.set(found.id, sent.version === found.version);
     if (changes.length > 0) run.changed(found.id, changes);
   }
   if (changes.length > 0)

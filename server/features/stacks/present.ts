@@ -1,8 +1,11 @@
 // What a cluster has of a stack, whoever made it: read live, by docker's label.
+
 import * as z from 'zod';
+import type { Network } from '../../../protocol/results/networks.ts';
+import { serviceAnnotations } from '../../../protocol/results/services.ts';
 import { namespaceLabel } from '../../../stack-file/converting.ts';
 import { askManager, type ManagerParts } from '../../swarm/clusters/managers/query-manager.ts';
-import { type Network, readNetworks } from '../../swarm/networks/network.ts';
+import { readNetworks } from '../../swarm/networks/network.ts';
 import { type Kept, readKept } from '../../swarm/secrets/secret-or-config.ts';
 
 const service = z
@@ -13,7 +16,7 @@ const service = z
     PreviousSpec: z.record(z.string(), z.unknown()).nullish(),
     UpdateStatus: z.object({ State: z.string().nullish() }).nullish(),
     ServiceStatus: z.object({ RunningTasks: z.number().nullish() }).nullish(),
-    Privileged: z.array(z.string()).nullish(),
+    ...serviceAnnotations.shape,
   })
   .transform(({ ID, Version, Spec, PreviousSpec, UpdateStatus, ServiceStatus, Privileged }) => ({
     id: ID,
@@ -26,7 +29,6 @@ const service = z
     runningTasks: ServiceStatus?.RunningTasks ?? 0,
     isInHostNetwork: Privileged?.includes('the host network') ?? false,
   }));
-const answer = z.object({ services: z.array(service) });
 
 /** A service as the engine has it, its environment included. */
 export type PresentService = z.output<typeof service>;
@@ -47,9 +49,13 @@ export const readServicesOf = async (
   clusterId: string,
   stack: string,
 ): Promise<PresentService[]> => {
-  const told = await askManager(parts, clusterId, { kind: 'ReadServices', ofService: null, ofStack: stack });
+  const { services } = await askManager(parts, clusterId, {
+    kind: 'ReadServices',
+    ofService: null,
+    ofStack: stack,
+  });
   // Agents of earlier versions answer with all.
-  return answer.parse(told).services.filter((each) => each.stack === stack);
+  return services.map((each) => service.parse(each)).filter((each) => each.stack === stack);
 };
 
 /** @throws Failure as `askManager` */

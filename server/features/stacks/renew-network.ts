@@ -1,6 +1,5 @@
 // Makes the networks of a stack. An engine still shows one that was removed while its last tasks end, so a deployment right
 // after `docker stack rm` finds networks that the swarm no longer has: https://github.com/moby/moby/issues/29293
-import * as z from 'zod';
 import type { Made } from '../../../stack-file/stack.ts';
 import type { Target } from '../../operations/operation.ts';
 import { waitFor } from '../../operations/wait.ts';
@@ -9,7 +8,6 @@ import { readNetworks } from '../../swarm/networks/network.ts';
 import type { Context } from './deployment.ts';
 import { send } from './send.ts';
 
-const made = z.object({ networkId: z.string() });
 /** Tasks may take long to end. */
 const endingMs = 120_000;
 
@@ -29,7 +27,7 @@ export const createNetwork = async (
     labels: [],
   };
   const body = { kind: 'CreateNetwork' as const, name, ...ignored, spec };
-  return made.parse(await send(context, target, body, [], again)).networkId;
+  return (await send(context, target, body, [], again)).networkId;
 };
 
 const renew = async (context: Context, id: string, network: Made): Promise<void> => {

@@ -1,5 +1,7 @@
 // One step of a deployment sent to a manager, again while a port that it needs is still being given up.
-import type { CommandBody } from '../../../protocol/commands.ts';
+
+import type { CommandName, NamedCommand } from '../../../protocol/commands.ts';
+import type { ResultOf } from '../../../protocol/results.ts';
 import { failureOf } from '../../hosts/agents/commands.ts';
 import type { Target } from '../../operations/operation.ts';
 import { waitFor } from '../../operations/wait.ts';
@@ -9,7 +11,12 @@ import type { Context } from './deployment.ts';
 import type { Present } from './present.ts';
 
 /** `needs`: what the agent has to allow. `again`: tells the command from an earlier one of the same target. */
-type Sent = [target: Target, body: CommandBody, needs?: readonly string[], again?: string];
+type Sent<Name extends CommandName> = [
+  target: Target,
+  body: NamedCommand<Name>,
+  needs?: readonly string[],
+  again?: string,
+];
 
 /** A port moves from one service of the stack to another: it is free a moment after the first was changed or removed. */
 const isOwnPort = ({ message }: Failure, { services }: Present): boolean => {
@@ -19,10 +26,10 @@ const isOwnPort = ({ message }: Failure, { services }: Present): boolean => {
 const portMs = 20_000;
 const portEveryMs = 300;
 
-export const send = async (
+export const send = async <Name extends CommandName>(
   { parts, run, plan, present }: Context,
-  ...[target, body, needs = [], again = '']: Sent
-): Promise<unknown> => {
+  ...[target, body, needs = [], again = '']: Sent<Name>
+): Promise<ResultOf<Name>> => {
   const step = `${body.kind}:${target.name}${again}`;
   return run.step('send', target.id, async (tell) => {
     let taken: Failure | null = null;
@@ -44,7 +51,7 @@ export const send = async (
       { timeoutMs: portMs, intervalMs: portEveryMs },
     );
     if (!sent) throw taken;
-    if (sent.outcome === 'UNKNOWN') throw failureOf(sent);
+    if (sent.outcome !== 'DONE') throw failureOf(sent);
     return sent.result;
   });
 };

@@ -1,11 +1,12 @@
 // What docker does without a word where parts of the stack exist: networks and volumes stay as they were made, and a service
 // without a number of replicas gets one: https://github.com/moby/moby/issues/37523, docker/cli issues 1279 and 2235.
+
 import { isDeepStrictEqual } from 'node:util';
+import type { Network } from '../../../protocol/results/networks.ts';
 import { isObject, type Json, valueAt } from '../../../shared/json.ts';
 import type { Made, Stack } from '../../../stack-file/stack.ts';
 import type { Remark } from '../../../stack-file/value.ts';
 import { mapInSlices } from '../../platform/time-slices.ts';
-import type { Network } from '../../swarm/networks/network.ts';
 import { byName } from './by-name.ts';
 import { type Present, stackOf } from './present.ts';
 

@@ -1,6 +1,5 @@
 // Docker cannot change the value of a secret or config. Another value is another one, called shop_key-v2, and its services
 // move to it; one with the same value stays, so that no task restarts.
-import * as z from 'zod';
 import { isObject, type Json, valueAt } from '../../../shared/json.ts';
 import type { MadeFile, Stack } from '../../../stack-file/stack.ts';
 import type { Remark } from '../../../stack-file/value.ts';
@@ -28,8 +27,6 @@ export type Comparing = {
   /** Who may not write them does not learn whether a value is right. */
   mayWrite: Readonly<Record<KeptKind, boolean>>;
 };
-
-const answer = z.object({ isSame: z.boolean() });
 
 const isVersionOf = (base: string, stack: string, { name, ...kept }: Kept): boolean =>
   name === base ||
@@ -61,13 +58,13 @@ const isSame = async (
   { id, name, labels }: Kept,
   data: Uint8Array,
 ): Promise<boolean> =>
-  answer.parse(
+  (
     await askManager(parts, clusterId, {
       kind: fileKinds[kind].compare,
       id,
       value: Buffer.from(data).toString('base64'),
       spec: { Name: name, Labels: labels },
-    }),
+    })
   ).isSame;
 
 const freeName = ({ name, place }: MadeFile, taken: readonly Kept[]): string => {

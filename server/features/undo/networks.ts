@@ -1,6 +1,6 @@
 // A network that was created or removed.
+import type { Network } from '../../../protocol/results/networks.ts';
 import type { StoredEvent } from '../../platform/events/event.ts';
-import type { Network } from '../../swarm/networks/network.ts';
 import type { Recorded } from './recorded.ts';
 import type { Restoring } from './restore.ts';
 

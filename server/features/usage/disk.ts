@@ -1,20 +1,10 @@
 // What lies on a host's disk for Docker: as `docker system df` adds it up, and the volumes by name.
-import * as z from 'zod';
+import type { DiskContainer } from '../../../protocol/results/disk.ts';
 import type { Links } from '../../hosts/agents/agent-connections.ts';
 import { notAllowed } from '../../hosts/agents/allow-hint.ts';
 import type { Commands } from '../../hosts/agents/commands.ts';
 import type { Host } from '../../hosts/host.ts';
 import type { Failure } from '../../platform/failure.ts';
-import { type Container, removable } from './removable.ts';
-
-const { images, containers } = removable.shape;
-const disk = z.object({
-  layersBytes: z.number().nullable(),
-  images,
-  containers,
-  volumes: z.array(z.object({ name: z.string(), bytes: z.number().nullable(), isUsed: z.boolean() })),
-  buildCache: z.array(z.object({ bytes: z.number(), isUsed: z.boolean(), isShared: z.boolean() })),
-});
 
 export type DiskPart = {
   total: number;
@@ -59,7 +49,7 @@ export const readHostDisk = async (
 ): Promise<HostDisk> => {
   const refusal = host.status === 'CONNECTED' ? whyNotDisk(links, host, 'ReadDisk') : null;
   if (refusal) throw refusal;
-  const found = disk.parse(await commands.read(host.id, { kind: 'ReadDisk' }, readMs));
+  const found = await commands.read(host.id, { kind: 'ReadDisk' }, readMs);
   const used = new Set(found.containers.map(({ image }) => image));
   const ownLayers = found.images.map(({ id, bytes, sharedBytes }) => ({
     bytes: Math.max(0, (bytes ?? 0) - (sharedBytes ?? 0)),
@@ -76,7 +66,7 @@ export const readHostDisk = async (
   const reclaimableBytes =
     ofImages.active === 0 ? bytes : Math.max(0, Math.min(ofImages.reclaimableBytes, bytes - largestUsed));
   const volumes = found.volumes.toSorted((one, other) => (other.bytes ?? 0) - (one.bytes ?? 0));
-  const isActive = ({ state }: Container): boolean =>
+  const isActive = ({ state }: DiskContainer): boolean =>
     state !== 'exited' && state !== 'created' && state !== 'dead';
   return {
     images: { ...ofImages, bytes, reclaimableBytes },

@@ -11,7 +11,7 @@ import type { ClusterParts } from '../../swarm/clusters/deps.ts';
 import type { ReadWorkload } from '../../swarm/nodes/workload.ts';
 import type { ReadServices } from '../../swarm/services/read.ts';
 import { whyNotDisk } from './disk.ts';
-import { type Chosen, chooseRemovable, type Needed, removable } from './removable.ts';
+import { type Chosen, chooseRemovable, type Needed, readRemovable } from './removable.ts';
 
 export type PruneParts = Pick<ClusterParts, 'hosts' | 'links' | 'commands' | 'scopeOf'> & {
   workload: Pick<ReadWorkload, 'ofNode'>;
@@ -42,12 +42,6 @@ export type PrunePlan = { allImages: boolean; hosts: HostPrune[] };
 const atOnce = 10;
 const patienceMs = 900_000;
 
-const result = z.object({
-  removed: z.number(),
-  freedBytes: z.number(),
-  kept: z.array(z.object({ name: z.string(), reason: z.string() })),
-});
-
 const whyNot = ({ links }: PruneParts, host: Host): Failure | null =>
   whySilent(host, links.of(host.id) !== null) ?? whyNotDisk(links, host, 'FreeDisk');
 
@@ -67,7 +61,7 @@ const choose = async (parts: PruneParts, host: Host, { allImages, volumes }: Inp
   const refusal = whyNot(parts, host);
   if (refusal) throw refusal;
   // First the disk: the container of a task that begins now is not in it yet.
-  const found = removable.parse(await parts.commands.read(host.id, { kind: 'ReadRemovable' }));
+  const found = await readRemovable(parts.commands, host.id);
   let note: string | null = null;
   const needed = await neededOn(parts, host).catch((error: unknown) => {
     if (!(error instanceof Failure)) throw error;
@@ -117,14 +111,14 @@ const free = async (parts: PruneParts, run: Run, plan: HostPrune, allImages: boo
         patienceMs,
       });
       if (ended.outcome !== 'DONE') throw failureOf(ended);
-      for (const { name, reason } of result.parse(ended.result).kept) {
+      for (const { name, reason } of ended.result.kept) {
         kept.add(name);
         run.warn({ code: 'STAYS', message: `${name} stays: ${reason}`, target: host });
       }
     });
   }
   const began = run.clock.now();
-  const left = removable.parse(await parts.commands.read(host, { kind: 'ReadRemovable' }));
+  const left = await readRemovable(parts.commands, host);
   const still = new Set([...left.containers.map(({ id }) => id), ...left.volumes]);
   for (const { tags, digests, id } of left.images)
     for (const ref of [...tags, ...digests, id]) still.add(ref);

@@ -1,39 +1,23 @@
 // What of a host's disk can be freed: as docker prunes, but nothing that the swarm still needs.
-import * as z from 'zod';
 
-const bytes = z.number().nullable();
-const reportedImage = z.object({
-  id: z.string(),
-  tags: z.array(z.string()),
-  digests: z.array(z.string()),
-  bytes,
-  sharedBytes: bytes,
-});
+import type { DiskContainer, DiskImage } from '../../../protocol/results/disk.ts';
+import type { ResultOf } from '../../../protocol/results.ts';
+import type { Commands } from '../../hosts/agents/commands.ts';
+
 /** The containerd image store lists an image that Swarm pulled among the tags, as `app:1@sha256:…`, but that is no tag. */
-const image = reportedImage.transform(({ tags, digests, ...rest }) => ({
+const normalizeImage = ({ tags, digests, ...rest }: DiskImage): DiskImage => ({
   ...rest,
   tags: tags.filter((name) => !name.includes('@')),
   digests: [...new Set([...tags.filter((name) => name.includes('@')), ...digests])],
-}));
-const container = z.object({
-  id: z.string(),
-  name: z.string(),
-  image: z.string().nullable(),
-  state: z.string().nullable(),
-  /** Whose container it is or was; null: of no task. */
-  task: z.string().nullable(),
-  bytes,
 });
-/** What an agent tells of its disk without walking over it. */
-export const removable = z.object({
-  images: z.array(image),
-  containers: z.array(container),
-  /** Names of those that no container has. */
-  volumes: z.array(z.string()),
-  buildCacheBytes: bytes,
-});
-export type Image = z.infer<typeof image>;
-export type Container = z.infer<typeof container>;
+
+export const readRemovable = async (
+  commands: Pick<Commands, 'read'>,
+  hostId: string,
+): Promise<ResultOf<'ReadRemovable'>> => {
+  const result = await commands.read(hostId, { kind: 'ReadRemovable' });
+  return { ...result, images: result.images.map(normalizeImage) };
+};
 
 /** What the swarm needs on a host; null: it could not be asked, so all that may be needed stays. */
 export type Needed = { tasks: ReadonlySet<string>; images: readonly string[] } | null;
@@ -44,7 +28,7 @@ export type Chosen = {
   images: { name: string; refs: string[]; bytes: number; includesSharedLayers?: boolean }[];
 };
 
-const isRunning = ({ state }: Container): boolean =>
+const isRunning = ({ state }: DiskContainer): boolean =>
   state === null || ['running', 'paused', 'restarting', 'removing'].includes(state);
 
 const plainName = (ref: string): string =>
@@ -57,23 +41,23 @@ const tagOf = (ref: string): string => {
 };
 
 /** Images of Skep itself: an agent or server that is being updated starts from them again. */
-const isSkep = ({ tags, digests }: Image): boolean =>
+const isSkep = ({ tags, digests }: DiskImage): boolean =>
   [...tags, ...digests].some((ref) => /(?:^|\/)skep(?:-[a-z-]+)?[:@]/.test(ref));
 
 /** @param allImages false: only those without a tag, as `docker image prune` */
 export const chooseRemovable = (
-  { images, containers }: Pick<z.infer<typeof removable>, 'images' | 'containers'>,
+  { images, containers }: Pick<ResultOf<'ReadRemovable'>, 'images' | 'containers'>,
   needed: Needed,
   allImages: boolean,
 ): Chosen => {
   const ofSkep = new Set(images.filter(isSkep).map(({ id }) => id));
-  const isHistory = ({ task }: Container): boolean =>
+  const isHistory = ({ task }: DiskContainer): boolean =>
     task !== null && (needed === null || needed.tasks.has(task));
-  const goes = (one: Container): boolean =>
+  const goes = (one: DiskContainer): boolean =>
     !isRunning(one) && !isHistory(one) && !(one.image !== null && ofSkep.has(one.image));
   const used = new Set(containers.filter((one) => !goes(one)).map((one) => one.image));
   const wanted = new Set(needed?.images.flatMap((ref) => [digestOf(ref), tagOf(ref)]));
-  const isNeeded = ({ id, tags, digests }: Image): boolean =>
+  const isNeeded = ({ id, tags, digests }: DiskImage): boolean =>
     needed === null
       ? tags.length + digests.length > 0
       : wanted.has(id) ||

@@ -1,6 +1,6 @@
 // Channels to agents (protocol/channel.ts): opened here, and what comes over each finds its way to who opened it.
 import { type Channel, type ChannelMessage, createChannel, leastWindow } from '../../../protocol/channel.ts';
-import type { StreamBody, StreamName } from '../../../protocol/streams.ts';
+import type { ServerChannel, StreamBody, StreamName } from '../../../protocol/streams.ts';
 import { Failure, isFailureCode } from '../../platform/failure.ts';
 import { uuidv7 } from '../../platform/ids.ts';
 import type { Host } from '../host.ts';
@@ -12,7 +12,11 @@ export type Channels = {
    * Ends with HOST_OFFLINE when the connection does. @throws Failure HOST_OFFLINE, NOT_ALLOWED
    * @param window how much the agent may send ahead, in characters: so much is held here for a slow reader
    */
-  open(host: Host, body: StreamBody, window?: number): Channel;
+  open<Name extends StreamName>(
+    host: Host,
+    body: StreamBody & { kind: Name },
+    window?: number,
+  ): ServerChannel<Name>;
   hear(link: Link, message: ChannelMessage, size: number): void;
 };
 

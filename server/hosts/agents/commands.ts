@@ -1,14 +1,17 @@
 // Commands to agents. Those of operations are rows, so that each takes effect at most once, whoever is killed when.
+
 import { createHash } from 'node:crypto';
 import { setImmediate } from 'node:timers/promises';
 import {
   type CommandBody,
   type CommandName,
+  type NamedCommand,
   openArguments,
   redactArguments,
   redactCommandError,
 } from '../../../protocol/commands.ts';
 import type { CommandOutcome, EngineTimes } from '../../../protocol/messages.ts';
+import { parseResult, type ResultOf } from '../../../protocol/results.ts';
 import type { Clock } from '../../../shared/clock.ts';
 import { hasRedactedValues, redact } from '../../../shared/redact.ts';
 import type { Run } from '../../operations/action.ts';
@@ -20,6 +23,7 @@ import { uuidv7 } from '../../platform/ids.ts';
 import { createShareReads } from '../../platform/shared-reads.ts';
 import type { Envelope, Links } from './agent-connections.ts';
 
+/** How a command ended, before its result is parsed. */
 export type CommandResult = {
   outcome: CommandOutcome;
   result: unknown;
@@ -28,6 +32,27 @@ export type CommandResult = {
   seen?: unknown;
   /** The calls of its engine that the agent made, where it was asked: never stored, and as it says. */
   engine?: EngineTimes | null;
+};
+
+/** How a command ended, with the result that its name implies. */
+export type Completion<Name extends CommandName> = Omit<CommandResult, 'outcome' | 'result'> &
+  ({ outcome: 'DONE'; result: ResultOf<Name> } | { outcome: Exclude<CommandOutcome, 'DONE'>; result: null });
+
+const toCompletion = <Name extends CommandName>(
+  kind: Name,
+  { outcome, result, ...rest }: CommandResult,
+): Completion<Name> =>
+  outcome === 'DONE'
+    ? { ...rest, outcome, result: parseResult(kind, result) }
+    : { ...rest, outcome, result: null };
+
+type EffectRequest<Name extends CommandName> = {
+  run: Run;
+  hostId: string | (() => string);
+  step: string;
+  body: NamedCommand<Name>;
+  expectations?: readonly Expectation[];
+  patienceMs?: number;
 };
 
 /** What the watcher will see when the command takes effect: not EXTERNAL (swarm/clusters/explain.ts). */
@@ -82,10 +107,10 @@ export const failureOf = ({ failure, outcome }: CommandResult): Failure => {
  * @returns DONE, or UNKNOWN: then the operation says so until that look.
  * @throws Failure what the agent or its engine refused it with
  */
-export const changeHost = async (
+export const changeHost = async <Name extends CommandName>(
   commands: Commands,
-  command: Parameters<Commands['carryOut']>[0],
-): Promise<CommandResult> => {
+  command: EffectRequest<Name>,
+): Promise<Completion<Name>> => {
   const result = await commands.carryOut(command);
   if (result.outcome === 'FAILED' || result.outcome === 'REFUSED') throw failureOf(result);
   command.run.unknown(result.outcome === 'UNKNOWN');
@@ -227,8 +252,14 @@ export const createCommands = ({
 
   return {
     /** A read begun after this call, over the link and nowhere else; callers may share one. @throws Failure HOST_OFFLINE, ENGINE_TIMEOUT, or the engine's. */
-    read: (hostId: string, body: CommandBody, timeoutMs = readTimeoutMs): Promise<unknown> =>
-      share(JSON.stringify([hostId, timeoutMs, body]), () => readNow(hostId, body, timeoutMs)),
+    read: async <Name extends CommandName>(
+      hostId: string,
+      body: NamedCommand<Name>,
+      timeoutMs = readTimeoutMs,
+    ): Promise<ResultOf<Name>> => {
+      const key = JSON.stringify([hostId, timeoutMs, body]);
+      return parseResult<Name>(body.kind, await share(key, () => readNow(hostId, body, timeoutMs)));
+    },
     /**
      * Sends a command of an operation, or finds what became of it when `step` was sent before, in this process or an
      * earlier one: then it keeps its id, and the agent's journal makes a second run impossible.
@@ -237,38 +268,32 @@ export const createCommands = ({
      * @param patienceMs how long to wait for a result; then UNKNOWN.
      * @throws Failure HOST_OFFLINE, or what the function throws: nothing was sent.
      */
-    carryOut: async ({
+    carryOut: async <Name extends CommandName>({
       run,
       hostId,
       step,
       body,
       expectations = [],
       patienceMs = effectPatienceMs,
-    }: {
-      run: Run;
-      hostId: string | (() => string);
-      step: string;
-      body: CommandBody;
-      expectations?: readonly Expectation[];
-      patienceMs?: number;
-    }): Promise<CommandResult> => {
+    }: EffectRequest<Name>): Promise<Completion<Name>> => {
       const operationId = run.operation.id;
       const args = told(body);
       // A plan that was read from the database has masks in place of driver options, and no engine may get those. As in
       // `sentBefore`, the command is only sent as expired: the agent reports what became of it, and never starts it.
       const isMasked = run.recovered && hasRedactedValues(body);
-      const send = (to: string, id: string): Promise<CommandResult> =>
+      const parse = (result: CommandResult): Completion<Name> => toCompletion<Name>(body.kind, result);
+      const send = (to: string, id: string): Promise<Completion<Name>> =>
         heard(to, { id, operation: operationId, expiresInMs: isMasked ? 0 : expiresInMs, body }, (envelope) =>
           whenCompleted({ hostId: to, envelope }, patienceMs, run.signal),
-        );
+        ).then(parse);
       const earlier = run.resumed
         ? await db.read.command.findUnique({ where: { operationId_step: { operationId, step } } })
         : null;
-      if (earlier?.endedAt) return resultOf(earlier);
+      if (earlier?.endedAt) return parse(resultOf(earlier));
       if (earlier) {
         // Earlier versions hashed the arguments with the values of driver options.
         const hashes = [args.argsHash, told(body, openArguments(body)).argsHash];
-        return hashes.includes(earlier.argsHash) ? send(earlier.hostId, earlier.id) : otherThanBefore;
+        return hashes.includes(earlier.argsHash) ? send(earlier.hostId, earlier.id) : parse(otherThanBefore);
       }
       if (isMasked) throw optionsLost();
       const to = typeof hostId === 'string' ? hostId : hostId();

@@ -1,7 +1,8 @@
 // Ports between hosts, asked of both ends: one agent answers for a few seconds while the others send.
+
 import { randomBytes } from 'node:crypto';
-import * as z from 'zod';
 import type { BodyOf } from '../../../protocol/commands.ts';
+import type { InterfaceMtu, ListeningPoint, ProbeOutcome } from '../../../protocol/results/probes.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { Commands } from '../agents/commands.ts';
 import type { Hosts } from '../registry.ts';
@@ -52,34 +53,12 @@ export type ProbedLink = ProbeLink & {
   taken: boolean;
 };
 
-const answering = z.object({
-  points: z.array(
-    z.object({
-      address: z.string(),
-      port: z.number(),
-      protocol: z.enum(['tcp', 'udp']),
-      state: z.enum(['LISTENING', 'HELD', 'NOT_LOCAL', 'FAILED']),
-      detail: z.string().nullable(),
-    }),
-  ),
-  interfaces: z.array(z.object({ name: z.string(), mtu: z.number() })),
-  clockMs: z.number(),
-});
-const outcomesShape = z.object({
-  outcomes: z.array(
-    z.object({
-      outcome: z.enum(['ANSWERED', 'CONNECTED', 'REFUSED', 'SILENT', 'FAILED']),
-      detail: z.string().nullable(),
-    }),
-  ),
-});
-type Outcome = z.infer<typeof outcomesShape>['outcomes'][number];
-type PointState = z.infer<typeof answering>['points'][number]['state'];
+type PointState = ListeningPoint['state'];
 
 /** What an agent said of its host on the way; a failure: it could not be asked. */
 export type EndSeen =
   | {
-      interfaces: { name: string; mtu: number }[];
+      interfaces: InterfaceMtu[];
       /** By how much its clock is ahead of the server's; null when the way there was too slow to tell. */
       clockAheadMs: number | null;
     }
@@ -122,7 +101,7 @@ const sendErrors = new Map<string | null, Said>([
 ]);
 
 /** What the target's state and what came back mean together. */
-const judged = (state: PointState, { outcome, detail }: Outcome): Said => {
+const judged = (state: PointState, { outcome, detail }: ProbeOutcome): Said => {
   if (outcome === 'REFUSED')
     return {
       result: 'CLOSED',
@@ -177,12 +156,10 @@ export const createProbePorts = ({ commands, hosts }: { commands: Commands; host
         const asked = performance.now();
         const askedAt = Date.now();
         listening.push(end.hostId);
-        const answer = answering.parse(
-          await commands.read(
-            end.hostId,
-            { kind: 'AnswerProbes', nonce, points: [...points.values()], seconds: answerSeconds },
-            listenTimeoutMs,
-          ),
+        const answer = await commands.read(
+          end.hostId,
+          { kind: 'AnswerProbes', nonce, points: [...points.values()], seconds: answerSeconds },
+          listenTimeoutMs,
         );
         const roundTripMs = performance.now() - asked;
         for (const point of answer.points) states.set(`${index} ${keyOf(point)}`, point.state);
@@ -211,7 +188,7 @@ export const createProbePorts = ({ commands, hosts }: { commands: Commands; host
       own: readonly ProbeLink[],
       seen: readonly (EndSeen | null)[],
       timeoutMs: number,
-    ): Promise<(Outcome | null)[]> => {
+    ): Promise<(ProbeOutcome | null)[]> => {
       const end = ends[index];
       if (!end?.hostId || own.length === 0) return own.map(() => null);
       const probes = own.flatMap((link) => {
@@ -221,7 +198,7 @@ export const createProbePorts = ({ commands, hosts }: { commands: Commands; host
       });
       try {
         const body = { kind: 'SendProbes' as const, nonce, probes, timeoutMs };
-        const { outcomes } = outcomesShape.parse(await commands.read(end.hostId, body, sendTimeoutMs));
+        const { outcomes } = await commands.read(end.hostId, body, sendTimeoutMs);
         return own.map((_, at) => outcomes[at] ?? null);
       } catch {
         return own.map(() => null);
@@ -232,7 +209,7 @@ export const createProbePorts = ({ commands, hosts }: { commands: Commands; host
       index: number,
       own: readonly ProbeLink[],
       seen: readonly (EndSeen | null)[],
-    ): Promise<(Outcome | null)[]> => {
+    ): Promise<(ProbeOutcome | null)[]> => {
       const first = await send(index, own, seen, probeTimeoutMs);
       const isLate = (link: ProbeLink): boolean => {
         const outcome = first[own.indexOf(link)]?.outcome;

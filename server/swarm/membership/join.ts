@@ -189,7 +189,7 @@ export const joinHostsAction = (parts: MembershipParts) => {
       expectations: [{ clusterId: plan.cluster, subjectId: hostId, path: joinedPath, value: anyValue }],
       patienceMs: joinPatienceMs,
     });
-    if (outcome === 'DONE') return z.object({ nodeId: z.string().min(1) }).parse(result).nodeId;
+    if (outcome === 'DONE') return result.nodeId;
     return untilSeen(
       run,
       async () => {

@@ -1,6 +1,7 @@
 // createNetwork: docker network create --driver overlay. https://docs.docker.com/engine/network/drivers/overlay/
 
 import * as z from 'zod';
+import type { Network } from '../../../protocol/results/networks.ts';
 import type { Json } from '../../../shared/json.ts';
 import { networkFields } from '../../../shared/spec-policy/fields.ts';
 import type { Finding } from '../../../shared/spec-policy/finding.ts';
@@ -24,7 +25,7 @@ import { objectName } from '../clusters/object-rules/object-name.ts';
 import { normalizedInput } from '../clusters/object-rules/spec-input.ts';
 import { labelsInput } from '../nodes/labels.ts';
 import { judgeKernels } from './kernels.ts';
-import { type Network, readNetworks } from './network.ts';
+import { readNetworks } from './network.ts';
 
 const flag = optional(z.boolean(), false);
 const cidr = z
@@ -77,8 +78,6 @@ const input = createNetworkParts.extend({
 });
 /** `spec`: absent in plans of earlier versions. */
 type Plan = Omit<z.infer<typeof input>, 'spec'> & { spec?: Json | null; mayControlEngine?: boolean };
-
-const created = z.object({ networkId: z.string() });
 
 /** Each engine has networks of these names of its own, or takes them for a mode. */
 const predefined: ReadonlySet<string> = new Set([
@@ -247,7 +246,7 @@ export const createNetworkAction = (parts: NetworkParts) => {
             tell,
           ),
         );
-        const made = outcome === 'DONE' ? created.parse(result).networkId : null;
+        const made = outcome === 'DONE' ? result.networkId : null;
         target.id = made;
         const seen = await run.step('observe', made, () => observe(run, plan, made));
         target.id = seen.id;

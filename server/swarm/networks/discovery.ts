@@ -1,6 +1,6 @@
 // Under which names the containers of a network find a service. libnetwork service_common.go, addEndpointNameResolution;
 // https://docs.docker.com/engine/swarm/networking/#configure-service-discovery
-import type { AttachedService, Network } from './network.ts';
+import type { AttachedService, Network } from '../../../protocol/results/networks.ts';
 
 export const discoveryKinds = ['VIRTUAL_IP', 'DNS_ROUND_ROBIN', 'TASKS'] as const;
 export type Discovery = { name: string; kind: (typeof discoveryKinds)[number] };

@@ -52,7 +52,7 @@ const expected = (clusterId: string, nodeId: string, change: NodeChange) => {
   ];
 };
 
-const commandOf = (clusterId: string, nodeId: string, change: NodeChange): ManagerChange => {
+const commandOf = (clusterId: string, nodeId: string, change: NodeChange): ManagerChange<'UpdateNode'> => {
   // Drain and its undoing are two steps of one operation.
   const what = Object.keys(change)
     .sort()

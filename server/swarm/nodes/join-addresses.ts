@@ -1,6 +1,8 @@
 // Through which manager each host joined its swarm. An older engine enters the raft group through that address and no
 // other, as long as its process runs: https://github.com/moby/moby/pull/47854. Measured: 20.10 does, 26.1.5 and 28.5 do not.
+
 import * as z from 'zod';
+import { resultSchemas } from '../../../protocol/results.ts';
 import { hasFault } from '../../hosts/preflight/engine-faults.ts';
 import type { Warning } from '../../operations/operation.ts';
 import type { Database } from '../../platform/database/database.ts';
@@ -12,7 +14,6 @@ export type JoinAddresses = ReadonlyMap<string, string>;
 export type ReadJoinAddresses = () => Promise<JoinAddresses>;
 
 const argsShape = z.object({ remoteAddrs: z.array(z.string()).min(1) });
-const resultShape = z.object({ nodeId: z.string() });
 
 export const createReadJoinAddresses =
   ({ db }: { db: Database }): ReadJoinAddresses =>
@@ -24,7 +25,7 @@ export const createReadJoinAddresses =
     const known = new Map<string, string>();
     for (const { argsJson, resultJson } of joins) {
       const args = argsShape.safeParse(JSON.parse(argsJson));
-      const result = resultShape.safeParse(JSON.parse(resultJson ?? 'null'));
+      const result = resultSchemas.JoinSwarm.safeParse(JSON.parse(resultJson ?? 'null'));
       const through = args.data?.remoteAddrs[0];
       // The engine takes the first and forgets the others.
       if (through !== undefined && result.success) known.set(result.data.nodeId, through);

@@ -1,5 +1,4 @@
 // Why a task was killed: the managers do not know of its memory and its health checks, the engine that ran it does.
-import * as z from 'zod';
 import { redactText } from '../../../shared/redact.ts';
 import type { HostParts } from '../../hosts/parts.ts';
 import { failureIsNull } from '../../platform/failure.ts';
@@ -24,11 +23,6 @@ export const createKills = () => {
   };
 };
 
-/** Agents of earlier versions leave it out. */
-const answer = z.object({
-  outOfMemory: z.array(z.string()).default([]),
-  health: z.array(z.object({ task: z.string(), output: z.string() })).default([]),
-});
 const askMs = 3_000;
 const mostAtOnce = 20;
 const mostKept = 5_000;
@@ -50,13 +44,13 @@ export const createExplainKills = ({
     if (!host || !links.of(host.id)) return;
     const said = await commands
       .read(host.id, { kind: 'ReadContainers', endedTasks: tasks }, askMs)
-      .then((read) => answer.parse(read))
       .catch(failureIsNull);
     if (said === null) return;
+    const { outOfMemory = [], health = [] } = said;
     for (const id of tasks) {
-      const output = said.health.find(({ task }) => task === id)?.output;
+      const output = health.find(({ task }) => task === id)?.output;
       // A program may print a password when it fails.
-      kills.note(id, said.outOfMemory.includes(id), output && redactText(output));
+      kills.note(id, outOfMemory.includes(id), output && redactText(output));
     }
   };
 

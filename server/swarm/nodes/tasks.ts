@@ -85,8 +85,7 @@ export const engineTask = z
 
 export type Task = z.infer<typeof engineTask>;
 
-/** What ReadTasks and ReadServiceTasks answer. */
-export const tasksAnswer = z.object({ tasks: z.array(engineTask) });
+export const parseTasks = (tasks: readonly Json[]): Task[] => tasks.map((task) => engineTask.parse(task));
 
 /** Observed states that a task does not leave again (swarmkit api/types.proto, TaskState). */
 const endedStates: ReadonlySet<string> = new Set([

@@ -1,13 +1,12 @@
 // What a registry has under the name of an image now, as the engine of a manager reads it, or why that is not known.
-import * as z from 'zod';
+import type { ResultOf } from '../../../protocol/results.ts';
 import { registryOf } from '../../../stack-file/registry.ts';
 import { Failure } from '../../platform/failure.ts';
 import { sh } from '../../platform/shell-word.ts';
 import { askManager, type ManagerParts } from '../clusters/managers/query-manager.ts';
 import { noLogin } from './credentials.ts';
 
-const answer = z.object({ digest: z.string(), platforms: z.array(z.record(z.string(), z.string())) });
-export type RegistryImage = z.output<typeof answer>;
+export type RegistryImage = ResultOf<'ReadImage'>;
 
 type Say = (registry: string, hasLogin: boolean) => string;
 /** The texts are those of engines 20.10 to 28.5 and of registries; the first that matches counts. */
@@ -69,7 +68,7 @@ export const readImage = async (
   registryAuth: string | null,
 ): Promise<RegistryImage | string> => {
   try {
-    return answer.parse(await askManager(parts, clusterId, { kind: 'ReadImage', image, registryAuth }));
+    return await askManager(parts, clusterId, { kind: 'ReadImage', image, registryAuth });
   } catch (error) {
     if (!(error instanceof Failure)) throw error;
     return whyNoAnswer(registryOf(image), error, registryAuth !== null && registryAuth !== noLogin);

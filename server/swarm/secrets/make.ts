@@ -1,6 +1,5 @@
 // One more secret or config in a swarm: the command with its value, and the reads until a manager lists it.
-import * as z from 'zod';
-import type { CommandResult } from '../../hosts/agents/commands.ts';
+import type { Completion } from '../../hosts/agents/commands.ts';
 import type { Run } from '../../operations/action.ts';
 import type { Target } from '../../operations/operation.ts';
 import { untilSeen } from '../../operations/wait.ts';
@@ -18,8 +17,6 @@ export type Making = {
   driver?: string | null;
   templateDriver?: string | null;
 };
-
-const created = z.object({ id: z.string() });
 
 /** What makes one of the kind. */
 export const createCommands = { SECRET: 'CreateSecret', CONFIG: 'CreateConfig' } as const;
@@ -62,7 +59,7 @@ const send = async (
   run: Run,
   { cluster, name, labels, driver, templateDriver }: Making,
   tell: (detail: string) => void,
-): Promise<CommandResult> => {
+): Promise<Completion<'CreateSecret' | 'CreateConfig'>> => {
   const { value } = run.given;
   const spec = {
     ...(driver && { Driver: { Name: driver } }),
@@ -95,7 +92,7 @@ export const makeKept = async (
   making: Making,
 ): Promise<void> => {
   const { outcome, result } = await run.step('create', null, (tell) => send(parts, kind, run, making, tell));
-  const id = outcome === 'DONE' ? created.parse(result).id : null;
+  const id = outcome === 'DONE' ? result.id : null;
   target.id = id;
   target.id = (await run.step('observe', id, () => observe(parts, kind, run, making, id))).id;
 };

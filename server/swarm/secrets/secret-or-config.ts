@@ -1,5 +1,7 @@
 // What a swarm keeps for its services: secrets and configs, read live through a manager and without any value.
 import * as z from 'zod';
+import type { SecretOrConfig, UsingService } from '../../../protocol/results/secrets.ts';
+import type { ResultOf } from '../../../protocol/results.ts';
 import { Failure } from '../../platform/failure.ts';
 import { askManager, type ManagerParts } from '../clusters/managers/query-manager.ts';
 
@@ -27,32 +29,16 @@ export const keptName = z
 /** Label of a new version: the name of the one whose place it takes. */
 export const rotationLabel = 'skep.rotation-of';
 
-const kept = z.object({
-  id: z.string(),
-  version: z.number(),
-  createdAt: z.string(),
-  updatedAt: z.string(),
-  name: z.string(),
-  labels: z.record(z.string(), z.string()),
-});
-const user = z.object({
-  id: z.string(),
-  name: z.string(),
-  uses: z.array(z.object({ id: z.string(), file: z.string().nullable() })),
-});
-const answer = z.object({ kept: z.array(kept), services: z.array(user) });
-
-export type Kept = z.infer<typeof kept>;
-export type UsingService = z.infer<typeof user>;
+export type Kept = SecretOrConfig;
 
 /** A read begun now. @throws Failure CLUSTER_UNREACHABLE, NOT_ALLOWED, or the engine's. */
-export const readKept = async (
+export const readKept = (
   parts: ManagerParts,
   kind: KeptKind,
   clusterId: string,
   withoutServices = false,
-): Promise<z.infer<typeof answer>> =>
-  answer.parse(await askManager(parts, clusterId, { kind: keptKinds[kind].read, withoutServices }));
+): Promise<ResultOf<'ReadSecrets' | 'ReadConfigs'>> =>
+  askManager(parts, clusterId, { kind: keptKinds[kind].read, withoutServices });
 
 /** Those that use it, by name. */
 export const usersOf = (services: readonly UsingService[], id: string): UsingService[] =>

@@ -1,5 +1,4 @@
 // One change of a service that is there: the command, what came of it, and the reads until it has converged.
-import * as z from 'zod';
 import type { BodyOf } from '../../../protocol/commands.ts';
 import { hasPlacement } from '../../../shared/spec-policy/placement.ts';
 import { type CommandResult, failureOf } from '../../hosts/agents/commands.ts';
@@ -56,8 +55,6 @@ const withAuth = (
   return registryAuth === null ? body : { ...body, registryAuth, ...(renewAuth && { renewAuth }) };
 };
 
-const answer = z.object({ changed: z.boolean(), warnings: z.array(z.string()) });
-
 /**
  * Sends it, and waits until the service has converged.
  * @throws Failure of the engine, OUTCOME_UNKNOWN, ROLLED_BACK, UPDATE_PAUSED, NOT_CONVERGED
@@ -99,9 +96,9 @@ export const changeService = async (
       ],
     };
     const result = await changeThroughManager(parts, run, clusterId, change, tell);
-    if (result.outcome === 'UNKNOWN')
+    if (result.outcome !== 'DONE')
       return assertWritten(parts, clusterId, target, before.service.version, result);
-    const { changed, warnings } = answer.parse(result.result);
+    const { changed, warnings } = result.result;
     for (const message of warnings) run.warn({ code: 'ENGINE_WARNING', message, target: serviceId });
     return !changed;
   });

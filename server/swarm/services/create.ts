@@ -89,7 +89,6 @@ const buildSpec = ({ spec, name, everyNode, pinned }: Plan, given: Given): Json 
     Mode: spec?.Mode ?? (everyNode ? { Global: {} } : { Replicated: { Replicas: given.replicas ?? 1 } }),
   });
 
-const answer = z.object({ id: z.string(), warnings: z.array(z.string()) });
 /** A command that is under way takes no longer than this to be carried out, or expires. */
 const underWayMs = 35_000;
 
@@ -129,7 +128,7 @@ export const createServiceAction = (parts: ServicesParts) => {
     const needs = [...(plan.allowances ?? []), ...neededFor(credentials)];
     const result = await changeThroughManager(parts, run, clusterId, { step: 'create:1', body, needs }, tell);
     if (result.outcome === 'DONE') {
-      const { id, warnings } = answer.parse(result.result);
+      const { id, warnings } = result.result;
       for (const message of warnings) run.warn({ code: 'ENGINE_WARNING', message, target: id });
       return id;
     }

@@ -1,8 +1,8 @@
 // In words, what an update takes from a service, and what a rollback makes other: said before it is done.
 
+import type { Network } from '../../../protocol/results/networks.ts';
 import type { Warning } from '../../operations/operation.ts';
 import { changesOf } from '../../platform/changes.ts';
-import type { Network } from '../networks/network.ts';
 import type { Given } from './options.ts';
 import { envName, type Service, type SettableParts, setByPeople } from './swarm-service.ts';
 

@@ -1,11 +1,12 @@
 // Applies the spec policy to services on the server, before anything is sent. Older agents have a weaker check.
+import type { Network } from '../../../protocol/results/networks.ts';
 import type { Json } from '../../../shared/json.ts';
 import { classifyWrite, networksOf } from '../../../shared/spec-policy/classify.ts';
 import type { Finding } from '../../../shared/spec-policy/finding.ts';
 import type { Actor } from '../../audit/actor.ts';
 import type { Authorise } from '../../operations/action.ts';
 import type { ManagerParts } from '../clusters/managers/query-manager.ts';
-import { type Network, noNetworks, readNetworks } from '../networks/network.ts';
+import { noNetworks, readNetworks } from '../networks/network.ts';
 import type { Given } from './options.ts';
 
 /** Whether the tasks become other ones: not so by labels, replicas and policies alone. */

@@ -1,23 +1,11 @@
 // Reads what changed of the services and tasks of a cluster, and keeps all of them in memory.
-import * as z from 'zod';
 import type { Clock } from '../../../shared/clock.ts';
 import { mapInSlices } from '../../platform/time-slices.ts';
 import { askManager, type ManagerParts } from '../clusters/managers/query-manager.ts';
 import type { ExplainKills } from '../nodes/out-of-memory.ts';
-import { engineTask } from '../nodes/tasks.ts';
+import { parseTasks } from '../nodes/tasks.ts';
 import type { KeepState } from './state.ts';
 import { engineService, type Service } from './swarm-service.ts';
-
-/** Agents up to 0.1.0 answer with all services, and without marks. */
-const servicesAnswer = z.object({
-  services: z.array(z.unknown()),
-  marks: z.record(z.string(), z.string()).default({}),
-  gone: z.array(z.string()).optional(),
-});
-const tasksAnswer = z.object({
-  tasks: z.array(engineTask),
-  of: z.record(z.string(), z.object({ mark: z.string(), ids: z.array(z.string()) })),
-});
 
 /** `gone`: null: whatever is not in `found` does not exist. */
 export type ChangedServices = { found: readonly Service[]; gone: readonly string[] | null; taken(): void };
@@ -75,7 +63,8 @@ export const createReadChanges = ({
     const marks = marksOf(clusterId).tasks;
     const hasTasks = (id: string): boolean => state.tasks(clusterId, id).length > 0;
     const body = { kind: 'ReadServiceTasks', services, known: known(marks, services, hasTasks) } as const;
-    const { tasks, of } = tasksAnswer.parse(await askManager(parts, clusterId, body));
+    const { tasks: changed, of } = await askManager(parts, clusterId, body);
+    const tasks = parseTasks(changed);
     const ids = new Map(Object.entries(of).map(([id, own]) => [id, own.ids]));
     const kept = state.keepTasks(clusterId, { found: tasks, of: ids, at });
     for (const id of kept) marks.set(id, of[id]?.mark ?? '');
@@ -104,7 +93,7 @@ export const createReadChanges = ({
         ids,
         known: isFirst ? {} : known(marks.services, asked, (id) => state.service(clusterId, id) !== null),
       } as const;
-      const answer = servicesAnswer.parse(await askManager(parts, clusterId, body));
+      const answer = await askManager(parts, clusterId, body);
       const found = await mapInSlices(answer.services, (service) => engineService.parse(service));
       const present = new Set(found.map(({ id }) => id));
       const gone = (!isFirst && answer.gone) || asked.filter((id) => !present.has(id));
@@ -114,7 +103,7 @@ export const createReadChanges = ({
         gone: isFirst ? null : gone,
         taken: () => {
           marks.isWhole ||= isWhole;
-          for (const [id, mark] of Object.entries(answer.marks)) marks.services.set(id, mark);
+          for (const [id, mark] of Object.entries(answer.marks ?? {})) marks.services.set(id, mark);
           for (const id of gone) {
             marks.services.delete(id);
             marks.tasks.delete(id);

@@ -1,5 +1,8 @@
 // Services, read live through a manager that knows all of their fields.
+
 import * as z from 'zod';
+import type { AnnotatedService } from '../../../protocol/results/services.ts';
+import type { ResultOf } from '../../../protocol/results.ts';
 import type { Clock } from '../../../shared/clock.ts';
 import type { Json } from '../../../shared/json.ts';
 import { redactFields } from '../../../shared/redact.ts';
@@ -10,43 +13,33 @@ import { knownCluster } from '../clusters/find.ts';
 import { askManager, type ManagerParts } from '../clusters/managers/query-manager.ts';
 import { suitableManagers } from '../clusters/managers/suitable-managers.ts';
 import type { ExplainKills } from '../nodes/out-of-memory.ts';
-import { engineTask, type Task } from '../nodes/tasks.ts';
+import { parseTasks, type Task } from '../nodes/tasks.ts';
 import type { StoredSpec } from './privileged.ts';
 import type { KeepState } from './state.ts';
 import { engineService, type Service } from './swarm-service.ts';
 
-const answer = z.object({
-  services: z.array(engineService),
-  tasks: z.array(engineTask),
-  upToDate: z.array(z.string()),
-});
-
 const json = z.record(z.string(), z.unknown());
-/** Older agents do not send `hostNetworks`. */
-const specs = z.object({
-  services: z.array(z.object({ Spec: json, PreviousSpec: json.nullish() })),
-  hostNetworks: z.array(z.string()).optional(),
-});
+const specs = z.object({ Spec: json, PreviousSpec: json.nullish() });
 
 /** For checks only. The specs contain secrets, so they are neither cached nor stored. */
 type StoredSpecs = StoredSpec & { previous: Json | null; isFromOlderAgent: boolean };
 
-const storedSpecsOf = (response: unknown, { privileged }: Service): StoredSpecs => {
-  const { services, hostNetworks } = specs.parse(response);
-  const spec = services[0]?.Spec ?? {};
+const storedSpecsOf = (
+  { services, hostNetworks }: ResultOf<'ReadServices'>,
+  { privileged }: Service,
+): StoredSpecs => {
+  const { Spec: spec, PreviousSpec } = specs.parse(services[0]);
   return {
     spec,
-    previous: services[0]?.PreviousSpec ?? null,
+    previous: PreviousSpec ?? null,
     hostNetworks: hostNetworks ?? (privileged.includes(hostNetworkDescription) ? networksOf(spec) : []),
     isFromOlderAgent: hostNetworks === undefined,
   };
 };
 
-const raw = z.object({ services: z.array(z.record(z.string(), z.unknown())) });
-
 /** Without what the agent adds. */
 const asInspected = (
-  { Privileged: _, MissingToRollBack: __, ServiceStatus: ___, ...service }: Json,
+  { Privileged: _, MissingToRollBack: __, ServiceStatus: ___, ...service }: AnnotatedService,
   withValues: boolean,
 ): Json => (withValues ? service : redactFields(service, ''));
 
@@ -73,14 +66,14 @@ export const createReadServices = ({
   clock: Clock;
 }) => {
   const ask = async (clusterId: string, ofService: string | null): Promise<Service[]> => {
-    const { services } = raw.parse(await askManager(parts, clusterId, { kind: 'ReadServices', ofService }));
+    const { services } = await askManager(parts, clusterId, { kind: 'ReadServices', ofService });
     return mapInSlices(services, (service) => engineService.parse(service));
   };
   const one = async (clusterId: string, ref: string): Promise<ServiceRead | null> => {
     const began = clock.now();
     const response = await askManager(parts, clusterId, { kind: 'ReadServices', ofService: ref });
-    const { services, tasks, upToDate } = answer.parse(response);
-    const [service] = services;
+    const [service] = response.services.map((each) => engineService.parse(each));
+    const tasks = parseTasks(response.tasks);
     // Who sees what an operation did, and then asks for the list, finds it there.
     if (!service) {
       const gone = state.service(clusterId, ref);
@@ -98,7 +91,7 @@ export const createReadServices = ({
       service,
       stored: storedSpecsOf(response, service),
       tasks: explained,
-      upToDate: new Set(upToDate),
+      upToDate: new Set(response.upToDate),
       began,
     };
   };
@@ -108,7 +101,7 @@ export const createReadServices = ({
     /** As the engine has it; null: it is gone. @param withValues of its environment */
     docker: async (clusterId: string, id: string, withValues: boolean): Promise<Json | null> => {
       const found = await askManager(parts, clusterId, { kind: 'ReadServices', ofService: id });
-      const [service] = raw.parse(found).services;
+      const [service] = found.services;
       return service ? asInspected(service, withValues) : null;
     },
     /** By id or exact name, with its tasks; null: there is none. @throws Failure as `all`. */

@@ -62,7 +62,7 @@ const check = async (
   const body = { kind: 'CheckRegistryLogin', registry: loginKey(registry), username, password } as const;
   let accepted = true;
   try {
-    ({ accepted } = z.object({ accepted: z.boolean() }).parse(await askManager(parts, clusterId, body)));
+    ({ accepted } = await askManager(parts, clusterId, body));
   } catch (error) {
     if (!(error instanceof Failure)) throw error;
     const message = `saved without a check: ${whyNoAnswer(registry, error, true)}`;

@@ -2,6 +2,7 @@
 // https://docs.docker.com/engine/swarm/secrets/#example-rotate-a-secret
 
 import * as z from 'zod';
+import type { UsingService } from '../../../protocol/results/secrets.ts';
 import { classifyService } from '../../../shared/spec-policy/classify.ts';
 import { defineAction, type Verdict } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
@@ -20,7 +21,6 @@ import {
   keptName,
   readKept,
   rotationLabel,
-  type UsingService,
   usersOf,
 } from '../secrets/secret-or-config.ts';
 import { withValue } from '../secrets/value.ts';

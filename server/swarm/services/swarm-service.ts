@@ -1,6 +1,7 @@
 // A service as the managers have it: GET /services of the Docker API.
 
 import * as z from 'zod';
+import { serviceAnnotations } from '../../../protocol/results/services.ts';
 import type { Json } from '../../../shared/json.ts';
 import { sensitiveValues } from '../../../shared/redact.ts';
 import { classifyService, hostNetworkDescription, networksOf } from '../../../shared/spec-policy/classify.ts';
@@ -106,15 +107,14 @@ export const engineService = z
     UpdateStatus: updateStatus,
     Endpoint: z.record(z.string(), z.unknown()).nullish(),
     ServiceStatus: z.object({ RunningTasks: number, DesiredTasks: number, CompletedTasks: number }).nullish(),
-    Privileged: texts,
-    MissingToRollBack: texts,
+    ...serviceAnnotations.shape,
   })
   .transform(({ Spec, PreviousSpec, ...found }) => {
     const parts = partsOf(Spec);
     const { RunningTasks = null, DesiredTasks = null, CompletedTasks = null } = found.ServiceStatus ?? {};
     const completedTasks = parts.mode.endsWith('_JOB') ? CompletedTasks : null;
     // Only an agent can tell the host network by its id.
-    const hostNetworks = new Set(found.Privileged.includes(hostNetworkDescription) ? networksOf(Spec) : []);
+    const hostNetworks = new Set(found.Privileged?.includes(hostNetworkDescription) ? networksOf(Spec) : []);
     return {
       id: found.ID,
       ...parts,
@@ -130,7 +130,7 @@ export const engineService = z
       /** As a rollback would make it. */
       previous: PreviousSpec ? partsOf(PreviousSpec) : null,
       /** In words, what that needs and the swarm no longer has; known of a service that was read alone. */
-      missingToRollBack: found.MissingToRollBack,
+      missingToRollBack: found.MissingToRollBack ?? [],
       version: found.Version.Index,
       createdAt: new Date(found.CreatedAt),
       updatedAt: new Date(found.UpdatedAt),

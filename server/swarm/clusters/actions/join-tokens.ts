@@ -1,6 +1,8 @@
 // Join tokens: read only by their own audited mutation, rotated, never stored.
 // https://docs.docker.com/reference/cli/docker/swarm/join-token/
+
 import * as z from 'zod';
+import type { ResultOf } from '../../../../protocol/results.ts';
 import type { ScopeOf } from '../../../hosts/actions.ts';
 import { defineAction, type Run } from '../../../operations/action.ts';
 import { answerOfOne, refuseUnanswered } from '../../../operations/answer.ts';
@@ -14,8 +16,6 @@ import { askManager, type ManagerParts } from '../managers/query-manager.ts';
 import type { Clusters } from '../registry.ts';
 import { readToChange, type SpecParts } from './write-swarm-spec.ts';
 
-const tokenAnswer = z.object({ token: z.string().startsWith('SWMTKN-'), address: z.string().min(1) });
-const rotateAnswer = z.object({ digest: z.string() });
 const tokenInput = z.object({ cluster: z.string().min(1), role: z.enum(['WORKER', 'MANAGER']) });
 type TokenInput = z.infer<typeof tokenInput>;
 
@@ -23,12 +23,12 @@ export const engineRole = (role: TokenRole): 'worker' | 'manager' =>
   role === 'MANAGER' ? 'manager' : 'worker';
 
 /** The token of a role and the address to join at, from a manager, for at once and nowhere else. */
-export const readJoinToken = async (
+export const readJoinToken = (
   parts: ManagerParts,
   clusterId: string,
   role: TokenRole,
-): Promise<z.infer<typeof tokenAnswer>> =>
-  tokenAnswer.parse(await askManager(parts, clusterId, { kind: 'ReadJoinToken', role: engineRole(role) }));
+): Promise<ResultOf<'ReadJoinToken'>> =>
+  askManager(parts, clusterId, { kind: 'ReadJoinToken', role: engineRole(role) });
 
 const aboutToken = (name: string, permission: string, { clusters, scopeOf }: SpecParts) => ({
   name,
@@ -96,7 +96,7 @@ export const rotateJoinTokenAction = (parts: SpecParts) =>
             body: { kind: 'RotateJoinToken', role: engineRole(role) },
             expectations: [{ clusterId: id, subjectId: id, path: `joinTokens.${role}`, value: anyValue }],
           });
-          return outcome === 'DONE' ? rotateAnswer.parse(result).digest : null;
+          return outcome === 'DONE' ? result.digest : null;
         });
         await run.step('observe', target.id, async () => {
           await untilSeen(

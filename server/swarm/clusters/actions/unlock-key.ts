@@ -17,11 +17,9 @@ import { readToChange, type SpecParts, sendSpec } from './write-swarm-spec.ts';
 const input = z.object({ cluster: z.string().min(1) });
 type Input = z.infer<typeof input>;
 
-const keyAnswer = z.object({ unlockKey: z.string() });
-
 /** The unlock key, from a manager, for at once and nowhere else; empty with autolock off. */
 export const readUnlockKey = async (parts: ManagerParts, clusterId: string): Promise<string> =>
-  keyAnswer.parse(await askManager(parts, clusterId, { kind: 'ReadUnlockKey' })).unlockKey;
+  (await askManager(parts, clusterId, { kind: 'ReadUnlockKey' })).unlockKey;
 
 export const noteUnlockKey = (
   clusters: Clusters,

@@ -1,7 +1,7 @@
 // Writing the swarm's own spec: the command UpdateSwarm.
 
-import * as z from 'zod';
 import type { CommandBody } from '../../../../protocol/commands.ts';
+import type { ResultOf } from '../../../../protocol/results.ts';
 import type { Expectation } from '../../../hosts/agents/commands.ts';
 import type { Run } from '../../../operations/action.ts';
 import type { Change } from '../../../platform/events/event.ts';
@@ -14,21 +14,8 @@ export type SpecParts = ObjectParts & { read: ReadCluster };
 
 type Body = Extract<CommandBody, { kind: 'UpdateSwarm' }>;
 
-const answer = z.object({
-  changed: z.boolean(),
-  changes: z.array(
-    z.object({ path: z.string(), old: z.unknown(), new: z.unknown() }).transform(
-      (change): Change => ({
-        path: `spec.${change.path}`,
-        old: change.old ?? null,
-        new: change.new ?? null,
-      }),
-    ),
-  ),
-  unlockKeyDigest: z.string().nullish(),
-});
 /** What was changed, by path (`spec.CAConfig.NodeCertExpiry`), in Docker's units. */
-export type SpecAnswer = z.infer<typeof answer>;
+export type SpecAnswer = Omit<ResultOf<'UpdateSwarm'>, 'changes'> & { changes: Change[] };
 
 /** As it is now, to judge a change of it. @throws Failure of `clusterNow`, and what a read throws. */
 export const readToChange = async (
@@ -58,5 +45,11 @@ export const sendSpec = async (
     body: { kind: 'UpdateSwarm', rotateUnlockKey: false, ...wanted },
     expectations: expectations.map((expected) => ({ ...expected, clusterId, subjectId: clusterId })),
   });
-  return outcome === 'DONE' ? answer.parse(result) : null;
+  if (outcome !== 'DONE') return null;
+  const changes = result.changes.map((change) => ({
+    path: `spec.${change.path}`,
+    old: change.old ?? null,
+    new: change.new ?? null,
+  }));
+  return { ...result, changes };
 };

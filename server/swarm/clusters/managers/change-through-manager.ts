@@ -1,6 +1,6 @@
 // The one way to change something through a manager of a cluster, and the one rule for when a command is sent again.
-import type { CommandBody } from '../../../../protocol/commands.ts';
-import { type CommandResult, type Expectation, failureOf } from '../../../hosts/agents/commands.ts';
+import type { CommandName, NamedCommand } from '../../../../protocol/commands.ts';
+import { type Completion, type Expectation, failureOf } from '../../../hosts/agents/commands.ts';
 import type { Host } from '../../../hosts/host.ts';
 import type { Run } from '../../../operations/action.ts';
 import type { ConcurrencyLimit } from '../../../platform/concurrency-limit.ts';
@@ -35,10 +35,10 @@ const slowAnswerMs = 2_000;
 const slowCauses =
   'the first write after going from one manager to two takes up to 7 seconds, and writes wait while a leader is elected';
 
-export type ManagerChange = {
+export type ManagerChange<Name extends CommandName> = {
   /** Names the command within its operation: the same in the next run. */
   step: string;
-  body: CommandBody;
+  body: NamedCommand<Name>;
   /** What the watcher will see of it, where that is no service, network, secret or config. */
   expectations?: readonly Expectation[];
   /** What the agent has to allow beside the command. */
@@ -49,13 +49,13 @@ export type ManagerChange = {
 const nameOf = (step: string, sent: number): string =>
   sent === 0 ? step : `${step.replace(/:1$/, '')}:${sent + 1}`;
 
-const sendUntilAccepted = async (
+const sendUntilAccepted = async <Name extends CommandName>(
   { clusters, managers, commands }: ManagerParts,
   run: Run,
   clusterId: string,
-  { step, body, needs = [], expectations = expectObjects(clusterId, body) }: ManagerChange,
+  { step, body, needs = [], expectations = expectObjects(clusterId, body) }: ManagerChange<Name>,
   tell: (detail: string) => void,
-): Promise<CommandResult> => {
+): Promise<Completion<Name>> => {
   const began = run.clock.monotonicMs();
   const until = began + run.clock.patienceMs(retryForMs);
   let sent = 0;
@@ -103,14 +103,14 @@ export type LimitedChanges = { limitChanges?: ConcurrencyLimit };
  * @returns DONE, or UNKNOWN: whether it took effect is not known, so only a read can tell.
  * @throws Failure what the engine or the agent refused it with, and those of `suitableManagers`.
  */
-export const changeThroughManager = (
+export const changeThroughManager = <Name extends CommandName>(
   deps: ManagerParts & LimitedChanges,
   run: Run,
   clusterId: string,
-  change: ManagerChange,
+  change: ManagerChange<Name>,
   tell: (detail: string) => void = () => {},
-): Promise<CommandResult> => {
-  const send = async (): Promise<CommandResult> => {
+): Promise<Completion<Name>> => {
+  const send = async (): Promise<Completion<Name>> => {
     run.signal.throwIfAborted();
     return sendUntilAccepted(deps, run, clusterId, change, tell);
   };

@@ -1,5 +1,7 @@
 // The one way to ask a manager of a cluster: the leader first, and the next one too when it refuses or keeps silent.
-import type { CommandBody, CommandName } from '../../../../protocol/commands.ts';
+
+import type { CommandName, NamedCommand } from '../../../../protocol/commands.ts';
+import type { ResultOf } from '../../../../protocol/results.ts';
 import type { Clock } from '../../../../shared/clock.ts';
 import type { ScopeOf } from '../../../hosts/actions.ts';
 import type { Host } from '../../../hosts/host.ts';
@@ -69,12 +71,12 @@ export const askEach = async <T>(
 };
 
 /** A read begun now. @throws Failure as `askEach`. */
-export const askManager = (
+export const askManager = <Name extends CommandName>(
   parts: ManagerParts,
   clusterId: string,
-  body: CommandBody,
+  body: NamedCommand<Name>,
   timeoutMs?: number,
-): Promise<unknown> =>
+): Promise<ResultOf<Name>> =>
   askEach(parts, clusterId, body.kind, ({ id }) => parts.commands.read(id, body, timeoutMs));
 
 /** Whether there is a manager to ask: what an operation that goes on after a restart waits for. */

@@ -2,6 +2,7 @@
 
 import { createHash } from 'node:crypto';
 import * as z from 'zod';
+import type { ResultOf } from '../../../../protocol/results.ts';
 import { redactFields } from '../../../../shared/redact.ts';
 import { optional } from '../../../operations/input.ts';
 import { genericOf } from './generic-resources.ts';
@@ -75,18 +76,6 @@ const engineSwarm = z.object({
   DataPathPort: z.number().nullish(),
 });
 
-/** What the command ReadCluster answers. */
-const answer = z.object({
-  swarm: engineSwarm,
-  joinTokenDigests: z.object({ worker: z.string(), manager: z.string() }),
-  unlockKeyDigest: z.string().nullish(),
-  nodes: z.array(engineNode),
-  /** Agents of earlier versions leave these out, and send all nodes. */
-  state: z.string().nullish(),
-  since: z.string().nullish(),
-  gone: z.array(z.string()).default([]),
-});
-
 const byKey = (labels: Record<string, string>): Record<string, string> =>
   Object.fromEntries(Object.entries(labels).sort(([a], [b]) => (a < b ? -1 : 1)));
 
@@ -136,7 +125,10 @@ export type NodeRole = NodeObservation['role'];
 export type Availability = NodeObservation['availability'];
 export type Reachability = NonNullable<NodeObservation['managerStatus']>['reachability'];
 
-const swarmOf = ({ swarm, joinTokenDigests, unlockKeyDigest }: z.infer<typeof answer>) => ({
+const swarmOf = (
+  swarm: z.infer<typeof engineSwarm>,
+  { joinTokenDigests, unlockKeyDigest }: ResultOf<'ReadCluster'>,
+) => ({
   id: swarm.ID,
   version: swarm.Version.Index,
   createdAt: swarm.CreatedAt,
@@ -173,16 +165,18 @@ const byId = (a: NodeObservation, b: NodeObservation): number => (a.id < b.id ? 
  * @param before what the agent was told that is known.
  * @throws z.ZodError when it is not what the Docker API promises.
  */
-export const observationOf = (result: unknown, before: ListedCluster | null): ListedCluster => {
-  const parsed = answer.parse(result);
-  const { nodes, gone, since, state = null } = parsed;
-  const changed = nodes.map(nodeOf);
+export const observationOf = (
+  result: ResultOf<'ReadCluster'>,
+  before: ListedCluster | null,
+): ListedCluster => {
+  const { nodes, gone = [], since, state = null } = result;
+  const changed = nodes.map((node) => nodeOf(engineNode.parse(node)));
   const other = new Set([...gone, ...changed.map(({ id }) => id)]);
   // Unchanged nodes keep their identity: nobody has to compare them again.
   const kept = since && before?.state === since ? before.nodes : [];
   return {
     state,
-    swarm: swarmOf(parsed),
+    swarm: swarmOf(engineSwarm.parse(result.swarm), result),
     nodes: other.size === 0 ? kept : [...kept.filter(({ id }) => !other.has(id)), ...changed].sort(byId),
   };
 };

@@ -1,5 +1,6 @@
 // A network and its parts.
 
+import type { AttachedService, Network, Subnet } from '../../../../protocol/results/networks.ts';
 import { builder, guarded } from '../../../graphql/builder.ts';
 import { counted } from '../../../graphql/pagination.ts';
 import { clusterOf } from '../../../hosts/host.ts';
@@ -9,7 +10,7 @@ import { knownCluster } from '../../clusters/find.ts';
 import { ClusterRef } from '../../clusters/schema/cluster.ts';
 import { LabelRef, labelsOf } from '../../nodes/schema/node.ts';
 import { type Discovery, type discoveryKinds, discoveryOf } from '../discovery.ts';
-import { type AttachedService, attachedTo, type Network, type Subnet } from '../network.ts';
+import { attachedTo } from '../network.ts';
 
 /** With what was read beside it, so that who is attached is told of the same moment. */
 export type NetworkView = Network & { clusterId: string; services: readonly AttachedService[] };

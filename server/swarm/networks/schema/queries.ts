@@ -1,12 +1,13 @@
 // Queries of networks.
 
+import type { Network } from '../../../../protocol/results/networks.ts';
 import { builder, guarded, pageArgs } from '../../../graphql/builder.ts';
 import type { Context } from '../../../graphql/context.ts';
 import { pageOfSorted } from '../../../graphql/pagination.ts';
 import { byName, sortedBy } from '../../../platform/order.ts';
 import { seenByStack } from '../../clusters/object-rules/stack-scope.ts';
 import { clustersAsked } from '../../clusters/query-scope.ts';
-import { type Network, readNetworks } from '../network.ts';
+import { readNetworks } from '../network.ts';
 import { NetworkConnection, NetworkRef, type NetworkView } from './network.ts';
 
 const NetworkFilterInput = builder.inputType('NetworkFilter', {

@@ -1,11 +1,12 @@
 // A secret and a config: all that is told of them.
 
+import type { UsingService } from '../../../../protocol/results/secrets.ts';
 import { builder } from '../../../graphql/builder.ts';
 import { counted } from '../../../graphql/pagination.ts';
 import { knownCluster } from '../../clusters/find.ts';
 import { ClusterRef } from '../../clusters/schema/cluster.ts';
 import { LabelRef, labelsOf } from '../../nodes/schema/node.ts';
-import { type Kept, rotationLabel, type UsingService, usersOf } from '../secret-or-config.ts';
+import { type Kept, rotationLabel, usersOf } from '../secret-or-config.ts';
 
 /** With what was read beside it, so that who uses it is told of the same moment. */
 export type KeptView = { id: string; clusterId: string; kept: Kept; services: readonly UsingService[] };

@@ -1,0 +1,33 @@
+// Results of the commands that test ports between hosts.
+import * as z from 'zod/mini';
+
+const listeningPoint = z.object({
+  address: z.string(),
+  port: z.number(),
+  protocol: z.enum(['tcp', 'udp']),
+  /** HELD: another process listens there, usually the engine. NOT_LOCAL: the host does not have the address. */
+  state: z.enum(['LISTENING', 'HELD', 'NOT_LOCAL', 'FAILED']),
+  detail: z.nullable(z.string()),
+});
+export type ListeningPoint = z.infer<typeof listeningPoint>;
+
+const interfaceMtu = z.object({ name: z.string(), mtu: z.number() });
+export type InterfaceMtu = z.infer<typeof interfaceMtu>;
+
+export const answerProbesResult = z.object({
+  points: z.array(listeningPoint),
+  interfaces: z.array(interfaceMtu),
+  /** The host's clock, in milliseconds since 1970. */
+  clockMs: z.number(),
+});
+
+const probeOutcome = z.object({
+  /** ANSWERED: the peer knew the nonce. CONNECTED: it only accepted the connection. SILENT: the probe timed out. */
+  outcome: z.enum(['ANSWERED', 'CONNECTED', 'REFUSED', 'SILENT', 'FAILED']),
+  /** The system's error code, such as EHOSTUNREACH. */
+  detail: z.nullable(z.string()),
+});
+export type ProbeOutcome = z.infer<typeof probeOutcome>;
+
+/** The outcomes are in the order of the probes. */
+export const sendProbesResult = z.object({ outcomes: z.array(probeOutcome) });
