@@ -4,9 +4,9 @@ import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { join } from 'node:path';
 import { createSecureContext } from 'node:tls';
+import type { CertificateSource } from '../config/config.ts';
 
-/** Both in PEM. `key` is never logged. */ import type { CertificateSource } from '../config/config.ts';
-
+/** Both in PEM. `key` is never logged. */
 export type Certificate = { cert: string; key: string };
 
 /** The longest that browsers accept. */
