@@ -179,7 +179,14 @@ export const addExec = (setting: Setting, program: Command): void => {
       if (warning !== null) session.err(warning);
       const socket = await connect(session.transport, key());
       const asked = {
-        ...{ cluster, task, command, terminal: tty, input, user, folder, reason },
+        cluster,
+        task,
+        command,
+        terminal: tty,
+        input,
+        user,
+        folder,
+        reason,
         ...(tty ? { size: terminalSize(process.stdout) } : {}),
         env: [...env, ...(tty ? ['TERM'] : [])].flatMap((text) => withValue(text, setting.env)),
       };

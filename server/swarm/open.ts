@@ -79,7 +79,13 @@ export const openSwarm = async ({
   const discover = createDiscover({ clusters, hosts, log });
   const unlessLeaderless = createUnlessLeaderless({ clusters, hosts, clock });
   const watch = createWatch({
-    ...{ clusters, hosts, read, unlessLeaderless, noteTrouble, clock, log },
+    clusters,
+    hosts,
+    read,
+    unlessLeaderless,
+    noteTrouble,
+    clock,
+    log,
     intervalMs: config.watchIntervalMs,
   });
   const watchSplit = createWatchSplit({ clusters, hosts, links, listCluster, read, clock, log });

@@ -65,12 +65,10 @@ Not ready for a swarm: fix the problems marked BLOCKS. Closed connections: 2.`,
 
 it('tells once what is so on several hosts', () => {
   const findings = ['a', 'b'].map((name) => ({
-    ...{
-      severity: 'WARNS' as const,
-      code: 'KERNEL_LACKS',
-      hostId: `host_${name}`,
-      remedy: 'load the module',
-    },
+    severity: 'WARNS' as const,
+    code: 'KERNEL_LACKS',
+    hostId: `host_${name}`,
+    remedy: 'load the module',
     message: `the kernel of host ${name} has no IPVS`,
   }));
   expect(preflightPage({ ...readiness, findings })).toContain(

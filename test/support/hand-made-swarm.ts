@@ -74,31 +74,32 @@ export const attachManager = async (
   const agent = await connectByHand(url, key);
   await agent.attach({ engineId });
   await agent.ask('report', {
-    ...{
-      agentVersion: '1',
-      hostname: engineId,
-      bootId: 'boot-1',
-      allow: ['ReadCluster', 'UpdateNode'],
-      addresses: [],
-      engine: {
-        ...{
-          id: engineId,
-          version: '28.5.2',
-          apiVersion: '1.51',
-          minApiVersion: '1.24',
-          operatingSystem: 'Debian',
-        },
-        ...{ kernelVersion: '6', osType: 'linux', architecture: 'x86_64', cpus: 2, memoryBytes: 1024 },
-        ...{ storageDriver: 'overlay2', labels: [] },
-      },
-      swarm: {
-        localState: 'ACTIVE',
-        nodeId,
-        controlAvailable: true,
-        clusterId,
-        caDigest: null,
-        remoteManagers: [],
-      },
+    agentVersion: '1',
+    hostname: engineId,
+    bootId: 'boot-1',
+    allow: ['ReadCluster', 'UpdateNode'],
+    addresses: [],
+    engine: {
+      id: engineId,
+      version: '28.5.2',
+      apiVersion: '1.51',
+      minApiVersion: '1.24',
+      operatingSystem: 'Debian',
+      kernelVersion: '6',
+      osType: 'linux',
+      architecture: 'x86_64',
+      cpus: 2,
+      memoryBytes: 1024,
+      storageDriver: 'overlay2',
+      labels: [],
+    },
+    swarm: {
+      localState: 'ACTIVE',
+      nodeId,
+      controlAvailable: true,
+      clusterId,
+      caDigest: null,
+      remoteManagers: [],
     },
   });
   return agent;

@@ -59,7 +59,10 @@ export const stackFile = (stack: string, services: readonly Wanted[]): string =>
   ].join('\n');
 
 export const deployInput = (cluster: string, stack: string, services: readonly Wanted[]): object => ({
-  ...{ cluster, stack, resolveImage: 'NEVER', waitSeconds: 120 },
+  cluster,
+  stack,
+  resolveImage: 'NEVER',
+  waitSeconds: 120,
   files: [{ name: `${stack}.yaml`, content: stackFile(stack, services) }],
 });
 
@@ -115,7 +118,10 @@ const form = async (admin: Patient, members: readonly Member[], name: string): P
   const join = (hosts: readonly string[], role: string) =>
     hosts.length > 0 &&
     admin('joinHosts', {
-      ...{ cluster, role, waitSeconds: 120, reason: 'more room' },
+      cluster,
+      role,
+      waitSeconds: 120,
+      reason: 'more room',
       hosts: hosts.map((host) => ({ host })),
     });
   await join(others.slice(0, 2), 'MANAGER');
@@ -159,16 +165,21 @@ export const startNight = async (
     const pipeline = await as('release pipeline');
     for (const [index, zone] of ['a', 'b', 'c'].entries())
       await platform('updateNodeLabels', {
-        ...{ cluster, reason: 'spread over zones' },
+        cluster,
+        reason: 'spread over zones',
         nodes: system.members.filter((_, at) => at % 3 === index).map(({ host }) => host.hostname),
         set: [{ key: 'zone', value: zone }],
       });
     await platform('saveRegistryCredentials', {
-      ...{ cluster, registry: 'private.test', username: 'ci', password: 'right' },
+      cluster,
+      registry: 'private.test',
+      username: 'ci',
+      password: 'right',
     });
     const ssd = { cluster, nodes: labelled };
     await platform('updateNodeLabels', {
-      ...{ ...ssd, reason: 'these have fast disks' },
+      ...ssd,
+      reason: 'these have fast disks',
       set: [{ key: 'disk', value: 'ssd' }],
     });
     for (const [stack, services] of Object.entries(stacks))
@@ -181,7 +192,8 @@ export const startNight = async (
     const shop = stacks.shop?.map((one) => (one.name === 'web' ? { ...one, version: '2.42.0' } : one)) ?? [];
     await pipeline('deployStack', {
       ...deployInput(cluster, 'shop', shop),
-      ...{ detach: true, reason: 'Release 2.42: faster search' },
+      detach: true,
+      reason: 'Release 2.42: faster search',
     });
     tick();
     // Usage is a difference of two readings.

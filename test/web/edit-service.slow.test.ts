@@ -15,7 +15,10 @@ describe.skipIf(whyNoBrowser)(`editing a service (SIMULATED engines)${whyNoBrows
   beforeAll(async () => {
     signed = await signedIn({ hosts: 1 });
     await signed.perform('createService', {
-      ...{ cluster: signed.cluster, name: 'web', image: 'busybox', args: ['sleep', '1d'] },
+      cluster: signed.cluster,
+      name: 'web',
+      image: 'busybox',
+      args: ['sleep', '1d'],
       ports: [{ target: 80 }],
     });
   });

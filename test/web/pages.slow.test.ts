@@ -62,7 +62,10 @@ describe.skipIf(whyNoBrowser)(`pages of the console (SIMULATED engines)${whyNoBr
       files: [{ name: 'stack.yml', content: 'services: {api: {image: "bb:1"}}' }],
     });
     await perform('createService', {
-      ...{ cluster, name: 'lost', image: 'bb:1', waitSeconds: 0 },
+      cluster,
+      name: 'lost',
+      image: 'bb:1',
+      waitSeconds: 0,
       constraints: ['node.labels.disk==ssd'],
     });
     await perform('preflight', { hosts: ids.slice(0, 2).map((host) => ({ host })) });

@@ -49,7 +49,11 @@ export const factsOfContainers = (
         clusterId,
         subject: { kind: 'SERVICE', id: service, name: serviceName },
         since: null,
-        ...{ kind, what, cause, next, graceMs },
+        kind,
+        what,
+        cause,
+        next,
+        graceMs,
       },
     ];
     return isLeft

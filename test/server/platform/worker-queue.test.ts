@@ -17,7 +17,11 @@ const createQueue = (limits: Partial<WorkerLimits> = {}) => {
   const queue = createWorkerQueue<string, string>(
     (options) => new Worker(program, { ...options, eval: true }),
     {
-      ...{ timeoutMs: 60_000, memoryMb: 16, maxQueued: 2, maxQueuedSize: 100, idleMs: 60_000 },
+      timeoutMs: 60_000,
+      memoryMb: 16,
+      maxQueued: 2,
+      maxQueuedSize: 100,
+      idleMs: 60_000,
       ...limits,
     },
   );

@@ -114,7 +114,10 @@ export const ActionDialog = ({
     try {
       const override = overridden.length > 0 ? overridden : null;
       const started = await action.run({
-        ...{ reason: reason.trim(), override, waitSeconds: 0, idempotencyKey: submission.current },
+        reason: reason.trim(),
+        override,
+        waitSeconds: 0,
+        idempotencyKey: submission.current,
       });
       showMessage(<OperationMessage key={started.id} operation={started} />, null);
       onClose();

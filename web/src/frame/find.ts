@@ -31,7 +31,9 @@ export const findHere = (
   ...allPages.map(({ title, href }) => ({ kind: 'page', name: title, href: hrefOf(href) })),
   { kind: 'action', name: 'Add a host', href: '/hosts/add' },
   ...clusters.map(({ id, name }) => ({
-    ...{ kind: 'action', name: 'Deploy a stack', href: `/deploy/${id}` },
+    kind: 'action',
+    name: 'Deploy a stack',
+    href: `/deploy/${id}`,
     ...(clusters.length > 1 && { note: name }),
   })),
 ];
@@ -71,11 +73,15 @@ export const findThere = async (
       ...[...stacks]
         .filter((name) => name.toLowerCase().includes(text.toLowerCase()))
         .map((name) => ({
-          ...{ kind: 'stack', name, href: `/stacks/${cluster.id}/${encodeURIComponent(name)}` },
+          kind: 'stack',
+          name,
+          href: `/stacks/${cluster.id}/${encodeURIComponent(name)}`,
           ...note,
         })),
       ...found.map(({ name }) => ({
-        ...{ kind: 'service', name, href: hrefOfService(cluster.id, name) },
+        kind: 'service',
+        name,
+        href: hrefOfService(cluster.id, name),
         ...note,
       })),
     ];

@@ -50,7 +50,10 @@ export const createWithOthers = (ask: Ask, create: Action, hosts: readonly HostS
         if (last.state !== 'SUCCEEDED' || cluster === undefined) break;
         const { act } = await ask(JoinHostsDocument, {
           input: {
-            ...{ cluster, role, reason: asked.reason, idempotencyKey: `${asked.idempotencyKey}-${role}` },
+            cluster,
+            role,
+            reason: asked.reason,
+            idempotencyKey: `${asked.idempotencyKey}-${role}`,
             hosts: joining.map(({ id }) => ({ host: id })),
             // The message follows the last one.
             waitSeconds: joining.at(-1) === others.at(-1) ? 0 : 60,

@@ -58,7 +58,8 @@ export const followChanges = ({
   const subscribe = (after: string): void => {
     ends = topics.map((topic) =>
       subscribeTo(socket, {
-        ...{ document: documents[topic], after },
+        document: documents[topic],
+        after,
         take: (event: Tick) => tick(topic, idOf(event)),
         onTooOld: () => void startAgain(),
       }),

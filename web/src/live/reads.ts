@@ -48,7 +48,11 @@ export const createReads = (): Reads => {
     const known = entries.get(key);
     if (known) return known;
     const entry: Entry = {
-      ...{ seen: nothing, listeners: new Set(), isOld: false, isWhole: true, tookMs: 0 },
+      seen: nothing,
+      listeners: new Set(),
+      isOld: false,
+      isWhole: true,
+      tookMs: 0,
       timer: undefined,
     };
     entries.set(key, entry);

@@ -27,7 +27,10 @@ export const lineOf = ({ at, text: raw, task }: Batch['lines'][number], id: numb
   const whole = raw.replace(controls, '');
   const text = whole.length > longest ? `${whole.slice(0, longest)} … (download it to see the rest)` : whole;
   return {
-    ...{ id, at, raw, text },
+    id,
+    at,
+    raw,
+    text,
     task: `${task.service}.${task.slot ?? task.node}`,
     isError: errorWords.test(text.slice(0, 300)),
   };

@@ -18,7 +18,9 @@ export const pauseAction = (ask: Ask, operation: string): Action =>
     PauseMaintenanceDocument,
     { operation },
     {
-      ...{ title: 'Pause', subject: 'the maintenance', permission },
+      title: 'Pause',
+      subject: 'the maintenance',
+      permission,
       meaning: 'Nodes in progress are finished. No more are started.',
     },
   );
@@ -29,7 +31,9 @@ export const resumeAction = (ask: Ask, operation: string): Action =>
     ResumeMaintenanceDocument,
     { operation },
     {
-      ...{ title: 'Resume', subject: 'the maintenance', permission },
+      title: 'Resume',
+      subject: 'the maintenance',
+      permission,
       meaning: 'Skep continues with the next nodes.',
     },
   );
@@ -57,7 +61,9 @@ export const cancelAction = (ask: Ask, operation: string): Action =>
     CancelOperationDocument,
     { id: operation },
     {
-      ...{ title: 'Stop', subject: 'the maintenance', permission: 'operation:cancel' },
+      title: 'Stop',
+      subject: 'the maintenance',
+      permission: 'operation:cancel',
       meaning: 'Nodes in progress get their availability back. Other nodes do not change.',
     },
   );

@@ -111,7 +111,9 @@ export const nodeAction = (
   const [one] = nodes;
   const isOne = nodes.length === 1;
   const about = {
-    ...{ title, permission, subject: nodeNames(nodes) },
+    title,
+    permission,
+    subject: nodeNames(nodes),
     meaning: meanings[name][isOne ? 0 : 1],
     confirm: isRisky ? (isOne ? (one?.hostname ?? null) : plural(nodes.length, 'node')) : null,
   };

@@ -31,7 +31,9 @@ export const useNodeMenu = (nodes: readonly NodeSeen[]): (MenuItem | null)[] => 
     // Force is a choice of the dialog: without it, removing a node that is up would look impossible.
     const options = isRisky ? { force: true } : {};
     return {
-      ...{ title, text, isRisky },
+      title,
+      text,
+      isRisky,
       whyNot:
         permission(needed) ??
         whyNotOf(name, nodes) ??

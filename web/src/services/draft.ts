@@ -25,7 +25,10 @@ const portsOf = ({ docker, ports }: ServiceOptions): ServiceOptions['ports'] => 
   if (!docker) return ports;
   const asked = valueAt(docker, 'Spec.EndpointSpec.Ports') as readonly DockerPort[] | null | undefined;
   return (asked ?? []).map(({ PublishedPort, TargetPort, Protocol = 'tcp', PublishMode = 'ingress' }) => ({
-    ...{ published: PublishedPort || null, target: TargetPort, protocol: Protocol, mode: PublishMode },
+    published: PublishedPort || null,
+    target: TargetPort,
+    protocol: Protocol,
+    mode: PublishMode,
   }));
 };
 

@@ -92,7 +92,9 @@ export const kinds = {
       if (!target) return undefined;
       const type = source === 'tmpfs' ? 'TMPFS' : source?.startsWith('/') ? 'BIND' : 'VOLUME';
       return {
-        ...{ type, target, readOnly: readOnly !== undefined },
+        type,
+        target,
+        readOnly: readOnly !== undefined,
         source: type === 'TMPFS' ? null : (source ?? null),
       };
     },

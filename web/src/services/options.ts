@@ -77,7 +77,10 @@ export const groups: readonly { title: string; options: readonly Option[] }[] = 
     options: [
       { at: 'constraints', label: 'Constraints', kind: 'lines', hint: 'For example node.labels.zone == a' },
       {
-        ...{ at: 'preferences', label: 'Spread over', kind: 'lines', isOrdered: true },
+        at: 'preferences',
+        label: 'Spread over',
+        kind: 'lines',
+        isOrdered: true,
         hint: 'For example node.labels.zone',
       },
       { at: 'maxReplicasPerNode', label: 'Most tasks on a node', kind: 'number', isLimit: true },
@@ -96,7 +99,10 @@ export const groups: readonly { title: string; options: readonly Option[] }[] = 
     options: [
       { at: 'args', label: 'Command', kind: 'lines', hint: 'One argument on each line', isOrdered: true },
       {
-        ...{ at: 'command', label: 'Entrypoint', kind: 'lines', isOrdered: true },
+        at: 'command',
+        label: 'Entrypoint',
+        kind: 'lines',
+        isOrdered: true,
         hint: 'Replaces the one of the image',
       },
       { at: 'user', label: 'User', kind: 'text' },

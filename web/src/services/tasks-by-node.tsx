@@ -92,7 +92,10 @@ export const TasksByNode = ({ cluster }: { cluster: string }) => {
     const tasks = tasksOf(services.items ?? [], cluster);
     const waiting = tasks.get(nowhere);
     const mine: Row[] = (nodes.items ?? []).map((node) => ({
-      ...{ id: node.id, name: node.hostname, href: `/nodes/${node.id}`, state: stateOf(node) },
+      id: node.id,
+      name: node.hostname,
+      href: `/nodes/${node.id}`,
+      state: stateOf(node),
       tasks: tasks.get(node.id) ?? [],
     }));
     mine.sort((a, b) => compareNames(a.name, b.name));

@@ -24,7 +24,9 @@ const ComposeEditor = lazy(() => import('./compose-editor.tsx'));
 /** `stack.yml:3: services.web: …`, one for each line. */
 const remarksIn = (message: string): LineRemark[] =>
   [...message.matchAll(/^stack\.yml:(\d+): (.*)$/gm)].map(([, line, text = '']) => ({
-    ...{ line: Number(line), message: text, isError: true },
+    line: Number(line),
+    message: text,
+    isError: true,
   }));
 
 export default ({ cluster }: { cluster: string }) => {

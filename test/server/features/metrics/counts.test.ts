@@ -60,7 +60,10 @@ describe(`counts (${enginesNote})`, () => {
     expect(before.value('skep_guard_trips_total', labels)).toBe(1);
     expect(before.of('skep_guard_overrides_total')).toEqual([]);
     const done = await perform('demoteNodes', {
-      ...{ cluster, nodes, override: ['NO_FAULT_TOLERANCE'], reason: 'a reason that nobody counts' },
+      cluster,
+      nodes,
+      override: ['NO_FAULT_TOLERANCE'],
+      reason: 'a reason that nobody counts',
     });
     expect(done.state).toBe('SUCCEEDED');
     const after = await get();

@@ -73,7 +73,11 @@ describe(`metrics (${enginesNote})`, () => {
       const labels = { cluster, node: id };
       expect(
         told.value('skep_node_info', {
-          ...{ ...labels, hostname, role, host: node.host.id, engine_version: engineVersion },
+          ...labels,
+          hostname,
+          role,
+          host: node.host.id,
+          engine_version: engineVersion,
         }),
       ).toBe(1);
       expect(told.value('skep_node_up', labels)).toBe(node.status.state === 'READY' ? 1 : 0);
@@ -142,7 +146,8 @@ describe(`metrics (${enginesNote})`, () => {
     const [manager] = system.members;
     const node = manager?.host.hostname ?? '';
     const document = JSON.stringify({
-      ...{ skepFleet: 1, cluster: 'test' },
+      skepFleet: 1,
+      cluster: 'test',
       nodes: [{ match: { name: node }, role: 'manager', labels: { disk: 'ssd' } }],
     });
     const applied = await perform('applyFleet', { document, waitSeconds: 60 });

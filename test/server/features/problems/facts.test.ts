@@ -251,16 +251,14 @@ it('clusters: most managers are lost long before they say that they have no lead
   const facts = (others: string, trouble: object | null) => {
     const lost = {
       ...cluster(manager('a', 'REACHABLE'), manager('b', others), manager('c', 'UNREACHABLE')),
-      ...{
-        name: 'test',
-        lockedManagers: [],
-        formerManagers: [],
-        adoptedAt: now,
-        trouble,
-        swarm: null,
-        unlockKey: {},
-        tokens: {},
-      },
+      name: 'test',
+      lockedManagers: [],
+      formerManagers: [],
+      adoptedAt: now,
+      trouble,
+      swarm: null,
+      unlockKey: {},
+      tokens: {},
     } as unknown as Cluster;
     const hosts = { ofMember: () => null, ofNode: () => null, list: () => [] } as unknown as Hosts;
     return factsOfCluster(lost, hosts, null, now, 30_000).map(({ what, graceMs }) => [what, graceMs]);

@@ -38,7 +38,8 @@ const answerReads = async (): Promise<void> => {
 const start = async (env: Record<string, string>): Promise<void> => {
   folder = mkdtempSync(join(tmpdir(), 'skep-traced-'));
   server = await startSecureApp(folder, {
-    ...{ SKEP_TLS: 'self-signed', SKEP_WATCH_INTERVAL_MS: '60000' },
+    SKEP_TLS: 'self-signed',
+    SKEP_WATCH_INTERVAL_MS: '60000',
     ...env,
   });
   swarm = createSwarm();
@@ -99,7 +100,11 @@ describe('a server that traces', () => {
   it('takes of what an agent tells only what is a call of an engine, and puts it within the command', async () => {
     await start({ OTEL_EXPORTER_OTLP_ENDPOINT: receiver.url });
     const call = (path: string, more: object = {}) => ({
-      ...{ method: 'GET', path, status: 200, offsetMs: 0, durationMs: 1 },
+      method: 'GET',
+      path,
+      status: 200,
+      offsetMs: 0,
+      durationMs: 1,
       ...more,
     });
     await setLabel({

@@ -170,7 +170,8 @@ describe(`traces (${enginesNote})`, () => {
     const ask = async (query: string, key: string, { traceparent }: { traceparent: string }) => {
       const headers = {
         'content-type': 'application/json',
-        ...{ authorization: `Bearer ${key}`, traceparent },
+        authorization: `Bearer ${key}`,
+        traceparent,
       };
       const body = JSON.stringify({ query });
       await (await fetch(system.server.url, { method: 'POST', headers, body })).text();

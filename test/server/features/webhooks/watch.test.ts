@@ -88,7 +88,12 @@ const opened = async () => {
   /** @param read as after a restart, when nothing is in memory. */
   const watch = async (read = events): Promise<void> => {
     const made = await createWatchAlarms({
-      ...{ db, events: read, world, graceMs, clock, log: createLog({ level: 'silent' }) },
+      db,
+      events: read,
+      world,
+      graceMs,
+      clock,
+      log: createLog({ level: 'silent' }),
       deliveries: {
         add: async (tx: unknown, message: Message) => {
           written.set(tx, (written.get(tx) ?? 0) + 1);
