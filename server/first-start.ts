@@ -1,5 +1,6 @@
 // Ways in for who runs the server: the first key of a new database, and links that sign in to the console.
 import * as z from 'zod';
+import { shellWord } from '../shared/shell-word.ts';
 import { type ApiKeys, firstKey, newKeyId } from './access/api-keys.ts';
 import type { Tickets } from './access/tickets.ts';
 import { listenLocally } from './api/local-requests.ts';
@@ -10,7 +11,6 @@ import type { Operations } from './operations/operations.ts';
 import { Failure } from './platform/failure.ts';
 import { uuidv7 } from './platform/ids.ts';
 import type { Log } from './platform/log.ts';
-import { shellWord } from './platform/shell-word.ts';
 
 export type FirstStart = {
   /** Where browsers find the console. */

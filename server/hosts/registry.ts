@@ -3,13 +3,13 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Host as Row } from '../../prisma/generated/client.ts';
 import { type Report, report } from '../../protocol/report.ts';
+import { sh } from '../../shared/shell-word.ts';
 import { changesOf } from '../platform/changes.ts';
 import type { Transaction } from '../platform/database/database.ts';
 import type { Emit } from '../platform/events/event.ts';
 import { Failure, nameTaken } from '../platform/failure.ts';
 import { createGather } from '../platform/gather.ts';
 import type { Platform } from '../platform/platform.ts';
-import { sh } from '../platform/shell-word.ts';
 import { type Host, hostScalars, type Quarantine } from './host.ts';
 import { createHostIndex } from './host-index.ts';
 

@@ -1,7 +1,8 @@
 // What is wrong with a cluster as a whole: its managers, its certificates, its fleet document.
+
+import { sh } from '../../../shared/shell-word.ts';
 import type { Hosts } from '../../hosts/registry.ts';
 import { type NextStep, nextStep } from '../../operations/next-step.ts';
-import { sh } from '../../platform/shell-word.ts';
 import { type Cluster, quorumOfCluster, stateOf } from '../../swarm/clusters/cluster.ts';
 import { adviceFor } from '../../swarm/clusters/health/advice.ts';
 import { awayMajority, managersSeen } from '../../swarm/clusters/health/manager-states.ts';

@@ -1,7 +1,8 @@
 // Containers of tasks that are not as the managers believe: paused, or still running after their task ended.
+
+import { sh } from '../../../shared/shell-word.ts';
 import { clusterOf, type Host } from '../../hosts/host.ts';
 import { type NextStep, nextStep } from '../../operations/next-step.ts';
-import { sh } from '../../platform/shell-word.ts';
 import { hasNotEnded, type Task } from '../../swarm/nodes/tasks.ts';
 import type { ToldTask } from '../usage/usage.ts';
 import type { Fact, ProblemKind } from './problem.ts';

@@ -5,7 +5,6 @@ import { getEngineError } from '../../hosts/engine-error.ts';
 import { clusterOf, type Host } from '../../hosts/host.ts';
 import type { Hosts } from '../../hosts/registry.ts';
 import { type NextStep, nextStep } from '../../operations/next-step.ts';
-import { sh } from '../../platform/shell-word.ts';
 import type { Cluster, SeenNode } from '../../swarm/clusters/cluster.ts';
 import { movedFrom } from '../../swarm/clusters/health/advice.ts';
 import type { HostUsage } from '../usage/usage.ts';

@@ -1,8 +1,8 @@
 // What is wrong with the services of a cluster, told by their tasks. A task that failed is a problem at once; one that has
 // only not begun yet has some time.
 import { setImmediate } from 'node:timers/promises';
+import { sh } from '../../../shared/shell-word.ts';
 import { nextStep } from '../../operations/next-step.ts';
-import { sh } from '../../platform/shell-word.ts';
 import { whyNowhere } from '../../swarm/nodes/explain-placement.ts';
 import { stepFor } from '../../swarm/nodes/placement-step.ts';
 import { hasNotEnded, type Task } from '../../swarm/nodes/tasks.ts';

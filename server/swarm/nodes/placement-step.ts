@@ -1,6 +1,7 @@
 // The smallest change that lets a task run which no node can take. Pure.
+
+import { sh } from '../../../shared/shell-word.ts';
 import { type NextStep, nextStep } from '../../operations/next-step.ts';
-import { sh } from '../../platform/shell-word.ts';
 import type { ExcludedNode, Placement } from './explain-placement.ts';
 import type { Refusal } from './placement.ts';
 

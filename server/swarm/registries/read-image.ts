@@ -2,7 +2,6 @@
 import type { ResultOf } from '../../../protocol/results.ts';
 import { registryOf } from '../../../stack-file/registry.ts';
 import { Failure } from '../../platform/failure.ts';
-import { sh } from '../../platform/shell-word.ts';
 import { askManager, type ManagerParts } from '../clusters/managers/query-manager.ts';
 import { noLogin } from './credentials.ts';
 

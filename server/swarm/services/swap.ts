@@ -1,8 +1,8 @@
 // The swap settings of a service need Engine 29. Older engines and agents drop them without an error.
 import { type Json, valueAt } from '../../../shared/json.ts';
+import { sh } from '../../../shared/shell-word.ts';
 import type { Warning } from '../../operations/operation.ts';
 import { Failure } from '../../platform/failure.ts';
-import { sh } from '../../platform/shell-word.ts';
 import { type Cluster, leaderOf } from '../clusters/cluster.ts';
 import { compareVersions } from '../clusters/managers/suitable-managers.ts';
 

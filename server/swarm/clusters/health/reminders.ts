@@ -1,9 +1,9 @@
 // What should be done about a cluster some day soon, or was forgotten: old tokens, expiring certificates, keys that nobody
 // has, managers that do not tolerate a failure. Pure: the time is an argument.
 import { X509Certificate } from 'node:crypto';
+import { sh } from '../../../../shared/shell-word.ts';
 import type { Hosts } from '../../../hosts/registry.ts';
 import { inWords, type NextStep, nextStep } from '../../../operations/next-step.ts';
-import { sh } from '../../../platform/shell-word.ts';
 import { withoutNewCertificate } from '../changes/ca-rotation.ts';
 import type { Cluster, TokenRole } from '../cluster.ts';
 import type { NodeObservation } from '../observe/observation.ts';
