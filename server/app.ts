@@ -4,7 +4,6 @@ import { computePin } from '../shared/certificate-pin.ts';
 import { type Clock, clockOf } from '../shared/clock.ts';
 import { createAttempts, sourceKey } from './access/attempts.ts';
 import { openAccess } from './access/open.ts';
-import { createActions } from './actions.ts';
 import { certificateNames, openCertificate } from './api/certificate.ts';
 import { createConsole } from './api/console.ts';
 import { createSourceOf, type Listening, listen } from './api/listen.ts';
@@ -41,7 +40,6 @@ import { keyProblem, openServerIdentity } from './hosts/agents/server-identity.t
 import { createEnrolments } from './hosts/enrolments.ts';
 import { createProbePorts } from './hosts/preflight/probe-ports.ts';
 import { createHosts } from './hosts/registry.ts';
-import { openData } from './open-data.ts';
 import { createOperations, type Operations } from './operations/operations.ts';
 import { factOf, sharedKey, storeShared } from './platform/database/fact.ts';
 import { openGeneration } from './platform/database/generation.ts';
@@ -52,8 +50,10 @@ import { noNetworks, readNetworks } from './swarm/networks/network.ts';
 import { createNodeChangesSeen } from './swarm/nodes/changes-seen.ts';
 import { openSwarm } from './swarm/open.ts';
 import { forOlderAgents } from './swarm/services/for-older-agents.ts';
-import { createNumbers } from './telemetry.ts';
 import { version } from './version.ts';
+import { createActions } from './wiring/actions.ts';
+import { openData } from './wiring/database.ts';
+import { createNumbers } from './wiring/telemetry.ts';
 
 export type App = {
   /** Where GraphQL is. */

@@ -130,7 +130,7 @@ const isOlderAgents = (path: string): boolean => path.startsWith('server/hosts/a
  * The layers of server/, lowest first. Resolvers can use every slice through the context, so the
  * schemas of all slices lie above graphql/, which lies above the rest of the slices' code.
  */
-const layers = [...slices, 'config', 'graphql', ...slices.map((slice) => `${slice}/schema`), 'api', 'top'];
+const layers = [...slices, 'config', 'graphql', ...slices.map((slice) => `${slice}/schema`), 'api', 'wiring', 'top'];
 const layerOf = (path: string): string => `${sliceOf(path) ?? 'top'}${isSchema(path) ? '/schema' : ''}`;
 const rankOf = (path: string): number => layers.indexOf(layerOf(path));
 const mayUseGraphql = (path: string): boolean =>
@@ -142,7 +142,7 @@ describe('the layout', () => {
   it('is read: the sources import one another', () => {
     expect(server.length).toBeGreaterThan(40);
     expect(agent.length).toBeGreaterThan(5);
-    expect(shown(imports)).toContain('server/app.ts imports server/graphql/context.ts');
+    expect(shown(imports)).toContain('server/app.ts imports server/wiring/api.ts');
     expect(shown(imports)).toContain('server/main.ts imports server/app.ts');
     const targets = new Set([...server, ...agent, ...protocol, ...stackFile].map(({ path }) => path));
     const generated = (to: string) => to.startsWith('prisma/generated/');

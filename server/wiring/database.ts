@@ -1,14 +1,14 @@
 // Opens the data folder: creates it, updates its database, and opens that.
 import { chmodSync, existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { makeFolder } from '../shared/make-folder.ts';
-import { isHalfRestored, isMoved } from './features/backup/data-folder.ts';
-import { applyMigrations } from './platform/database/apply-migrations.ts';
-import { createDatabase, type Database, databaseOf } from './platform/database/database.ts';
-import type { DatabaseError } from './platform/database/database-error.ts';
-import { refuseNetworkDisk } from './platform/database/network-disk.ts';
-import type { Waiting } from './platform/database/postgres/lease.ts';
-import type { Log } from './platform/log.ts';
+import { makeFolder } from '../../shared/make-folder.ts';
+import { isHalfRestored, isMoved } from '../features/backup/data-folder.ts';
+import { applyMigrations } from '../platform/database/apply-migrations.ts';
+import { createDatabase, type Database, databaseOf } from '../platform/database/database.ts';
+import type { DatabaseError } from '../platform/database/database-error.ts';
+import { refuseNetworkDisk } from '../platform/database/network-disk.ts';
+import type { Waiting } from '../platform/database/postgres/lease.ts';
+import type { Log } from '../platform/log.ts';
 
 /**
  * @param postgres address of a PostgreSQL; null: SQLite in the folder.
@@ -47,7 +47,7 @@ export const openData = async ({
         {},
         `${file} is not used, because SKEP_DATABASE is set. To use its data, move it to an empty PostgreSQL database: skep-server move`,
       );
-    const { openPostgres } = await import('./platform/database/postgres/open.ts');
+    const { openPostgres } = await import('../platform/database/postgres/open.ts');
     return databaseOf(
       await openPostgres({
         url: postgres,

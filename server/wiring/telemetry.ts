@@ -1,14 +1,14 @@
 // What is counted and traced, put together: what the other parts are given of it, and what becomes of it.
 
-import type { Clock } from '../shared/clock.ts';
-import type { FullVerification } from './audit/verify.ts';
-import type { Config } from './config/config.ts';
-import { createCounts } from './features/metrics/counts.ts';
-import { createMetrics } from './features/metrics/metrics.ts';
-import type { Scrape } from './features/metrics/scrape.ts';
-import { createTracing } from './features/tracing/tracing.ts';
-import type { OnSent } from './hosts/agents/commands.ts';
-import type { Log } from './platform/log.ts';
+import type { Clock } from '../../shared/clock.ts';
+import type { FullVerification } from '../audit/verify.ts';
+import type { Config } from '../config/config.ts';
+import { createCounts } from '../features/metrics/counts.ts';
+import { createMetrics } from '../features/metrics/metrics.ts';
+import type { Scrape } from '../features/metrics/scrape.ts';
+import { createTracing } from '../features/tracing/tracing.ts';
+import type { OnSent } from '../hosts/agents/commands.ts';
+import type { Log } from '../platform/log.ts';
 
 export const createNumbers = async (
   { otlpUrl }: Pick<Config, 'otlpUrl'>,
