@@ -1,4 +1,4 @@
-// The sub-commands of `skep-server` beside `start`: what is typed, what is printed, how each ends.
+// The subcommands of `skep-server`: their options, help, output and exit codes.
 import { randomBytes } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
@@ -16,12 +16,12 @@ import { armFailpoints } from './platform/failpoints.ts';
 import { verifyAudit, usage as verifyAuditHelp } from './verify-audit.ts';
 import { version } from './version.ts';
 
-const linkShape = z.object({ link: z.string() });
+const linkResponseSchema = z.object({ link: z.string() });
 
-const say = (text: string): void => void process.stderr.write(`${text}\n`);
+const printToStderr = (text: string): void => void process.stderr.write(`${text}\n`);
 const print = (text: string): void => void process.stdout.write(`${text}\n`);
 
-const describe = ({ madeAt, skepVersion, head, generation, records, files }: Manifest): string => {
+const formatManifest = ({ madeAt, skepVersion, head, generation, records, files }: Manifest): string => {
   const bytes = files.reduce((sum, { size }) => sum + size, 0);
   return [
     `  made         ${madeAt} by Skep ${skepVersion}`,
@@ -32,32 +32,32 @@ const describe = ({ madeAt, skepVersion, head, generation, records, files }: Man
   ].join('\n');
 };
 
-type Given = { data: string; database?: string; to?: string; verify?: string; force?: boolean };
+type BackupOptions = { data: string; database?: string; to?: string; verify?: string; force?: boolean };
 
-const backup = async (given: Given, command: Command, migrations: string): Promise<void> => {
-  if (given.verify !== undefined) {
-    const manifest = await verifyBackup(given.verify, migrations);
-    return print(`${given.verify} is a valid backup:\n${describe(manifest)}`);
+const backup = async (options: BackupOptions, command: Command, migrations: string): Promise<void> => {
+  if (options.verify !== undefined) {
+    const manifest = await verifyBackup(options.verify, migrations);
+    return print(`${options.verify} is a valid backup:\n${formatManifest(manifest)}`);
   }
-  if (given.to === undefined) return command.error('error: use --to FILE, --to FOLDER or --to -');
-  const toStream = given.to === '-';
-  if (toStream && process.stdout.isTTY)
+  if (options.to === undefined) return command.error('error: use --to FILE, --to FOLDER or --to -');
+  const toStdout = options.to === '-';
+  if (toStdout && process.stdout.isTTY)
     command.error('error: --to - writes the backup to standard output; redirect that to a file or program');
   const { manifest, file, leftOut } = await makeBackup({
-    data: resolve(given.data),
-    postgres: given.database ?? null,
-    to: toStream ? process.stdout : given.to,
-    force: given.force ?? false,
+    data: resolve(options.data),
+    postgres: options.database ?? null,
+    to: toStdout ? process.stdout : options.to,
+    force: options.force ?? false,
     migrations,
     version,
     now: new Date(),
   });
   // Standard output may be the backup itself.
-  (toStream ? say : print)(
-    `${file ?? 'The backup'} is saved and verified${toStream ? ' while it was written' : ''}:\n${describe(manifest)}`,
+  (toStdout ? printToStderr : print)(
+    `${file ?? 'The backup'} is saved and verified${toStdout ? ' while it was written' : ''}:\n${formatManifest(manifest)}`,
   );
   for (const name of leftOut)
-    say(`note: ${name} in the data folder is not from Skep, so the backup does not contain it`);
+    printToStderr(`note: ${name} in the data folder is not from Skep, so the backup does not contain it`);
 };
 
 const restore = async (
@@ -70,11 +70,11 @@ const restore = async (
     return print(
       `Finished an earlier, interrupted restore of ${data}. To restore ${from} as well, run this again with --force.`,
     );
-  print(`${data} is restored:\n${describe(manifest)}`);
+  print(`${data} is restored:\n${formatManifest(manifest)}`);
   if (aside !== null) print(`The previous files are in ${aside}.`);
   if (process.getuid?.() === 0 && statSync(data).uid === 0)
     print('The files belong to root. If the server runs as another user, change their owner (chown -R).');
-  print(nextSteps(data, manifest));
+  print(formatNextSteps(data, manifest));
 };
 
 const move = async (
@@ -102,10 +102,10 @@ const move = async (
   );
 };
 
-const signInLink = async ({ data }: { data: string }): Promise<void> =>
-  print(linkShape.parse(await askServer(resolve(data), 'sign-in-link', {})).link);
+const printSignInLink = async ({ data }: { data: string }): Promise<void> =>
+  print(linkResponseSchema.parse(await askServer(resolve(data), 'sign-in-link', {})).link);
 
-/** Of a file or standard input; without one a new password is made up and printed. */
+/** Reads the password from a file or standard input. Without either, it generates one and prints it. */
 const resetPassword = async (
   account: string,
   { data, passwordFile: file }: { data: string; passwordFile?: string },
@@ -118,11 +118,11 @@ const resetPassword = async (
       ? randomBytes(15).toString('base64url')
       : readFileSync(file === '-' ? 0 : file, 'utf8').replace(/\r?\n$/, '');
   await askServer(resolve(data), 'set-password', { account, password });
-  say(`The password of ${account} is set, and its sessions have ended.`);
+  printToStderr(`The password of ${account} is set, and its sessions have ended.`);
   if (file === undefined) print(password);
 };
 
-const nextSteps = (data: string, { madeAt }: Manifest): string => `
+const formatNextSteps = (data: string, { madeAt }: Manifest): string => `
 Next:
   1. Make sure that the old server is stopped for good. Then start this one: SKEP_DATA_DIR=${data} skep-server
      Open operations end as UNRESOLVED and are not repeated. Old event cursors get CURSOR_TOO_OLD.
@@ -131,9 +131,8 @@ Next:
   4. If hosts stay offline and the audit log has a record otherServer, start the server once with SKEP_TAKE_OVER set to
      the generation in that record.`;
 
-/** How a sub-command ends, other than with 0. */
-const endings = { bad: 1, cannot: 2, wrongUse: 64 } as const;
-const cannot = 'it failed; the message says why and what to do';
+const exitCodes = { invalidBackup: 1, failed: 2, usage: 64 } as const;
+const failureHelp = 'it failed; the message says why and what to do';
 
 const createProgram = (migrations: string): Command => {
   const program = new Command('skep-server')
@@ -142,15 +141,15 @@ const createProgram = (migrations: string): Command => {
     .exitOverride()
     .configureOutput({ outputError: (text, write) => write(text.replace(/^error: /, 'skep-server: ')) })
     .addHelpText('after', '\nWithout a command it starts the server.');
-  const add = (
-    words: string,
+  const addCommand = (
+    syntax: string,
     summary: string,
-    about: string,
+    description: string,
     examples: readonly string[],
-    codes: Readonly<Record<number, string>> = { 0: 'done', 2: cannot },
+    codes: Readonly<Record<number, string>> = { 0: 'done', 2: failureHelp },
   ): Command => {
-    const command = program.command(words).summary(summary).description(about);
-    const lines = Object.entries({ ...codes, [endings.wrongUse]: 'wrong usage' });
+    const command = program.command(syntax).summary(summary).description(description);
+    const lines = Object.entries({ ...codes, [exitCodes.usage]: 'wrong usage' });
     return command
       .showHelpAfterError(`For help, run: skep-server ${command.name()} --help`)
       .addHelpText('after', examples.length > 0 ? `\nExamples\n  ${examples.join('\n  ')}` : '')
@@ -159,18 +158,18 @@ const createProgram = (migrations: string): Command => {
         `\nExit codes\n${lines.map(([code, text]) => `  ${code.padEnd(3)} ${text}`).join('\n')}`,
       );
   };
-  const ofBackup = { 0: 'done', 1: 'the backup is not valid', 2: cannot };
-  const dataFolder = (flags = '--data <folder>', text = 'the server’s data folder'): Option =>
+  const backupExitCodes = { 0: 'done', 1: 'the backup is not valid', 2: failureHelp };
+  const dataFolderOption = (flags = '--data <folder>', text = 'the server’s data folder'): Option =>
     new Option(flags, text).env('SKEP_DATA_DIR').default('data');
 
-  add(
+  addCommand(
     'start',
     'start the server (default)',
     'Starts the server in the foreground. Settings are environment variables: see docs/reference.md.',
     ['SKEP_DATA_DIR=/var/lib/skep skep-server start'],
     { 0: 'stopped by SIGTERM or SIGINT', 2: 'it could not start; the message says why' },
   );
-  add(
+  addCommand(
     'backup',
     'create or check a backup',
     'Saves everything that a restore needs in one file: the database, the server’s keys and certificates, and the sealed audit log. The server can keep running. Incomplete or damaged backups are not kept. The file contains the server’s private key, so store it safely. Only its owner can read it.',
@@ -179,13 +178,13 @@ const createProgram = (migrations: string): Command => {
       'skep-server backup --to - | age -r age1… > skep.tar.gz.age',
       'skep-server backup --verify /backup/skep-20261201T030000Z.tar.gz',
     ],
-    ofBackup,
+    backupExitCodes,
   )
     .option(
       '--to <file>',
       'save to this file, usually .tar.gz; to this folder, with the time as file name; or with - to standard output, for example to encrypt it',
     )
-    .addOption(dataFolder())
+    .addOption(dataFolderOption())
     .addOption(
       new Option('--database <address>', 'the server’s PostgreSQL, if it uses one').env('SKEP_DATABASE'),
     )
@@ -193,38 +192,38 @@ const createProgram = (migrations: string): Command => {
       new Option('--verify <file>', 'check an existing backup instead of creating one').conflicts('to'),
     )
     .option('--force', 'replace the file if it exists')
-    .action((given: Given, command: Command) => backup(given, command, migrations));
-  add(
+    .action((options: BackupOptions, command: Command) => backup(options, command, migrations));
+  addCommand(
     'restore',
     'restore a backup',
     'Checks a backup and restores it to a data folder. Backups of older versions of Skep work; backups of newer versions do not. Restore only backups you trust. If a restore is interrupted, run it again. Until then, no server starts on the folder.',
     ['skep-server restore --from /backup/skep-20261201T030000Z.tar.gz --to /var/lib/skep'],
-    ofBackup,
+    backupExitCodes,
   )
     .requiredOption('--from <file>', 'the backup')
-    .addOption(dataFolder('--to <folder>', 'the data folder; stop its server first'))
+    .addOption(dataFolderOption('--to <folder>', 'the data folder; stop its server first'))
     .option('--force', 'move the folder’s content to before-restore-… in it; nothing is deleted')
-    .action((given) => restore(given, migrations));
-  add(
+    .action((options) => restore(options, migrations));
+  addCommand(
     'move',
     'move the data to PostgreSQL, or back to SQLite',
     'Moves a server’s data from SQLite to an empty PostgreSQL database, or back. Stop the server first. The audit log is verified on both sides. If anything fails, nothing changes. The SQLite file is kept as skep.db.before-move.',
     ['skep-server move --data /var/lib/skep --to postgres://skep@db1,db2/skep'],
-    ofBackup,
+    backupExitCodes,
   )
     .option('--to <address>', 'to this PostgreSQL database')
     .addOption(new Option('--from <address>', 'from this PostgreSQL database to SQLite').conflicts('to'))
-    .addOption(dataFolder())
-    .action((given, command: Command) => move(given, command, migrations));
-  add(
+    .addOption(dataFolderOption())
+    .action((options, command: Command) => move(options, command, migrations));
+  addCommand(
     'sign-in-link',
     'print a link that signs you in to the console',
     'Prints a link that signs you in to the console as an admin. It works once, within five minutes. Run this on the server’s machine while the server runs, as root or as the server’s user.',
     ['skep-server sign-in-link --data /var/lib/skep', 'docker exec skep skep-server sign-in-link'],
   )
-    .addOption(dataFolder())
-    .action(signInLink);
-  add(
+    .addOption(dataFolderOption())
+    .action(printSignInLink);
+  addCommand(
     'reset-password <account>',
     'set a new password for an account',
     'Sets a new password, prints it, and ends all sessions of the account. Run this on the server’s machine while the server runs, as root or as the server’s user.',
@@ -237,28 +236,36 @@ const createProgram = (migrations: string): Command => {
       '--password-file <file>',
       'read the password from a file, or with - from standard input, and print nothing',
     )
-    .addOption(dataFolder())
+    .addOption(dataFolderOption())
     .action(resetPassword);
-  const ofAudit = program.command('verify-audit [words...]').summary('check an audit log without a server');
-  ofAudit.helpInformation = () => `${verifyAuditHelp}\n`;
-  ofAudit.allowUnknownOption().action(async (words: string[]) => {
-    process.exitCode = await verifyAudit(words);
+  const verifyAuditCommand = program
+    .command('verify-audit [words...]')
+    .summary('check an audit log without a server');
+  verifyAuditCommand.helpInformation = () => `${verifyAuditHelp}\n`;
+  verifyAuditCommand.allowUnknownOption().action(async (args: string[]) => {
+    process.exitCode = await verifyAudit(args);
   });
-  add('version', 'print the version', 'Prints the version.', [], { 0: 'done' }).action(() => print(version));
+  addCommand('version', 'print the version', 'Prints the version.', [], { 0: 'done' }).action(() =>
+    print(version),
+  );
   return program;
 };
 
-/** @param args the name of a sub-command and what follows it. @returns the exit code. */
+/** @param args the name of a subcommand and its arguments. @returns the exit code. */
 export const runCommand = async (args: readonly string[], migrations: string): Promise<number> => {
-  armFailpoints(process.env.SKEP_FAILPOINTS, { warn: (_: unknown, text?: string) => say(String(text)) });
+  armFailpoints(process.env.SKEP_FAILPOINTS, {
+    warn: (_: unknown, text?: string) => printToStderr(String(text)),
+  });
   try {
     await createProgram(migrations).parseAsync(args, { from: 'user' });
     return Number(process.exitCode ?? 0);
   } catch (error) {
-    // It has said what is wrong, or was asked for help.
-    if (error instanceof CommanderError) return error.exitCode === 0 ? 0 : endings.wrongUse;
-    const end = error instanceof BackupFault ? '.' : '';
-    say(`skep-server ${args[0]}: ${error instanceof Error ? error.message : String(error)}${end}`);
-    return error instanceof BackupFault && error.kind === 'bad' ? endings.bad : endings.cannot;
+    // Commander has already printed the usage error or the help.
+    if (error instanceof CommanderError) return error.exitCode === 0 ? 0 : exitCodes.usage;
+    const suffix = error instanceof BackupFault ? '.' : '';
+    printToStderr(
+      `skep-server ${args[0]}: ${error instanceof Error ? error.message : String(error)}${suffix}`,
+    );
+    return error instanceof BackupFault && error.kind === 'bad' ? exitCodes.invalidBackup : exitCodes.failed;
   }
 };

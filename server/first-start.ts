@@ -1,4 +1,4 @@
-// Ways in for who runs the server: the first key of a new database, and links that sign in to the console.
+// Gives the operator access: the first admin key of a new database, sign-in links and password resets.
 import * as z from 'zod';
 import { shellWord } from '../shared/shell-word.ts';
 import { type ApiKeys, firstKey, newKeyId } from './access/api-keys.ts';
@@ -10,29 +10,36 @@ import type { Config } from './config/config.ts';
 import type { Operations } from './operations/operations.ts';
 import { Failure } from './platform/failure.ts';
 import { uuidv7 } from './platform/ids.ts';
-import type { Log } from './platform/log.ts';
 
 export type FirstStart = {
-  /** Where browsers find the console. */
+  /** The URL of the console. */
   console: string;
-  /** The admin key, shown here and never again. */
+  /** The admin key, which is shown only this once. */
   key: string;
-  /** Signs in to the console, once. */
+  /** A single-use link that signs in to the console. */
   link: string;
-  /** Of the self-signed certificate that callers see; null: they see another one, or none. */
+  /** The pin of the self-signed certificate, or null if clients see another certificate or none. */
   pin: string | null;
 };
 
-type Parts = Pick<Audited, 'events' | 'audit' | 'clock'> & {
+type Deps = Pick<Audited, 'events' | 'audit' | 'clock' | 'log'> & {
+  config: Pick<Config, 'dataDir' | 'sessionHours'>;
   apiKeys: ApiKeys;
   tickets: Tickets;
-  consoleUrl: () => string;
+  operations: Operations;
+  consoleUrl: string;
+  pin: string | null;
+  showFirstStart: (firstStart: FirstStart) => void;
 };
 
-/** Longer than of other links: who starts a server may read its log later. */
-const firstLinkMs = 3_600_000;
+/** The first link lasts longer than others, because the operator may not read the server's output at once. */
+const firstLinkLifetimeMs = 3_600_000;
 
-const record = ({ events, audit }: Parts, action: string, { id, name }: { id: string; name: string }) =>
+const recordKeyCreation = (
+  { events, audit }: Deps,
+  action: string,
+  { id, name }: { id: string; name: string },
+) =>
   events.transact((tx, emit) =>
     audit.append(tx, emit, {
       phase: 'OBSERVED',
@@ -42,86 +49,69 @@ const record = ({ events, audit }: Parts, action: string, { id, name }: { id: st
     }),
   );
 
-const linkFor = ({ tickets, consoleUrl }: Parts, keyId: string, lifetimeMs?: number): string =>
-  `${consoleUrl()}/#ticket=${tickets.create(keyId, lifetimeMs).ticket}`;
+const createSignInLink = ({ tickets, consoleUrl }: Deps, keyId: string, lifetimeMs?: number): string =>
+  `${consoleUrl}/#ticket=${tickets.create(keyId, lifetimeMs).ticket}`;
 
-/**
- * Makes the first key where there is none. Only once the server listens: a start that fails, such as on a port that is
- * taken, would lose it.
- */
-const makeFirstKey = async (
-  parts: Parts,
-  pin: string | null,
-  show: (made: FirstStart) => void,
-): Promise<void> => {
-  const { apiKeys, consoleUrl } = parts;
+const ensureFirstKey = async (deps: Deps): Promise<void> => {
+  const { apiKeys, consoleUrl, pin, showFirstStart } = deps;
   if (apiKeys.list().length > 0) return;
   const { key, secret } = await apiKeys.create(newKeyId(), firstKey);
-  show({ console: consoleUrl(), key: secret, link: linkFor(parts, key.id, firstLinkMs), pin });
-  await record(parts, 'firstStart', key);
+  const link = createSignInLink(deps, key.id, firstLinkLifetimeMs);
+  showFirstStart({ console: consoleUrl, key: secret, link, pin });
+  await recordKeyCreation(deps, 'firstStart', key);
 };
 
 /**
- * For who can open the data folder, and so has all rights anyway. The link acts as a key of its own, which nobody has
- * and which ends with the session.
+ * The caller can open the data folder, and so has every permission anyway. The link signs in with a
+ * new admin key, whose secret is discarded and which expires with the session.
  */
-const createServerLink = (parts: Parts, hours: number) => async (): Promise<{ link: string }> => {
-  const { apiKeys, clock } = parts;
-  const expiresAt = new Date(clock.now().getTime() + hours * 3_600_000);
+const createAdminLink = async (deps: Deps): Promise<{ link: string }> => {
+  const { apiKeys, config, clock } = deps;
+  const expiresAt = new Date(clock.now().getTime() + config.sessionHours * 3_600_000);
   const name = 'skep-server sign-in-link';
   const { key } = await apiKeys.create(newKeyId(), { ...firstKey, name, expiresAt });
-  await record(parts, 'createSignInLink', key);
-  return { link: linkFor(parts, key.id) };
+  await recordKeyCreation(deps, 'createSignInLink', key);
+  return { link: createSignInLink(deps, key.id) };
 };
 
-const passwordShape = z.object({ account: z.string(), password: z.string() });
+const setPasswordSchema = z.object({ account: z.string(), password: z.string() });
 
-/** Sets the password of an account, for who has lost it. On record as an operation of the server's own. */
-const createServerPassword =
-  (operations: Operations) =>
-  async (body: unknown): Promise<object> => {
-    const requester = { actor: system, requestId: uuidv7(), sourceAddress: null };
-    const { operation } = await operations.perform(requester, 'setPassword', passwordShape.parse(body));
-    const { state, failure, targets } = operation;
-    if (state !== 'SUCCEEDED')
-      throw new Failure(
-        failure?.code ?? 'INTERNAL',
-        failure?.message ?? `the password was not set: ${state}`,
-        failure?.hint ?? undefined,
-      );
-    return { account: targets[0]?.name };
-  };
+/** The audit log shows the reset as an operation of the server itself. */
+const resetPassword = async ({ operations }: Deps, body: unknown): Promise<object> => {
+  const requester = { actor: system, requestId: uuidv7(), sourceAddress: null };
+  const { operation } = await operations.perform(requester, 'setPassword', setPasswordSchema.parse(body));
+  const { state, failure, targets } = operation;
+  if (state !== 'SUCCEEDED')
+    throw new Failure(
+      failure?.code ?? 'INTERNAL',
+      failure?.message ?? `the password was not set: ${state}`,
+      failure?.hint ?? undefined,
+    );
+  return { account: targets[0]?.name };
+};
 
-/** The first key, and the commands that are typed on the server's machine. @returns what ends the latter. */
-export const letOperatorIn = async ({
-  config,
-  pin,
-  show,
-  log,
-  ...parts
-}: Parts & {
-  operations: Operations;
-  config: Pick<Config, 'dataDir' | 'sessionHours'>;
-  pin: string | null;
-  show: (made: FirstStart) => void;
-  log: Log;
-}): Promise<() => void> => {
-  const requests = {
-    'sign-in-link': createServerLink(parts, config.sessionHours),
-    'set-password': createServerPassword(parts.operations),
+/**
+ * Serves the local `skep-server` subcommands, and creates the first admin key if there is no key.
+ * Call this only after the server listens: a start that fails, for example on a port in use, would lose the key.
+ * @returns a function that stops serving the subcommands.
+ */
+export const bootstrapAdmin = async (deps: Deps): Promise<() => void> => {
+  const handlers = {
+    'sign-in-link': () => createAdminLink(deps),
+    'set-password': (body: unknown) => resetPassword(deps, body),
   };
-  const stop = await listenLocally(config.dataDir, requests, log);
-  await makeFirstKey(parts, pin, show);
+  const stop = await listenLocally(deps.config.dataDir, handlers, deps.log);
+  await ensureFirstKey(deps);
   return stop;
 };
 
-const connectCommand = (console: string, pin: string | null): string => {
+const formatConnectCommand = (consoleUrl: string, pin: string | null): string => {
   // `skep` adds /graphql only to a URL without a path.
-  const server = new URL(console).pathname === '/' ? console : `${console}/graphql`;
+  const server = new URL(consoleUrl).pathname === '/' ? consoleUrl : `${consoleUrl}/graphql`;
   return `skep context create main --server ${shellWord(server)}${pin === null ? '' : ` --pin ${pin}`}`;
 };
 
-export const firstStartText = ({ console, key, link, pin }: FirstStart): string => `
+export const formatFirstStart = ({ console, key, link, pin }: FirstStart): string => `
 Skep is running: ${console}
 If others reach it at another address, set SKEP_CONSOLE_URL and SKEP_AGENT_URL.
 
@@ -137,7 +127,7 @@ The admin key, for the command line and scripts, is shown only now:
 
 Connect the command line, on any machine. It asks for the key:
 
-  ${connectCommand(console, pin)}
+  ${formatConnectCommand(console, pin)}
 
 Then add your first host: skep host add
 

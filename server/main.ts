@@ -1,20 +1,19 @@
-// The server's entry: configuration, start, signals; or another sub-command, which a start loads nothing of.
+// The entry point of `skep-server`: starts the server and handles signals, or runs a subcommand.
 import { existsSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { findAddressWarnings } from './api/address-warnings.ts';
 import type { App } from './app.ts';
 import { mistyped, readConfig } from './config/config.ts';
-import { type FirstStart, firstStartText } from './first-start.ts';
+import { type FirstStart, formatFirstStart } from './first-start.ts';
 import { armFailpoints } from './platform/failpoints.ts';
 import { createLog } from './platform/log.ts';
 
-const firstThere = (paths: readonly string[]): string | undefined =>
+const findExistingPath = (paths: readonly string[]): string | undefined =>
   paths.map((path) => fileURLToPath(new URL(path, import.meta.url))).find((path) => existsSync(path));
 
-/** Beside the bundle, or in the sources. */
-const migrations = firstThere(['./migrations', '../prisma/migrations']);
-/** Beside the bundle, or beside the sources. */
-const web = firstThere(['./web', '../dist/web']) ?? null;
+// The first path of each pair applies to the bundle, the second to a run from source.
+const migrations = findExistingPath(['./migrations', '../prisma/migrations']);
+const web = findExistingPath(['./web', '../dist/web']) ?? null;
 
 const start = async (): Promise<void> => {
   const config = readConfig(process.env);
@@ -23,43 +22,44 @@ const start = async (): Promise<void> => {
   armFailpoints(config.failpoints, log);
   if (migrations === undefined)
     throw new Error('the folder of migrations is missing beside the server; build again');
-  // Once, to the console and nowhere else: the log scrubs secrets.
-  const showFirstStart = (made: FirstStart): void => void process.stdout.write(firstStartText(made));
-  let stopping = false;
-  // Once only: the app that comes after it is of the new generation.
-  let renewing = false;
-  /** The one that runs or, while it is made, the one to come. */
+  // The admin key goes to standard output, because the log redacts secrets.
+  const showFirstStart = (firstStart: FirstStart): void =>
+    void process.stdout.write(formatFirstStart(firstStart));
+  let isStopping = false;
+  // Several agents can reveal the same restore, and one restart is enough.
+  let isRestarting = false;
+  /** The running app, or the one that is starting. */
   let app: Promise<App>;
-  // Loaded here: it makes the schema, which no sub-command needs.
-  const begin = async (port: number): Promise<App> =>
+  // The app is imported lazily, because that builds the GraphQL schema, which no subcommand needs.
+  const startApp = async (port: number): Promise<App> =>
     (await import('./app.ts')).createApp({
       config: { ...config, port },
       migrations,
       web,
       showFirstStart,
-      again,
-      lost,
+      onRestoreDetected,
+      onLeaseLost,
       onStandby,
       log,
     });
-  let isWaiting = false;
+  let isStandby = false;
   const onStandby = (): void => {
-    isWaiting = true;
+    isStandby = true;
   };
-  /** Not closed: another server does its work by now. */
-  const lost = (error: Error): void => {
+  // The process exits without closing the app, because another server may already be doing its work.
+  const onLeaseLost = (error: Error): void => {
     log.error({ err: error }, 'this server is no longer the active one');
     process.exit(1);
   };
-  const again = (): void => {
-    if (renewing || stopping) return;
-    renewing = true;
+  const onRestoreDetected = (): void => {
+    if (isRestarting || isStopping) return;
+    isRestarting = true;
     setImmediate(() => {
-      if (stopping) return;
+      if (isStopping) return;
       app = app.then(async ({ port, close }) => {
         await close();
-        const next = await begin(port);
-        renewing = false;
+        const next = await startApp(port);
+        isRestarting = false;
         return next;
       });
       app.catch((error: unknown) => {
@@ -68,12 +68,12 @@ const start = async (): Promise<void> => {
       });
     });
   };
-  // A start is not broken off: what it is at is finished first, and then all is closed as at any other stop.
+  // A signal does not interrupt the start: the app finishes starting and then closes as usual.
   const stop = (): void => {
-    // A waiting server has nothing to close.
-    if (isWaiting) process.exit(0);
-    if (stopping) process.exit(1);
-    stopping = true;
+    // A standby server has nothing to close.
+    if (isStandby) process.exit(0);
+    if (isStopping) process.exit(1);
+    isStopping = true;
     app
       .then(({ close }) => close())
       .then(
@@ -84,7 +84,7 @@ const start = async (): Promise<void> => {
         },
       );
   };
-  // Before the start, for a signal that comes during it: migrations may take long.
+  // The handlers are installed before the start, because migrations can take long.
   process.on('SIGTERM', stop);
   process.on('SIGINT', stop);
   process.on('SIGHUP', () => {
@@ -96,20 +96,20 @@ const start = async (): Promise<void> => {
           log.error({ err: error }, 'the certificate was not read again; the old one stays'),
       );
   });
-  app = begin(config.port);
+  app = startApp(config.port);
   await app;
-  isWaiting = false;
+  isStandby = false;
 };
 
 const [name, ...args] = process.argv.slice(2);
-const fail = (error: unknown): void => {
+const exitWithError = (error: unknown): void => {
   process.stderr.write(`skep-server: ${error instanceof Error ? error.message : String(error)}\n`);
   process.exit(2);
 };
-if (name === undefined || (name === 'start' && args.length === 0)) start().catch(fail);
+if (name === undefined || (name === 'start' && args.length === 0)) start().catch(exitWithError);
 else
   import('./commands.ts')
     .then(({ runCommand }) => runCommand([name, ...args], migrations ?? ''))
     .then((code) => {
       process.exitCode = code;
-    }, fail);
+    }, exitWithError);

@@ -1,5 +1,5 @@
-// `verify-audit FILE …`: verifies a history that was exported, or a database, without a server. A file of its own in
-// dist/, and a sub-command of the server.
+// `verify-audit`: verifies an exported audit log, or a database, without a server.
+// It is both a subcommand of `skep-server` and a standalone program in dist/.
 import { createPrivateKey, createPublicKey } from 'node:crypto';
 import { closeSync, existsSync, openSync, readFileSync, readSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
@@ -18,15 +18,15 @@ FILE: an export (NDJSON), after its sealed files (.ndjson.gz) in order; or a dat
 Example: verify-audit --server-key server-key.pem --heads heads.jsonl sealed/audit-*.ndjson.gz export.ndjson
 Exit codes: 0: valid; 1: the audit log was changed; 2: a file cannot be read; 64: wrong usage.`;
 
-/** SPKI DER, base64url. */
-const publicKeyOf = (text: string): string => {
-  if (!existsSync(text)) return text;
-  const pem = readFileSync(text);
+/** Takes the path of a PEM file or the key itself, and returns the key as SPKI DER in base64url. */
+const readPublicKey = (pathOrKey: string): string => {
+  if (!existsSync(pathOrKey)) return pathOrKey;
+  const pem = readFileSync(pathOrKey);
   const key = pem.includes('PRIVATE') ? createPublicKey(createPrivateKey(pem)) : createPublicKey(pem);
   return key.export({ type: 'spki', format: 'der' }).toString('base64url');
 };
 
-const headsIn = (file: string): { head: SignedHead; from: string }[] =>
+const readHeads = (file: string): { head: SignedHead; from: string }[] =>
   readFileSync(file, 'utf8')
     .split('\n')
     .filter((text) => text.trim() !== '')
@@ -41,15 +41,25 @@ const headsIn = (file: string): { head: SignedHead; from: string }[] =>
 const isDatabase = (file: string): boolean => {
   const handle = openSync(file, 'r');
   try {
-    const begin = Buffer.alloc(15);
-    readSync(handle, begin, 0, 15, 0);
-    return begin.toString('latin1') === 'SQLite format 3';
+    const header = Buffer.alloc(15);
+    readSync(handle, header, 0, 15, 0);
+    return header.toString('latin1') === 'SQLite format 3';
   } finally {
     closeSync(handle);
   }
 };
 
-const print = ({ ok, records, from, to, signedHeads, keptHeads, seals, faults, notes }: Findings): void => {
+const printFindings = ({
+  ok,
+  records,
+  from,
+  to,
+  signedHeads,
+  keptHeads,
+  seals,
+  faults,
+  notes,
+}: Findings): void => {
   const range = from === null ? '' : ` (${from} to ${to})`;
   console.log(`${records} records${range}, ${signedHeads} signed heads, ${seals} seals`);
   const { fit, contradicted, branched, notReached } = keptHeads;
@@ -77,12 +87,12 @@ const verify = async (args: readonly string[]): Promise<number> => {
     console.log(usage);
     return values.help ? 0 : 64;
   }
-  const beside = positionals
+  const adjacentKeyFile = positionals
     .map((file) => join(dirname(file), 'server-key.pem'))
     .find((file) => existsSync(file));
-  const given = values['server-key'] ?? (positionals.some(isDatabase) ? beside : undefined);
-  const publicKey = given === undefined ? null : publicKeyOf(given);
-  const check = createCheck({ kept: values.heads.flatMap(headsIn), publicKey });
+  const keySource = values['server-key'] ?? (positionals.some(isDatabase) ? adjacentKeyFile : undefined);
+  const publicKey = keySource === undefined ? null : readPublicKey(keySource);
+  const check = createCheck({ kept: values.heads.flatMap(readHeads), publicKey });
   for (const file of positionals) {
     if (isDatabase(file) && publicKey === null)
       throw new BadLine(`${basename(file)}: server-key.pem is not beside it; use --server-key`);
@@ -91,11 +101,11 @@ const verify = async (args: readonly string[]): Promise<number> => {
   }
   const findings = check.end();
   if (values.json) console.log(JSON.stringify(findings, null, 2));
-  else print(findings);
+  else printFindings(findings);
   return findings.ok ? 0 : 1;
 };
 
-/** @param args without the names of Node and program. @returns the exit code; what was found is printed. */
+/** Prints the findings. @param args the arguments after the program name. @returns the exit code. */
 export const verifyAudit = (args: readonly string[]): Promise<number> =>
   verify(args).catch((error: unknown) => {
     console.error(`verify-audit: ${error instanceof Error ? error.message : String(error)}`);

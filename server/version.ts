@@ -1,4 +1,4 @@
-// The version of server and agent: package.json's, put in by the build.
+// The version of the server. The build inlines it from package.json.
 import manifest from '../package.json' with { type: 'json' };
 
 export const version: string = manifest.version;

@@ -130,7 +130,15 @@ const isOlderAgents = (path: string): boolean => path.startsWith('server/hosts/a
  * The layers of server/, lowest first. Resolvers can use every slice through the context, so the
  * schemas of all slices lie above graphql/, which lies above the rest of the slices' code.
  */
-const layers = [...slices, 'config', 'graphql', ...slices.map((slice) => `${slice}/schema`), 'api', 'wiring', 'top'];
+const layers = [
+  ...slices,
+  'config',
+  'graphql',
+  ...slices.map((slice) => `${slice}/schema`),
+  'api',
+  'wiring',
+  'top',
+];
 const layerOf = (path: string): string => `${sliceOf(path) ?? 'top'}${isSchema(path) ? '/schema' : ''}`;
 const rankOf = (path: string): number => layers.indexOf(layerOf(path));
 const mayUseGraphql = (path: string): boolean =>

@@ -1,5 +1,6 @@
 // The parts of this slice, put together: keys, people, their sessions, and the tickets for one.
 
+import type { Requester } from '../audit/actor.ts';
 import type { Audited } from '../audit/audited.ts';
 import { createAccounts } from './accounts.ts';
 import { createApiKeys } from './api-keys.ts';
@@ -16,9 +17,11 @@ export type Access = Awaited<ReturnType<typeof openAccess>>;
 export const openAccess = async ({
   db,
   events,
+  audit,
+  anew,
   clock,
+  log,
   config: { sessionHours: hours, wrongKeysPerMinute: wrongPerMinute },
-  ...rest
 }: Audited & {
   config: { sessionHours: number; wrongKeysPerMinute: number };
   anew: boolean;
@@ -28,7 +31,7 @@ export const openAccess = async ({
   const passwords = createPasswords();
   const persons = await createPersons({ db, events, clock });
   const holders = createHolders({ apiKeys, persons });
-  const sessions = await createSessions({ ...rest, hours, db, events, clock, holders });
+  const sessions = await createSessions({ db, events, audit, holders, hours, anew, clock, log });
   return {
     apiKeys,
     accounts,
@@ -36,6 +39,8 @@ export const openAccess = async ({
     checkPassword: createCheckPassword({ accounts, passwords, wrongPerMinute }),
     persons,
     holders,
+    /** Returns the clusters that a requester may see, or null for all. */
+    scopeOf: ({ actor }: Requester) => holders.clustersOf(actor),
     sessions,
     tickets: createTickets(clock),
   };

@@ -42,6 +42,8 @@ export const createTransports = ({
   openShell: OpenShell;
   slowReaderLimits: SlowReaderLimits | undefined;
 }) => {
+  const { db, events, accounts, checkPassword, persons, sessions, denials, historyLock, sourceOf, clock } =
+    parts;
   const slowReaders = createSlowReaders(slowReaderLimits);
   const secure = config.tls !== null || config.behindProxy;
   const cookie = createSessionCookie(secure);
@@ -70,15 +72,20 @@ export const createTransports = ({
   const shells = createShellEndpoint({
     admit: admitTo('task:exec', 'exec'),
     mayConnect: origins.mayConnect,
-    sourceOf: parts.sourceOf,
+    sourceOf,
     openShell,
     log,
   });
   const oidc =
     config.oidc &&
     createOidcEndpoint({
-      ...parts,
-      provider: createProvider(config.oidc.client, { clock: parts.clock, log }),
+      persons,
+      sessions,
+      denials,
+      sourceOf,
+      consoleUrl: parts.consoleUrl,
+      clock,
+      provider: createProvider(config.oidc.client, { clock, log }),
       rules: config.oidc.rules,
       clusterIds: (idOrName) => clusterIdsOf(parts.clusters.list(), idOrName),
       hours: config.sessionHours,
@@ -102,17 +109,37 @@ export const createTransports = ({
       [
         '/session',
         createSessionEndpoint({
-          ...parts,
-          ...transport,
-          ...origins,
+          sessions,
+          accounts,
+          sourceOf,
+          authenticate: transport.authenticate,
+          isOwn: origins.isOwn,
+          log,
           cookie,
           providerName,
-          enterByPassword: createPasswordSignIn({ ...parts, hours: config.sessionHours }),
+          enterByPassword: createPasswordSignIn({
+            accounts,
+            checkPassword,
+            persons,
+            sessions,
+            denials,
+            hours: config.sessionHours,
+            clock,
+          }),
         }),
       ],
       [
         '/audit/export',
-        createExportEndpoint({ ...parts, audit, admit: admitTo('audit:export', 'exportAudit'), server, log }),
+        createExportEndpoint({
+          db,
+          events,
+          audit,
+          historyLock,
+          clock,
+          admit: admitTo('audit:export', 'exportAudit'),
+          server,
+          log,
+        }),
       ],
       [
         '/metrics',

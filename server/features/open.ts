@@ -34,7 +34,11 @@ export const openFeatures = async ({
   holders,
   identity,
   rejectedAgents,
-  ...trail
+  db,
+  events,
+  audit,
+  clock,
+  log,
 }: Audited &
   Pick<ClusterParts, 'hosts' | 'commands' | 'scopeOf'> & {
     config: WebhookSettings & {
@@ -50,34 +54,52 @@ export const openFeatures = async ({
     identity: ServerIdentity;
     rejectedAgents: RejectedAgents;
   }) => {
-  const { db, events, clock, log } = trail;
-  const { clusters } = swarm;
+  const { clusters, managers, services, registries, state, whyTask, read } = swarm;
   const declarations = await createDeclarations({ db, events, clusters, clock });
   const usage = createUsage({ hosts, clock });
   const { parseStack, parseFleet, stop: stopParsers } = createParsers();
   const planFleet = createPlanFleet(
-    { ...swarm, hosts, commands, scopeOf, authorise, holders, clock, parseStack },
+    {
+      clusters,
+      managers,
+      services,
+      registries,
+      state,
+      whyTask,
+      read,
+      hosts,
+      commands,
+      scopeOf,
+      authorise,
+      holders,
+      clock,
+      parseStack,
+    },
     parseFleet,
   );
   const {
     watch: watchAlarms,
     stop: stopAlarms,
     ...webhooks
-  } = await openWebhooks({
-    ...trail,
-    identity,
-    settings: config,
-  });
-  const sources = { ...swarm, hosts, usage, declarations, rejectedAgents };
+  } = await openWebhooks({ db, events, audit, identity, settings: config, clock, log });
   const problems = await createProblems({
-    ...trail,
-    ...sources,
+    db,
+    events,
+    clusters,
+    hosts,
+    state,
+    whyTask,
+    usage,
+    declarations,
+    rejectedAgents,
+    clock,
+    log,
     shortMs: config.webhookGraceSeconds * 1_000,
     agentUrls: config.agentUrls,
   });
   return {
-    readLogs: createReadLogs({ ...swarm, hosts, channels, clock }),
-    recordAccess: createRecordAccess(trail),
+    readLogs: createReadLogs({ clusters, services, state, hosts, channels, clock }),
+    recordAccess: createRecordAccess({ events, audit, clock, log }),
     declarations,
     parseStack,
     planFleet,

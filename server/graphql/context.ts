@@ -36,7 +36,7 @@ export type Parts = Access &
     | 'whyTask'
   > &
   Pick<Features, 'planFleet' | 'declarations' | 'hooks' | 'webhooks' | 'deliveries' | 'usage' | 'problems'> &
-  Pick<ClusterParts, 'db' | 'events' | 'clock' | 'hosts' | 'links' | 'commands' | 'scopeOf'> & {
+  Pick<ClusterParts, 'db' | 'events' | 'clock' | 'hosts' | 'links' | 'commands'> & {
     operations: Operations;
     enrolments: Enrolments;
     rejectedAgents: RejectedAgents;

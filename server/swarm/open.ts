@@ -56,7 +56,11 @@ export const openSwarm = async ({
   seal,
   openOperations,
   isTakeover,
-  ...trail
+  db,
+  events,
+  audit,
+  clock,
+  log,
 }: Audited &
   Pick<ClusterParts, 'hosts' | 'links' | 'commands' | 'scopeOf'> & {
     config: { watchIntervalMs: number; objectsIntervalMs: number; ownHost: string };
@@ -65,7 +69,6 @@ export const openSwarm = async ({
     openOperations: () => readonly Operation[];
     isTakeover: boolean;
   }) => {
-  const { db, events, audit, clock, log } = trail;
   const clusters = await createClusters({ db, events, audit, clock });
   const reconnects = createReconnects({ hosts, links, isTakeover, clock });
   const managers = createManagers({ hosts, links, reconnects });
@@ -104,7 +107,7 @@ export const openSwarm = async ({
     changes,
     state,
     kills,
-    publish: createPublishObjects({ clusters, ...trail }),
+    publish: createPublishObjects({ clusters, db, events, audit }),
     intervalMs: config.objectsIntervalMs,
     clock,
     log,

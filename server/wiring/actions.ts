@@ -1,4 +1,4 @@
-// Every action there is, each with the parts that it needs: what the one door for change can do.
+// Lists every action that the operation runner can execute.
 import {
   type AccountParts,
   createAccountAction,
@@ -94,12 +94,12 @@ import { scaleServiceAction } from '../swarm/services/scale.ts';
 import type { SwarmState } from '../swarm/services/state.ts';
 import { updateServiceAction } from '../swarm/services/update.ts';
 
-export type ActionParts = AccountParts &
+export type ActionDeps = AccountParts &
   MembershipParts &
   ServicesParts &
   StacksParts &
   WebhookParts & {
-    /** Late, for the door is built with its actions. */
+    /** This is a function because the runner is created after its actions. */
     operations: () => Operations;
     db: UndoParts['db'];
     sealHistory: SealHistory;
@@ -113,87 +113,86 @@ export type ActionParts = AccountParts &
     state: SwarmState;
     hooks: MaintenanceParts['hooks'];
     away: MaintenanceParts['away'];
+    tasksOf: ReadWorkload['ofNode'];
+    dataPathPortOf: (clusterId: string) => number | null;
     parseStack: ParseStack;
     planFleet: ApplyFleetParts['planFleet'];
     declarations: ApplyFleetParts['declarations'];
   };
 
-export const createActions = (parts: ActionParts): AnyAction[] => {
-  const { operations, authorise, apiKeys, holders, enrolments, clock } = parts;
+export const createActions = (deps: ActionDeps): AnyAction[] => {
+  const { operations, authorise, apiKeys, holders, enrolments, clock } = deps;
   return [
     cancelOperationAction(operations, authorise),
-    sealAuditAction(parts.sealHistory),
+    sealAuditAction(deps.sealHistory),
     createApiKeyAction(apiKeys, holders, clock),
     revokeApiKeyAction(apiKeys, holders),
-    createSignInLinkAction(holders, parts.tickets),
-    revokeSessionAction(parts),
-    createAccountAction(parts),
-    updateAccountAction(parts),
-    deleteAccountAction(parts),
-    setPasswordAction(parts),
+    createSignInLinkAction(holders, deps.tickets),
+    revokeSessionAction(deps),
+    createAccountAction(deps),
+    updateAccountAction(deps),
+    deleteAccountAction(deps),
+    setPasswordAction(deps),
     createEnrolmentAction(enrolments),
-    renameHostAction(parts),
-    revokeHostAction(parts),
-    releaseHostAction(parts),
-    forgetHostAction(parts),
-    updateAgentsAction(parts),
-    pruneHostsAction(parts),
-    preflightAction({
-      ...parts,
-      dataPathPortOf: (id) => parts.clusters.find(id)?.swarm?.dataPathPort || null,
-    }),
-    initClusterAction(parts),
-    adoptClusterAction(parts),
-    renameClusterAction(parts),
-    forgetClusterAction(parts),
-    revealJoinTokenAction(parts),
-    revealUnlockKeyAction(parts),
-    rotateJoinTokenAction(parts),
-    updateClusterAction(parts),
-    rotateUnlockKeyAction(parts),
-    rotateCaAction(parts),
-    promoteNodesAction(parts),
-    demoteNodesAction(parts),
-    setNodeAvailabilityAction(parts),
-    drainNodesAction(parts),
-    updateNodeLabelsAction(parts),
-    joinHostsAction(parts),
-    leaveSwarmAction(parts),
-    recoverClusterAction(parts),
-    dissolveClusterAction(parts),
-    removeNodesAction(parts),
-    unlockHostsAction(parts),
-    decommissionNodesAction(parts),
-    createKeptAction(parts, 'SECRET'),
-    warnOfRollbacks(parts, removeKeptAction(parts, 'SECRET')),
-    createKeptAction(parts, 'CONFIG'),
-    warnOfRollbacks(parts, removeKeptAction(parts, 'CONFIG')),
-    createNetworkAction(parts),
-    warnOfRollbacks(parts, removeNetworkAction(parts)),
-    saveRegistryCredentialsAction(parts),
-    removeRegistryCredentialsAction(parts),
-    createServiceAction(parts),
-    updateServiceAction(parts),
-    scaleServiceAction(parts),
-    rollbackServiceAction(parts),
-    removeServiceAction({ ...parts, tasksOf: parts.workload.ofNode }),
-    rotateKeptAction(parts, 'SECRET'),
-    rotateKeptAction(parts, 'CONFIG'),
-    deployStackAction(parts),
-    removeStackAction(parts),
-    rollbackStackAction(parts),
-    applyFleetAction(parts),
-    forgetFleetAction(parts),
-    undoOperationAction(parts),
-    rollMaintenanceAction(parts),
-    proceedMaintenanceAction(parts),
-    pauseMaintenanceAction(parts),
-    resumeMaintenanceAction(parts),
-    createWebhookAction(parts),
-    updateWebhookAction(parts),
-    rotateWebhookSecretAction(parts),
-    deleteWebhookAction(parts),
-    testWebhookAction(parts),
-    redeliverAction(parts),
+    renameHostAction(deps),
+    revokeHostAction(deps),
+    releaseHostAction(deps),
+    forgetHostAction(deps),
+    updateAgentsAction(deps),
+    pruneHostsAction(deps),
+    preflightAction(deps),
+    initClusterAction(deps),
+    adoptClusterAction(deps),
+    renameClusterAction(deps),
+    forgetClusterAction(deps),
+    revealJoinTokenAction(deps),
+    revealUnlockKeyAction(deps),
+    rotateJoinTokenAction(deps),
+    updateClusterAction(deps),
+    rotateUnlockKeyAction(deps),
+    rotateCaAction(deps),
+    promoteNodesAction(deps),
+    demoteNodesAction(deps),
+    setNodeAvailabilityAction(deps),
+    drainNodesAction(deps),
+    updateNodeLabelsAction(deps),
+    joinHostsAction(deps),
+    leaveSwarmAction(deps),
+    recoverClusterAction(deps),
+    dissolveClusterAction(deps),
+    removeNodesAction(deps),
+    unlockHostsAction(deps),
+    decommissionNodesAction(deps),
+    createKeptAction(deps, 'SECRET'),
+    warnOfRollbacks(deps, removeKeptAction(deps, 'SECRET')),
+    createKeptAction(deps, 'CONFIG'),
+    warnOfRollbacks(deps, removeKeptAction(deps, 'CONFIG')),
+    createNetworkAction(deps),
+    warnOfRollbacks(deps, removeNetworkAction(deps)),
+    saveRegistryCredentialsAction(deps),
+    removeRegistryCredentialsAction(deps),
+    createServiceAction(deps),
+    updateServiceAction(deps),
+    scaleServiceAction(deps),
+    rollbackServiceAction(deps),
+    removeServiceAction(deps),
+    rotateKeptAction(deps, 'SECRET'),
+    rotateKeptAction(deps, 'CONFIG'),
+    deployStackAction(deps),
+    removeStackAction(deps),
+    rollbackStackAction(deps),
+    applyFleetAction(deps),
+    forgetFleetAction(deps),
+    undoOperationAction(deps),
+    rollMaintenanceAction(deps),
+    proceedMaintenanceAction(deps),
+    pauseMaintenanceAction(deps),
+    resumeMaintenanceAction(deps),
+    createWebhookAction(deps),
+    updateWebhookAction(deps),
+    rotateWebhookSecretAction(deps),
+    deleteWebhookAction(deps),
+    testWebhookAction(deps),
+    redeliverAction(deps),
   ];
 };

@@ -1,4 +1,4 @@
-// Opens the data folder: creates it, updates its database, and opens that.
+// Creates the data folder, then migrates and opens the database.
 import { chmodSync, existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { makeFolder } from '../../shared/make-folder.ts';
@@ -11,23 +11,23 @@ import type { Waiting } from '../platform/database/postgres/lease.ts';
 import type { Log } from '../platform/log.ts';
 
 /**
- * @param postgres address of a PostgreSQL; null: SQLite in the folder.
- * @param waiting, lost see `openPostgres`.
- * @throws Error: the folder cannot be created, or a restore into it was interrupted.
+ * @param postgresUrl null for SQLite in the data folder.
+ * @param onWaiting called while another server holds the lease on PostgreSQL.
+ * @throws Error if the folder cannot be created, or a restore into it was interrupted.
  */
-export const openData = async ({
+export const openDatabase = async ({
   folder,
-  postgres,
+  postgresUrl,
   migrations,
-  waiting,
-  lost,
+  onWaiting,
+  onLeaseLost,
   log,
 }: {
   folder: string;
-  postgres: string | null;
+  postgresUrl: string | null;
   migrations: string;
-  waiting: (state: Waiting) => void;
-  lost: (error: DatabaseError) => void;
+  onWaiting: (state: Waiting) => void;
+  onLeaseLost: (error: DatabaseError) => void;
   log: Log;
 }): Promise<Database> => {
   try {
@@ -41,7 +41,7 @@ export const openData = async ({
   if (isHalfRestored(folder))
     throw new Error(`a restore of ${folder} was interrupted; to finish it, run skep-server restore again`);
   const file = join(folder, 'skep.db');
-  if (postgres !== null) {
+  if (postgresUrl !== null) {
     if (existsSync(file))
       log.warn(
         {},
@@ -50,10 +50,10 @@ export const openData = async ({
     const { openPostgres } = await import('../platform/database/postgres/open.ts');
     return databaseOf(
       await openPostgres({
-        url: postgres,
+        url: postgresUrl,
         migrations,
-        waiting,
-        lost,
+        waiting: onWaiting,
+        lost: onLeaseLost,
         warn: (text) => log.warn({}, text),
       }),
       { log },

@@ -1,8 +1,6 @@
-// What is counted and traced, put together: what the other parts are given of it, and what becomes of it.
-
+// Wires metrics and tracing, and returns the callbacks through which the other subsystems report to them.
 import type { Clock } from '../../shared/clock.ts';
 import type { FullVerification } from '../audit/verify.ts';
-import type { Config } from '../config/config.ts';
 import { createCounts } from '../features/metrics/counts.ts';
 import { createMetrics } from '../features/metrics/metrics.ts';
 import type { Scrape } from '../features/metrics/scrape.ts';
@@ -10,42 +8,51 @@ import { createTracing } from '../features/tracing/tracing.ts';
 import type { OnSent } from '../hosts/agents/commands.ts';
 import type { Log } from '../platform/log.ts';
 
-export const createNumbers = async (
-  { otlpUrl }: Pick<Config, 'otlpUrl'>,
-  version: string,
-  clock: Clock,
-  log: Log,
-) => {
+export type Telemetry = Awaited<ReturnType<typeof createTelemetry>>;
+
+type MetricSources = Omit<Parameters<typeof createMetrics>[0], 'counts'>;
+
+export const createTelemetry = async ({
+  otlpUrl,
+  version,
+  clock,
+  log,
+}: {
+  otlpUrl: string | null;
+  version: string;
+  clock: Clock;
+  log: Log;
+}) => {
   const counts = createCounts();
   const tracing = await createTracing({ url: otlpUrl, version, log });
+  const onCommandSent: OnSent = (command) => {
+    const counted = counts.commands.sent(command);
+    const traced = tracing.sent(command);
+    return {
+      trace: traced.trace,
+      ended: (result) => {
+        counted.ended(result);
+        traced.ended(result);
+      },
+    };
+  };
   return {
-    /** Events were committed, those of the history among them. */
-    committed: counts.audit.committed,
-    /** The same verification, whose result is told by /metrics. */
-    verifying: (verify: () => Promise<FullVerification>) => async (): Promise<FullVerification> => {
+    onEventsCommitted: counts.audit.committed,
+    onCommandSent,
+    onOperationEnd: counts.operations.ended,
+    operationTrace: tracing.trace,
+    requestCounts: counts.callers.counts,
+    requestTrace: tracing.requests,
+    /** Agents report the timing of their engine calls only while this is true. */
+    isTracing: tracing.isOn,
+    /** Wraps the audit verification, so that /metrics shows its latest result. */
+    reportVerification: (verify: () => Promise<FullVerification>) => async (): Promise<FullVerification> => {
       const verification = await verify();
       counts.audit.verified(verification.ok, clock.now());
       return verification;
     },
-    onSent: ((command) => {
-      const [counted, traced] = [counts.commands.sent(command), tracing.sent(command)];
-      return {
-        trace: traced.trace,
-        ended: (result) => {
-          counted.ended(result);
-          traced.ended(result);
-        },
-      };
-    }) satisfies OnSent as OnSent,
-    /** For the one door. */
-    ofOperations: { onEnd: counts.operations.ended, trace: tracing.trace },
-    /** For whoever answers callers. */
-    ofCallers: { counts: counts.callers.counts, requests: tracing.requests },
-    /** Whether agents may be asked for the calls of their engines. */
-    traces: tracing.isOn,
-    scrapeOf: (parts: Omit<Parameters<typeof createMetrics>[0], 'counts'>): Scrape =>
-      createMetrics({ ...parts, counts }).scrape,
-    /** Sends what is left of the traces. */
+    createScrape: (sources: MetricSources): Scrape => createMetrics({ ...sources, counts }).scrape,
+    /** Flushes the remaining spans. */
     stop: tracing.stop,
   };
 };

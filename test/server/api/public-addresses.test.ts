@@ -7,7 +7,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { findAddressWarnings } from '../../../server/api/address-warnings.ts';
 import { openCertificate } from '../../../server/api/certificate.ts';
 import { readConfig } from '../../../server/config/config.ts';
-import { firstStartText } from '../../../server/first-start.ts';
+import { formatFirstStart } from '../../../server/first-start.ts';
 import { computePin } from '../../../shared/certificate-pin.ts';
 
 it('a self-signed certificate that is renewed for another name keeps its pin, and gets its own subject', async () => {
@@ -33,6 +33,6 @@ it.each([
 });
 
 it('below a path, the command to connect has the URL of the API', () => {
-  const text = firstStartText({ console: 'https://example.org/skep', key: '', link: '', pin: null });
+  const text = formatFirstStart({ console: 'https://example.org/skep', key: '', link: '', pin: null });
   expect(text).toContain('skep context create main --server https://example.org/skep/graphql\n');
 });

@@ -1,0 +1,76 @@
+// Wires the WebSocket endpoint that agents connect to.
+import type { Clock } from '../../shared/clock.ts';
+import { createSourceOf } from '../api/listen.ts';
+import type { Config } from '../config/config.ts';
+import type { Features } from '../features/open.ts';
+import { createAgentEndpoint } from '../hosts/agents/endpoint.ts';
+import { createIdentityRule } from '../hosts/agents/identity-rule.ts';
+import { createBranches } from '../hosts/agents/restored-server.ts';
+import type { Log } from '../platform/log.ts';
+import type { Swarm } from '../swarm/open.ts';
+import { forOlderAgents } from '../swarm/services/for-older-agents.ts';
+import type { Agents } from './agents.ts';
+import type { AuditLog } from './audit.ts';
+import type { Inventory } from './inventory.ts';
+import type { Storage } from './storage.ts';
+import type { Telemetry } from './telemetry.ts';
+
+export const wireAgentEndpoint = ({
+  config,
+  storage: { db, events, identity, dataGeneration, generation },
+  auditLog: { audit, heads, denials },
+  inventory: { hosts, witnesses },
+  agents: { links, enrolments, rejectedAgents, commands, channels },
+  swarm,
+  features,
+  telemetry,
+  onRestoreDetected,
+  clock,
+  log,
+}: {
+  config: Config;
+  storage: Storage;
+  auditLog: AuditLog;
+  inventory: Inventory;
+  agents: Agents;
+  swarm: Swarm;
+  features: Features;
+  telemetry: Telemetry;
+  onRestoreDetected: () => void;
+  clock: Clock;
+  log: Log;
+}) =>
+  createAgentEndpoint({
+    identity,
+    hosts,
+    links,
+    enrolments,
+    rejectedAgents,
+    commands,
+    channels,
+    witnesses,
+    identityRule: createIdentityRule({ db, events, audit, hosts, links, commands, clock, log }),
+    denials,
+    branches: createBranches({
+      db,
+      events,
+      audit,
+      heads,
+      hosts,
+      identity,
+      dataGeneration,
+      onOlder: onRestoreDetected,
+      clock,
+      log,
+    }),
+    notice: swarm.notice,
+    usage: features.usage.heard,
+    generation,
+    term: db.term,
+    traces: telemetry.isTracing,
+    behindProxy: config.behindProxy,
+    sourceOf: createSourceOf(config.behindProxy),
+    forOlderAgents,
+    clock,
+    log,
+  });

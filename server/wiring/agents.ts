@@ -1,0 +1,49 @@
+// Wires what the server needs to enrol agents and to send them commands.
+import type { Clock } from '../../shared/clock.ts';
+import { createAttempts } from '../access/attempts.ts';
+import type { Audit } from '../audit/record.ts';
+import { createLinks } from '../hosts/agents/agent-connections.ts';
+import { createChannels } from '../hosts/agents/channels.ts';
+import { createCommands } from '../hosts/agents/commands.ts';
+import { createRejectedAgents } from '../hosts/agents/rejected-agents.ts';
+import { createEnrolments } from '../hosts/enrolments.ts';
+import { createProbePorts } from '../hosts/preflight/probe-ports.ts';
+import type { Hosts } from '../hosts/registry.ts';
+import type { Log } from '../platform/log.ts';
+import type { Storage } from './storage.ts';
+import type { Telemetry } from './telemetry.ts';
+
+export type Agents = ReturnType<typeof wireAgents>;
+
+export const wireAgents = ({
+  storage: { db, events, identity },
+  audit,
+  hosts,
+  telemetry,
+  clock,
+  log,
+}: {
+  storage: Storage;
+  audit: Audit;
+  hosts: Hosts;
+  telemetry: Telemetry;
+  clock: Clock;
+  log: Log;
+}) => {
+  const enrolments = createEnrolments({
+    db,
+    events,
+    audit,
+    hosts,
+    identity,
+    attempts: createAttempts(),
+    clock,
+    log,
+  });
+  const rejectedAgents = createRejectedAgents(clock);
+  const links = createLinks();
+  const commands = createCommands({ db, links, onSent: telemetry.onCommandSent, clock });
+  const channels = createChannels(links);
+  const probePorts = createProbePorts({ commands, hosts });
+  return { enrolments, rejectedAgents, links, commands, channels, probePorts };
+};

@@ -1,0 +1,137 @@
+// Wires the endpoints for clients, and the part of the GraphQL context that all requests share.
+import type { Clock } from '../../shared/clock.ts';
+import type { Access } from '../access/open.ts';
+import { createSourceOf } from '../api/listen.ts';
+import type { SlowReaderLimits } from '../api/live/slow-readers.ts';
+import { createTransports } from '../api/transports.ts';
+import type { Config } from '../config/config.ts';
+import type { Features } from '../features/open.ts';
+import { createOpenShell } from '../features/shell/open-shell.ts';
+import type { Parts } from '../graphql/context.ts';
+import type { AgentInstall } from '../hosts/agents/install.ts';
+import type { Operations } from '../operations/operations.ts';
+import type { Log } from '../platform/log.ts';
+import type { Swarm } from '../swarm/open.ts';
+import type { Agents } from './agents.ts';
+import type { AuditArchive, AuditLog } from './audit.ts';
+import type { Inventory } from './inventory.ts';
+import type { Storage } from './storage.ts';
+import type { Telemetry } from './telemetry.ts';
+
+export const wireApi = ({
+  config,
+  storage: { db, events, installation },
+  auditLog: { audit, heads, denials },
+  archive,
+  access,
+  inventory: { hosts, witnesses },
+  agents,
+  swarm,
+  features,
+  operations,
+  telemetry,
+  agentInstall,
+  urls,
+  version,
+  slowReaderLimits,
+  clock,
+  log,
+}: {
+  config: Config;
+  storage: Storage;
+  auditLog: AuditLog;
+  archive: AuditArchive;
+  access: Access;
+  inventory: Inventory;
+  agents: Agents;
+  swarm: Swarm;
+  features: Features;
+  operations: Operations;
+  telemetry: Telemetry;
+  agentInstall: AgentInstall;
+  urls: () => { agent: string; console: string };
+  version: string;
+  slowReaderLimits: SlowReaderLimits | undefined;
+  clock: Clock;
+  log: Log;
+}) => {
+  const { holders, scopeOf } = access;
+  const { clusters, services, state } = swarm;
+  const { declarations, usage, problems, recordAccess } = features;
+  const sharedContext: Parts = {
+    db,
+    events,
+    clock,
+    operations,
+    version,
+    consoleUrl: () => urls().console,
+    agentUrl: () => urls().agent,
+    sourceOf: createSourceOf(config.behindProxy),
+    counts: telemetry.requestCounts,
+    requests: telemetry.requestTrace,
+
+    heads,
+    denials,
+    witnesses,
+    historyLock: archive.historyLock,
+    verifyAudit: telemetry.reportVerification(archive.verifyAudit),
+
+    holders,
+    scopeOf,
+    apiKeys: access.apiKeys,
+    accounts: access.accounts,
+    passwords: access.passwords,
+    checkPassword: access.checkPassword,
+    persons: access.persons,
+    sessions: access.sessions,
+    tickets: access.tickets,
+
+    hosts,
+    agentInstall,
+    links: agents.links,
+    commands: agents.commands,
+    enrolments: agents.enrolments,
+    rejectedAgents: agents.rejectedAgents,
+
+    clusters,
+    services,
+    state,
+    managers: swarm.managers,
+    findNodes: swarm.findNodes,
+    sortedNodes: swarm.sortedNodes,
+    workload: swarm.workload,
+    registries: swarm.registries,
+    whyTask: swarm.whyTask,
+
+    declarations,
+    usage,
+    problems,
+    recordAccess,
+    readLogs: features.readLogs,
+    parseStack: features.parseStack,
+    planFleet: features.planFleet,
+    hooks: features.hooks,
+    webhooks: features.webhooks,
+    deliveries: features.deliveries,
+  };
+  return createTransports({
+    parts: sharedContext,
+    config,
+    audit,
+    scrape: telemetry.createScrape({ clusters, hosts, declarations, operations, heads, usage, problems }),
+    server: installation,
+    openShell: createOpenShell({
+      holders,
+      scopeOf,
+      hosts,
+      channels: agents.channels,
+      clusters,
+      services,
+      state,
+      recordAccess,
+      clock,
+    }),
+    slowReaderLimits,
+    log,
+  });
+};

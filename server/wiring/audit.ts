@@ -1,0 +1,92 @@
+// Wires the audit log. Its archive is wired separately, because verification needs the hosts.
+import { join } from 'node:path';
+import type { Clock } from '../../shared/clock.ts';
+import { sourceKey } from '../access/attempts.ts';
+import { createDenials } from '../audit/denials.ts';
+import { createHeads, type Heads } from '../audit/heads.ts';
+import { createHistoryLock } from '../audit/history-lock.ts';
+import { type Audit, createAudit } from '../audit/record.ts';
+import { createSealHistory } from '../audit/seal-history.ts';
+import { fetchSharedFiles } from '../audit/shared-files.ts';
+import { createVerifyAudit } from '../audit/verify.ts';
+import type { Config } from '../config/config.ts';
+import type { Witnesses } from '../hosts/agents/history-witness.ts';
+import type { Log } from '../platform/log.ts';
+import type { Storage } from './storage.ts';
+import type { Telemetry } from './telemetry.ts';
+
+export type AuditLog = Awaited<ReturnType<typeof wireAuditLog>>;
+
+export const wireAuditLog = async ({
+  storage: { db, events, identity, generation },
+  telemetry,
+  clock,
+  log,
+}: {
+  storage: Storage;
+  telemetry: Telemetry;
+  clock: Clock;
+  log: Log;
+}) => {
+  // Circular dependency: the signer observes audit records and also appends its own.
+  let heads: Heads | null = null;
+  const audit = createAudit({ clock, appended: (phase) => heads?.appended(phase) });
+  events.reader.onCommitted(telemetry.onEventsCommitted);
+  heads = await createHeads({
+    db,
+    events,
+    audit,
+    sign: identity.sign,
+    server: identity.id,
+    generation,
+    clock,
+    log,
+  });
+  const denials = createDenials({ events, audit, sourceKey, clock, log });
+  return { audit, heads, denials };
+};
+
+export type AuditArchive = Awaited<ReturnType<typeof wireAuditArchive>>;
+
+/** Moves old records to sealed files, and verifies the log across those files and the database. */
+export const wireAuditArchive = async ({
+  config,
+  storage: { db, events, identity, generation, installation, isShared },
+  audit,
+  witnesses,
+  clock,
+  log,
+}: {
+  config: Config;
+  storage: Storage;
+  audit: Audit;
+  witnesses: Witnesses;
+  clock: Clock;
+  log: Log;
+}) => {
+  const folder = join(config.dataDir, 'sealed');
+  if (isShared) await fetchSharedFiles(db.read, folder);
+  const historyLock = createHistoryLock();
+  const verify = createVerifyAudit({
+    read: db.read,
+    sql: db.sql,
+    server: identity.id,
+    publicKey: identity.publicKey,
+    generation,
+    sealed: folder,
+    testify: witnesses.testify,
+  });
+  const sealHistory = createSealHistory({
+    db,
+    events,
+    audit,
+    folder,
+    isShared,
+    about: installation,
+    sign: identity.sign,
+    historyLock,
+    clock,
+    log,
+  });
+  return { historyLock, sealHistory, verifyAudit: () => historyLock.reading(verify) };
+};

@@ -1,0 +1,39 @@
+// Wires the inventory: the known hosts, and the signed audit heads that their agents store.
+import type { Clock } from '../../shared/clock.ts';
+import { createWitnesses } from '../hosts/agents/history-witness.ts';
+import { createHosts } from '../hosts/registry.ts';
+import type { Log } from '../platform/log.ts';
+import type { AuditLog } from './audit.ts';
+import type { Storage } from './storage.ts';
+
+export type Inventory = Awaited<ReturnType<typeof wireInventory>>;
+
+export const wireInventory = async ({
+  storage: { db, events, identity, generation, keyFile },
+  auditLog: { audit, heads },
+  clock,
+  log,
+}: {
+  storage: Storage;
+  auditLog: AuditLog;
+  clock: Clock;
+  log: Log;
+}) => {
+  const hosts = await createHosts({ db, events, clock, log });
+  if (identity.isNew && hosts.list().length > 0)
+    log.error(
+      `${keyFile} was missing, so the server made a new key, and enrolled agents refuse it. Stop the server, put the old file back from a backup, and start it again. Without a backup, enrol all agents again`,
+    );
+  const witnesses = await createWitnesses({
+    db,
+    events,
+    audit,
+    heads,
+    hosts,
+    identity,
+    generation,
+    clock,
+    log,
+  });
+  return { hosts, witnesses };
+};

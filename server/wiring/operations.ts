@@ -1,0 +1,131 @@
+// Wires the operation runner and the actions that it executes.
+import type { Clock } from '../../shared/clock.ts';
+import type { Access } from '../access/open.ts';
+import type { Features } from '../features/open.ts';
+import { createStackLimits } from '../features/stacks/stack-limits.ts';
+import type { Hosts } from '../hosts/registry.ts';
+import { createOperations, type Operations } from '../operations/operations.ts';
+import type { Log } from '../platform/log.ts';
+import { noNetworks, readNetworks } from '../swarm/networks/network.ts';
+import { createNodeChangesSeen } from '../swarm/nodes/changes-seen.ts';
+import type { Swarm } from '../swarm/open.ts';
+import { type ActionDeps, createActions } from './actions.ts';
+import type { Agents } from './agents.ts';
+import type { AuditArchive, AuditLog } from './audit.ts';
+import type { Storage } from './storage.ts';
+import type { Telemetry } from './telemetry.ts';
+
+export const wireOperations = ({
+  storage: { db, events, identity },
+  auditLog: { audit, denials },
+  archive,
+  access,
+  hosts,
+  agents,
+  swarm,
+  features,
+  telemetry,
+  getAgentProgram,
+  clock,
+  log,
+}: {
+  storage: Storage;
+  auditLog: AuditLog;
+  archive: AuditArchive;
+  access: Access;
+  hosts: Hosts;
+  agents: Agents;
+  swarm: Swarm;
+  features: Features;
+  telemetry: Telemetry;
+  getAgentProgram: ActionDeps['agentProgram'];
+  clock: Clock;
+  log: Log;
+}): Operations => {
+  const { holders } = access;
+  const { authorise } = holders;
+  const { commands } = agents;
+  const { clusters, managers, services } = swarm;
+  // Circular dependency: some actions look up or start other operations.
+  const getOperations = (): Operations => operations;
+  const limitsOf = createStackLimits({
+    holders,
+    services,
+    clusters,
+    managers,
+    commands,
+    operations: getOperations,
+  });
+  const actions = createActions({
+    db,
+    clock,
+    operations: getOperations,
+    sealHistory: archive.sealHistory,
+
+    authorise,
+    holders,
+    scopeOf: access.scopeOf,
+    apiKeys: access.apiKeys,
+    accounts: access.accounts,
+    passwords: access.passwords,
+    checkPassword: access.checkPassword,
+    persons: access.persons,
+    sessions: access.sessions,
+    tickets: access.tickets,
+
+    hosts,
+    commands,
+    links: agents.links,
+    enrolments: agents.enrolments,
+    probePorts: agents.probePorts,
+    agentProgram: getAgentProgram,
+
+    clusters,
+    managers,
+    services,
+    read: swarm.read,
+    discover: swarm.discover,
+    find: swarm.findNodes,
+    change: swarm.change,
+    settle: swarm.settle,
+    joinAddresses: swarm.joinAddresses,
+    guards: swarm.guards,
+    workload: swarm.workload,
+    tasksOf: swarm.workload.ofNode,
+    registries: swarm.registries,
+    state: swarm.state,
+    whyTask: swarm.whyTask,
+    dataPathPortOf: (clusterId) => clusters.find(clusterId)?.swarm?.dataPathPort || null,
+    networksOf: async (clusterId) =>
+      (await readNetworks({ clusters, managers, commands }, clusterId, true).catch(noNetworks)).networks,
+
+    parseStack: features.parseStack,
+    planFleet: features.planFleet,
+    declarations: features.declarations,
+    hooks: features.hooks,
+    away: features.away,
+    webhooks: features.webhooks,
+    deliveries: features.deliveries,
+    deliver: features.deliver,
+    seal: features.seal,
+    linkLocalAllowed: features.linkLocalAllowed,
+  });
+  const operations: Operations = createOperations({
+    actions,
+    limitsOf,
+    db,
+    events,
+    audit,
+    authorise,
+    denials,
+    inputHashKey: identity.sign('skep: hashes of inputs'),
+    onRecorded: features.recorded,
+    waitForAgents: swarm.waitForAgents,
+    changesSeen: createNodeChangesSeen(db.sql),
+    onEnd: telemetry.onOperationEnd,
+    trace: telemetry.operationTrace,
+    clock,
+    log,
+  });
+  return operations;
+};

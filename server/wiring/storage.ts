@@ -1,0 +1,103 @@
+// Opens what the server stores: the database, the event log, the server's key and its TLS certificate.
+import { join } from 'node:path';
+import { computePin } from '../../shared/certificate-pin.ts';
+import type { Clock } from '../../shared/clock.ts';
+import { certificateNames, openCertificate } from '../api/certificate.ts';
+import { publicNames } from '../api/public-urls.ts';
+import { createStandby } from '../api/standby.ts';
+import type { Config } from '../config/config.ts';
+import { keyProblem, openServerIdentity } from '../hosts/agents/server-identity.ts';
+import type { Database } from '../platform/database/database.ts';
+import { factOf, sharedKey } from '../platform/database/fact.ts';
+import { openGeneration } from '../platform/database/generation.ts';
+import { createEvents } from '../platform/events/events.ts';
+import type { Log } from '../platform/log.ts';
+import { openDatabase } from './database.ts';
+
+export type Storage = Awaited<ReturnType<typeof openStorage>>;
+
+/** With a shared PostgreSQL, this resolves only once this server is the active one. */
+export const openStorage = async ({
+  config,
+  migrations,
+  onStandby,
+  onLeaseLost,
+  clock,
+  log,
+}: {
+  config: Config;
+  migrations: string;
+  onStandby: () => void;
+  onLeaseLost: (error: Error) => void;
+  clock: Clock;
+  log: Log;
+}) => {
+  const openTls = () =>
+    openCertificate(config.tls, config.dataDir, certificateNames(config), publicNames(config));
+  const standby = createStandby({ config, openTls, changed: onStandby, log });
+  const keyFile = join(config.dataDir, 'server-key.pem');
+  const isShared = config.database !== null;
+  let isTakeover = false;
+  const db = await openDatabase({
+    folder: config.dataDir,
+    postgresUrl: config.database,
+    migrations,
+    onWaiting: (state) => {
+      isTakeover = true;
+      standby.waiting({ ...state, problem: state.problem ?? keyProblem(keyFile, state.publicKey) });
+    },
+    onLeaseLost,
+    log,
+  }).finally(standby.end);
+  let certificate = await openTls();
+  const dataGeneration = await openGeneration({
+    db,
+    clock,
+    takeOver: config.takeOver,
+    folder: isShared ? null : config.dataDir,
+  });
+  const generation = dataGeneration.id;
+  const events = await createEvents({
+    db,
+    clock,
+    generation,
+    advanced: dataGeneration.keep,
+    keep: config.eventsKept,
+  });
+  const problem = isShared ? keyProblem(keyFile, await sharedKey(db)) : null;
+  if (problem !== null) throw new Error(problem);
+  const identity = openServerIdentity({ id: await factOf(db, 'id'), file: keyFile });
+  return {
+    db,
+    events,
+    dataGeneration,
+    generation,
+    identity,
+    keyFile,
+    /** Identifies this installation in exported and sealed audit logs. */
+    installation: { server: identity.id, generation, publicKey: identity.publicKey },
+    /** Whether other servers can use the same database and take over. */
+    isShared,
+    /** Whether this server was a standby before it became active. */
+    isTakeover,
+    tls: {
+      certificate: () => certificate,
+      reload: async () => {
+        certificate = await openTls();
+        return certificate;
+      },
+      /** The pin of the self-signed certificate, or null if clients see another certificate or none. */
+      pin: (): string | null =>
+        certificate && config.tls?.kind === 'self-signed' && !config.behindProxy
+          ? computePin(certificate.cert)
+          : null,
+    },
+  };
+};
+
+export const checkReadiness = async (db: Database): Promise<{ isReady: boolean; problem: string | null }> => {
+  // PostgreSQL is not queried here: the lease polls it every second, and this check must respond while it hangs.
+  const problem = db.problem();
+  const isReady = db.term === null ? (await db.read.setting.count()) > 0 : (problem?.canRead ?? true);
+  return { isReady, problem: problem?.why ?? null };
+};
