@@ -35,6 +35,8 @@ async function main(): Promise<void> {
   let agent: Agent;
   try {
     const config = readConfig({ args: process.argv.slice(2), environment: process.env });
+    // Libraries read DEBUG when they are loaded, and would print join tokens and proxy passwords.
+    delete process.env.DEBUG;
     const dialled = dialEarly(config);
     // All else is loaded when the first frame is on its way.
     const isLate = new Promise((resolve) => setTimeout(resolve, loadAnywayMs).unref());

@@ -1,64 +1,51 @@
-// The server as one file, with all packages; SQLite's binaries are beside it. See docs/architecture.md.
+// Bundles the server and the standalone audit verifier with all their packages.
+import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
-import { plansFingerprint } from './build-inputs.mjs';
-import { bundleOptions } from './bundle-options.mjs';
+import { bundleOptions, hashbang } from './bundle-options.mjs';
 
-const packages = fileURLToPath(new URL('../node_modules', import.meta.url));
-const explainLoad = fileURLToPath(new URL('./explain-sqlite-load.mjs', import.meta.url));
-/** PostgreSQL's compiler is loaded only when the server uses PostgreSQL. */
-const postgresWasm = /query_compiler_fast_bg\.postgresql\.wasm-base64\.mjs$/;
-const compiler = /@prisma[\\/]client[\\/]runtime[\\/]query_compiler_fast_bg\.sqlite\.(mjs|wasm-base64\.mjs)$/;
+/** @typedef {import('./bundle-options.mjs').OutputFile} OutputFile */
 
-/** Exports `__wbindgen_start`, a function that does nothing: for Prisma's runtime, which wants a module at once. */
-const emptyWasm = Buffer.from(
-  '0061736d0100000001040160000003020100071401105f5f7762696e6467656e5f737461727400000a040102000b',
-  'hex',
-);
+const nodeModules = fileURLToPath(new URL('../node_modules', import.meta.url));
+const explainSqliteLoad = fileURLToPath(new URL('./explain-sqlite-load.mjs', import.meta.url));
 
-/** Prisma's compiler is loaded when a query needs it (query-compiler.mjs), and from a file. */
-const lazyCompiler = (emit) => ({
-  name: 'lazy-compiler',
-  setup: (on) => {
-    on.onResolve({ filter: /^prisma-query-compiler$/ }, () => ({
-      path: `${packages}/@prisma/client/runtime/query_compiler_fast_bg.sqlite.mjs`,
-      suffix: '?real',
-    }));
-    on.onLoad({ filter: postgresWasm }, async ({ path }) => {
-      const { wasm } = await import(path);
-      emit({ path: 'dist/query-compiler-postgresql.wasm', contents: Buffer.from(wasm, 'base64') });
-      return {
-        contents: `import { readFileSync } from 'node:fs';
-          import { join } from 'node:path';
-          export const wasm = readFileSync(join(__dirname, 'query-compiler-postgresql.wasm'), 'base64');`,
-      };
-    });
-    on.onLoad({ filter: compiler }, async ({ path, suffix }) => {
-      if (suffix === '?real') return null;
-      if (!path.endsWith('.wasm-base64.mjs'))
-        return {
-          contents: "export * from './lab/query-compiler.mjs';",
-          resolveDir: fileURLToPath(new URL('..', import.meta.url)),
-        };
-      const { wasm } = await import(path);
-      emit({ path: 'dist/query-compiler.wasm', contents: Buffer.from(wasm, 'base64') });
-      return { contents: `export const wasm = '${emptyWasm.toString('base64')}';` };
+/**
+ * Prisma's query compilers are 4.5 MB each and a server uses one, so they are copied next to the bundle.
+ * The keys are the imports in Prisma's generated client, without the file extension.
+ */
+export const queryCompilers = {
+  '@prisma/client/runtime/query_compiler_fast_bg.sqlite.wasm-base64': 'query-compiler-sqlite.cjs',
+  '@prisma/client/runtime/query_compiler_fast_bg.postgresql.wasm-base64': 'query-compiler-postgresql.cjs',
+};
+
+/** @type {import('esbuild').Plugin} */
+const externalQueryCompilers = {
+  name: 'external-query-compilers',
+  setup: (esbuild) => {
+    esbuild.onResolve({ filter: /\.wasm-base64\.mjs$/ }, ({ path }) => {
+      const [, file] = Object.entries(queryCompilers).find(([name]) => path === `${name}.mjs`) ?? [];
+      return file === undefined ? undefined : { path: `./${file}`, external: true };
     });
   },
-});
+};
 
-/** SQLite's driver looks for its binaries in its package; a bundle has them beside it, in dist/prebuilds. */
-export const besideBundle = {
-  name: 'beside-bundle',
-  setup: (on) => {
+/**
+ * The SQLite driver passes its package folder to node-gyp-build. A bundle has no such folder, so this passes the
+ * folder of the bundle, where the build puts `prebuilds/`.
+ *
+ * @type {import('esbuild').Plugin}
+ */
+const sqlitePrebuilds = {
+  name: 'sqlite-prebuilds',
+  setup: (esbuild) => {
     const name = 'node-gyp-build';
-    on.onResolve({ filter: /^node-gyp-build$/ }, ({ namespace }) =>
-      namespace === name ? { path: `${packages}/${name}/${name}.js` } : { path: name, namespace: name },
+    esbuild.onResolve({ filter: /^node-gyp-build$/ }, ({ namespace }) =>
+      namespace === name ? { path: `${nodeModules}/${name}/${name}.js` } : { path: name, namespace: name },
     );
-    on.onLoad({ filter: /./, namespace: name }, () => ({
+    esbuild.onLoad({ filter: /./, namespace: name }, () => ({
       contents: `import { fileURLToPath } from 'node:url';
         import load from '${name}';
-        import { explainLoadError } from ${JSON.stringify(explainLoad)};
+        import { explainLoadError } from ${JSON.stringify(explainSqliteLoad)};
         export default () => {
           try {
             return load(fileURLToPath(new URL('.', import.meta.url)));
@@ -66,68 +53,80 @@ export const besideBundle = {
             throw explainLoadError(error);
           }
         };`,
-      resolveDir: packages,
+      resolveDir: nodeModules,
     }));
   },
 };
 
 /**
- * The program of the parser threads, as text. It is part of the server's bundle and not a file beside it, so that a running
- * server never loads the parser of another version after an upgrade.
+ * Returns the source of the parser threads. It is embedded in the server's bundle, so that a running server never
+ * loads the parser of another version after an upgrade.
  */
 const buildParserWorker = async () => {
   const { outputFiles } = await build({
     ...bundleOptions,
-    format: 'cjs',
     entryPoints: ['server/features/parser-worker.ts'],
     sourcemap: false,
     minifyWhitespace: true,
     supported: { 'dynamic-import': false },
   });
-  return outputFiles[0].text;
+  return outputFiles[0]?.text;
 };
 
 /**
- * @param {string} fingerprint of the sources: what is kept beside the bundle is of this build or is not used
- * @param {string} entry what to bundle
- * @param {string} outfile in dist/, where the bundle finds its other files
- * @param {readonly string[]} external packages that are not bundled
- * @returns {Promise<readonly { path: string, contents: Uint8Array }[]>}
+ * @param {string} entry
+ * @param {string} outfile must be in dist/, because the bundle loads files from its own folder
+ * @param {readonly string[]} external packages to leave out of the bundle
+ * @returns {Promise<OutputFile[]>}
  */
-export const buildServer = async (
-  fingerprint,
-  entry = 'server/main.ts',
-  outfile = 'dist/server-bundle.cjs',
-  external = [],
-) => {
-  const files = [];
+export const buildServer = async (entry = 'server/main.ts', outfile = 'dist/server.cjs', external = []) => {
   const { outputFiles } = await build({
     ...bundleOptions,
-    // Not ES modules: V8's code cache is taken by scripts only, in each Node that we run on.
-    format: 'cjs',
     entryPoints: [entry],
     outfile,
     external: ['*.node', ...external],
-    // One graphql: two would each refuse the other's schema.
+    // V8 keeps the source in memory, at two bytes per character if a single comment is not ASCII. Names and short
+    // lines remain, so that stack traces are useful without the source map.
+    minifyWhitespace: true,
+    lineLimit: 120,
+    // Packages import both the CommonJS and the ES build of graphql, and two copies reject each other's schemas.
     alias: {
-      'graphql/execution/collectFields.js': `${packages}/graphql/execution/collectFields.mjs`,
-      graphql: `${packages}/graphql/index.mjs`,
+      'graphql/execution/collectFields.js': `${nodeModules}/graphql/execution/collectFields.mjs`,
+      graphql: `${nodeModules}/graphql/index.mjs`,
     },
     supported: { 'dynamic-import': false },
     define: {
-      // Libraries look for mistakes of development, at each call, unless this says that it is none. Our own setting of
-      // that name is read at the start (server/config/config.ts) and stays.
+      // This removes the development checks of libraries. server/config/config.ts still reads the real NODE_ENV.
       'process.env.NODE_ENV': '"production"',
-      SKEP_PLANS: JSON.stringify(plansFingerprint()),
       SKEP_PARSER_WORKER: JSON.stringify(await buildParserWorker()),
       'import.meta.url': 'bundleUrl',
-      // Only compared with the one that is used; to look at it loads all of Node's fetch.
-      'globalThis.Request': 'undefined',
     },
-    banner: {
-      js: `/* build ${fingerprint} */\nconst bundleUrl = require('node:url').pathToFileURL(__filename).href;`,
-    },
-    plugins: [lazyCompiler((file) => files.push(file)), besideBundle],
+    banner: { js: `${hashbang}\nconst bundleUrl = require('node:url').pathToFileURL(__filename).href;` },
+    plugins: [externalQueryCompilers, sqlitePrebuilds],
   });
-  return [...files, ...outputFiles];
+  const compilers = Object.entries(queryCompilers).map(([name, file]) => ({
+    path: `dist/${file}`,
+    contents: readFileSync(`${nodeModules}/${name}.js`),
+  }));
+  return [...compilers, ...outputFiles];
+};
+
+/**
+ * Bundles the verifier that auditors run on another machine.
+ *
+ * @returns {Promise<OutputFile[]>}
+ */
+export const buildAuditVerifier = async () => {
+  const { outputFiles } = await build({
+    ...bundleOptions,
+    format: 'esm',
+    entryPoints: ['server/verify-audit-alone.ts'],
+    outfile: 'dist/verify-audit.mjs',
+    plugins: [sqlitePrebuilds],
+    // Bundled CommonJS packages call `require` for Node's built-in modules.
+    banner: {
+      js: "import { createRequire } from 'node:module';\nconst require = createRequire(import.meta.url);",
+    },
+  });
+  return outputFiles;
 };

@@ -15,6 +15,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
+import { queryCompilers } from './build-server.mjs';
 import { npm } from './npm.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
@@ -32,11 +33,7 @@ const packages = [
     folder: 'skep-server',
     bin: 'server.cjs',
     files: [
-      'server-bundle.cjs',
-      'server-code.bin',
-      'query-compiler.wasm',
-      'query-compiler-postgresql.wasm',
-      'query-plans.bin',
+      ...Object.values(queryCompilers),
       'verify-audit.mjs',
       'migrations',
       'prebuilds',

@@ -12,12 +12,12 @@ import {
 } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import {
-  buildFingerprint,
   buildStamp,
   documentFolders,
   generatedFolder,
   generateInputs,
   generateStamp,
+  hashBuildInputs,
 } from './build-inputs.mjs';
 import { withLock } from './file-lock.mjs';
 import { unlinkTemporaryClone } from './git-install.mjs';
@@ -122,7 +122,7 @@ const steps = [
     work: generate,
   },
   {
-    isDone: () => documentFolders.every(existsSync) && readStamp(buildStamp) === buildFingerprint(),
+    isDone: () => documentFolders.every(existsSync) && readStamp(buildStamp) === hashBuildInputs(),
     work: build,
   },
 ];

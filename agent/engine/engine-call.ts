@@ -1,6 +1,6 @@
 // One HTTP call to the Docker Engine over its socket: API version, deadline, and an answer that is read to its end.
 
-import { Agent, IncomingMessage } from 'node:http';
+import { IncomingMessage } from 'node:http';
 import type Docker from 'dockerode';
 import type * as z from 'zod/mini';
 import { parseJson } from '../../shared/json.ts';
@@ -9,6 +9,7 @@ import { failpoint } from '../failpoints.ts';
 import { engineRefusal } from './engine-failures.ts';
 import { errorShape } from './engine-shapes.ts';
 import type { EngineTrace } from './engine-trace.ts';
+import { createHttpAgent } from './http-agent.ts';
 
 /**
  * The newest API version that the agent was tested with (engine 28.5); an older engine is spoken to in its own. Not so for
@@ -66,7 +67,7 @@ export function createEngineCall({
   // Without a server name Node would compile a long pattern to find out that a socket is no IP address.
   const optionsOf = (keepAlive: boolean) => {
     const agentOptions = { keepAlive, maxFreeSockets: 2, servername: '' };
-    return { socketPath, host: undefined, protocol: 'http' as const, agent: new Agent(agentOptions) };
+    return { socketPath, host: undefined, protocol: 'http' as const, agent: createHttpAgent(agentOptions) };
   };
   let loading: Promise<{ once: Docker; again: Docker }> | undefined;
   // At the first call, which comes while the connection to the server is being made.

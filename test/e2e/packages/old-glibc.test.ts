@@ -21,7 +21,7 @@ const hasGlibc = spawnSync('getconf', ['GNU_LIBC_VERSION']).status === 0;
 it.skipIf(!hasGlibc)('says at its start that the system is too old, and what to do', () => {
   const folder = mkdtempSync(join(tmpdir(), 'skep-glibc-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
-  for (const name of ['server.cjs', 'server-bundle.cjs']) copyFileSync(join(dist, name), join(folder, name));
+  copyFileSync(join(dist, 'server.cjs'), join(folder, 'server.cjs'));
   symlinkSync(join(dist, 'migrations'), join(folder, 'migrations'));
   // The dynamic loader fails as on an old system, because no glibc has this version.
   const needsMore = readFileSync(join(dist, binary), 'latin1').replaceAll('GLIBC_2.29', 'GLIBC_9.99');
