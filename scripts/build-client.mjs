@@ -1,4 +1,4 @@
-// The client as a package: dist/client, ES modules that bring all they need but ws, their types, and schema.graphql.
+// Builds the client package in dist/client: ES modules that depend only on ws, their types, and schema.graphql.
 import { execFile } from 'node:child_process';
 import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -7,11 +7,12 @@ import { promisify } from 'node:util';
 import { build } from 'esbuild';
 
 const run = promisify(execFile);
-const folder = 'dist/client';
+const outputFolder = 'dist/client';
 const { version, license, engines, devDependencies } = JSON.parse(readFileSync('package.json', 'utf8'));
 
-const entry = (name) => ({ types: `./${name}.d.ts`, default: `./${name}.js` });
-const description = {
+/** @param {string} name */
+const toExport = (name) => ({ types: `./${name}.d.ts`, default: `./${name}.js` });
+const manifest = {
   name: '@skep/client',
   version,
   description: 'A typed client of Skep, a GraphQL control plane for Docker Swarm.',
@@ -20,38 +21,43 @@ const description = {
   sideEffects: false,
   engines,
   exports: {
-    '.': entry('client'),
-    './documents': entry('documents'),
+    '.': toExport('client'),
+    './documents': toExport('documents'),
     './schema.graphql': './schema.graphql',
     './package.json': './package.json',
   },
-  // Only where there is no WebSocket: Node 20.
+  // Node 20 has no global WebSocket.
   dependencies: { ws: devDependencies.ws },
 };
 
-/** The types of what the package gives, and of nothing that is only inside. */
+/** Copies only the declarations that the public entry points import. */
 const buildTypes = async () => {
-  const made = mkdtempSync(join(tmpdir(), 'skep-client-types-'));
-  await run(process.execPath, ['node_modules/typescript/bin/tsc', '-p', 'client', '--outDir', made]);
-  const taken = new Set();
-  const take = (name) => {
-    if (taken.has(name)) return;
-    taken.add(name);
-    const text = readFileSync(join(made, `${name}.d.ts`), 'utf8').replace(/(from '\.[^']*)\.ts'/g, "$1.js'");
-    mkdirSync(dirname(join(folder, name)), { recursive: true });
-    writeFileSync(join(folder, `${name}.d.ts`), text);
-    for (const [, path] of text.matchAll(/from '(\.[^']*)\.js'/g)) take(join(dirname(name), path));
+  const temporary = mkdtempSync(join(tmpdir(), 'skep-client-types-'));
+  await run(process.execPath, ['node_modules/typescript/bin/tsc', '-p', 'client', '--outDir', temporary]);
+  const copied = new Set();
+  /** @param {string} name */
+  const copyDeclaration = (name) => {
+    if (copied.has(name)) return;
+    copied.add(name);
+    const text = readFileSync(join(temporary, `${name}.d.ts`), 'utf8').replace(
+      /(from '\.[^']*)\.ts'/g,
+      "$1.js'",
+    );
+    mkdirSync(dirname(join(outputFolder, name)), { recursive: true });
+    writeFileSync(join(outputFolder, `${name}.d.ts`), text);
+    for (const [, path = ''] of text.matchAll(/from '(\.[^']*)\.js'/g))
+      copyDeclaration(join(dirname(name), path));
   };
-  take('client');
-  take('generated/documents');
-  rmSync(made, { recursive: true });
+  copyDeclaration('client');
+  copyDeclaration('generated/documents');
+  rmSync(temporary, { recursive: true });
 };
 
-/** After the documents were generated. */
+/** `generateDocuments` must have run first. */
 export const buildClient = async () => {
   await build({
     entryPoints: { client: 'client/client.ts', documents: 'client/generated/documents.ts' },
-    outdir: folder,
+    outdir: outputFolder,
     bundle: true,
     platform: 'neutral',
     mainFields: ['module', 'main'],
@@ -61,7 +67,7 @@ export const buildClient = async () => {
     logLevel: 'warning',
   });
   await buildTypes();
-  writeFileSync(join(folder, 'documents.d.ts'), "export * from './generated/documents.js';\n");
-  copyFileSync('schema.graphql', join(folder, 'schema.graphql'));
-  writeFileSync(join(folder, 'package.json'), `${JSON.stringify(description, null, 2)}\n`);
+  writeFileSync(join(outputFolder, 'documents.d.ts'), "export * from './generated/documents.js';\n");
+  copyFileSync('schema.graphql', join(outputFolder, 'schema.graphql'));
+  writeFileSync(join(outputFolder, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`);
 };

@@ -1,24 +1,25 @@
-// The console: pages bundled by Vite into dist/web, each file also compressed, as it is sent.
+// Builds the console into dist/web with Vite. Files are precompressed, so that the server only has to send them.
 import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { brotliCompressSync, constants, gzipSync } from 'node:zlib';
 import { build } from 'vite';
 
-const folder = 'dist/web';
-/** Bytes below which a compressed file saves nothing. */
-const least = 1_024;
+const outputFolder = 'dist/web';
+/** Compression saves nothing on smaller files. */
+const minCompressedBytes = 1_024;
 
+/** @param {string} path */
 const compress = (path) => {
   const bytes = readFileSync(path);
-  if (bytes.length < least) return;
+  if (bytes.length < minCompressedBytes) return;
   writeFileSync(`${path}.gz`, gzipSync(bytes, { level: 9 }));
   writeFileSync(`${path}.br`, brotliCompressSync(bytes, { params: { [constants.BROTLI_PARAM_QUALITY]: 9 } }));
 };
 
 export const buildWeb = async () => {
   await build({ configFile: 'web/vite.config.ts', logLevel: 'warn' });
-  for (const name of readdirSync(folder, { recursive: true })) {
-    const path = join(folder, name);
+  for (const name of readdirSync(outputFolder, { recursive: true, encoding: 'utf8' })) {
+    const path = join(outputFolder, name);
     if (statSync(path).isFile()) compress(path);
   }
 };

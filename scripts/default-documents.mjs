@@ -1,16 +1,23 @@
-// One ready document for each root field of schema.graphql, for the client package: what most callers want to know of it.
+// Derives one GraphQL document for each root field of the schema. The client package exports them.
 import {
   getNamedType,
+  getNullableType,
   isLeafType,
   isListType,
   isNonNullType,
   isObjectType,
-  isRequiredArgument,
   parse,
 } from 'graphql';
 
-/** Of live reads, or as long as a history: who wants it writes a document. */
-const leftOut = new Set([
+/**
+ * @typedef {import('graphql').GraphQLObjectType} ObjectType
+ * @typedef {import('graphql').GraphQLField<unknown, unknown>} Field
+ * @typedef {(field: Field, fieldType: ObjectType) => boolean} ShouldExpand
+ * @typedef {ReturnType<typeof createDefaultDocuments>} DefaultDocuments
+ */
+
+/** These fields call the engine or return a long history. A caller who needs one writes a document. */
+const excludedFields = new Set([
   'Cluster.cleanup',
   'Host.disk',
   'Host.usageHistory',
@@ -22,121 +29,158 @@ const leftOut = new Set([
   'Task.usageHistory',
   'TaskCause.excludedNodes',
 ]);
-/** By which a thing that is only pointed to is known. */
-const names = ['id', 'name', 'hostname', 'action', 'state'];
-const deepest = 6;
+/** The fields that are selected of an entity that is only referenced. */
+const referenceFields = ['id', 'name', 'hostname', 'action', 'state'];
+const maxDepth = 6;
 
-const isList = (type) => isListType(isNonNullType(type) ? type.ofType : type);
-const fieldsOf = (type) => Object.values(type.getFields());
+/** @param {Field} field */
+const isList = (field) => isListType(getNullableType(field.type));
+/** @param {ObjectType | null | undefined} type */
+const getFields = (type) => Object.values(type?.getFields() ?? {});
+/** @type {(type: unknown, name: string) => import('graphql').GraphQLNamedType | undefined} */
+const getFieldType = (type, name) =>
+  isObjectType(type) ? getNamedType(type.getFields()[name]?.type) : undefined;
 
-/** Things that the contract has a question for: nodes, hosts, operations … Each has its parts as a fragment. */
-const thingsOf = (schema) => {
-  const things = new Set();
-  for (const { type } of fieldsOf(schema.getQueryType())) {
-    const given = getNamedType(type);
-    if (!isObjectType(given)) continue;
-    const { edges, node } = given.getFields();
-    const item = edges && getNamedType(getNamedType(edges.type).getFields().node.type);
-    if (item) things.add(item);
-    else if (!node && isNonNullType(given.getFields().id?.type)) things.add(given);
+/**
+ * Entities are the types that have a query of their own, such as nodes, hosts and operations. Each gets a fragment.
+ *
+ * @param {import('graphql').GraphQLSchema} schema
+ */
+const findEntities = (schema) => {
+  /** @type {Set<unknown>} */
+  const entities = new Set();
+  for (const field of getFields(schema.getQueryType())) {
+    const type = getNamedType(field.type);
+    if (!isObjectType(type)) continue;
+    const { node, id } = type.getFields();
+    const connectionItem = getFieldType(getFieldType(type, 'edges'), 'node');
+    if (connectionItem) entities.add(connectionItem);
+    else if (!node && isNonNullType(id?.type)) entities.add(type);
   }
-  return things;
+  return entities;
 };
 
-const createSelect = (things) => {
-  const used = new Set();
-  const partsOf = (type) => {
-    used.add(type);
+/** @param {Set<unknown>} entities */
+const createSelector = (entities) => {
+  /** @type {Set<ObjectType>} */
+  const fragmentTypes = new Set();
+  /** @param {ObjectType} type */
+  const spreadFragment = (type) => {
+    fragmentTypes.add(type);
     return `{ ...${type.name}Parts }`;
   };
-  const pointer = (type) => {
-    const known = names.filter((name) => isLeafType(getNamedType(type.getFields()[name]?.type)));
-    return `{ ${known.join(' ')} }`;
-  };
+  /** @param {ObjectType} type */
+  const selectReference = (type) =>
+    `{ ${referenceFields.filter((name) => isLeafType(getFieldType(type, name))).join(' ')} }`;
 
-  /** @param subject whether a thing below is what is told, and not only pointed to */
-  const select = (type, subject, depth) => {
-    const selected = fieldsOf(type).flatMap((field) => {
-      const below = getNamedType(field.type);
-      if (field.args.length > 0 || field.deprecationReason || leftOut.has(`${type.name}.${field.name}`))
+  /**
+   * `shouldExpand` decides whether a nested entity is selected in full or only as a reference.
+   *
+   * @type {(type: ObjectType, shouldExpand: ShouldExpand, depth: number) => string | null}
+   */
+  const select = (type, shouldExpand, depth) => {
+    const selected = getFields(type).flatMap((field) => {
+      const fieldType = getNamedType(field.type);
+      if (
+        field.args.length > 0 ||
+        field.deprecationReason ||
+        excludedFields.has(`${type.name}.${field.name}`)
+      )
         return [];
-      if (isLeafType(below)) return [field.name];
-      if (!isObjectType(below) || depth > deepest) return [];
-      if (subject(field, below)) return [`${field.name} ${partsOf(below)}`];
-      if (things.has(below)) return isList(field.type) ? [] : [`${field.name} ${pointer(below)}`];
-      const inner = select(below, subject, depth + 1);
-      return inner === null ? [] : [`${field.name} ${inner}`];
+      if (isLeafType(fieldType)) return [field.name];
+      if (!isObjectType(fieldType) || depth > maxDepth) return [];
+      if (shouldExpand(field, fieldType)) return [`${field.name} ${spreadFragment(fieldType)}`];
+      if (entities.has(fieldType))
+        return isList(field) ? [] : [`${field.name} ${selectReference(fieldType)}`];
+      const nested = select(fieldType, shouldExpand, depth + 1);
+      return nested === null ? [] : [`${field.name} ${nested}`];
     });
     return selected.length === 0 ? null : `{ ${selected.join(' ')} }`;
   };
 
-  const isSubjectOf = (root) => (field, below) =>
-    things.has(below) &&
-    !isList(field.type) &&
-    // An event points to the operation that it is of; one of an operation tells it.
-    (below.name !== 'Operation' || !root.name.endsWith('Event') || root.name === 'OperationEvent');
+  /** @type {(root: ObjectType) => ShouldExpand} */
+  const shouldExpandIn = (root) => (field, fieldType) =>
+    entities.has(fieldType) &&
+    !isList(field) &&
+    // Only an OperationEvent is about its operation. Other events merely reference the one that caused them.
+    (fieldType.name !== 'Operation' || !root.name.endsWith('Event') || root.name === 'OperationEvent');
 
   return {
-    ofRoot: (type) => (things.has(type) ? partsOf(type) : select(type, isSubjectOf(type), 1)),
-    fragmentOf: (type) => `fragment ${type.name}Parts on ${type.name} ${select(type, () => false, 1)}`,
-    used,
+    /** @param {ObjectType} type */
+    selectRoot: (type) => (entities.has(type) ? spreadFragment(type) : select(type, shouldExpandIn(type), 1)),
+    /** @param {ObjectType} type */
+    printFragment: (type) => `fragment ${type.name}Parts on ${type.name} ${select(type, () => false, 1)}`,
+    fragmentTypes,
   };
 };
 
+/** @param {string} name */
+const upperFirst = (name) => name.charAt(0).toUpperCase() + name.slice(1);
+/** @param {string} name */
+const lowerFirst = (name) => name.charAt(0).toLowerCase() + name.slice(1);
+
 /**
- * @param schema as graphql built it
- * @returns each root field with its document and the names of the fragments in it; and the fragments by name
+ * Returns a document for each root field, and the fragments that they use, by name.
+ *
+ * @param {import('graphql').GraphQLSchema} schema
  */
-export const readyDocuments = (schema) => {
-  const things = thingsOf(schema);
+export const createDefaultDocuments = (schema) => {
+  const entities = findEntities(schema);
+  /** @type {Map<string, string>} */
   const fragments = new Map();
-  const roots = [
-    ['query', schema.getQueryType()],
-    ['mutation', schema.getMutationType()],
-    ['subscription', schema.getSubscriptionType()],
-  ];
-  const documents = roots.flatMap(([kind, root]) =>
-    fieldsOf(root).map((field) => {
-      const select = createSelect(things);
-      const given = getNamedType(field.type);
-      const selection = isObjectType(given) ? ` ${select.ofRoot(given)}` : '';
+  const roots = {
+    query: schema.getQueryType(),
+    mutation: schema.getMutationType(),
+    subscription: schema.getSubscriptionType(),
+  };
+  const documents = Object.entries(roots).flatMap(([kind, root]) =>
+    getFields(root).map((field) => {
+      const { selectRoot, printFragment, fragmentTypes } = createSelector(entities);
+      const resultType = getNamedType(field.type);
+      const selection = isObjectType(resultType) ? ` ${selectRoot(resultType)}` : '';
       const variables = field.args.map(({ name, type }) => `$${name}: ${type}`).join(', ');
       const args = field.args.map(({ name }) => `${name}: $${name}`).join(', ');
-      const title = `${field.name[0].toUpperCase()}${field.name.slice(1)}`;
-      for (const type of select.used) fragments.set(`${type.name}Parts`, select.fragmentOf(type));
+      const operationName = upperFirst(field.name);
+      for (const type of fragmentTypes) fragments.set(`${type.name}Parts`, printFragment(type));
       return {
         kind,
         field: field.name,
-        title,
+        operationName,
         description: field.description ?? '',
-        isOptional: !field.args.some(isRequiredArgument),
-        fragments: [...select.used].map(({ name }) => `${name}Parts`),
-        text: `${kind} ${title}${variables && `(${variables})`} { ${field.name}${args && `(${args})`}${selection} }`,
+        fragmentNames: [...fragmentTypes].map(({ name }) => `${name}Parts`),
+        text: `${kind} ${operationName}${variables && `(${variables})`} { ${field.name}${args && `(${args})`}${selection} }`,
       };
     }),
   );
   return { documents, fragments };
 };
 
-/** For the generator of types. */
-export const parsedReady = ({ documents, fragments }) =>
+/**
+ * Returns the documents as input for GraphQL Code Generator.
+ *
+ * @param {DefaultDocuments} defaults
+ */
+export const parseDefaultDocuments = ({ documents, fragments }) =>
   [...fragments.values(), ...documents.map(({ text }) => text)].map((text, index) => ({
-    location: `ready ${index}`,
+    location: `default document ${index}`,
     document: parse(text),
   }));
 
-const commented = (text) => `/** ${text.replaceAll('*/', '* /').replaceAll('\n', ' ')} */`;
-const constOf = (name) => `${name[0].toLowerCase()}${name.slice(1)}`;
-const kinds = { query: 'Query', mutation: 'Mutation', subscription: 'Subscription' };
+/** @param {string} text */
+const toDocComment = (text) => `/** ${text.replaceAll('*/', '* /').replaceAll('\n', ' ')} */`;
 
-/** The documents as values; types of the same names stand beside them. */
-export const printReady = ({ documents, fragments }) =>
+/**
+ * Prints the documents as TypeScript constants, which refer to the types from GraphQL Code Generator.
+ *
+ * @param {DefaultDocuments} defaults
+ */
+export const printDefaultDocuments = ({ documents, fragments }) =>
   [
-    ...[...fragments].map(([name, text]) => `const ${constOf(name)} = ${JSON.stringify(`\n${text}`)};`),
-    ...documents.map(({ kind, field, title, description, text, fragments: used }) => {
-      const type = `${title}${kinds[kind]}`;
-      const parts = used.map((name) => ` + ${constOf(name)}`).join('');
-      return `${commented(description)}\nexport const ${field} = /* @__PURE__ */ ready<${type}, ${type}Variables>(${JSON.stringify(text)}${parts});`;
+    ...[...fragments].map(([name, text]) => `const ${lowerFirst(name)} = ${JSON.stringify(`\n${text}`)};`),
+    ...documents.map(({ kind, field, operationName, description, text, fragmentNames }) => {
+      const type = `${operationName}${upperFirst(kind)}`;
+      const suffix = fragmentNames.map((name) => ` + ${lowerFirst(name)}`).join('');
+      return `${toDocComment(description)}\nexport const ${field} = /* @__PURE__ */ ready<${type}, ${type}Variables>(${JSON.stringify(text)}${suffix});`;
     }),
     '',
   ].join('\n');

@@ -1,18 +1,23 @@
-// One preparation of a checkout at a time. No packages: runs on a fresh clone.
+// A lock between processes, held as a file with the holder's pid. Imports no packages: it runs before `npm ci`.
 import { linkSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 
+/** @type {(error: unknown, code: string) => boolean} */
+const hasCode = (error, code) => error instanceof Error && 'code' in error && error.code === code;
+
+/** @param {number} pid */
 const isAlive = (pid) => {
   try {
     process.kill(pid, 0);
     return true;
   } catch (error) {
-    return error.code === 'EPERM';
+    return hasCode(error, 'EPERM');
   }
 };
 
-const read = (path) => {
+/** @param {string} path */
+const readHolder = (path) => {
   try {
     return readFileSync(path, 'utf8');
   } catch {
@@ -20,62 +25,66 @@ const read = (path) => {
   }
 };
 
-/** True when the lock is ours now. */
-const take = (path, mine) => {
+/** @type {(path: string, pidFile: string) => boolean} */
+const tryAcquire = (path, pidFile) => {
   try {
-    // A link is made at once with its content, or not at all.
-    linkSync(mine, path);
+    // A hard link creates the lock together with its content, atomically.
+    linkSync(pidFile, path);
     return true;
   } catch (error) {
-    if (error.code !== 'EEXIST') throw error;
+    if (!hasCode(error, 'EEXIST')) throw error;
     return false;
   }
 };
 
-/** Takes away the lock of a process that is dead; a lock that another took in this moment is given back. */
-const clear = (path, holder) => {
-  const aside = `${path}.${process.pid}.old`;
+/**
+ * Removes the lock of a dead process. If another process has acquired the lock meanwhile, its lock is restored.
+ *
+ * @type {(path: string, holder: string) => void}
+ */
+const removeStaleLock = (path, holder) => {
+  const renamed = `${path}.${process.pid}.old`;
   try {
-    renameSync(path, aside);
-    if (read(aside) !== holder) take(path, aside);
-    rmSync(aside, { force: true });
+    renameSync(path, renamed);
+    if (readHolder(renamed) !== holder) tryAcquire(path, renamed);
+    rmSync(renamed, { force: true });
   } catch {
-    // Another process was faster.
+    // Another process removed it first.
   }
 };
 
 /**
- * Waits for the lock, holds it while `work` runs, gives it back.
+ * Waits for the lock and holds it while `task` runs.
  *
  * @template T
  * @param {string} path of the lock file
- * @param {(line: string) => void} say told once when it has to wait
- * @param {() => Promise<T>} work
+ * @param {(line: string) => void} print is called once if another process holds the lock
+ * @param {() => Promise<T>} task
  * @returns {Promise<T>}
  */
-export const withLock = async (path, say, work) => {
+export const withLock = async (path, print, task) => {
   mkdirSync(dirname(path), { recursive: true });
-  const mine = `${path}.${process.pid}`;
-  writeFileSync(mine, `${process.pid}\n`);
-  let told = false;
+  const pidFile = `${path}.${process.pid}`;
+  writeFileSync(pidFile, `${process.pid}\n`);
+  let hasPrinted = false;
   try {
-    while (!take(path, mine)) {
-      const holder = read(path);
-      if (holder !== null && !isAlive(Number(holder))) clear(path, holder);
-      else if (!told && holder !== null) {
-        say(
+    while (!tryAcquire(path, pidFile)) {
+      const holder = readHolder(path);
+      if (holder !== null && !isAlive(Number(holder))) removeStaleLock(path, holder);
+      else if (!hasPrinted && holder !== null) {
+        print(
           `waiting for process ${holder.trim()}, which prepares this checkout (remove ${path} if it does not)`,
         );
-        told = true;
+        hasPrinted = true;
       }
       await delay(100);
     }
     try {
-      return await work();
+      return await task();
     } finally {
       rmSync(path, { force: true });
     }
   } finally {
-    rmSync(mine, { force: true });
+    rmSync(pidFile, { force: true });
   }
 };

@@ -1,4 +1,4 @@
-// Documents (*.graphql) of each caller of the API, checked against schema.graphql and typed: <caller>/generated/documents.ts.
+// Validates the GraphQL documents of the console, the CLI and the client, and writes them with types to */generated/documents.ts.
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -6,12 +6,17 @@ import { codegen } from '@graphql-codegen/core';
 import * as typedDocumentNode from '@graphql-codegen/typed-document-node';
 import * as typescriptOperations from '@graphql-codegen/typescript-operations';
 import { buildASTSchema, parse } from 'graphql';
-import { parsedReady, printReady, readyDocuments } from './default-documents.mjs';
+import {
+  createDefaultDocuments,
+  parseDefaultDocuments,
+  printDefaultDocuments,
+} from './default-documents.mjs';
+
+/** @typedef {{ schema: import('graphql').DocumentNode, schemaAst: import('graphql').GraphQLSchema }} Schemas */
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 
-/** Where documents lie, and what is made of them. */
-const callers = [
+const targets = [
   { folder: 'web/src', file: 'web/generated/documents.ts' },
   { folder: 'cli', file: 'cli/generated/documents.ts' },
 ];
@@ -28,51 +33,63 @@ const config = {
 };
 const plugins = { typescriptOperations, typedDocumentNode };
 
-const write = (file, from, text) => {
+/** @type {(file: string, source: string, text: string) => void} */
+const writeGenerated = (file, source, text) => {
   mkdirSync(dirname(join(root, file)), { recursive: true });
-  writeFileSync(join(root, file), `// Made by \`npm run generate\` from ${from}.\n${text}`);
+  writeFileSync(join(root, file), `// Made by \`npm run generate\` from ${source}.\n${text}`);
 };
 
-const generate = ({ schema, schemaAst }, documents, file, used, more = {}) =>
+/**
+ * @param {Schemas} schemas
+ * @param {{ location: string, document: import('graphql').DocumentNode }[]} documents
+ * @param {string} file
+ * @param {(keyof typeof plugins)[]} pluginNames
+ */
+const generate = ({ schema, schemaAst }, documents, file, pluginNames, overrides = {}) =>
   codegen({
     filename: join(root, file),
     schema,
     schemaAst,
     documents,
-    plugins: used.map((name) => ({ [name]: {} })),
-    pluginMap: Object.fromEntries(used.map((name) => [name, plugins[name]])),
-    config: { ...config, ...more },
+    plugins: pluginNames.map((name) => ({ [name]: {} })),
+    pluginMap: Object.fromEntries(pluginNames.map((name) => [name, plugins[name]])),
+    config: { ...config, ...overrides },
   });
 
-const documentsIn = (folder) =>
-  readdirSync(join(root, folder), { recursive: true })
+/** @param {string} folder */
+const readDocuments = (folder) =>
+  readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' })
     .filter((path) => path.endsWith('.graphql'))
     .map((path) => join(folder, path))
     .sort()
     .map((location) => ({ location, document: parse(readFileSync(join(root, location), 'utf8')) }));
 
-/** The client's own, which nobody wrote. */
-const generateReady = async (schemas) => {
+/**
+ * The documents of the client package are derived from the schema instead of being written by hand.
+ *
+ * @param {Schemas} schemas
+ */
+const generateClientDocuments = async (schemas) => {
   const file = 'client/generated/documents.ts';
-  const ready = readyDocuments(schemas.schemaAst);
-  const types = await generate(schemas, parsedReady(ready), file, ['typescriptOperations'], {
+  const defaults = createDefaultDocuments(schemas.schemaAst);
+  const types = await generate(schemas, parseDefaultDocuments(defaults), file, ['typescriptOperations'], {
     namingConvention: 'keep',
   });
-  const text = `import { ready } from '../ready.ts';\n${types}\n${printReady(ready)}`;
-  write(file, 'schema.graphql', text);
+  const text = `import { ready } from '../ready.ts';\n${types}\n${printDefaultDocuments(defaults)}`;
+  writeGenerated(file, 'schema.graphql', text);
 };
 
-/** @throws Error that names document and place when one asks for what schema.graphql does not have. */
+/** @throws Error with the file and position if a document does not match schema.graphql. */
 export const generateDocuments = async () => {
   const schema = parse(readFileSync(join(root, 'schema.graphql'), 'utf8'), { noLocation: true });
   const schemas = { schema, schemaAst: buildASTSchema(schema) };
-  for (const { folder, file } of callers) {
-    const documents = existsSync(join(root, folder)) ? documentsIn(folder) : [];
+  for (const { folder, file } of targets) {
+    const documents = existsSync(join(root, folder)) ? readDocuments(folder) : [];
     if (documents.length === 0) continue;
     const text = await generate(schemas, documents, file, ['typescriptOperations', 'typedDocumentNode']);
-    write(file, `${folder}/**/*.graphql and schema.graphql`, text);
+    writeGenerated(file, `${folder}/**/*.graphql and schema.graphql`, text);
   }
-  await generateReady(schemas);
+  await generateClientDocuments(schemas);
 };
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) await generateDocuments();

@@ -1,4 +1,4 @@
-// Makes `npm install --global git+…` leave a working package. Uses no packages: it runs on a fresh clone.
+// Makes `npm install --global git+…` leave a working package. Imports no packages: it runs before `npm ci`.
 import { existsSync, lstatSync, mkdirSync, realpathSync, unlinkSync } from 'node:fs';
 import { join, sep } from 'node:path';
 

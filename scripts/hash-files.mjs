@@ -1,33 +1,35 @@
-// A fingerprint of source files, by which prepare and build know that nothing changed. No packages: runs on a fresh clone.
+// Content hashes, which tell whether generated code or the build is stale. Imports no packages: it runs before `npm ci`.
 import { createHash } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 
-const filesBelow = (path) =>
+/** @type {(path: string) => string[]} */
+const listFiles = (path) =>
   statSync(path).isDirectory()
     ? readdirSync(path)
-        // Made of the others, and maybe not yet there.
+        // Generated files are derived from the others and may not exist yet.
         .filter((name) => name !== 'generated')
         .sort()
-        .flatMap((name) => filesBelow(join(path, name)))
+        .flatMap((name) => listFiles(join(path, name)))
     : [path];
 
 /**
- * SHA-256, hex, over names and contents of files and of all files below folders. What is missing counts as missing.
+ * Returns the SHA-256 (hex) of the names and contents of files, recursing into folders. A missing path is part of the hash.
  *
  * @param {readonly string[]} paths relative to the working directory
- * @returns {string}
  */
 export const hashFiles = (paths) => {
   const hash = createHash('sha256');
-  for (const file of paths.flatMap((path) =>
-    existsSync(path) ? filesBelow(path) : [`${path} is missing`],
-  )) {
+  for (const file of paths.flatMap((path) => (existsSync(path) ? listFiles(path) : [`${path} is missing`]))) {
     hash.update(`${file}\0`);
     if (existsSync(file)) hash.update(readFileSync(file));
   }
   return hash.digest('hex');
 };
 
-/** The text of a stamp that a step left, or null. @param {string} path */
+/**
+ * Returns the hash in a stamp file, or null if the step has not run.
+ *
+ * @param {string} path
+ */
 export const readStamp = (path) => (existsSync(path) ? readFileSync(path, 'utf8') : null);

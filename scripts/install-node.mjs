@@ -1,27 +1,27 @@
-// Other versions of Node for tests, out of npm's registry: .lab/nodes/<version>/bin/node. Linux only.
+// Installs other versions of Node for tests from the npm registry, as .lab/nodes/<version>/bin/node. Linux only.
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { npm } from './npm.mjs';
+import { npmCommand } from './npm.mjs';
 
-const folder = fileURLToPath(new URL('../.lab/nodes', import.meta.url));
+const cacheFolder = fileURLToPath(new URL('../.lab/nodes', import.meta.url));
 
 /**
- * Fetches a Node at its first use; later runs take what is there.
+ * Downloads a version of Node unless it is already cached.
  *
- * @param {string} version as npm takes it: `24` is the newest of these then, `20.19.0` that very one
- * @returns {string} the program
- * @throws Error with npm's words
+ * @param {string} version an npm version range, such as `24` or `20.19.0`
+ * @returns {string} the path of the binary
+ * @throws Error with the output of npm
  */
-export const otherNode = (version) => {
-  const into = join(folder, version);
-  const program = join(into, 'bin/node');
-  if (existsSync(program)) return program;
-  mkdirSync(folder, { recursive: true });
-  const part = `${into}.${process.pid}`;
+export const installNode = (version) => {
+  const target = join(cacheFolder, version);
+  const binary = join(target, 'bin/node');
+  if (existsSync(binary)) return binary;
+  mkdirSync(cacheFolder, { recursive: true });
+  const temporary = `${target}.${process.pid}`;
   const name = `node-linux-${process.arch}`;
-  const [command, ...first] = npm;
+  const [command, ...npmArgs] = npmCommand;
   const args = [
     'install',
     '--ignore-scripts',
@@ -29,14 +29,14 @@ export const otherNode = (version) => {
     '--no-fund',
     '--no-save',
     '--prefix',
-    part,
+    temporary,
     `${name}@${version}`,
   ];
-  mkdirSync(part);
-  const { status, stderr } = spawnSync(command, [...first, ...args], { cwd: part, encoding: 'utf8' });
+  mkdirSync(temporary);
+  const { status, stderr } = spawnSync(command, [...npmArgs, ...args], { cwd: temporary, encoding: 'utf8' });
   if (status !== 0) throw new Error(`Node ${version} could not be fetched: ${stderr}`);
-  // One of two that fetch at once is first; both are the same.
-  if (!existsSync(into)) renameSync(join(part, 'node_modules', name), into);
-  rmSync(part, { recursive: true, force: true });
-  return program;
+  // A concurrent run may have installed the same version meanwhile.
+  if (!existsSync(target)) renameSync(join(temporary, 'node_modules', name), target);
+  rmSync(temporary, { recursive: true, force: true });
+  return binary;
 };

@@ -1,21 +1,29 @@
-// Whether node_modules is what package-lock.json says, and npm. Uses no packages: it runs on a fresh clone.
+// Finds npm and checks what it installed. Imports no packages: it runs before `npm ci`.
 import { existsSync, readFileSync } from 'node:fs';
 
-const readJson = (path) => (existsSync(path) ? JSON.parse(readFileSync(path, 'utf8')) : null);
+/** @typedef {Record<string, { version?: string, integrity?: string, optional?: boolean }>} LockedPackages */
 
-/** Whether npm's own note of what it installed says what the lock file says. */
-export const hasPackages = () => {
-  const wanted = readJson('package-lock.json')?.packages ?? {};
-  const present = readJson('node_modules/.package-lock.json')?.packages;
-  if (!present) return false;
-  return Object.entries(wanted).every(([path, { version, integrity, optional }]) => {
+/** @type {(path: string) => LockedPackages | undefined} */
+const readLockFile = (path) =>
+  existsSync(path) ? JSON.parse(readFileSync(path, 'utf8')).packages : undefined;
+
+/** Compares package-lock.json with the hidden lock file in which npm records what it installed. */
+export const arePackagesInstalled = () => {
+  const locked = readLockFile('package-lock.json') ?? {};
+  const installed = readLockFile('node_modules/.package-lock.json');
+  if (!installed) return false;
+  return Object.entries(locked).every(([path, { version, integrity, optional }]) => {
     if (path === '') return true;
-    const found = present[path];
-    return found ? found.version === version && found.integrity === integrity : optional === true;
+    const actual = installed[path];
+    return actual ? actual.version === version && actual.integrity === integrity : optional === true;
   });
 };
 
-/** npm as we were started by, or the one in PATH: program and first arguments. */
-export const npm = process.env.npm_execpath?.endsWith('.js')
+/**
+ * The command and leading arguments of the npm that started this script, or else of the one in PATH.
+ *
+ * @type {[string, ...string[]]}
+ */
+export const npmCommand = process.env.npm_execpath?.endsWith('.js')
   ? [process.execPath, process.env.npm_execpath]
   : ['npm'];

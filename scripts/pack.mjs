@@ -1,4 +1,4 @@
-// `npm run pack`: what was built, as npm packages in dist/npm. `npm run pack -- --to FOLDER` puts them elsewhere.
+// `npm run pack`: packs the build as npm packages in dist/npm, or in the folder of `--to FOLDER`.
 import { spawnSync } from 'node:child_process';
 import {
   chmodSync,
@@ -16,19 +16,22 @@ import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { queryCompilers } from './build-server.mjs';
-import { npm } from './npm.mjs';
+import { hashbang } from './bundle-options.mjs';
+import { npmCommand } from './npm.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const { version, license, engines } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
 
-/** A program's first line: npm links to it, and the system asks the line what runs it. */
-const hashbang = '#!/usr/bin/env node\n';
-
 /**
- * Name of the folder below packages/npm, where the README is; `files` of dist/, and `bin`, the one of them that is a
- * program; `more`, fields of package.json.
+ * @typedef {object} ProgramPackage
+ * @property {string} folder the folder in packages/npm that has the README
+ * @property {string} bin the executable, in dist/
+ * @property {string[]} files other files in dist/
+ * @property {{ name: string, description: string, os?: string[] }} manifest fields of package.json
  */
-const packages = [
+
+/** @type {ProgramPackage[]} */
+const programs = [
   {
     folder: 'skep-server',
     bin: 'server.cjs',
@@ -42,7 +45,7 @@ const packages = [
       'install-agent.sh',
       'skep-agent.service',
     ],
-    more: {
+    manifest: {
       name: 'skep-server',
       description: 'The server of Skep, a GraphQL control plane for Docker Swarm.',
     },
@@ -51,7 +54,7 @@ const packages = [
     folder: 'skep-agent',
     bin: 'agent.cjs',
     files: [],
-    more: {
+    manifest: {
       name: 'skep-agent',
       description: 'The agent of Skep, a GraphQL control plane for Docker Swarm: one on each host.',
       os: ['linux'],
@@ -61,65 +64,69 @@ const packages = [
     folder: 'skep',
     bin: 'skep.cjs',
     files: [],
-    more: {
+    manifest: {
       name: 'skep',
       description: 'The command line of Skep, a GraphQL control plane for Docker Swarm.',
     },
   },
 ];
 
-/** A package that was built with a package.json of its own: only what all have in common is put in. */
-const built = [{ folder: 'client', from: 'client' }];
+/** The build writes a package.json for these, so only the common fields are added. */
+const libraries = [{ folder: 'client', from: 'client' }];
 
-const common = { version, license, engines, keywords: ['docker', 'swarm', 'graphql', 'skep'] };
+const commonFields = { version, license, engines, keywords: ['docker', 'swarm', 'graphql', 'skep'] };
 
+/** @type {(path: string, value: unknown) => void} */
 const writeJson = (path, value) => writeFileSync(path, `${JSON.stringify(value, null, 2)}\n`);
 
-const demand = (path) => {
+/** @param {string} path */
+const requireBuilt = (path) => {
   if (existsSync(path)) return path;
   throw new Error(`pack: ${path} is missing: npm run build makes it`);
 };
 
-/** What every package has: its README and the licence. */
-const addCommon = (folder, into) => {
-  cpSync(join(root, 'packages/npm', folder, 'README.md'), join(into, 'README.md'));
-  cpSync(join(root, 'LICENSE'), join(into, 'LICENSE'));
+/** @type {(folder: string, target: string) => void} */
+const addReadmeAndLicense = (folder, target) => {
+  cpSync(join(root, 'packages/npm', folder, 'README.md'), join(target, 'README.md'));
+  cpSync(join(root, 'LICENSE'), join(target, 'LICENSE'));
 };
 
-const stageProgram = ({ folder, bin, files, more }, into) => {
-  mkdirSync(into);
-  const program = readFileSync(demand(join(root, 'dist', bin)), 'latin1');
-  writeFileSync(join(into, bin), program.startsWith('#!') ? program : hashbang + program, 'latin1');
-  chmodSync(join(into, bin), 0o755);
+/** @type {(program: ProgramPackage, target: string) => void} */
+const stageProgram = ({ folder, bin, files, manifest }, target) => {
+  mkdirSync(target);
+  const program = readFileSync(requireBuilt(join(root, 'dist', bin)), 'utf8');
+  writeFileSync(join(target, bin), program.startsWith('#!') ? program : `${hashbang}\n${program}`, 'utf8');
+  chmodSync(join(target, bin), 0o755);
   for (const name of files) {
-    mkdirSync(dirname(join(into, name)), { recursive: true });
-    cpSync(demand(join(root, 'dist', name)), join(into, name), { recursive: true });
+    mkdirSync(dirname(join(target, name)), { recursive: true });
+    cpSync(requireBuilt(join(root, 'dist', name)), join(target, name), { recursive: true });
   }
   const unit = `${folder}.service`;
   const hasUnit = existsSync(join(root, 'packages/systemd', unit));
-  if (hasUnit) cpSync(join(root, 'packages/systemd', unit), join(into, unit));
-  addCommon(folder, into);
-  writeJson(join(into, 'package.json'), {
-    ...more,
-    ...common,
-    bin: { [more.name]: bin },
+  if (hasUnit) cpSync(join(root, 'packages/systemd', unit), join(target, unit));
+  addReadmeAndLicense(folder, target);
+  writeJson(join(target, 'package.json'), {
+    ...manifest,
+    ...commonFields,
+    bin: { [manifest.name]: bin },
     files: [bin, ...files, ...(hasUnit ? [unit] : [])],
   });
 };
 
-const stageBuilt = ({ folder, from }, into) => {
-  cpSync(demand(join(root, 'dist', from)), into, { recursive: true });
-  addCommon(folder, into);
-  const path = join(into, 'package.json');
-  writeJson(path, { ...JSON.parse(readFileSync(demand(path), 'utf8')), ...common });
+/** @type {(library: { folder: string, from: string }, target: string) => void} */
+const stageLibrary = ({ folder, from }, target) => {
+  cpSync(requireBuilt(join(root, 'dist', from)), target, { recursive: true });
+  addReadmeAndLicense(folder, target);
+  const path = join(target, 'package.json');
+  writeJson(path, { ...JSON.parse(readFileSync(requireBuilt(path), 'utf8')), ...commonFields });
 };
 
-/** @returns the file's name */
-const pack = (folder, to) => {
-  const [program, ...first] = npm;
+/** @type {(folder: string, destination: string) => void} */
+const pack = (folder, destination) => {
+  const [program, ...npmArgs] = npmCommand;
   const { status, stdout, stderr } = spawnSync(
     program,
-    [...first, 'pack', '--json', '--ignore-scripts', '--pack-destination', to],
+    [...npmArgs, 'pack', '--json', '--ignore-scripts', '--pack-destination', destination],
     { cwd: folder, encoding: 'utf8' },
   );
   if (status !== 0) throw new Error(`pack: npm pack failed in ${folder}: ${stderr}`);
@@ -129,24 +136,28 @@ const pack = (folder, to) => {
   );
 };
 
-/** Packages of ours, of whatever version; the folder may have more in it, which is not ours. */
-const isOurs = (name) => /^skep(-server|-agent|-client)?-\d[^/]*\.tgz$/.test(name);
+/**
+ * Matches any version of our packages. Other files in the output folder belong to the user.
+ *
+ * @param {string} name
+ */
+const isSkepTarball = (name) => /^skep(-server|-agent|-client)?-\d[^/]*\.tgz$/.test(name);
 
 const { values } = parseArgs({ options: { to: { type: 'string', default: join(root, 'dist/npm') } } });
-const to = resolve(values.to);
-const stage = mkdtempSync(join(tmpdir(), 'skep-pack-'));
+const outputFolder = resolve(values.to);
+const stagingFolder = mkdtempSync(join(tmpdir(), 'skep-pack-'));
 try {
-  for (const each of packages) stageProgram(each, join(stage, each.folder));
-  for (const each of built) stageBuilt(each, join(stage, each.folder));
-  const made = join(stage, 'made');
-  mkdirSync(made);
-  for (const { folder } of [...packages, ...built]) pack(join(stage, folder), made);
-  mkdirSync(to, { recursive: true });
-  for (const name of readdirSync(to).filter(isOurs)) rmSync(join(to, name));
-  for (const name of readdirSync(made)) cpSync(join(made, name), join(to, name));
+  for (const program of programs) stageProgram(program, join(stagingFolder, program.folder));
+  for (const library of libraries) stageLibrary(library, join(stagingFolder, library.folder));
+  const tarballs = join(stagingFolder, 'tarballs');
+  mkdirSync(tarballs);
+  for (const { folder } of [...programs, ...libraries]) pack(join(stagingFolder, folder), tarballs);
+  mkdirSync(outputFolder, { recursive: true });
+  for (const name of readdirSync(outputFolder).filter(isSkepTarball)) rmSync(join(outputFolder, name));
+  for (const name of readdirSync(tarballs)) cpSync(join(tarballs, name), join(outputFolder, name));
 } catch (error) {
-  console.error(error.message);
+  console.error(error instanceof Error ? error.message : error);
   process.exitCode = 1;
 } finally {
-  rmSync(stage, { recursive: true, force: true });
+  rmSync(stagingFolder, { recursive: true, force: true });
 }

@@ -1,4 +1,5 @@
-// Makes a checkout ready to run: packages, generated client, build. Straight after `git clone`, and quick when all is there.
+// Makes a checkout ready to run: installs packages, generates the Prisma client and builds, skipping what is up to date.
+// It runs right after `git clone`, so it imports no packages.
 import { spawn } from 'node:child_process';
 import {
   appendFileSync,
@@ -22,52 +23,59 @@ import {
 import { withLock } from './file-lock.mjs';
 import { unlinkTemporaryClone } from './git-install.mjs';
 import { hashFiles, readStamp } from './hash-files.mjs';
-import { hasPackages, npm } from './npm.mjs';
+import { arePackagesInstalled, npmCommand } from './npm.mjs';
 
-const log = '.lab/prepare.log';
-const say = (line) => console.log(`prepare: ${line}`);
+const logPath = '.lab/prepare.log';
+/** @param {string} line */
+const print = (line) => console.log(`prepare: ${line}`);
 
-/** What a person is told in one line; everything else is a defect and shows its stack. */
-class Refusal extends Error {}
+/** An expected failure, which is printed without a stack trace. */
+class PrepareError extends Error {}
 
 const checkNode = () => {
-  const [major, minor] = process.versions.node.split('.').map(Number);
+  const [major = 0, minor = 0] = process.versions.node.split('.').map(Number);
   if (major > 20 || (major === 20 && minor >= 19)) return;
-  throw new Refusal(
+  throw new PrepareError(
     `Skep needs Node 20.19 or newer; this is ${process.version} (${process.execPath}): https://nodejs.org`,
   );
 };
 
-/** Runs a program with its output in the log file. @returns whether it ended well */
-const run = ([program, ...args], env = {}) =>
+/**
+ * Runs a program and appends its output to the log file.
+ *
+ * @type {(command: [string, ...string[]], env?: NodeJS.ProcessEnv) => Promise<boolean>}
+ */
+const runLogged = ([program, ...args], env = {}) =>
   new Promise((resolve, reject) => {
-    appendFileSync(log, `\n$ ${[program, ...args].join(' ')}\n`);
+    appendFileSync(logPath, `\n$ ${[program, ...args].join(' ')}\n`);
     const child = spawn(program, args, {
       env: { ...process.env, ...env },
       stdio: ['ignore', 'pipe', 'pipe'],
     });
-    for (const stream of [child.stdout, child.stderr]) stream.on('data', (text) => appendFileSync(log, text));
+    for (const stream of [child.stdout, child.stderr])
+      stream.on('data', (text) => appendFileSync(logPath, text));
     child.once('error', reject).once('close', (code) => resolve(code === 0));
   });
 
-/** One step that takes time: says so before, during and after. */
-const step = async (what, howLong, work) => {
-  say(`${what} (${howLong}) …`);
-  const began = performance.now();
-  const seconds = () => `${Math.round((performance.now() - began) / 1000)} s`;
-  const ticker = setInterval(() => say(`  … still running, ${seconds()}`), 15_000);
+/** @type {(title: string, estimate: string, task: () => Promise<void>) => Promise<void>} */
+const withProgress = async (title, estimate, task) => {
+  print(`${title} (${estimate}) …`);
+  const startedAt = performance.now();
+  const seconds = () => `${Math.round((performance.now() - startedAt) / 1000)} s`;
+  const ticker = setInterval(() => print(`  … still running, ${seconds()}`), 15_000);
   try {
-    await work();
+    await task();
   } finally {
     clearInterval(ticker);
   }
-  say(`  done in ${seconds()}`);
+  print(`  done in ${seconds()}`);
 };
 
-const must = async (did, what) => {
-  if (await did) return;
-  const tail = readFileSync(log, 'utf8').trimEnd().split('\n').slice(-15).join('\n');
-  throw new Refusal(`${what} failed; the end of ${log}:\n${tail}`);
+/** @type {(name: string, ...args: Parameters<typeof runLogged>) => Promise<void>} */
+const runOrThrow = async (name, ...args) => {
+  if (await runLogged(...args)) return;
+  const tail = readFileSync(logPath, 'utf8').trimEnd().split('\n').slice(-15).join('\n');
+  throw new PrepareError(`${name} failed; the end of ${logPath}:\n${tail}`);
 };
 
 // No package needs its install scripts. The other flags override what `npm install --global git+…` or
@@ -84,46 +92,49 @@ const ciFlags = [
 ];
 
 const installPackages = () => {
-  // npm would empty the folder that the link leads to, under whoever uses it.
+  // `npm ci` would empty the target of the link, which another checkout uses.
   if (lstatSync('node_modules', { throwIfNoEntry: false })?.isSymbolicLink())
-    throw new Refusal(
+    throw new PrepareError(
       `node_modules is a link to ${realpathSync('node_modules')}, whose packages are not those of package-lock.json. ` +
         'Run npm ci in the checkout that it belongs to, or remove the link.',
     );
-  return step('installing packages by npm ci', 'ten seconds to a minute, once', () =>
-    must(run([...npm, 'ci', ...ciFlags]), 'npm ci'),
+  return withProgress('installing packages by npm ci', 'ten seconds to a minute, once', () =>
+    runOrThrow('npm ci', [...npmCommand, 'ci', ...ciFlags]),
   );
 };
 
 const generate = () =>
-  step('generating the database client', 'a few seconds', async () => {
-    const prisma = [process.execPath, 'node_modules/prisma/build/index.js', 'generate'];
-    const fingerprint = hashFiles(generateInputs);
+  withProgress('generating the database client', 'a few seconds', async () => {
+    const inputHash = hashFiles(generateInputs);
     rmSync(generateStamp, { force: true });
-    // The engine is a download that generating does without.
+    // Prisma would download its schema engine, which `generate` does not use, unless the variable names a program.
     const env = {
       PRISMA_SCHEMA_ENGINE_BINARY: '/bin/false',
       CHECKPOINT_DISABLE: '1',
       PRISMA_HIDE_UPDATE_MESSAGE: '1',
     };
-    await must(run(prisma, env), 'prisma generate');
-    writeFileSync(generateStamp, fingerprint);
+    await runOrThrow(
+      'prisma generate',
+      [process.execPath, 'node_modules/prisma/build/index.js', 'generate'],
+      env,
+    );
+    writeFileSync(generateStamp, inputHash);
   });
 
 const build = () =>
-  step('building the server and the agent', 'a second', () =>
-    must(run([process.execPath, 'scripts/build.mjs']), 'the build'),
+  withProgress('building the server and the agent', 'a few seconds', () =>
+    runOrThrow('the build', [process.execPath, 'scripts/build.mjs']),
   );
 
 const steps = [
-  { isDone: hasPackages, work: installPackages },
+  { isUpToDate: arePackagesInstalled, run: installPackages },
   {
-    isDone: () => existsSync(generatedFolder) && readStamp(generateStamp) === hashFiles(generateInputs),
-    work: generate,
+    isUpToDate: () => existsSync(generatedFolder) && readStamp(generateStamp) === hashFiles(generateInputs),
+    run: generate,
   },
   {
-    isDone: () => documentFolders.every(existsSync) && readStamp(buildStamp) === hashBuildInputs(),
-    work: build,
+    isUpToDate: () => documentFolders.every(existsSync) && readStamp(buildStamp) === hashBuildInputs(),
+    run: build,
   },
 ];
 
@@ -131,15 +142,15 @@ const prepare = async () => {
   checkNode();
   process.chdir(fileURLToPath(new URL('..', import.meta.url)));
   unlinkTemporaryClone();
-  if (steps.every(({ isDone }) => isDone())) return;
+  if (steps.every(({ isUpToDate }) => isUpToDate())) return;
   mkdirSync('.lab', { recursive: true });
-  await withLock('.lab/prepare.lock', say, async () => {
-    writeFileSync(log, '');
-    for (const { isDone, work } of steps) if (!isDone()) await work();
+  await withLock('.lab/prepare.lock', print, async () => {
+    writeFileSync(logPath, '');
+    for (const { isUpToDate, run } of steps) if (!isUpToDate()) await run();
   });
 };
 
 prepare().catch((error) => {
-  console.error(error instanceof Refusal ? `prepare: ${error.message}` : error);
+  console.error(error instanceof PrepareError ? `prepare: ${error.message}` : error);
   process.exitCode = 1;
 });

@@ -1,19 +1,19 @@
-// The releases whose contracts, data and programs are kept in test/fixtures/releases.
+// The release fixtures in test/fixtures/releases: the schema, data and programs of each earlier release.
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 export const releaseFolder = (checkout: string, name: string): string =>
   join(checkout, 'test/fixtures/releases', name);
 
-/** Names, the newest commit first. */
-export const keptReleases = (checkout: string): readonly string[] => {
+/** Returns the names of the releases, newest first. */
+export const listReleases = (checkout: string): readonly string[] => {
   const folder = releaseFolder(checkout, '');
   if (!existsSync(folder)) return [];
-  const dated = readdirSync(folder).flatMap((name) => {
-    const about = join(folder, name, 'about.json');
-    if (!existsSync(about)) return [];
-    const { committedAt }: { committedAt: string } = JSON.parse(readFileSync(about, 'utf8'));
+  const releases = readdirSync(folder).flatMap((name) => {
+    const metadataPath = join(folder, name, 'about.json');
+    if (!existsSync(metadataPath)) return [];
+    const { committedAt }: { committedAt: string } = JSON.parse(readFileSync(metadataPath, 'utf8'));
     return { name, at: Date.parse(committedAt) };
   });
-  return dated.sort((a, b) => b.at - a.at).map(({ name }) => name);
+  return releases.sort((a, b) => b.at - a.at).map(({ name }) => name);
 };

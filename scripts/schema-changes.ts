@@ -1,8 +1,8 @@
-// What changed between two versions of a contract, by where it stands in the schema.
+// Lists the differences between two versions of the GraphQL schema.
 import { CriticalityLevel, diff } from '@graphql-inspector/core';
 import { buildSchema } from 'graphql';
 
-export type ContractChange = {
+export type SchemaChange = {
   /** `Type`, `Type.field` or `Type.field.argument`. */
   path: string;
   message: string;
@@ -15,8 +15,8 @@ const levels = {
   [CriticalityLevel.NonBreaking]: 'safe',
 } as const;
 
-/** Changes of descriptions are none. */
-export const contractChanges = async (before: string, after: string): Promise<readonly ContractChange[]> =>
+/** Changes to descriptions are ignored. */
+export const diffSchemas = async (before: string, after: string): Promise<readonly SchemaChange[]> =>
   (await diff(buildSchema(before), buildSchema(after)))
     .filter(({ type }) => !type.includes('DESCRIPTION'))
     .map(({ path, message, criticality: { level } }) => ({

@@ -1,11 +1,11 @@
-// `npm run schema:diff -- [RELEASE|REVISION]`: what changed in schema.graphql since then, breaking changes named.
+// `npm run schema:diff -- [RELEASE|REVISION]`: reports breaking changes in schema.graphql since a release or revision.
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
-import { keptReleases, releaseFolder } from './releases.ts';
-import { contractChanges } from './schema-changes.ts';
+import { listReleases, releaseFolder } from './releases.ts';
+import { diffSchemas } from './schema-changes.ts';
 
 const usage = `Usage: npm run schema:diff -- [RELEASE|REVISION] [--allow-breaking] [--folder FOLDER]
 Compares schema.graphql with that of a release in test/fixtures/releases, or of a git revision.
@@ -25,12 +25,12 @@ const git = (folder: string, args: readonly string[]): string | null => {
   }
 };
 
-/** The text of a file then, and since when. */
-type Before = { since: string; read: () => string | null };
+/** The earlier schema to printChanges with. `read` returns null if the revision had none. */
+type Baseline = { since: string; read: () => string | null };
 
-const findBefore = (folder: string, wanted: string | undefined): Before => {
-  const releases = keptReleases(folder);
-  const since = wanted ?? releases[0];
+const findBaseline = (folder: string, requested: string | undefined): Baseline => {
+  const releases = listReleases(folder);
+  const since = requested ?? releases[0];
   if (since === undefined) throw new Error(`no release in ${releaseFolder(folder, '')}: name a git revision`);
   if (releases.includes(since))
     return { since, read: () => readFileSync(join(releaseFolder(folder, since), file), 'utf8') };
@@ -40,14 +40,14 @@ const findBefore = (folder: string, wanted: string | undefined): Before => {
   return { since: revision.slice(0, 12), read: () => git(folder, ['show', `${revision}:./${file}`]) };
 };
 
-/** Prints the changes. @returns how many are breaking. */
-const compare = async (folder: string, { since, read }: Before): Promise<number> => {
+/** Prints the changes and returns the number of breaking ones. */
+const printChanges = async (folder: string, { since, read }: Baseline): Promise<number> => {
   const before = read();
   if (before === null) {
     console.log(`${file}: not there at ${since}, so nothing can be broken`);
     return 0;
   }
-  const changes = await contractChanges(before, readFileSync(`${folder}/${file}`, 'utf8'));
+  const changes = await diffSchemas(before, readFileSync(`${folder}/${file}`, 'utf8'));
   const breaking = changes.filter(({ level }) => level === 'breaking');
   const dangerous = changes.filter(({ level }) => level === 'dangerous');
   console.log(
@@ -68,8 +68,8 @@ const main = async (): Promise<void> => {
     },
   });
   if (values.help) return console.log(usage);
-  const before = findBefore(values.folder, positionals[0]);
-  const breaking = await compare(values.folder, before);
+  const baseline = findBaseline(values.folder, positionals[0]);
+  const breaking = await printChanges(values.folder, baseline);
   if (breaking > 0 && !values['allow-breaking']) process.exitCode = 1;
 };
 

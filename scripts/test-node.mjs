@@ -1,40 +1,45 @@
-// `npm run test:node -- 24 [what vitest takes]`: the tests by another Node, on simulated engines, in a copy of this checkout
-// whose build is made by that Node. The copy stays in .lab/checkouts and is quick the next time.
-// `npm run test:node -- 24 --prepare` makes it and runs nothing.
+// `npm run test:node -- 24 [vitest arguments]`: builds and tests a copy of this checkout with another version of Node,
+// on simulated engines. The copy is cached in .lab/checkouts. With `--prepare`, it is built but no tests run.
 import { execFileSync, spawnSync } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { documentFolders, generatedFolder } from './build-inputs.mjs';
 import { withLock } from './file-lock.mjs';
-import { otherNode } from './install-node.mjs';
+import { installNode } from './install-node.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const [version = '', ...args] = process.argv.slice(2);
 
-/** Everything that git knows or would take, and no more. */
+/**
+ * Copies the files that git tracks or does not ignore.
+ *
+ * @param {string} copy
+ */
 const copySources = (copy) => {
-  const clear = (folder, kept) => {
+  /** @type {(folder: string, except: readonly string[]) => void} */
+  const emptyFolder = (folder, except) => {
     for (const name of existsSync(folder) ? readdirSync(folder) : [])
-      if (!kept.includes(name)) rmSync(join(folder, name), { recursive: true, force: true });
+      if (!except.includes(name)) rmSync(join(folder, name), { recursive: true, force: true });
   };
-  // What is made stays; a migration that is gone, or has another name, must not.
-  const made = [generatedFolder, ...documentFolders].map((path) => path.split('/'));
-  clear(copy, ['node_modules', '.lab', 'dist', ...made.map(([folder]) => folder)]);
-  for (const [folder, ...below] of made) clear(join(copy, folder), below);
-  const listed = execFileSync('git', ['ls-files', '-z', '--cached', '--others', '--exclude-standard'], {
+  // Generated files are reused. Old sources must go, or a deleted or renamed migration would still be applied.
+  const generated = [generatedFolder, ...documentFolders].map((path) => path.split('/'));
+  emptyFolder(copy, ['node_modules', '.lab', 'dist', ...generated.map(([folder = '']) => folder)]);
+  for (const [folder = '', ...below] of generated) emptyFolder(join(copy, folder), below);
+  const sourceFiles = execFileSync('git', ['ls-files', '-z', '--cached', '--others', '--exclude-standard'], {
     cwd: root,
     maxBuffer: 2 ** 26,
   });
-  for (const path of listed.toString().split('\0')) {
+  for (const path of sourceFiles.toString().split('\0')) {
     if (path === '' || !existsSync(join(root, path))) continue;
     mkdirSync(dirname(join(copy, path)), { recursive: true });
     cpSync(join(root, path), join(copy, path));
   }
 };
 
-const test = (copy) => {
-  const node = otherNode(version);
+/** @param {string} copy */
+const runTests = (copy) => {
+  const node = installNode(version);
   mkdirSync(copy, { recursive: true });
   copySources(copy);
   const packages = join(copy, 'node_modules');
@@ -47,31 +52,32 @@ const test = (copy) => {
     npm_node_execpath: node,
     SKEP_ENGINES: 'simulated',
     SKEP_LAB_DIR: process.env.SKEP_LAB_DIR ?? join(root, '.lab'),
-    // It asks for real engines.
+    // With CI set, missing real engines would be a failure.
     CI: '',
   };
+  /** @param {string[]} command */
   const run = (...command) => spawnSync(node, command, { cwd: copy, env, stdio: 'inherit' }).status ?? 1;
   console.log(`test: Node ${execFileSync(node, ['--version'], { encoding: 'utf8' }).trim()}, in ${copy}`);
-  const prepared = run('scripts/prepare.mjs');
-  if (prepared !== 0 || args[0] === '--prepare') return prepared;
+  const prepareStatus = run('scripts/prepare.mjs');
+  if (prepareStatus !== 0 || args[0] === '--prepare') return prepareStatus;
   return run('--import', 'tsx', 'test/run.ts', ...args);
 };
 
 const main = () => {
   if (!/^\d+(\.\d+){0,2}$/.test(version)) throw new Error('which Node? npm run test:node -- 24, or 20.19.0');
   const copy = join(root, '.lab/checkouts', version);
-  // Another run would take this one's files away in the midst of its tests.
+  // A concurrent run would replace the files while the tests use them.
   return withLock(
     `${copy}.lock`,
     (line) => console.log(`test: ${line}`),
-    async () => test(copy),
+    async () => runTests(copy),
   );
 };
 
 try {
   process.exitCode = await main();
 } catch (error) {
-  console.error(`test: ${error.message}`);
+  console.error(`test: ${error instanceof Error ? error.message : error}`);
   console.log('\n0 passed, 1 failed');
   process.exitCode = 1;
 }

@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
-import { type ContractChange, contractChanges } from '../scripts/schema-changes.ts';
+import { diffSchemas, type SchemaChange } from '../scripts/schema-changes.ts';
 import { aboutRelease, fileOfRelease, newestRelease, releases } from './support/releases.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
@@ -25,7 +25,7 @@ const namesIn = (line: string): string[] => [...line.matchAll(/`([^`]+)`/g)].map
 const namesOf = (path: string): string[] =>
   path.split('.').map((_, index, parts) => parts.slice(0, index + 1).join('.'));
 /** Returns a line for each breaking change that the changelog does not mark as breaking. */
-const missingLines = (changes: readonly ContractChange[]): string[] => {
+const missingLines = (changes: readonly SchemaChange[]): string[] => {
   const marked = lines.filter((line) => line.startsWith('- **Breaking**')).flatMap(namesIn);
   return changes
     .filter(({ level, path }) => level === 'breaking' && !namesOf(path).some((name) => marked.includes(name)))
@@ -46,7 +46,7 @@ describe('CHANGELOG.md', () => {
   });
 
   it('marks every breaking change of the API', async () => {
-    const changes = await contractChanges(released(contract), read(contract));
+    const changes = await diffSchemas(released(contract), read(contract));
     expect(missingLines(changes).join('\n'), 'to be put under [Unreleased]').toBe('');
   });
 
@@ -62,7 +62,7 @@ describe('CHANGELOG.md', () => {
   it('reports a breaking change that is not marked', async () => {
     const earlier = 'type Query { a: Int b: Int }';
     const later = 'type Query { a(c: Int): String added: Added } type Added { d: Int e: Int }';
-    expect(missingLines(await contractChanges(earlier, later)).sort()).toEqual([
+    expect(missingLines(await diffSchemas(earlier, later)).sort()).toEqual([
       expect.stringMatching(/^- \*\*Breaking\*\*: `Query\.a`: /),
       expect.stringMatching(/^- \*\*Breaking\*\*: `Query\.b`: /),
     ]);

@@ -10,7 +10,7 @@ const here = fileURLToPath(new URL('.', import.meta.url));
 const { stable, suites } = JSON.parse(readFileSync(join(here, 'suites.json'), 'utf8'));
 const dir = resolve(process.env.SKEP_LAB_DIR || join(here, '../../.lab'));
 
-const mayUseEngine = process.platform === 'linux' && process.getuid() === 0 && !process.env.SKEP_ENGINES;
+const mayUseEngine = process.platform === 'linux' && process.getuid?.() === 0 && !process.env.SKEP_ENGINES;
 if (mayUseEngine && !existsSync(join(dir, 'roots', stable))) {
   // A container often forbids these namespaces even to root; `unshare` then fails and nothing is downloaded.
   const script = 'unshare --mount --net true && exec sh "$@"';

@@ -4,13 +4,13 @@ import { copyFileSync, cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSy
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { brotliDecompressSync } from 'node:zlib';
-import { keptReleases, releaseFolder } from '../../scripts/releases.ts';
+import { listReleases, releaseFolder } from '../../scripts/releases.ts';
 import type { About } from '../fixtures/make-release.ts';
 
 const checkout = fileURLToPath(new URL('../..', import.meta.url));
 
 /** The newest first. */
-export const releases = keptReleases(checkout);
+export const releases = listReleases(checkout);
 export const newestRelease = releases[0] ?? '';
 
 export const fileOfRelease = (name: string, file: string): string =>

@@ -17,7 +17,7 @@ const run = promisify(execFile);
 /** The program of another Node. Beside this process, whose open connections would not outlive that it stands still. */
 const fetchNode = async (version: string): Promise<string> => {
   const nodes = fileURLToPath(new URL('../../../scripts/install-node.mjs', import.meta.url));
-  const script = `import(${JSON.stringify(nodes)}).then(({ otherNode }) => console.log(otherNode(${JSON.stringify(version)})))`;
+  const script = `import(${JSON.stringify(nodes)}).then(({ installNode }) => console.log(installNode(${JSON.stringify(version)})))`;
   const { stdout } = await run(process.execPath, ['-e', script]);
   return stdout.trim();
 };
