@@ -1,7 +1,7 @@
 // Why a task ended, or waits though it has a node: in words, with the next step. Pure. The start of an engine's text changes
 // with its version, with runc and with containerd, so only the end is compared. The texts were seen on engines 20.10 and 28.5.
 
-import { sh, sh } from '../../../shared/shell-word.ts';
+import { sh } from '../../../shared/shell-word.ts';
 import { registryOf } from '../../../stack-file/registry.ts';
 import { type NextStep, nextStep } from '../../operations/next-step.ts';
 import { isPullError } from './pull-error.ts';
