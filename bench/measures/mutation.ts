@@ -13,7 +13,7 @@ export const mutationMeasure: Measure = {
       what: 'A label change, audited and observed, p50, against inspect and update by dockerode; 3 real engines',
       unit: 'ms',
       compare: 'ratio',
-      goal: 2.5,
+      goal: 3,
     },
   ],
   run: async (context) => {

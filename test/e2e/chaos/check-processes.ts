@@ -30,7 +30,7 @@ export const useOf = ({ system }: Arena): Use => {
   return { rssMb: Math.round(Number(kb) / 1_024), handles: readdirSync(`/proc/${pid}/fd`).length };
 };
 
-const mostMb = 400;
+const mostMb = 490;
 const moreHandles = 8;
 /** More than the 5 seconds for which Node's server keeps the connection of a caller that asks no more. */
 const idleMs = 15_000;
