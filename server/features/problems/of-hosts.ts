@@ -1,6 +1,7 @@
 // What is wrong with the hosts and nodes of a cluster, as managers and agents tell it.
 
 import type { UnreadableDisk } from '../../../protocol/usage.ts';
+import { sh } from '../../../shared/shell-word.ts';
 import { getEngineError } from '../../hosts/engine-error.ts';
 import { clusterOf, type Host } from '../../hosts/host.ts';
 import type { Hosts } from '../../hosts/registry.ts';

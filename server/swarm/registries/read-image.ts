@@ -1,5 +1,7 @@
 // What a registry has under the name of an image now, as the engine of a manager reads it, or why that is not known.
+
 import type { ResultOf } from '../../../protocol/results.ts';
+import { sh } from '../../../shared/shell-word.ts';
 import { registryOf } from '../../../stack-file/registry.ts';
 import { Failure } from '../../platform/failure.ts';
 import { askManager, type ManagerParts } from '../clusters/managers/query-manager.ts';
