@@ -13,6 +13,7 @@ import {
 } from '../support/browser.ts';
 import { chooseAct } from '../support/console-acts.ts';
 import { createPerform } from '../support/perform.ts';
+import { hasFewRepetitions } from '../support/repetitions.ts';
 import { type System, startSystem } from '../support/system.ts';
 import { until } from '../support/until.ts';
 
@@ -135,7 +136,9 @@ describe.skipIf(whyNoBrowser)(`pages of the console (SIMULATED engines)${whyNoBr
   const look = async (page: Page, turn: number): Promise<Record<string, Violation[]>> => {
     const found: Record<string, Violation[]> = {};
     const device = await page.context().newCDPSession(page);
-    for (const [index, [width, height, deviceScaleFactor]] of sizes.entries()) {
+    // The first two sizes, desktop and phone, cover both themes.
+    const checkedSizes = hasFewRepetitions && turn !== 0 ? sizes.slice(0, 2) : sizes;
+    for (const [index, [width, height, deviceScaleFactor]] of checkedSizes.entries()) {
       const size = { width, height, deviceScaleFactor, mobile: false };
       await device.send('Emulation.setDeviceMetricsOverride', size);
       const themes = ['light', 'dark'] as const;

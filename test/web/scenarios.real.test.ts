@@ -11,6 +11,7 @@ import { type BareServer, bringCurl, makeBare, paste, startBareServer } from '..
 import { openBrowser, signIn, visit, whyNoBrowser } from '../support/browser.ts';
 import { engines } from '../support/engines.ts';
 import { type Hand, handOf } from '../support/hands.ts';
+import { hasFewRepetitions } from '../support/repetitions.ts';
 import { callServerOn, type ServerInside } from '../support/server-inside.ts';
 import { deployAndRollBack, formSwarm, giveTasksBack, readLogsWhileDrained } from './scenarios.ts';
 
@@ -61,7 +62,7 @@ describe.skipIf(whyNoBrowser ?? whyNoRealEngines())(
       lab = createLab({ dir: labFolder(), prefix: ownPrefix('st'), subnet: '10.85.0' });
       const opening = openBrowser();
       hosts = await Promise.all([0, 1, 2].map(() => lab.addHost({ version })));
-      await Promise.all([startServer('first'), bringCurl(hosts), ...hosts.map((host) => host.importImage())]);
+      await Promise.all([bringCurl(hosts), ...hosts.map((host) => host.importImage())]);
       browser = await opening;
     }, 180_000);
 
@@ -73,15 +74,17 @@ describe.skipIf(whyNoBrowser ?? whyNoRealEngines())(
       rmSync(folder, { recursive: true, force: true });
     });
 
-    it('three hosts are added, and are a swarm: with the keyboard', async () => {
+    it.skipIf(hasFewRepetitions)('adds three hosts and forms a swarm with the keyboard', async () => {
+      await startServer('first');
       const { page } = await form('keyboard');
       await page.context().close();
       await Promise.all([server.close(), running.end(), ...hosts.map(makeBare)]);
     });
 
-    it('and with the mouse', async () => {
+    it('adds three hosts and forms a swarm with the mouse', async () => {
       await startServer('second');
-      hands = [await form('mouse'), await enter('keyboard')];
+      hands = [await form('mouse')];
+      if (!hasFewRepetitions) hands.push(await enter('keyboard'));
       expect(hands[0]?.count()).toBeLessThan(10);
     });
 

@@ -9,6 +9,7 @@ import { freePort } from '../../../lab/processes.ts';
 import { at } from '../../support/at.ts';
 import { boxesBelow } from '../../support/boxes.ts';
 import { engines, enginesNote } from '../../support/engines.ts';
+import { repetitions } from '../../support/repetitions.ts';
 import { firstKeyIn } from '../../support/server-inside.ts';
 import { createService } from '../../support/services.ts';
 import { skepFile } from '../../support/skep.ts';
@@ -155,11 +156,14 @@ describe(`commands of the pages, on ${enginesNote}`, () => {
   it('docs/architecture.md: chaos', { timeout: 300_000 }, async () => {
     const [box = ''] = boxesBelow('docs/architecture.md', '### Chaos');
     const real = engines.kind === 'real' ? 'real' : 'simulated';
-    const short = box
+    const lines = box.trim().split('\n');
+    const commands = repetitions(lines.slice(0, 1), lines.slice(1));
+    const short = commands
+      .join('\n')
       .replaceAll('--minutes 20', '--minutes 0.05')
       .replaceAll('=200', '=1')
       .replace('--engines real', `--engines ${real}`);
     const told = await typed(short, {}, root);
-    expect(told.match(/violations +0/g)).toHaveLength(3);
+    expect(told.match(/violations +0/g)).toHaveLength(commands.length);
   });
 });

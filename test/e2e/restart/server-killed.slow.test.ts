@@ -8,6 +8,7 @@ import { engines, enginesNote } from '../../support/engines.ts';
 import { faultsOfHistory, readExternal } from '../../support/history.ts';
 import { begin, connected, ended } from '../../support/operations.ts';
 import { createRandom } from '../../support/random.ts';
+import { repetitions } from '../../support/repetitions.ts';
 import { type System, startSystem } from '../../support/system.ts';
 
 const random = createRandom();
@@ -54,7 +55,7 @@ describe(`a server that is killed, on ${enginesNote}`, () => {
     timeout: 180_000,
   }, async () => {
     const ids = (await nodes()).map(({ ID }) => ID);
-    for (const round of Array(6).keys()) {
+    for (const round of repetitions([0, 1, 2], [3, 4, 5])) {
       const value = `round ${round}`;
       const operation = await interrupt(
         'updateNodeLabels',

@@ -11,6 +11,7 @@ import { faultsOfHistory } from '../../support/history.ts';
 import { killedAt } from '../../support/killed.ts';
 import { begin, connected, ended, readOperation } from '../../support/operations.ts';
 import { createPerform } from '../../support/perform.ts';
+import { repetitions } from '../../support/repetitions.ts';
 import { obedient } from '../../support/services.ts';
 import { type System, startSystem } from '../../support/system.ts';
 import { until } from '../../support/until.ts';
@@ -20,14 +21,16 @@ const kinds = [
   { one: 'config', all: 'configs', list: 'Configs', nameOf: 'ConfigName', rotate: 'rotateConfig' },
 ] as const;
 
-/** Secrets and configs are rotated by the same code: all of them for secrets, one for configs. */
-const placesOfRotation = [
-  ['the new one is there', 'command.beforeResult@1'],
-  ['the first service is about to be changed', 'command.beforeSend@2'],
-  ['it was changed', 'command.beforeResult@2'],
-  ['the second is about to be', 'command.beforeRow@3'],
-  ['both are changed', 'operation.observed@1'],
-];
+const afterFirstService = ['the first service was changed', 'command.beforeResult@2'];
+/** Secrets and configs are rotated by the same code, so configs repeat only one of these failpoints. */
+const placesOfRotation = repetitions(
+  [['the new one is there', 'command.beforeResult@1'], afterFirstService],
+  [
+    ['the first service is about to be changed', 'command.beforeSend@2'],
+    ['the second is about to be', 'command.beforeRow@3'],
+    ['both are changed', 'operation.observed@1'],
+  ],
+);
 
 describe(`a server that is killed while it changes services, on ${enginesNote}`, { timeout: 180_000 }, () => {
   const env: NodeJS.ProcessEnv = {};
@@ -74,16 +77,18 @@ describe(`a server that is killed while it changes services, on ${enginesNote}`,
       id = await make('web');
     });
 
-    it.each([
-      ['operation.lockTaken'],
-      ['command.beforeRow'],
-      ['command.beforeSend'],
-      ['command.afterSend'],
-      ['command.beforeResult'],
-      ['command.afterResult'],
-      ['operation.observed'],
-      ['audit.afterOutcome'],
-    ])('killed at %s: it is changed once', async (place) => {
+    it.each(
+      repetitions(
+        ['command.beforeSend', 'command.afterSend', 'operation.observed'],
+        [
+          'operation.lockTaken',
+          'command.beforeRow',
+          'command.beforeResult',
+          'command.afterResult',
+          'audit.afterOutcome',
+        ],
+      ),
+    )('killed at %s: it is changed once', async (place) => {
       const build = { key: 'build', value: place };
       const before = updates(id).length;
       const operation = await killedAt(system, env, place, 'updateService', {
@@ -176,7 +181,7 @@ describe(`a server that is killed while it changes services, on ${enginesNote}`,
       expect((await api.get(`/${all}`)).map(({ Spec }: any) => Spec.Name)).toEqual([old]);
     });
 
-    it.each(one === 'secret' ? placesOfRotation : placesOfRotation.slice(2, 3))(
+    it.each(one === 'secret' ? placesOfRotation : [afterFirstService])(
       'killed when %s: it goes on',
       async (_, place) => {
         const counts = ids.map((id) => updates(id).length);

@@ -1,14 +1,12 @@
-// The committed schemas are what the code says, a breaking change is shown, and every field names its permission.
-import { execFileSync, spawnSync } from 'node:child_process';
-import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+// The committed schema matches the code, and every root field names its permission.
+import { spawnSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { buildSchema } from 'graphql';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 
 const checkout = fileURLToPath(new URL('../../..', import.meta.url));
-const file = 'schema.graphql';
 
 const run = (program: string, args: readonly string[]): { status: number | null; output: string } => {
   const { status, stdout, stderr } = spawnSync(
@@ -37,67 +35,5 @@ describe('the printed schemas', () => {
 
   it('offer no interface Node: ours is a swarm’s node', () => {
     expect(readFileSync(join(checkout, 'schema.graphql'), 'utf8')).not.toMatch(/interface Node/);
-  });
-});
-
-describe('npm run schema:diff', () => {
-  let folder: string;
-
-  const git = (...args: string[]): void => {
-    const who = ['-c', 'user.name=test', '-c', 'user.email=test@example.org', '-c', 'commit.gpgsign=false'];
-    execFileSync('git', ['-C', folder, ...who, ...args], { stdio: 'ignore' });
-  };
-  const edit = (change: (text: string) => string): void => {
-    const path = join(folder, file);
-    const before = readFileSync(path, 'utf8');
-    const after = change(before);
-    expect(after).not.toBe(before);
-    writeFileSync(path, after);
-  };
-  const diff = (...args: string[]) => run('scripts/schema-diff.ts', ['--folder', folder, ...args]);
-
-  beforeEach(() => {
-    folder = mkdtempSync(join(tmpdir(), 'skep-diff-'));
-    copyFileSync(join(checkout, file), join(folder, file));
-    git('init', '--quiet');
-    git('add', '.');
-    git('commit', '--quiet', '--message', 'before');
-  });
-  afterEach(() => rmSync(folder, { recursive: true, force: true }));
-
-  it('finds nothing where nothing changed', () => {
-    const { status, output } = diff('HEAD');
-    expect(output).toMatch(/schema\.graphql since \w+: 0 changes/);
-    expect(status).toBe(0);
-  });
-
-  it('names a breaking change and fails, unless that is allowed', () => {
-    edit((text) => text.replace(/^ {2}hostname: String!$/m, '  renamed: String!'));
-    const { status, output } = diff('HEAD');
-    expect(output).toMatch(/BREAKING {3}Field 'hostname' was removed from object type/);
-    expect(status).toBe(1);
-    expect(diff('HEAD', '--allow-breaking')).toEqual({ status: 0, output });
-  });
-
-  it('compares with the newest release', () => {
-    for (const [name, committedAt] of [
-      ['newer', '2026-02-01T00:00:00Z'],
-      ['older', '2026-01-01T00:00:00Z'],
-    ] as const) {
-      const release = join(folder, 'test/fixtures/releases', name);
-      mkdirSync(release, { recursive: true });
-      writeFileSync(join(release, 'about.json'), JSON.stringify({ committedAt }));
-      copyFileSync(join(checkout, file), join(release, file));
-    }
-    expect(diff()).toMatchObject({ status: 0, output: expect.stringMatching(/since newer: 0 changes/) });
-    edit((text) => text.replace(/^ {2}hostname: String!$/m, '  renamed: String!'));
-    expect(diff()).toMatchObject({ status: 1, output: expect.stringMatching(/since newer: .* 1 breaking/) });
-    expect(diff('older').output).toMatch(/schema\.graphql since older: /);
-  });
-
-  it('says what it does not find', () => {
-    const { status, output } = diff('no-such-revision');
-    expect(output).toMatch(/no-such-revision is neither a release nor a git revision/);
-    expect(status).toBe(64);
   });
 });

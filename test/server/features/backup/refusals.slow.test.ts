@@ -23,6 +23,7 @@ import { lockFile } from '../../../../server/platform/database/lock-file.ts';
 import { openSqlite } from '../../../../server/platform/database/open-sqlite.ts';
 import { postgresLacks, withoutTriggers } from '../../../support/database.ts';
 import { auditHead } from '../../../support/history.ts';
+import { repetitions } from '../../../support/repetitions.ts';
 import { runServerCommand } from '../../../support/server-command.ts';
 import { tamperedBackup } from '../../../support/tampered-backup.ts';
 import { until } from '../../../support/until.ts';
@@ -238,12 +239,12 @@ describeFile('what is no good backup', () => {
 
   it('is cut off, flipped, or something else', { timeout: 120_000 }, async () => {
     const { size } = statSync(good);
-    for (const length of [0, 10, Math.floor(size / 2), size - 1])
+    for (const length of repetitions([0, size - 1], [10, Math.floor(size / 2)]))
       await isRefused(
         damaged('cut', (path) => truncateSync(path, length)),
         'not a Skep backup',
       );
-    for (const place of [0.1, 0.5, 0.9])
+    for (const place of repetitions([0.5], [0.1, 0.9]))
       await isRefused(
         damaged('flipped', (path) => {
           const bytes = readFileSync(path);

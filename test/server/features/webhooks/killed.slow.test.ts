@@ -4,6 +4,7 @@ import { at } from '../../../support/at.ts';
 import { startsAgain } from '../../../support/killed.ts';
 import { connected } from '../../../support/operations.ts';
 import { createPerform } from '../../../support/perform.ts';
+import { repetitions } from '../../../support/repetitions.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
 import { type Receiver, startReceiver, verified } from './receiver.ts';
@@ -78,12 +79,11 @@ describe('servers killed with an alarm under way, on SIMULATED engines', () => {
     killedAt('webhook.eventsRead'),
   );
 
-  it.each([
-    // Known to hold, and not told yet.
-    'webhook.beforeAlarm',
-    'webhook.alarmWritten',
-    'webhook.beforeSend',
-    // The receiver has it, and the server does not know.
-    'webhook.answered',
-  ])('one that is killed at %s tells it by the same id', { timeout: 120_000 }, killedAt);
+  it.each(
+    repetitions(
+      // At the first, the alarm is not stored yet. At the second, the receiver has it but the server has not recorded that.
+      ['webhook.beforeAlarm', 'webhook.answered'],
+      ['webhook.alarmWritten', 'webhook.beforeSend'],
+    ),
+  )('one that is killed at %s tells it by the same id', { timeout: 120_000 }, killedAt);
 });
