@@ -57,7 +57,10 @@ const resultOf = async (copy: string, { test, name }: Shown): Promise<string> =>
 
 const { values } = parseArgs({
   options: {
+    /** Numbers of promises, such as `3,b1`. */
     only: { type: 'string' },
+    /** Selects the breaks whose test title, test file or broken file contains this text. */
+    name: { type: 'string', default: '' },
     unbroken: { type: 'boolean', default: false },
     /** Breaks that are tried at the same time. */
     jobs: { type: 'string', default: '2' },
@@ -69,7 +72,12 @@ const todo = [
   ...beside.map(({ shown }, index) => ({ what: `beside ${index + 1}`, key: `b${index + 1}`, shown })),
 ]
   .filter(({ key }) => only === undefined || only.includes(key))
-  .flatMap(({ what, shown }) => shown.map((one) => ({ what, one })));
+  .flatMap(({ what, shown }) => shown.map((one) => ({ what, one })))
+  .filter(({ one }) => [one.name, one.test, one.broken.file].some((text) => text.includes(values.name)));
+if (todo.length === 0) {
+  console.error('No break matches --only and --name. The breaks are listed in test/promises/list.ts.');
+  process.exit(64);
+}
 
 let made = 0;
 let wrong = 0;
@@ -101,6 +109,6 @@ const work = async (): Promise<void> => {
   }
 };
 
-await Promise.all(Array.from({ length: Number(values.jobs) }, work));
+await Promise.all(Array.from({ length: Math.min(Number(values.jobs), todo.length) }, work));
 console.log(`\n${made - wrong} of ${made} breaks noticed`);
 process.exitCode = wrong === 0 ? 0 : 1;

@@ -105,8 +105,8 @@ export const pledges: readonly Pledge[] = [
         },
       },
       {
-        test: 'test/e2e/restart/lost-responses.slow.test.ts',
-        name: 'goes on observing when another program held the database’s lock meanwhile',
+        test: 'test/server/swarm/clusters/single-node-reads.test.ts',
+        name: 'falls back to a full read when a node that the agent reported cannot be saved',
         broken: {
           file: 'server/swarm/clusters/observe/read.ts',
           find: 'if (error instanceof DatabaseError) return false;',

@@ -5,7 +5,8 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { queryDatabase } from '../../../support/database.ts';
+import { openSqlite } from '../../../../server/platform/database/open-sqlite.ts';
+import { postgresLacks, queryDatabase } from '../../../support/database.ts';
 import {
   attachManager,
   clusterId,
@@ -113,6 +114,32 @@ test('a node that its agent has read is shown before any list is asked for', asy
   expect(await until(() => reads().length > 0, 'a list is asked for afterwards')).toBe(true);
   agent.socket.terminate();
 });
+
+test.skipIf(postgresLacks('a lock on the database file'))(
+  'falls back to a full read when a node that the agent reported cannot be saved',
+  async () => {
+    const swarm = createSwarm();
+    const agent = await attachManager(server, managerId, 'engine-1');
+    const reads = readsOf(agent);
+    const answerReads = async (): Promise<Record<string, number>> => {
+      for (const id of reads()) await complete(agent, id, swarm.list());
+      return valuesShown();
+    };
+    await until(async () => Object.keys(await answerReads()).length === ids.length, 'the first list');
+    const value = swarm.write('node1');
+    const otherProgram = openSqlite(join(folder, 'data', 'skep.db'));
+    try {
+      otherProgram.exec('BEGIN IMMEDIATE');
+      // The server responds only after its write has failed, so the lock is held for exactly long enough.
+      await expect(notice(agent, { nodes: ['node1'], seen: [swarm.node('node1')] })).resolves.toEqual({});
+      expect((await valuesShown()).node1).not.toBe(value);
+    } finally {
+      otherProgram.close();
+    }
+    await until(async () => (await answerReads()).node1 === value, 'a full read shows the change');
+    agent.socket.terminate();
+  },
+);
 
 test('who is no manager that the cluster lists is not believed', async () => {
   const swarm = createSwarm();
