@@ -83,11 +83,15 @@ const generateClientDocuments = async (schemas) => {
 export const generateDocuments = async () => {
   const schema = parse(readFileSync(join(root, 'schema.graphql'), 'utf8'), { noLocation: true });
   const schemas = { schema, schemaAst: buildASTSchema(schema) };
+  const sharedFragments = readDocuments('shared');
   for (const { folder, file } of targets) {
     const documents = existsSync(join(root, folder)) ? readDocuments(folder) : [];
     if (documents.length === 0) continue;
-    const text = await generate(schemas, documents, file, ['typescriptOperations', 'typedDocumentNode']);
-    writeGenerated(file, `${folder}/**/*.graphql and schema.graphql`, text);
+    const text = await generate(schemas, [...sharedFragments, ...documents], file, [
+      'typescriptOperations',
+      'typedDocumentNode',
+    ]);
+    writeGenerated(file, `${folder}/**/*.graphql, shared/*.graphql and schema.graphql`, text);
   }
   await generateClientDocuments(schemas);
 };

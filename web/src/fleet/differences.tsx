@@ -1,9 +1,9 @@
 // What is expected beside what is.
-import type { DifferencePartsFragment } from '../../generated/documents.ts';
+import type { FleetDifferenceToldFragment } from '../../generated/documents.ts';
 import { type Column, Table } from '../ui/table.tsx';
 import { words } from '../ui/words.ts';
 
-type Row = DifferencePartsFragment & { key: string };
+type Row = FleetDifferenceToldFragment & { key: string };
 
 const shown = (value: unknown, none: string) =>
   value === null || value === undefined ? (
@@ -30,7 +30,7 @@ export const Differences = ({
   differences,
   label,
 }: {
-  differences: readonly DifferencePartsFragment[];
+  differences: readonly FleetDifferenceToldFragment[];
   label: string;
 }) => (
   <Table
