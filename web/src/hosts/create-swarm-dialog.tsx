@@ -8,6 +8,7 @@ import { useAsk } from '../live/live.tsx';
 import { Check, TextField } from '../ui/field.tsx';
 import { AddressField } from './address-field.tsx';
 import { createWithOthers, rolesText } from './create-swarm.ts';
+import { DataPathPortField } from './data-path-port-field.tsx';
 import { hostNames } from './host-actions.ts';
 import { type HostSeen, ownAddresses } from './state.ts';
 
@@ -92,15 +93,7 @@ export const CreateSwarmDialog = ({
             value={dataPath}
             onChange={setDataPath}
           />
-          <TextField
-            label="Data path port (UDP)"
-            type="number"
-            min={1024}
-            max={49_151}
-            placeholder="4789"
-            value={dataPort}
-            onChange={setDataPort}
-          />
+          <DataPathPortField value={dataPort} onChange={setDataPort} />
           <TextField
             label="Address pools"
             hint="Subnets for overlay networks, separated by commas."

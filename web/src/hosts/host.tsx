@@ -4,7 +4,7 @@ import { HostHistoryDocument, HostPageDocument } from '../../generated/documents
 import { DoneRow } from '../activity/rows.tsx';
 import { useSituation } from '../frame/situation.tsx';
 import { useLiveQuery } from '../live/live.tsx';
-import { Problems } from '../overview/problems.tsx';
+import { ProblemsSection } from '../overview/problems.tsx';
 import { Button } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
 import { Menu } from '../ui/menu.tsx';
@@ -95,12 +95,7 @@ export default ({ id }: { id: string }) => {
         </>
       }
     >
-      {mine.length > 0 && (
-        <section>
-          <h2 className="sr">Problems</h2>
-          <Problems problems={mine} />
-        </section>
-      )}
+      <ProblemsSection problems={mine} />
       {quarantine && mine.length === 0 && (
         <div className="warning bad" role="alert">
           <b>{quarantine.message}</b>

@@ -5,7 +5,7 @@ import { NodePageDocument } from '../../generated/documents.ts';
 import { useWantedAction } from '../actions/use-wanted-action.ts';
 import { useSituation } from '../frame/situation.tsx';
 import { useLiveQuery } from '../live/live.tsx';
-import { Problems } from '../overview/problems.tsx';
+import { ProblemsSection } from '../overview/problems.tsx';
 import { usePermission } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
@@ -98,12 +98,7 @@ export default ({ id }: { id: string }) => {
         </>
       }
     >
-      {mine.length > 0 && (
-        <section>
-          <h2 className="sr">Problems</h2>
-          <Problems problems={mine} />
-        </section>
-      )}
+      <ProblemsSection problems={mine} />
       {!isDown && <NodeUsage id={node.id} cpus={resources.cpus} />}
       <div className="split">
         <div>

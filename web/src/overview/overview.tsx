@@ -12,7 +12,7 @@ import { Span } from '../ui/time.tsx';
 import { Clusters } from './clusters.tsx';
 import { FirstStart } from './first-start.tsx';
 import { Health } from './health.tsx';
-import { Problems } from './problems.tsx';
+import { Problems, ProblemsSection } from './problems.tsx';
 import { countText, dateText } from './verdict.ts';
 
 const Cluster = ({ cluster }: { cluster: ClusterSeen }) => {
@@ -51,12 +51,7 @@ const Cluster = ({ cluster }: { cluster: ClusterSeen }) => {
           You see what was known {watcher.observedAt ? <Span at={watcher.observedAt} /> : 'some time'} ago.
         </Strip>
       )}
-      {urgent.length > 0 && (
-        <section>
-          <h2 className="sr">Problems</h2>
-          <Problems problems={urgent} />
-        </section>
-      )}
+      <ProblemsSection problems={urgent} />
       <Health cluster={cluster} />
       <RecentChanges cluster={id} />
       {advice.length > 0 && (

@@ -118,3 +118,12 @@ export const Problems = ({
     })}
   </ul>
 );
+
+/** The problems at the top of a page. Renders nothing if there are none. */
+export const ProblemsSection = ({ problems }: { problems: readonly ProblemSeen[] }) =>
+  problems.length > 0 && (
+    <section>
+      <h2 className="sr">Problems</h2>
+      <Problems problems={problems} />
+    </section>
+  );

@@ -5,8 +5,9 @@ import { CheckableHostsDocument, PreflightDocument, type PreflightRole } from '.
 import type { Action } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
 import { useSituation } from '../frame/situation.tsx';
+import { DataPathPortField } from '../hosts/data-path-port-field.tsx';
 import { useAsk, useLiveList } from '../live/live.tsx';
-import { Check, Choice, Field, TextField } from '../ui/field.tsx';
+import { Check, Choice, Field } from '../ui/field.tsx';
 import { Loading } from '../ui/notice.tsx';
 import { plural } from '../ui/words.ts';
 
@@ -88,15 +89,7 @@ const Form = ({ hosts, onClose }: { hosts: readonly Host[]; onClose: () => void 
               onChange={setRole}
             />
           </div>
-          <TextField
-            label="Data path port (UDP)"
-            type="number"
-            min={1024}
-            max={49_151}
-            placeholder="4789"
-            value={port}
-            onChange={setPort}
-          />
+          <DataPathPortField value={port} onChange={setPort} />
           {several.map(({ id, name, addresses: own }) => (
             <Field key={id} label={`Address of ${name}`}>
               <select

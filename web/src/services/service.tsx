@@ -6,7 +6,7 @@ import { useWantedAction } from '../actions/use-wanted-action.ts';
 import { useSituation } from '../frame/situation.tsx';
 import { useLiveQuery } from '../live/live.tsx';
 import { Logs } from '../logs/logs.tsx';
-import { Problems } from '../overview/problems.tsx';
+import { ProblemsSection } from '../overview/problems.tsx';
 import { usePermission } from '../session/viewer.tsx';
 import { completedText, runningText, versionOf } from '../stacks/state.ts';
 import { Button } from '../ui/button.tsx';
@@ -79,12 +79,7 @@ const Found = ({ service }: { service: ServiceSeen }) => {
       }
     >
       <ServiceProgress service={service} hasProblems={mine.length > 0} />
-      {mine.length > 0 && (
-        <section>
-          <h2 className="sr">Problems</h2>
-          <Problems problems={mine} />
-        </section>
-      )}
+      <ProblemsSection problems={mine} />
       <Tabs
         label={`About ${name}`}
         tabs={[
