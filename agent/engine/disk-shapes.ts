@@ -1,4 +1,4 @@
-// What the agent reads of images, containers, volumes and build cache that lie on this host.
+// Response schemas for the images, containers, volumes and build cache of this host.
 import * as z from 'zod/mini';
 
 const text = z._default(z.nullable(z.string()), null);
@@ -10,7 +10,7 @@ const labels = z.pipe(
   z.nullish(z.record(z.string(), z.string())),
   z.transform((value) => value ?? {}),
 );
-/** -1, 0 or missing where the engine did not look. */
+/** It is -1, 0 or missing if the engine did not compute it. */
 const size = z._default(z.nullable(z.number()), null);
 
 const image = z.object({
@@ -35,9 +35,9 @@ const volume = z.object({
 });
 const cache = z.object({ Size: size, InUse: z.nullish(z.boolean()), Shared: z.nullish(z.boolean()) });
 
-const listOf = <T extends z.ZodMiniType>(shape: T) =>
+const listOf = <T extends z.ZodMiniType>(item: T) =>
   z.pipe(
-    z.nullish(z.array(shape)),
+    z.nullish(z.array(item)),
     z.transform((list) => list ?? []),
   );
 

@@ -1,18 +1,18 @@
-// What an engine's refusal means. Its status codes mislead (503 is the wrong role, 500 a stale version): the text decides.
+// Maps engine errors to failure codes by their message. The status is ambiguous: 503 can be a wrong role, 500 a stale version.
 
 import type { FailureCode } from '../../protocol/messages.ts';
 import { CommandFailure } from '../commands/failure.ts';
 
-// Order matters: the first match counts. The texts are the same from engine 20.10 to 28.5 (moby daemon/cluster/errors.go,
+// The first match wins. The texts are the same from engine 20.10 to 28.5 (moby daemon/cluster/errors.go,
 // swarmkit manager/controlapi and manager/state/raft).
-const meanings: readonly (readonly [RegExp, FailureCode])[] = [
+const codesByMessage: readonly (readonly [RegExp, FailureCode])[] = [
   [/already part of a swarm/, 'ALREADY_IN_SWARM'],
   [/not part of a swarm|not a swarm manager\. Use "docker swarm init"/, 'NOT_IN_SWARM'],
   [/Worker nodes can't be used/, 'NOT_MANAGER'],
   [/Manager is being prepared|does not have a leader/, 'NO_LEADER'],
   [/is encrypted and (?:needs to be unlocked|locked)/, 'SWARM_LOCKED'],
   [/certificates have expired/, 'CERTIFICATES_EXPIRED'],
-  // live-restore, or a firewall that knows no swarm (moby daemon/config/config_linux.go, isSwarmCompatible).
+  // live-restore, or a firewall backend without swarm support (moby daemon/config/config_linux.go, isSwarmCompatible).
   [/incompatible with swarm mode/, 'SWARM_UNSUPPORTED'],
   [/update out of sequence/, 'OUT_OF_SEQUENCE'],
   [/demote the last manager|Removing the last manager/, 'LAST_MANAGER'],
@@ -43,36 +43,36 @@ const meanings: readonly (readonly [RegExp, FailureCode])[] = [
   ],
 ];
 
-const joinCannotReach =
+const managerUnreachable =
   /code = Unavailable|connection refused|no route to host|i\/o timeout|could not find local IP address|Error while dialing/;
 
-// A follower passes a write on to the leader: when that call breaks, or raft drops the proposal, the write may still count.
-const lostOnTheWay =
+// A follower forwards writes to the leader. If that call breaks or Raft drops the proposal, the write may still be applied.
+const forwardingInterrupted =
   /DeadlineExceeded|deadline exceeded|code = (?:Unavailable|Canceled|Aborted)|RST_STREAM|unexpected EOF|closed the stream without|lost leader status|request cancell?ed/;
 
-// The call to the leader could not even be dialled: nothing was proposed.
-const neverLeft = /Error while dialing/;
+// The follower could not connect to the leader, so nothing was proposed.
+const leaderNotDialled = /Error while dialing/;
 
 /**
- * The failure that an engine's error answer stands for.
+ * Converts an error response of the engine.
  *
- * @param call - `write` for everything but GET; `join` reaches for another manager, so the network's words mean that one
+ * @param call - `write` for everything but GET; for `join`, network errors refer to the manager that was contacted
  */
 export function engineRefusal(
   call: 'read' | 'write' | 'join',
   status: number,
   message: string,
 ): CommandFailure {
-  const known = meanings.find(([text]) => text.test(message));
-  if (known !== undefined) {
-    // The engine goes on joining in the background.
-    return new CommandFailure(known[1] === 'JOIN_PENDING' ? 'UNKNOWN' : 'FAILED', known[1], message);
+  const match = codesByMessage.find(([text]) => text.test(message));
+  if (match !== undefined) {
+    // The engine keeps trying to join in the background.
+    return new CommandFailure(match[1] === 'JOIN_PENDING' ? 'UNKNOWN' : 'FAILED', match[1], message);
   }
-  if (call === 'join' && joinCannotReach.test(message)) {
+  if (call === 'join' && managerUnreachable.test(message)) {
     return new CommandFailure('FAILED', 'MANAGER_UNREACHABLE', message);
   }
-  if (neverLeft.test(message)) return new CommandFailure('FAILED', 'NO_LEADER', message);
-  if (lostOnTheWay.test(message)) {
+  if (leaderNotDialled.test(message)) return new CommandFailure('FAILED', 'NO_LEADER', message);
+  if (forwardingInterrupted.test(message)) {
     return call === 'read'
       ? new CommandFailure('FAILED', 'NO_LEADER', message)
       : new CommandFailure('UNKNOWN', 'ENGINE_TIMEOUT', message);

@@ -1,4 +1,4 @@
-// What the agent reads in the engine's answers, and no more: everything else passes through untouched.
+// Schemas for the engine's responses. They validate only the fields that the agent reads.
 import * as z from 'zod/mini';
 
 // zod's record leaves out a key named __proto__, which swarm takes as a label like any other: writing the spec back
@@ -46,7 +46,7 @@ export const infoShape = z.object({
   }),
 });
 
-/** GET /info, checked. */
+/** The validated response of GET /info. */
 export type EngineInfo = z.infer<typeof infoShape>;
 
 /** GET /version. */
@@ -55,7 +55,7 @@ export const versionShape = z.object({
   MinAPIVersion: z._default(z.string(), '1.12'),
 });
 
-/** A node: what UpdateNode changes, and the version that guards it. The spec keeps fields that this agent does not know. */
+/** The fields that UpdateNode changes, and the node's version. Unknown spec fields are preserved. */
 export const nodeShape = z.looseObject({
   ID: z.string(),
   Version: z.object({ Index: z.number() }),
@@ -63,15 +63,15 @@ export const nodeShape = z.looseObject({
   ManagerStatus: z.nullish(z.looseObject({ Addr: text })),
 });
 
-/** GET /nodes: only counted as nodes, passed on whole. */
+/** GET /nodes. The nodes are forwarded unchanged. */
 export const nodesShape = z.array(z.looseObject({ ID: z.string() }));
 
 /** GET /tasks. */
 export const tasksShape = z.array(z.looseObject({ ID: z.string() }));
 
 /**
- * GET /tasks of services: how they are, and of their spec what decides where they may run. Their environment, arguments and
- * the networks' own descriptions are left behind: most of what the engine says.
+ * GET /tasks, reduced to status and the spec fields that affect placement. Environment, arguments and network details
+ * are stripped; they are most of the response.
  */
 export const serviceTasksShape = z.array(
   z.object({
@@ -100,7 +100,7 @@ const reservations = z.nullish(
   }),
 );
 
-/** GET /tasks, as much as tells what runs where: their environment and arguments are left behind. */
+/** GET /tasks, reduced to node, state and reservations. Environment and arguments are stripped. */
 export const workloadTasksShape = z.array(
   z.object({
     ID: z.string(),
@@ -112,7 +112,7 @@ export const workloadTasksShape = z.array(
   }),
 );
 
-/** GET /services, as much as decides where their tasks may run. */
+/** GET /services, reduced to the fields that affect placement. */
 export const servicesShape = z.array(
   z.object({
     ID: z.string(),
@@ -133,14 +133,14 @@ export const servicesShape = z.array(
   }),
 );
 
-/** A service: what is changed of it, and the version that guards it. The spec keeps fields that this agent does not know. */
+/** The fields that an update needs, including the service's version. Unknown spec fields are preserved. */
 export const serviceShape = z.looseObject({
   ID: z.string(),
   Version: z.object({ Index: z.number() }),
   Spec: z.looseObject({ Name: z.string() }),
   PreviousSpec: z.nullish(z.looseObject({})),
   UpdateStatus: z.nullish(z.looseObject({ State: text })),
-  /** Of a list that was asked for it. */
+  /** Present only in a list that was requested with `status=true`. */
   ServiceStatus: z.nullish(
     z.looseObject({
       RunningTasks: z.nullish(z.number()),
@@ -150,7 +150,7 @@ export const serviceShape = z.looseObject({
   ),
 });
 
-/** GET /services: passed on whole. */
+/** GET /services. The services are forwarded unchanged. */
 export const serviceListShape = z.array(serviceShape);
 
 /** POST /services/create. */
@@ -165,18 +165,18 @@ export const distributionShape = z.object({
 /** POST /services/{id}/update. */
 export const serviceWrittenShape = z.object({ Warnings: z.nullish(z.array(z.string())) });
 
-/** GET /secrets/{id} and GET /configs/{id}: what it is called. */
+/** GET /secrets/{id} and GET /configs/{id}, reduced to id and name. */
 export const fileObjectShape = z.object({ ID: z.string(), Spec: z.object({ Name: z.string() }) });
 
 /** GET /networks/{id}. */
 export const networkShape = z.object({ Id: z.string(), Driver: z.string(), Scope: z.string() });
 
-/** GET /containers/json: the running ones. */
+/** GET /containers/json. */
 export const containersShape = z.array(
   z.object({ Id: z.string(), Names: z.nullish(z.array(z.string())), Labels: labels }),
 );
 
-/** GET /containers/{id}/json: how it ended. */
+/** GET /containers/{id}/json, reduced to the reasons why it may have stopped. */
 export const containerShape = z.object({
   State: z.object({
     OOMKilled: z.nullish(z.boolean()),
@@ -185,7 +185,7 @@ export const containerShape = z.object({
   }),
 });
 
-/** GET /containers/{id}/json: what it is, and what it reaches of its host. */
+/** GET /containers/{id}/json, reduced to its command, environment and access to the host. */
 export const wholeContainerShape = z.object({
   State: z.object({ Running: z.boolean() }),
   Config: z.object({
@@ -200,7 +200,7 @@ export const wholeContainerShape = z.object({
 export const madeExecShape = z.object({ Id: z.string() });
 export const execShape = z.object({ Running: z.boolean(), ExitCode: z.nullish(z.number()) });
 
-/** GET /containers/{id}/json: what reading its log depends on. */
+/** GET /containers/{id}/json, reduced to the fields that affect reading its log. */
 export const loggedContainerShape = z.object({
   State: z.object({ Running: z.boolean(), Status: z.nullish(z.string()) }),
   Config: z.nullish(z.object({ Tty: z.nullish(z.boolean()) })),
@@ -224,7 +224,7 @@ export const swarmShape = z.looseObject({
 /** GET /swarm/unlockkey: empty with autolock off. */
 export const unlockKeyShape = z.object({ UnlockKey: z.nullish(z.string()) });
 
-/** POST /swarm/init answers the node id as a JSON string. */
+/** POST /swarm/init returns the node id as a JSON string. */
 export const initShape = z.string().check(z.minLength(1));
 
 /** One line of GET /events. */
@@ -235,5 +235,5 @@ export const eventShape = z.object({
   Actor: z.object({ ID: z.string(), Attributes: labels }),
 });
 
-/** The body of an error answer. */
+/** The body of an error response. */
 export const errorShape = z.object({ message: z.string() });

@@ -1,45 +1,44 @@
-// Which calls of its engine a command made, for a server that traces. It is told names and times, never arguments.
+// Records the engine calls of a command for a server that traces: endpoints and times, never arguments.
 import type { AsyncLocalStorage } from 'node:async_hooks';
 import type { EngineTimes } from '../../protocol/messages.ts';
 
-/** Who hears of the calls that are made while a traced command is carried out. */
 export interface EngineTrace {
-  /** Carries out, and tells what was called meanwhile. */
+  /** Runs `work` and adds its engine calls to the result. */
   during<T extends object>(work: () => Promise<T>): Promise<T & { readonly engine: EngineTimes }>;
-  /** A call has ended. @param began - `performance.now()` of then */
-  called(call: { method: string; path: string; status: number | null; began: number }): void;
+  /** Records a call that has ended. `startedAt` is a value of `performance.now()`. */
+  called(call: { method: string; path: string; status: number | null; startedAt: number }): void;
 }
 
 interface Recording {
-  readonly began: number;
+  readonly startedAt: number;
   readonly calls: EngineTimes['calls'][number][];
 }
 
-/** A command makes a few; one that asks a large swarm for each of its services makes many. */
-const mostCalls = 100;
+/** Most commands make a few calls, but one that inspects every service of a large swarm makes many. */
+const maxCalls = 100;
 
 export function createEngineTrace(): EngineTrace {
-  /** Made for the first command that is traced: most agents never see one. */
+  /** Created for the first traced command, because most agents never get one. */
   let current: AsyncLocalStorage<Recording> | undefined;
   return {
     during: async (work) => {
       current ??= new (process.getBuiltinModule('node:async_hooks').AsyncLocalStorage)();
-      const recording: Recording = { began: performance.now(), calls: [] };
-      const done = await current.run(recording, work);
+      const recording: Recording = { startedAt: performance.now(), calls: [] };
+      const result = await current.run(recording, work);
       return {
-        ...done,
-        engine: { tookMs: performance.now() - recording.began, calls: recording.calls },
+        ...result,
+        engine: { tookMs: performance.now() - recording.startedAt, calls: recording.calls },
       };
     },
-    called: ({ method, path, status, began }) => {
+    called: ({ method, path, status, startedAt }) => {
       const recording = current?.getStore();
-      if (recording === undefined || recording.calls.length >= mostCalls) return;
+      if (recording === undefined || recording.calls.length >= maxCalls) return;
       recording.calls.push({
         method,
         path: path.replace(/^\/(nodes|services|networks|secrets|configs)\/(?!create$)[^/]+/, '/$1/{id}'),
         status,
-        offsetMs: began - recording.began,
-        durationMs: performance.now() - began,
+        offsetMs: startedAt - recording.startedAt,
+        durationMs: performance.now() - startedAt,
       });
     },
   };

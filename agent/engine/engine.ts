@@ -1,31 +1,32 @@
-// The parts of the Docker Engine API that the agent uses, typed, each with its deadline.
+// The parts of the Docker Engine API that the agent uses, each with its response schema and timeout.
 import type { IncomingMessage } from 'node:http';
 import { setTimeout as delay } from 'node:timers/promises';
+import type Docker from 'dockerode';
 import type * as z from 'zod/mini';
-import { attachExec } from './attach.ts';
 import * as disk from './disk-shapes.ts';
-import { createEngineCall, type EngineRequest } from './engine-call.ts';
-import * as shapes from './engine-shapes.ts';
+import type { DockerCall } from './docker-client.ts';
+import { dial, withBody, withoutBody, withRegistryAuth } from './docker-options.ts';
+import { type CallOptions, createEngineCall } from './engine-call.ts';
+import * as schemas from './engine-shapes.ts';
 import type { EngineTrace } from './engine-trace.ts';
 import { attachedServicesShape, createdNetworkShape, networksShape } from './network-shapes.ts';
 import { createdKeptShape, keptShape, usingServicesShape } from './secret-shapes.ts';
-import { urlPart } from './url-part.ts';
 
-/** How long the engine may take to answer, in milliseconds. */
-export interface EngineDeadlines {
+/** How long the engine may take to respond, in milliseconds. */
+export interface EngineTimeouts {
   readonly readMs: number;
-  /** A manager without a leader holds a read of the cluster for 20 s before it says so. */
+  /** A manager without a leader blocks a read of the cluster for 20 s before it fails. */
   readonly clusterReadMs: number;
   readonly writeMs: number;
-  /** A join that reaches nobody answers after 20 s. */
+  /** A join that reaches no manager fails after 20 s. */
   readonly joinMs: number;
-  /** A new beginning answers after 0.1 to 12.8 s (measured). */
+  /** Forcing a new cluster took 0.1 to 12.8 s when it was measured. */
   readonly recoverMs: number;
-  /** Each volume is walked, and large images are deleted file by file. */
+  /** The engine walks every volume, and deletes large images file by file. */
   readonly diskMs: number;
 }
 
-const defaultDeadlines: EngineDeadlines = {
+const defaultTimeouts: EngineTimeouts = {
   readMs: 5000,
   clusterReadMs: 25_000,
   writeMs: 30_000,
@@ -34,35 +35,38 @@ const defaultDeadlines: EngineDeadlines = {
   diskMs: 900_000,
 };
 
-/**
- * What a swarm tells of itself, and the containers of this host. Of these only what says how tasks are: each health check
- * makes three events more.
- */
-const watchedEvents = {
+/** Swarm events, and the container events that show a task's state. Each health check would add three exec events. */
+const eventFilters: Docker.GetEventsOptions['filters'] = {
   type: ['node', 'service', 'network', 'secret', 'config', 'container'],
   event: ['create', 'update', 'remove', 'start', 'die', 'oom', 'health_status'],
 };
 
-/** What few calls have beside their path and body. */
-type Special = Partial<Omit<EngineRequest, 'method' | 'path' | 'body'>>;
-
-const filteredBy = (filters: Record<string, readonly string[]>) => ({ filters: JSON.stringify(filters) });
-
-/** The local Docker Engine. Every method rejects with CommandFailure alone. */
+/** The local Docker Engine. Every method rejects only with CommandFailure. */
 export type Engine = ReturnType<typeof createEngine>;
 
-/** Secrets and configs: the same calls under two names. */
+/** Secrets and configs have the same API under two names. */
 export type Kept = 'secrets' | 'configs';
 
-/** A node as the engine has it. */
-export type EngineNode = z.infer<typeof shapes.nodeShape>;
+export type EngineNode = z.infer<typeof schemas.nodeShape>;
 
-/** A service as the engine has it. */
-export type EngineService = z.infer<typeof shapes.serviceShape>;
+export type EngineService = z.infer<typeof schemas.serviceShape>;
+
+/**
+ * dockerode puts ids into the path unescaped. The round trip through a Buffer replaces lone surrogates, which JSON
+ * allows and `encodeURIComponent` rejects.
+ */
+const encode = (id: string): string => encodeURIComponent(Buffer.from(id).toString());
+
+const getSecretOrConfig = (docker: Docker, kind: Kept, id: string): Docker.Secret | Docker.Config =>
+  kind === 'secrets' ? docker.getSecret(encode(id)) : docker.getConfig(encode(id));
+
+/** The engine treats any text but "", 0, no, false and none as true, so `false` omits the parameter. */
+const forceQuery = (force: boolean): object => (force ? { force: '1' } : {});
 
 /**
  * @param socketPath - the engine's unix socket
- * @param called - hears of each call when it has ended
+ * @param called - notified when a call has ended
+ * @param deadlines - overrides of the default timeouts
  */
 export function createEngine({
   socketPath,
@@ -71,188 +75,267 @@ export function createEngine({
 }: {
   socketPath: string;
   called?: EngineTrace['called'];
-  /** What differs from the defaults. */
-  deadlines?: Partial<EngineDeadlines>;
+  deadlines?: Partial<EngineTimeouts>;
 }) {
-  const call = createEngineCall({ socketPath, called });
-  const { readMs, clusterReadMs, writeMs, joinMs, recoverMs, diskMs } = { ...defaultDeadlines, ...deadlines };
-  const read = <T>(
-    path: string,
-    shape: z.ZodMiniType<T>,
-    timeoutMs: number,
-    query?: Record<string, string>,
-    more?: Special,
-  ) => call.json({ method: 'GET', path, query, timeoutMs, ...more }, shape);
-  /** A write that answers something. */
-  const make = <T>(path: string, shape: z.ZodMiniType<T>, body?: object, more?: Special) =>
-    call.json({ method: 'POST', path, body, timeoutMs: writeMs, ...more }, shape);
-  const remove = (path: string, more?: Special) =>
-    call.done({ method: 'DELETE', path, timeoutMs: writeMs, ...more });
-  const ping = (timeoutMs = readMs) => call.done({ method: 'GET', path: '/_ping', timeoutMs });
-  const post = (path: string, query?: Record<string, string>, body?: object) =>
-    call.done({ method: 'POST', path, query, body, timeoutMs: writeMs });
+  const { json, run, stream, hijack } = createEngineCall({ socketPath, onCallEnd: called });
+  const { readMs, clusterReadMs, writeMs, joinMs, recoverMs, diskMs } = { ...defaultTimeouts, ...deadlines };
+  const localRead: CallOptions = { kind: 'read', timeoutMs: readMs };
+  const clusterRead: CallOptions = { kind: 'read', timeoutMs: clusterReadMs };
+  const diskList: CallOptions = { kind: 'read', timeoutMs: readMs * 6 };
+  const diskRead: CallOptions = { kind: 'read', timeoutMs: diskMs };
+  const write: CallOptions = { kind: 'write', timeoutMs: writeMs };
+  const serviceWrite: CallOptions = { ...write, useEngineVersion: true };
+  const diskWrite: CallOptions = { kind: 'write', timeoutMs: diskMs };
+  const registryCall = { timeoutMs: readMs * 2, contactsRegistry: true };
+
+  const ping = (timeoutMs: number) => run((docker) => docker.ping(), { kind: 'read', timeoutMs });
+  const listServices = <T>(schema: z.ZodMiniType<T>, options?: Docker.ServiceListOptions) =>
+    json((docker) => docker.listServices(options), schema, clusterRead);
+  const listTasks = <T>(schema: z.ZodMiniType<T>, filters: Record<string, readonly string[]>) =>
+    json((docker) => docker.listTasks({ filters }), schema, clusterRead);
+  const inspectContainer = <T>(id: string, schema: z.ZodMiniType<T>) =>
+    json((docker) => docker.getContainer(encode(id)).inspect(), schema, localRead);
 
   return {
     /**
-     * Answers in any state of the swarm; without a leader a manager first waits 20 s for one (moby
-     * daemon/cluster/swarm.go, Info). Whether the engine lives, `_ping` tells meanwhile.
+     * Works in any swarm state, but a manager without a leader first waits 20 s for one (moby daemon/cluster/swarm.go,
+     * Info). A ping in the meantime shows whether the engine is alive.
      */
     info: async () => {
-      const info = read('/info', shapes.infoShape, clusterReadMs);
-      const isAnswered = new AbortController();
-      const isAlive = delay(readMs / 2, undefined, { signal: isAnswered.signal }).then(
+      const info = json((docker) => docker.info(), schemas.infoShape, clusterRead);
+      const settled = new AbortController();
+      const liveness = delay(readMs / 2, undefined, { signal: settled.signal }).then(
         () => ping(readMs / 2),
         () => {},
       );
       try {
-        return await Promise.race([info, isAlive.then(() => info)]);
+        return await Promise.race([info, liveness.then(() => info)]);
       } finally {
-        isAnswered.abort();
+        settled.abort();
       }
     },
-    version: () => read('/version', shapes.versionShape, readMs),
-    ping: () => ping(),
-    swarm: () => read('/swarm', shapes.swarmShape, clusterReadMs),
-    nodes: () => read('/nodes', shapes.nodesShape, clusterReadMs),
-    node: (id: string) => read(`/nodes/${urlPart(id)}`, shapes.nodeShape, clusterReadMs),
-    tasksOf: (node: string) => read('/tasks', shapes.tasksShape, clusterReadMs, filteredBy({ node: [node] })),
-    /** Tasks that are meant to run, of all nodes. */
-    runningTasks: () =>
-      read('/tasks', shapes.workloadTasksShape, clusterReadMs, filteredBy({ 'desired-state': ['running'] })),
-    services: () => read('/services', shapes.servicesShape, clusterReadMs),
-    /** Of all managers alike; a network that runs on this node too is told as its engine has it. */
-    swarmNetworks: () => read('/networks', networksShape, clusterReadMs, filteredBy({ scope: ['swarm'] })),
-    attachedServices: () => read('/services', attachedServicesShape, clusterReadMs),
-    /** Answers at once; its addresses are given out a moment later, or never. */
-    createNetwork: (body: object) => make('/networks/create', createdNetworkShape, body),
-    removeNetwork: (id: string) => remove(`/networks/${urlPart(id)}`),
-    /** Without their values: of configs the engine tells them, and the shape leaves them behind. */
-    kept: (kind: Kept) => read(`/${kind}`, keptShape, clusterReadMs),
-    usingServices: () => read('/services', usingServicesShape, clusterReadMs),
-    createKept: (kind: Kept, body: object) => make(`/${kind}/create`, createdKeptShape, body),
-    /** Replaces labels; another value is refused. */
-    updateKept: (kind: Kept, id: string, version: number, spec: object) =>
-      post(`/${kind}/${urlPart(id)}/update`, { version: String(version) }, spec),
-    removeKept: (kind: Kept, id: string) => remove(`/${kind}/${urlPart(id)}`),
+    version: () => json((docker) => docker.version(), schemas.versionShape, localRead),
+    ping: () => ping(readMs),
+    /** One JSON object per line, in arbitrary chunks, until `signal` aborts or the engine stops. */
+    swarmEvents: (signal: AbortSignal): Promise<IncomingMessage> =>
+      stream((docker) => docker.getEvents({ filters: eventFilters }), readMs, signal),
+
+    swarm: () => json((docker) => docker.swarmInspect(), schemas.swarmShape, clusterRead),
+    /** Returns the id of the new node. */
+    initSwarm: (body: object) => json((docker) => docker.swarmInit(withBody(body)), schemas.initShape, write),
+    /** Forces a new cluster with this node as its only manager. Returns the node id, which does not change. */
+    recoverSwarm: (body: object) =>
+      json((docker) => docker.swarmInit(withBody({ ...body, ForceNewCluster: true })), schemas.initShape, {
+        kind: 'write',
+        timeoutMs: recoverMs,
+      }),
+    joinSwarm: (body: object) =>
+      run((docker) => docker.swarmJoin(withBody(body)), { kind: 'join', timeoutMs: joinMs }),
+    leaveSwarm: (force: boolean) => run((docker) => docker.swarmLeave(withoutBody(forceQuery(force))), write),
+    updateSwarm: (version: number, spec: object, rotate: Record<string, string>) =>
+      run((docker) => docker.swarmUpdate(withBody(spec, { version, ...rotate })), write),
+    unlockKey: () => {
+      // dockerode has no method for this endpoint.
+      const call: DockerCall = (docker) => dial(docker, { method: 'GET', path: '/swarm/unlockkey' });
+      return json(call, schemas.unlockKeyShape, clusterRead);
+    },
+    unlockSwarm: (unlockKey: string) => {
+      const body = { UnlockKey: unlockKey };
+      // dockerode has no method for this endpoint.
+      return run((docker) => dial(docker, { method: 'POST', path: '/swarm/unlock', body }), write);
+    },
+
+    nodes: () => json((docker) => docker.listNodes(), schemas.nodesShape, clusterRead),
+    node: (id: string) =>
+      json((docker) => docker.getNode(encode(id)).inspect(), schemas.nodeShape, clusterRead),
+    /** Replaces the whole spec, so omitted fields are removed. */
+    updateNode: (id: string, version: number, spec: object) =>
+      run((docker) => docker.getNode(encode(id)).update(withBody<object>(spec, { version })), write),
+    removeNode: (id: string, force: boolean) =>
+      run((docker) => docker.getNode(encode(id)).remove(forceQuery(force)), write),
+
+    tasksOf: (node: string) => listTasks(schemas.tasksShape, { node: [node] }),
+    /** The tasks of all nodes whose desired state is running. */
+    runningTasks: () => listTasks(schemas.workloadTasksShape, { 'desired-state': ['running'] }),
+    /** @param isUpToDate - only the tasks that match the service's current spec */
+    serviceTasks: (services: readonly string[], isUpToDate: boolean) =>
+      listTasks(schemas.serviceTasksShape, {
+        service: services,
+        ...(isUpToDate && { '_up-to-date': ['true'] }),
+      }),
+
+    services: () => listServices(schemas.servicesShape),
+    attachedServices: () => listServices(attachedServicesShape),
+    usingServices: () => listServices(usingServicesShape),
     /**
-     * With how many tasks each has, and should have.
+     * Includes the running and desired task counts.
      *
-     * @param filters - those whose id or name begins like this, or with this label; without it all
+     * @param filters - id prefixes, a name prefix or labels; null lists all services
      */
     serviceList: (filters: { id: readonly string[] } | { name: [string] } | { label: string[] } | null) =>
-      read('/services', shapes.serviceListShape, clusterReadMs, {
-        status: 'true',
+      listServices(schemas.serviceListShape, {
+        status: true,
         ...(filters && { filters: JSON.stringify(filters) }),
       }),
     service: (id: string) =>
-      read(`/services/${urlPart(id)}`, shapes.serviceShape, clusterReadMs, undefined, { isWhole: true }),
-    /** @param isUpToDate - only those that are as the present spec has them */
-    serviceTasks: (services: readonly string[], isUpToDate: boolean) =>
-      read(
-        '/tasks',
-        shapes.serviceTasksShape,
-        clusterReadMs,
-        filteredBy({ service: services, ...(isUpToDate && { '_up-to-date': ['true'] }) }),
-      ),
-    createService: (spec: object, registryAuth?: string | null) =>
-      make('/services/create', shapes.serviceMadeShape, spec, { registryAuth, isWhole: true }),
-    /** Replaces the whole spec: what is left out is gone. With `isRollback` the engine takes the spec before this one. */
+      json((docker) => docker.getService(encode(id)).inspect(), schemas.serviceShape, {
+        ...clusterRead,
+        useEngineVersion: true,
+      }),
+    createService: (spec: object, registryAuth?: string | null) => {
+      // Docker.createService discards the warnings in the response.
+      const call: DockerCall = (docker) =>
+        dial(docker, { method: 'POST', path: '/services/create', body: spec, registryAuth });
+      return json(call, schemas.serviceMadeShape, serviceWrite);
+    },
+    /** Replaces the whole spec, so omitted fields are removed. With `rollback` the engine uses the previous spec. */
     updateService: (
       id: string,
       version: number,
       spec: object,
       query: { rollback?: 'previous'; registryAuthFrom?: 'previous-spec' } = {},
       registryAuth?: string | null,
-    ) =>
-      make(`/services/${urlPart(id)}/update`, shapes.serviceWrittenShape, spec, {
-        query: { version: String(version), ...query },
-        registryAuth,
-        isWhole: true,
-      }),
-    /** The engine asks the image's registry. */
-    distribution: (image: string, registryAuth: string | null | undefined) =>
-      read(
-        `/distribution/${image.split('/').map(urlPart).join('/')}/json`,
-        shapes.distributionShape,
-        readMs * 2,
-        undefined,
-        { registryAuth, asksRegistry: true },
+    ) => {
+      // The options are built for each attempt, because docker-modem deletes `authconfig` from them.
+      const call: DockerCall = (docker) =>
+        docker
+          .getService(encode(id))
+          .update({ ...withBody<object>(spec, { version, ...query }), ...withRegistryAuth(registryAuth) });
+      return json(call, schemas.serviceWrittenShape, serviceWrite);
+    },
+    removeService: (id: string) => run((docker) => docker.getService(encode(id)).remove(), write),
+
+    /** All managers list the same networks, but one that is active on this node has the local engine's details. */
+    swarmNetworks: () =>
+      json((docker) => docker.listNetworks({ filters: { scope: ['swarm'] } }), networksShape, clusterRead),
+    /** Finds a network by id, name or id prefix, as a service spec can refer to one. */
+    network: (ref: string) =>
+      json((docker) => docker.getNetwork(encode(ref)).inspect(), schemas.networkShape, clusterRead),
+    /** Returns before the swarm allocates the network's addresses, which can still fail. */
+    createNetwork: (body: object) =>
+      json(
+        async (docker) => ({ Id: (await docker.createNetwork(withBody(body))).id }),
+        createdNetworkShape,
+        write,
       ),
-    /** @throws CommandFailure also when the registry refuses */
-    logIn: (login: { username: string; password: string; serveraddress: string }) =>
-      call.done({ method: 'POST', path: '/auth', body: login, timeoutMs: readMs * 2, asksRegistry: true }),
-    removeService: (id: string) => remove(`/services/${urlPart(id)}`),
-    /** A secret or config by id, name or prefix; never what is in it. */
+    removeNetwork: (id: string) => run((docker) => docker.getNetwork(encode(id)).remove(), write),
+
+    /** Lists secrets or configs. The engine includes the data of configs, and the schema removes it. */
+    kept: (kind: Kept) =>
+      json(
+        (docker) => (kind === 'secrets' ? docker.listSecrets() : docker.listConfigs()),
+        keptShape,
+        clusterRead,
+      ),
+    /** Finds a secret or config by id, name or id prefix, without its data. */
     fileObject: (kind: 'Secret' | 'Config', ref: string) =>
-      read(`/${kind.toLowerCase()}s/${urlPart(ref)}`, shapes.fileObjectShape, clusterReadMs),
-    /** A network by id, name or prefix, as a service names one. */
-    network: (ref: string) => read(`/networks/${urlPart(ref)}`, shapes.networkShape, clusterReadMs),
-    /** Running containers of this engine alone. */
-    containers: () => read('/containers/json', shapes.containersShape, readMs),
-    /** Those that a task of a service had on this engine, running or not. */
-    containersOfTask: (task: string) =>
-      read('/containers/json', shapes.containersShape, readMs, {
-        all: 'true',
-        ...filteredBy({ label: [`com.docker.swarm.task.id=${task}`] }),
-      }),
-    container: (id: string) => read(`/containers/${urlPart(id)}/json`, shapes.containerShape, readMs),
-    /** Walks each volume and container: seconds to minutes. */
-    diskUsage: () => read('/system/df', disk.diskShape, diskMs),
-    /** Without a walk; engines before API 1.42 would make one. */
-    buildCache: () => read('/system/df', disk.diskShape, diskMs, { type: 'build-cache' }),
-    images: () => read('/images/json', disk.imagesShape, readMs * 6, { 'shared-size': 'true' }),
-    allContainers: () => read('/containers/json', disk.allContainersShape, readMs * 6, { all: 'true' }),
-    unusedVolumes: () => read('/volumes', disk.volumesShape, readMs * 6, filteredBy({ dangling: ['true'] })),
-    /** Never one that runs or is in use: the engine refuses that. */
-    removeFromDisk: (kind: 'containers' | 'images' | 'volumes', ref: string) =>
-      remove(`/${kind}/${urlPart(ref)}`, { timeoutMs: diskMs }),
-    pruneBuildCache: (all: boolean) =>
-      make('/build/prune', disk.prunedShape, undefined, { query: { all: String(all) }, timeoutMs: diskMs }),
-    wholeContainer: (id: string) =>
-      read(`/containers/${urlPart(id)}/json`, shapes.wholeContainerShape, readMs),
-    /** Makes a program ready to run in a container; `attach` starts it. */
-    createExec: (container: string, body: object) =>
-      make(`/containers/${urlPart(container)}/exec`, shapes.madeExecShape, body),
-    attach: (exec: string, hasTerminal: boolean) => attachExec(socketPath, exec, hasTerminal),
-    exec: (id: string) => read(`/exec/${urlPart(id)}/json`, shapes.execShape, readMs),
+      json(
+        (docker) => getSecretOrConfig(docker, kind === 'Secret' ? 'secrets' : 'configs', ref).inspect(),
+        schemas.fileObjectShape,
+        clusterRead,
+      ),
+    createKept: (kind: Kept, body: object) => {
+      const create = (docker: Docker): Promise<Docker.Secret | Docker.Config> =>
+        kind === 'secrets' ? docker.createSecret(withBody(body)) : docker.createConfig(withBody(body));
+      return json(async (docker) => ({ ID: (await create(docker)).id }), createdKeptShape, write);
+    },
+    /** Replaces the labels. The engine rejects different data. */
+    updateKept: (kind: Kept, id: string, version: number, spec: object) =>
+      run((docker) => getSecretOrConfig(docker, kind, id).update(withBody<object>(spec, { version })), write),
+    removeKept: (kind: Kept, id: string) =>
+      run((docker) => getSecretOrConfig(docker, kind, id).remove(), write),
+
+    /** The engine fetches the manifest from the image's registry. */
+    distribution: (image: string, registryAuth: string | null | undefined) => {
+      const name = image.split('/').map(encode).join('/');
+      // dockerode's typings omit `authconfig.base64`.
+      const options = withRegistryAuth(registryAuth) as Docker.ImageDistributionOptions;
+      return json((docker) => docker.getImage(name).distribution(options), schemas.distributionShape, {
+        kind: 'read',
+        ...registryCall,
+      });
+    },
+    /** @throws CommandFailure also when the registry rejects the credentials */
+    logIn: (login: { username: string; password: string; serveraddress: string }) =>
+      run((docker) => docker.checkAuth(withBody(login)), { kind: 'write', ...registryCall }),
+
+    /** The running containers of this engine. */
+    containers: () => json((docker) => docker.listContainers(), schemas.containersShape, localRead),
+    /** The containers of a task on this engine, including stopped ones. */
+    containersOfTask: (task: string) => {
+      const filters = { label: [`com.docker.swarm.task.id=${task}`] };
+      return json(
+        (docker) => docker.listContainers({ all: true, filters }),
+        schemas.containersShape,
+        localRead,
+      );
+    },
+    container: (id: string) => inspectContainer(id, schemas.containerShape),
+    wholeContainer: (id: string) => inspectContainer(id, schemas.wholeContainerShape),
+    loggedContainer: (id: string) => inspectContainer(id, schemas.loggedContainerShape),
+    /** The log with timestamps. It ends when `signal` aborts, at its last line, or with `follow` when the container stops. */
+    logs: (id: string, options: Record<string, string>, signal: AbortSignal): Promise<IncomingMessage> => {
+      const path = `/containers/${encode(id)}/logs`;
+      const query = { stdout: '1', stderr: '1', timestamps: '1', ...options };
+      // Container.logs buffers the whole log in memory unless it follows.
+      return stream(
+        (docker) => dial(docker, { method: 'GET', path, query, isStream: true }),
+        clusterReadMs,
+        signal,
+      );
+    },
+
+    /** Prepares a program to run in a container; `attach` starts it. */
+    createExec: (container: string, body: object) => {
+      const create = (docker: Docker): Promise<Docker.Exec> =>
+        docker.getContainer(encode(container)).exec(withBody<Docker.ExecCreateOptions>(body));
+      return json(async (docker) => ({ Id: (await create(docker)).id }), schemas.madeExecShape, write);
+    },
+    attach: (exec: string, hasTerminal: boolean) =>
+      hijack((docker) =>
+        docker
+          .getExec(encode(exec))
+          .start({ hijack: true, ...withBody<object>({ Detach: false, Tty: hasTerminal }) }),
+      ),
+    exec: (id: string) =>
+      json((docker) => docker.getExec(encode(id)).inspect(), schemas.execShape, localRead),
     resizeExec: (id: string, columns: number, rows: number) =>
-      post(`/exec/${urlPart(id)}/resize`, { w: String(columns), h: String(rows) }),
-    loggedContainer: (id: string) =>
-      read(`/containers/${urlPart(id)}/json`, shapes.loggedContainerShape, readMs),
-    /** Its log, each piece with its time: until its end, until `signal` aborts, or with `follow` until the container ends. */
-    logs: (id: string, query: Record<string, string>, signal: AbortSignal): Promise<IncomingMessage> =>
-      call.stream(
-        {
-          method: 'GET',
-          path: `/containers/${urlPart(id)}/logs`,
-          query: { stdout: '1', stderr: '1', timestamps: '1', ...query },
-          timeoutMs: clusterReadMs,
-        },
-        signal,
-      ),
-    unlockKey: () => read('/swarm/unlockkey', shapes.unlockKeyShape, clusterReadMs),
-    /** Answers the id of the new node. */
-    initSwarm: (body: object) => make('/swarm/init', shapes.initShape, body),
-    /** Begins the swarm anew with this manager alone. Answers its node id, which stays. */
-    recoverSwarm: (body: object) =>
-      make('/swarm/init', shapes.initShape, { ...body, ForceNewCluster: true }, { timeoutMs: recoverMs }),
-    joinSwarm: (body: object) =>
-      call.done({ method: 'POST', path: '/swarm/join', body, timeoutMs: joinMs, isJoin: true }),
-    // Any text but "", 0, no, false and none counts as true: without force the parameter is left out.
-    leaveSwarm: (force: boolean) => post('/swarm/leave', force ? { force: '1' } : undefined),
-    unlockSwarm: (unlockKey: string) => post('/swarm/unlock', undefined, { UnlockKey: unlockKey }),
-    updateSwarm: (version: number, spec: object, rotate: Record<string, string>) =>
-      post('/swarm/update', { version: String(version), ...rotate }, spec),
-    /** Replaces the whole spec: what is left out is gone. */
-    updateNode: (id: string, version: number, spec: object) =>
-      post(`/nodes/${urlPart(id)}/update`, { version: String(version) }, spec),
-    removeNode: (id: string, force: boolean) =>
-      remove(`/nodes/${urlPart(id)}`, force ? { query: { force: '1' } } : {}),
-    /** One JSON object a line, cut anywhere: until `signal` aborts or the engine goes. */
-    swarmEvents: (signal: AbortSignal): Promise<IncomingMessage> =>
-      call.stream(
-        { method: 'GET', path: '/events', query: filteredBy(watchedEvents), timeoutMs: readMs },
-        signal,
-      ),
+      run((docker) => docker.getExec(encode(id)).resize(withoutBody({ w: columns, h: rows })), write),
+
+    /** Takes seconds to minutes, because the engine walks every volume and container. */
+    diskUsage: () => json((docker) => docker.df(), disk.diskShape, diskRead),
+    /** Avoids that walk from API 1.42 on. */
+    buildCache: () => {
+      const query = { type: 'build-cache' };
+      // Docker.df does not send its options.
+      return json(
+        (docker) => dial(docker, { method: 'GET', path: '/system/df', query }),
+        disk.diskShape,
+        diskRead,
+      );
+    },
+    pruneBuildCache: (all: boolean) => {
+      // Docker.pruneBuilder does not send its options.
+      const call: DockerCall = (docker) =>
+        dial(docker, { method: 'POST', path: '/build/prune', query: { all } });
+      return json(call, disk.prunedShape, diskWrite);
+    },
+    images: () => {
+      // dockerode's typings omit this parameter.
+      const options = { 'shared-size': true } as Docker.ListImagesOptions;
+      return json((docker) => docker.listImages(options), disk.imagesShape, diskList);
+    },
+    allContainers: () =>
+      json((docker) => docker.listContainers({ all: true }), disk.allContainersShape, diskList),
+    unusedVolumes: () =>
+      json((docker) => docker.listVolumes({ filters: { dangling: ['true'] } }), disk.volumesShape, diskList),
+    /** Does not force, so the engine refuses to remove anything that is running or in use. */
+    removeFromDisk: (kind: 'containers' | 'images' | 'volumes', ref: string) =>
+      run((docker) => {
+        if (kind === 'containers') return docker.getContainer(encode(ref)).remove();
+        return kind === 'images'
+          ? docker.getImage(encode(ref)).remove()
+          : docker.getVolume(encode(ref)).remove();
+      }, diskWrite),
   };
 }

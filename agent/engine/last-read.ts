@@ -1,58 +1,58 @@
-// The nodes as they were read a moment ago, so that one can be written over that very version without reading it again.
+// Caches recently read nodes, so that an update can use the cached version without another read.
 import type { EngineNode } from './engine.ts';
 import { nodeShape } from './engine-shapes.ts';
 
-/** Nodes read lately. Old ones do no harm: the engine refuses a write over a version that is not the present one. */
+/** Stale entries are harmless, because the engine rejects an update that names an old version. */
 export type LastRead = ReturnType<typeof createLastRead>;
 
-const defaultKeptMs = 1000;
+const defaultTtlMs = 1000;
 
-/** @param keptMs - what is older is likely to have been written since, and is forgotten */
-export function createLastRead({ keptMs = defaultKeptMs }: { keptMs?: number } = {}) {
-  let kept = new Map<string, unknown>();
-  /** By id, the versions that the server knows from the results of commands. */
+/** @param keptMs - how long entries are cached; older ones have probably changed */
+export function createLastRead({ keptMs = defaultTtlMs }: { keptMs?: number } = {}) {
+  let cache = new Map<string, unknown>();
+  /** The version of each node that the server received in a command result. */
   const reported = new Map<string, number>();
-  /** By id, how many events are still to come of what this agent wrote: each write brings one. */
+  /** The number of events still expected for each node: each update by this agent causes one. */
   const ownEvents = new Map<string, number>();
   let timer: NodeJS.Timeout | undefined;
-  const forgetLater = (): void => {
+  const scheduleExpiry = (): void => {
     clearTimeout(timer);
     timer = setTimeout(() => {
-      kept.clear();
+      cache.clear();
       reported.clear();
       ownEvents.clear();
     }, keptMs).unref();
   };
   return {
-    /** A list of all nodes, as it was just answered, in place of what was kept before. */
+    /** Replaces the cache with a fresh list of all nodes. */
     list: (nodes: readonly { readonly ID: string }[]): void => {
-      kept = new Map(nodes.map((node) => [node.ID, node]));
-      forgetLater();
+      cache = new Map(nodes.map((node) => [node.ID, node]));
+      scheduleExpiry();
     },
-    /** One node, as it was just answered. @param isReported - the server hears of it with the result of a command */
+    /** Caches one node. @param isReported - the server receives it in a command result */
     one: (node: EngineNode, isReported = false): void => {
-      // Those that are kept become no younger by it.
-      if (kept.size + reported.size === 0) forgetLater();
-      kept.set(node.ID, node);
+      // Adding a node must not extend the life of the other entries.
+      if (cache.size + reported.size === 0) scheduleExpiry();
+      cache.set(node.ID, node);
       if (isReported) reported.set(node.ID, node.Version.Index);
     },
-    /** Whether the server hears of the node as it is here with the result of a command. */
+    /** Whether the server receives this version of the node in a command result. */
     isReported: ({ ID, Version }: EngineNode): boolean => reported.get(ID) === Version.Index,
-    /** The agent writes this node now, and reads it after that. */
+    /** Notes that the agent is about to update this node and read it back. */
     writes: (id: string): void => {
-      if (kept.size + reported.size + ownEvents.size === 0) forgetLater();
+      if (cache.size + reported.size + ownEvents.size === 0) scheduleExpiry();
       ownEvents.set(id, (ownEvents.get(id) ?? 0) + 1);
     },
-    /** Whether an event of this node is that of an own write; asked once for each event, and for a write that failed. */
+    /** Consumes one expected event. Call it once for each event of the node, and once for a failed update. */
     isOwnEvent: (id: string): boolean => {
-      const left = ownEvents.get(id) ?? 0;
-      ownEvents.set(id, Math.max(0, left - 1));
-      return left > 0;
+      const pending = ownEvents.get(id) ?? 0;
+      ownEvents.set(id, Math.max(0, pending - 1));
+      return pending > 0;
     },
-    /** Hands it over, once: whoever writes it makes it old. */
+    /** Removes the entry, because the caller's update makes it stale. */
     take: (id: string): EngineNode | undefined => {
-      const { data } = nodeShape.safeParse(kept.get(id));
-      kept.delete(id);
+      const { data } = nodeShape.safeParse(cache.get(id));
+      cache.delete(id);
       return data;
     },
   };

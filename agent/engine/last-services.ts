@@ -1,24 +1,24 @@
-// The services of a stack as they were read a moment ago, so that each can be written over that very version.
+// Caches the recently read services of a stack, so that an update can use the cached version without another read.
 import type { EngineService } from './engine.ts';
 
-/** Old ones do no harm: the engine refuses a write over a version that is not the present one. */
+/** Stale entries are harmless, because the engine rejects an update that names an old version. */
 export type LastServices = ReturnType<typeof createLastServices>;
 
-const keptMs = 1000;
+const ttlMs = 1000;
 
 export function createLastServices() {
-  const kept = new Map<string, EngineService>();
+  const cache = new Map<string, EngineService>();
   let timer: NodeJS.Timeout | undefined;
   return {
     keep: (services: readonly EngineService[]): void => {
-      for (const service of services) kept.set(service.ID, service);
+      for (const service of services) cache.set(service.ID, service);
       clearTimeout(timer);
-      timer = setTimeout(() => kept.clear(), keptMs).unref();
+      timer = setTimeout(() => cache.clear(), ttlMs).unref();
     },
-    /** Gives it only once: a write makes it old. */
+    /** Removes the entry, because the caller's update makes it stale. */
     take: (id: string): EngineService | undefined => {
-      const service = kept.get(id);
-      kept.delete(id);
+      const service = cache.get(id);
+      cache.delete(id);
       return service;
     },
   };

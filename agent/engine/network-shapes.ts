@@ -1,9 +1,9 @@
-// What the agent reads of networks, and of services as far as they are attached to one.
+// Response schemas for networks and the services that are attached to them.
 import * as z from 'zod/mini';
 
 const text = z.nullish(z.string());
 
-/** GET /networks. A network that has not got its addresses has neither a driver nor a configuration. */
+/** GET /networks. A network whose addresses are not allocated yet has neither a driver nor a configuration. */
 export const networksShape = z.array(
   z.object({
     Id: z.string(),
@@ -27,7 +27,7 @@ export const networksShape = z.array(
 
 const targets = z.nullish(z.array(z.object({ Target: z.string(), Aliases: z.nullish(z.array(z.string())) })));
 
-/** GET /services, as much as tells which networks they are attached to, and under which names. */
+/** GET /services, reduced to network attachments and aliases. */
 export const attachedServicesShape = z.array(
   z.object({
     ID: z.string(),

@@ -1,7 +1,7 @@
-// What the agent reads of secrets and configs: never their values.
+// Response schemas for secrets and configs. They never include the data.
 import * as z from 'zod/mini';
 
-/** GET /secrets and GET /configs. What is not named here, as `Data`, is left behind. */
+/** GET /secrets and GET /configs. Other fields, such as `Data`, are stripped. */
 export const keptShape = z.array(
   z.object({
     ID: z.string(),
@@ -14,7 +14,7 @@ export const keptShape = z.array(
 
 const file = z.nullish(z.object({ Name: z.string() }));
 
-/** GET /services, as much as tells which secrets and configs they use. */
+/** GET /services, reduced to the secrets and configs that they use. */
 export const usingServicesShape = z.array(
   z.object({
     ID: z.string(),

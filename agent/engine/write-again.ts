@@ -1,11 +1,11 @@
-// Writes over the version that was read, and tries again if another change came first.
+// Retries a read-modify-write when another update came first.
 import { setTimeout as delay } from 'node:timers/promises';
 import { CommandFailure } from '../commands/failure.ts';
 
-const maximumAttempts = 8;
-const longestPauseMs = 20;
+const maxAttempts = 8;
+const backoffStepMs = 20;
 
-/** @param write - reads and writes; «out of sequence» changed nothing, and it is called again, at most 8 times in all */
+/** @param write - reads, then writes; it is called again after OUT_OF_SEQUENCE, which changed nothing */
 export async function writeAgain<T>(write: (attempts: number) => Promise<T>): Promise<T> {
   for (let attempts = 1; ; attempts++) {
     try {
@@ -13,9 +13,9 @@ export async function writeAgain<T>(write: (attempts: number) => Promise<T>): Pr
     } catch (error) {
       const isStale =
         error instanceof CommandFailure && error.code === 'OUT_OF_SEQUENCE' && error.outcome === 'FAILED';
-      if (!isStale || attempts === maximumAttempts) throw error;
+      if (!isStale || attempts === maxAttempts) throw error;
     }
-    // Several writers that failed together would otherwise meet again.
-    await delay(Math.random() * longestPauseMs * attempts);
+    // Without jitter, writers that conflicted would conflict again.
+    await delay(Math.random() * backoffStepMs * attempts);
   }
 }

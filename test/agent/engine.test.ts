@@ -1,8 +1,10 @@
 // The engine client against an engine that hangs, breaks off, answers nonsense, or speaks another version.
 import { mkdtempSync, rmSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { afterEach, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
 import { createEngine, type Engine } from '../../agent/engine/engine.ts';
 import { engineRefusal } from '../../agent/engine/engine-failures.ts';
 import { type EngineDouble, inactiveInfo, startEngineDouble } from './fake-engine.ts';
@@ -170,6 +172,153 @@ test('parameters and bodies arrive as given', async () => {
   expect(gentle?.body).toBeUndefined();
   expect(forced?.query.toString()).toBe('force=1');
   expect(removal?.query.toString()).toBe('force=1');
+});
+
+describe('request bodies', () => {
+  // dockerode and docker-modem treat these keys as their own options.
+  const body = {
+    Data: 'sensitive',
+    authconfig: { password: 'sensitive' },
+    abortSignal: 'sensitive',
+    _query: { leak: 'sensitive' },
+    _body: 'sensitive',
+    version: 'sensitive',
+    Labels: {},
+  };
+  const login = { username: 'sensitive', password: 'sensitive', serveraddress: 'sensitive' };
+  const auth = 'sensitive-auth';
+
+  type Case = { url: string; send: () => Promise<unknown>; expected?: object; registryAuth?: string };
+  const cases: Partial<Record<keyof Engine, Case[]>> = {
+    initSwarm: [{ url: '/swarm/init', send: () => engine.initSwarm(body) }],
+    recoverSwarm: [
+      {
+        url: '/swarm/init',
+        send: () => engine.recoverSwarm(body),
+        expected: { ...body, ForceNewCluster: true },
+      },
+    ],
+    joinSwarm: [{ url: '/swarm/join', send: () => engine.joinSwarm(body) }],
+    unlockSwarm: [
+      {
+        url: '/swarm/unlock',
+        send: () => engine.unlockSwarm('sensitive'),
+        expected: { UnlockKey: 'sensitive' },
+      },
+    ],
+    updateSwarm: [
+      {
+        url: '/swarm/update?version=7&rotateWorkerToken=true',
+        send: () => engine.updateSwarm(7, body, { rotateWorkerToken: 'true' }),
+      },
+    ],
+    updateNode: [{ url: '/nodes/a%2Fb/update?version=7', send: () => engine.updateNode('a/b', 7, body) }],
+    createService: [
+      { url: '/services/create', send: () => engine.createService(body, auth), registryAuth: auth },
+    ],
+    updateService: [
+      { url: '/services/s/update?version=7', send: () => engine.updateService('s', 7, body) },
+      {
+        url: '/services/s/update?version=7&rollback=previous',
+        send: () => engine.updateService('s', 7, body, { rollback: 'previous' }, auth),
+        registryAuth: auth,
+      },
+    ],
+    createNetwork: [{ url: '/networks/create', send: () => engine.createNetwork(body) }],
+    createKept: (['secrets', 'configs'] as const).map((kind) => ({
+      url: `/${kind}/create`,
+      send: () => engine.createKept(kind, body),
+    })),
+    updateKept: (['secrets', 'configs'] as const).map((kind) => ({
+      url: `/${kind}/k/update?version=0`,
+      send: () => engine.updateKept(kind, 'k', 0, body),
+    })),
+    logIn: [{ url: '/auth', send: () => engine.logIn(login), expected: login }],
+    createExec: [{ url: '/containers/c/exec', send: () => engine.createExec('c', body) }],
+    attach: [
+      { url: '/exec/e/start', send: () => engine.attach('e', true), expected: { Detach: false, Tty: true } },
+    ],
+  };
+
+  test.each(Object.values(cases).flat())(
+    '$url gets its body unchanged, and none of it in the URL',
+    async (each) => {
+      const before = structuredClone(body);
+      // The double responds with 404; only the request matters here.
+      await expect(each.send()).rejects.toMatchObject({ outcome: 'FAILED' });
+      const request = double.asked.at(-1);
+      expect(request?.url.replace(/^\/v1\.51|\?$/g, '')).toBe(each.url);
+      expect(request?.body).toEqual(each.expected ?? before);
+      expect(request?.headers['x-registry-auth']).toBe(each.registryAuth);
+      expect(body).toEqual(before);
+    },
+  );
+
+  test('no other engine call has a body', async () => {
+    const others = Object.entries(engine).filter(([name]) => !(name in cases));
+    for (const [name, method] of others) {
+      const { signal } = new AbortController();
+      const args = { swarmEvents: [signal], logs: ['c', {}, signal] }[name] ?? ['x', 'y'];
+      const count = double.asked.length;
+      await Reflect.apply(method, engine, args).catch(() => undefined);
+      expect(double.asked.length, name).toBeGreaterThan(count);
+      expect(double.asked.at(-1)?.body, name).toBeUndefined();
+    }
+  });
+
+  test('a manifest request has the registry credentials only in its header', async () => {
+    await expect(engine.distribution('team/app:1', auth)).rejects.toMatchObject({ code: 'ENGINE_ERROR' });
+    expect(double.asked.at(-1)).toMatchObject({
+      url: '/v1.51/distribution/team/app%3A1/json',
+      headers: { 'x-registry-auth': auth },
+    });
+  });
+});
+
+describe('what dockerode does not handle', () => {
+  test('calls whose method ignores abortSignal still time out', async () => {
+    double.answers['GET /networks/n'] = () => {};
+    double.answers['GET /distribution/app/json'] = () => {};
+    engine = createEngine({ socketPath: double.socketPath, deadlines: shortDeadlines });
+    await Promise.all(
+      [engine.network('n'), engine.distribution('app', null)].map((call) =>
+        expect(call).rejects.toMatchObject({ outcome: 'FAILED', code: 'ENGINE_TIMEOUT' }),
+      ),
+    );
+    await until(() => double.connections() === 0, 'no connections');
+  });
+
+  test('a response larger than 64 MiB is rejected', async () => {
+    double.answers['GET /nodes'] = (_, response) => response.end(Buffer.alloc(64 * 1024 * 1024 + 1, ' '));
+    await expect(engine.nodes()).rejects.toThrow('larger than 67108864 bytes');
+  });
+
+  test('every 2xx status is a success, and null is an empty list', async () => {
+    double.answers['DELETE /nodes/n'] = { status: 204 };
+    double.answers['GET /images/json'] = { body: null };
+    await expect(engine.removeNode('n', false)).resolves.toBeUndefined();
+    await expect(engine.images()).resolves.toEqual([]);
+  });
+
+  test('a stream that is refused fails with the message of the engine', async () => {
+    double.answers['GET /containers/c/logs'] = { status: 404, body: { message: 'No such container: c' } };
+    await expect(engine.logs('c', {}, new AbortController().signal)).rejects.toMatchObject({
+      code: 'NOT_FOUND',
+      message: 'No such container: c',
+    });
+  });
+
+  test('a redirect is not followed', async () => {
+    let redirected = 0;
+    const target = createServer((_, response) => response.end(String(++redirected)));
+    await new Promise<void>((resolve) => target.listen(0, '127.0.0.1', resolve));
+    onTestFinished(() => void target.close());
+    const location = `http://127.0.0.1:${(target.address() as AddressInfo).port}/`;
+    double.answers['GET /networks/n'] = (_, response) => response.writeHead(301, { location }).end();
+    await expect(engine.network('n')).rejects.toMatchObject({ code: 'ENGINE_ERROR' });
+    // A redirected request would have been sent before this one.
+    expect(await (await fetch(location)).text()).toBe('1');
+  });
 });
 
 test('no call leaves its socket behind', async () => {

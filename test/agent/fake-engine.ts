@@ -1,5 +1,5 @@
 // A bare engine on a unix socket that answers what a test tells it to: whole answers, hangs, broken ones.
-import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
+import { createServer, type IncomingHttpHeaders, type IncomingMessage, type ServerResponse } from 'node:http';
 
 /** GET /info of an engine in no swarm. */
 export const inactiveInfo = {
@@ -36,6 +36,9 @@ export interface Asked {
   readonly query: URLSearchParams;
   readonly version: string | undefined;
   readonly body: unknown;
+  /** The path and query exactly as they were sent. */
+  readonly url: string;
+  readonly headers: IncomingHttpHeaders;
 }
 
 /** Starts it. `answers` is read at each call, keyed by `GET /info`; what is missing is a 404. */
@@ -59,6 +62,8 @@ export async function startEngineDouble(socketPath: string, { apiVersion = '1.51
       query: url.searchParams,
       version: match?.[1],
       body: text === '' ? undefined : JSON.parse(text),
+      url: request.url ?? '',
+      headers: request.headers,
     };
     asked.push(one);
     response.setHeader('Api-Version', state.apiVersion);
