@@ -1,10 +1,11 @@
 // `npm run migrate -- create NAME` writes a migration for what changed in schema.prisma; `-- check` says if one lacks.
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
+import { checkPostgresMigrations } from './check-postgres-migrations.ts';
 import { draftNext, writeMigration } from './write-migration.ts';
 
 const USAGE = `Usage: npm run migrate -- create NAME   (letters, digits, _)
-       npm run migrate -- check         (exit 2, and the SQL, when a migration lacks)
+       npm run migrate -- check         (exit 2 and the differences if a migration is missing; needs PostgreSQL)
 Options: --schema FILE, --folder FOLDER (default: those beside this program)`;
 
 const here = (name: string) => fileURLToPath(new URL(name, import.meta.url));
@@ -29,12 +30,14 @@ if (command === 'create' && /^\w+$/.test(name)) {
   console.log(
     path === null
       ? 'Nothing to do: the migrations and schema.prisma agree.'
-      : `Wrote ${path}: read it, then run npm run generate and the tests.`,
+      : `Wrote ${path}: read both files, then run npm run generate and the tests.`,
   );
 } else if (command === 'check') {
   const { sql } = await draftNext(project);
-  console.log(sql === '' ? 'The migrations and schema.prisma agree.' : sql);
-  process.exitCode = sql === '' ? 0 : 2;
+  // PostgreSQL is compared with SQLite's migrations, so those must be complete first.
+  const differences = sql || (await checkPostgresMigrations(project.folder)).join('\n');
+  console.log(differences || 'The migrations for SQLite and PostgreSQL agree with schema.prisma.');
+  process.exitCode = differences === '' ? 0 : 2;
 } else {
   console.error(USAGE);
   process.exitCode = 64;

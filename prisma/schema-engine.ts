@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { bindMigrationAwareSqlAdapterFactory, type SqlDriverAdapter } from '@prisma/driver-adapter-utils';
 import * as engine from '@prisma/schema-engine-wasm/schema_engine_bg';
-import type { Migration } from '../server/platform/database/migration-folder.ts';
+import type { Dialect, Migration } from '../server/platform/database/migration-folder.ts';
 import { openSqlite } from '../server/platform/database/open-sqlite.ts';
 import { createQueries } from '../server/platform/database/sqlite-queries.ts';
 
@@ -34,8 +34,13 @@ export type SchemaEngineSession = { readonly engine: engine.SchemaEngine; close(
  *
  * @param schema - the text of schema.prisma.
  * @param file - the database that the session is about; its shadow database is in memory.
+ * @param dialect - with `postgres` the session has no database, and can only compare two schemas.
  */
-export const openSchemaEngine = async (schema: string, file = ':memory:'): Promise<SchemaEngineSession> => {
+export const openSchemaEngine = async (
+  schema: string,
+  file = ':memory:',
+  dialect: Dialect = 'sqlite',
+): Promise<SchemaEngineSession> => {
   const adapters: SqlDriverAdapter[] = [];
   const open = async (path: string) => {
     const adapter = connect(path);
@@ -43,7 +48,7 @@ export const openSchemaEngine = async (schema: string, file = ':memory:'): Promi
     return adapter;
   };
   const factory = bindMigrationAwareSqlAdapterFactory({
-    provider: 'sqlite',
+    provider: dialect,
     adapterName: 'skep',
     connect: () => open(file),
     connectToShadowDb: () => open(':memory:'),

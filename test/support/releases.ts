@@ -50,7 +50,7 @@ export const programOfRelease = (
 export const addMigration = (entry: string, name: string, sql: string): void => {
   const migration = join(dirname(entry), 'migrations', name);
   mkdirSync(migration);
-  writeFileSync(join(migration, 'migration.sql'), sql);
+  for (const file of ['migration.sql', 'migration.postgres.sql']) writeFileSync(join(migration, file), sql);
 };
 
 /** The server as it was built, below `dir`, with one migration more: what a later release is to this one. */

@@ -1,8 +1,12 @@
-// Reads a folder of migrations as Prisma lays it out: <UTC stamp>_<name>/migration.sql.
+// Reads a folder of migrations as Prisma lays it out: <UTC stamp>_<name>/migration.sql, with PostgreSQL's file beside it.
 import { createHash } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { DatabaseError } from './database-error.ts';
+
+export const migrationFiles = { sqlite: 'migration.sql', postgres: 'migration.postgres.sql' } as const;
+
+export type Dialect = keyof typeof migrationFiles;
 
 /** One migration. `checksum` is the SHA-256 of its bytes in hex, as Prisma keeps it. */
 export type Migration = { readonly name: string; readonly sql: string; readonly checksum: string };
@@ -10,19 +14,19 @@ export type Migration = { readonly name: string; readonly sql: string; readonly 
 /**
  * All migrations of a folder, in the order of their names, which is the order to apply them in.
  *
- * @throws {DatabaseError} `MIGRATION_FOLDER_INVALID` when the folder, or the migration.sql of one in it, is missing.
+ * @throws {DatabaseError} `MIGRATION_FOLDER_INVALID` when the folder, or a migration's file for this dialect, is missing.
  */
-export const readMigrations = (folder: string): readonly Migration[] => {
+export const readMigrations = (folder: string, dialect: Dialect = 'sqlite'): readonly Migration[] => {
   if (!existsSync(folder)) throw invalid(`There is no folder of migrations at ${folder}.`);
   return readdirSync(folder, { withFileTypes: true })
     .filter((entry) => entry.isDirectory())
     .map(({ name }) => name)
     .sort()
-    .map((name) => readMigration(folder, name));
+    .map((name) => readMigration(folder, name, dialect));
 };
 
-const readMigration = (folder: string, name: string): Migration => {
-  const path = join(folder, name, 'migration.sql');
+const readMigration = (folder: string, name: string, dialect: Dialect): Migration => {
+  const path = join(folder, name, migrationFiles[dialect]);
   if (!existsSync(path)) throw invalid(`The migration ${name} has no ${path}.`);
   const bytes = readFileSync(path);
   return { name, sql: bytes.toString('utf8'), checksum: createHash('sha256').update(bytes).digest('hex') };

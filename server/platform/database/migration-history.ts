@@ -13,7 +13,7 @@ export type AppliedMigration = {
 };
 
 /** Prisma's own definition, so that its tools read a database of ours. */
-export const CREATE_HISTORY = `CREATE TABLE IF NOT EXISTS "_prisma_migrations" (
+const CREATE_HISTORY = `CREATE TABLE IF NOT EXISTS "_prisma_migrations" (
     "id"                    TEXT PRIMARY KEY NOT NULL,
     "checksum"              TEXT NOT NULL,
     "finished_at"           DATETIME,

@@ -4,9 +4,10 @@ import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
-import { writeMigration } from '../../../prisma/write-migration.ts';
+import { draftNext, writeMigration } from '../../../prisma/write-migration.ts';
 import { applyMigrations } from '../../../server/platform/database/apply-migrations.ts';
 import { createDatabase } from '../../../server/platform/database/database.ts';
+import { readMigrations } from '../../../server/platform/database/migration-folder.ts';
 import { MIGRATIONS, temporaryFolder } from './temporary-database.ts';
 
 const PROGRAM = fileURLToPath(new URL('../../../prisma/migrate.ts', import.meta.url));
@@ -32,8 +33,8 @@ const copy = () => {
   return { root, folder, edit, create, args: ['--schema', schema, '--folder', folder] };
 };
 
-it('finds that the migrations and schema.prisma agree', async () => {
-  expect(await migrate('check')).toMatchObject({ code: 0, stderr: '' });
+it('finds that the SQLite migrations and schema.prisma agree', async () => {
+  expect(await draftNext({ schema: SCHEMA, folder: MIGRATIONS })).toMatchObject({ sql: '' });
 });
 
 it('exits 2 with the SQL when a migration lacks, and writes it when told', async () => {
@@ -45,6 +46,7 @@ it('exits 2 with the SQL when a migration lacks, and writes it when told', async
   expect(await create('add_note')).toMatchObject({ droppedTriggers: [] });
   const written = readdirSync(folder).filter((name) => name.endsWith('_add_note'));
   expect(written).toEqual([expect.stringMatching(/^\d{14}_add_note$/)]);
+  expect(readMigrations(folder, 'postgres').at(-1)?.sql).toMatch(/ADD COLUMN +"note" TEXT COLLATE "C";/);
   expect(await create('again')).toMatchObject({ path: null });
   expect(await applyMigrations({ file: join(root, 'skep.db'), folder })).toMatchObject({
     applied: expect.arrayContaining(written),
@@ -57,6 +59,10 @@ it('makes the triggers again that a rebuilt table loses, and names them', async 
   expect(await create('phase_optional')).toMatchObject({
     droppedTriggers: expect.arrayContaining(['AuditRecord_in_order', 'AuditRecord_no_delete']),
   });
+  // PostgreSQL needs no rebuild.
+  expect(readMigrations(folder, 'postgres').at(-1)?.sql.trim()).toBe(
+    '-- AlterTable\nALTER TABLE "AuditRecord" ALTER COLUMN "phase" DROP NOT NULL;',
+  );
   const file = join(root, 'skep.db');
   await applyMigrations({ file, folder });
   const db = await createDatabase({ file });
