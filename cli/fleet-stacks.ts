@@ -1,9 +1,8 @@
 // The stack files that a fleet document names, read here and sent along: the server does not store them.
 
 import { dirname, resolve } from 'node:path';
-import { Composer } from 'yaml';
 import { isObject } from '../shared/json.ts';
-import { measureExpansion, parseTokens } from '../stack-file/bounded-yaml.ts';
+import { composeDocuments, measureExpansion } from '../stack-file/bounded-yaml.ts';
 import { createFleetBudget, fleetLimits } from '../stack-file/limits.ts';
 import type { FleetStackInput } from './generated/documents.ts';
 import { readSource } from './stack-source.ts';
@@ -13,9 +12,7 @@ const stacksIn = (document: string): { name: string; files: string[] }[] => {
   if (document.length > fleetLimits.fileCharacters) return [];
   let value: unknown;
   try {
-    const [parsed] = new Composer({ uniqueKeys: false, logLevel: 'error' }).compose(
-      parseTokens(document, () => undefined),
-    );
+    const [parsed] = composeDocuments(document, { uniqueKeys: false, logLevel: 'error' });
     if (!parsed || parsed.errors.length > 0) return [];
     measureExpansion(parsed.contents, createFleetBudget());
     value = parsed.toJS();

@@ -1,7 +1,9 @@
 // Bounds the work of reading YAML: the text is measured before it is parsed, and aliases before they are expanded.
 import {
   type Alias,
+  Composer,
   CST,
+  type Document,
   isAlias,
   isCollection,
   isNode,
@@ -44,9 +46,14 @@ export const checkWrittenValues = (text: string, maxValues: number): void => {
 
 /**
  * The parser's tokens up to the first that is wrong: a text of closing brackets has one error for each.
+ * @param length - parsing stops after the lexeme that goes beyond this many characters
  * @throws LimitError before the composer, which is recursive, can overflow the stack
  */
-export function* parseTokens(text: string, onNewLine: (offset: number) => void): Generator<CST.Token> {
+function* parseTokens(
+  text: string,
+  length: number,
+  onNewLine: (offset: number) => void,
+): Generator<CST.Token> {
   const parser = new Parser(onNewLine);
   onNewLine(0);
   for (const lexeme of new Lexer().lex(text)) {
@@ -56,9 +63,63 @@ export function* parseTokens(text: string, onNewLine: (offset: number) => void):
     }
     // The parser's stack also holds the document and the current scalar.
     if (parser.stack.length > maxDepth + 2) throw tooDeep(parser.offset);
+    if (parser.offset > length) break;
   }
   yield* parser.end();
 }
+
+type ComposerOptions = ConstructorParameters<typeof Composer>[0];
+
+/** The lengths of the prefixes that are checked before a text that is at least four times as long. */
+const prefixLengths = [16_384, 131_072];
+
+/** Cutting a valid text off causes only a few errors for each level of nesting. */
+const maxErrorsInPrefix = 5 * maxDepth;
+
+const compose = (
+  tokens: Iterable<CST.Token>,
+  options: ComposerOptions,
+  maxDocuments: number,
+  endOffset: number,
+) => {
+  const documents: Document.Parsed[] = [];
+  // Stack traces would be most of the cost of each syntax error. No other code runs while the limit is changed.
+  const { stackTraceLimit } = Error;
+  Error.stackTraceLimit = 0;
+  try {
+    for (const document of new Composer(options).compose(tokens, true, endOffset)) {
+      documents.push(document);
+      if (documents.length === maxDocuments) break;
+    }
+  } finally {
+    Error.stackTraceLimit = stackTraceLimit;
+  }
+  return documents;
+};
+
+/**
+ * Composes the first `maxDocuments` documents of a text, and at least one. The composer cannot stop at a syntax error
+ * and creates an Error for each, so if a prefix is already full of them, only that prefix is returned.
+ * @throws LimitError
+ */
+export const composeDocuments = (
+  text: string,
+  options: ComposerOptions,
+  { maxDocuments = 1, onNewLine }: { maxDocuments?: number; onNewLine?: (offset: number) => void } = {},
+): Document.Parsed[] => {
+  let lastLineStart = -1;
+  // The lines of a prefix are parsed more than once.
+  const reportLineOnce = (offset: number): void => {
+    if (offset <= lastLineStart) return;
+    lastLineStart = offset;
+    onNewLine?.(offset);
+  };
+  for (const length of prefixLengths.filter((each) => 4 * each <= text.length)) {
+    const prefix = compose(parseTokens(text, length, reportLineOnce), options, 1, length);
+    if ((prefix[0]?.errors.length ?? 0) > maxErrorsInPrefix) return prefix;
+  }
+  return compose(parseTokens(text, text.length, reportLineOnce), options, maxDocuments, text.length);
+};
 
 type Size = { values: number; characters: number; height: number };
 

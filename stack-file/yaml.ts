@@ -1,7 +1,6 @@
 // The text of a stack file as docker reads it: its first document, with merges, aliases and the line of each thing.
 import {
   type Alias,
-  Composer,
   type Document,
   isAlias,
   isMap,
@@ -13,7 +12,7 @@ import {
   visit,
   type YAMLMap,
 } from 'yaml';
-import { checkWrittenValues, measureExpansion, parseTokens } from './bounded-yaml.ts';
+import { checkWrittenValues, composeDocuments, measureExpansion } from './bounded-yaml.ts';
 import { type Budget, LimitError, stackLimits } from './limits.ts';
 import { plainScalar } from './scalar.ts';
 import { type Path, StackFileError, type Value } from './value.ts';
@@ -49,8 +48,8 @@ const compose = (source: string, counter: LineCounter): Document.Parsed => {
   const text = source.replace(/\r(?!\n)/g, '\n');
   checkWrittenValues(text, stackLimits.writtenValues);
   // The composer's own look at each pair of keys takes seconds for some thousands of them.
-  const composer = new Composer({ schema: 'failsafe', strict: true, uniqueKeys: false, stringKeys: false });
-  const [document] = composer.compose(parseTokens(text, counter.addNewLine), true, text.length);
+  const options = { schema: 'failsafe', strict: true, uniqueKeys: false, stringKeys: false };
+  const [document] = composeDocuments(text, options, { onNewLine: counter.addNewLine });
   return document as Document.Parsed;
 };
 

@@ -1,6 +1,6 @@
 // The text of a fleet document, as plain values and with the line of each. YAML 1.2, of which JSON is a part.
-import { Composer, type Document, isCollection, isMap, isPair, isScalar, LineCounter, visit } from 'yaml';
-import { measureExpansion, parseTokens } from '../../../stack-file/bounded-yaml.ts';
+import { type Document, isCollection, isMap, isPair, isScalar, LineCounter, visit } from 'yaml';
+import { composeDocuments, measureExpansion } from '../../../stack-file/bounded-yaml.ts';
 import { createFleetBudget, fleetLimits, LimitError } from '../../../stack-file/limits.ts';
 import { Failure } from '../../platform/failure.ts';
 
@@ -72,17 +72,16 @@ const findCollectionKey = (parsed: Document.Parsed): number | null => {
 };
 
 const compose = (text: string, lines: LineCounter): Document.Parsed => {
-  const tokens = parseTokens(text, lines.addNewLine);
   // The composer’s own look at each pair of keys takes seconds for some thousands of them.
-  const composer = new Composer({ strict: true, uniqueKeys: false, logLevel: 'error' });
-  const [parsed, another] = [...composer.compose(tokens, true, text.length)];
+  const options = { strict: true, uniqueKeys: false, logLevel: 'error' } as const;
+  const [parsed, another] = composeDocuments(text, options, { maxDocuments: 2, onNewLine: lines.addNewLine });
   if (!parsed) throw refusal('it is empty');
   if (another)
     throw refusal(
       `line ${lines.linePos(another.range[0]).line}: a second document begins here`,
       'send one document',
     );
-  return parsed as Document.Parsed;
+  return parsed;
 };
 
 /** @throws Failure BAD_USER_INPUT with the line */
