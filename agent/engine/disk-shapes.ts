@@ -42,13 +42,13 @@ const listOf = <T extends z.ZodMiniType>(item: T) =>
   );
 
 /** GET /images/json. */
-export const imagesShape = listOf(image);
+export const imagesSchema = listOf(image);
 /** GET /containers/json?all=true. */
-export const allContainersShape = listOf(container);
+export const allContainersSchema = listOf(container);
 /** GET /volumes. */
-export const volumesShape = z.object({ Volumes: listOf(volume) });
+export const volumesSchema = z.object({ Volumes: listOf(volume) });
 /** GET /system/df. */
-export const diskShape = z.object({
+export const diskUsageSchema = z.object({
   LayersSize: size,
   Images: listOf(image),
   Containers: listOf(container),
@@ -56,4 +56,4 @@ export const diskShape = z.object({
   BuildCache: listOf(cache),
 });
 /** POST /build/prune. */
-export const prunedShape = z.object({ SpaceReclaimed: size });
+export const prunedSchema = z.object({ SpaceReclaimed: size });

@@ -7,7 +7,7 @@ import { CommandFailure } from '../commands/failure.ts';
 import { failpoint } from '../failpoints.ts';
 import type { DockerCall, DockerClient, DockerResult, SendOptions } from './docker-client.ts';
 import { engineRefusal } from './engine-failures.ts';
-import { errorShape } from './engine-shapes.ts';
+import { errorSchema } from './engine-shapes.ts';
 import type { EngineTrace } from './engine-trace.ts';
 
 /** The newest API version that the agent was tested with (engine 28.5). An older engine is called with its own. */
@@ -222,7 +222,7 @@ function toConnectionFailure(error: unknown, active: ActiveCall): CommandFailure
 
 // Engines send some errors as plain text, such as the one for an API version that is too old.
 function parseErrorMessage(body: string): string {
-  const parsed = errorShape.safeParse(parseJson(body));
+  const parsed = errorSchema.safeParse(parseJson(body));
   return parsed.success ? parsed.data.message : body.trim();
 }
 

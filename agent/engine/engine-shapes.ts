@@ -16,7 +16,7 @@ const labels = z.pipe(
 const text = z.nullish(z.string());
 
 /** GET /info. */
-export const infoShape = z.object({
+export const infoSchema = z.object({
   ID: z.string(),
   Name: z.string(),
   ServerVersion: z.string(),
@@ -47,16 +47,16 @@ export const infoShape = z.object({
 });
 
 /** The validated response of GET /info. */
-export type EngineInfo = z.infer<typeof infoShape>;
+export type EngineInfo = z.infer<typeof infoSchema>;
 
 /** GET /version. */
-export const versionShape = z.object({
+export const versionSchema = z.object({
   ApiVersion: z.string(),
   MinAPIVersion: z._default(z.string(), '1.12'),
 });
 
 /** The fields that UpdateNode changes, and the node's version. Unknown spec fields are preserved. */
-export const nodeShape = z.looseObject({
+export const nodeSchema = z.looseObject({
   ID: z.string(),
   Version: z.object({ Index: z.number() }),
   Spec: z.looseObject({ Role: z.string(), Availability: z.string(), Labels: labels }),
@@ -64,16 +64,16 @@ export const nodeShape = z.looseObject({
 });
 
 /** GET /nodes. The nodes are forwarded unchanged. */
-export const nodesShape = z.array(z.looseObject({ ID: z.string() }));
+export const nodesSchema = z.array(z.looseObject({ ID: z.string() }));
 
 /** GET /tasks. */
-export const tasksShape = z.array(z.looseObject({ ID: z.string() }));
+export const tasksSchema = z.array(z.looseObject({ ID: z.string() }));
 
 /**
  * GET /tasks, reduced to status and the spec fields that affect placement. Environment, arguments and network details
  * are stripped; they are most of the response.
  */
-export const serviceTasksShape = z.array(
+export const serviceTasksSchema = z.array(
   z.object({
     ID: z.string(),
     Version: z.object({ Index: z.number() }),
@@ -101,7 +101,7 @@ const reservations = z.nullish(
 );
 
 /** GET /tasks, reduced to node, state and reservations. Environment and arguments are stripped. */
-export const workloadTasksShape = z.array(
+export const workloadTasksSchema = z.array(
   z.object({
     ID: z.string(),
     ServiceID: text,
@@ -113,7 +113,7 @@ export const workloadTasksShape = z.array(
 );
 
 /** GET /services, reduced to the fields that affect placement. */
-export const servicesShape = z.array(
+export const servicesSchema = z.array(
   z.object({
     ID: z.string(),
     Spec: z.object({
@@ -134,7 +134,7 @@ export const servicesShape = z.array(
 );
 
 /** The fields that an update needs, including the service's version. Unknown spec fields are preserved. */
-export const serviceShape = z.looseObject({
+export const serviceSchema = z.looseObject({
   ID: z.string(),
   Version: z.object({ Index: z.number() }),
   Spec: z.looseObject({ Name: z.string() }),
@@ -151,33 +151,33 @@ export const serviceShape = z.looseObject({
 });
 
 /** GET /services. The services are forwarded unchanged. */
-export const serviceListShape = z.array(serviceShape);
+export const serviceListSchema = z.array(serviceSchema);
 
 /** POST /services/create. */
-export const serviceMadeShape = z.object({ ID: z.string(), Warnings: z.nullish(z.array(z.string())) });
+export const createdServiceSchema = z.object({ ID: z.string(), Warnings: z.nullish(z.array(z.string())) });
 
 /** GET /distribution/{name}/json. */
-export const distributionShape = z.object({
+export const distributionSchema = z.object({
   Descriptor: z.object({ digest: z.string() }),
   Platforms: z.nullish(z.array(z.object({ architecture: z.nullish(z.string()), os: z.nullish(z.string()) }))),
 });
 
 /** POST /services/{id}/update. */
-export const serviceWrittenShape = z.object({ Warnings: z.nullish(z.array(z.string())) });
+export const updatedServiceSchema = z.object({ Warnings: z.nullish(z.array(z.string())) });
 
 /** GET /secrets/{id} and GET /configs/{id}, reduced to id and name. */
-export const fileObjectShape = z.object({ ID: z.string(), Spec: z.object({ Name: z.string() }) });
+export const secretOrConfigNameSchema = z.object({ ID: z.string(), Spec: z.object({ Name: z.string() }) });
 
 /** GET /networks/{id}. */
 export const networkShape = z.object({ Id: z.string(), Driver: z.string(), Scope: z.string() });
 
 /** GET /containers/json. */
-export const containersShape = z.array(
+export const containersSchema = z.array(
   z.object({ Id: z.string(), Names: z.nullish(z.array(z.string())), Labels: labels }),
 );
 
 /** GET /containers/{id}/json, reduced to the reasons why it may have stopped. */
-export const containerShape = z.object({
+export const containerSchema = z.object({
   State: z.object({
     OOMKilled: z.nullish(z.boolean()),
     /** Its last health checks, the newest last. */
@@ -186,7 +186,7 @@ export const containerShape = z.object({
 });
 
 /** GET /containers/{id}/json, reduced to its command, environment and access to the host. */
-export const wholeContainerShape = z.object({
+export const containerDetailsSchema = z.object({
   State: z.object({ Running: z.boolean() }),
   Config: z.object({
     Env: z.nullish(z.array(z.string())),
@@ -197,11 +197,11 @@ export const wholeContainerShape = z.object({
 });
 
 /** POST /containers/{id}/exec, and GET /exec/{id}/json. */
-export const madeExecShape = z.object({ Id: z.string() });
-export const execShape = z.object({ Running: z.boolean(), ExitCode: z.nullish(z.number()) });
+export const createdExecSchema = z.object({ Id: z.string() });
+export const execSchema = z.object({ Running: z.boolean(), ExitCode: z.nullish(z.number()) });
 
 /** GET /containers/{id}/json, reduced to the fields that affect reading its log. */
-export const loggedContainerShape = z.object({
+export const containerLogConfigSchema = z.object({
   State: z.object({ Running: z.boolean(), Status: z.nullish(z.string()) }),
   Config: z.nullish(z.object({ Tty: z.nullish(z.boolean()) })),
   HostConfig: z.nullish(
@@ -214,7 +214,7 @@ export const loggedContainerShape = z.object({
 });
 
 /** GET /swarm. */
-export const swarmShape = z.looseObject({
+export const swarmSchema = z.looseObject({
   ID: z.string(),
   Version: z.object({ Index: z.number() }),
   Spec: z.looseObject({}),
@@ -222,10 +222,10 @@ export const swarmShape = z.looseObject({
 });
 
 /** GET /swarm/unlockkey: empty with autolock off. */
-export const unlockKeyShape = z.object({ UnlockKey: z.nullish(z.string()) });
+export const unlockKeySchema = z.object({ UnlockKey: z.nullish(z.string()) });
 
 /** POST /swarm/init returns the node id as a JSON string. */
-export const initShape = z.string().check(z.minLength(1));
+export const initSchema = z.string().check(z.minLength(1));
 
 /** One line of GET /events. */
 export const eventShape = z.object({
@@ -236,4 +236,4 @@ export const eventShape = z.object({
 });
 
 /** The body of an error response. */
-export const errorShape = z.object({ message: z.string() });
+export const errorSchema = z.object({ message: z.string() });

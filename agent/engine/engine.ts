@@ -9,8 +9,12 @@ import { dial, withBody, withoutBody, withRegistryAuth } from './docker-options.
 import { type CallOptions, createEngineCall } from './engine-call.ts';
 import * as schemas from './engine-shapes.ts';
 import type { EngineTrace } from './engine-trace.ts';
-import { attachedServicesShape, createdNetworkShape, networksShape } from './network-shapes.ts';
-import { createdKeptShape, keptShape, usingServicesShape } from './secret-shapes.ts';
+import { attachedServicesShape, createdNetworkSchema, networksShape } from './network-shapes.ts';
+import {
+  createdSecretOrConfigSchema,
+  secretsOrConfigsSchema,
+  serviceReferencesSchema,
+} from './secret-shapes.ts';
 
 /** How long the engine may take to respond, in milliseconds. */
 export interface EngineTimeouts {
@@ -47,9 +51,9 @@ export type Engine = ReturnType<typeof createEngine>;
 /** Secrets and configs have the same API under two names. */
 export type Kept = 'secrets' | 'configs';
 
-export type EngineNode = z.infer<typeof schemas.nodeShape>;
+export type EngineNode = z.infer<typeof schemas.nodeSchema>;
 
-export type EngineService = z.infer<typeof schemas.serviceShape>;
+export type EngineService = z.infer<typeof schemas.serviceSchema>;
 
 /**
  * dockerode puts ids into the path unescaped. The round trip through a Buffer replaces lone surrogates, which JSON
@@ -102,7 +106,7 @@ export function createEngine({
      * Info). A ping in the meantime shows whether the engine is alive.
      */
     info: async () => {
-      const info = json((docker) => docker.info(), schemas.infoShape, clusterRead);
+      const info = json((docker) => docker.info(), schemas.infoSchema, clusterRead);
       const settled = new AbortController();
       const liveness = delay(readMs / 2, undefined, { signal: settled.signal }).then(
         () => ping(readMs / 2),
@@ -114,18 +118,19 @@ export function createEngine({
         settled.abort();
       }
     },
-    version: () => json((docker) => docker.version(), schemas.versionShape, localRead),
+    version: () => json((docker) => docker.version(), schemas.versionSchema, localRead),
     ping: () => ping(readMs),
     /** One JSON object per line, in arbitrary chunks, until `signal` aborts or the engine stops. */
     swarmEvents: (signal: AbortSignal): Promise<IncomingMessage> =>
       stream((docker) => docker.getEvents({ filters: eventFilters }), readMs, signal),
 
-    swarm: () => json((docker) => docker.swarmInspect(), schemas.swarmShape, clusterRead),
+    swarm: () => json((docker) => docker.swarmInspect(), schemas.swarmSchema, clusterRead),
     /** Returns the id of the new node. */
-    initSwarm: (body: object) => json((docker) => docker.swarmInit(withBody(body)), schemas.initShape, write),
+    initSwarm: (body: object) =>
+      json((docker) => docker.swarmInit(withBody(body)), schemas.initSchema, write),
     /** Forces a new cluster with this node as its only manager. Returns the node id, which does not change. */
     recoverSwarm: (body: object) =>
-      json((docker) => docker.swarmInit(withBody({ ...body, ForceNewCluster: true })), schemas.initShape, {
+      json((docker) => docker.swarmInit(withBody({ ...body, ForceNewCluster: true })), schemas.initSchema, {
         kind: 'write',
         timeoutMs: recoverMs,
       }),
@@ -137,7 +142,7 @@ export function createEngine({
     unlockKey: () => {
       // dockerode has no method for this endpoint.
       const call: DockerCall = (docker) => dial(docker, { method: 'GET', path: '/swarm/unlockkey' });
-      return json(call, schemas.unlockKeyShape, clusterRead);
+      return json(call, schemas.unlockKeySchema, clusterRead);
     },
     unlockSwarm: (unlockKey: string) => {
       const body = { UnlockKey: unlockKey };
@@ -145,40 +150,40 @@ export function createEngine({
       return run((docker) => dial(docker, { method: 'POST', path: '/swarm/unlock', body }), write);
     },
 
-    nodes: () => json((docker) => docker.listNodes(), schemas.nodesShape, clusterRead),
+    nodes: () => json((docker) => docker.listNodes(), schemas.nodesSchema, clusterRead),
     node: (id: string) =>
-      json((docker) => docker.getNode(encode(id)).inspect(), schemas.nodeShape, clusterRead),
+      json((docker) => docker.getNode(encode(id)).inspect(), schemas.nodeSchema, clusterRead),
     /** Replaces the whole spec, so omitted fields are removed. */
     updateNode: (id: string, version: number, spec: object) =>
       run((docker) => docker.getNode(encode(id)).update(withBody<object>(spec, { version })), write),
     removeNode: (id: string, force: boolean) =>
       run((docker) => docker.getNode(encode(id)).remove(forceQuery(force)), write),
 
-    tasksOf: (node: string) => listTasks(schemas.tasksShape, { node: [node] }),
+    tasksOf: (node: string) => listTasks(schemas.tasksSchema, { node: [node] }),
     /** The tasks of all nodes whose desired state is running. */
-    runningTasks: () => listTasks(schemas.workloadTasksShape, { 'desired-state': ['running'] }),
+    runningTasks: () => listTasks(schemas.workloadTasksSchema, { 'desired-state': ['running'] }),
     /** @param isUpToDate - only the tasks that match the service's current spec */
     serviceTasks: (services: readonly string[], isUpToDate: boolean) =>
-      listTasks(schemas.serviceTasksShape, {
+      listTasks(schemas.serviceTasksSchema, {
         service: services,
         ...(isUpToDate && { '_up-to-date': ['true'] }),
       }),
 
-    services: () => listServices(schemas.servicesShape),
+    services: () => listServices(schemas.servicesSchema),
     attachedServices: () => listServices(attachedServicesShape),
-    usingServices: () => listServices(usingServicesShape),
+    usingServices: () => listServices(serviceReferencesSchema),
     /**
      * Includes the running and desired task counts.
      *
      * @param filters - id prefixes, a name prefix or labels; null lists all services
      */
     serviceList: (filters: { id: readonly string[] } | { name: [string] } | { label: string[] } | null) =>
-      listServices(schemas.serviceListShape, {
+      listServices(schemas.serviceListSchema, {
         status: true,
         ...(filters && { filters: JSON.stringify(filters) }),
       }),
     service: (id: string) =>
-      json((docker) => docker.getService(encode(id)).inspect(), schemas.serviceShape, {
+      json((docker) => docker.getService(encode(id)).inspect(), schemas.serviceSchema, {
         ...clusterRead,
         useEngineVersion: true,
       }),
@@ -186,7 +191,7 @@ export function createEngine({
       // Docker.createService discards the warnings in the response.
       const call: DockerCall = (docker) =>
         dial(docker, { method: 'POST', path: '/services/create', body: spec, registryAuth });
-      return json(call, schemas.serviceMadeShape, serviceWrite);
+      return json(call, schemas.createdServiceSchema, serviceWrite);
     },
     /** Replaces the whole spec, so omitted fields are removed. With `rollback` the engine uses the previous spec. */
     updateService: (
@@ -201,7 +206,7 @@ export function createEngine({
         docker
           .getService(encode(id))
           .update({ ...withBody<object>(spec, { version, ...query }), ...withRegistryAuth(registryAuth) });
-      return json(call, schemas.serviceWrittenShape, serviceWrite);
+      return json(call, schemas.updatedServiceSchema, serviceWrite);
     },
     removeService: (id: string) => run((docker) => docker.getService(encode(id)).remove(), write),
 
@@ -215,7 +220,7 @@ export function createEngine({
     createNetwork: (body: object) =>
       json(
         async (docker) => ({ Id: (await docker.createNetwork(withBody(body))).id }),
-        createdNetworkShape,
+        createdNetworkSchema,
         write,
       ),
     removeNetwork: (id: string) => run((docker) => docker.getNetwork(encode(id)).remove(), write),
@@ -224,20 +229,20 @@ export function createEngine({
     kept: (kind: Kept) =>
       json(
         (docker) => (kind === 'secrets' ? docker.listSecrets() : docker.listConfigs()),
-        keptShape,
+        secretsOrConfigsSchema,
         clusterRead,
       ),
     /** Finds a secret or config by id, name or id prefix, without its data. */
     fileObject: (kind: 'Secret' | 'Config', ref: string) =>
       json(
         (docker) => getSecretOrConfig(docker, kind === 'Secret' ? 'secrets' : 'configs', ref).inspect(),
-        schemas.fileObjectShape,
+        schemas.secretOrConfigNameSchema,
         clusterRead,
       ),
     createKept: (kind: Kept, body: object) => {
       const create = (docker: Docker): Promise<Docker.Secret | Docker.Config> =>
         kind === 'secrets' ? docker.createSecret(withBody(body)) : docker.createConfig(withBody(body));
-      return json(async (docker) => ({ ID: (await create(docker)).id }), createdKeptShape, write);
+      return json(async (docker) => ({ ID: (await create(docker)).id }), createdSecretOrConfigSchema, write);
     },
     /** Replaces the labels. The engine rejects different data. */
     updateKept: (kind: Kept, id: string, version: number, spec: object) =>
@@ -250,7 +255,7 @@ export function createEngine({
       const name = image.split('/').map(encode).join('/');
       // dockerode's typings omit `authconfig.base64`.
       const options = withRegistryAuth(registryAuth) as Docker.ImageDistributionOptions;
-      return json((docker) => docker.getImage(name).distribution(options), schemas.distributionShape, {
+      return json((docker) => docker.getImage(name).distribution(options), schemas.distributionSchema, {
         kind: 'read',
         ...registryCall,
       });
@@ -260,19 +265,19 @@ export function createEngine({
       run((docker) => docker.checkAuth(withBody(login)), { kind: 'write', ...registryCall }),
 
     /** The running containers of this engine. */
-    containers: () => json((docker) => docker.listContainers(), schemas.containersShape, localRead),
+    containers: () => json((docker) => docker.listContainers(), schemas.containersSchema, localRead),
     /** The containers of a task on this engine, including stopped ones. */
     containersOfTask: (task: string) => {
       const filters = { label: [`com.docker.swarm.task.id=${task}`] };
       return json(
         (docker) => docker.listContainers({ all: true, filters }),
-        schemas.containersShape,
+        schemas.containersSchema,
         localRead,
       );
     },
-    container: (id: string) => inspectContainer(id, schemas.containerShape),
-    wholeContainer: (id: string) => inspectContainer(id, schemas.wholeContainerShape),
-    loggedContainer: (id: string) => inspectContainer(id, schemas.loggedContainerShape),
+    container: (id: string) => inspectContainer(id, schemas.containerSchema),
+    wholeContainer: (id: string) => inspectContainer(id, schemas.containerDetailsSchema),
+    loggedContainer: (id: string) => inspectContainer(id, schemas.containerLogConfigSchema),
     /** The log with timestamps. It ends when `signal` aborts, at its last line, or with `follow` when the container stops. */
     logs: (id: string, options: Record<string, string>, signal: AbortSignal): Promise<IncomingMessage> => {
       const path = `/containers/${encode(id)}/logs`;
@@ -289,7 +294,7 @@ export function createEngine({
     createExec: (container: string, body: object) => {
       const create = (docker: Docker): Promise<Docker.Exec> =>
         docker.getContainer(encode(container)).exec(withBody<Docker.ExecCreateOptions>(body));
-      return json(async (docker) => ({ Id: (await create(docker)).id }), schemas.madeExecShape, write);
+      return json(async (docker) => ({ Id: (await create(docker)).id }), schemas.createdExecSchema, write);
     },
     attach: (exec: string, hasTerminal: boolean) =>
       hijack((docker) =>
@@ -298,19 +303,19 @@ export function createEngine({
           .start({ hijack: true, ...withBody<object>({ Detach: false, Tty: hasTerminal }) }),
       ),
     exec: (id: string) =>
-      json((docker) => docker.getExec(encode(id)).inspect(), schemas.execShape, localRead),
+      json((docker) => docker.getExec(encode(id)).inspect(), schemas.execSchema, localRead),
     resizeExec: (id: string, columns: number, rows: number) =>
       run((docker) => docker.getExec(encode(id)).resize(withoutBody({ w: columns, h: rows })), write),
 
     /** Takes seconds to minutes, because the engine walks every volume and container. */
-    diskUsage: () => json((docker) => docker.df(), disk.diskShape, diskRead),
+    diskUsage: () => json((docker) => docker.df(), disk.diskUsageSchema, diskRead),
     /** Avoids that walk from API 1.42 on. */
     buildCache: () => {
       const query = { type: 'build-cache' };
       // Docker.df does not send its options.
       return json(
         (docker) => dial(docker, { method: 'GET', path: '/system/df', query }),
-        disk.diskShape,
+        disk.diskUsageSchema,
         diskRead,
       );
     },
@@ -318,17 +323,17 @@ export function createEngine({
       // Docker.pruneBuilder does not send its options.
       const call: DockerCall = (docker) =>
         dial(docker, { method: 'POST', path: '/build/prune', query: { all } });
-      return json(call, disk.prunedShape, diskWrite);
+      return json(call, disk.prunedSchema, diskWrite);
     },
     images: () => {
       // dockerode's typings omit this parameter.
       const options = { 'shared-size': true } as Docker.ListImagesOptions;
-      return json((docker) => docker.listImages(options), disk.imagesShape, diskList);
+      return json((docker) => docker.listImages(options), disk.imagesSchema, diskList);
     },
     allContainers: () =>
-      json((docker) => docker.listContainers({ all: true }), disk.allContainersShape, diskList),
+      json((docker) => docker.listContainers({ all: true }), disk.allContainersSchema, diskList),
     unusedVolumes: () =>
-      json((docker) => docker.listVolumes({ filters: { dangling: ['true'] } }), disk.volumesShape, diskList),
+      json((docker) => docker.listVolumes({ filters: { dangling: ['true'] } }), disk.volumesSchema, diskList),
     /** Does not force, so the engine refuses to remove anything that is running or in use. */
     removeFromDisk: (kind: 'containers' | 'images' | 'volumes', ref: string) =>
       run((docker) => {

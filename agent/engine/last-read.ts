@@ -1,6 +1,6 @@
 // Caches recently read nodes, so that an update can use the cached version without another read.
 import type { EngineNode } from './engine.ts';
-import { nodeShape } from './engine-shapes.ts';
+import { nodeSchema } from './engine-shapes.ts';
 
 /** Stale entries are harmless, because the engine rejects an update that names an old version. */
 export type LastRead = ReturnType<typeof createLastRead>;
@@ -51,7 +51,7 @@ export function createLastRead({ keptMs = defaultTtlMs }: { keptMs?: number } = 
     },
     /** Removes the entry, because the caller's update makes it stale. */
     take: (id: string): EngineNode | undefined => {
-      const { data } = nodeShape.safeParse(cache.get(id));
+      const { data } = nodeSchema.safeParse(cache.get(id));
       cache.delete(id);
       return data;
     },

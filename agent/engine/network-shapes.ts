@@ -44,4 +44,4 @@ export const attachedServicesShape = z.array(
 );
 
 /** POST /networks/create. */
-export const createdNetworkShape = z.object({ Id: z.string() });
+export const createdNetworkSchema = z.object({ Id: z.string() });

@@ -2,7 +2,7 @@
 import * as z from 'zod/mini';
 
 /** GET /secrets and GET /configs. Other fields, such as `Data`, are stripped. */
-export const keptShape = z.array(
+export const secretsOrConfigsSchema = z.array(
   z.object({
     ID: z.string(),
     Version: z.object({ Index: z.number() }),
@@ -15,7 +15,7 @@ export const keptShape = z.array(
 const file = z.nullish(z.object({ Name: z.string() }));
 
 /** GET /services, reduced to the secrets and configs that they use. */
-export const usingServicesShape = z.array(
+export const serviceReferencesSchema = z.array(
   z.object({
     ID: z.string(),
     Spec: z.object({
@@ -35,4 +35,4 @@ export const usingServicesShape = z.array(
 );
 
 /** POST /secrets/create and POST /configs/create. */
-export const createdKeptShape = z.object({ ID: z.string() });
+export const createdSecretOrConfigSchema = z.object({ ID: z.string() });
