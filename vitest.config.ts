@@ -35,6 +35,8 @@ export const projectOptions = {
     // Tests send more requests in a minute than users do in a day. test/server/api tests the limits themselves.
     SKEP_MUTATIONS_PER_MINUTE: '1000000',
     SKEP_REVEALS_PER_HOUR: '1000000',
+    // V8 spends a second of CPU per server process on optimizing Prisma's WebAssembly, and tests start hundreds of them.
+    SKEP_TEST_SERVER_FLAGS: '--no-wasm-tier-up --no-wasm-dynamic-tiering',
     ...(memoryFolder && { TMPDIR: memoryFolder }),
   },
   globalSetup: ['test/support/postgres-setup.ts'],

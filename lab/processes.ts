@@ -12,6 +12,12 @@ import { databaseSettings } from './test-database.ts';
 
 const built = (name: string): string => fileURLToPath(new URL(`../dist/${name}`, import.meta.url));
 
+/**
+ * Node flags for the server processes of tests; vitest.config.ts sets them. NODE_OPTIONS does not accept these V8 flags.
+ * The demo and the benchmarks have none.
+ */
+export const serverNodeFlags = (): string[] => process.env.SKEP_TEST_SERVER_FLAGS?.split(' ') ?? [];
+
 /** A child whose every line goes to a log file. */
 const launch = (
   command: string,
@@ -119,7 +125,7 @@ export const startServer = async ({
     };
     const tail: string[] = [];
     await new Promise<void>((resolve, reject) => {
-      const started = launch(process.execPath, [entry], settings, logPath, (line) => {
+      const started = launch(process.execPath, [...serverNodeFlags(), entry], settings, logPath, (line) => {
         tail.push(line);
         if (tail.length > 5) tail.shift();
         adminKey = /skep_key_\w{8}_[\w-]{43}/.exec(line)?.[0] ?? adminKey;
