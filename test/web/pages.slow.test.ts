@@ -209,6 +209,8 @@ describe.skipIf(whyNoBrowser)(`pages of the console (SIMULATED engines)${whyNoBr
     const found: Record<string, unknown> = {};
     for (const each of pages) {
       await open(page, each);
+      // The test above has already checked these pages with axe, as an admin.
+      if (hasFewRepetitions) continue;
       const violations = await violationsOn(page, 'without colours');
       if (violations.length > 0) found[each[0]] = violations;
     }

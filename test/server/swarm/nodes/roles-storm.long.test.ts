@@ -13,7 +13,7 @@ import { until } from '../../../support/until.ts';
 const random = createRandom();
 console.log(`SKEP_TEST_SEED=${random.seed}`);
 
-/** Beyond what roles-concurrent.slow.test.ts explains: engines die here, so what is asked of them may not be seen in time. */
+/** Beyond what roles-concurrent.long.test.ts explains: engines die here, so what is asked of them may not be seen in time. */
 const explained =
   /^(BUSY|LAST_MANAGER|WOULD_LOSE_QUORUM|NO_FAULT_TOLERANCE|UNREACHABLE_MANAGER|LAST_ACTIVE_NODE|NODE_NOT_READY|NODE_NOT_FOUND|NOT_FOUND|NO_LEADER|HOST_OFFLINE|ENGINE_UNREACHABLE|ENGINE_TIMEOUT|ENGINE_ERROR|NOT_OBSERVED|OUTCOME_UNKNOWN|CLUSTER_UNREACHABLE|NO_OTHER_AGENT|NOT_IN_RAFT_YET|NODE_IS_MANAGER|NODE_NOT_DOWN|MANAGER_UNREACHABLE|IN_OTHER_SWARM|ALREADY_IN_SWARM|LEAVE_NEEDS_DEMOTION|NOT_IN_SWARM|EXPIRED|INTERRUPTED|DEMOTION_PUT_OFF)$/;
 

@@ -7,7 +7,6 @@ import { type EngineNode, listNodes } from '../../../support/docker.ts';
 import { enginesNote, everyEngine } from '../../../support/engines.ts';
 import { readExternal } from '../../../support/history.ts';
 import { begin, ended, readOperation } from '../../../support/operations.ts';
-import { repetitions } from '../../../support/repetitions.ts';
 import { type Member, type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
 
@@ -53,7 +52,7 @@ const watchCluster = (members: readonly Member[]): Watch => {
 /** Longer than an engine takes to be started and seen, also on a busy machine. */
 const stuckMs = 45_000;
 
-describe.each(repetitions(everyEngine.slice(0, 1), everyEngine.slice(1)))(
+describe.each(everyEngine)(
   `rolling maintenance over five hosts, on $kind $version (${enginesNote})`,
   (engines) => {
     let system: System;
