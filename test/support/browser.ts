@@ -31,14 +31,24 @@ export type Visit = {
   faults: string[];
 };
 
+/** Runs in the page. The message about a success disappears after six seconds, which a busy test process can miss. */
+const recordOperationState = (): void => {
+  new MutationObserver(() => {
+    const state = document.querySelector('.toast [data-operation]')?.getAttribute('data-operation');
+    if (state) document.documentElement.dataset.lastOperation = state;
+  }).observe(document, { subtree: true, childList: true, attributeFilter: ['data-operation'] });
+};
+
 /** A browser of its own, with no cookies yet. */
 export const visit = async (
   browser: Browser,
   options: Parameters<Browser['newContext']>[0] = {},
 ): Promise<Visit> => {
   const context = await browser.newContext({ viewport: { width: 1400, height: 900 }, ...options });
+  await context.addInitScript(recordOperationState);
   const page = await context.newPage();
-  page.setDefaultTimeout(20_000);
+  // This only ends what hangs. It is below the test timeout, so that the error names the locator.
+  page.setDefaultTimeout(120_000);
   const faults: string[] = [];
   page.on('pageerror', (error) => faults.push(String(error)));
   page.on('console', (message) => {

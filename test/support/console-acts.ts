@@ -21,11 +21,12 @@ export const confirmAct = async (dialog: Locator, act: string, reason: string): 
 const final = ['SUCCEEDED', 'FAILED', 'REFUSED', 'CANCELLED', 'UNRESOLVED'];
 
 /** Waits until the operation is final: the dialog closes, and a message follows it. @returns its state. */
-export const outcomeOf = async (dialog: Locator, withinMs = 120_000): Promise<string> => {
-  await dialog.waitFor({ state: 'detached', timeout: 60_000 });
-  const ended = dialog.page().locator(final.map((state) => `.toast [data-operation="${state}"]`).join(', '));
-  await ended.waitFor({ timeout: withinMs });
-  return (await ended.getAttribute('data-operation')) ?? '';
+export const outcomeOf = async (dialog: Locator): Promise<string> => {
+  await dialog.waitFor({ state: 'detached' });
+  const ended = dialog
+    .page()
+    .locator(final.map((state) => `html[data-last-operation="${state}"]`).join(', '));
+  return (await ended.getAttribute('data-last-operation')) ?? '';
 };
 
 /** Nothing to do where it closed by itself. */

@@ -22,14 +22,20 @@ const mostSteps = 200;
 /** Goes there as people do: with Tab, and within menus and tabs with the arrows. @throws Error where no key leads there */
 const reach = async (page: Page, target: Locator): Promise<void> => {
   await target.waitFor();
+  // A locator needs several round trips for each use, which takes seconds on a busy page. A handle needs one.
+  let handle = await target.elementHandle();
   for (let step = 0; step < mostSteps; step += 1) {
-    if (await isFocused(target)) return;
-    const arrow = await target.evaluate((element) => {
+    const next = await handle?.evaluate((element) => {
+      if (!element.isConnected) return undefined;
+      if (element === document.activeElement) return 'reached';
       const role = element.getAttribute('role');
-      if (document.activeElement?.getAttribute('role') !== role) return null;
-      return role === 'menuitem' ? 'ArrowDown' : role === 'tab' ? 'ArrowRight' : null;
+      if (document.activeElement?.getAttribute('role') !== role) return 'Tab';
+      return role === 'menuitem' ? 'ArrowDown' : role === 'tab' ? 'ArrowRight' : 'Tab';
     });
-    await page.keyboard.press(arrow ?? 'Tab');
+    if (next === 'reached') return;
+    // React may have replaced the element.
+    if (next === undefined) handle = await target.elementHandle();
+    else await page.keyboard.press(next);
   }
   throw new Error(`no key leads to ${target}`);
 };

@@ -164,7 +164,7 @@ describe.skipIf(whyNoBrowser)(`access in the console (SIMULATED engines)${whyNoB
     await page
       .getByRole('row', { name: /rack-9/ })
       .getByText('Not connected')
-      .waitFor({ timeout: 60_000 });
+      .waitFor();
     expect(signed.faults).toEqual([]);
   });
 });

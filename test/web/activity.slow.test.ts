@@ -1,10 +1,10 @@
 // The history in the console: live, found by words, with before and after, verified and exported.
-import { readFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../support/at.ts';
 import { whyNoBrowser } from '../support/browser.ts';
 import { type Signed, signedIn } from '../support/console-visit.ts';
 import { changeNode } from '../support/docker.ts';
+import { downloadFile } from '../support/download.ts';
 
 describe.skipIf(whyNoBrowser)(`the history in the console (SIMULATED engines)${whyNoBrowser ?? ''}`, () => {
   let signed: Signed;
@@ -74,12 +74,8 @@ describe.skipIf(whyNoBrowser)(`the history in the console (SIMULATED engines)${w
     await page.locator('[data-verified=true]').waitFor();
     await page.getByRole('dialog').getByRole('button', { name: 'Close' }).click();
     await page.getByRole('button', { name: 'Export' }).click();
-    const downloading = page.waitForEvent('download');
-    await page.getByRole('menuitem', { name: /CSV/ }).click();
-    const download = await downloading;
-    const lines = readFileSync(await download.path(), 'utf8')
-      .trim()
-      .split('\n');
+    const text = await downloadFile(page, () => page.getByRole('menuitem', { name: /CSV/ }).click());
+    const lines = text.trim().split('\n');
     expect(lines[0]).toContain('seq,at,phase,action');
     expect(
       lines.slice(1).every((line) => line.includes(',updateNodeLabels,') || line.includes(',node')),

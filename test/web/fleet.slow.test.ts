@@ -101,7 +101,7 @@ describe.skipIf(whyNoBrowser)(
       await attach(['huge'], 9_000_000);
       await page.getByText(/the limit is 16777216\. The largest are huge \(9000000 bytes\)/).waitFor();
       await page.getByRole('button', { name: 'Leave out huge' }).click();
-      await page.locator('[data-step="large_c9"][data-action="CREATE"]').waitFor({ timeout: 60_000 });
+      await page.locator('[data-step="large_c9"][data-action="CREATE"]').waitFor();
       await page.getByRole('button', { name: 'Deploy', exact: true }).click();
       await confirmAct(page.getByRole('dialog'), 'Deploy', 'dashboards');
       const engine = engineOf(at(system.members, 0).host);
@@ -123,7 +123,7 @@ describe.skipIf(whyNoBrowser)(
       for (const guard of await dialog.getByLabel('Do it anyway').all()) await guard.check();
       await confirmAct(dialog, 'Start maintenance', 'a new kernel');
       await dialog.waitFor({ state: 'detached' });
-      await page.locator('[data-phase=GO_AHEAD]').first().waitFor({ timeout: 30_000 });
+      await page.locator('[data-phase=GO_AHEAD]').first().waitFor();
       await page
         .getByRole('button', { name: /^Continue with/ })
         .first()
@@ -133,7 +133,7 @@ describe.skipIf(whyNoBrowser)(
       await page.getByRole('button', { name: 'Stop', exact: true }).click();
       await confirmAct(dialog, 'Stop', 'not today');
       await dialog.waitFor({ state: 'detached' });
-      await page.getByText('No maintenance is running').waitFor({ timeout: 30_000 });
+      await page.getByText('No maintenance is running').waitFor();
       expect(signed.faults).toEqual([]);
     });
   },

@@ -2,6 +2,7 @@
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { consoleOf, openBrowser, signIn, visit, whyNoBrowser } from '../support/browser.ts';
+import { outcomeOf } from '../support/console-acts.ts';
 import { type System, startSystem } from '../support/system.ts';
 import { until } from '../support/until.ts';
 
@@ -74,7 +75,7 @@ describe.skipIf(whyNoBrowser)(`the console by keyboard (SIMULATED engines)${whyN
     await page.getByRole('button', { name: 'Pause', exact: true, disabled: false }).last().waitFor();
     await page.keyboard.type('a look at the disk');
     await page.keyboard.press('Enter');
-    await page.locator('.toast [data-operation=SUCCEEDED]').waitFor();
+    expect(await outcomeOf(page.getByRole('dialog'))).toBe('SUCCEEDED');
     await rows().nth(0).focus();
     await page.keyboard.press('k');
     const first = await rows().nth(0).locator('a').innerText();
@@ -97,7 +98,7 @@ describe.skipIf(whyNoBrowser)(`the console by keyboard (SIMULATED engines)${whyN
     await pause.click();
     await dialog.getByRole('textbox', { name: 'Reason' }).fill('twice');
     await dialog.getByRole('button', { name: 'Pause', exact: true, disabled: false }).dblclick();
-    await page.locator('.toast [data-operation=SUCCEEDED]').waitFor();
+    expect(await outcomeOf(dialog)).toBe('SUCCEEDED');
     const { operations } = await system.ask('{ operations(first: 10) { edges { node { reason } } } }');
     expect(operations.edges.filter(({ node }: any) => node.reason === 'twice')).toHaveLength(1);
   });

@@ -85,7 +85,7 @@ describe.skipIf(whyNoBrowser)(`the console's live view (${enginesNote}${whyNoBro
     await system.server.start();
     await until(async () => (await link()) === 'live', 'it is live again', 60_000);
     await label('after', 'restart');
-    await page.getByText('after=restart').waitFor({ timeout: 30_000 });
+    await page.getByText('after=restart').waitFor();
     expect(visited.faults).toEqual([]);
   });
 });
@@ -153,11 +153,11 @@ describe.skipIf(whyNoBrowser)(`what the console cannot know (SIMULATED engines${
   it('says of when the data is if no agent answers', async () => {
     await Promise.all(system.members.map(({ agent }) => agent.stop()));
     await page.getByRole('link', { name: 'Overview', exact: true }).click();
-    await page.getByText('No manager of test answers').waitFor({ timeout: 60_000 });
+    await page.getByText('No manager of test answers').waitFor();
     await page
       .getByRole('link', { name: /^Hosts/ })
       .first()
       .click();
-    await page.getByRole('row').getByText('Not connected').first().waitFor({ timeout: 60_000 });
+    await page.getByRole('row').getByText('Not connected').first().waitFor();
   }, 120_000);
 });

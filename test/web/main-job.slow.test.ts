@@ -143,8 +143,8 @@ describe.skipIf(whyNoBrowser)(`the main job in the console (${enginesNote}${whyN
     await createService(at(system.members, 0).host, {
       name: 'slow',
       command: stubborn,
-      // Longer than a person takes to stop it, also where the engines are faster than real ones.
-      container: { StopGracePeriod: 600e9 },
+      // The task outlives the test, so only the Stop button ends the drain.
+      container: { StopGracePeriod: 86_400e9 },
       template: { Placement: { Constraints: [`node.id==${id}`] } },
     });
     const before = (await nodeOf(worker)).tasks.filter(({ state }) => state === 'RUNNING').length;
@@ -156,14 +156,14 @@ describe.skipIf(whyNoBrowser)(`the main job in the console (${enginesNote}${whyN
     );
     await open(`/nodes/${id}`);
     const dialog: Locator = await chooseAct(page, `Actions for ${worker}`, 'Drain');
+    // The dialog remembers the two minutes of the previous drain, which are 12 seconds on the fast clock.
+    await dialog.getByLabel('Time limit in minutes').fill('1440');
     await confirmAct(dialog, 'Drain', 'another kernel');
     await page.locator('.toast').getByRole('link', { name: 'Details' }).click();
     await page.getByRole('heading', { level: 1, name: `Draining ${worker}` }).waitFor();
     await page.getByRole('button', { name: 'Stop', exact: true }).click();
     await confirmAct(page.getByRole('dialog'), 'Stop', 'not now');
-    await page
-      .getByRole('heading', { level: 1, name: `Tried to drain ${worker}` })
-      .waitFor({ timeout: 60_000 });
+    await page.getByRole('heading', { level: 1, name: `Tried to drain ${worker}` }).waitFor();
     await until(async () => (await nodeOf(worker)).availability === 'ACTIVE', 'it is active again', 30_000);
   });
 
@@ -171,7 +171,7 @@ describe.skipIf(whyNoBrowser)(`the main job in the console (${enginesNote}${whyN
     const { page } = visited;
     await openPage(page, 'Overview');
     await at(system.members, 3).host.kill9();
-    await page.locator(`.comb a.bad[title^="${names[3]}:"]`).waitFor({ timeout: 60_000 });
+    await page.locator(`.comb a.bad[title^="${names[3]}:"]`).waitFor();
     await page.getByText('3 of 4 up').waitFor();
     await page.locator(`.comb a.bad[title^="${names[3]}:"]`).click();
     await page.locator('.head').getByText('Down').waitFor();

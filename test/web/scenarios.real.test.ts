@@ -20,7 +20,8 @@ const version = engines.kind === 'real' ? engines.version : '20.10';
 describe.skipIf(whyNoBrowser ?? whyNoRealEngines())(
   `stories in the console (real engines ${version})`,
   {
-    timeout: 180_000,
+    // Two browsers and three engines share the machine, and a story has dozens of steps.
+    timeout: 600_000,
   },
   () => {
     let folder: string;
@@ -34,7 +35,6 @@ describe.skipIf(whyNoBrowser ?? whyNoRealEngines())(
 
     const enter = async (name: Hand['name']): Promise<Hand> => {
       const visited = await visit(browser, { ignoreHTTPSErrors: true });
-      visited.page.setDefaultTimeout(60_000);
       faults.push(visited.faults);
       await signIn(visited.page, server.url, running.key);
       return handOf(name, visited.page);
@@ -64,7 +64,7 @@ describe.skipIf(whyNoBrowser ?? whyNoRealEngines())(
       hosts = await Promise.all([0, 1, 2].map(() => lab.addHost({ version })));
       await Promise.all([bringCurl(hosts), ...hosts.map((host) => host.importImage())]);
       browser = await opening;
-    }, 180_000);
+    }, 600_000);
 
     afterAll(async () => {
       await browser?.close();

@@ -1,6 +1,6 @@
 // What operators do with the console from beginning to end. Each story is played with either hand: the same buttons.
-import { readFileSync } from 'node:fs';
 import { expect } from 'vitest';
+import { downloadFile } from '../support/download.ts';
 import type { Hand } from '../support/hands.ts';
 import { until } from '../support/until.ts';
 
@@ -11,7 +11,7 @@ const confirm = async (hand: Hand, title: string, reason: string): Promise<void>
   const dialog = dialogOf(hand);
   await hand.type(dialog.getByRole('textbox', { name: 'Reason' }), reason);
   await hand.press(dialog.getByRole('button', { name: title, exact: true }));
-  await dialog.waitFor({ state: 'detached', timeout: 60_000 });
+  await dialog.waitFor({ state: 'detached' });
 };
 
 const open = (hand: Hand, name: string): Promise<void> =>
@@ -28,10 +28,10 @@ export const formSwarm = async (
   await hand.press(page.getByRole('button', { name: 'Create the line' }));
   await paste(await page.getByLabel('line to run').inputValue());
   await page.getByRole('heading', { name: / are here$/ }).waitFor();
-  await page.locator('.checks').waitFor({ timeout: 60_000 });
+  await page.locator('.checks').waitFor();
   await hand.press(page.getByRole('button', { name: 'Create a swarm' }));
   await confirm(hand, 'Create swarm', 'our first');
-  await page.getByText('Done.', { exact: true }).waitFor({ timeout: 60_000 });
+  await page.getByText('Done.', { exact: true }).waitFor();
   await open(hand, 'Overview');
   await page.getByText(`${hosts} of ${hosts} up`).waitFor();
   await page.getByText('One can fail, and the cluster still takes changes.').waitFor();
@@ -65,16 +65,16 @@ export const deployAndRollBack = async (hand: Hand, stack: string): Promise<void
   await hand.type(editor, stackFile(stack, 3));
   await step('CREATE').waitFor();
   await deploy();
-  await page.getByText('3 tasks are running.').waitFor({ timeout: 60_000 });
+  await page.getByText('3 tasks are running.').waitFor();
   await hand.press(page.getByRole('link', { name: 'Deploy again' }));
   await hand.type(editor, stackFile(stack, 2));
   await step('UPDATE').waitFor();
   await deploy();
-  await page.getByText('2 tasks are running.').waitFor({ timeout: 60_000 });
+  await page.getByText('2 tasks are running.').waitFor();
   await hand.press(page.getByRole('button', { name: 'More actions' }));
   await hand.press(page.getByRole('menuitem', { name: /^Roll back/ }));
   await confirm(hand, 'Roll back', 'it was worse');
-  await page.getByText('3 tasks are running.').waitFor({ timeout: 60_000 });
+  await page.getByText('3 tasks are running.').waitFor();
 };
 
 /** Lines that do not follow on those before them, in what was downloaded of tasks that count; and how many tasks ended. */
@@ -108,15 +108,16 @@ export const readLogsWhileDrained = async (hand: Hand, drain: () => Promise<stri
   await page
     .getByText(new RegExp(`moved from ${node} to `))
     .first()
-    .waitFor({ timeout: 60_000 });
+    .waitFor();
   const seen = Number(await page.locator('[data-lines]').getAttribute('data-lines'));
   await until(
     async () => Number(await page.locator('[data-lines]').getAttribute('data-lines')) > seen + 5,
     'it goes on',
   );
-  const downloading = page.waitForEvent('download');
-  await hand.press(page.getByRole('button', { name: 'Download these lines' }));
-  const { gaps, ended } = readCounts(readFileSync(await (await downloading).path(), 'utf8'));
+  const text = await downloadFile(page, () =>
+    hand.press(page.getByRole('button', { name: 'Download these lines' })),
+  );
+  const { gaps, ended } = readCounts(text);
   expect(gaps).toEqual([]);
   expect(ended).toBeGreaterThan(0);
 };
@@ -127,11 +128,11 @@ export const giveTasksBack = async (hand: Hand, service: string): Promise<number
   const problem = page.locator('[data-problem=TASKS_MISSING]').filter({ hasText: service });
   await open(hand, 'Overview');
   hand.count();
-  await page.getByRole('heading', { level: 1, name: /problem/ }).waitFor({ timeout: 60_000 });
-  await problem.getByText('relabel after disk swap').waitFor({ timeout: 60_000 });
+  await page.getByRole('heading', { level: 1, name: /problem/ }).waitFor();
+  await problem.getByText('relabel after disk swap').waitFor();
   await hand.press(problem.getByRole('button', { name: 'Add the label again' }));
   await confirm(hand, 'Add the label again', `${service} has no node`);
   const clicks = hand.count();
-  await problem.waitFor({ state: 'detached', timeout: 60_000 });
+  await problem.waitFor({ state: 'detached' });
   return clicks;
 };
