@@ -4,8 +4,11 @@ import { existsSync, readFileSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Logger } from 'pino';
 
-/** `kill`: SIGKILL to the own process. `throw`: an Error. `sleep`: milliseconds. `note`: a line in the log, nothing else. */
-type Action = { kind: 'kill' | 'throw' | 'note' } | { kind: 'sleep'; ms: number };
+/**
+ * `kill`: SIGKILL to the own process. `throw`: an Error. `sleep`: milliseconds. `pause`: until the failpoint file changes.
+ * `note`: a line in the log, nothing else.
+ */
+type Action = { kind: 'kill' | 'throw' | 'note' | 'pause' } | { kind: 'sleep'; ms: number };
 type Rule = { action: Action; chance: number; nth: number | null; hits: number };
 
 /** @param variable the environment variable that arms them, for messages. */
@@ -18,20 +21,23 @@ export const createFailpoints = <Name extends string>(variable: string, names: r
 
   const readRule = (text: string): [string, Rule] => {
     const [, name, kind, ms, condition] =
-      /^([\w.*]+)=(kill|throw|note|sleep)(?:\((\d+)\))?(?:@(\S+))?$/.exec(text) ?? [];
+      /^([\w.*]+)=(kill|throw|note|pause|sleep)(?:\((\d+)\))?(?:@(\S+))?$/.exec(text) ?? [];
     if (name === undefined || kind === undefined || (kind === 'sleep') !== (ms !== undefined))
       throw new Error(
         `${variable}: '${text}' is not valid; use name=kill, throw, note or sleep(ms), optionally with @0.2 or @3`,
       );
     if (name !== '*' && !names.some((known) => known === name))
       throw new Error(`${variable}: unknown failpoint '${name}'; use ${names.join(', ')}`);
+    if (kind === 'pause' && file === null)
+      throw new Error(`${variable}: '${text}' would never end; put it into a file and use file:PATH`);
     const isChance = condition !== undefined && /^0\.\d+$/.test(condition);
     if (condition !== undefined && !isChance && !/^[1-9]\d*$/.test(condition))
       throw new Error(`${variable}: '@${condition}' is not a probability such as @0.2 or a count such as @3`);
     return [
       name,
       {
-        action: kind === 'sleep' ? { kind, ms: Number(ms) } : { kind: kind as 'kill' | 'throw' | 'note' },
+        action:
+          kind === 'sleep' ? { kind, ms: Number(ms) } : { kind: kind as 'kill' | 'throw' | 'note' | 'pause' },
         chance: isChance ? Number(condition) : 1,
         nth: condition && !isChance ? Number(condition) : null,
         hits: 0,
@@ -48,9 +54,15 @@ export const createFailpoints = <Name extends string>(variable: string, names: r
     armedBy = spec;
   };
 
+  const readFile = (path: string): string => (existsSync(path) ? readFileSync(path, 'utf8') : '');
+
+  const waitForChange = async (path: string, spec: string): Promise<void> => {
+    while (readFile(path) === spec) await delay(20);
+  };
+
   const hit = (name: Name): Promise<void> | undefined => {
     if (file !== null) {
-      const spec = existsSync(file) ? readFileSync(file, 'utf8') : '';
+      const spec = readFile(file);
       if (spec !== armedBy) arm(spec);
     }
     const rule = armed?.get(name) ?? armed?.get('*');
@@ -60,6 +72,7 @@ export const createFailpoints = <Name extends string>(variable: string, names: r
     log?.warn({ failpoint: name, action: rule.action.kind }, 'failpoint');
     if (rule.action.kind === 'kill') process.kill(process.pid, 'SIGKILL');
     if (rule.action.kind === 'throw') throw new Error(`failpoint ${name}`);
+    if (rule.action.kind === 'pause' && file !== null) return waitForChange(file, armedBy);
     return rule.action.kind === 'sleep' ? delay(rule.action.ms) : undefined;
   };
 

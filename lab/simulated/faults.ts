@@ -4,8 +4,11 @@
 export type FaultRule = {
   /** Method and path without version; a star stands for one path segment, as in `DELETE /nodes/*`. */
   readonly match: string;
-  /** `delay` answers late, `hang` never, `die` breaks the connection, `bad-json` cuts the answer, `status` refuses. */
-  readonly kind: 'delay' | 'hang' | 'die' | 'bad-json' | 'status';
+  /**
+   * `delay` answers late, `hold` once the faults are cleared, `hang` never. `die` breaks the connection, `bad-json` cuts the
+   * answer, `status` refuses.
+   */
+  readonly kind: 'delay' | 'hold' | 'hang' | 'die' | 'bad-json' | 'status';
   /** How many calls it hits; default: all until `clearFaults`. */
   readonly times?: number;
   /** `after`: the call takes effect first, only its answer is lost or late. Default `before`. */
@@ -22,6 +25,8 @@ export type FaultRule = {
 export type Faults = {
   add(rule: FaultRule): void;
   clear(): void;
+  /** Resolves at the next `clear`. */
+  whenCleared(): Promise<void>;
   /** How many calls that are still to come the rules with `times` will hit. */
   left(): number;
   /** The rule that hits this call; counts it. */
@@ -36,13 +41,16 @@ const fits = (match: string, call: string): boolean => {
 /** Starts without faults. */
 export const createFaults = (): Faults => {
   let rules: { rule: FaultRule; left: number }[] = [];
+  const waiting: (() => void)[] = [];
   return {
     add: (rule) => {
       rules.push({ rule, left: rule.times ?? Number.POSITIVE_INFINITY });
     },
     clear: () => {
       rules = [];
+      for (const resume of waiting.splice(0)) resume();
     },
+    whenCleared: () => new Promise((resolve) => waiting.push(resolve)),
     left: () => rules.reduce((sum, { rule, left }) => sum + (rule.times === undefined ? 0 : left), 0),
     take: (method, path) => {
       const hit = rules.find(({ rule, left }) => left > 0 && fits(rule.match, `${method} ${path}`));

@@ -77,10 +77,17 @@ const sendError = (response: ServerResponse, error: unknown): void => {
   }
 };
 
-const play = async (fault: FaultRule, response: ServerResponse): Promise<'go on' | 'done'> => {
+const play = async (
+  faults: Faults,
+  fault: FaultRule,
+  response: ServerResponse,
+): Promise<'go on' | 'done'> => {
   switch (fault.kind) {
     case 'delay':
       await delay(fault.delayMs ?? 1_000);
+      return 'go on';
+    case 'hold':
+      await faults.whenCleared();
       return 'go on';
     case 'hang':
       return 'done';
@@ -127,7 +134,7 @@ export const createEngineServer = ({
     const text = await readText(request);
     if (version !== undefined) assertVersion(profile, version);
     const fault = faults.take(method, path);
-    if (fault && fault.when !== 'after' && (await play(fault, response)) === 'done') return;
+    if (fault && fault.when !== 'after' && (await play(faults, fault, response)) === 'done') return;
     if (method === 'GET' && path === '/_ping') {
       if (profile.swarmHeader) response.setHeader('Swarm', swarmHeader(engine));
       response.writeHead(200, { 'Content-Type': 'text/plain; charset=utf-8', 'Content-Length': 2 }).end('OK');
@@ -155,7 +162,7 @@ export const createEngineServer = ({
       body,
       apiVersion: version ?? profile.apiVersion,
     });
-    if (fault?.when === 'after' && (await play(fault, response)) === 'done') return;
+    if (fault?.when === 'after' && (await play(faults, fault, response)) === 'done') return;
     send(response, found.route.status ?? 200, result);
   };
 

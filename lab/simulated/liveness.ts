@@ -27,7 +27,7 @@ const schedule = (world: World, cluster: Cluster, node: SwarmNode, change: Chang
   const cancel = world.clock.after(afterMs, () => {
     node.stateChange = undefined;
     // Without a leader nobody writes. A new one judges all nodes anew; one that is back goes on where it was.
-    if (!workingLeader(world, cluster) || (to === 'down' && world.ignoresMissedHeartbeats))
+    if (!workingLeader(world, cluster) || (to === 'down' && world.held.has('nodeDown')))
       schedule(world, cluster, node, { ...change, afterMs: periodMs(cluster) });
     else if (isHeard(world, cluster, node) !== (to === 'ready'))
       settleNode(world, cluster, node, FIRST_SIGN_MS);

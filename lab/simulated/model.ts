@@ -232,8 +232,8 @@ export type World = {
   readonly effects: Effect[];
   /** Called back once at the next change of who can reach whom or who leads. */
   readonly waiters: Set<() => void>;
-  /** While this is set, no silent node becomes Down. */
-  ignoresMissedHeartbeats: boolean;
+  /** The transitions that a test postpones. */
+  readonly held: Set<Transition>;
   readonly log: (message: string, fields: JsonObject) => void;
 };
 
@@ -261,3 +261,12 @@ export const touch = (
   item.updatedAt = goTime(nano);
   return nano;
 };
+
+/** A change that happens after a delay, and that a test can postpone. */
+export type Transition =
+  | 'nodeDown'
+  | 'taskShutdown'
+  | 'promotion'
+  | 'demotion'
+  | 'secondManagerSettling'
+  | 'caRotation';

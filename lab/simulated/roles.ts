@@ -1,8 +1,10 @@
 // Promotion and demotion: the steps between the wish (Spec.Role) and the raft group, with their measured pace.
+
 import { grpcError } from './api-error.ts';
 import { changeRaft } from './effects.ts';
 import { noteChange, passLead } from './election.ts';
 import { replayLog } from './events.ts';
+import { scheduleTransition } from './hold.ts';
 import { type Cluster, type Engine, engineOf, type Membership, type SwarmNode, type World } from './model.ts';
 import { isReachable, writeNode } from './nodes.ts';
 import { seesLeader } from './quorum.ts';
@@ -64,6 +66,12 @@ export const noteWrite = (world: World, cluster: Cluster): void => {
   const now = world.clock.nowMs();
   if (now - cluster.secondMemberAtMs < SECOND_MEMBER_WINDOW_MS && cluster.writesWaitUntilMs < now) {
     cluster.writesWaitUntilMs = cluster.secondMemberAtMs + SECOND_MEMBER_WAIT_MS;
+  } else if (
+    world.held.has('secondManagerSettling') &&
+    cluster.writesWaitUntilMs < cluster.secondMemberAtMs
+  ) {
+    // The test holds the short window open until a write has met it.
+    cluster.writesWaitUntilMs = now + SECOND_MEMBER_WAIT_MS;
   }
 };
 
@@ -97,7 +105,7 @@ export const promote = (world: World, cluster: Cluster, node: SwarmNode): void =
     engine.startError = '';
     enterRaft(world, cluster, node);
   };
-  cancelJoin = world.clock.after(joinMs, join);
+  cancelJoin = scheduleTransition(world, 'promotion', joinMs, join);
   node.cancelRoleChange = () => {
     cancelObserved();
     cancelJoin();
@@ -139,7 +147,7 @@ export const demote = (world: World, cluster: Cluster, node: SwarmNode): void =>
   node.demotedAtMs = world.clock.nowMs();
   node.cancelRoleChange?.();
   const putOffMs = engineOf(world, cluster, node.id)?.putOffMs ?? 0;
-  node.cancelRoleChange = world.clock.after(DEMOTED_MS + putOffMs, () => {
+  node.cancelRoleChange = scheduleTransition(world, 'demotion', DEMOTED_MS + putOffMs, () => {
     node.cancelRoleChange = undefined;
     const led = cluster.leader === node.id;
     writeNode(world, cluster, node);

@@ -2,6 +2,7 @@
 
 import { taskOfContainer, tellContainer } from './containers.ts';
 import { exitCodeOf } from './exit-code.ts';
+import { scheduleTransition } from './hold.ts';
 import { goTime, newId } from './identifiers.ts';
 import { isJsonObject, type JsonObject, numberAt, objectAt, textAt, textsAt } from './json-fields.ts';
 import {
@@ -107,7 +108,7 @@ const stopTask = (world: World, cluster: Cluster, task: Task): void => {
     world.clock.after(RESTART_DELAY_MS, () => reschedule(world, cluster));
     if (!cluster.services.has(task.serviceId)) cluster.tasks.delete(task.id);
   };
-  world.clock.after(stopMs(cluster.services.get(task.serviceId)), end);
+  scheduleTransition(world, 'taskShutdown', stopMs(cluster.services.get(task.serviceId)), end);
 };
 
 /** It ended by itself: what follows is what the restart policy says. */

@@ -1,8 +1,10 @@
 // POST /swarm/update: spec, join tokens, unlock key, CA rotation.
+
 import { ApiError, grpcError } from './api-error.ts';
 import { type CertificateAuthority, createCertificateAuthority } from './certificate-authority.ts';
 import { control } from './control.ts';
 import { noteEffect } from './effects.ts';
+import { scheduleTransition } from './hold.ts';
 import { newTokenSecret, newUnlockKey } from './identifiers.ts';
 import { type JsonObject, numberAt, objectAt } from './json-fields.ts';
 import { type Cluster, type Engine, touch, type World } from './model.ts';
@@ -44,7 +46,9 @@ const finishRotation = (world: World, cluster: Cluster, ca: CertificateAuthority
 export const rotateRoot = (world: World, cluster: Cluster, ca = createCertificateAuthority()): void => {
   cluster.nextCa = ca;
   cluster.cancelRotation?.();
-  cluster.cancelRotation = world.clock.after(CERTIFICATES_MS, () => giveCertificates(world, cluster));
+  cluster.cancelRotation = scheduleTransition(world, 'caRotation', CERTIFICATES_MS, () =>
+    giveCertificates(world, cluster),
+  );
 };
 
 /** Each manager gets a new certificate when autolock is switched on: two events that say nothing. */

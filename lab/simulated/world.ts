@@ -13,7 +13,7 @@ import { type CallRecord, createEngineServer } from './http-server.ts';
 import { createNanoClock } from './identifiers.ts';
 import type { JsonObject } from './json-fields.ts';
 import { lock, locksAtStart, settleReturn, settleSilence } from './machine.ts';
-import type { Availability, Engine, NodeState, Role, World } from './model.ts';
+import type { Availability, Engine, NodeState, Role, Transition, World } from './model.ts';
 import { isReachable } from './nodes.ts';
 
 const KEPT_CALLS = 1_000;
@@ -25,6 +25,7 @@ export type SimulatedEngine = LabHost & {
   readonly version: EngineVersion;
   /** Puts a fault on calls of this engine; several add up, the first that fits counts. */
   fault(rule: FaultRule): void;
+  /** Also lets the calls go on that a `hold` fault has stopped. */
   clearFaults(): void;
   /** How many calls the faults with `times` will still hit. */
   faultsLeft(): number;
@@ -86,8 +87,8 @@ export type SimulatedWorld = {
   effects(): readonly Effect[];
   /** Its date, which runs as fast as all else. */
   now(): Date;
-  /** Keeps silent nodes Ready, for a test that must act before they are Down. @returns a function that ends this. */
-  ignoreMissedHeartbeats(): () => void;
+  /** Postpones a transition, for a test that must act before it. @returns a function that lets it happen. */
+  hold(transition: Transition): () => void;
   /** Closes all sockets and stops time. */
   close(): Promise<void>;
 };
@@ -261,7 +262,7 @@ export const createWorld = ({
     clusters: new Set(),
     effects: [],
     waiters: new Set(),
-    ignoresMissedHeartbeats: false,
+    held: new Set(),
     log,
   };
   const hosts = new Set<SimulatedEngine>();
@@ -297,11 +298,9 @@ export const createWorld = ({
       })),
     effects: () => world.effects,
     now: clock.now,
-    ignoreMissedHeartbeats: () => {
-      world.ignoresMissedHeartbeats = true;
-      return () => {
-        world.ignoresMissedHeartbeats = false;
-      };
+    hold: (transition) => {
+      world.held.add(transition);
+      return () => void world.held.delete(transition);
     },
     close: async () => {
       world.clock.stop();

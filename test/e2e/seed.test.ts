@@ -331,7 +331,7 @@ describe.each(everyEngine)(`the seed on $kind $version (${enginesNote})`, (engin
   });
 
   it('rm of a node whose engine was let leave by hand waits for Down', async () => {
-    const resumeHeartbeatChecks = system.machines.world?.ignoreMissedHeartbeats();
+    const resumeHeartbeatChecks = system.machines.world?.hold('nodeDown');
     const gone = engineOf(cloud04.host);
     expect(await gone.post('/swarm/leave')).toMatchObject({ status: 200 });
     await until(async () => {

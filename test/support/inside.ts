@@ -16,6 +16,8 @@ import {
 import { databaseSettings } from '../../lab/test-database.ts';
 import type { SlowReaderLimits } from '../../server/api/live/slow-readers.ts';
 import type { App } from '../../server/app.ts';
+import { clockOf } from '../../shared/clock.ts';
+import { createFreezableClock, type WithFrozenClock } from './frozen-clock.ts';
 
 const require = createRequire(import.meta.url);
 const dist = fileURLToPath(new URL('../../dist/', import.meta.url));
@@ -34,7 +36,7 @@ const openLog = (path: string): ((line: string) => void) => {
   return (line) => void writeSync(file, line);
 };
 
-export type ServerInside = ServerProcess & { app(): App };
+export type ServerInside = ServerProcess & { app(): App; withFrozenClock: WithFrozenClock };
 
 /** As `startServer` of lab/processes.ts, without a process. */
 export const startServerInside = async ({
@@ -59,6 +61,7 @@ export const startServerInside = async ({
   const writeLog = openLog(logPath);
   let adminKey = '';
   let app: App | null = null;
+  let freezable: ReturnType<typeof createFreezableClock> | null = null;
   const running = (): App => app ?? needsStart();
   const start = async (): Promise<void> => {
     const config = readConfig({
@@ -70,21 +73,25 @@ export const startServerInside = async ({
       ...database,
       ...env,
     });
+    const log = createLog({ level: config.logLevel, destination: { write: writeLog } });
+    freezable = createFreezableClock(clockOf(config.clockSpeed, log));
     app = await createApp({
       config,
+      clock: freezable.clock,
       migrations: join(dist, 'migrations'),
       web,
       showFirstStart: ({ key }) => {
         adminKey = key;
       },
       ...(slowReaderLimits && { slowReaderLimits }),
-      log: createLog({ level: config.logLevel, destination: { write: writeLog } }),
+      log,
     });
   };
   await start();
   return {
     ...onlyAsProcess,
     app: running,
+    withFrozenClock: (action) => (freezable ?? needsStart()).withFrozenClock(action),
     url: `http://127.0.0.1:${bound}/graphql`,
     socketUrl: `ws://127.0.0.1:${bound}/graphql`,
     agentUrl: `ws+unix:${socket}:/agent`,

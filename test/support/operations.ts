@@ -1,6 +1,6 @@
 // Operations that are begun and not waited for: what tests of restarts and of many clients do with them.
 import type { Ask } from '../../lab/client.ts';
-import { operationFields } from './system.ts';
+import { operationFields, type System } from './system.ts';
 import { until } from './until.ts';
 
 /** Begins an operation and returns it as it stands. `waitSeconds` 0 unless given. */
@@ -32,6 +32,24 @@ export const ended = (ask: Ask, id: string, withinMs = 120_000): Promise<Record<
     `operation ${id} ends`,
     withinMs,
   );
+
+/**
+ * Runs an operation into its deadline. The deadline cannot pass before `isWaiting` holds, so a slow machine does not
+ * change where the operation fails. @returns the operation once it is final.
+ */
+export const runIntoDeadline = async (
+  { ask, withFrozenClock }: Pick<System, 'ask' | 'withFrozenClock'>,
+  mutation: string,
+  input: Record<string, unknown>,
+  isWaiting: (step: { name: string; detail: string | null }) => boolean | undefined,
+): Promise<Record<string, any>> => {
+  const id = await withFrozenClock(async () => {
+    const { id } = await begin(ask, mutation, input);
+    await until(async () => (await readOperation(ask, id)).steps.some(isWaiting), `${mutation} waits`);
+    return id as string;
+  });
+  return ended(ask, id);
+};
 
 /** Until every agent is connected and the clusters are read again. */
 export const connected = (ask: Ask): Promise<true> =>

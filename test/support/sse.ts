@@ -4,14 +4,24 @@ import { createClient } from 'graphql-sse';
 import type { Subscriber } from './live.ts';
 import { until } from './until.ts';
 
-/** Like `subscribe` of live.ts, over SSE. `ended`: the server closed the stream. */
+/** Like `subscribe` of live.ts, over SSE. `isOpen`: the server accepted the stream. `ended`: it closed it. */
 export const subscribeSse = (
   url: string,
   key: string,
   query: string,
   variables: Record<string, unknown> = {},
-): Subscriber & { ended(): boolean } => {
-  const client = createClient({ url, headers: { authorization: `Bearer ${key}` }, retryAttempts: 0 });
+): Subscriber & { isOpen(): boolean; ended(): boolean } => {
+  let isOpen = false;
+  const client = createClient({
+    url,
+    headers: { authorization: `Bearer ${key}` },
+    retryAttempts: 0,
+    on: {
+      connected: () => {
+        isOpen = true;
+      },
+    },
+  });
   const received: Record<string, any>[] = [];
   const errors: unknown[] = [];
   let ended = false;
@@ -37,6 +47,7 @@ export const subscribeSse = (
     errors,
     next: (fits, what, withinMs) => until(() => received.find(fits), what, withinMs),
     stop,
+    isOpen: () => isOpen,
     ended: () => ended,
   };
 };

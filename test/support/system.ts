@@ -7,7 +7,9 @@ import { ownPrefix } from '../../lab/engines/lab.ts';
 import type { LabHost } from '../../lab/host.ts';
 import { type EngineKind, type Machines, startMachines } from '../../lab/machines.ts';
 import { type AgentProcess, type ServerProcess, startAgent, startServer } from '../../lab/processes.ts';
-import { startAgentInside, startServerInside } from './inside.ts';
+import type { Transition } from '../../lab/simulated/model.ts';
+import { createFreezableProcessClock, type WithFrozenClock } from './frozen-clock.ts';
+import { type ServerInside, startAgentInside, startServerInside } from './inside.ts';
 import { until } from './until.ts';
 
 export type Member = { host: LabHost; hostId: string; agent: AgentProcess };
@@ -20,6 +22,10 @@ export type System = {
   members: readonly Member[];
   /** The date by which the server lives. */
   now(): Date;
+  /** A server that has a process of its own needs `canFreezeClock` for this. */
+  withFrozenClock: WithFrozenClock;
+  /** Runs `action` while simulated engines postpone a transition. Real engines do not postpone it. */
+  whileHolding<T>(transition: Transition, action: () => Promise<T>): Promise<T>;
   /** As the first admin, who holds every permission. */
   ask: Ask;
   /** As somebody else. */
@@ -37,10 +43,13 @@ export const operationFields =
 
 let systems = 0;
 
+const isServerInside = (server: ServerProcess): server is ServerInside => 'withFrozenClock' in server;
+
 /**
  * @param engines which engines; see engines.ts for what a run asks for.
  * @param launch starts the server. @default the built one
  * @param processes what has a process of its own, which a test can kill and give failpoints; slower by seconds.
+ * @param canFreezeClock prepares a server process for `withFrozenClock`.
  * @param env more settings of the server; read at each start, so that a test may change the object in between.
  * @param agentEnv the same for each agent.
  * @param agentEntry the agent's program. @default the one that this checkout built
@@ -52,6 +61,7 @@ export const startSystem = async ({
   engines,
   hosts = 3,
   processes,
+  canFreezeClock = false,
   env = {},
   launch = processes === undefined ? startServerInside : startServer,
   agentEnv = () => ({}),
@@ -63,6 +73,7 @@ export const startSystem = async ({
   engines: EngineKind;
   hosts?: number;
   processes?: 'server' | 'all';
+  canFreezeClock?: boolean;
   env?: NodeJS.ProcessEnv;
   launch?: typeof startServer;
   agentEnv?: (host: LabHost) => NodeJS.ProcessEnv;
@@ -78,8 +89,12 @@ export const startSystem = async ({
   const pace = isInStep ? machines.pace : {};
   // One key does in a minute what people do in a day; test/server/api has the limits themselves.
   const unlimited = { SKEP_MUTATIONS_PER_MINUTE: '1000000', SKEP_REVEALS_PER_HOUR: '1000000' };
+  const freezableClock = canFreezeClock ? createFreezableProcessClock(dir) : null;
   // The caller's own object, not a copy: it is read anew at each start.
-  const server = await launch({ dir, env: Object.assign(env, { ...unlimited, ...env, ...pace }) });
+  const server = await launch({
+    dir,
+    env: Object.assign(env, { ...unlimited, ...env, ...pace, ...freezableClock?.env }),
+  });
   const ask = createAsk(() => server.url, server.adminKey);
   const members: Member[] = [];
   const agents: AgentProcess[] = [];
@@ -123,6 +138,19 @@ export const startSystem = async ({
     server,
     members,
     now: isInStep ? machines.now : () => new Date(),
+    withFrozenClock: (action) => {
+      const owner = isServerInside(server) ? server : freezableClock;
+      if (!owner) throw new Error('Start the system with canFreezeClock');
+      return owner.withFrozenClock(action);
+    },
+    whileHolding: async (transition, action) => {
+      const release = machines.world?.hold(transition);
+      try {
+        return await action();
+      } finally {
+        release?.();
+      }
+    },
     ask,
     as: (key) => createAsk(() => server.url, key),
     enrol: async (host) => {

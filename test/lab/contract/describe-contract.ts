@@ -8,7 +8,8 @@ import { createLab, labFolder, ownPrefix } from '../../../lab/engines/lab.ts';
 import { type EngineVersion, engineVersions, isEngineVersion } from '../../../lab/engines/packages.ts';
 import type { LabHost } from '../../../lab/host.ts';
 import { toSimulatedVersion } from '../../../lab/machines.ts';
-import { createWorld } from '../../../lab/simulated/world.ts';
+import type { Transition } from '../../../lab/simulated/model.ts';
+import { createWorld, type SimulatedWorld } from '../../../lab/simulated/world.ts';
 import { createEngineClient, type EngineClient } from './engine-client.ts';
 
 /** How much faster the simulated world runs; its order of things is that of real time. */
@@ -16,8 +17,6 @@ const SPEED = 10;
 const SUBNET = '10.91.0';
 /** The first real engine of a version may have to be unpacked. */
 const OPEN_LIMIT_MS = 600_000;
-/** A single step of a real engine may take 20 s. */
-const TEST_LIMIT_MS = 90_000;
 
 /** One machine of a test, with a client of its engine. */
 export type Member = { readonly host: LabHost; readonly api: EngineClient };
@@ -28,6 +27,8 @@ export type ContractLab = {
   member(index: 1 | 2 | 3): Member;
   /** True for engines whose words are those of 23.0 and later. */
   isStrict(member: Member): boolean;
+  /** Runs `action` while simulated engines postpone a transition. Real ones take their own, much longer time. */
+  whileHolding(transition: Transition, action: () => Promise<void>): Promise<void>;
 };
 
 type Provider = {
@@ -37,7 +38,7 @@ type Provider = {
   readonly versions: readonly EngineVersion[];
 };
 
-type OpenLab = { hosts: readonly LabHost[]; close: () => Promise<void> };
+type OpenLab = { hosts: readonly LabHost[]; world?: SimulatedWorld; close: () => Promise<void> };
 
 const VERSIONS: readonly (readonly [string, readonly EngineVersion[]])[] = [
   ['20.10', ['20.10', '20.10', '20.10']],
@@ -75,6 +76,7 @@ const openSimulated = async (versions: readonly EngineVersion[]): Promise<OpenLa
   );
   return {
     hosts,
+    world,
     close: async () => {
       await world.close();
       await rm(dir, { recursive: true });
@@ -110,7 +112,7 @@ export const describeContract = (subject: string, define: (lab: ContractLab) => 
       continue;
     }
     const title = `${name}: ${subject}${missing === null ? '' : ` (${missing})`}`;
-    describe(title, { skip: missing !== null, timeout: TEST_LIMIT_MS }, () => {
+    describe(title, { skip: missing !== null }, () => {
       let open: OpenLab | undefined;
       const members: Member[] = [];
       beforeAll(async () => {
@@ -128,6 +130,14 @@ export const describeContract = (subject: string, define: (lab: ContractLab) => 
           return member;
         },
         isStrict: ({ host }) => host.version !== '20.10',
+        whileHolding: async (transition, action) => {
+          const release = open?.world?.hold(transition);
+          try {
+            await action();
+          } finally {
+            release?.();
+          }
+        },
       });
     });
   }

@@ -33,6 +33,7 @@ describe.each([
     [`${first}=kill@0`, 'is not a probability'],
     [`${first}=kill@1.5`, 'is not a probability'],
     [first, 'is not valid'],
+    [`${first}=pause`, 'would never end'],
   ])('refuse %s', (spec, message) => {
     expect(() => armFailpoints(spec, log)).toThrow(message);
   });
