@@ -427,9 +427,10 @@ describe('with an engine that is not well', () => {
 
   test('a rotation whose new token cannot be read is unknown, not failed', async () => {
     await using rig = await oneManager();
-    rig.host.fault({ match: 'POST /swarm/update', kind: 'delay', delayMs: 50, times: 1 });
+    rig.host.fault({ match: 'POST /swarm/update', kind: 'hold', times: 1 });
     const rotation = rig.execute({ kind: 'RotateJoinToken', role: 'worker' });
-    await until(() => rig.host.calls().some(({ path }) => path === '/swarm'), 'the swarm is read');
+    await until(() => rig.host.faultsLeft() === 0, 'the update has arrived');
+    rig.host.clearFaults();
     rig.host.fault({ match: 'GET /swarm', kind: 'bad-json' });
     await expect(rotation).rejects.toMatchObject({ outcome: 'UNKNOWN', code: 'ENGINE_BAD_ANSWER' });
   });

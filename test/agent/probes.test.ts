@@ -33,7 +33,7 @@ const send = async (points: readonly ProbePoint[], more: Partial<Probe> & { with
 
 it('answers by TCP and UDP who has the nonce, on the address that was asked for and on no other', async () => {
   const points = bothAt(await freePort());
-  const states = await listener.answer({ nonce, points, seconds: 5 });
+  const states = await listener.answer({ nonce, points, seconds: 10 });
   expect(states.map(({ state }) => state)).toEqual(['LISTENING', 'LISTENING']);
   expect(await send(points)).toEqual(['ANSWERED', 'ANSWERED']);
   const elsewhere = points.map((point) => ({ ...point, address: '127.0.0.4' }));
@@ -42,7 +42,7 @@ it('answers by TCP and UDP who has the nonce, on the address that was asked for 
 
 it('a stranger is not answered, and does not answer for the agent', async () => {
   const points = bothAt(await freePort());
-  await listener.answer({ nonce, points, seconds: 5 });
+  await listener.answer({ nonce, points, seconds: 10 });
   expect(await send(points, { with: 'another nonce' })).toEqual(['CONNECTED', 'SILENT']);
 
   const port = await freePort();
@@ -75,7 +75,7 @@ it('ends when the time is over, and when it is told to', async () => {
     async () => (await send(points)).every((outcome) => outcome === 'REFUSED'),
     'the ports are free again',
   );
-  await listener.answer({ nonce, points, seconds: 5 });
+  await listener.answer({ nonce, points, seconds: 10 });
   expect(await send(points)).toEqual(['ANSWERED', 'ANSWERED']);
   await listener.answer({ nonce, points: [], seconds: 0 });
   expect(await send(points)).toEqual(['REFUSED', 'REFUSED']);
@@ -85,7 +85,7 @@ it('two preflights ask of one port at once, and the end of one leaves the other'
   const points = bothAt(await freePort());
   const second = 'another preflight';
   for (const of of [nonce, second]) {
-    const states = await listener.answer({ nonce: of, points, seconds: 5 });
+    const states = await listener.answer({ nonce: of, points, seconds: 10 });
     expect(states.map(({ state }) => state)).toEqual(['LISTENING', 'LISTENING']);
   }
   await listener.answer({ nonce, points: [], seconds: 0 });
@@ -104,7 +104,7 @@ it('says what holds a port, and which address is not the host’s; a port that i
     { address, port, protocol: 'tcp' },
     { address: '203.0.113.5', port, protocol: 'udp' },
   ];
-  const states = await listener.answer({ nonce, points, seconds: 5 });
+  const states = await listener.answer({ nonce, points, seconds: 10 });
   expect(states.map(({ state }) => state)).toEqual(['HELD', 'NOT_LOCAL']);
   expect(await send(points.slice(0, 1), { greet: false })).toEqual(['CONNECTED']);
   expect(heard).toEqual([]);
@@ -137,14 +137,14 @@ it('what is no IP address or no port is told so', async () => {
     ...bothAt(9).map((point) => ({ ...point, address: '127.1' })),
   ];
   expect(await send(points)).toEqual(points.map(() => 'FAILED'));
-  const states = await listener.answer({ nonce, points, seconds: 5 });
+  const states = await listener.answer({ nonce, points, seconds: 10 });
   expect(states.map(({ state }) => state)).toEqual(points.map(() => 'FAILED'));
 });
 
 it('who connects and talks nonsense is hung up on', async () => {
   const [point] = bothAt(await freePort());
   if (!point) throw new Error('no point');
-  await listener.answer({ nonce, points: [point], seconds: 5 });
+  await listener.answer({ nonce, points: [point], seconds: 10 });
   const socket = connect({ host: point.address, port: point.port });
   const answered: Buffer[] = [];
   socket.on('data', (bytes) => answered.push(bytes));

@@ -32,7 +32,7 @@ describe('exit codes, on SIMULATED engines', () => {
     await createService(first, {
       name: 'stubborn',
       command: stubborn,
-      container: { StopGracePeriod: 600e9 },
+      container: { StopGracePeriod: 86_400e9 },
       template: { Placement: { Constraints: [`node.hostname != ${manager}`, `node.hostname != ${other}`] } },
     });
     await until(async () => (await runningOn(first, id)).length === 1, 'the task runs');

@@ -1,5 +1,7 @@
 // Promise 1: nothing is done that was not first recorded, durably.
 
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { readLog } from '../../lab/processes.ts';
@@ -59,16 +61,11 @@ describe('the record comes first, on SIMULATED engines (which tell what they hea
   });
 
   it('an intent is on the disk before the engine hears of it, also when the server dies right then', async () => {
-    engine().fault({
-      match: 'POST /nodes/*/update',
-      times: 1,
-      kind: 'delay',
-      when: 'before',
-      delayMs: 2_000,
-    });
+    engine().fault({ match: 'POST /nodes/*/update', times: 1, kind: 'hold', when: 'before' });
     const { id } = await begin(system.ask, 'updateNodeLabels', await label('first recorded'));
     await until(() => engine().faultsLeft() === 0, 'the engine has heard it');
     await system.server.kill9();
+    engine().clearFaults();
     const records = 'SELECT "phase" FROM "AuditRecord" WHERE "operationId" = ? ORDER BY "seq"';
     expect(await queryDatabase(system.dir, records, id)).toEqual([{ phase: 'INTENT' }]);
     await system.server.start();
@@ -81,14 +78,17 @@ describe('the record comes first, on SIMULATED engines (which tell what they hea
 });
 
 it('no record, no secret: a token is not read while the database takes no record, on a SIMULATED engine', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'skep-failpoints-'));
+  const failpoints = join(folder, 'failpoints');
   const system = await startSystem({
     processes: 'server',
     engines: { kind: 'simulated', version: '28.5', speed: 4 },
     hosts: 1,
-    env: { SKEP_FAILPOINTS: 'operation.judged=sleep(1000)' },
+    env: { SKEP_FAILPOINTS: `file:${failpoints}` },
   });
   try {
     const cluster = await system.formSwarm();
+    writeFileSync(failpoints, 'operation.judged=pause');
     const { revealJoinToken } = await system.ask(
       'mutation($input: RevealJoinTokenInput!) { revealJoinToken(input: $input) { operation { id } } }',
       { input: { cluster, role: 'WORKER', waitSeconds: 0 } },
@@ -98,6 +98,7 @@ it('no record, no secret: a token is not read while the database takes no record
     await until(async () => (await stateOf()) === 'RUNNING', 'it is judged');
     const recordAgain = await refuseRecords(system.dir);
     try {
+      writeFileSync(failpoints, '');
       const log = join(system.dir, 'server.log');
       await until(() => readLog(log).includes('an outcome could not be recorded'), 'it was tried');
     } finally {
@@ -109,5 +110,6 @@ it('no record, no secret: a token is not read while the database takes no record
     });
   } finally {
     await system.stop();
+    rmSync(folder, { recursive: true });
   }
 });

@@ -94,10 +94,11 @@ describe('answers that are lost, on SIMULATED engines (which lose them when told
   it('brings the result of a command after a restart of the server meanwhile', {
     timeout: 90_000,
   }, async () => {
-    fault({ kind: 'delay', when: 'after', delayMs: 3_000 });
+    fault({ kind: 'hold', when: 'after' });
     const operation = await label('slow');
     await until(async () => (await labelOf()) === 'slow', 'the engine has taken the change');
     await system.server.kill9();
+    engine().clearFaults();
     await system.server.start();
     expect(await ended(system.ask, operation)).toMatchObject({ state: 'SUCCEEDED' });
     expect(ofLabel('slow')).toMatchObject([{ outcome: 'DONE', result: { changed: true } }]);
@@ -111,11 +112,12 @@ describe('answers that are lost, on SIMULATED engines (which lose them when told
     async () => {
       const db = openSqlite(join(system.dir, 'data', 'skep.db'), { timeoutMs: 5_000 });
       try {
-        fault({ kind: 'delay', when: 'before', delayMs: 6_000 });
+        fault({ kind: 'hold', when: 'before' });
         const operation = await label('observed');
         await until(() => ofLabel('observed')[0]?.outcome === 'NONE', 'the agent has begun');
         // Before the engine takes the change: nobody can have seen it, nor keep what he sees.
         db.exec('BEGIN IMMEDIATE');
+        engine().clearFaults();
         await until(() => ofLabel('observed')[0]?.outcome === 'DONE', 'the agent has its answer');
         // A write waits two seconds for the lock, and a few stand before the one that keeps what the agent saw.
         await delay(9_000);

@@ -79,12 +79,15 @@ describe(`operations, on ${enginesNote}`, () => {
     await connected(system.ask);
     // A frozen engine takes no new role, so the first promotion goes on for as long as the test wants.
     const frozen = await memberOf(at(workers, 0));
-    await frozen.host.pause();
-    const running = await begin(system.ask, 'promoteNodes', { cluster, nodes: workers, reason: 'test' });
-    await until(
-      async () => (await readOperation(system.ask, running.id)).targets[0].state === 'RUNNING',
-      'the first target is begun',
-    );
+    const running = await system.whileHolding('nodeDown', async () => {
+      await frozen.host.pause();
+      const running = await begin(system.ask, 'promoteNodes', { cluster, nodes: workers, reason: 'test' });
+      await until(
+        async () => (await readOperation(system.ask, running.id)).targets[0].state === 'RUNNING',
+        'the first target is begun',
+      );
+      return running;
+    });
     const queued = await begin(system.ask, 'demoteNodes', {
       cluster,
       nodes: workers,

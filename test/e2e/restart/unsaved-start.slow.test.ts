@@ -54,7 +54,9 @@ describe('an operation whose beginning was not saved, on SIMULATED engines', () 
     const node = (await listNodes(host)).find(({ Description }) => Description.Hostname === hostname)?.ID;
     const availability = async () => (await listNodes(host)).find(({ ID }) => ID === node)?.Spec.Availability;
     const template = { Placement: { Constraints: [`node.id == ${node}`] } };
-    await createService(host, { name: 'web', command: stubborn, template });
+    // The task outlives the test, so the drain is still open after the restarts.
+    const container = { StopGracePeriod: 86_400e9 };
+    await createService(host, { name: 'web', command: stubborn, container, template });
     await until(async () => {
       const tasks = await callDocker<any[]>(host, 'GET', '/tasks');
       return tasks.some(({ Status }) => Status.State === 'running');

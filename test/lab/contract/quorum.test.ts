@@ -11,7 +11,7 @@ const NO_LEADER =
   "rpc error: code = Unknown desc = The swarm does not have a leader. It's possible that too few managers are online. Make sure more than half of the managers are online.";
 
 describeContract('quorum', (lab) => {
-  test('shows a follower that dies as unreachable, then Down, then back', { timeout: LIMIT_MS }, async () => {
+  test('shows a follower that dies as unreachable, then Down, then back', async () => {
     const [first, second, third] = [lab.member(1), lab.member(2), lab.member(3)];
     await init(first);
     await join(second, first, 'Manager');
@@ -31,7 +31,7 @@ describeContract('quorum', (lab) => {
     }, LIMIT_MS);
   });
 
-  test('elects a new leader when the leader dies', { timeout: LIMIT_MS }, async () => {
+  test('elects a new leader when the leader dies', async () => {
     const [first, second] = [lab.member(1), lab.member(2)];
     const old = await idOf(first);
     await first.host.kill9();
@@ -52,7 +52,7 @@ describeContract('quorum', (lab) => {
     }, PART_MS);
   });
 
-  test('lets a call wait, then says that there is no leader', { timeout: LIMIT_MS }, async () => {
+  test('lets a call wait, then says that there is no leader', async () => {
     const [first, second, third] = [lab.member(1), lab.member(2), lab.member(3)];
     const id = await idOf(third);
     await Promise.all([first.host.kill9(), second.host.kill9()]);
@@ -92,7 +92,7 @@ describeContract('quorum', (lab) => {
     });
   });
 
-  test('begins anew from one manager, with its id and its tokens', { timeout: LIMIT_MS }, async () => {
+  test('begins anew from one manager, with its id and its tokens', async () => {
     const [first, , third] = [lab.member(1), lab.member(2), lab.member(3)];
     const id = await idOf(third);
     const body = { ListenAddr: '0.0.0.0:2377', ForceNewCluster: true };

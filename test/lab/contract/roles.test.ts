@@ -22,16 +22,20 @@ describeContract('roles', (lab) => {
     const member = lab.member(2);
     const id = await idOf(member);
     const { Spec, Version } = await manager.api.node(id);
-    expect((await manager.api.updateNode(id, { ...Spec, Role: 'manager' }, Version.Index)).status).toBe(200);
-    // The node is not in the raft group yet: the engine knows no such manager.
-    expect(await manager.api.updateNode(id, { ...Spec, Role: 'worker' }, Version.Index)).toMatchObject({
-      status: 404,
-      message: "rpc error: code = NotFound desc = can't find manager in raft memberlist",
+    await lab.whileHolding('promotion', async () => {
+      expect((await manager.api.updateNode(id, { ...Spec, Role: 'manager' }, Version.Index)).status).toBe(
+        200,
+      );
+      // The node is not in the raft group yet: the engine knows no such manager.
+      expect(await manager.api.updateNode(id, { ...Spec, Role: 'worker' }, Version.Index)).toMatchObject({
+        status: 404,
+        message: "rpc error: code = NotFound desc = can't find manager in raft memberlist",
+      });
+      const wished = await manager.api.node(id);
+      expect(wished.Spec.Role).toBe('manager');
+      expect(wished.ManagerStatus).toBeUndefined();
+      expect((await member.api.info()).Swarm.ControlAvailable).toBe(false);
     });
-    const wished = await manager.api.node(id);
-    expect(wished.Spec.Role).toBe('manager');
-    expect(wished.ManagerStatus).toBeUndefined();
-    expect((await member.api.info()).Swarm.ControlAvailable).toBe(false);
     await until(async () => {
       expect((await manager.api.node(id)).ManagerStatus?.Reachability).toBe('reachable');
     });

@@ -79,10 +79,12 @@ describeContract('the swarm spec', (lab) => {
     await join(lab.member(2), manager, 'Worker');
     const before = await manager.api.swarm();
     const caConfig = { ...before.Spec.CAConfig, ForceRotate: (before.Spec.CAConfig.ForceRotate ?? 0) + 1 };
-    expect((await update('', { CAConfig: caConfig })).status).toBe(200);
-    const during = await manager.api.swarm();
-    expect(during.RootRotationInProgress).toBe(true);
-    expect(during.JoinTokens).toEqual(before.JoinTokens);
+    await lab.whileHolding('caRotation', async () => {
+      expect((await update('', { CAConfig: caConfig })).status).toBe(200);
+      const during = await manager.api.swarm();
+      expect(during.RootRotationInProgress).toBe(true);
+      expect(during.JoinTokens).toEqual(before.JoinTokens);
+    });
     await until(async () => expect((await manager.api.swarm()).RootRotationInProgress).toBe(false));
     const after = await manager.api.swarm();
     expect(after.TLSInfo.TrustRoot).not.toBe(before.TLSInfo.TrustRoot);

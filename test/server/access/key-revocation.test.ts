@@ -52,7 +52,7 @@ describe(`what is open with a key that ends (${enginesNote})`, () => {
       return client;
     });
     const stream = subscribeSse(system.server.url, key, document);
-    await until(() => connected === 2, 'both are connected');
+    await until(() => connected === 2 && stream.isOpen(), 'all are connected');
     return {
       closed,
       stream,
@@ -83,14 +83,20 @@ describe(`what is open with a key that ends (${enginesNote})`, () => {
   });
 
   it('expired: closed within a second, and not before', async () => {
-    const ends = Date.now() + 6_000;
-    const { payload } = await perform('createApiKey', {
-      name: 'expired',
-      role: 'VIEWER',
-      expiresAt: new Date(ends).toISOString(),
+    const lifetimeMs = 2_000;
+    const { ends, all } = await system.withFrozenClock(async () => {
+      const ends = Date.now() + lifetimeMs;
+      const { payload } = await perform('createApiKey', {
+        name: 'expired',
+        role: 'VIEWER',
+        expiresAt: new Date(ends).toISOString(),
+      });
+      const all = await open(payload.key);
+      return { ends, all };
     });
-    const all = await open(payload.key);
-    await until(() => Date.now() >= ends, 'the key has expired');
+    // The server set its timers by the frozen time, so they are late by as long as connecting took.
+    const due = Date.now() + lifetimeMs;
+    await until(() => Date.now() >= due, 'the key has expired');
     await expectEnded(all, startIdleStopwatch());
     for (const { at } of all.closed) expect(at).toBeGreaterThanOrEqual(ends);
   });

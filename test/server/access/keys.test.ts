@@ -123,16 +123,20 @@ describe(`keys and scopes (${enginesNote})`, () => {
     };
 
     it('is refused once it has expired, and its streams end', async () => {
-      const expiresAt = new Date(Date.now() + 4_000).toISOString();
-      const { payload } = await create({ name: 'short', role: 'ADMIN', expiresAt });
-      expect((await overHttp(system.server, payload.key, '{ viewer { name } }')).data).toEqual({
-        viewer: { name: 'short' },
+      const { expiresAt, payload, stream } = await system.withFrozenClock(async () => {
+        const expiresAt = new Date(Date.now() + 1_000).toISOString();
+        const { payload } = await create({ name: 'short', role: 'ADMIN', expiresAt });
+        expect((await overHttp(system.server, payload.key, '{ viewer { name } }')).data).toEqual({
+          viewer: { name: 'short' },
+        });
+        const stream = subscribeSse(
+          system.server.url,
+          payload.key,
+          'subscription { auditRecorded { cursor } }',
+        );
+        await until(() => stream.isOpen(), 'the stream is open');
+        return { expiresAt, payload, stream };
       });
-      const stream = subscribeSse(
-        system.server.url,
-        payload.key,
-        'subscription { auditRecorded { cursor } }',
-      );
       await until(
         async () =>
           (await overHttp(system.server, payload.key, '{ viewer { id } }')).code === 'UNAUTHENTICATED',

@@ -130,11 +130,13 @@ describe(`rights (${enginesNote})`, () => {
     const wrong = system.server.adminKey.replace(/.$/, (last) => (last === 'A' ? 'B' : 'A'));
     const perform = createPerform(system.server.url, system.server.adminKey);
     const ended = { role: 'ADMIN', permissions: ['secret:reveal', 'cluster:force'] };
-    const expired = await perform('createApiKey', {
-      ...ended,
-      name: 'expired',
-      expiresAt: new Date(Date.now() + 4_000).toISOString(),
-    });
+    const expired = await system.withFrozenClock(() =>
+      perform('createApiKey', {
+        ...ended,
+        name: 'expired',
+        expiresAt: new Date(Date.now() + 500).toISOString(),
+      }),
+    );
     const revoked = await perform('createApiKey', { ...ended, name: 'revoked' });
     await perform('revokeApiKey', { id: revoked.payload.apiKey.id });
     await until(

@@ -8,6 +8,7 @@ import { type Ask, createAsk } from '../../../lab/client.ts';
 import { type ServerProcess, startServer } from '../../../lab/processes.ts';
 import { askSession, originOf, signIn, signOut } from '../../support/console.ts';
 import { queryDatabase } from '../../support/database.ts';
+import { createFreezableProcessClock } from '../../support/frozen-clock.ts';
 import { createPerform, type Perform } from '../../support/perform.ts';
 import { readHistory } from '../../support/transcript.ts';
 import { until } from '../../support/until.ts';
@@ -23,6 +24,7 @@ let server: ServerProcess;
 let perform: Perform;
 let ask: Ask;
 let own: string;
+let clock: ReturnType<typeof createFreezableProcessClock>;
 const opened: RawSocket[] = [];
 /** All that must be found nowhere. */
 const secrets: string[] = [];
@@ -30,7 +32,8 @@ const secrets: string[] = [];
 beforeAll(async () => {
   dir = mkdtempSync(join(tmpdir(), 'skep-'));
   const env = { SKEP_ALLOWED_ORIGINS: listed, SKEP_WRONG_KEYS_PER_MINUTE: '1000', SKEP_LOG_LEVEL: 'debug' };
-  server = await startServer({ dir, env });
+  clock = createFreezableProcessClock(dir);
+  server = await startServer({ dir, env: { ...env, ...clock.env } });
   perform = createPerform(server.url, server.adminKey);
   ask = createAsk(() => server.url, server.adminKey);
   own = originOf(server);
@@ -274,11 +277,14 @@ describe('a session', () => {
   });
 
   it('ends with a key that expires', async () => {
-    const expiresAt = new Date(Date.now() + 3_000).toISOString();
-    const { key } = await newKey('expires', { expiresAt });
-    const told = await askSession(server, { body: { key } });
-    expect(told.body.expiresAt).toBe(expiresAt);
-    const socket = await connected(told.cookie ?? '');
+    const { told, socket } = await clock.withFrozenClock(async () => {
+      const expiresAt = new Date(Date.now() + 1_000).toISOString();
+      const { key } = await newKey('expires', { expiresAt });
+      const told = await askSession(server, { body: { key } });
+      expect(told.body.expiresAt).toBe(expiresAt);
+      const socket = await connected(told.cookie ?? '');
+      return { told, socket };
+    });
     expect(await socket.closed).toMatchObject({ code: 4403 });
     expect(await query(told.cookie ?? '')).toMatchObject({ codes: ['UNAUTHENTICATED'] });
   });

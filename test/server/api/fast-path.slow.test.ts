@@ -94,9 +94,12 @@ describe(`the lane before yoga (${enginesNote})`, () => {
     });
 
     it('a key that has expired, from that moment on', async () => {
-      const expiresAt = new Date(Date.now() + 1_500);
-      const key = await keyFor('expired', { expiresAt: expiresAt.toISOString() });
-      await warm(key);
+      const { key, expiresAt } = await system.withFrozenClock(async () => {
+        const expiresAt = new Date(Date.now() + 1_500);
+        const key = await keyFor('expired', { expiresAt: expiresAt.toISOString() });
+        await warm(key);
+        return { key, expiresAt };
+      });
       await until(async () => Date.now() > expiresAt.getTime(), 'its time is over');
       const told = await byLane(key, page);
       expect([told.status, told.codes]).toEqual([401, ['UNAUTHENTICATED']]);

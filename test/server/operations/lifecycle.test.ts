@@ -213,28 +213,31 @@ describe(`the one door for change (${enginesNote})`, () => {
   });
 
   it('a client that goes away changes nothing', async () => {
-    const stop = new AbortController();
-    const call = fetch(system.server.url, {
-      method: 'POST',
-      headers: {
-        'content-type': 'application/json',
-        authorization: `Bearer ${system.server.adminKey}`,
-      },
-      body: JSON.stringify({
-        query: documentOf('promoteNodes'),
-        variables: { input: { nodes: [name(fourth)], reason: 'nobody listens' } },
-      }),
-      signal: stop.signal,
+    const operationId = await system.whileHolding('promotion', async () => {
+      const stop = new AbortController();
+      const call = fetch(system.server.url, {
+        method: 'POST',
+        headers: {
+          'content-type': 'application/json',
+          authorization: `Bearer ${system.server.adminKey}`,
+        },
+        body: JSON.stringify({
+          query: documentOf('promoteNodes'),
+          variables: { input: { nodes: [name(fourth)], reason: 'nobody listens' } },
+        }),
+        signal: stop.signal,
+      });
+      const { operationId } = await until(
+        async () =>
+          (await readHistory(system.ask, { action: 'promoteNodes' })).find(
+            ({ reason }) => reason === 'nobody listens',
+          ),
+        'the intent is on record',
+      );
+      stop.abort();
+      await expect(call).rejects.toThrow('abort');
+      return operationId;
     });
-    const { operationId } = await until(
-      async () =>
-        (await readHistory(system.ask, { action: 'promoteNodes' })).find(
-          ({ reason }) => reason === 'nobody listens',
-        ),
-      'the intent is on record',
-    );
-    stop.abort();
-    await expect(call).rejects.toThrow('abort');
     expect(await ended(operationId)).toMatchObject({ state: 'SUCCEEDED' });
     expect((await api.nodes())[name(fourth)].ManagerStatus.Reachability).toBe('reachable');
   });

@@ -97,17 +97,23 @@ describe(`quorum (${enginesNote})`, () => {
   });
 
   it('without a leader every change is refused with NO_LEADER, and the cluster says so', async () => {
-    await Promise.all([second, third].map(({ host }) => host.kill9()));
-    const state = await until(
-      async () => {
-        const answer = await system.ask('query($id: ID!) { cluster(id: $id) { state watcher { stale } } }', {
-          id: cluster,
-        });
-        return answer.cluster.state === 'NO_LEADER' && answer.cluster;
-      },
-      'the cluster has no leader',
-      90_000,
-    );
+    // After 30 seconds the state would be QUORUM_LOST, and a late poll would miss NO_LEADER.
+    const state = await system.withFrozenClock(async () => {
+      await Promise.all([second, third].map(({ host }) => host.kill9()));
+      return until(
+        async () => {
+          const answer = await system.ask(
+            'query($id: ID!) { cluster(id: $id) { state watcher { stale } } }',
+            {
+              id: cluster,
+            },
+          );
+          return answer.cluster.state === 'NO_LEADER' && answer.cluster;
+        },
+        'the cluster has no leader',
+        90_000,
+      );
+    });
     expect(state.watcher.stale).toBe(true);
     for (const [mutation, input] of [
       ['updateNodeLabels', { nodes: names(first), set: [{ key: 'a' }] }],

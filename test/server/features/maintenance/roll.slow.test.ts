@@ -19,7 +19,7 @@ describe('rollMaintenance, on SIMULATED engines', () => {
   let system: System;
   let hook: HookServer;
   /** Read at each start of the server. */
-  const env: Record<string, string> = { SKEP_MAINTENANCE_HOOK_SECONDS: '2' };
+  const env: Record<string, string> = {};
   let perform: Perform;
   let cluster: string;
   let manager: LabHost;
@@ -72,6 +72,7 @@ describe('rollMaintenance, on SIMULATED engines', () => {
     env.SKEP_MAINTENANCE_HOOKS = `reboot=${hook.url}?token=not-for-records`;
     system = await startSystem({
       processes: 'server',
+      canFreezeClock: true,
       engines: { kind: 'simulated', version: '28.5', speed: 4 },
       hosts: 5,
       env,
@@ -147,11 +148,14 @@ describe('rollMaintenance, on SIMULATED engines', () => {
     const only = { Placement: { Constraints: [`node.id == ${at(ids, 3)}`] } };
     await createService(manager, { name: 'web', command: stubborn, template: only });
     await until(async () => (await runningOn(manager, at(ids, 3))).length === 1, 'it runs there');
-    const drain = await begin(system.ask, 'drainNodes', { cluster, nodes: [at(ids, 3)] });
-    await until(async () => (await availabilities())[3] === 'drain', 'it is being drained');
-    expect(await perform('rollMaintenance', { cluster, nodes: [at(ids, 4)] })).toMatchObject({
-      state: 'REFUSED',
-      failure: { code: 'CONCURRENT_DRAIN' },
+    const drain = await system.whileHolding('taskShutdown', async () => {
+      const drain = await begin(system.ask, 'drainNodes', { cluster, nodes: [at(ids, 3)] });
+      await until(async () => (await availabilities())[3] === 'drain', 'it is being drained');
+      expect(await perform('rollMaintenance', { cluster, nodes: [at(ids, 4)] })).toMatchObject({
+        state: 'REFUSED',
+        failure: { code: 'CONCURRENT_DRAIN' },
+      });
+      return drain;
     });
     await ended(system.ask, drain.id);
   });
@@ -324,12 +328,24 @@ describe('rollMaintenance, on SIMULATED engines', () => {
     const only = { Placement: { Constraints: [`node.id == ${at(ids, 3)}`] } };
     await createService(manager, { name: 'web', command: stubborn, template: only });
     await until(async () => (await runningOn(manager, at(ids, 3))).length === 1, 'it runs there');
-    const { id } = await roll({ nodes: ids.slice(2), maxUnavailable: 2, drainDeadlineSeconds: 1, ...meant });
-    await waits(id, [at(ids, 4)]);
-    await until(
-      async () => stateOf(await readOperation(system.ask, id), at(ids, 3)) === 'FAILED',
-      'it failed',
-    );
+    const id = await system.whileHolding('taskShutdown', async () => {
+      // The deadline must not pass before the empty node is drained.
+      const { id } = await system.withFrozenClock(async () => {
+        const open = await roll({
+          nodes: ids.slice(2),
+          maxUnavailable: 2,
+          drainDeadlineSeconds: 1,
+          ...meant,
+        });
+        await waits(open.id, [at(ids, 4)]);
+        return open;
+      });
+      await until(
+        async () => stateOf(await readOperation(system.ask, id), at(ids, 3)) === 'FAILED',
+        'it failed',
+      );
+      return id;
+    });
     await steer('proceedMaintenance', id);
     const end = await ended(system.ask, id);
     expect(end).toMatchObject({ state: 'FAILED', failure: { code: 'PARTIAL' } });
@@ -360,9 +376,16 @@ describe('rollMaintenance, on SIMULATED engines', () => {
     for (const [answer, why] of [
       [500, 'hook reboot answered 500'],
       [302, 'hook reboot answered 302'],
-      ['never', 'hook reboot did not answer within 2 seconds'],
       ['hang up', 'hook reboot could not be reached'],
+      ['never', 'hook reboot did not answer within 2 seconds'],
     ] as const) {
+      // Only this case gets a short timeout: on a busy machine the others could run into it.
+      if (answer === 'never') {
+        env.SKEP_MAINTENANCE_HOOK_SECONDS = '2';
+        await system.server.stop();
+        await system.server.start();
+        await connected(system.ask);
+      }
       hook.answer(answer);
       const failed = await perform('rollMaintenance', {
         cluster,

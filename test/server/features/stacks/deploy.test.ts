@@ -285,11 +285,14 @@ describe('a stack', () => {
     const before = (await engine.get('/services/shop_web')).Spec;
     const changed = file('', `  new: {image: bb:1, entrypoint: ${command}}`).replace('$TOKEN', 'other');
     const input = { cluster, stack: 'shop' };
-    const { id } = await deploy(changed, { waitSeconds: 0 });
-    // Not the deployment before it, while this one lasts.
-    expect(await perform('rollbackStack', input)).toMatchObject({
-      state: 'REFUSED',
-      failure: { code: 'BUSY', message: 'shop is still being deployed' },
+    const id = await system.withFrozenClock(async () => {
+      const { id } = await deploy(changed, { waitSeconds: 0 });
+      // Not the deployment before it, while this one lasts.
+      expect(await perform('rollbackStack', input)).toMatchObject({
+        state: 'REFUSED',
+        failure: { code: 'BUSY', message: 'shop is still being deployed' },
+      });
+      return id;
     });
     await until(
       async () => (await ask(`{ operation(id: "${id}") { state } }`)).operation.state === 'SUCCEEDED',

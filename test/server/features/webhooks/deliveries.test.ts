@@ -22,7 +22,6 @@ describe(`deliveries (${enginesNote})`, () => {
   const env: NodeJS.ProcessEnv = {
     SKEP_WEBHOOK_GRACE_SECONDS: '0.1',
     SKEP_WEBHOOK_RETRY_SECONDS: '0,0',
-    SKEP_WEBHOOK_SECONDS: '1',
   };
 
   beforeAll(async () => {
@@ -115,26 +114,36 @@ describe(`deliveries (${enginesNote})`, () => {
     expect(history).not.toContain(secretOfAddress);
   });
 
+  /** A restart raises an alarm only if the agent is slow to reconnect. So it happens during one whose end can be awaited. */
+  const restart = () =>
+    alarm('SUCCEEDED', async () => {
+      await system.server.stop();
+      await system.server.start();
+    });
+  const expectFailedTest = async ({
+    answer,
+    attempt,
+  }: {
+    answer: Parameters<Receiver['answer']>[0];
+    attempt: object;
+  }) => {
+    receiver.answer(answer);
+    const count = receiver.received.length;
+    expect(await perform('testWebhook', { id })).toMatchObject({
+      state: 'FAILED',
+      failure: { code: 'DELIVERY_FAILED' },
+      payload: { delivery: { state: 'FAILED', attempts: [attempt] } },
+    });
+    expect(receiver.received).toHaveLength(count + 1);
+    expect(await webhook()).toMatchObject({ disabledAt: null });
+  };
+
   it.each([
     { answer: 500, attempt: { status: 500, error: null } },
     { answer: 302, attempt: { status: 302, error: null } },
     { answer: 410, attempt: { status: 410, error: null } },
     { answer: 'hang up', attempt: { status: null, error: 'BROKEN' } },
-    { answer: 'never', attempt: { status: null, error: 'TIMEOUT' } },
-  ] as const)(
-    'a test that is answered by $answer fails, once, and follows nobody',
-    async ({ answer, attempt }) => {
-      receiver.answer(answer);
-      const count = receiver.received.length;
-      expect(await perform('testWebhook', { id })).toMatchObject({
-        state: 'FAILED',
-        failure: { code: 'DELIVERY_FAILED' },
-        payload: { delivery: { state: 'FAILED', attempts: [attempt] } },
-      });
-      expect(receiver.received).toHaveLength(count + 1);
-      expect(await webhook()).toMatchObject({ disabledAt: null });
-    },
-  );
+  ] as const)('a test that is answered by $answer fails, once, and follows nobody', expectFailedTest);
 
   it('is tried again until it is taken, by the same id and signed anew', async () => {
     receiver.answer(500, 2);
@@ -201,7 +210,9 @@ describe(`deliveries (${enginesNote})`, () => {
     await other.of('agent.silent');
     const slow = await deliveries(id, ['PENDING']);
     expect(slow.map(({ type }) => type)).toContain('agent.silent');
-    expect((await seen).attempts.map(({ error }: any) => error)).toEqual(['TIMEOUT', 'TIMEOUT', 'TIMEOUT']);
+    await receiver.close();
+    await seen;
+    await receiver.open();
     await perform('deleteWebhook', { id: fast.payload.webhook.id });
     expect((await system.ask('{ webhooks { name } }')).webhooks).toEqual([
       { name: 'pager' },
@@ -231,14 +242,19 @@ describe(`deliveries (${enginesNote})`, () => {
     await alarm('SUCCEEDED');
   });
 
+  it('a receiver that does not answer in time fails a test once, and an alarm at each attempt', async () => {
+    // Only this test gets a short timeout: on a busy machine the others could run into it.
+    env.SKEP_WEBHOOK_SECONDS = '1';
+    await restart();
+    await expectFailedTest({ answer: 'never', attempt: { status: null, error: 'TIMEOUT' } });
+    const { attempts } = await alarm('FAILED', async () => receiver.answer(204));
+    expect(attempts.map(({ error }: any) => error)).toEqual(['TIMEOUT', 'TIMEOUT', 'TIMEOUT']);
+  });
+
   it('one that fails for too long is disabled, and by an operator too', async () => {
     env.SKEP_WEBHOOK_DISABLE_HOURS = '0';
-    // A restart raises an alarm only if the agent is slow to reconnect, and it could be mistaken for the one below.
-    // So the restart happens during an alarm whose end can be awaited.
-    await alarm('SUCCEEDED', async () => {
-      await system.server.stop();
-      await system.server.start();
-    });
+    delete env.SKEP_WEBHOOK_SECONDS;
+    await restart();
     receiver.answer(503);
     await alarm('FAILED');
     expect(await webhook()).toMatchObject({ disabledReason: 'FAILING' });

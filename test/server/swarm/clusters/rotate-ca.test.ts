@@ -45,7 +45,7 @@ describe(`rotating the root CA (${enginesNote})`, () => {
   };
 
   beforeAll(async () => {
-    system = await startSystem({ processes: 'server', engines, hosts: 2 });
+    system = await startSystem({ processes: 'server', canFreezeClock: true, engines, hosts: 2 });
     perform = createPerform(system.server.url, system.server.adminKey);
     cluster = await system.formSwarm();
     const [first, second] = system.members;
@@ -92,14 +92,17 @@ describe(`rotating the root CA (${enginesNote})`, () => {
     expect(preview.warnings).toMatchObject([{ code: 'JOIN_TOKENS_CHANGE' }, blocked]);
     expect((await clusterIs()).rootRotationInProgress).toBe(false);
 
-    const begun = await begin(system.ask, 'rotateCA', { cluster, deadlineSeconds: 6 });
-    const waiting = await until(async () => {
-      const operation = await readOperation(system.ask, begun.id);
-      const step = operation.steps.find(({ name }: any) => name === 'await certificates');
-      return step?.detail?.includes(worker.host.hostname) && operation;
-    }, 'it says what it waits for');
-    expect(waiting.state).toBe('RUNNING');
-    expect((await progressOf(begun.id)).total).toBe(2);
+    const begun = await system.withFrozenClock(async () => {
+      const begun = await begin(system.ask, 'rotateCA', { cluster, deadlineSeconds: 1 });
+      const waiting = await until(async () => {
+        const operation = await readOperation(system.ask, begun.id);
+        const step = operation.steps.find(({ name }: any) => name === 'await certificates');
+        return step?.detail?.includes(worker.host.hostname) && operation;
+      }, 'it says what it waits for');
+      expect(waiting.state).toBe('RUNNING');
+      expect((await progressOf(begun.id)).total).toBe(2);
+      return begun;
+    });
     const done = await ended(system.ask, begun.id);
     expect(done).toMatchObject({ state: 'FAILED', failure: { code: 'CA_ROTATION_BLOCKED' } });
     expect(done.failure.message).toContain(worker.host.hostname);

@@ -6,7 +6,7 @@ import { begunTwice } from '../../../support/commands.ts';
 import { listNodes } from '../../../support/docker.ts';
 import { engineOf } from '../../../support/engine-api.ts';
 import { faultsOfHistory, readExternal } from '../../../support/history.ts';
-import { begin, connected, ended, readOperation } from '../../../support/operations.ts';
+import { begin, connected, ended, readOperation, runIntoDeadline } from '../../../support/operations.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { createService, removeServices, runningOn, stubborn } from '../../../support/services.ts';
 import { type Member, type System, startSystem } from '../../../support/system.ts';
@@ -52,6 +52,7 @@ describe('decommissionNodes, on SIMULATED engines', () => {
   beforeAll(async () => {
     system = await startSystem({
       processes: 'server',
+      canFreezeClock: true,
       engines: { kind: 'simulated', version: '28.5', speed: 6 },
       hosts: 5,
     });
@@ -274,14 +275,16 @@ describe('decommissionNodes, on SIMULATED engines', () => {
       template: { Placement: { Constraints: [`node.id == ${id}`] } },
     });
     await until(async () => (await runningOn(manager, id)).length === 1, 'a task runs there');
-    const { id: operation } = await begin(system.ask, 'decommissionNodes', { cluster, nodes: [id] });
-    await until(
-      async () =>
-        (await readOperation(system.ask, operation)).steps.some(({ name }: any) => name === 'await empty'),
-      'it waits for its tasks',
-    );
-    await perform('cancelOperation', { id: operation });
-    const done = await ended(system.ask, operation);
+    const done = await system.whileHolding('taskShutdown', async () => {
+      const { id: operation } = await begin(system.ask, 'decommissionNodes', { cluster, nodes: [id] });
+      await until(
+        async () =>
+          (await readOperation(system.ask, operation)).steps.some(({ name }: any) => name === 'await empty'),
+        'it waits for its tasks',
+      );
+      await perform('cancelOperation', { id: operation });
+      return ended(system.ask, operation);
+    });
     expect(done).toMatchObject({
       state: 'CANCELLED',
       targets: [{ state: 'SKIPPED', failure: { code: 'CANCELLED' } }],
@@ -301,7 +304,12 @@ describe('decommissionNodes, on SIMULATED engines', () => {
       template: { Placement: { Constraints: [`node.id == ${id}`] } },
     });
     await until(async () => (await runningOn(manager, id)).length === 1, 'a task runs there');
-    const done = await perform('decommissionNodes', { cluster, nodes: [id], deadlineSeconds: 1 });
+    const done = await runIntoDeadline(
+      system,
+      'decommissionNodes',
+      { cluster, nodes: [id], deadlineSeconds: 1 },
+      ({ name }) => name === 'await empty',
+    );
     expect(done).toMatchObject({ state: 'FAILED', failure: { code: 'DRAIN_DEADLINE' } });
     expect(done.failure.message).toContain('never.1');
     expect(outer(done, [id, member(4).hostId])).toEqual(['drain: FAILED']);
@@ -336,13 +344,16 @@ describe('decommissionNodes, on SIMULATED engines', () => {
 
   it('cancelled later it stops before its next step, and says how the node stands', async () => {
     const id = await idOf(member(4));
-    const { id: operation } = await begin(system.ask, 'decommissionNodes', { cluster, nodes: [id] });
-    await until(
-      async () =>
-        (await readOperation(system.ask, operation)).steps.some(({ name }: any) => name === 'await down'),
-      'it has left',
-    );
-    await perform('cancelOperation', { id: operation });
+    const operation = await system.whileHolding('nodeDown', async () => {
+      const { id: operation } = await begin(system.ask, 'decommissionNodes', { cluster, nodes: [id] });
+      await until(
+        async () =>
+          (await readOperation(system.ask, operation)).steps.some(({ name }: any) => name === 'await down'),
+        'it has left',
+      );
+      await perform('cancelOperation', { id: operation });
+      return operation;
+    });
     const done = await ended(system.ask, operation);
     expect(done).toMatchObject({ state: 'CANCELLED' });
     expect(done.targets[0].failure.message).toContain('still listed');

@@ -74,9 +74,12 @@ describe(`leaving by force (${enginesNote})`, () => {
   });
 
   it('leaves one manager that knows the state when the quorum is lost', async () => {
-    await at(system.members, 1).host.kill9();
-    await clusterIs(system.ask, cluster, 'NO_LEADER', 120_000);
-    await refused('NO_LEADER', { hosts: [host(0)], force: true });
+    // The server allows 30 seconds for an election, and they must not run out before the request arrives.
+    await system.withFrozenClock(async () => {
+      await at(system.members, 1).host.kill9();
+      await clusterIs(system.ask, cluster, 'NO_LEADER', 120_000);
+      await refused('NO_LEADER', { hosts: [host(0)], force: true });
+    });
     await clusterIs(system.ask, cluster, 'QUORUM_LOST', 120_000);
     await refused('LAST_MANAGER', { hosts: [host(0)], force: true });
     await at(system.members, 1).host.start();

@@ -87,23 +87,25 @@ describe(`recoverCluster (${enginesNote})`, () => {
   });
 
   it('is refused while an election may be running', async () => {
-    await Promise.all([1, 2].map((member) => at(system.members, member).host.kill9()));
-    // Before the engine that is left says so itself, which takes up to 26 seconds.
-    await until(async () => {
-      const { failure } = await perform('updateNodeLabels', {
-        cluster,
-        nodes: [name(0)],
-        set: [{ key: 'zone', value: 'b' }],
-        dryRun: true,
-      });
-      return (
-        failure?.code === 'NO_LEADER' && failure.message.includes(`${name(1)}, ${name(2)} cannot be reached`)
-      );
-    }, 'a change is refused with the names of who is away');
-    await clusterIs(system.ask, cluster, 'NO_LEADER');
-    await refused('NO_LEADER');
-    await at(locked, 1).agent.stop();
-    await at(locked, 1).host.kill9();
+    // The server allows 30 seconds for an election, and they must not run out before the request arrives.
+    await system.withFrozenClock(async () => {
+      await Promise.all([1, 2].map((member) => at(system.members, member).host.kill9()));
+      // Before the engine that is left says so itself, which takes up to 26 seconds.
+      await until(async () => {
+        const { failure } = await perform('updateNodeLabels', {
+          cluster,
+          nodes: [name(0)],
+          set: [{ key: 'zone', value: 'b' }],
+          dryRun: true,
+        });
+        return (
+          failure?.code === 'NO_LEADER' &&
+          failure.message.includes(`${name(1)}, ${name(2)} cannot be reached`)
+        );
+      }, 'a change is refused with the names of who is away');
+      await clusterIs(system.ask, cluster, 'NO_LEADER');
+      await refused('NO_LEADER');
+    });
   });
 
   it('is refused on a worker, on another name, and while a majority can be brought back', async () => {
@@ -118,6 +120,8 @@ describe(`recoverCluster (${enginesNote})`, () => {
   });
 
   it('is refused while autolock is on: the host would lose the swarm', async () => {
+    await at(locked, 1).agent.stop();
+    await at(locked, 1).host.kill9();
     const { quorum } = await clusterIs(system.ask, lockedCluster, 'QUORUM_LOST', 120_000);
     const { failure } = await refused('AUTOLOCK_ON', {
       cluster: lockedCluster,

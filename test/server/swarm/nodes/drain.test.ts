@@ -4,7 +4,7 @@ import type { LabHost } from '../../../../lab/host.ts';
 import { at } from '../../../support/at.ts';
 import { changeNode, listNodes } from '../../../support/docker.ts';
 import { engineOf } from '../../../support/engine-api.ts';
-import { begin, ended, readOperation } from '../../../support/operations.ts';
+import { begin, ended, readOperation, runIntoDeadline } from '../../../support/operations.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { createService, listTasks, removeServices, runningOn, stubborn } from '../../../support/services.ts';
 import { type System, startSystem } from '../../../support/system.ts';
@@ -41,6 +41,7 @@ describe('drainNodes, on SIMULATED engines', () => {
   beforeAll(async () => {
     system = await startSystem({
       processes: 'server',
+      canFreezeClock: true,
       engines: { kind: 'simulated', version: '28.5', speed },
       hosts: 4,
     });
@@ -80,22 +81,25 @@ describe('drainNodes, on SIMULATED engines', () => {
 
   it('ends when the node is empty, not when drain is set, and tells how far it is', async () => {
     await perform('setNodeAvailability', { cluster, nodes: [at(ids, 0)], availability: 'PAUSE' });
-    await createService(manager, { name: 'web', command: stubborn, replicas: 3 });
+    await createService(manager, { name: 'web', replicas: 3 });
     await settled(at(ids, 1), 1);
-    const open = await begin(system.ask, 'drainNodes', { cluster, nodes: [at(ids, 1)] });
-    await until(
-      async () => (await availabilities())[at(ids, 1)] === 'drain' && (await notEndedOn(at(ids, 1))).length,
-      'it is in drain and its task still runs',
-    );
-    // The engine has it in drain a moment before the operation has looked how far it is.
-    const running = await until(async () => {
-      const operation = await readOperation(system.ask, open.id);
-      return operation.progress && operation;
-    }, 'it tells how far it is');
-    expect(running).toMatchObject({
-      state: 'RUNNING',
-      endedAt: null,
-      progress: { done: 0, total: 1, unit: 'tasks' },
+    const open = await system.whileHolding('taskShutdown', async () => {
+      const open = await begin(system.ask, 'drainNodes', { cluster, nodes: [at(ids, 1)] });
+      await until(
+        async () => (await availabilities())[at(ids, 1)] === 'drain' && (await notEndedOn(at(ids, 1))).length,
+        'it is in drain and its task still runs',
+      );
+      // The engine has it in drain a moment before the operation has looked how far it is.
+      const running = await until(async () => {
+        const operation = await readOperation(system.ask, open.id);
+        return operation.progress && operation;
+      }, 'it tells how far it is');
+      expect(running).toMatchObject({
+        state: 'RUNNING',
+        endedAt: null,
+        progress: { done: 0, total: 1, unit: 'tasks' },
+      });
+      return open;
     });
     const done = await ended(system.ask, open.id);
     expect(await notEndedOn(at(ids, 1))).toEqual([]);
@@ -117,15 +121,10 @@ describe('drainNodes, on SIMULATED engines', () => {
     await perform('setNodeAvailability', { cluster, nodes: [at(ids, 0)], availability: 'PAUSE' });
     await createService(manager, { name: 'web', command: stubborn, replicas: 3 });
     await settled(at(ids, 1), 1);
-    const emptied = async (parallel: boolean) => {
-      await perform('setNodeAvailability', { cluster, nodes: ids.slice(1), availability: 'ACTIVE' });
-      const done = await perform('drainNodes', { cluster, nodes: ids.slice(1, 3), parallel });
-      expect(done).toMatchObject({ state: 'SUCCEEDED' });
-      const waits = done.steps.filter(({ name }: any) => name === 'await empty');
-      return { end: new Date(at<any>(waits, 0).endedAt), begin: new Date(at<any>(waits, 1).startedAt) };
-    };
-    const one = await emptied(false);
-    expect(one.begin.getTime()).toBeGreaterThanOrEqual(one.end.getTime());
+    const done = await perform('drainNodes', { cluster, nodes: ids.slice(1, 3), parallel: false });
+    expect(done).toMatchObject({ state: 'SUCCEEDED' });
+    const [first, second] = done.steps.filter(({ name }: any) => name === 'await empty');
+    expect(Date.parse(second.startedAt)).toBeGreaterThanOrEqual(Date.parse(first.endedAt));
     await perform('setNodeAvailability', { cluster, nodes: ids.slice(1), availability: 'ACTIVE' });
     await perform('setNodeAvailability', { cluster, nodes: [at(ids, 3)], availability: 'DRAIN' });
     await until(async () => (await notEndedOn(at(ids, 3))).length === 0, 'the tasks are on the two others');
@@ -134,8 +133,18 @@ describe('drainNodes, on SIMULATED engines', () => {
         (await runningOn(manager, at(ids, 1))).length + (await runningOn(manager, at(ids, 2))).length === 3,
       'all run there',
     );
-    const all = await emptied(true);
-    expect(all.begin.getTime()).toBeLessThan(all.end.getTime());
+    await perform('setNodeAvailability', { cluster, nodes: ids.slice(1), availability: 'ACTIVE' });
+    const { id } = await system.whileHolding('taskShutdown', async () => {
+      const open = await begin(system.ask, 'drainNodes', { cluster, nodes: ids.slice(1, 3), parallel: true });
+      await until(async () => {
+        const { steps } = await readOperation(system.ask, open.id);
+        return (
+          steps.filter(({ name, state }: any) => name === 'await empty' && state === 'RUNNING').length === 2
+        );
+      }, 'it waits for both nodes at once');
+      return open;
+    });
+    expect(await ended(system.ask, id)).toMatchObject({ state: 'SUCCEEDED' });
   });
 
   it('says what is so already, and a node that was empty is done', async () => {
@@ -148,29 +157,34 @@ describe('drainNodes, on SIMULATED engines', () => {
   });
 
   it('fails at the deadline with the tasks that are left, and the node stays in drain', async () => {
-    await createService(manager, { name: 'web', command: stubborn, template: onlyOn(at(ids, 1)) });
+    await createService(manager, { name: 'web', template: onlyOn(at(ids, 1)) });
     await settled(at(ids, 1), 1);
-    const done = await perform('drainNodes', {
-      cluster,
-      nodes: [at(ids, 1), at(ids, 2)],
-      deadlineSeconds: 1,
+    await system.whileHolding('taskShutdown', async () => {
+      const done = await runIntoDeadline(
+        system,
+        'drainNodes',
+        { cluster, nodes: [at(ids, 1), at(ids, 2)], deadlineSeconds: 1 },
+        ({ name }) => name === 'await empty',
+      );
+      expect(done).toMatchObject({ state: 'FAILED', failure: { code: 'DRAIN_DEADLINE', retryable: true } });
+      const [left] = await notEndedOn(at(ids, 1));
+      expect(done.targets[0].failure.message).toContain(`web.1 (${left}, RUNNING)`);
+      // It was not begun any more.
+      expect(done.targets[1]).toMatchObject({ state: 'FAILED', failure: { code: 'DRAIN_DEADLINE' } });
+      expect(await availabilities()).toMatchObject({ [at(ids, 1)]: 'drain', [at(ids, 2)]: 'active' });
     });
-    expect(done).toMatchObject({ state: 'FAILED', failure: { code: 'DRAIN_DEADLINE', retryable: true } });
-    const [left] = await notEndedOn(at(ids, 1));
-    expect(done.targets[0].failure.message).toContain(`web.1 (${left}, RUNNING)`);
-    // It was not begun any more.
-    expect(done.targets[1]).toMatchObject({ state: 'FAILED', failure: { code: 'DRAIN_DEADLINE' } });
-    expect(await availabilities()).toMatchObject({ [at(ids, 1)]: 'drain', [at(ids, 2)]: 'active' });
   });
 
   it('cancelled: the node in work is as it was, the drained one stays drained, the others are left', async () => {
-    await createService(manager, { name: 'web', command: stubborn, template: onlyOn(at(ids, 2)) });
+    await createService(manager, { name: 'web', template: onlyOn(at(ids, 2)) });
     await settled(at(ids, 2), 1);
     await perform('setNodeAvailability', { cluster, nodes: [at(ids, 2)], availability: 'PAUSE' });
-    const { id } = await begin(system.ask, 'drainNodes', { cluster, nodes: ids.slice(1) });
-    await until(async () => (await availabilities())[at(ids, 2)] === 'drain', 'the second is in work');
-    await perform('cancelOperation', { id });
-    const done = await ended(system.ask, id);
+    const done = await system.whileHolding('taskShutdown', async () => {
+      const { id } = await begin(system.ask, 'drainNodes', { cluster, nodes: ids.slice(1) });
+      await until(async () => (await availabilities())[at(ids, 2)] === 'drain', 'the second is in work');
+      await perform('cancelOperation', { id });
+      return ended(system.ask, id);
+    });
     expect(done).toMatchObject({ state: 'CANCELLED', failure: null });
     expect(done.targets).toMatchObject([
       { id: at(ids, 1), state: 'SUCCEEDED' },
@@ -185,13 +199,16 @@ describe('drainNodes, on SIMULATED engines', () => {
   });
 
   it('looks again before each node: others may have taken the last active ones meanwhile', async () => {
-    await createService(manager, { name: 'web', command: stubborn, template: onlyOn(at(ids, 1)) });
+    await createService(manager, { name: 'web', template: onlyOn(at(ids, 1)) });
     await settled(at(ids, 1), 1);
-    const { id } = await begin(system.ask, 'drainNodes', { cluster, nodes: ids.slice(1, 3) });
-    await until(async () => (await availabilities())[at(ids, 1)] === 'drain', 'the first is in work');
-    // By hand, so that no rule of Skep's stands in the way.
-    for (const other of [at(ids, 0), at(ids, 3)])
-      await changeNode(manager, other, () => ({ Availability: 'pause' }));
+    const id = await system.whileHolding('taskShutdown', async () => {
+      const { id } = await begin(system.ask, 'drainNodes', { cluster, nodes: ids.slice(1, 3) });
+      await until(async () => (await availabilities())[at(ids, 1)] === 'drain', 'the first is in work');
+      // By hand, so that no rule of Skep's stands in the way.
+      for (const other of [at(ids, 0), at(ids, 3)])
+        await changeNode(manager, other, () => ({ Availability: 'pause' }));
+      return id;
+    });
     const done = await ended(system.ask, id);
     expect(done).toMatchObject({ state: 'FAILED', failure: { code: 'PARTIAL' } });
     expect(done.targets).toMatchObject([
@@ -202,68 +219,90 @@ describe('drainNodes, on SIMULATED engines', () => {
   });
 
   it('somebody who ends the drain by hand ends the operation, too', async () => {
-    await createService(manager, { name: 'web', command: stubborn, template: onlyOn(at(ids, 1)) });
+    await createService(manager, { name: 'web', template: onlyOn(at(ids, 1)) });
     await settled(at(ids, 1), 1);
-    const { id } = await begin(system.ask, 'drainNodes', { cluster, nodes: [at(ids, 1)] });
-    await until(
-      async () => (await readOperation(system.ask, id)).steps.at(-1)?.name === 'await empty',
-      'it is waited for',
-    );
-    await changeNode(manager, at(ids, 1), () => ({ Availability: 'active' }));
-    expect(await ended(system.ask, id)).toMatchObject({ state: 'FAILED', failure: { code: 'NOT_OBSERVED' } });
+    await system.whileHolding('taskShutdown', async () => {
+      const { id } = await begin(system.ask, 'drainNodes', { cluster, nodes: [at(ids, 1)] });
+      await until(
+        async () => (await readOperation(system.ask, id)).steps.at(-1)?.name === 'await empty',
+        'it is waited for',
+      );
+      await changeNode(manager, at(ids, 1), () => ({ Availability: 'active' }));
+      expect(await ended(system.ask, id)).toMatchObject({
+        state: 'FAILED',
+        failure: { code: 'NOT_OBSERVED' },
+      });
+    });
   });
 
   it('a second drain beside an open one is refused unless it is meant; availability DRAIN as well', async () => {
-    await createService(manager, { name: 'web', command: stubborn, template: onlyOn(at(ids, 1)) });
+    await createService(manager, { name: 'web', template: onlyOn(at(ids, 1)) });
     await settled(at(ids, 1), 1);
-    const open = await begin(system.ask, 'drainNodes', { cluster, nodes: [at(ids, 1)] });
-    for (const [mutation, more] of [
-      ['drainNodes', {}],
-      ['setNodeAvailability', { availability: 'DRAIN' }],
-    ] as const) {
-      const input = { cluster, nodes: [at(ids, 2)], ...more };
-      const dry = await perform(mutation, { ...input, dryRun: true });
-      const refused = await perform(mutation, input);
-      for (const operation of [dry, refused])
-        expect(operation).toMatchObject({
-          state: 'REFUSED',
-          failure: { code: 'CONCURRENT_DRAIN' },
-          guards: [{ guard: 'CONCURRENT_DRAIN' }],
-        });
-      expect(refused.guards[0].message).toContain(open.id);
-    }
-    // What the open one takes away is not counted on, though it may not have taken it yet.
-    const last = await perform('setNodeAvailability', {
-      cluster,
-      nodes: [at(ids, 0), at(ids, 2), at(ids, 3)],
-      availability: 'PAUSE',
+    const open = await system.whileHolding('taskShutdown', async () => {
+      const open = await begin(system.ask, 'drainNodes', { cluster, nodes: [at(ids, 1)] });
+      for (const [mutation, more] of [
+        ['drainNodes', {}],
+        ['setNodeAvailability', { availability: 'DRAIN' }],
+      ] as const) {
+        const input = { cluster, nodes: [at(ids, 2)], ...more };
+        const dry = await perform(mutation, { ...input, dryRun: true });
+        const refused = await perform(mutation, input);
+        for (const operation of [dry, refused])
+          expect(operation).toMatchObject({
+            state: 'REFUSED',
+            failure: { code: 'CONCURRENT_DRAIN' },
+            guards: [{ guard: 'CONCURRENT_DRAIN' }],
+          });
+        expect(refused.guards[0].message).toContain(open.id);
+      }
+      // What the open one takes away is not counted on, though it may not have taken it yet.
+      const last = await perform('setNodeAvailability', {
+        cluster,
+        nodes: [at(ids, 0), at(ids, 2), at(ids, 3)],
+        availability: 'PAUSE',
+      });
+      expect(last).toMatchObject({ state: 'REFUSED', failure: { code: 'LAST_ACTIVE_NODE' } });
+      const meant = await perform('drainNodes', {
+        cluster,
+        nodes: [at(ids, 2)],
+        override: ['CONCURRENT_DRAIN'],
+        reason: 'both racks at once',
+      });
+      expect(meant).toMatchObject({ state: 'SUCCEEDED', overrides: ['CONCURRENT_DRAIN'] });
+      return open;
     });
-    expect(last).toMatchObject({ state: 'REFUSED', failure: { code: 'LAST_ACTIVE_NODE' } });
-    const meant = await perform('drainNodes', {
-      cluster,
-      nodes: [at(ids, 2)],
-      override: ['CONCURRENT_DRAIN'],
-      reason: 'both racks at once',
-    });
-    expect(meant).toMatchObject({ state: 'SUCCEEDED', overrides: ['CONCURRENT_DRAIN'] });
     expect(await ended(system.ask, open.id)).toMatchObject({ state: 'SUCCEEDED' });
   });
 
   it('of several drains that come at once, one is carried out', async () => {
-    const all = await Promise.all(
-      ids.slice(1).map((id) => perform('drainNodes', { cluster, nodes: [id], reason: 'at once' })),
-    );
+    // Without a task to wait for, the first drain could be over before the last request arrives.
+    await createService(manager, { name: 'web', mode: { Global: {} } });
+    for (const id of ids) await settled(id, 1);
+    const open = await system.whileHolding('taskShutdown', async () => {
+      const begun = await Promise.all(
+        ids
+          .slice(1)
+          .map((id) => begin(system.ask, 'drainNodes', { cluster, nodes: [id], reason: 'at once' })),
+      );
+      for (const { id } of begun)
+        await until(async () => (await readOperation(system.ask, id)).state !== 'QUEUED', 'it is validated');
+      return begun;
+    });
+    const all = await Promise.all(open.map(({ id }) => ended(system.ask, id)));
     expect(all.map(({ state }) => state).sort()).toEqual(['REFUSED', 'REFUSED', 'SUCCEEDED']);
     expect(Object.values(await availabilities()).filter((now) => now === 'drain')).toHaveLength(1);
   });
 
   it('goes on after the server was killed, and its deadline is counted from its record', async () => {
-    await createService(manager, { name: 'web', command: stubborn, template: onlyOn(at(ids, 1)) });
+    await createService(manager, { name: 'web', template: onlyOn(at(ids, 1)) });
     await settled(at(ids, 1), 1);
-    const drained = await begin(system.ask, 'drainNodes', { cluster, nodes: [at(ids, 1)] });
-    await until(async () => (await availabilities())[at(ids, 1)] === 'drain', 'it is in drain');
-    await system.server.kill9();
-    await system.server.start();
+    const drained = await system.whileHolding('taskShutdown', async () => {
+      const drained = await begin(system.ask, 'drainNodes', { cluster, nodes: [at(ids, 1)] });
+      await until(async () => (await availabilities())[at(ids, 1)] === 'drain', 'it is in drain');
+      await system.server.kill9();
+      await system.server.start();
+      return drained;
+    });
     const done = await ended(system.ask, drained.id);
     expect(done).toMatchObject({ state: 'SUCCEEDED' });
     expect(await notEndedOn(at(ids, 1))).toEqual([]);
@@ -276,11 +315,20 @@ describe('drainNodes, on SIMULATED engines', () => {
       template: onlyOn(at(ids, 2)),
     });
     await settled(at(ids, 2), 1);
-    const asked = performance.now();
-    const late = await begin(system.ask, 'drainNodes', { cluster, nodes: [at(ids, 2)], deadlineSeconds: 6 });
-    await until(async () => (await availabilities())[at(ids, 2)] === 'drain', 'it is in drain');
+    const late = await system.withFrozenClock(async () => {
+      const late = await begin(system.ask, 'drainNodes', {
+        cluster,
+        nodes: [at(ids, 2)],
+        deadlineSeconds: 6,
+      });
+      await until(async () => (await availabilities())[at(ids, 2)] === 'drain', 'it is in drain');
+      return late;
+    });
     await system.server.kill9();
-    await until(() => performance.now() > asked + 7_000, 'the deadline has passed');
+    await until(
+      () => system.now().getTime() > Date.parse(late.startedAt) + speed * 6_000,
+      'the deadline has passed',
+    );
     await system.server.start();
     const { state, failure, steps } = await ended(system.ask, late.id);
     expect({ state, code: failure.code }).toEqual({ state: 'FAILED', code: 'DRAIN_DEADLINE' });
@@ -291,27 +339,31 @@ describe('drainNodes, on SIMULATED engines', () => {
   });
 
   it('a cancellation that a kill interrupts still restores', async () => {
-    await createService(manager, { name: 'web', command: stubborn, template: onlyOn(at(ids, 1)) });
+    await createService(manager, { name: 'web', template: onlyOn(at(ids, 1)) });
     await settled(at(ids, 1), 1);
-    // No write is taken, so that the restoring is still to come when the server is killed.
-    const { id } = await begin(system.ask, 'drainNodes', { cluster, nodes: [at(ids, 1)] });
-    await until(async () => (await availabilities())[at(ids, 1)] === 'drain', 'it is in drain');
-    const engine = at(system.machines.world?.engines() ?? [], 0);
-    engine.fault({
-      match: 'POST /nodes/*/update',
-      kind: 'status',
-      message: 'rpc error: code = Unknown desc = The swarm does not have a leader.',
+    await system.whileHolding('taskShutdown', async () => {
+      // No write is taken, so that the restoring is still to come when the server is killed.
+      const { id } = await begin(system.ask, 'drainNodes', { cluster, nodes: [at(ids, 1)] });
+      await until(async () => (await availabilities())[at(ids, 1)] === 'drain', 'it is in drain');
+      const engine = at(system.machines.world?.engines() ?? [], 0);
+      engine.fault({
+        match: 'POST /nodes/*/update',
+        kind: 'status',
+        message: 'rpc error: code = Unknown desc = The swarm does not have a leader.',
+      });
+      await perform('cancelOperation', { id });
+      await until(
+        async () =>
+          (await readOperation(system.ask, id)).steps.some(
+            ({ name }: any) => name === 'restore availability',
+          ),
+        'it is being restored',
+      );
+      await system.server.kill9();
+      engine.clearFaults();
+      await system.server.start();
+      expect(await ended(system.ask, id)).toMatchObject({ state: 'CANCELLED' });
+      expect(await availabilities()).toMatchObject({ [at(ids, 1)]: 'active' });
     });
-    await perform('cancelOperation', { id });
-    await until(
-      async () =>
-        (await readOperation(system.ask, id)).steps.some(({ name }: any) => name === 'restore availability'),
-      'it is being restored',
-    );
-    await system.server.kill9();
-    engine.clearFaults();
-    await system.server.start();
-    expect(await ended(system.ask, id)).toMatchObject({ state: 'CANCELLED' });
-    expect(await availabilities()).toMatchObject({ [at(ids, 1)]: 'active' });
   });
 });

@@ -10,7 +10,14 @@ import { createPerform, type Perform } from '../../../support/perform.ts';
 import { type Member, type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
 
-type Step = { name: string; target: string; state: string; detail: string | null; startedAt: string };
+type Step = {
+  name: string;
+  target: string;
+  state: string;
+  detail: string | null;
+  startedAt: string;
+  endedAt: string;
+};
 
 describe('steps of role changes, on SIMULATED engines', () => {
   let system: System;
@@ -73,11 +80,13 @@ describe('steps of role changes, on SIMULATED engines', () => {
   afterAll(() => system?.stop());
 
   it('a plural demotion is judged again before each target: a manager that dies meanwhile stops it', async () => {
-    simulated(first).putOffDemotions(20_000);
-    const { id } = await demote([first, second]);
-    await told(id, 'observe', 'Docker delays the demotion');
-    await member(4).host.kill9();
-    await until(async () => (await reachability(0, 4)) === 'unreachable', 'the leader has noticed');
+    const id = await system.whileHolding('demotion', async () => {
+      const { id } = await demote([first, second]);
+      await told(id, 'observe', 'Docker delays the demotion');
+      await member(4).host.kill9();
+      await until(async () => (await reachability(0, 4)) === 'unreachable', 'the leader has noticed');
+      return id;
+    });
     const done = await ended(system.ask, id);
     expect(done).toMatchObject({
       state: 'FAILED',
@@ -92,18 +101,21 @@ describe('steps of role changes, on SIMULATED engines', () => {
     // Of three that are reachable and one that is dead none may go: it is brought back, and by hand another goes.
     await member(4).host.start();
     await until(async () => (await reachability(0, 4)) === 'reachable', 'it is back');
-    simulated(first).putOffDemotions(0);
     expect(await promote(first)).toMatchObject({ state: 'SUCCEEDED' });
-    const { id } = await begin(system.ask, 'leaveSwarm', {
-      hosts: [member(first).hostId, member(second).hostId],
-      waitSeconds: 0,
+    const id = await system.whileHolding('nodeDown', async () => {
+      const { id } = await begin(system.ask, 'leaveSwarm', {
+        hosts: [member(first).hostId, member(second).hostId],
+        waitSeconds: 0,
+      });
+      await until(
+        async () =>
+          (await readOperation(system.ask, id)).steps.some((one: Step) => one.name === 'await down'),
+        'the first has left',
+      );
+      const byHand = await nodeOf(0, 4);
+      await changeNode(member(0).host, byHand?.ID ?? '', () => ({ Role: 'worker' }));
+      return id;
     });
-    await until(
-      async () => (await readOperation(system.ask, id)).steps.some((one: Step) => one.name === 'await down'),
-      'the first has left',
-    );
-    const byHand = await nodeOf(0, 4);
-    await changeNode(member(0).host, byHand?.ID ?? '', () => ({ Role: 'worker' }));
     const done = await ended(system.ask, id);
     expect(done.targets).toMatchObject([
       { state: 'SUCCEEDED' },
@@ -196,19 +208,27 @@ describe('the first write with two managers, on SIMULATED engines at the pace of
     const cluster = await system.formSwarm();
     const names = system.members.map(({ host }) => host.hostname);
     const perform = createPerform(system.server.url, system.server.adminKey);
-    const promotion = await begin(system.ask, 'promoteNodes', { cluster, nodes: [at(names, 1)] });
-    // One of the writes meets the half second in which the raft group of two begins.
-    const slow = await until(async () => {
-      const done = await perform('updateNodeLabels', {
-        cluster,
-        nodes: [at(names, 2)],
-        set: [{ key: 'at', value: String(performance.now()) }],
-      });
-      expect(done).toMatchObject({ state: 'SUCCEEDED' });
-      return (done.steps as Step[]).find(({ name, detail }) => name === 'update' && detail !== null);
-    }, 'a write takes its time');
-    expect(slow.detail).toMatch(
-      /^the engine took [3-7] seconds to answer; the first write after going from one manager to two/,
+    const { promotion, slow } = await system.whileHolding('secondManagerSettling', async () => {
+      const promotion = await begin(system.ask, 'promoteNodes', { cluster, nodes: [at(names, 1)] });
+      // One of the writes meets the half second in which the raft group of two begins.
+      const slow = await until(async () => {
+        const done = await perform('updateNodeLabels', {
+          cluster,
+          nodes: [at(names, 2)],
+          set: [{ key: 'at', value: String(performance.now()) }],
+        });
+        expect(done).toMatchObject({ state: 'SUCCEEDED' });
+        return (done.steps as Step[]).find(({ name, detail }) => name === 'update' && detail !== null);
+      }, 'a write takes its time');
+      return { promotion, slow };
+    });
+    const pattern =
+      /^the engine took (\d+) seconds to answer; the first write after going from one manager to two/;
+    expect(slow.detail).toMatch(pattern);
+    const seconds = Number(pattern.exec(slow.detail ?? '')?.[1]);
+    expect(seconds).toBeGreaterThanOrEqual(3);
+    expect(seconds).toBeLessThanOrEqual(
+      Math.ceil((Date.parse(slow.endedAt) - Date.parse(slow.startedAt)) / 1_000),
     );
     expect(await ended(system.ask, promotion.id)).toMatchObject({ state: 'SUCCEEDED' });
   }, 60_000);
@@ -224,19 +244,21 @@ describe('the first write with two managers, on SIMULATED engines at the pace of
         availability: 'DRAIN',
       });
     expect(await drain(0)).toMatchObject({ state: 'SUCCEEDED' });
-    const gone = at(system.members, 2);
-    expect((await engineOf(gone.host).post('/swarm/leave')).status).toBe(200);
-    await until(async () => {
-      const { host } = await system.ask('query($id: ID!) { host(id: $id) { swarm { localState } } }', {
-        id: gone.hostId,
-      });
-      return host.swarm.localState === 'INACTIVE';
-    }, 'its host says so');
-    const last = await drain(1);
-    const listed = (await listNodes(at(system.members, 0).host)).find(
-      ({ Description }) => Description.Hostname === gone.host.hostname,
-    );
-    expect(listed?.Status.State).toBe('ready');
-    expect(last).toMatchObject({ state: 'REFUSED', failure: { code: 'LAST_ACTIVE_NODE' } });
+    await system.whileHolding('nodeDown', async () => {
+      const gone = at(system.members, 2);
+      expect((await engineOf(gone.host).post('/swarm/leave')).status).toBe(200);
+      await until(async () => {
+        const { host } = await system.ask('query($id: ID!) { host(id: $id) { swarm { localState } } }', {
+          id: gone.hostId,
+        });
+        return host.swarm.localState === 'INACTIVE';
+      }, 'its host says so');
+      const last = await drain(1);
+      const listed = (await listNodes(at(system.members, 0).host)).find(
+        ({ Description }) => Description.Hostname === gone.host.hostname,
+      );
+      expect(listed?.Status.State).toBe('ready');
+      expect(last).toMatchObject({ state: 'REFUSED', failure: { code: 'LAST_ACTIVE_NODE' } });
+    });
   }, 60_000);
 });

@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { whyNeverReplaced } from '../../../../server/swarm/services/replacement.ts';
 import { reasonsOf } from '../../../../server/swarm/services/standing.ts';
-import { begin, readOperation } from '../../../support/operations.ts';
+import { begin, readOperation, runIntoDeadline } from '../../../support/operations.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { obedient } from '../../../support/services.ts';
 import { type System, startSystem } from '../../../support/system.ts';
@@ -146,8 +146,13 @@ describe('services that cannot run, on SIMULATED engines', () => {
   it('errors of before the change are not its reason', async () => {
     const image = { cluster, service: 'given-up', command: obedient, waitSeconds: 60 };
     expect(await perform('updateService', image)).toMatchObject({ state: 'SUCCEEDED' });
-    const nowhere = { ...image, constraints: ['node.labels.disk == none'], args: ['x'], deadlineSeconds: 2 };
-    const { failure } = await perform('updateService', nowhere);
+    const nowhere = { ...image, constraints: ['node.labels.disk == none'], args: ['x'], deadlineSeconds: 1 };
+    const { failure } = await runIntoDeadline(
+      system,
+      'updateService',
+      { ...nowhere, resolveImage: false, waitSeconds: 0 },
+      ({ detail }) => detail?.includes('no suitable node'),
+    );
     expect(failure.message).toContain('no suitable node');
     expect(failure.message).not.toContain('non-zero exit');
   });

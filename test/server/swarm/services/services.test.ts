@@ -3,6 +3,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
 import { engineOf } from '../../../support/engine-api.ts';
 import { engines, enginesNote } from '../../../support/engines.ts';
+import { runIntoDeadline } from '../../../support/operations.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { obedient } from '../../../support/services.ts';
 import { type System, startSystem } from '../../../support/system.ts';
@@ -212,17 +213,25 @@ describe(`services, on ${enginesNote}`, () => {
       name: 'missing',
       image: 'nosuch:9',
       endpointMode: 'DNSRR',
-      deadlineSeconds: 5,
+      deadlineSeconds: 1,
+      resolveImage: false,
     };
-    const failed = await perform('createService', missing);
+    const failed = await runIntoDeadline(system, 'createService', missing, ({ detail }) =>
+      detail?.includes('No such image'),
+    );
     expect(failed).toMatchObject({ state: 'FAILED', failure: { code: 'NOT_CONVERGED' } });
     expect(failed.failure.message).toContain('No such image: nosuch:9');
-    const nowhere = await perform('createService', {
-      ...missing,
-      name: 'nowhere',
-      image: 'bb:1',
-      constraints: ['node.labels.disk == none'],
-    });
+    const nowhere = await runIntoDeadline(
+      system,
+      'createService',
+      {
+        ...missing,
+        name: 'nowhere',
+        image: 'bb:1',
+        constraints: ['node.labels.disk == none'],
+      },
+      ({ detail }) => detail?.includes('no suitable node'),
+    );
     expect(nowhere.failure).toMatchObject({
       code: 'NOT_CONVERGED',
       message: expect.stringContaining('no suitable node'),

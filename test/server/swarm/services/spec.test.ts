@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
 import { type EngineApi, engineOf } from '../../../support/engine-api.ts';
-import { ended } from '../../../support/operations.ts';
+import { ended, readOperation } from '../../../support/operations.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { obedient } from '../../../support/services.ts';
 import { skepOf } from '../../../support/skep.ts';
@@ -203,8 +203,11 @@ describe('the specification of a service, on SIMULATED engines 29.0', () => {
     const args = { cluster, service: 'held' };
     // It runs, and is watched for long.
     const watched = { ...args, args: ['x'], updateConfig: { monitorSeconds: 10_000 } };
-    const updating = await perform('updateService', { ...watched, waitSeconds: 1 });
-    expect(updating).toMatchObject({ state: 'RUNNING' });
+    const updating = await perform('updateService', { ...watched, waitSeconds: 0 });
+    await until(async () => {
+      const { state, steps } = await readOperation(system.ask, updating.id);
+      return state === 'RUNNING' && steps.some(({ name }: any) => name === 'converge');
+    }, 'the update is being watched');
     const { id } = await perform('scaleService', {
       cluster,
       services: [{ service: 'held', replicas: 2 }],
