@@ -8,46 +8,52 @@ import { scrub } from './scrub.ts';
 export const say = (text: string): void => void process.stderr.write(`${scrub(text)}\n`);
 
 /** What the client throws, known by name: its code is loaded only when a server is asked. */
-type FromClient = Error & { code?: string; hint?: string | null; requestId?: string | null };
+type FromClient = Error & {
+  code?: string;
+  hint?: string | null;
+  requestId?: string | null;
+  status?: number | null;
+  url?: string | null;
+};
 
 /** GraphQL's words for what a contract does not have. */
 const isOfAnotherContract = (message: string): boolean =>
   /^Cannot query field |^Unknown (argument|type) |Field "\w+" is not defined by type /.test(message);
 
-const because = (error: Error): string => {
-  const cause = error.cause instanceof Error ? error.cause : null;
-  if (!cause) return '';
-  const inner = cause.cause instanceof Error ? cause.cause : cause;
-  const code = (inner as NodeJS.ErrnoException).code;
-  const isExplained = code === 'PIN_MISMATCH' || code === 'PROXY_FAILED';
-  return isExplained ? ` (${code}: ${inner.message})` : ` (${code ?? inner.message})`;
+/** Node's fetch wraps the error of the connection in one of its own. */
+const findCause = ({ cause }: Error): NodeJS.ErrnoException | null => {
+  if (!(cause instanceof Error)) return null;
+  return cause.cause instanceof Error ? cause.cause : cause;
 };
 
+const formatCause = ({ code, message }: NodeJS.ErrnoException): string =>
+  code === 'PIN_MISMATCH' || code === 'PROXY_FAILED' ? `${code}: ${message}` : (code ?? message);
+
 /** What to do about a certificate that is not trusted or a proxy that fails; null: it is something else. */
-const connectionHint = (cause: string): string | null => {
-  if (cause.includes('PROXY_FAILED'))
+const connectionHint = (code: string): string | null => {
+  if (code === 'PROXY_FAILED')
     return 'Check HTTPS_PROXY or HTTP_PROXY, and that the proxy allows CONNECT to this port. To connect directly, add the server to NO_PROXY';
-  if (cause.includes('PIN_MISMATCH'))
+  if (code === 'PIN_MISMATCH')
     return 'The key was not sent. Compare the pin with the one that the server logs at its start. If they are equal, save it: skep context update NAME --pin PIN';
-  if (/SELF_SIGNED|UNABLE_TO_(VERIFY|GET_ISSUER)/.test(cause))
+  if (/SELF_SIGNED|UNABLE_TO_(VERIFY|GET_ISSUER)/.test(code))
     return 'The server’s certificate is signed by itself or by an unknown CA. Save its pin, which the server logs at its start, or a copy of tls-certificate.pem from its data folder: skep context update NAME --pin PIN_OR_FILE. Without a context, set SKEP_SERVER_PIN. For your own CA, run: export NODE_EXTRA_CA_CERTS=/path/to/ca.pem';
-  if (cause.includes('ALTNAME_INVALID'))
+  if (code === 'ERR_TLS_CERT_ALTNAME_INVALID')
     return 'The server’s certificate is not for this address. Use a name or address in the certificate, such as that of SKEP_CONSOLE_URL: skep context show';
-  if (cause.includes('CERT_HAS_EXPIRED'))
+  if (code === 'CERT_HAS_EXPIRED')
     return 'The server’s certificate has expired. Renew it on the server, then run there: kill -HUP with the server’s process id';
   return null;
 };
 
 /** A URL with a path is used as it is, because a proxy may serve GraphQL at any path. */
-const subPathHint = (message: string): string | null => {
-  const url = /^(\S+?)\/? is not a Skep server \(HTTP status [2-4]/.exec(message)?.[1];
-  return url === undefined || url.endsWith('/graphql')
+const subPathHint = ({ status, url }: FromClient): string | null => {
+  const base = url?.replace(/\/$/, '');
+  return !base || !status || status >= 500 || base.endsWith('/graphql')
     ? null
-    : `If a proxy serves Skep below this path, use the URL of its API: ${url}/graphql`;
+    : `If a proxy serves Skep below this path, use the URL of its API: ${base}/graphql`;
 };
 
-const gatewayHint = (message: string): string | null =>
-  message.includes('cannot reach the Skep server')
+const gatewayHint = ({ status }: FromClient): string | null =>
+  status === 502 || status === 503 || status === 504
     ? 'Check that the server is running and that the proxy forwards to its address; the proxy’s log names the cause. A change that was already sent may still be made: skep op ls'
     : null;
 
@@ -64,8 +70,12 @@ export const explain = (error: unknown): Ending => {
   }
   const { name, message, code = 'INTERNAL', hint, requestId } = error as FromClient;
   if (name === 'SkepUnreachable') {
-    say(`Error: UNREACHABLE: ${message}${because(error as Error)}`);
-    const advice = connectionHint(because(error as Error)) ?? gatewayHint(message) ?? subPathHint(message);
+    const cause = findCause(error as Error);
+    say(`Error: UNREACHABLE: ${message}${cause ? ` (${formatCause(cause)})` : ''}`);
+    const advice =
+      connectionHint(cause?.code ?? '') ??
+      gatewayHint(error as FromClient) ??
+      subPathHint(error as FromClient);
     if (advice) say(`Hint: ${advice}`);
     else
       say(

@@ -1,4 +1,6 @@
 // The server speaks of mutations and their inputs; whoever types `skep` is told its commands and flags.
+import { hints } from '../shared/hints.ts';
+import { rewriteOlderServerHint } from './older-server.ts';
 
 /** The command of each mutation; null: there is none. */
 export const commandsOfMutations: Readonly<Record<string, string | null>> = {
@@ -84,26 +86,32 @@ const flagOf = (text: string): string => {
   return plain === 'true' ? `--${flag}` : `--${flag} ${plain}`;
 };
 
-const mutation = new RegExp(
-  `\\b(${Object.keys(commandsOfMutations).join('|')})\\b( (?:by|with) force)?(?:\\((\\w+: [^)]*)\\))?`,
+/** Input fields that messages name, with their flags. */
+const flagsOfInputs: Readonly<Record<string, string>> = {
+  waitSeconds: '--wait',
+  updateServices: '--update-services',
+};
+
+/** A name from the schema, with the input that may follow a mutation: `updateWebhook(enabled: true)`. */
+const apiName = new RegExp(
+  `\\b(${Object.keys({ ...commandsOfMutations, ...flagsOfInputs }).join('|')})\\b(?:\\((\\w+: [^)]*)\\))?`,
   'g',
 );
 
-/** @param text of the server, for people */
+/** Names in the schema never change, so this works with any wording around them. */
+const replaceApiNames = (text: string): string =>
+  text.replace(apiName, (whole, name: string, input?: string) => {
+    const command = commandsOfMutations[name];
+    // `preflight` is also an English word.
+    if (!command || command === name) return flagsOfInputs[name] ?? whole;
+    return ['skep', command, ...(input ? [flagOf(input)] : [])].join(' ');
+  });
+
+const cliHints = new Map<string, string>(Object.values(hints).map(({ api, cli }) => [api, cli]));
+
+/** Translates a text of the server into the commands and flags of `skep`. */
 export const inOwnWords = (text: string): string =>
-  text
-    .replace(mutation, (whole, name: string, force?: string, input?: string) => {
-      const command = commandsOfMutations[name];
-      // A word of its own in English.
-      if (!command || command === name) return whole;
-      return ['skep', command, ...(force ? ['--force'] : []), ...(input ? [flagOf(input)] : [])].join(' ');
-    })
-    .replace(/\b(g)ive unlockKey\b/i, '$1ive it with --unlock-key-file')
-    .replace(/\b(u)se force\b/i, '$1se --force')
-    .replace(/\bwaitSeconds\b/, '--wait')
-    .replace(/\bupdateServices\b/, '--update-services')
-    .replace(/^list (node|host|cluster)s\.?$/i, 'List $1s: skep $1 ls')
-    .replace(/^name the cluster\b/i, 'Choose one with --cluster NAME');
+  cliHints.get(text) ?? replaceApiNames(rewriteOlderServerHint(text));
 
 /** What a step of a fleet document does, before the name of what it does it to. */
 const stepsInWords: Readonly<Record<string, string>> = {

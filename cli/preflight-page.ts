@@ -1,5 +1,7 @@
 // What a preflight found, for people: the hosts, the matrix, what to do.
+
 import type { ReadinessToldFragment } from './generated/documents.ts';
+import { deriveOlderServerGroupKey } from './older-server.ts';
 import { tableOf } from './print.ts';
 import { inOneLine } from './printable.ts';
 
@@ -61,9 +63,10 @@ type Finding = ReadinessToldFragment['findings'][number];
 const findingsOf = ({ hosts, findings }: ReadinessToldFragment): string => {
   const groups = new Map<string, { first: Finding; also: string[] }>();
   for (const finding of findings) {
-    const { severity, code, message, remedy } = finding;
-    const host = hosts.find(({ name }) => message.includes(`host ${name} `))?.name;
-    const same = JSON.stringify([severity, code, message.replace(`host ${host} `, 'host '), remedy]);
+    const { severity, code, message, remedy, hostId, groupKey } = finding;
+    const host = hosts.find(({ id }) => id !== null && id === hostId)?.name;
+    const key = groupKey === undefined && host ? deriveOlderServerGroupKey(message, host) : groupKey;
+    const same = JSON.stringify([severity, code, key ?? message, remedy]);
     const group = host === undefined ? undefined : groups.get(same);
     if (group && host !== undefined) group.also.push(host);
     else groups.set(same, { first: finding, also: [] });

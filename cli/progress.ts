@@ -1,6 +1,8 @@
 // How far an operation is: a bar on a terminal, a line for each step elsewhere.
+
 import type { SingleBar } from 'cli-progress';
 import type { OperationToldFragment } from './generated/documents.ts';
+import { parseOlderServerWaitReason } from './older-server.ts';
 import { inOwnWords } from './own-words.ts';
 import type { Session } from './session.ts';
 import { whyQueued } from './why-queued.ts';
@@ -9,11 +11,12 @@ type Steps = NonNullable<OperationToldFragment['progress']>;
 
 export type Progress = { show(operation: OperationToldFragment): void; end(): void };
 
-/** What it waits for: a service's step says `0 of 2 tasks run: REASON`, those of a maintenance name the machine. */
+/** What the operation waits for: why tasks do not run, or the machine in a maintenance. */
 const reasonOf = ({ steps }: OperationToldFragment): string => {
-  const reasons = steps.flatMap(({ name, state, detail }) => {
+  const reasons = steps.flatMap(({ name, state, detail, waitReason }) => {
     if (state !== 'RUNNING' || detail === null) return [];
-    if (name === 'converge') return /^[^:]*: (.+)$/s.exec(detail)?.[1] ?? [];
+    if (name === 'converge')
+      return (waitReason === undefined ? parseOlderServerWaitReason(detail) : waitReason) ?? [];
     if (name === 'await empty') return detail;
     return name === 'go-ahead' || name === 'back' ? inOwnWords(detail) : [];
   });

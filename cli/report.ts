@@ -55,9 +55,10 @@ export const describeTrouble = (operation: OperationToldFragment): string => {
   const { id, action, state, failure, guards, targets, dryRun } = operation;
   const lines: string[] = [];
   if (failure) {
-    // What failed stands below, for each target.
-    const message =
-      failure.code === 'PARTIAL' ? failure.message.replace(/( failed): .*/s, '$1') : failure.message;
+    const failed = targets.filter((target) => target.state === 'FAILED').length;
+    // The message would repeat the first of the failures that are listed below.
+    const isListed = failure.code === 'PARTIAL' && failed > 0 && failed < targets.length;
+    const message = isListed ? `${failed} of ${targets.length} targets failed` : failure.message;
     lines.push(`Error: ${state} ${failure.code}: ${inOwnWords(message)}`);
     // Guards say below, in this command's words, how they are overridden.
     if (failure.hint && guards.length === 0) lines.push(`Hint: ${inOwnWords(failure.hint)}`);

@@ -1,5 +1,6 @@
 // What a command works with: the server, and where its words go.
 import type { SkepClient, TypedDocument } from '../client/client.ts';
+import { isNewerFieldError, withoutNewerFields } from './older-server.ts';
 import { printable } from './printable.ts';
 import { scrub } from './scrub.ts';
 import { inClear, type Settings } from './settings.ts';
@@ -61,6 +62,16 @@ export const openSession = (
   };
   const err = (text: string): void => void process.stderr.write(`${scrub(text)}\n`);
   const transport = createTransport(settings, err);
+  let isOlderServer = false;
+  const forServer = <Data, Variables>(
+    document: TypedDocument<Data, Variables>,
+  ): TypedDocument<Data, Variables> & { toString(): string } =>
+    isOlderServer ? { toString: () => withoutNewerFields(String(document)) } : document;
+  /** For `catch`: returns if the request is worth repeating for an older server. */
+  const detectOlderServer = (error: unknown): void => {
+    if (!isNewerFieldError(error)) throw error;
+    isOlderServer = true;
+  };
   return {
     settings,
     transport,
@@ -77,8 +88,13 @@ export const openSession = (
     ask: async (document, variables) => {
       // What was sent of a mutation may be done: whoever sends it says what a Ctrl-C means.
       const isMutation = String(document).trimStart().startsWith('mutation');
-      return (await client())
-        .request(document, variables, isMutation ? {} : { signal })
+      const send = async () =>
+        (await client()).request(forServer(document), variables, isMutation ? {} : { signal });
+      return send()
+        .catch((error: unknown) => {
+          detectOlderServer(error);
+          return send();
+        })
         .catch((error: unknown) => {
           throw withLargestFiles(error, variables);
         });
@@ -86,7 +102,14 @@ export const openSession = (
     async *listen(document, variables, options) {
       const { webSocketBlocked } = transport;
       const ended = AbortSignal.any([options?.signal ?? signal, webSocketBlocked]);
-      yield* (await client()).subscribe(document, variables, { ...options, signal: ended });
+      const subscribe = async () =>
+        (await client()).subscribe(forServer(document), variables, { ...options, signal: ended });
+      try {
+        yield* await subscribe();
+      } catch (error) {
+        detectOlderServer(error);
+        yield* await subscribe();
+      }
       webSocketBlocked.throwIfAborted();
     },
     close: async () => {

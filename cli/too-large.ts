@@ -10,9 +10,8 @@ const filesIn = (value: unknown): FileSize[] => {
 
 /** Adds the files to the message of such an error, and leaves other errors as they are. */
 export const withLargestFiles = (error: unknown, variables: object): unknown => {
-  // A proxy in front of the server refuses with its own page, of which only the status is known.
-  if (!(error instanceof Error) || !/^the body is larger than|HTTP status 413/.test(error.message))
-    return error;
+  // Both the server and a proxy in front of it refuse with this status.
+  if (!(error instanceof Error && 'status' in error && error.status === 413)) return error;
   const files = filesIn(variables);
   if (files.length > 0) error.message += `; the largest files are ${listLargest(files)}`;
   return error;

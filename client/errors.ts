@@ -26,8 +26,10 @@ export class SkepError extends Error {
   readonly errors: readonly ApiError[];
   /** What came beside the errors; null: nothing. */
   readonly data: unknown;
+  /** The HTTP status of the response; null for errors of a subscription or of the client itself. */
+  readonly status: number | null;
 
-  constructor(errors: readonly ApiError[], data: unknown = null) {
+  constructor(errors: readonly ApiError[], data: unknown = null, status: number | null = null) {
     const [first = { message: 'the server returned neither data nor errors' }] = errors;
     super(first.message);
     const { code, hint, retryable, retryAfter, requestId } = first.extensions ?? {};
@@ -38,6 +40,7 @@ export class SkepError extends Error {
     this.requestId = textOf(requestId);
     this.errors = errors;
     this.data = data;
+    this.status = status;
   }
 }
 
@@ -46,10 +49,24 @@ export class SkepUnreachable extends Error {
   override name = 'SkepUnreachable';
   /** The server may come back; false: something else answers at the address, or the line was refused. */
   readonly retryable: boolean;
+  /** The HTTP status with which something other than Skep responded, such as a proxy; otherwise null. */
+  readonly status: number | null;
+  /** The URL that responded with `status`. */
+  readonly url: string | null;
 
-  constructor(message: string, { cause, retryable = true }: { cause?: unknown; retryable?: boolean } = {}) {
+  constructor(
+    message: string,
+    {
+      cause,
+      retryable = true,
+      status,
+      url,
+    }: { cause?: unknown; retryable?: boolean; status?: number; url?: string } = {},
+  ) {
     super(message, cause === undefined ? {} : { cause });
     this.retryable = retryable;
+    this.status = status ?? null;
+    this.url = url ?? null;
   }
 }
 

@@ -127,8 +127,10 @@ export const createSend =
       throw new SkepUnreachable(`${describeForeignResponse(url, status)} (HTTP status ${status})`, {
         // A gateway says so of a server that is away.
         retryable: status >= 500,
+        status,
+        url: url.href,
       });
     if ((answer.errors?.length ?? 0) > 0 || !answer.data)
-      throw new SkepError(answer.errors ?? [], answer.data ?? null);
+      throw new SkepError(answer.errors ?? [], answer.data ?? null, status);
     return answer.data;
   };

@@ -11,8 +11,8 @@ import { inBytes, printList, tableOf } from '../print.ts';
 type HostPrune = PruneHostsMutation['pruneHosts']['hosts'][number];
 
 const counted = (count: number, one: string): string => `${count} ${one}${count === 1 ? '' : 's'}`;
-const listed = (what: string, names: readonly string[]): string[] =>
-  names.length === 0 ? [] : [`  ${counted(names.length, what)}: ${names.join(', ')}`];
+const listed = (what: string, names: readonly string[], qualifier = ''): string[] =>
+  names.length === 0 ? [] : [`  ${counted(names.length, what)}${qualifier}: ${names.join(', ')}`];
 
 const isNothing = ({ containers, images, volumes, buildCacheBytes }: HostPrune): boolean =>
   containers.length + images.length + volumes.length === 0 && buildCacheBytes === 0;
@@ -28,7 +28,7 @@ const linesOf = (host: HostPrune, name: string): string[] => {
   const going = [
     ...listed('stopped container', host.containers),
     ...listed('image', images),
-    ...listed('volume with its data', host.volumes).map((line) => line.replace('datas', 'data')),
+    ...listed('volume', host.volumes, host.volumes.length === 1 ? ' with its data' : ' with their data'),
     ...(cache === 0 ? [] : [`  build cache${cache === null ? '' : `: up to ${inBytes(cache)}`}`]),
   ];
   return [

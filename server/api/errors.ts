@@ -18,13 +18,20 @@ const httpOf = ({ code, retryAfterSeconds }: Failure): Http | null => {
 export const graphqlError = (failure: Failure): GraphQLError => {
   const { code, message, hint, retryable } = failureInfo(failure);
   const http = httpOf(failure);
-  const { retryAfterSeconds } = failure;
+  const { retryAfterSeconds, details } = failure;
+  const stackErrors = details.stackErrors?.map((error) => ({
+    ...error,
+    file: redactText(error.file),
+    path: redactText(error.path),
+    message: redactText(error.message),
+  }));
   return new GraphQLError(message, {
     extensions: {
       code,
       hint,
       retryable,
       ...(retryAfterSeconds === null ? {} : { retryAfter: retryAfterSeconds }),
+      ...(stackErrors && { stackErrors }),
       ...(http === null ? {} : { http }),
     },
   });

@@ -1,7 +1,7 @@
 // The program of a parser thread: it reads one stack or fleet document for each message.
 import { parentPort } from 'node:worker_threads';
 import type { Stack } from '../../stack-file/stack.ts';
-import { Failure, type FailureCode } from '../platform/failure.ts';
+import { Failure, type FailureCode, type FailureDetails } from '../platform/failure.ts';
 import type { FleetDocument } from './fleet/document.ts';
 import { parseSource, type SourceTexts } from './stacks/parse-source.ts';
 
@@ -14,7 +14,7 @@ export type EncodedStack = Omit<Stack, 'services'> & { services: string[] };
 
 export type ParserResponse =
   | { result: EncodedStack | FleetDocument }
-  | { failure: { code: FailureCode; message: string; hint: string | null } };
+  | { failure: { code: FailureCode; message: string; hint: string | null; details: FailureDetails } };
 
 const parse = async (request: ParserRequest): Promise<EncodedStack | FleetDocument> => {
   // The schemas of fleet documents take time to load, and most servers never need them.
@@ -31,6 +31,8 @@ parentPort?.on('message', async (request: ParserRequest) => {
   } catch (error) {
     // A defect ends the thread, and the main thread reports it for this request.
     if (!(error instanceof Failure)) throw error;
-    respond({ failure: { code: error.code, message: error.message, hint: error.hint } });
+    respond({
+      failure: { code: error.code, message: error.message, hint: error.hint, details: error.details },
+    });
   }
 });

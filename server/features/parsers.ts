@@ -46,8 +46,8 @@ export const createParsers = () => {
       throw new Failure('BAD_USER_INPUT', `${describe()}: ${error.message}`, 'split it; nothing was changed');
     });
     if ('result' in response) return response.result;
-    const { code, message, hint } = response.failure;
-    throw new Failure(code, message, hint);
+    const { code, message, hint, details } = response.failure;
+    throw new Failure(code, message, hint, details);
   };
 
   const parseStack: ParseStack = async (name, { files, attachments, variables, folder }) => {

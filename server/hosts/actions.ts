@@ -1,5 +1,7 @@
 // What can be done to hosts as such: enrol, rename, revoke, forget.
+
 import * as z from 'zod';
+import { hints } from '../../shared/hints.ts';
 import type { Requester } from '../audit/actor.ts';
 import { defineAction } from '../operations/action.ts';
 import { answerOfOne, refuseUnanswered } from '../operations/answer.ts';
@@ -25,7 +27,7 @@ export const inScope = (host: Host, scope: readonly string[] | null): boolean =>
 /** @throws Failure NOT_FOUND, also where it is out of scope. */
 export const findHost = (hosts: Hosts, id: string, scope: readonly string[] | null): Host => {
   const host = hosts.find(id);
-  if (!host || !inScope(host, scope)) throw new Failure('NOT_FOUND', `no host ${id}`, 'list hosts');
+  if (!host || !inScope(host, scope)) throw new Failure('NOT_FOUND', `no host ${id}`, hints.listHosts.api);
   return host;
 };
 

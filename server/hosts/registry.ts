@@ -3,6 +3,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Host as Row } from '../../prisma/generated/client.ts';
 import { type Report, report } from '../../protocol/report.ts';
+import { hints } from '../../shared/hints.ts';
 import { sh } from '../../shared/shell-word.ts';
 import { changesOf } from '../platform/changes.ts';
 import type { Transaction } from '../platform/database/database.ts';
@@ -118,7 +119,7 @@ export const createHosts = async ({ db, events, clock, log }: Platform) => {
   };
 
   const judged = (before: Host | null, { id, change }: Asked): Host => {
-    if (!before) throw new Failure('NOT_FOUND', `no host ${id}`, 'list hosts');
+    if (!before) throw new Failure('NOT_FOUND', `no host ${id}`, hints.listHosts.api);
     const next: Host = { ...before, ...change };
     // Said again, as after each reconnect: nothing to store, and no second copy to keep.
     if (isDeepStrictEqual(next.report, before.report)) next.report = before.report;

@@ -26,8 +26,11 @@ export type Verdict = {
   impact?: Impact;
 };
 
-/** @param stalledSince of `Step` */
-export type Tell = (detail: string, stalledSince?: Date | null) => void;
+/** Sets the fields of the same names in the running `Step`. */
+export type Tell = (
+  detail: string,
+  fields?: { stalledSince?: Date | null; waitReason?: string | undefined; childOperationId?: string },
+) => void;
 
 /** What `act` is given: the operation's targets and record while it runs. */
 export type Run = {

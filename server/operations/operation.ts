@@ -28,6 +28,10 @@ export type Step = {
   endedAt: string | null;
   /** Since when it waits for what fails again and again. Left out: it does not. */
   stalledSince?: string | undefined;
+  /** Why a running step cannot finish yet. It is a part of `detail`. */
+  waitReason?: string | undefined;
+  /** The operation that does the work of this step. */
+  childOperationId?: string | undefined;
 };
 
 export const guardNames = [

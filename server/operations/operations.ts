@@ -292,7 +292,12 @@ export const createOperations = ({
         const endedAt = clock.now().toISOString();
         for (const step of operation.steps)
           if (step.state === 'RUNNING')
-            Object.assign(step, { state: 'FAILED', detail: 'the server restarted', endedAt });
+            Object.assign(step, {
+              state: 'FAILED',
+              detail: 'the server restarted',
+              waitReason: undefined,
+              endedAt,
+            });
         const action = byName.get(operation.action);
         if (action) runner.resume(action, operation);
         else

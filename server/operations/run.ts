@@ -131,9 +131,11 @@ export const createRun = ({
       const step: Step = { name, target, state: 'RUNNING', detail: null, startedAt, endedAt: null };
       operation.steps.push(step);
       save();
-      const tell: Tell = (text, stalledSince) => {
+      const tell: Tell = (text, { stalledSince, waitReason, childOperationId } = {}) => {
         if (step.endedAt !== null) return;
         step.stalledSince = stalledSince?.toISOString();
+        step.waitReason = waitReason;
+        step.childOperationId = childOperationId;
         if (step.detail === text) return;
         step.detail = text;
         save();
@@ -148,6 +150,7 @@ export const createRun = ({
         step.detail = error instanceof Failure ? error.message : null;
         throw error;
       } finally {
+        step.waitReason = undefined;
         step.endedAt = clock.now().toISOString();
         save();
       }

@@ -149,25 +149,35 @@ const retryable: ReadonlySet<FailureCode> = new Set<FailureCode>([
 /** What is told of a failure: on record, in answers, in events. */
 export type FailureInfo = { code: FailureCode; message: string; hint: string | null; retryable: boolean };
 
+/** Facts of a failure that other code needs, so that it does not have to read them from the message. They are not stored. */
+export type FailureDetails = {
+  /** The name of the service that has the same port or name, if the caller may see it. */
+  conflictingService?: string;
+  /** What is wrong in stack files, one for each line of the message. */
+  stackErrors?: readonly { file: string; line: number; path: string; message: string }[];
+};
+
 /** Cannot be done. Expected: everything that is not a Failure is a defect and is masked. */
 export class Failure extends Error {
   readonly code: FailureCode;
   readonly hint: string | null;
   /** RATE_LIMITED: when to try again. */
   readonly retryAfterSeconds: number | null;
+  readonly details: FailureDetails;
 
   /** @param message what is wrong, and which; never a secret. @param hint what to do. */
   constructor(
     code: FailureCode,
     message: string,
     hint: string | null = null,
-    { retryAfterSeconds = null }: { retryAfterSeconds?: number | null } = {},
+    { retryAfterSeconds = null, ...details }: FailureDetails & { retryAfterSeconds?: number | null } = {},
   ) {
     super(message);
     this.name = 'Failure';
     this.code = code;
     this.hint = hint;
     this.retryAfterSeconds = retryAfterSeconds;
+    this.details = details;
   }
 }
 

@@ -17,6 +17,7 @@ export type HostContext = {
   readonly isEnginePath?: EnginePathTest;
 };
 
+/** Also a value of the protocol: agents of all versions report the host network with it, so it never changes. */
 export const hostNetworkDescription = 'the host network';
 const container = 'TaskTemplate.ContainerSpec';
 

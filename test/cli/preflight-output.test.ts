@@ -20,9 +20,17 @@ const readiness: ReadinessToldFragment = {
       code: 'PORT_BLOCKED',
       message: '7946/udp of host b (10.0.0.2) is FILTERED from a',
       hostId: 'host_b',
+      groupKey: null,
       remedy: 'open 7946/udp on host b for 10.0.0.1',
     },
-    { severity: 'WARNS', code: 'MTU_DIFFERS', message: 'hosts differ', hostId: null, remedy: null },
+    {
+      severity: 'WARNS',
+      code: 'MTU_DIFFERS',
+      message: 'hosts differ',
+      hostId: null,
+      groupKey: null,
+      remedy: null,
+    },
   ],
   hosts: ['a', 'b'].map((name, index) => ({
     ...end(name),
@@ -63,12 +71,16 @@ Not ready for a swarm: fix the problems marked BLOCKS. Closed connections: 2.`,
   );
 });
 
-it('tells once what is so on several hosts', () => {
+it.each([
+  ['by the key of the server', 'no IPVS'],
+  ['by their text if the server is older', undefined],
+])('groups the findings of several hosts %s', (_, groupKey) => {
   const findings = ['a', 'b'].map((name) => ({
     severity: 'WARNS' as const,
     code: 'KERNEL_LACKS',
     hostId: `host_${name}`,
     remedy: 'load the module',
+    groupKey: groupKey as string,
     message: `the kernel of host ${name} has no IPVS`,
   }));
   expect(preflightPage({ ...readiness, findings })).toContain(

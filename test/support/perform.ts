@@ -67,7 +67,8 @@ export const createPerform = (url: string, key: string): Perform => {
       const { errors, data } = await send(mutation, input);
       const [first] = errors ?? [];
       if (!first) throw new Error(`${mutation} was answered: ${JSON.stringify(data)}`);
-      return { code: String(first.extensions?.code), message: first.message };
+      const { code, stackErrors } = first.extensions ?? {};
+      return { code: String(code), message: first.message, ...(stackErrors ? { stackErrors } : {}) };
     },
   });
 };

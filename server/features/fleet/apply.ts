@@ -1,5 +1,7 @@
 // applyFleet: takes a cluster to what a fleet document says, by the mutations that are there, each an operation of its own.
+
 import * as z from 'zod';
+import { hints } from '../../../shared/hints.ts';
 import { scrub } from '../../../shared/secrets.ts';
 import { type Authorise, defineAction, type Run } from '../../operations/action.ts';
 import type { Operation, Target } from '../../operations/operation.ts';
@@ -98,7 +100,7 @@ export const applyFleetAction = (parts: ApplyFleetParts) => {
           'remove it; everyone who can read the cluster can see the document',
         );
       if (!planFleet.knowsCluster(parsed, requester))
-        throw new Failure('NOT_FOUND', `no cluster ${parsed.cluster}`, 'list clusters');
+        throw new Failure('NOT_FOUND', `no cluster ${parsed.cluster}`, hints.listClusters.api);
       const files = readStackFiles(stacks);
       const { clusterId, steps } = await planFleet.plan(parsed, requester, files);
       checkRights(parts, requester.actor, clusterId, steps);

@@ -118,7 +118,7 @@ export const carryStep = async (
   }
   child.begun.id = child.id;
   await run.step(key, target.id, async (tell) => {
-    tell(`operation ${child.id}`);
+    tell(`operation ${child.id}`, { childOperationId: child.id });
     const ended = await awaitChild(parts.operations(), run, child.id);
     const failure = failureOfChild(ended);
     if (!failure) return;

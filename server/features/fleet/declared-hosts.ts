@@ -1,4 +1,5 @@
 // Which host is declared how: entries that name a host count, and for the others those that fit.
+import { hints } from '../../../shared/hints.ts';
 import type { Host } from '../../hosts/host.ts';
 import { Failure } from '../../platform/failure.ts';
 import { isSameMachine, probablyMeant } from '../../platform/similar-names.ts';
@@ -71,7 +72,7 @@ const namedHost = (hosts: readonly Host[], { host: ref, line }: NodeEntry): Host
     alike.length > 1
       ? `${ref} in line ${line} of the document matches several hosts: ${alike.map(({ name }) => name).join(', ')}`
       : `no host ${ref}, from line ${line} of the document`,
-    meant === null ? 'list hosts' : `did you mean ${meant}?`,
+    meant === null ? hints.listHosts.api : `did you mean ${meant}?`,
   );
 };
 

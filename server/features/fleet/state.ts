@@ -1,5 +1,7 @@
 // What is there of what a fleet document speaks of: read live, in the caller's scope.
+
 import type { Network } from '../../../protocol/results/networks.ts';
+import { hints } from '../../../shared/hints.ts';
 import type { Requester } from '../../audit/actor.ts';
 import { inScope } from '../../hosts/actions.ts';
 import type { Host } from '../../hosts/host.ts';
@@ -61,7 +63,7 @@ export const readFleet = async (
 ): Promise<FleetState> => {
   const cluster = clusterNamed(parts, document.cluster, requester);
   if (cluster === undefined)
-    throw new Failure('NOT_FOUND', `no cluster ${document.cluster}`, 'list clusters');
+    throw new Failure('NOT_FOUND', `no cluster ${document.cluster}`, hints.listClusters.api);
   const scope = parts.scopeOf(requester);
   const hosts = () =>
     parts.hosts.sorted().filter((host) => host.status !== 'REVOKED' && inScope(host, scope));

@@ -1,6 +1,7 @@
 // Host and node are back: the agent is connected, its engine answers it, and the managers list the node as Ready, and a
 // manager as reachable. All by reads that begin after it was let go on.
 
+import { hints } from '../../../shared/hints.ts';
 import { offline, whySilent } from '../../hosts/host.ts';
 import type { Run } from '../../operations/action.ts';
 import { deadlineOf, waitFor } from '../../operations/wait.ts';
@@ -43,7 +44,8 @@ const look = async (parts: MaintenanceParts, { clusterId }: Plan, nodeId: string
   const state = await parts.read.fresh(clusterId).catch(failureIsAnswer);
   if (state instanceof Failure) return state.message;
   const node = state.nodes.find(({ id }) => id === nodeId);
-  if (!node) throw new Failure('NODE_NOT_FOUND', `the cluster no longer has node ${nodeId}`, 'list nodes');
+  if (!node)
+    throw new Failure('NODE_NOT_FOUND', `the cluster no longer has node ${nodeId}`, hints.listNodes.api);
   if (node.status.state !== 'READY')
     return `${node.hostname} is ${node.status.state}, not READY; if it stays so for over a minute, restart its engine`;
   if (node.role === 'WORKER' && node.managerStatus === null) return state.began;

@@ -1,4 +1,5 @@
 // Which nodes a rolling maintenance is of: named one by one, or selected by role and labels as of the intent.
+import { hints } from '../../../shared/hints.ts';
 import type { Requester } from '../../audit/actor.ts';
 import type { Resolved } from '../../operations/action.ts';
 import { Failure } from '../../platform/failure.ts';
@@ -21,7 +22,7 @@ export const selectNodes = (
   const nodes = refs
     ? find.all(refs, cluster.id, requester).nodes
     : [...cluster.nodes.values()].filter((node) => selector != null && fits(selector, node));
-  if (nodes.length === 0) throw new Failure('NOT_FOUND', 'the selector matches no node', 'list nodes');
+  if (nodes.length === 0) throw new Failure('NOT_FOUND', 'the selector matches no node', hints.listNodes.api);
   if (hook != null && !hooks.names.includes(hook))
     throw new Failure(
       'NOT_FOUND',

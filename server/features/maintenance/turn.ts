@@ -1,5 +1,6 @@
 // Waiting until a further node may be taken: judged on a fresh read, and again under the locks that nobody else then holds.
 
+import { hints } from '../../../shared/hints.ts';
 import type { Run } from '../../operations/action.ts';
 import type { Target } from '../../operations/operation.ts';
 import { checkGuards } from '../../operations/verdict.ts';
@@ -135,7 +136,7 @@ const lookFor = async (parts: MaintenanceParts, run: Run, plan: Plan): Promise<L
 
 const gonePending = async (run: Run, target: Target): Promise<Look> => {
   await run.carry(target, async () => {
-    throw new Failure('NODE_NOT_FOUND', `the cluster no longer has ${target.name}`, 'list nodes');
+    throw new Failure('NODE_NOT_FOUND', `the cluster no longer has ${target.name}`, hints.listNodes.api);
   });
   return 'END';
 };

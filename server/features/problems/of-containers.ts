@@ -38,7 +38,8 @@ export const factsOfContainers = (
     const container = `$(${sh`docker ps -q --filter ${`label=com.docker.swarm.task.id=${id}`}`})`;
     const fact = (
       kind: ProblemKind,
-      what: string,
+      task: string,
+      state: string,
       cause: string,
       next: NextStep,
       graceMs: number,
@@ -51,7 +52,8 @@ export const factsOfContainers = (
         subject: { kind: 'SERVICE', id: service, name: serviceName },
         since: null,
         kind,
-        what,
+        what: `${task} of ${serviceName} ${state}`,
+        summary: `${task} ${state}`,
         cause,
         next,
         graceMs,
@@ -60,14 +62,16 @@ export const factsOfContainers = (
     return isLeft
       ? fact(
           'TASK_LEFT_RUNNING',
-          `an old task of ${serviceName} still runs on ${host.name}`,
+          'an old task',
+          `still runs on ${host.name}`,
           'Docker counts the task as ended. This happens after docker restart or docker start',
           nextStep(`Stop it on ${host.name}`, `docker stop ${container}`),
           leftMs + shortMs,
         )
       : fact(
           'TASK_PAUSED',
-          `a task of ${serviceName} is paused on ${host.name}`,
+          'a task',
+          `is paused on ${host.name}`,
           'someone ran docker pause there. Docker counts the task as running, but it answers nothing',
           nextStep(`Let it go on, on ${host.name}`, `docker unpause ${container}`),
           shortMs,

@@ -102,7 +102,7 @@ const mainCause = async (places: readonly Place[], { clusterId, whyTask }: Of) =
   const [first, ...others] = [...causes.values()].sort((a, b) => b.count - a.count);
   if (!first) return null;
   const text = [first, ...others].map(({ reason }) => reason.text).join('; ');
-  return { text, next: first.reason.next };
+  return { summary: first.reason.summary, text, next: first.reason.next };
 };
 
 /** Docker means to have a task there: not on a node that was drained or lost a label. */
@@ -129,7 +129,8 @@ const ofNowhere = ({ id, name, constraints }: Service, { clusterId, whyTask }: O
           subject: { kind: 'SERVICE', id, name },
           what: `${name} has no tasks`,
           since: null,
-          cause: why,
+          summary: why.summary,
+          cause: why.text,
           next: stepFor(placement, { cluster: clusterId, service: name }),
           graceMs: 5_000,
         },
@@ -140,6 +141,7 @@ const ofNowhere = ({ id, name, constraints }: Service, { clusterId, whyTask }: O
 const ofAbandoned = (service: Service, running: number, complete: number, { clusterId }: Of): Fact[] => {
   const { id, name, replicas } = service;
   if (service.mode !== 'REPLICATED' || running + complete >= (replicas ?? 0)) return [];
+  const cause = 'Docker does not replace the others, because the service is not to be restarted';
   return [
     {
       topic: 'service',
@@ -149,7 +151,8 @@ const ofAbandoned = (service: Service, running: number, complete: number, { clus
       subject: { kind: 'SERVICE', id, name },
       what: `${name} has ${running} of ${replicas} tasks`,
       since: null,
-      cause: 'Docker does not replace the others, because the service is not to be restarted',
+      summary: cause,
+      cause,
       next: nextStep('Start them again', sh`skep service update --force ${name}`, {
         name: 'updateService',
         input: { cluster: clusterId, service: name, forceUpdate: true },
@@ -158,6 +161,8 @@ const ofAbandoned = (service: Service, running: number, complete: number, { clus
     },
   ];
 };
+
+const notStarted = 'its tasks have not started yet';
 
 const tasksOf = async (service: Service, tasks: readonly Task[], of: Of): Promise<Fact[]> => {
   const { id, name } = service;
@@ -186,7 +191,8 @@ const tasksOf = async (service: Service, tasks: readonly Task[], of: Of): Promis
         ? `${bad.length} ${bad.length === 1 ? 'task' : 'tasks'} of the job ${name} cannot run`
         : `${name} has ${steady} of ${desired} tasks`,
       since: new Date(Math.min(...bad.map(({ since }) => since.getTime()))),
-      cause: cause?.text ?? 'its tasks have not started yet',
+      ...(!isJob(service) && { summary: cause?.summary ?? notStarted }),
+      cause: cause?.text ?? notStarted,
       next: cause?.next ?? nextStep('See its tasks', sh`skep service ps ${name}`),
       graceMs: Math.min(...bad.map(({ graceMs }) => graceMs)),
     },
@@ -219,6 +225,7 @@ const updateOf = async (service: Service, tasks: readonly Task[], of: Of): Promi
         ...fact,
         kind: 'UPDATE_PAUSED',
         what: `the ${isUpdate ? 'update' : 'rollback'} of ${name} is paused`,
+        summary: `the ${isUpdate ? 'update' : 'rollback'} is paused`,
         since: status.completedAt ?? status.startedAt,
         cause:
           cause?.text ??
@@ -251,6 +258,7 @@ const updateOf = async (service: Service, tasks: readonly Task[], of: Of): Promi
       ...fact,
       kind: 'UPDATE_STUCK',
       what: `the update of ${name} makes no progress`,
+      summary: 'the update makes no progress',
       since: new Date(moved),
       cause: cause?.text ?? 'a new task does not start',
       next: cause?.next ?? rollBack,

@@ -49,6 +49,8 @@ export type Problem = {
   subject: Subject;
   /** `api has 0 of 3 tasks`. */
   what: string;
+  /** A few words for a table that already shows the service and its number of tasks. Left out: `what`. */
+  summary?: string;
   since: Date;
   /** In one sentence. */
   cause: string;

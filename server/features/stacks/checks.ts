@@ -39,7 +39,9 @@ export const normalizeStack = async (stack: Stack): Promise<Stack> => ({
       return { ...service, spec: withPlacement(normalizeSpec(serviceFields, service.spec)) };
     } catch (error) {
       if (!(error instanceof InvalidSpecError)) throw error;
-      throw new Failure('INVALID_ARGUMENT', atPlace(service.place, error.message));
+      const { message } = error;
+      const stackErrors = [{ ...service.place, path: '', message }];
+      throw new Failure('INVALID_ARGUMENT', atPlace(service.place, message), null, { stackErrors });
     }
   }),
 });

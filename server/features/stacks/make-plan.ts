@@ -85,7 +85,7 @@ export const planStack = async (
       (await whyRefused(read, clusterId, service, before, may.within)) ??
       (planned.id && planned.restarts > 0 ? await whyStuck(parts, clusterId, service, planned.id) : null);
     if (failure) {
-      const left = leftOvers.find(({ name }) => failure.message.endsWith(`service ${name}`));
+      const left = leftOvers.find(({ name }) => name === failure.details.conflictingService);
       const message = `${failure.message}${left ? ', which the files no longer have; remove it with --prune' : ''}`;
       planned.problems.push(message);
       refusal ??= { step: planned, failure: new Failure(failure.code, message, failure.hint) };

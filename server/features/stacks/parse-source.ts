@@ -35,6 +35,8 @@ export const parseSource = (name: string, source: SourceTexts): Stack => {
     );
   } catch (error) {
     if (!(error instanceof StackFileError)) throw error;
-    throw new Failure('BAD_USER_INPUT', error.message, 'correct the stack file; nothing was changed');
+    throw new Failure('BAD_USER_INPUT', error.message, 'correct the stack file; nothing was changed', {
+      stackErrors: error.problems,
+    });
   }
 };

@@ -3,6 +3,7 @@
 import * as z from 'zod';
 import type { Network } from '../../../protocol/results/networks.ts';
 import { serviceAnnotations } from '../../../protocol/results/services.ts';
+import { hostNetworkDescription } from '../../../shared/spec-policy/classify.ts';
 import { namespaceLabel } from '../../../stack-file/converting.ts';
 import { askManager, type ManagerParts } from '../../swarm/clusters/managers/query-manager.ts';
 import { readNetworks } from '../../swarm/networks/network.ts';
@@ -27,7 +28,7 @@ const service = z
     previous: PreviousSpec ?? null,
     isPaused: /paused$/.test(UpdateStatus?.State ?? ''),
     runningTasks: ServiceStatus?.RunningTasks ?? 0,
-    isInHostNetwork: Privileged?.includes('the host network') ?? false,
+    isInHostNetwork: Privileged?.includes(hostNetworkDescription) ?? false,
   }));
 
 /** A service as the engine has it, its environment included. */

@@ -65,7 +65,7 @@ export const undoOperationAction = ({
       restore.mutation,
       restore.things.length === 1 ? (restore.things[0]?.id ?? null) : null,
       async (tell) => {
-        tell(`operation ${id}`);
+        tell(`operation ${id}`, { childOperationId: id });
         const ended = await awaitChild(operations(), run, id);
         const failure = failureOfChild(ended);
         if (failure) throw failure;

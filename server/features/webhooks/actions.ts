@@ -1,6 +1,7 @@
 // Making, changing and deleting webhooks. Their addresses and secrets stand in no record.
 
 import * as z from 'zod';
+import { hints } from '../../../shared/hints.ts';
 import { within } from '../../access/rights.ts';
 import type { ScopeOf } from '../../hosts/actions.ts';
 import { defineAction } from '../../operations/action.ts';
@@ -59,7 +60,7 @@ const checkClusters = (
   if (wanted === null && scope !== null)
     throw new Failure('FORBIDDEN', 'your key is limited to some clusters', 'name those in input.clusters');
   const missing = wanted?.find((id) => !clusters.find(id) || (scope !== null && !scope.includes(id)));
-  if (missing !== undefined) throw new Failure('NOT_FOUND', `no cluster ${missing}`, 'list clusters');
+  if (missing !== undefined) throw new Failure('NOT_FOUND', `no cluster ${missing}`, hints.listClusters.api);
 };
 
 /**

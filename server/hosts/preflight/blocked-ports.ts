@@ -1,7 +1,7 @@
 // What blocked ports mean for an operator: what to open where, for whom, in as few sentences as that takes.
 import { gossipPort } from './pairs.ts';
 import type { ProbedLink, ProbeEnd } from './probe-ports.ts';
-import { blocks, type Finding, warns } from './readiness.ts';
+import { aboutHost, blocks, type Finding, warns } from './readiness.ts';
 
 export const isBlocked = ({ result }: ProbedLink): boolean => result === 'CLOSED' || result === 'FILTERED';
 
@@ -132,7 +132,11 @@ export const untestedPorts = (ends: readonly ProbeEnd[], links: readonly ProbedL
     return warns(
       end.hostId,
       'NOT_TESTED',
-      `${ports} of host ${end.name} could not be tested from ${shown}${more > 0 ? ` and ${more} more` : ''}: ${first.detail ?? 'reason unknown'}`,
+      aboutHost(
+        end.name,
+        (subject) =>
+          `${ports} of ${subject} could not be tested from ${shown}${more > 0 ? ` and ${more} more` : ''}: ${first.detail ?? 'reason unknown'}`,
+      ),
       'check these ports yourself before the host joins',
     );
   });
@@ -151,7 +155,10 @@ export const takenPorts = (ends: readonly ProbeEnd[], links: readonly ProbedLink
     return blocks(
       end.hostId,
       'PORT_TAKEN',
-      `${port} is in use on host ${end.name}, so Docker may not be able to listen there`,
+      aboutHost(
+        end.name,
+        (subject) => `${port} is in use on ${subject}, so Docker may not be able to listen there`,
+      ),
       // Engine 20.10 holds 7946 for a while after `docker swarm leave`, and takes it over in the next swarm (moby#31913).
       `stop the program that listens on ${port} of host ${end.name}; if it is Docker itself, go on`,
     );

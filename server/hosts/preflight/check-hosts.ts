@@ -10,7 +10,7 @@ import {
   usesNftables,
   whyIncompatible,
 } from './engine-faults.ts';
-import { blocks, type Finding, type ReadyHost, warns } from './readiness.ts';
+import { aboutHost, blocks, type Finding, type ReadyHost, warns } from './readiness.ts';
 
 /** Where a host is to be reached, and what is wrong with that. */
 export type Place = { address: string | null; dataPath: string | null; findings: Finding[] };
@@ -29,7 +29,7 @@ const named = (
         blocks(
           host.id,
           'ADDRESS_UNUSABLE',
-          `other hosts cannot reach host ${host.name} at ${wanted}`,
+          aboutHost(host.name, (subject) => `other hosts cannot reach ${subject} at ${wanted}`),
           `set ${input} to one of its own addresses`,
         ),
       ],
@@ -43,7 +43,7 @@ const named = (
           blocks(
             host.id,
             'ADDRESS_NOT_LOCAL',
-            `host ${host.name} does not have the address ${address}`,
+            aboutHost(host.name, (subject) => `${subject} does not have the address ${address}`),
             'if the address is right, for example behind NAT, override this guard with a reason',
           ),
         ],
@@ -62,7 +62,7 @@ const found = (host: Host, others: readonly string[]): { address: string | null;
         blocks(
           host.id,
           'ADDRESS_UNUSABLE',
-          `host ${host.name} has no address that other hosts can reach`,
+          aboutHost(host.name, (subject) => `${subject} has no address that other hosts can reach`),
           'set advertiseAddr',
         ),
       ],
@@ -75,7 +75,11 @@ const found = (host: Host, others: readonly string[]): { address: string | null;
       warns(
         host.id,
         'ADDRESS_AMBIGUOUS',
-        `host ${host.name} has several addresses: ${all}; ${beside ? `tested ${beside}, which is in a network of the other hosts` : 'none was tested'}`,
+        aboutHost(
+          host.name,
+          (subject) =>
+            `${subject} has several addresses: ${all}; ${beside ? `tested ${beside}, which is in a network of the other hosts` : 'none was tested'}`,
+        ),
         'set advertiseAddr',
       ),
     ],
@@ -114,7 +118,7 @@ const ofEngine = ({ id, name, engineVersion }: ReadyHost): Finding[] => {
       blocks(
         id,
         'ENGINE_UNSUPPORTED',
-        `host ${name} has engine ${engineVersion}; Skep supports 20.10 or newer`,
+        aboutHost(name, (subject) => `${subject} has engine ${engineVersion}; Skep supports 20.10 or newer`),
         'update Docker on that host',
       ),
     ];
@@ -125,7 +129,11 @@ const ofEngine = ({ id, name, engineVersion }: ReadyHost): Finding[] => {
       warns(
         id,
         'ENGINE_FAULT',
-        `host ${name} has engine ${engineVersion}: ${engineFaults[fault].message} (${engineFaults[fault].source})`,
+        aboutHost(
+          name,
+          (subject) =>
+            `${subject} has engine ${engineVersion}: ${engineFaults[fault].message} (${engineFaults[fault].source})`,
+        ),
         'update Docker on that host',
       ),
     );
@@ -155,7 +163,11 @@ export const clockFindings = (hosts: readonly Timed[], others: readonly Timed[] 
       {
         severity: breaks ? 'BLOCKS' : 'WARNS',
         code: 'CLOCK_DIFFERENCE',
-        message: `the clock of host ${name} is ${spanOf(own)} ${own > 0 ? 'ahead of' : 'behind'} the server’s${breaks ? '; beyond one hour its swarm certificate would not be valid, and a join fails' : '; times in logs and events will be wrong'}`,
+        ...aboutHost(
+          name,
+          (subject) =>
+            `the clock of ${subject} is ${spanOf(own)} ${own > 0 ? 'ahead of' : 'behind'} the server’s${breaks ? '; beyond one hour its swarm certificate would not be valid, and a join fails' : '; times in logs and events will be wrong'}`,
+        ),
         hostId: id,
         remedy: 'synchronise the clock with a time server (NTP)',
       },
@@ -183,7 +195,11 @@ export const familyFindings = (
           blocks(
             id,
             'ADDRESS_FAMILY',
-            `host ${name} has the ${familyOf(odd)} address ${odd}, but the others use ${usual}; overlay networks would lose all its traffic`,
+            aboutHost(
+              name,
+              (subject) =>
+                `${subject} has the ${familyOf(odd)} address ${odd}, but the others use ${usual}; overlay networks would lose all its traffic`,
+            ),
             `set its ${usual} address with --advertise-addr`,
           ),
         ]
@@ -198,7 +214,11 @@ const ofMtu = ({ id, name, mtu }: ReadyHost): Finding[] =>
         warns(
           id,
           'MTU_LOW',
-          `the network of host ${name} allows packets of ${mtu} bytes, but overlay networks send ${wholeMtu} (including VXLAN)`,
+          aboutHost(
+            name,
+            (subject) =>
+              `the network of ${subject} allows packets of ${mtu} bytes, but overlay networks send ${wholeMtu} (including VXLAN)`,
+          ),
           `create overlay networks with the option com.docker.network.driver.mtu=${mtu - vxlanBytes} or less`,
         ),
       ];
@@ -248,7 +268,7 @@ export const settingFindings = (hosts: readonly Host[]): Finding[] =>
           blocks(
             host.id,
             'ENGINE_UNSUPPORTED',
-            `the engine of host ${host.name} does not support swarms: ${why}`,
+            aboutHost(host.name, (subject) => `the engine of ${subject} does not support swarms: ${why}`),
             changeSetting(host),
           ),
         ];
@@ -262,7 +282,10 @@ export const firewallFindings = (hosts: readonly Host[]): Finding[] =>
       warns(
         id,
         'FIREWALL_NFTABLES',
-        `the engine of host ${name} uses nftables, with which it refuses swarms by default`,
+        aboutHost(
+          name,
+          (subject) => `the engine of ${subject} uses nftables, with which it refuses swarms by default`,
+        ),
         'in /etc/docker/daemon.json, remove firewall-backend, or from Engine 29.6 enable the feature swarm-nftables',
       ),
     );
@@ -276,7 +299,7 @@ export const kernelFindings = (hosts: readonly Host[]): Finding[] =>
         warns(
           host.id,
           'KERNEL_LACKS',
-          `the kernel of host ${host.name} has ${whatIsLost[feature]}`,
+          aboutHost(host.name, (subject) => `the kernel of ${subject} has ${whatIsLost[feature]}`),
           'load the module, or use a kernel that has it',
         ),
       ),

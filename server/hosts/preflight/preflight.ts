@@ -1,6 +1,7 @@
 // preflight: whether hosts are fit for a swarm, before one is made or joined.
 
 import * as z from 'zod';
+import { hints } from '../../../shared/hints.ts';
 import { defineAction } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import { Failure } from '../../platform/failure.ts';
@@ -22,7 +23,14 @@ import {
 } from './check-hosts.ts';
 import { defaultDataPathPort, managerPort, pairsOf } from './pairs.ts';
 import type { Probed, ProbeEnd, ProbePorts } from './probe-ports.ts';
-import { type Finding, type Readiness, type ReadyHost, type ReadyLink, warns } from './readiness.ts';
+import {
+  aboutHost,
+  type Finding,
+  type Readiness,
+  type ReadyHost,
+  type ReadyLink,
+  warns,
+} from './readiness.ts';
 
 const address = z.string().trim().min(1).max(255);
 
@@ -121,7 +129,11 @@ const partsOf = ({ hosts, links }: Parts, plan: Input): { parts: Part[]; left: F
         warns(
           host.id,
           'NOT_PROBED',
-          `host ${host.name} of the cluster did not answer: ${whySilent(host, links.of(host.id) !== null)?.message}`,
+          aboutHost(
+            host.name,
+            (subject) =>
+              `${subject} of the cluster did not answer: ${whySilent(host, links.of(host.id) !== null)?.message}`,
+          ),
           'start its agent and engine, then try again',
         ),
       ),
@@ -151,7 +163,7 @@ const notProbed = (parts: readonly Part[], seen: Probed['seen']): Finding[] =>
           warns(
             host.id,
             'NOT_PROBED',
-            `host ${host.name} was not tested: ${failure.message}`,
+            aboutHost(host.name, (subject) => `${subject} was not tested: ${failure.message}`),
             failure.hint ?? 'try again',
           ),
         ]
@@ -249,7 +261,11 @@ export const preflightAction = (parts: Parts) =>
       const { cluster } = plan;
       const isKnown = cluster === null || parts.hosts.list().some((host) => clusterOf(host) === cluster);
       if (!isKnown || (cluster !== null && scope !== null && !scope.includes(cluster)))
-        throw new Failure('NOT_FOUND', `Skep knows no host of the cluster ${cluster}`, 'list clusters');
+        throw new Failure(
+          'NOT_FOUND',
+          `Skep knows no host of the cluster ${cluster}`,
+          hints.listClusters.api,
+        );
       const found = plan.hosts.map(({ host }) => findHost(parts.hosts, host, scope));
       return {
         clusterId: cluster,

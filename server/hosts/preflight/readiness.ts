@@ -8,21 +8,41 @@ export type Finding = {
   severity: (typeof findingSeverities)[number];
   code: string;
   message: string;
+  /** The same for findings whose messages differ only in the name of their host. */
+  groupKey?: string;
   /** Id of the host that something is to be done on; null: of several, or of one without an agent. */
   hostId: string | null;
   /** What to do. */
   remedy: string | null;
 };
 
-export const blocks = (hostId: string | null, code: string, message: string, remedy: string): Finding => ({
+type FindingText = Pick<Finding, 'message' | 'groupKey'>;
+
+/** A message that can be true of several hosts. @param format gets `host NAME`. */
+export const aboutHost = (name: string, format: (subject: string) => string): FindingText => ({
+  message: format(`host ${name}`),
+  groupKey: format('host'),
+});
+
+export const blocks = (
+  hostId: string | null,
+  code: string,
+  text: string | FindingText,
+  remedy: string,
+): Finding => ({
   severity: 'BLOCKS',
   code,
-  message,
+  ...(typeof text === 'string' ? { message: text } : text),
   hostId,
   remedy,
 });
-export const warns = (hostId: string | null, code: string, message: string, remedy: string): Finding => ({
-  ...blocks(hostId, code, message, remedy),
+export const warns = (
+  hostId: string | null,
+  code: string,
+  text: string | FindingText,
+  remedy: string,
+): Finding => ({
+  ...blocks(hostId, code, text, remedy),
   severity: 'WARNS',
 });
 

@@ -38,6 +38,11 @@ const ReadinessFinding = builder.objectRef<Finding>('ReadinessFinding').implemen
         'Does not change between versions: PORT_BLOCKED, PORT_TAKEN, NO_ROUTE, ADDRESS_UNUSABLE, ADDRESS_NOT_LOCAL, ADDRESS_AMBIGUOUS, ENGINE_UNSUPPORTED, ENGINE_FAULT, FIREWALL_NFTABLES, CLOCK_DIFFERENCE, MTU_LOW, MTU_DIFFERS, HOSTNAME_TWICE, KERNEL_LACKS, NOT_PROBED, PAIRS_LEFT_OUT, ADDRESS_CHANGED, ADDRESS_FAMILY, NOT_TESTED, SUBNET_OF_HOSTS. More values may be added.',
     }),
     message: t.exposeString('message'),
+    groupKey: t.exposeString('groupKey', {
+      nullable: true,
+      description:
+        'The same for findings whose messages differ only in their host, so that you can show them once. Null if it cannot be grouped.',
+    }),
     hostId: t.exposeID('hostId', {
       nullable: true,
       description: 'The host to fix. Null if there are several or none.',

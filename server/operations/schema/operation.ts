@@ -22,6 +22,10 @@ export const OperationTargetRef = builder.objectRef<Target>('OperationTarget').i
   }),
 });
 
+/** Steps that earlier versions stored name their operation only in the detail. */
+const parseOlderStepOperationId = ({ detail }: Step): string | null =>
+  /^operation (\S+)$/.exec(detail ?? '')?.[1] ?? null;
+
 const StepRef = builder.objectRef<Step>('OperationStep').implement({
   fields: (t) => ({
     name: t.exposeString('name'),
@@ -32,6 +36,16 @@ const StepRef = builder.objectRef<Step>('OperationStep').implement({
     detail: t.string({
       nullable: true,
       resolve: ({ detail }, _, context) => detail && filterEngineMessage(context, detail),
+    }),
+    waitReason: t.string({
+      nullable: true,
+      description: 'While the step waits for the tasks of a service: why they do not run yet.',
+      resolve: ({ waitReason }, _, context) => waitReason && filterEngineMessage(context, waitReason),
+    }),
+    childOperationId: t.id({
+      nullable: true,
+      description: 'The operation that does the work of this step, as in `applyFleet` and `undoOperation`.',
+      resolve: (step) => step.childOperationId ?? parseOlderStepOperationId(step),
     }),
     startedAt: t.field({ type: 'DateTime', resolve: ({ startedAt }) => new Date(startedAt) }),
     endedAt: t.field({

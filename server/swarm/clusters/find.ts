@@ -1,5 +1,6 @@
 // Finding the cluster that an input names, in the requester's scope.
 
+import { hints } from '../../../shared/hints.ts';
 import type { Requester } from '../../audit/actor.ts';
 import type { ScopeOf } from '../../hosts/actions.ts';
 import { Failure } from '../../platform/failure.ts';
@@ -20,14 +21,14 @@ export const findCluster = (
   const scope = scopeOf(requester);
   const cluster = clusters.find(id);
   if (!cluster || (scope !== null && !scope.includes(id)))
-    throw new Failure('NOT_FOUND', `no cluster ${id}`, 'list clusters');
+    throw new Failure('NOT_FOUND', `no cluster ${id}`, hints.listClusters.api);
   return cluster;
 };
 
 /** @throws Failure NOT_FOUND */
 export const knownCluster = (clusters: Clusters, id: string): Cluster => {
   const cluster = clusters.find(id);
-  if (!cluster) throw new Failure('NOT_FOUND', `no cluster ${id}`, 'list clusters');
+  if (!cluster) throw new Failure('NOT_FOUND', `no cluster ${id}`, hints.listClusters.api);
   return cluster;
 };
 

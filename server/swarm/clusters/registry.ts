@@ -1,6 +1,7 @@
 // The clusters: a row each, and in memory with their nodes as last seen. Rules and acts never read this; they read afresh.
 
 import type { Cluster as Row } from '../../../prisma/generated/client.ts';
+import { hints } from '../../../shared/hints.ts';
 import { external } from '../../audit/actor.ts';
 import type { Audited } from '../../audit/audited.ts';
 import { changesOf } from '../../platform/changes.ts';
@@ -194,7 +195,7 @@ export const createClusters = async ({ db, events, audit, clock }: Omit<Audited,
       await events.transact(
         async (tx, emit) => {
           const before = clusters.get(id);
-          if (!before) throw new Failure('NOT_FOUND', `no cluster ${id}`, 'list clusters');
+          if (!before) throw new Failure('NOT_FOUND', `no cluster ${id}`, hints.listClusters.api);
           const changed = await change(before, tx, emit);
           if (!changed) return null;
           const after: Cluster = { ...before, ...changed };

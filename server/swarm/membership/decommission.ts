@@ -2,6 +2,7 @@
 // remove. What is done is seen in the cluster, so that it goes on from there after a restart.
 
 import * as z from 'zod';
+import { hints } from '../../../shared/hints.ts';
 import { defineAction, type Run, type Verdict } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import type { Operation, Target } from '../../operations/operation.ts';
@@ -69,7 +70,7 @@ export const decommissionNodesAction = (parts: MembershipParts & DrainParts) => 
       throw new Failure(
         'NODE_NOT_DOWN',
         `node ${node.hostname} is ${node.status.state}, but has no connected agent that could make its engine leave`,
-        'start the host’s agent and engine, wait until the node is Down, or use force',
+        hints.startHostOrForce.api,
       );
   };
 

@@ -2,6 +2,7 @@
 // https://docs.docker.com/reference/cli/docker/node/rm/
 
 import * as z from 'zod';
+import { hints } from '../../../shared/hints.ts';
 import type { Host } from '../../hosts/host.ts';
 import { defineAction, type Run, type Verdict } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
@@ -103,7 +104,7 @@ export const removeNodesAction = (parts: MembershipParts & { find: FindNodes }) 
       throw new Failure(
         'NODE_NOT_DOWN',
         `node ${node.hostname} is ${node.status.state}, not DOWN`,
-        'let its host leave first (leaveSwarm), or use force',
+        hints.leaveOrForce.api,
       );
   };
 

@@ -2,6 +2,7 @@
 // https://docs.docker.com/engine/swarm/swarm_manager_locking/
 
 import * as z from 'zod';
+import { hints } from '../../../shared/hints.ts';
 import { answeringHost, findHostsOfOneCluster } from '../../hosts/actions.ts';
 import { failureOf } from '../../hosts/agents/commands.ts';
 import type { Host } from '../../hosts/host.ts';
@@ -30,11 +31,7 @@ const patienceMs = 45_000;
 const observeMs = 15_000;
 
 const keyNeeded = (why: string): Failure =>
-  new Failure(
-    'UNLOCK_KEY_NEEDED',
-    `Skep cannot read the unlock key: ${why}`,
-    'give unlockKey, from where you saved it',
-  );
+  new Failure('UNLOCK_KEY_NEEDED', `Skep cannot read the unlock key: ${why}`, hints.giveUnlockKey.api);
 
 const isLocked = (host: Host | null): boolean => host?.report?.swarm?.localState === 'LOCKED';
 

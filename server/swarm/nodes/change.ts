@@ -1,6 +1,7 @@
 // Changing one node: the write through a manager, and the reads until the change is seen.
 
 import type { Clock } from '../../../shared/clock.ts';
+import { hints } from '../../../shared/hints.ts';
 import type { Run } from '../../operations/action.ts';
 import { waitFor } from '../../operations/wait.ts';
 import { changesOf } from '../../platform/changes.ts';
@@ -167,7 +168,11 @@ export const createChangeNode = ({
         );
         run.unknown(false);
         if (state === 'gone')
-          throw new Failure('NODE_NOT_FOUND', `the cluster no longer has node ${nodeId}`, 'list nodes');
+          throw new Failure(
+            'NODE_NOT_FOUND',
+            `the cluster no longer has node ${nodeId}`,
+            hints.listNodes.api,
+          );
         const late = state === null && last && watching.late?.(last);
         if (late) throw late;
         if (state === null)

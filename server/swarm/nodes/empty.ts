@@ -1,6 +1,7 @@
 // Emptying one node: drain is asked for and seen, then its tasks are read until none is left that has not ended.
 
 import type { Clock } from '../../../shared/clock.ts';
+import { hints } from '../../../shared/hints.ts';
 import type { Run } from '../../operations/action.ts';
 import { waitFor } from '../../operations/wait.ts';
 import { Failure } from '../../platform/failure.ts';
@@ -72,7 +73,11 @@ export const awaitEmpty = (
         const state = await parts.read.fresh(clusterId);
         const node = state.nodes.find(({ id }) => id === nodeId);
         if (!node)
-          throw new Failure('NODE_NOT_FOUND', `the cluster no longer has node ${nodeId}`, 'list nodes');
+          throw new Failure(
+            'NODE_NOT_FOUND',
+            `the cluster no longer has node ${nodeId}`,
+            hints.listNodes.api,
+          );
         const tasks = await parts.workload.ofNode(clusterId, nodeId);
         return { node, left: tasks.filter(hasNotEnded), began: state.began };
       } catch (error) {

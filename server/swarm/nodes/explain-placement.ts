@@ -1,6 +1,8 @@
 // Why no node, or only some, can take a task: in one sentence with numbers, and node by node. Pure.
+
 import type { Needs } from './needs.ts';
 import { type Refusal, type Room, refusalsOf, roomFor } from './placement.ts';
+import type { Cause } from './task-cause.ts';
 
 export type ExcludedNode = { id: string; hostname: string; refusals: Refusal[] };
 export type Placement = {
@@ -51,14 +53,15 @@ export const reasonsOf = (placement: Placement, named = false): string =>
     .join(', ');
 
 /** `none of the 12 nodes can run it: 9 lack disk=ssd, 3 are drained`. Null: a node can take it. */
-export const whyNowhere = (placement: Placement): string | null => {
+export const whyNowhere = (placement: Placement): Pick<Cause, 'summary' | 'text'> | null => {
   const { nodes, excluded } = placement;
   const [first] = excluded;
   if (!first || excluded.length < nodes) return null;
+  const explain = (summary: string, reasons: string) => ({ summary, text: `${summary}: ${reasons}` });
   const details = first.refusals.map(({ detail }) => detail).join(' and ');
-  if (nodes === 1) return `no node can run it: ${first.hostname} ${details}`;
+  if (nodes === 1) return explain('no node can run it', `${first.hostname} ${details}`);
   const [largest] = groupByRefusal(placement);
   return largest?.names.length === nodes
-    ? `no node can run it: all ${nodes} nodes ${largest.refusal.pluralText}`
-    : `none of the ${nodes} nodes can run it: ${reasonsOf(placement)}`;
+    ? explain('no node can run it', `all ${nodes} nodes ${largest.refusal.pluralText}`)
+    : explain(`none of the ${nodes} nodes can run it`, reasonsOf(placement));
 };

@@ -1,6 +1,7 @@
 // What the plural node mutations have in common: nodes of one cluster, named, resolved once.
 
 import * as z from 'zod';
+import { hints } from '../../../shared/hints.ts';
 import type { Requester } from '../../audit/actor.ts';
 import type { Resolved } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
@@ -42,7 +43,8 @@ export const resolveNodes = <Extra extends object>(
 export const presentNodes = (state: Pick<FreshRead, 'nodes'>, ids: readonly string[]): NodeObservation[] =>
   ids.map((id) => {
     const node = state.nodes.find((other) => other.id === id);
-    if (!node) throw new Failure('NODE_NOT_FOUND', `the cluster no longer has node ${id}`, 'list nodes');
+    if (!node)
+      throw new Failure('NODE_NOT_FOUND', `the cluster no longer has node ${id}`, hints.listNodes.api);
     return node;
   });
 

@@ -1,4 +1,5 @@
 // NodeRef: how a caller names a node. In Docker's order: full id, exact hostname, unique id prefix; then as people say it.
+import { hints } from '../../../shared/hints.ts';
 import type { Requester } from '../../audit/actor.ts';
 import type { Hosts } from '../../hosts/registry.ts';
 import { Failure } from '../../platform/failure.ts';
@@ -49,7 +50,7 @@ export const createFindNodes = ({
     const byId = everywhere.find(({ node }) => node.id === ref);
     if (byId) return byId;
     if (searched.length !== 1 && ref.length !== idLength)
-      throw new Failure('NOT_FOUND', `no node with the id ${ref}`, 'name the cluster, or use the full id');
+      throw new Failure('NOT_FOUND', `no node with the id ${ref}`, hints.nameCluster.api);
     const ways: ((node: SeenNode) => boolean)[] = [
       ({ hostname }) => hostname === ref,
       // Together: a short name may be the beginning of another node's id, and then it is not clear which is meant.
@@ -77,7 +78,7 @@ export const createFindNodes = ({
     throw new Failure(
       'NOT_FOUND',
       `no node ${ref}`,
-      meant === null ? 'list nodes' : `did you mean ${meant}?`,
+      meant === null ? hints.listNodes.api : `did you mean ${meant}?`,
     );
   };
   return {

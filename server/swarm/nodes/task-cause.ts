@@ -7,7 +7,8 @@ import { type NextStep, nextStep } from '../../operations/next-step.ts';
 import { isPullError } from './pull-error.ts';
 import { hasNotEnded, type Task } from './tasks.ts';
 
-export type Cause = { text: string; next: NextStep };
+/** `summary` is the beginning of `text`, without its explanation. */
+export type Cause = { summary: string; text: string; next: NextStep };
 
 /** `cluster`: its id; the others are names. */
 export type About = {
@@ -21,7 +22,16 @@ export type About = {
 /** How its service is reached, which the managers prepare before a task gets a node. */
 type Reached = { networks: readonly unknown[]; ports: readonly unknown[] };
 
-type Say = (found: readonly string[], about: About) => readonly [string, NextStep];
+type Say = (
+  found: readonly string[],
+  about: About,
+) => readonly [summary: string, next: NextStep, detail?: string | undefined];
+
+const toCause = ([summary, next, detail]: ReturnType<Say>): Cause => ({
+  summary,
+  text: detail ? `${summary}: ${detail}` : summary,
+  next,
+});
 
 const logs = ({ service }: About): NextStep =>
   nextStep('Read its last log lines', sh`skep service logs --tail 50 ${service}`);
@@ -38,10 +48,16 @@ export const exceeded = (limitBytes: number): string =>
   `it exceeded its memory limit of ${megabytes(limitBytes)}`;
 
 /** The allocator waits without a word. */
-export const waitsForAddress = ({ networks, ports }: Reached): string => {
-  if (networks.length > 0)
-    return 'waits for an IP address; one of its networks may be full. For a larger subnet, create a new network';
-  return ports.length > 0 ? 'waits for a free published port' : 'waits for the managers';
+export const waitsForAddress = ({ networks, ports }: Reached): Pick<Cause, 'summary' | 'text'> => {
+  if (networks.length > 0) {
+    const summary = 'waits for an IP address';
+    return {
+      summary,
+      text: `${summary}; one of its networks may be full. For a larger subnet, create a new network`,
+    };
+  }
+  const summary = ports.length > 0 ? 'waits for a free published port' : 'waits for the managers';
+  return { summary, text: summary };
 };
 
 const exits: Readonly<Record<string, string>> = {
@@ -57,15 +73,17 @@ const outOfMemory: Say = (_, about) => {
   const { node, memoryLimitBytes: limit } = about;
   if (!limit)
     return [
-      `killed for lack of memory: ${node} had none left`,
+      'killed for lack of memory',
       nextStep('Limit the memory of the services on this node', sh`skep node ps ${node}`),
+      `${node} had none left`,
     ];
   const more = limit * 2;
   const flag = `--limit-memory ${Math.ceil(more / 2 ** 20)}m`;
   const mutation = resources(about, { memoryLimitBytes: Math.ceil(more / 2 ** 20) * 2 ** 20 });
   return [
-    `killed for lack of memory: ${exceeded(limit)}`,
+    'killed for lack of memory',
     update('Raise its memory limit', about, flag, mutation),
+    exceeded(limit),
   ];
 };
 
@@ -91,7 +109,7 @@ const rules: readonly (readonly [RegExp, Say])[] = [
   ],
   [
     ends('(invalid (?:bind mount source|mount target|volume mount source).*)'),
-    ([why], about) => [`a mount is wrong: ${why}`, update('Correct it', about, '--mount MOUNT')],
+    ([why], about) => ['a mount is wrong', update('Correct it', about, '--mount MOUNT'), why],
   ],
   [
     ends('ip addresses may be exhausted'),
@@ -109,10 +127,7 @@ const rules: readonly (readonly [RegExp, Say])[] = [
   ],
   [
     ends('(minimum memory limit allowed is \\S+?)'),
-    ([why], about) => [
-      `its memory limit is too low: ${why}`,
-      update('Raise it', about, '--limit-memory 64m'),
-    ],
+    ([why], about) => ['its memory limit is too low', update('Raise it', about, '--limit-memory 64m'), why],
   ],
   [
     ends('there are only (\\d+) CPUs available'),
@@ -166,15 +181,17 @@ const rules: readonly (readonly [RegExp, Say])[] = [
   [
     ends('failed to mount local volume: (.+?)'),
     ([why], about) => [
-      `a volume could not be mounted on ${about.node}: ${why}`,
+      `a volume could not be mounted on ${about.node}`,
       update('Check the volume’s server and path, then try again', about, '--force'),
+      why,
     ],
   ],
   [
     ends('failed to initialize logging driver: (.+?)'),
     ([why], { node }) => [
-      `its log driver does not start: ${why}`,
+      'its log driver does not start',
       nextStep(`Check that ${node} reaches the log server`),
+      why,
     ],
   ],
   [
@@ -186,7 +203,7 @@ const rules: readonly (readonly [RegExp, Say])[] = [
   ],
   [
     /unhealthy container(?:: (.*))?$/s,
-    ([output], about) => [`its health check failed${output ? `: ${output.trim()}` : ''}`, logs(about)],
+    ([output], about) => ['its health check failed', logs(about), output?.trim()],
   ],
   [
     /No such container: \S+$/,
@@ -217,33 +234,33 @@ const waits = ({ state, image }: Task, { node, service, reached }: About): Cause
   switch (state) {
     case 'NEW':
       return {
-        text: waitsForAddress(reached),
+        ...waitsForAddress(reached),
         next: nextStep('See which networks and ports are in use', 'skep network ls; skep service ls'),
       };
     case 'ASSIGNED':
     case 'ACCEPTED':
-      return {
-        text: `waits for the engine of ${node}`,
-        next: nextStep('Check the node', sh`skep node ps ${node}`),
-      };
+      return toCause([
+        `waits for the engine of ${node}`,
+        nextStep('Check the node', sh`skep node ps ${node}`),
+      ]);
     case 'PREPARING':
-      return {
-        text: `its image, volumes and networks are being prepared on ${node}`,
-        next: nextStep(
+      return toCause([
+        `its image, volumes and networks are being prepared on ${node}`,
+        nextStep(
           `If it takes long, pull the image on ${node} to see why`,
           sh`docker pull ${image ?? 'IMAGE'}`,
         ),
-      };
+      ]);
     case 'READY':
-      return {
-        text: 'waits for its restart delay, or for the task that it replaces',
-        next: nextStep('See its other tasks', sh`skep service ps ${service}`),
-      };
+      return toCause([
+        'waits for its restart delay, or for the task that it replaces',
+        nextStep('See its other tasks', sh`skep service ps ${service}`),
+      ]);
     case 'STARTING':
-      return {
-        text: 'waits for its first successful health check',
-        next: nextStep('Read its last log lines', sh`skep service logs --tail 50 ${service}`),
-      };
+      return toCause([
+        'waits for its first successful health check',
+        nextStep('Read its last log lines', sh`skep service logs --tail 50 ${service}`),
+      ]);
     default:
       return null;
   }
@@ -260,28 +277,31 @@ const nextStepAfterPull = (image: string, error: string, about: About): NextStep
   return nextStep(`Check that ${about.node} can pull it`, sh`docker pull ${image}`);
 };
 
+/** Docker chains errors with colons, the most general one first. */
+const summarizeEngineMessage = (message: string): string => message.split(/[:.;](?:\s|$)/)[0] ?? message;
+
 /** Null: it runs, ended as it should, or waits for a node: explain-placement.ts says why. */
 export const causeOf = (task: Task, about: About): Cause | null => {
   if (hasNotEnded(task)) return waits(task, about);
   const error = task.error?.trim();
   if (!error) return null;
-  if (task.endedByOomKill) {
-    const [text, next] = outOfMemory([], about);
-    return { text, next };
-  }
+  if (task.endedByOomKill) return toCause(outOfMemory([], about));
   for (const [pattern, say] of rules) {
     const match = pattern.exec(error);
-    if (!match) continue;
-    const [text, next] = say(match.slice(1), about);
-    return { text, next };
+    if (match) return toCause(say(match.slice(1), about));
   }
   if (isPullError(error)) {
     const image = task.image ?? 'IMAGE';
-    return {
-      text: `its image ${image} could not be pulled on ${about.node}: ${error}`,
-      next: nextStepAfterPull(image, error, about),
-    };
+    return toCause([
+      `its image ${image} could not be pulled on ${about.node}`,
+      nextStepAfterPull(image, error, about),
+      error,
+    ]);
   }
   const text = error.replace(/^starting container failed: /, '');
-  return { text, next: nextStep('See its other tasks', sh`skep service ps ${about.service}`) };
+  return {
+    summary: summarizeEngineMessage(text),
+    text,
+    next: nextStep('See its other tasks', sh`skep service ps ${about.service}`),
+  };
 };

@@ -115,9 +115,15 @@ export const converge = async (
     progress(running.length, desired);
     if (running.length > most.running) most = { running: running.length, at: run.clock.now() };
     nowhereSince = findsNoPlace(seen.service, tasks) ? (nowhereSince ?? run.clock.now()) : null;
+    const waitReason = isReached ? undefined : reasonsOf(seen.service, tasks).join('; ') || undefined;
     tell(
-      `${running.length} of ${desired} tasks run${status ? `, ${status.state}` : ''}${isReached ? '' : saying(seen.service, tasks)}`,
-      isReached ? null : (nowhereSince ?? (keepsFailing(seen.service, tasks) ? most.at : null)),
+      `${running.length} of ${desired} tasks run${status ? `, ${status.state}` : ''}${waitReason ? `: ${waitReason}` : ''}`,
+      {
+        waitReason,
+        stalledSince: isReached
+          ? null
+          : (nowhereSince ?? (keepsFailing(seen.service, tasks) ? most.at : null)),
+      },
     );
     const end = unchanged ? null : endOf(seen, tasks, rollingBack, why);
     if (end) throw end;

@@ -86,7 +86,7 @@ const errorOf = (service: Service, task: Task): string | null => {
 export const reasonsOf = (service: Service, tasks: readonly Task[]): string[] => {
   const counts = new Map<string, number>();
   for (const own of byPlace(service, tasks).values()) {
-    const waiting = own[0]?.state === 'NEW' ? waitsForAddress(service) : null;
+    const waiting = own[0]?.state === 'NEW' ? waitsForAddress(service).text : null;
     const reason = own.map((task) => errorOf(service, task)).find((text) => text) ?? waiting;
     if (reason) counts.set(reason, (counts.get(reason) ?? 0) + 1);
   }

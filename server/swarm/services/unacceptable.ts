@@ -45,7 +45,7 @@ const whyNoImage = (image: string | null): string | null => {
 const whyNoPorts = (
   { given, before, stacks = null }: Wanted,
   services: readonly Service[],
-): string | null => {
+): string | Failure | null => {
   const ports = given.ports ?? before?.ports ?? [];
   const endpointMode = given.endpointMode ?? before?.endpointMode;
   if (endpointMode === 'dnsrr' && ports.some(({ mode }) => mode === 'ingress'))
@@ -62,8 +62,13 @@ const whyNoPorts = (
       // Several services may have it in host mode, on different nodes.
       return mode !== undefined && (mode === 'ingress' || other.mode === 'ingress');
     });
-    if (taken)
-      return `port ${taken.published}/${taken.protocol} is taken by ${isInStacks(stacks, service) ? `service ${service.name}` : hiddenServiceName}`;
+    if (!taken) continue;
+    const takenBy = `port ${taken.published}/${taken.protocol} is taken by`;
+    return isInStacks(stacks, service)
+      ? new Failure('INVALID_ARGUMENT', `${takenBy} service ${service.name}`, null, {
+          conflictingService: service.name,
+        })
+      : `${takenBy} ${hiddenServiceName}`;
   }
   return null;
 };
@@ -109,6 +114,7 @@ export const whyUnacceptable = async (parts: ServicesParts, wanted: Wanted): Pro
       'NAME_TAKEN',
       `the cluster already has a service ${taken.name}${taken.name === name ? '' : '; names must differ in more than upper and lower case'}`,
       `choose another name, or change the existing one: skep service update ${taken.name}`,
+      { conflictingService: taken.name },
     );
   const mount = findDuplicate((given.mounts ?? []).map(({ target }) => target));
   const why =
@@ -118,5 +124,5 @@ export const whyUnacceptable = async (parts: ServicesParts, wanted: Wanted): Pro
     (await whyNoNetworks(parts, wanted)) ??
     (await whyNoFiles(parts, wanted, 'SECRET')) ??
     (await whyNoFiles(parts, wanted, 'CONFIG'));
-  return why === null ? null : new Failure('INVALID_ARGUMENT', why);
+  return typeof why === 'string' ? new Failure('INVALID_ARGUMENT', why) : why;
 };

@@ -1,5 +1,4 @@
 // Why a task does not run, from what is known in memory: where it waits, what ended it, or why no node takes it.
-import type { NextStep } from '../../operations/next-step.ts';
 import type { SeenNode } from '../clusters/cluster.ts';
 import { createNameFilter } from '../clusters/object-rules/visible-names.ts';
 import type { Clusters } from '../clusters/registry.ts';
@@ -8,12 +7,12 @@ import { type FindLabelLoss, lossInWords } from '../nodes/label-history.ts';
 import { hostPortsOf, type Needs, needsOf } from '../nodes/needs.ts';
 import { fits, type PlacedTask, type Room, roomsOf } from '../nodes/placement.ts';
 import { stepFor, stepForStartFirst } from '../nodes/placement-step.ts';
-import { causeOf } from '../nodes/task-cause.ts';
+import { type Cause, causeOf } from '../nodes/task-cause.ts';
 import type { Task } from '../nodes/tasks.ts';
 import type { SwarmState } from './state.ts';
 
 /** `nodes`: how many were looked at; 0: it does not wait for a node. */
-export type TaskReason = { text: string; next: NextStep; excluded: ExcludedNode[]; nodes: number };
+export type TaskReason = Cause & { excluded: ExcludedNode[]; nodes: number };
 
 /** The stacks that a caller is limited to, or null. Its reasons name no other service, and no user. */
 type Stacks = readonly string[] | null;
@@ -119,14 +118,17 @@ export const createWhyTask = ({
   ): Promise<TaskReason> => {
     const { excluded, nodes } = found;
     const why = whyNowhere(found);
-    if (why === null)
-      return { text: 'waits for a node', next: stepFor(found, { cluster, service }), excluded, nodes };
+    if (why === null) {
+      const summary = 'waits for a node';
+      return { summary, text: summary, next: stepFor(found, { cluster, service }), excluded, nodes };
+    }
     const label = excluded.flatMap(({ refusals }) => refusals.flatMap((each) => each.label ?? []))[0];
     const known = clusters.find(cluster)?.nodes;
     const loss = label && stacks === null ? await findLabelLoss([...(known?.values() ?? [])], label) : null;
     const lost = loss?.nodes.map(({ id }) => id);
     return {
-      text: `${why}${loss && label ? `. ${lossInWords(loss, label)}` : ''}`,
+      summary: why.summary,
+      text: `${why.text}${loss && label ? `. ${lossInWords(loss, label)}` : ''}`,
       next: stepFor(found, { cluster, service }, lost),
       excluded,
       nodes,

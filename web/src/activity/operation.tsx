@@ -46,17 +46,15 @@ export const titleOf = ({
 };
 
 /** Parts of a fleet document are operations of their own. */
-const StepDetail = ({ detail }: { detail: string }) => {
-  const [, operation] = /^operation (\S+)$/.exec(detail) ?? [];
-  return operation ? (
+const StepDetail = ({ detail, childOperationId }: { detail: string; childOperationId: string | null }) =>
+  childOperationId ? (
     <>
       {' '}
-      <Link href={`/activity/${operation}`}>Show</Link>
+      <Link href={`/activity/${childOperationId}`}>Show</Link>
     </>
   ) : (
     <span className="quiet"> {detail}</span>
   );
-};
 
 const Steps = ({ operation: { action, steps, targets } }: { operation: Operation }) => {
   if (steps.length === 0) return null;
@@ -67,7 +65,7 @@ const Steps = ({ operation: { action, steps, targets } }: { operation: Operation
   return (
     <Section title="Steps">
       <ul className="lately">
-        {steps.map(({ name, state, detail, target, startedAt, endedAt }) => {
+        {steps.map(({ name, state, detail, childOperationId, target, startedAt, endedAt }) => {
           const subject = nameOf(target);
           return (
             <ChangeRow
@@ -77,7 +75,9 @@ const Steps = ({ operation: { action, steps, targets } }: { operation: Operation
             >
               {capital(stepWords(name))}
               {subject && !name.endsWith(`:${subject}`) && ` ${subject}`}
-              {detail && <StepDetail detail={detail} />}
+              {detail && (
+                <StepDetail detail={detail} childOperationId={state === 'FAILED' ? null : childOperationId} />
+              )}
             </ChangeRow>
           );
         })}

@@ -22,7 +22,7 @@ const groupFindings = (all: Readiness['findings'], hosts: readonly HostSeen[]): 
   const groups = new Map<string, Finding>();
   for (const finding of all) {
     const name = hosts.find(({ id }) => id === finding.hostId)?.name;
-    const text = name === undefined ? finding.message : finding.message.replaceAll(name, '');
+    const text = finding.groupKey ?? finding.message;
     const same = groups.get(`${finding.code} ${text}`);
     if (same && name !== undefined) same.also.push(name);
     else groups.set(`${finding.code} ${text}`, { ...finding, also: [] });

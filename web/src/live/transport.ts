@@ -4,7 +4,13 @@ import type { TypedDocument } from '../../../client/document.ts';
 import type { ApiError as ResponseError } from '../../../client/errors.ts';
 import { createReconnectingSocket } from '../../../client/reconnecting-socket.ts';
 
-export type ApiError = { code: string; message: string; hint: string | null };
+export type StackError = { file: string; line: number; path: string; message: string };
+export type ApiError = {
+  code: string;
+  message: string;
+  hint: string | null;
+  stackErrors?: readonly StackError[];
+};
 
 /** Of a request that was not answered. */
 export class RequestError extends Error {
@@ -20,11 +26,12 @@ export type Answer<Data> = { data: Data | undefined; errors: readonly ApiError[]
 
 const unreachable = (message: string, hint: string): ApiError[] => [{ code: 'UNREACHABLE', message, hint }];
 
-const apiError = ({ message, extensions: { code, hint } = {} }: ResponseError): ApiError => ({
+const apiError = ({ message, extensions: { code, hint, stackErrors } = {} }: ResponseError): ApiError => ({
   code: typeof code === 'string' ? code : 'INTERNAL',
   // `input.name: must not be empty`: people fill in a form.
   message: message.replace(/^input\./, ''),
   hint: typeof hint === 'string' ? hint : null,
+  ...(Array.isArray(stackErrors) && { stackErrors }),
 });
 
 /** One request. Never throws: what went wrong is in `errors`. */

@@ -9,14 +9,10 @@ import { bytes } from '../ui/words.ts';
 
 const unknown = <span className="quiet">–</span>;
 
-/** The name is beside it, and the numbers: of `web has 0 of 3 tasks` the cause alone. */
+/** Other columns already show the name and the number of tasks. */
 const shownStateOf = (service: ListedService): readonly [StateName, string] => {
   const [is, text] = stateOf(service);
-  const { cause = '' } = service.problem ?? {};
-  const own = text.startsWith(service.name)
-    ? cause.split(/[:.;](?:\s|$)/)[0]
-    : text.replace(` of ${service.name} `, ' ');
-  return [is, capital(own ?? text)];
+  return [is, capital(service.problem?.summary ?? text)];
 };
 
 export const urgencyOf = (service: ListedService): number => urgency[stateOf(service)[0]];

@@ -85,7 +85,7 @@ export const changesOf = (before: Draft, after: Draft): Changes => {
   const input: Record<string, unknown> = {};
   const changes: Changed[] = [];
   const errors: Record<string, string> = {};
-  for (const { title, options } of groups)
+  for (const { title, options, hasSharedLabels } of groups)
     for (const option of options) {
       const { at, label, choices } = option;
       const [old, now] = [before.texts[at] ?? '', after.texts[at] ?? ''];
@@ -98,7 +98,7 @@ export const changesOf = (before: Draft, after: Draft): Changes => {
       const [key = '', inner] = at.split('.');
       input[key] = inner ? { ...(input[key] as object), [inner]: value } : value;
       const shown = (text: string): string[] => linesOf(text).map((line) => choices?.[line] ?? line);
-      const name = /^(Updates|Rollbacks)$/.test(title) ? `${title}, ${label.toLowerCase()}` : label;
+      const name = hasSharedLabels ? `${title}, ${label.toLowerCase()}` : label;
       changes.push({ label: name, before: shown(old), after: shown(now) });
     }
   const env = envChange(before, after);

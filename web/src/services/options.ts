@@ -37,7 +37,12 @@ const policy = (at: 'updateConfig' | 'rollbackConfig'): Option[] => [
   { at: `${at}.maxFailureRatio`, label: 'Share of tasks that may fail', kind: 'number', hint: '0 to 1' },
 ];
 
-export const groups: readonly { title: string; options: readonly Option[] }[] = [
+export const groups: readonly {
+  title: string;
+  options: readonly Option[];
+  /** Another group has the same labels. */
+  hasSharedLabels?: boolean;
+}[] = [
   {
     title: 'What runs',
     options: [
@@ -112,8 +117,8 @@ export const groups: readonly { title: string; options: readonly Option[] }[] = 
       { at: 'capabilitiesAdd', label: 'Capabilities', kind: 'lines', hint: 'For example NET_ADMIN' },
     ],
   },
-  { title: 'Updates', options: policy('updateConfig') },
-  { title: 'Rollbacks', options: policy('rollbackConfig') },
+  { title: 'Updates', options: policy('updateConfig'), hasSharedLabels: true },
+  { title: 'Rollbacks', options: policy('rollbackConfig'), hasSharedLabels: true },
   {
     title: 'Restarts',
     options: [

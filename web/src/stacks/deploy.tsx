@@ -1,4 +1,5 @@
 // Deploying a stack: its file, its variables and the files that it names, with a plan that follows each edit.
+import type { ApiError } from '../live/transport.ts';
 import '../style/activity.css';
 import '../style/editor.css';
 import '../style/form.css';
@@ -21,13 +22,14 @@ import { usePlan } from './use-plan.ts';
 
 const ComposeEditor = lazy(() => import('./compose-editor.tsx'));
 
-/** `stack.yml:3: services.web: …`, one for each line. */
-const remarksIn = (message: string): LineRemark[] =>
-  [...message.matchAll(/^stack\.yml:(\d+): (.*)$/gm)].map(([, line, text = '']) => ({
-    line: Number(line),
-    message: text,
-    isError: true,
-  }));
+const remarksIn = ({ stackErrors = [] }: ApiError): LineRemark[] =>
+  stackErrors
+    .filter(({ file }) => file === 'stack.yml')
+    .map(({ line, path, message }) => ({
+      line,
+      message: path === '' ? message : `${path}: ${message}`,
+      isError: true,
+    }));
 
 export default ({ cluster }: { cluster: string }) => {
   const [search] = useSearchParams();
@@ -41,7 +43,7 @@ export default ({ cluster }: { cluster: string }) => {
   const { name, text, variables, attachments } = source;
   const remarks = useMemo(
     () => [
-      ...errors.flatMap(({ message }) => remarksIn(message)),
+      ...errors.flatMap(remarksIn),
       ...(plan?.warnings ?? []).map(({ line, message }) => ({ line, message, isError: false })),
       ...(plan?.steps ?? []).flatMap(({ line, problems, waits }) =>
         [...problems, waits].flatMap((message) =>

@@ -28,6 +28,11 @@ export const ProblemRef = builder.objectRef<Problem>('Problem').implement({
     clusterId: t.exposeID('clusterId', { nullable: true }),
     subject: t.expose('subject', { type: SubjectRef }),
     what: t.exposeString('what', { description: 'What is wrong, such as `api has 0 of 3 tasks`.' }),
+    summary: t.string({
+      description:
+        'For a service, a few words to show beside its name and task count, such as `no node can run it`. Otherwise the same as `what`.',
+      resolve: ({ summary, what }) => summary ?? what,
+    }),
     since: t.field({ type: 'DateTime', resolve: ({ since }) => new Date(since) }),
     cause: t.exposeString('cause'),
     nextStep: t.expose('next', { type: NextStepRef }),

@@ -153,7 +153,7 @@ it('says it in one sentence, each node charged to the first rule that refuses it
   ];
   const needs = needsOf(constraint('node.labels.disk==ssd') as never, []);
   const placement = placementOf(needs, null, roomsOf(nodes, [], []));
-  expect(whyNowhere(placement)).toBe(
+  expect(whyNowhere(placement)?.text).toBe(
     'none of the 7 nodes can run it: 4 lack disk=ssd, 2 are drained, 1 is down',
   );
   expect(reasonsOf(placement, true)).toBe(
@@ -161,6 +161,6 @@ it('says it in one sentence, each node charged to the first rule that refuses it
   );
   expect(placement).toMatchObject({ nodes: 7, room: 0 });
   const one = placementOf(needs, null, roomsOf(nodes.slice(4, 5), [], []));
-  expect(whyNowhere(one)).toBe('no node can run it: e is drained and lacks disk=ssd');
+  expect(whyNowhere(one)?.text).toBe('no node can run it: e is drained and lacks disk=ssd');
   expect(whyNowhere(placementOf(needsOf({}, []), null, roomsOf(nodes, [], [])))).toBeNull();
 });

@@ -75,7 +75,7 @@ describe(`what is wrong in a cluster (${enginesNote})`, () => {
   });
 
   const problemFields =
-    'id kind severity what since cause subject { kind name } nextStep { text command mutation { name input } }';
+    'id kind severity what summary since cause subject { kind name } nextStep { text command mutation { name input } }';
   const problems = async (): Promise<any[]> =>
     (
       await system.ask(`query($cluster: ID) { problems(cluster: $cluster) { ${problemFields} } }`, {
@@ -120,6 +120,7 @@ describe(`what is wrong in a cluster (${enginesNote})`, () => {
     );
     expect(await problem(/^service:/, { what: 'waiting has 0 of 1 tasks' })).toMatchObject({
       kind: 'TASKS_MISSING',
+      summary: 'no node can run it',
       cause: 'no node can run it: all 3 nodes lack gpu=yes',
       nextStep: { mutation: { name: 'updateNodeLabels' } },
     });

@@ -102,6 +102,7 @@ it('says where a task waits that has a node, and nothing of one that runs or end
     next: { command: 'skep node ps w-1' },
   });
   expect(causeOf(killed, limited)).toEqual({
+    summary: 'killed for lack of memory',
     text: 'killed for lack of memory: it exceeded its memory limit of 50 MB',
     next: {
       text: 'Raise its memory limit',

@@ -185,6 +185,14 @@ describe('a stack', () => {
     expect(error).toMatchObject({
       code: 'BAD_USER_INPUT',
       message: expect.stringContaining('stack.yml:10: services.bad.networks: undefined network "nowhere"'),
+      stackErrors: [
+        {
+          file: 'stack.yml',
+          line: 10,
+          path: 'services.bad.networks',
+          message: expect.stringMatching(/^undefined network "nowhere"/),
+        },
+      ],
     });
     const socket = '/var/run/docker.sock:/var/run/docker.sock';
     expect(await deploy(file('', `  bad: {image: x, volumes: ["${socket}"]}`))).toMatchObject({

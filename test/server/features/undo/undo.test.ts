@@ -63,6 +63,14 @@ describe(`undo (${enginesNote})`, () => {
     );
     const again = await undo(operations.edges[0].node.id);
     expect(again).toMatchObject({ state: 'SUCCEEDED' });
+    const { operation } = await system.ask(
+      'query($id: ID!) { operation(id: $id) { steps { childOperationId } } }',
+      { id: again.id },
+    );
+    const child = await system.ask('query($id: ID!) { operation(id: $id) { action } }', {
+      id: operation.steps[0].childOperationId,
+    });
+    expect(child.operation.action).toBe('updateNodeLabels');
     expect(await labels(1)).toEqual({ new: '' });
     // All is as before the first operation wanted it: there is nothing left to undo.
     expect(await undo(operations.edges[0].node.id)).toMatchObject({ failure: { code: 'NOT_UNDOABLE' } });

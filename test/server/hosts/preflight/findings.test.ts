@@ -81,6 +81,15 @@ describe('hosts', () => {
   it('nothing is said of what is well', () => {
     expect(hostFindings([ready('a'), ready('b', { clockAheadMs: null, mtu: null })])).toEqual([]);
   });
+  it('findings have the same group key if only their host differs', () => {
+    const [a, b, c] = hostFindings([
+      ready('a', { mtu: 1_400 }),
+      ready('b', { mtu: 1_400 }),
+      ready('c', { mtu: 1_300 }),
+    ]).filter(({ code }) => code === 'MTU_LOW');
+    expect(a?.groupKey).toBe(b?.groupKey);
+    expect(a?.groupKey).not.toBe(c?.groupKey);
+  });
   it('clocks: beyond a second, with what an hour does', () => {
     const [late, early] = hostFindings([
       ready('a', { clockAheadMs: -1_500 }),

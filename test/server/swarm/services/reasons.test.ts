@@ -63,9 +63,12 @@ describe('services that cannot run, on SIMULATED engines', () => {
   const told = async (input: Record<string, unknown>, text: string): Promise<void> => {
     const { id } = await begin(system.ask, 'createService', { ...input, waitSeconds: 0 });
     await until(async () => {
-      const { steps, state } = await readOperation(system.ask, id);
+      const query = 'query($id: ID!) { operation(id: $id) { state steps { detail waitReason } } }';
+      const { steps, state } = (await system.ask(query, { id })).operation;
       expect(state).toBe('RUNNING');
-      return steps.some(({ detail }: any) => detail?.includes(text));
+      return steps.some(
+        ({ detail, waitReason }: any) => detail?.includes(text) && detail.endsWith(`: ${waitReason}`),
+      );
     }, `it says ${text}`);
     await perform('cancelOperation', { id });
   };

@@ -1,0 +1,33 @@
+// Keeps commands working with servers of earlier versions. Only this file reads facts from the text of their messages.
+
+/** Fields that `skep` can do without. No other field that it selects may have one of these names. */
+const newerFields = ['waitReason', 'childOperationId', 'groupKey', 'summary'];
+
+/** Whether a server rejected a document for one of these fields. It validates first, so nothing was executed. */
+export const isNewerFieldError = (error: unknown): boolean =>
+  error instanceof Error &&
+  newerFields.some((field) => error.message.startsWith(`Cannot query field "${field}" `));
+
+/** The code generator prints each field on its own line. */
+export const withoutNewerFields = (document: string): string =>
+  document
+    .split('\n')
+    .filter((line) => !newerFields.includes(line.trim()))
+    .join('\n');
+
+/** Stands in for `OperationStep.waitReason`. The detail is `0 of 2 tasks run: REASON`. */
+export const parseOlderServerWaitReason = (detail: string): string | null =>
+  /^[^:]*: (.+)$/s.exec(detail)?.[1] ?? null;
+
+/** Stands in for `ReadinessFinding.groupKey`. */
+export const deriveOlderServerGroupKey = (message: string, hostName: string): string =>
+  message.replace(`host ${hostName} `, 'host ');
+
+/** Translates the phrases of earlier releases, which their stored operations still contain. */
+export const rewriteOlderServerHint = (text: string): string =>
+  text
+    .replace('leaveSwarm by force', 'skep swarm leave --force')
+    .replace('leaveSwarm with force', 'skep swarm leave --force')
+    .replace('give unlockKey, from where it is kept', 'give it with --unlock-key-file, from where it is kept')
+    .replace('until it is Down, or use force', 'until it is Down, or use --force')
+    .replace('name the cluster, or give', 'Choose one with --cluster NAME, or give');

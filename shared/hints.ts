@@ -1,0 +1,24 @@
+// Hints that the API and the command line word differently. The server sends `api`, and `skep` prints `cli` for it.
+// Stored operations contain the `api` texts and older versions of `skep` rewrite them, so add a hint instead of changing one.
+
+export const hints = {
+  listClusters: { api: 'list clusters', cli: 'List clusters: skep cluster ls' },
+  listHosts: { api: 'list hosts', cli: 'List hosts: skep host ls' },
+  listNodes: { api: 'list nodes', cli: 'List nodes: skep node ls' },
+  nameCluster: {
+    api: 'name the cluster, or use the full id',
+    cli: 'Choose one with --cluster NAME, or use the full id',
+  },
+  giveUnlockKey: {
+    api: 'give unlockKey, from where you saved it',
+    cli: 'give it with --unlock-key-file, from where you saved it',
+  },
+  leaveOrForce: {
+    api: 'let its host leave first (leaveSwarm), or use force',
+    cli: 'let its host leave first (skep swarm leave), or use --force',
+  },
+  startHostOrForce: {
+    api: 'start the host’s agent and engine, wait until the node is Down, or use force',
+    cli: 'start the host’s agent and engine, wait until the node is Down, or use --force',
+  },
+} as const;

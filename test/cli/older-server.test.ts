@@ -1,0 +1,83 @@
+// `skep` selects fields that the server of the last release does not have, and still works with it.
+import { readFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { json } from 'node:stream/consumers';
+import { buildSchema, graphql } from 'graphql';
+import { useServer } from 'graphql-ws/use/ws';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { WebSocketServer } from 'ws';
+import { OperationByIdDocument, OperationChangedDocument } from '../../cli/generated/documents.ts';
+import { createProgress } from '../../cli/progress.ts';
+import { openSession, type Session } from '../../cli/session.ts';
+
+const schema = buildSchema(
+  readFileSync(new URL('../fixtures/releases/8663e03/schema.graphql', import.meta.url), 'utf8'),
+);
+const startedAt = '2026-01-01T00:00:00.000Z';
+const operation = {
+  id: 'op_1',
+  action: 'createService',
+  state: 'RUNNING',
+  dryRun: false,
+  overrides: [],
+  startedAt,
+  actor: { id: 'key_1', kind: 'API_KEY', name: 'admin' },
+  guards: [],
+  warnings: [],
+  targets: [],
+  progress: { done: 0, total: 2, unit: 'tasks' },
+  steps: [{ name: 'converge', state: 'RUNNING', detail: '0 of 2 tasks run: no suitable node', startedAt }],
+};
+
+const server = createServer(async (request, response) => {
+  const { query, variables } = (await json(request)) as { query: string; variables: Record<string, unknown> };
+  response.end(
+    JSON.stringify(
+      await graphql({
+        schema,
+        source: query,
+        variableValues: variables,
+        rootValue: { operation, eventCursor: '0' },
+      }),
+    ),
+  );
+});
+async function* operationChanged() {
+  yield { operationChanged: { kind: 'UPDATED', at: startedAt, cursor: '1', changes: [], operation } };
+}
+const subscriptions = useServer(
+  { schema, roots: { subscription: { operationChanged } } },
+  new WebSocketServer({ server }),
+);
+
+beforeAll(() => new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve)));
+afterAll(async () => {
+  await subscriptions.dispose();
+  server.close();
+});
+
+const connect = (): Session => {
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/graphql`;
+  const session = openSession(
+    { url, pins: [], key: () => 'key', keyFrom: 'the test', cluster: null, on: null },
+    { format: 'table', quiet: false, signal: new AbortController().signal },
+  );
+  onTestFinished(() => session.close());
+  return session;
+};
+
+it('reads an operation and shows why it waits', async () => {
+  const session = connect();
+  const { operation: received } = await session.ask(OperationByIdDocument, { id: 'op_1' });
+  const lines: string[] = [];
+  const progress = createProgress({ ...session, drawn: false, err: (line) => lines.push(line) });
+  if (received) progress.show(received);
+  expect(lines).toEqual(['skep service create: 0 of 2 tasks, RUNNING: no suitable node']);
+});
+
+it('subscribes to operations', async () => {
+  const events = connect().listen(OperationChangedDocument, {});
+  expect((await events.next()).value).toMatchObject({ operationChanged: { operation: { id: 'op_1' } } });
+  await events.return?.();
+});
