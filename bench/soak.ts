@@ -11,7 +11,7 @@ import { type Sample, sampleOf } from './soak/sample.ts';
 import { slopeOf } from './soak/slope.ts';
 
 /** What the heap may grow by, in kB a minute, at the upper end of its 95 % confidence. Ten minutes can tell so much. */
-const mostGrowthKbPerMinute = 100;
+const maxGrowthKbPerMinute = 100;
 
 const { values } = parseArgs({
   options: {
@@ -94,14 +94,14 @@ const main = async (): Promise<void> => {
   }));
   const heap = slopes.find(({ field }) => field === 'heapUsedKb');
   const agentHeap = slopes.find(({ field }) => field === 'agentHeapUsedKb');
-  const isFlat = [heap, agentHeap].every((of) => of && of.most < mostGrowthKbPerMinute);
+  const isFlat = [heap, agentHeap].every((of) => of && of.most < maxGrowthKbPerMinute);
   for (const { field, slope, least, most } of slopes)
     say(`${field}: ${slope.toFixed(1)} a minute, ${least.toFixed(1)} to ${most.toFixed(1)}`);
   writeFileSync(
     `${name}.json`,
-    `${JSON.stringify({ minutes, mostGrowthKbPerMinute, isFlat, slopes, counts: load.counts(), errors: load.errors(), samples }, null, 2)}\n`,
+    `${JSON.stringify({ minutes, mostGrowthKbPerMinute: maxGrowthKbPerMinute, isFlat, slopes, counts: load.counts(), errors: load.errors(), samples }, null, 2)}\n`,
   );
-  say(`${isFlat ? 'flat' : 'NOT FLAT'}: at most ${mostGrowthKbPerMinute} kB a minute are borne; ${name}.csv`);
+  say(`${isFlat ? 'flat' : 'NOT FLAT'}: at most ${maxGrowthKbPerMinute} kB a minute are borne; ${name}.csv`);
   for (const [message, times] of load.errors()) say(`unexpected, ${times} times: ${message}`);
   if (!isFlat) process.exitCode = 1;
 };

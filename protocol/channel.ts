@@ -19,7 +19,7 @@ export type ChannelMessage = z.infer<typeof channelMessage>;
 /** Characters under way or not taken: one piece more is sent while it is less. More is faster over a slow or busy way. */
 export const leastWindow = 64 * 1024;
 /** A sender that goes beyond this does not keep to the window. */
-const mostHeld = 32 * 1024 * 1024;
+const maxHeld = 32 * 1024 * 1024;
 
 /** `Outgoing` is what this side may send. What it receives is unknown until a reader of streams.ts has validated it. */
 export type Channel<Outgoing = never> = {
@@ -106,7 +106,7 @@ export const createChannel = <Outgoing>(
       else if (!ended.signal.aborted) {
         held.push({ data: message.data, size });
         heldSize += size;
-        if (heldSize > mostHeld) end({ code: 'TOO_MANY', message: 'more was sent than was taken' });
+        if (heldSize > maxHeld) end({ code: 'TOO_MANY', message: 'more was sent than was taken' });
         else wake();
       }
     },

@@ -111,7 +111,7 @@ export const createApp = async ({
     commands,
     channels,
     scopeOf,
-    authorise: holders.authorise,
+    authorize: holders.authorize,
     holders,
     identity,
     rejectedAgents,

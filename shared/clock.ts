@@ -18,7 +18,7 @@ export type Clock = {
    * How long to wait for others who need `ms` at most. Agents and engines do not get faster with the clock: they have
    * `realMs` of real time, or all of `ms` if that is less. @param realMs @default 10 seconds
    */
-  patienceMs(ms: number, realMs?: number): number;
+  workTimeoutMs(ms: number, realMs?: number): number;
 };
 
 /** The longest time that Node's setTimeout takes: 24.8 days. */
@@ -51,7 +51,7 @@ export const createClock = ({ speed = 1, since = Date.now() } = {}): Clock => ({
     return () => clearInterval(timer);
   },
   delay: (ms, signal) => pause(ms / speed, undefined, { signal }).catch(() => undefined),
-  patienceMs: (ms, realMs = leastPatienceMs) => Math.max(ms, Math.min(ms, realMs) * speed),
+  workTimeoutMs: (ms, realMs = leastPatienceMs) => Math.max(ms, Math.min(ms, realMs) * speed),
 });
 
 /**

@@ -4,19 +4,19 @@ import type { Converting, Json } from './converting.ts';
 import type { Service } from './service-shape.ts';
 import type { Path } from './value.ts';
 
-const mostLetters = { service: 63, network: 63, secret: 64, config: 64 };
+const maxLetters = { service: 63, network: 63, secret: 64, config: 64 };
 
 /** As the managers have it, without a word on it in Docker's documents: fewer than 500 KiB and 1,000 KiB. */
-export const mostBytes = { secrets: 511_999, configs: 1_023_999 };
+export const maxBytes = { secrets: 511_999, configs: 1_023_999 };
 
 /** @param key in the file, before which the stack's name comes unless `own` is given */
 export const checkName = (
   { stack, tell }: Converting,
-  kind: keyof typeof mostLetters,
+  kind: keyof typeof maxLetters,
   { key, own }: { key: string; own?: string | undefined },
   at: Path,
 ): void => {
-  const most = mostLetters[kind];
+  const most = maxLetters[kind];
   const name = own || `${stack}_${key}`;
   const hasDots = most === 64;
   const letters = hasDots ? /^[a-z0-9](?:[\w.-]*[a-z0-9])?$/i : /^[a-z0-9](?:[\w-]*[a-z0-9])?$/i;

@@ -9,7 +9,7 @@ import {
   nameOf,
   withNamespace,
 } from './converting.ts';
-import { checkName, checkPorts, mostBytes } from './engine-rules.ts';
+import { checkName, checkPorts, maxBytes } from './engine-rules.ts';
 import type { StackFile, Stored } from './file-shape.ts';
 import { checkReferencedSize, LimitError, stackLimits } from './limits.ts';
 import { type Loaded, load, type Surroundings } from './load.ts';
@@ -98,10 +98,10 @@ const filesToMake = (
       try {
         data = read(path);
         if (data.length === 0) converting.tell([...at, 'file'], `${path} is empty, which the engine refuses`);
-        if (data.length > mostBytes[kind])
+        if (data.length > maxBytes[kind])
           converting.tell(
             [...at, 'file'],
-            `${path} has ${data.length} bytes; at most ${mostBytes[kind]} are possible`,
+            `${path} has ${data.length} bytes; at most ${maxBytes[kind]} are possible`,
           );
       } catch (error) {
         converting.tell([...at, 'file'], `${path}: ${(error as Error).message}`);
@@ -150,7 +150,7 @@ export const readStack = (name: string, files: readonly SourceFile[], surroundin
     ['configs', configs],
   ] as const)
     for (const { key, spec, data } of made)
-      checkSize(spec, [kind, key], Math.min(data?.length ?? 0, mostBytes[kind]));
+      checkSize(spec, [kind, key], Math.min(data?.length ?? 0, maxBytes[kind]));
   const services = sorted(file.services).map(([key, service]) => {
     const at = ['services', key];
     try {

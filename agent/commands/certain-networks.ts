@@ -43,7 +43,7 @@ interface Looked {
   readonly drivers: Map<string, string>;
 }
 const lookedByEngine = new WeakMap<Engine, Looked>();
-const mostDrivers = 10_000;
+const maxDrivers = 10_000;
 
 function lookedFor(engine: Engine): Looked {
   const looked = lookedByEngine.get(engine) ?? { next: new Map(), drivers: new Map() };
@@ -58,7 +58,7 @@ function readNetwork(engine: Engine, ref: string): Promise<Network> {
   const read = setImmediate().then(async () => {
     next.delete(ref);
     const network = await engine.network(ref);
-    if (drivers.size >= mostDrivers) drivers.clear();
+    if (drivers.size >= maxDrivers) drivers.clear();
     drivers.set(network.Id, network.Driver);
     return network;
   });

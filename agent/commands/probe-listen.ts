@@ -27,10 +27,10 @@ export interface ProbeListener {
   close(): Promise<void>;
 }
 
-const mostSeconds = 10;
+const maxSeconds = 10;
 /** A stranger that connects and says nothing is not kept. */
 const strangerMs = 2_000;
-const mostConnections = 512;
+const maxConnections = 512;
 
 interface Door {
   /** By nonce: two preflights may ask of the same port at once. */
@@ -83,7 +83,7 @@ export function createProbeListener(): ProbeListener {
     answer: async ({ nonce, points, seconds }) => {
       await forget(nonce);
       if (seconds <= 0) return [];
-      const timer = setTimeout(() => void forget(nonce), Math.min(seconds, mostSeconds) * 1_000);
+      const timer = setTimeout(() => void forget(nonce), Math.min(seconds, maxSeconds) * 1_000);
       timers.set(nonce, timer.unref());
       return Promise.all(points.map((point) => listenAt(nonce, point)));
     },
@@ -110,7 +110,7 @@ async function openTcp({ address, port }: ProbePoint): Promise<Door> {
       else socket.write(answer);
     });
   });
-  server.maxConnections = mostConnections;
+  server.maxConnections = maxConnections;
   server.listen({ host: address, port, exclusive: true });
   await once(server, 'listening');
   server.on('error', () => undefined);

@@ -7,8 +7,8 @@ import type { Engine } from '../engine/engine.ts';
 /** Named in an answer; all are counted. */
 const namedContainers = 20;
 /** Two calls of the engine each. */
-const mostEndedTasks = 20;
-const mostHealthCharacters = 300;
+const maxEndedTasks = 20;
+const maxHealthCharacters = 300;
 
 /** The label that the engine gives to each container of a task. */
 const taskLabel = 'com.docker.swarm.task.id';
@@ -46,7 +46,7 @@ export async function readWorkload(engine: Engine): Promise<ResultOf<'ReadWorklo
 async function endOf(engine: Engine, task: string): Promise<{ outOfMemory: boolean; health: string | null }> {
   for (const { Id } of await engine.containersOfTask(task)) {
     const ended = await engine.container(Id).catch(() => null);
-    const health = ended?.State.Health?.Log?.at(-1)?.Output?.trim().slice(0, mostHealthCharacters) || null;
+    const health = ended?.State.Health?.Log?.at(-1)?.Output?.trim().slice(0, maxHealthCharacters) || null;
     if (ended) return { outOfMemory: ended.State.OOMKilled === true, health };
   }
   return { outOfMemory: false, health: null };
@@ -63,7 +63,7 @@ export async function readContainers(
   const running = await engine.containers();
   const outOfMemory: string[] = [];
   const health: { task: string; output: string }[] = [];
-  for (const task of (body.endedTasks ?? []).slice(0, mostEndedTasks)) {
+  for (const task of (body.endedTasks ?? []).slice(0, maxEndedTasks)) {
     const end = await endOf(engine, task);
     if (end.outOfMemory) outOfMemory.push(task);
     if (end.health !== null) health.push({ task, output: end.health });

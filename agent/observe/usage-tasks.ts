@@ -12,7 +12,7 @@ interface Task {
 }
 
 /** Folders that are looked at, at most, to find where the engine keeps its containers. */
-const mostFolders = 2_000;
+const maxFolders = 2_000;
 const deepest = 4;
 /** More than any machine has: v1 says so where there is no limit. */
 const noLimit = 2 ** 60;
@@ -42,7 +42,7 @@ const foldersIn = (path: string): string[] => {
 const findParent = (root: string, container: string): string | undefined => {
   let level = [''];
   let seen = 0;
-  for (let depth = 0; depth <= deepest && seen < mostFolders; depth += 1) {
+  for (let depth = 0; depth <= deepest && seen < maxFolders; depth += 1) {
     const next: string[] = [];
     for (const folder of level) {
       const inside = foldersIn(join(root, folder));

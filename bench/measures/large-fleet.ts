@@ -5,7 +5,7 @@ import { until } from '../../test/support/until.ts';
 import type { Measure, Sample } from '../measure.ts';
 import { type BenchServer, startBenchServer } from '../server.ts';
 
-const mostApplied = 2;
+const maxApplied = 2;
 
 /** Makes hosts of the nodes that were joined by hand, for a document speaks of hosts. Their agents are away. */
 const addHosts = async ({ system, cluster }: BenchServer): Promise<void> => {
@@ -104,9 +104,9 @@ export const largeFleet: Measure = {
     const fleetDryRun: Sample[] = [];
     const fleetApplied: Sample[] = [];
     for (let round = 0; round < context.rounds; round += 1) {
-      const document = documentOf(manager, context.short ? 2 : 200, Math.min(round, mostApplied));
+      const document = documentOf(manager, context.short ? 2 : 200, Math.min(round, maxApplied));
       fleetDryRun.push({ ours: (await timed({ document, dryRun: true })).ms, reference: 0 });
-      if (round >= mostApplied) continue;
+      if (round >= maxApplied) continue;
       fleetApplied.push({ ours: (await timed({ document, waitSeconds: 0 })).ms, reference: 0 });
       context.log(`applied in ${Math.round(fleetApplied.at(-1)?.ours ?? 0)} ms`);
     }

@@ -9,7 +9,7 @@ import type { Measure, Sample } from '../measure.ts';
 
 const replicas = 20;
 /** docker’s client can hang before it has all lines (moby#41733): then this counts. */
-const mostMs = 8_000;
+const maxMs = 8_000;
 
 export const serviceLogs: Measure = {
   mostRounds: 3,
@@ -53,7 +53,7 @@ export const serviceLogs: Measure = {
       const asked = performance.now();
       const asking = docker(manager, 'service', 'logs', '--raw', '--timestamps', 'many');
       asking.catch(() => undefined);
-      const printed = await Promise.race([asking, delay(mostMs, null)]);
+      const printed = await Promise.race([asking, delay(maxMs, null)]);
       if (printed === '') throw new Error('docker printed nothing');
       samples.push({ ours, reference: performance.now() - asked });
     }

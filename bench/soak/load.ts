@@ -26,7 +26,7 @@ export type SoakLoad = {
 const nodesQuery =
   '{ nodes(first: 100) { totalCount edges { node { id hostname role status { state } labels { key value } } } } }';
 const topics = ['nodeChanged', 'hostChanged', 'clusterChanged', 'operationChanged', 'auditRecorded'];
-const mostSockets = 30;
+const maxSockets = 30;
 
 export const createSoakLoad = (system: System): SoakLoad => {
   const { server, ask } = system;
@@ -110,7 +110,7 @@ export const createSoakLoad = (system: System): SoakLoad => {
     });
     sockets.push(socket);
     // Half of them leave as a browser tab does.
-    const oldest = sockets.length > mostSockets ? sockets.shift() : undefined;
+    const oldest = sockets.length > maxSockets ? sockets.shift() : undefined;
     if (turn % 2 === 0) oldest?.terminate();
     else oldest?.close(1000);
   };

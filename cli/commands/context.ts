@@ -28,7 +28,7 @@ const shown = ({ current, contexts }: Contexts) =>
     .sort((a, b) => (a.name < b.name ? -1 : 1));
 
 /** Longer than any server that works needs. */
-const mostWaitMs = 5_000;
+const maxWaitMs = 5_000;
 
 /**
  * Says what is wrong with a new context, which is saved all the same: the server may not run yet.
@@ -36,7 +36,7 @@ const mostWaitMs = 5_000;
  * @param retryCommand saves the context with another key
  */
 const tryContext = async (name: string, env: NodeJS.ProcessEnv, retryCommand: string): Promise<void> => {
-  const signal = AbortSignal.timeout(mostWaitMs);
+  const signal = AbortSignal.timeout(maxWaitMs);
   const session = openSession(resolveSettings({ context: name }, env), {
     format: 'table',
     quiet: true,

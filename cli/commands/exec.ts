@@ -103,7 +103,7 @@ const sendInput = (socket: WebSocket, isTerminal: boolean): (() => void) => {
 };
 
 /** Pings of the server come every 10 seconds; checks without one in between until it is taken for gone. */
-const mostSilent = 4;
+const maxSilent = 4;
 const checkMs = 10_000;
 
 /** A connection can be lost without a word; a terminal in raw mode would then hear no Ctrl-C. @returns ends it */
@@ -115,7 +115,7 @@ const watchServer = (socket: WebSocket): (() => void) => {
   const timer = setInterval(() => {
     // While the output is not taken, pings wait behind it.
     silent = socket.isPaused ? 0 : silent + 1;
-    if (silent > mostSilent) socket.terminate();
+    if (silent > maxSilent) socket.terminate();
   }, checkMs);
   return () => clearInterval(timer);
 };

@@ -32,7 +32,7 @@ type Options = {
 type Kind = 'service' | 'node' | 'stack';
 
 /** Each has up to 1,000 lines. */
-const mostKept = 400;
+const maxKept = 400;
 
 const parseTail = (text: string): number | undefined => (text === 'all' ? undefined : parseCount(text));
 
@@ -77,7 +77,7 @@ const show = async (
     if (!up && wasUp && !session.signal.aborted) session.err('Connection to the server lost; reconnecting');
     wasUp = up;
   };
-  const batches = session.listen(LogLinesDocument, variables, { after: '', mostKept, onLine });
+  const batches = session.listen(LogLinesDocument, variables, { after: '', mostKept: maxKept, onLine });
   for await (const { logLines: logs } of batches) {
     if (!logs) break;
     for (const { message } of logs.notices) session.err(`Warning: ${message}`);

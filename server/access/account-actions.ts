@@ -16,7 +16,7 @@ import { checkGiven, clustersInput, permissionsInput, within } from './rights.ts
 import type { Sessions } from './sessions.ts';
 import type { Tickets } from './tickets.ts';
 
-export type AccountParts = {
+export type AccountDeps = {
   accounts: Accounts;
   passwords: Passwords;
   checkPassword: CheckPassword;
@@ -42,14 +42,14 @@ const newPassword = z
 const account = z.string().trim().min(1).max(200);
 
 /** @throws Failure NOT_FOUND, also for one outside the scope of who asks. */
-const findAccount = ({ accounts, holders }: AccountParts, ref: string, actor: Actor): Account => {
+const findAccount = ({ accounts, holders }: AccountDeps, ref: string, actor: Actor): Account => {
   const found = accounts.find(ref);
   if (found && within(found.clusters, holders.clustersOf(actor))) return found;
   throw new Failure('NOT_FOUND', `no account ${ref}`, 'list accounts');
 };
 
 const resolved = <Plan>(
-  { holders }: AccountParts,
+  { holders }: AccountDeps,
   actor: Actor,
   { id, name: called, clusters }: Pick<Account, 'id' | 'name' | 'clusters'>,
   plan: Plan,
@@ -61,7 +61,7 @@ const resolved = <Plan>(
 });
 
 /** Signs the person out everywhere. Again is as good as once. */
-const endAccess = async ({ persons, sessions, tickets }: AccountParts, id: string): Promise<void> => {
+const endAccess = async ({ persons, sessions, tickets }: AccountDeps, id: string): Promise<void> => {
   tickets.forget(id);
   for (const session of sessions.list().filter(({ holderId }) => holderId === id))
     await sessions.end(session.id);
@@ -69,12 +69,12 @@ const endAccess = async ({ persons, sessions, tickets }: AccountParts, id: strin
 };
 
 /** @throws Failure INTERRUPTED: the password was in the memory of a server that was restarted. */
-const hashGiven = ({ passwords }: AccountParts, { given }: Run): Promise<string> => {
+const hashGiven = ({ passwords }: AccountDeps, { given }: Run): Promise<string> => {
   if (given.password !== undefined) return passwords.hash(given.password);
   throw interrupted('the server restarted before it could set the password');
 };
 
-export const createAccountAction = (parts: AccountParts) =>
+export const createAccountAction = (deps: AccountDeps) =>
   defineAction({
     name: 'createAccount',
     permission: 'key:admin',
@@ -89,27 +89,27 @@ export const createAccountAction = (parts: AccountParts) =>
     }),
     named: (input) => [{ kind: 'PERSON', name: input.name }],
     resolve: async ({ password: _, ...input }, { actor }) => {
-      checkGiven(parts.holders, actor, input, 'an account');
+      checkGiven(deps.holders, actor, input, 'an account');
       const plan = { id: newAccountId(), ...input };
-      return resolved(parts, actor, plan, plan);
+      return resolved(deps, actor, plan, plan);
     },
-    judge: async (plan) => {
-      if ((parts.accounts.find(plan.name)?.id ?? plan.id) !== plan.id) throw nameTaken(plan.name, 'account');
+    validate: async (plan) => {
+      if ((deps.accounts.find(plan.name)?.id ?? plan.id) !== plan.id) throw nameTaken(plan.name, 'account');
     },
-    act: (run, plan) =>
+    execute: (run, plan) =>
       run.each(async () => {
-        if (parts.accounts.find(plan.id)) return;
-        const passwordHash = await hashGiven(parts, run);
-        const now = parts.clock.now();
+        if (deps.accounts.find(plan.id)) return;
+        const passwordHash = await hashGiven(deps, run);
+        const now = deps.clock.now();
         const createdById = run.operation.actor.id;
-        await parts.accounts.create(
+        await deps.accounts.create(
           { ...plan, createdAt: now, createdById, passwordSetAt: now, disabledAt: null },
           passwordHash,
         );
       }),
   });
 
-export const updateAccountAction = (parts: AccountParts) =>
+export const updateAccountAction = (deps: AccountDeps) =>
   defineAction({
     name: 'updateAccount',
     permission: 'key:admin',
@@ -129,26 +129,26 @@ export const updateAccountAction = (parts: AccountParts) =>
       }),
     named: (input) => [{ kind: 'PERSON', name: input.account }],
     resolve: async ({ account: ref, role, permissions, clusters, allClusters, disabled }, { actor }) => {
-      const found = findAccount(parts, ref, actor);
+      const found = findAccount(deps, ref, actor);
       const isChanged = role || permissions || clusters || allClusters;
       const rights: Rights = {
         role: role ?? found.role,
         permissions: permissions ?? found.permissions,
         clusters: allClusters ? null : (clusters ?? found.clusters),
       };
-      if (isChanged) checkGiven(parts.holders, actor, rights, 'an account');
-      return resolved(parts, actor, found, { id: found.id, rights: isChanged ? rights : null, disabled });
+      if (isChanged) checkGiven(deps.holders, actor, rights, 'an account');
+      return resolved(deps, actor, found, { id: found.id, rights: isChanged ? rights : null, disabled });
     },
-    act: (run, { id, rights, disabled }) =>
+    execute: (run, { id, rights, disabled }) =>
       run.each(async () => {
-        const disabledAt = disabled ? (parts.accounts.find(id)?.disabledAt ?? parts.clock.now()) : null;
-        await parts.accounts.change(id, { ...rights, ...(disabled === null ? {} : { disabledAt }) });
+        const disabledAt = disabled ? (deps.accounts.find(id)?.disabledAt ?? deps.clock.now()) : null;
+        await deps.accounts.change(id, { ...rights, ...(disabled === null ? {} : { disabledAt }) });
         // What is open was opened with other rights.
-        if (rights || disabled) await endAccess(parts, id);
+        if (rights || disabled) await endAccess(deps, id);
       }),
   });
 
-export const deleteAccountAction = (parts: AccountParts) =>
+export const deleteAccountAction = (deps: AccountDeps) =>
   defineAction({
     name: 'deleteAccount',
     permission: 'key:admin',
@@ -156,18 +156,18 @@ export const deleteAccountAction = (parts: AccountParts) =>
     input: z.object({ account }),
     named: (input) => [{ kind: 'PERSON', name: input.account }],
     resolve: async ({ account: ref }, { actor }) => {
-      const found = findAccount(parts, ref, actor);
-      return resolved(parts, actor, found, { id: found.id });
+      const found = findAccount(deps, ref, actor);
+      return resolved(deps, actor, found, { id: found.id });
     },
-    act: (run, { id }) =>
+    execute: (run, { id }) =>
       run.each(async () => {
-        await parts.accounts.delete(id);
-        await endAccess(parts, id);
+        await deps.accounts.delete(id);
+        await endAccess(deps, id);
       }),
   });
 
 /** One's own with the password of before; that of another with key:admin, and never of an account with more rights. */
-export const setPasswordAction = (parts: AccountParts) =>
+export const setPasswordAction = (deps: AccountDeps) =>
   defineAction({
     name: 'setPassword',
     permission: 'session:create',
@@ -180,17 +180,17 @@ export const setPasswordAction = (parts: AccountParts) =>
     }),
     named: (input) => (input.account ? [{ kind: 'PERSON', name: input.account }] : []),
     resolve: async ({ account: ref, currentPassword }, { actor, sourceAddress }) => {
-      const { holders, accounts } = parts;
+      const { holders, accounts } = deps;
       const own = actor.kind === 'PERSON' ? accounts.find(actor.id) : null;
       const isOwn = own !== null && (!ref || accounts.find(ref)?.id === own.id);
-      if (!isOwn && !holders.authorise(actor, 'key:admin'))
+      if (!isOwn && !holders.authorize(actor, 'key:admin'))
         throw needsPermission('setting the password of others', 'key:admin');
       if (!isOwn && !ref)
         throw new Failure('NOT_FOUND', 'you have no account with a password here', 'name the account');
-      const target = isOwn ? own : findAccount(parts, ref ?? '', actor);
+      const target = isOwn ? own : findAccount(deps, ref ?? '', actor);
       if (!isOwn) checkGiven(holders, actor, target, 'an account whose password you set');
       else if (
-        !(await parts.checkPassword({ name: own.name, password: currentPassword ?? '' }, sourceAddress))
+        !(await deps.checkPassword({ name: own.name, password: currentPassword ?? '' }, sourceAddress))
       )
         throw new Failure(
           'FORBIDDEN',
@@ -199,20 +199,20 @@ export const setPasswordAction = (parts: AccountParts) =>
         );
       const { id, name: called } = target;
       return resolved(
-        parts,
+        deps,
         actor,
         { id, name: called, clusters: holders.clustersOf(actor) },
         { id, setBefore: '' },
       );
     },
-    judge: async (plan) => {
-      plan.setBefore = parts.accounts.find(plan.id)?.passwordSetAt.toISOString() ?? '';
+    validate: async (plan) => {
+      plan.setBefore = deps.accounts.find(plan.id)?.passwordSetAt.toISOString() ?? '';
     },
-    act: (run, { id, setBefore }) =>
+    execute: (run, { id, setBefore }) =>
       run.each(async () => {
         // An earlier process may have set it, and not have ended the sessions.
-        const isSet = run.resumed && parts.accounts.find(id)?.passwordSetAt.toISOString() !== setBefore;
-        if (!isSet) await parts.accounts.setPassword(id, await hashGiven(parts, run));
-        await endAccess(parts, id);
+        const isSet = run.resumed && deps.accounts.find(id)?.passwordSetAt.toISOString() !== setBefore;
+        if (!isSet) await deps.accounts.setPassword(id, await hashGiven(deps, run));
+        await endAccess(deps, id);
       }),
   });

@@ -50,7 +50,7 @@ export const createApiKeyAction = (keys: ApiKeys, holders: Holders, clock: Clock
         targets: [{ kind: 'API_KEY', id, name: input.name }],
       };
     },
-    act: (run, { id, expiresAt, ...plan }) =>
+    execute: (run, { id, expiresAt, ...plan }) =>
       answerOfOne(run, async () => {
         // The server restarted before it could return the secret, so the key is useless.
         if (keys.find(id)) await keys.revoke(id);
@@ -80,7 +80,7 @@ export const revokeApiKeyAction = (keys: ApiKeys, holders: Holders) =>
         locks: [`key:${id}`],
       };
     },
-    act: (run, { id }) => run.each(() => keys.revoke(id)),
+    execute: (run, { id }) => run.each(() => keys.revoke(id)),
   });
 
 /** For a browser, which cannot present a key: it acts as the key or person that made the link, and as no other. */
@@ -94,7 +94,7 @@ export const createSignInLinkAction = (holders: Holders, tickets: Tickets) =>
       const clusterId = holders.clustersOf(actor)?.[0] ?? null;
       return { clusterId, plan: { keyId: id }, targets: [{ kind, id, name }] };
     },
-    act: (run, { keyId }) =>
+    execute: (run, { keyId }) =>
       answerOfOne(run, async () => {
         refuseUnanswered(run, 'link');
         return tickets.create(keyId);

@@ -19,11 +19,11 @@ const limited = (what: string, waitMs: number): Failure => {
 };
 
 /** Of keys that are counted at a time. Beyond, the one that was counted longest ago is forgotten. */
-export const mostCounted = 10_000;
+export const maxCounted = 10_000;
 
 const createCounts = (seconds: number) => {
   // The first of a window sets its end, and later ones do not put it off.
-  const counts = new LRUCache<string, number>({ max: mostCounted, ttl: seconds * 1_000, noUpdateTTL: true });
+  const counts = new LRUCache<string, number>({ max: maxCounted, ttl: seconds * 1_000, noUpdateTTL: true });
   const of = (key: string): number => counts.get(key) ?? 0;
   return {
     of,

@@ -1,6 +1,6 @@
 // Whoever holds rights: an API key, or a person who signed in. What asks for rights need not know which of the two.
 import type { Actor } from '../audit/actor.ts';
-import type { Authorise } from '../operations/action.ts';
+import type { Authorize } from '../operations/action.ts';
 import type { Endings } from './endings.ts';
 import { type Permission, type RoleName, roles, stackPermissions } from './permissions.ts';
 
@@ -29,7 +29,7 @@ export type Known = Pick<Endings, 'onEnd'> & {
 };
 
 export type Holders = Known & {
-  authorise: Authorise;
+  authorize: Authorize;
   /** Permissions that it holds, for any cluster. */
   permissionsOf(holder: Holder): readonly Permission[];
   /** Clusters that the actor sees; null: all. */
@@ -67,7 +67,7 @@ export const createHolders = ({ apiKeys, persons }: { apiKeys: Known; persons: K
     isValid: (id) => knownOf(id).isValid(id),
     onEnd: (id, listener) => knownOf(id).onEnd(id, listener),
     permissionsOf,
-    authorise: (actor, permission, clusterId) => {
+    authorize: (actor, permission, clusterId) => {
       if (actor.kind === 'SYSTEM') return true;
       const holder = holderOf(actor);
       if (!holder || !knownOf(holder.id).isValid(holder.id)) return false;

@@ -39,7 +39,7 @@ export const safeReturn = (asked: string | null): string => {
   return isOurs && url ? `${url.pathname}${url.search}` : '/';
 };
 
-type Parts = {
+type Deps = {
   provider: Provider;
   rules: readonly GroupRule[];
   clusterIds: (idOrName: string) => readonly string[];
@@ -53,7 +53,7 @@ type Parts = {
 };
 
 /** Who came back from the provider, with a session. @throws Failure NO_GROUP_FITS, AUDIT_UNAVAILABLE, RATE_LIMITED */
-const createEnter = ({ rules, clusterIds, persons, sessions, denials, hours, clock }: Parts, log: Log) => {
+const createEnter = ({ rules, clusterIds, persons, sessions, denials, hours, clock }: Deps, log: Log) => {
   const requesterOf = (person: Person, sourceAddress: string | null): Requester => ({
     actor: actorOf(person),
     requestId: uuidv7(),
@@ -106,7 +106,7 @@ export const createOidcEndpoint = ({
   consoleUrl,
   log,
   ...parts
-}: Parts & {
+}: Deps & {
   cookie: SessionCookie;
   signOutCookie: SessionCookie;
   sessionCookie: SessionCookie;

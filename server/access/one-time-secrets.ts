@@ -10,14 +10,14 @@ export type OneTimeSecrets<Value> = {
 };
 
 /** At a time: the oldest goes for the next. */
-const mostKept = 10_000;
+const maxKept = 10_000;
 
 // By digest: a dump of the memory has none to present.
 const digest = (text: string): string => hash('sha256', text);
 
 /** @param seconds how long each can be taken. Default: as long as there is room. */
 export const createOneTimeSecrets = <Value extends object>(seconds = 0): OneTimeSecrets<Value> => {
-  const values = new LRUCache<string, Value>({ max: mostKept, ttl: seconds * 1_000 });
+  const values = new LRUCache<string, Value>({ max: maxKept, ttl: seconds * 1_000 });
   return {
     keep: (value) => {
       const secret = `skep_signin_${randomBytes(32).toString('base64url')}`;

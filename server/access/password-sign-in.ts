@@ -24,7 +24,7 @@ export type EnterByPassword = (
 ) => Promise<{ session: Session; secret: string }>;
 
 /** Where people signed in from, so many at a time. */
-const mostKnown = 10_000;
+const maxKnown = 10_000;
 
 /**
  * Wrong passwords are counted by address, and by name. Somebody who guesses at a name from many addresses must not lock
@@ -42,7 +42,7 @@ export const createCheckPassword = ({
 }): CheckPassword => {
   const ofAddress = createAttempts({ most: wrongPerMinute });
   const ofName = createAttempts({ most: wrongPerMinute, what: 'too many wrong passwords for this name' });
-  const known = new LRUCache<string, true>({ max: mostKnown });
+  const known = new LRUCache<string, true>({ max: maxKnown });
   return async ({ name, password }, sourceAddress) => {
     const account = accounts.find(name);
     const typed = account?.name ?? name.trim().toLowerCase();

@@ -8,7 +8,7 @@ export type Passwords = ReturnType<typeof createPasswords>;
 const cost = { N: 2 ** 15, r: 8, p: 3 };
 const keyBytes = 32;
 /** Beyond, a flood of sign-ins is refused: the others would wait for seconds. */
-const mostWaiting = 20;
+const maxWaiting = 20;
 
 const derive = (password: string, salt: Buffer, { N, r, p }: typeof cost): Promise<Buffer> =>
   new Promise((resolve, reject) => {
@@ -26,7 +26,7 @@ export const createPasswords = () => {
   let waiting = 0;
   /** One at a time: each needs memory, and a thread that files are read with. */
   const inTurn = async <T>(work: () => Promise<T>): Promise<T> => {
-    if (waiting >= mostWaiting)
+    if (waiting >= maxWaiting)
       throw new Failure('RATE_LIMITED', 'too many sign-ins at once', 'wait 5 seconds', {
         retryAfterSeconds: 5,
       });

@@ -3,24 +3,24 @@ import * as z from 'zod';
 import type { Actor } from '../audit/actor.ts';
 import { defineAction } from '../operations/action.ts';
 import { Failure } from '../platform/failure.ts';
-import type { AccountParts } from './account-actions.ts';
+import type { AccountDeps } from './account-actions.ts';
 import { within } from './rights.ts';
 import type { Session } from './sessions.ts';
 
-type Parts = Pick<AccountParts, 'sessions' | 'holders' | 'persons' | 'tickets'>;
+type Deps = Pick<AccountDeps, 'sessions' | 'holders' | 'persons' | 'tickets'>;
 
 /** Whether the actor may see the session, and end it. */
-export const maySee = ({ holders }: Pick<Parts, 'holders'>, actor: Actor, { holderId }: Session): boolean => {
+export const maySee = ({ holders }: Pick<Deps, 'holders'>, actor: Actor, { holderId }: Session): boolean => {
   if (holderId === actor.id) return true;
   const holder = holders.find(holderId);
   return (
     holder !== null &&
-    holders.authorise(actor, 'key:admin') &&
+    holders.authorize(actor, 'key:admin') &&
     within(holder.clusters, holders.clustersOf(actor))
   );
 };
 
-export const revokeSessionAction = ({ sessions, holders, persons, tickets }: Parts) =>
+export const revokeSessionAction = ({ sessions, holders, persons, tickets }: Deps) =>
   defineAction({
     name: 'revokeSession',
     permission: 'session:create',
@@ -40,7 +40,7 @@ export const revokeSessionAction = ({ sessions, holders, persons, tickets }: Par
         locks: [`session:${id}`],
       };
     },
-    act: (run, { id, holderId }) =>
+    execute: (run, { id, holderId }) =>
       run.each(async () => {
         await sessions.end(id);
         // Whoever is put out is not back by a link that was made over the session.

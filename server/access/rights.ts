@@ -48,7 +48,7 @@ export const within = (clusters: readonly string[] | null, scope: readonly strin
 /** Nobody gives more than they hold. @param what gets the rights, in words. @throws Failure FORBIDDEN */
 export const checkGiven = (holders: Holders, actor: Actor, given: Rights, what: string): void => {
   const missing = [...roles[given.role], ...given.permissions].find(
-    (permission) => !holders.authorise(actor, permission),
+    (permission) => !holders.authorize(actor, permission),
   );
   const scope = holders.clustersOf(actor);
   const isOutside =

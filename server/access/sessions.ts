@@ -27,7 +27,7 @@ export type SignInBeside = {
 export type Sessions = Awaited<ReturnType<typeof createSessions>>;
 
 /** Of one key or person, open at a time: the oldest is signed out for the next. */
-export const mostSessions = 50;
+export const maxSessions = 50;
 /** Of one key or person. */
 export const signInsPerMinute = 60;
 
@@ -132,7 +132,7 @@ export const createSessions = async ({
       await take(holder.id);
       for (const { session } of [...byId.values()]) if (!isOpen(session)) drop(session.id);
       const own = [...byId.values()].filter(({ session }) => session.holderId === holder.id);
-      for (const { session } of own.slice(0, Math.max(0, own.length - mostSessions + 1)))
+      for (const { session } of own.slice(0, Math.max(0, own.length - maxSessions + 1)))
         await signOut(session, requester);
       const secret = `skep_session_${randomBytes(32).toString('base64url')}`;
       const createdAt = clock.now();

@@ -5,7 +5,7 @@ import type { Clock } from '../../shared/clock.ts';
 /** Long enough to open a link, too short to be found later. */
 const usualMs = 5 * 60_000;
 /** Of one key or person, not yet used: the oldest goes for the next. */
-export const mostTickets = 5;
+export const maxTickets = 5;
 
 export type Ticket = { holderId: string; expiresAt: Date };
 
@@ -22,7 +22,7 @@ export const createTickets = (clock: Clock) => {
     create: (holderId: string, lifetimeMs: number = usualMs): { ticket: string; expiresAt: Date } => {
       for (const [key, each] of tickets) if (isOver(each)) tickets.delete(key);
       const own = [...tickets].filter(([, each]) => each.holderId === holderId);
-      for (const [key] of own.slice(0, Math.max(0, own.length - mostTickets + 1))) tickets.delete(key);
+      for (const [key] of own.slice(0, Math.max(0, own.length - maxTickets + 1))) tickets.delete(key);
       const ticket = `skep_ticket_${randomBytes(32).toString('base64url')}`;
       const expiresAt = new Date(clock.now().getTime() + lifetimeMs);
       tickets.set(digest(ticket), { holderId, expiresAt });

@@ -8,9 +8,9 @@ import {
   OperationTypeNode,
 } from 'graphql';
 import { createTake } from '../access/attempts.ts';
-import type { Asker, Parts } from '../graphql/context.ts';
+import type { Asker, Deps } from '../graphql/context.ts';
 import { Failure } from '../platform/failure.ts';
-import { costOf, mostCost } from './document-cost.ts';
+import { costOf, maxCost } from './document-cost.ts';
 import { checkStackFields } from './stack-fields.ts';
 
 export type RateLimits = { mutationsPerMinute: number; revealsPerHour: number };
@@ -26,7 +26,7 @@ export type Operation = {
 
 export const createAdmit = (
   schema: GraphQLSchema,
-  { denials, counts, requests }: Pick<Parts, 'denials' | 'counts' | 'requests'>,
+  { denials, counts, requests }: Pick<Deps, 'denials' | 'counts' | 'requests'>,
   { mutationsPerMinute, revealsPerHour }: RateLimits,
 ): Admit => {
   const takeMutation = createTake({ most: mutationsPerMinute, seconds: 60, what: 'too many mutations' });
@@ -63,10 +63,10 @@ export const createAdmit = (
     if (!operation) return;
     if (viewer.stacks) checkStackFields(schema, document);
     const cost = knownCostOf(document, operation, variables ?? {});
-    if (cost > mostCost)
+    if (cost > maxCost)
       throw new Failure(
         'BAD_USER_INPUT',
-        `the query could cost ${cost}, but the limit is ${mostCost}; lists inside lists multiply`,
+        `the query could cost ${cost}, but the limit is ${maxCost}; lists inside lists multiply`,
         'request smaller pages (first) or fewer fields',
       );
     const { operation: kind } = operation;

@@ -7,7 +7,7 @@ import type { SessionCookie } from '../access/session-cookie.ts';
 import type { Actor } from '../audit/actor.ts';
 import { anonymous } from '../audit/denials.ts';
 import { onAccessEnd } from '../graphql/access-end.ts';
-import type { Asker, Parts } from '../graphql/context.ts';
+import type { Asker, Deps } from '../graphql/context.ts';
 import { Failure } from '../platform/failure.ts';
 import { uuidv7 } from '../platform/ids.ts';
 import type { Origins } from './origins.ts';
@@ -45,7 +45,7 @@ export const createAuthenticate = (
     sessions,
     tickets,
     denials,
-  }: Pick<Parts, 'apiKeys' | 'holders' | 'sessions' | 'tickets' | 'denials'>,
+  }: Pick<Deps, 'apiKeys' | 'holders' | 'sessions' | 'tickets' | 'denials'>,
   { attempts, wrongPerMinute }: { attempts: Attempts; wrongPerMinute: number },
 ): Authenticate => {
   const takeOfKey = createTake({
@@ -128,7 +128,7 @@ export const createAuthenticate = (
 /** Who sends a request to an endpoint outside GraphQL, after a check of one permission. */
 export const createAdmitRequest =
   (
-    parts: Pick<Parts, 'apiKeys' | 'holders' | 'sessions' | 'denials' | 'sourceOf'>,
+    deps: Pick<Deps, 'apiKeys' | 'holders' | 'sessions' | 'denials' | 'sourceOf'>,
     credentialsOf: CredentialsOf,
     authenticate: Authenticate,
   ) =>
@@ -136,17 +136,17 @@ export const createAdmitRequest =
   (permission: Permission, action: string) =>
   /** @throws Failure UNAUTHENTICATED, FORBIDDEN, RATE_LIMITED */
   async (request: IncomingMessage) => {
-    const asker = await authenticate(credentialsOf(request), parts.sourceOf(request));
+    const asker = await authenticate(credentialsOf(request), deps.sourceOf(request));
     const { requester } = asker;
-    if (!parts.holders.authorise(requester.actor, permission)) {
+    if (!deps.holders.authorize(requester.actor, permission)) {
       const message = `${action} requires the permission ${permission}`;
       const failure = new Failure('FORBIDDEN', message, 'ask an admin');
-      await parts.denials.denied({ ...requester, action, failure });
+      await deps.denials.denied({ ...requester, action, failure });
       throw failure;
     }
     return {
       requester,
-      scope: parts.holders.clustersOf(requester.actor),
-      onEnd: (listener: () => void) => onAccessEnd(parts, asker, listener),
+      scope: deps.holders.clustersOf(requester.actor),
+      onEnd: (listener: () => void) => onAccessEnd(deps, asker, listener),
     };
   };

@@ -18,7 +18,7 @@ import {
 } from 'graphql';
 
 /** Each field in the answer costs 1, or its `extensions.cost`. */
-export const mostCost = 200_000;
+export const maxCost = 200_000;
 /** Assumed length of a list without a page size. */
 const usualLength = 10;
 /** No list has longer pages. */

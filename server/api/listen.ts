@@ -10,7 +10,7 @@ import type { Certificate } from './certificate.ts';
 import type { Console } from './console.ts';
 
 /** Connections besides WebSockets. Further ones are closed at once. */
-const mostRequests = 5_000;
+const maxRequests = 5_000;
 
 /**
  * Connections that wait to be accepted. The kernel limits them too (net.core.somaxconn). With Node's default of 511, half
@@ -113,8 +113,8 @@ export const listen = async ({
   const secure =
     certificate && createTlsServer({ ...limits, ...certificate, minVersion: 'TLSv1.2' }, onRequest);
   const tcp = (secure ?? createServer(limits, onRequest)).on('upgrade', onUpgrade);
-  const mostConnections = sockets + agentLimits.total + mostRequests;
-  tcp.maxConnections = mostConnections;
+  const maxConnections = sockets + agentLimits.total + maxRequests;
+  tcp.maxConnections = maxConnections;
   const servers = [tcp];
   await new Promise<void>((resolve, reject) =>
     tcp
@@ -133,7 +133,7 @@ export const listen = async ({
   );
   if (socket !== null) {
     const local = createServer(limits, onRequest).on('upgrade', onUpgrade);
-    local.maxConnections = mostConnections;
+    local.maxConnections = maxConnections;
     // A killed server leaves it behind.
     rmSync(socket, { force: true });
     await new Promise<void>((resolve, reject) =>

@@ -15,10 +15,10 @@ const stackFields = ['planStack', 'deployStack', 'planFleet', 'applyFleet'];
 /** In bytes. `stack` is for requests that pass `isStackRequest`, and is never less than `other`. */
 export type BodyLimits = { stack: number; other: number };
 
-export const bodyLimitsOf = ({ authorise }: Pick<Holders, 'authorise'>, { actor }: Requester): BodyLimits => {
-  if (!authorise(actor, 'config:write') && !authorise(actor, 'secret:write'))
+export const bodyLimitsOf = ({ authorize }: Pick<Holders, 'authorize'>, { actor }: Requester): BodyLimits => {
+  if (!authorize(actor, 'config:write') && !authorize(actor, 'secret:write'))
     return { stack: maxBodyBytes, other: maxBodyBytes };
-  const stack = authorise(actor, 'service:write') ? maxStackBodyBytes : maxValueBodyBytes;
+  const stack = authorize(actor, 'service:write') ? maxStackBodyBytes : maxValueBodyBytes;
   return { stack, other: maxValueBodyBytes };
 };
 

@@ -1,6 +1,6 @@
 // What the endpoints for GraphQL have in common, over HTTP and over WebSockets.
 
-import type { Parts } from '../graphql/context.ts';
+import type { Deps } from '../graphql/context.ts';
 import type { Log } from '../platform/log.ts';
 import type { Admit } from './admit-document.ts';
 import type { Authenticate, CredentialsOf } from './authenticate.ts';
@@ -9,7 +9,7 @@ import type { SlowReaders } from './live/slow-readers.ts';
 import type { Origins } from './origins.ts';
 
 export type Transport = {
-  parts: Parts;
+  parts: Deps;
   credentialsOf: CredentialsOf;
   authenticate: Authenticate;
   read: ReadDocument;

@@ -13,7 +13,7 @@ import { createMetricsEndpoint } from '../features/metrics/endpoint.ts';
 import type { Scrape } from '../features/metrics/scrape.ts';
 import { createShellEndpoint } from '../features/shell/endpoint.ts';
 import type { OpenShell } from '../features/shell/open-shell.ts';
-import type { Parts } from '../graphql/context.ts';
+import type { Deps } from '../graphql/context.ts';
 import { createAdmit } from './admit-document.ts';
 import { createAdmitRequest, createAuthenticate, createCredentialsOf } from './authenticate.ts';
 import { createReadDocument } from './document.ts';
@@ -35,7 +35,7 @@ export const createTransports = ({
   slowReaderLimits,
   log,
 }: Pick<Audited, 'audit' | 'log'> & {
-  parts: Parts;
+  parts: Deps;
   config: Config;
   scrape: Scrape;
   server: { server: string; generation: string; publicKey: string };

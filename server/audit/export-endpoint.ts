@@ -38,7 +38,7 @@ const parameters = z.strictObject({
 });
 
 /** At a time: each reads the whole history. */
-const mostExports = 4;
+const maxExports = 4;
 /** A reader that takes nothing for so long is left. */
 const idleMs = 60_000;
 
@@ -106,10 +106,10 @@ export const createExportEndpoint = ({
   return createEndpoint({ what: 'an export', log }, async (request, response) => {
     const { requester, scope, onEnd } = await admit(request);
     const asked = parse(request.url);
-    if (running >= mostExports)
+    if (running >= maxExports)
       throw new Failure(
         'RATE_LIMITED',
-        `${mostExports} exports are already running`,
+        `${maxExports} exports are already running`,
         'wait until one has finished',
         {
           retryAfterSeconds: 10,

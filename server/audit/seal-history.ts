@@ -20,7 +20,7 @@ import { sharedFileOf } from './shared-files.ts';
 export type SealHistory = ReturnType<typeof createSealHistory>;
 
 /** Records of one file. */
-const mostInSeal = 50_000;
+const maxInSeal = 50_000;
 /** Records that are deleted in one transaction. */
 const deletedAtOnce = 500;
 
@@ -187,7 +187,7 @@ export const createSealHistory = ({
         for (;;) {
           const fromSeq = ((await lastSeal())?.toSeq ?? 0) + 1;
           if (fromSeq > seq) break;
-          made.push(await seal(fromSeq, Math.min(seq, fromSeq + mostInSeal - 1)));
+          made.push(await seal(fromSeq, Math.min(seq, fromSeq + maxInSeal - 1)));
         }
         await deleteSealed();
         return made;

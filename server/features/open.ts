@@ -5,9 +5,9 @@ import type { Audited } from '../audit/audited.ts';
 import type { Channels } from '../hosts/agents/channels.ts';
 import type { RejectedAgents } from '../hosts/agents/rejected-agents.ts';
 import type { ServerIdentity } from '../hosts/agents/server-identity.ts';
-import type { Authorise } from '../operations/action.ts';
+import type { Authorize } from '../operations/action.ts';
 import type { Operations } from '../operations/operations.ts';
-import type { ClusterParts } from '../swarm/clusters/deps.ts';
+import type { ClusterDeps } from '../swarm/clusters/deps.ts';
 import type { Swarm } from '../swarm/open.ts';
 import { createDeclarations } from './fleet/declarations.ts';
 import { createPlanFleet } from './fleet/plan.ts';
@@ -30,7 +30,7 @@ export const openFeatures = async ({
   commands,
   channels,
   scopeOf,
-  authorise,
+  authorize,
   holders,
   identity,
   rejectedAgents,
@@ -40,7 +40,7 @@ export const openFeatures = async ({
   clock,
   log,
 }: Audited &
-  Pick<ClusterParts, 'hosts' | 'commands' | 'scopeOf'> & {
+  Pick<ClusterDeps, 'hosts' | 'commands' | 'scopeOf'> & {
     config: WebhookSettings & {
       maintenanceHooks: Parameters<typeof createHooks>[0]['addresses'];
       maintenanceHookSeconds: number;
@@ -49,7 +49,7 @@ export const openFeatures = async ({
     };
     swarm: Swarm;
     channels: Channels;
-    authorise: Authorise;
+    authorize: Authorize;
     holders: Pick<Holders, 'stacksOf'>;
     identity: ServerIdentity;
     rejectedAgents: RejectedAgents;
@@ -70,7 +70,7 @@ export const openFeatures = async ({
       hosts,
       commands,
       scopeOf,
-      authorise,
+      authorize,
       holders,
       clock,
       parseStack,

@@ -27,7 +27,7 @@ export const builder = new SchemaBuilder<{
   scopeAuth: {
     authorizeOnSubscribe: true,
     authScopes: ({ holders, requester }) => ({
-      permission: (permission) => holders.authorise(requester.actor, permission),
+      permission: (permission) => holders.authorize(requester.actor, permission),
     }),
     unauthorizedError: (_parent, { denials, requester }, info) => {
       const failure = new Failure(

@@ -16,12 +16,12 @@ import type { Enrolments } from '../hosts/enrolments.ts';
 import type { Operations } from '../operations/operations.ts';
 import type { StoredEvent } from '../platform/events/event.ts';
 import type { RequestTrace } from '../platform/trace.ts';
-import type { ClusterParts } from '../swarm/clusters/deps.ts';
+import type { ClusterDeps } from '../swarm/clusters/deps.ts';
 import type { Swarm } from '../swarm/open.ts';
 import type { RequestCounts } from './request-counts.ts';
 
 /** The parts of the server that resolvers use. */
-export type Parts = Access &
+export type Deps = Access &
   Pick<Features, 'readLogs' | 'recordAccess' | 'parseStack'> &
   Pick<
     Swarm,
@@ -36,7 +36,7 @@ export type Parts = Access &
     | 'whyTask'
   > &
   Pick<Features, 'planFleet' | 'declarations' | 'hooks' | 'webhooks' | 'deliveries' | 'usage' | 'problems'> &
-  Pick<ClusterParts, 'db' | 'events' | 'clock' | 'hosts' | 'links' | 'commands'> & {
+  Pick<ClusterDeps, 'db' | 'events' | 'clock' | 'hosts' | 'links' | 'commands'> & {
     operations: Operations;
     enrolments: Enrolments;
     rejectedAgents: RejectedAgents;
@@ -68,7 +68,7 @@ export type Asker = {
 };
 
 /** One request, or one operation of a socket. */
-export type Context = Parts &
+export type Context = Deps &
   Asker & {
     /** Only in subscriptions over a WebSocket: sends an event at once. False: the connection is busy. */
     sendNow?: (event: StoredEvent) => boolean;

@@ -43,7 +43,7 @@ export const changeStream = <Scalars>(
     after,
     matches: (event) =>
       isSeen(event) &&
-      holders.authorise(requester.actor, permission, event.clusterId) &&
+      holders.authorize(requester.actor, permission, event.clusterId) &&
       (matches(event.after as Scalars) || (event.before !== null && matches(event.before as Scalars))),
     offer: sendNow && ((event) => sendNow(event) && count(event) !== null),
   });

@@ -10,7 +10,7 @@ import { Failure, nameTaken } from '../platform/failure.ts';
 import type { Links } from './agents/agent-connections.ts';
 import { type Enrolments, enrolmentMinutes, newEnrolmentId } from './enrolments.ts';
 import { clusterOf, type Host, whySilent } from './host.ts';
-import type { HostParts } from './parts.ts';
+import type { HostDeps } from './parts.ts';
 import type { Hosts } from './registry.ts';
 
 export const hostName = z.string().trim().min(1).max(100);
@@ -97,7 +97,7 @@ export const createEnrolmentAction = (enrolments: Enrolments) =>
       return { clusterId: null, plan: { id, ...input }, targets };
     },
     // An operation that an earlier version took on has neither number.
-    act: (run, { id, name: hostName, hosts = 1, minutes = enrolmentMinutes, allow }) =>
+    execute: (run, { id, name: hostName, hosts = 1, minutes = enrolmentMinutes, allow }) =>
       answerOfOne(run, async () => {
         // One that was made already expires by itself.
         refuseUnanswered(run, 'enrolment secret');
@@ -117,7 +117,7 @@ const onHost = <Extra extends object>(
     permission = 'host:update',
     extra,
     waits = true,
-    judge,
+    validate,
     work,
   }: {
     name: string;
@@ -126,7 +126,7 @@ const onHost = <Extra extends object>(
     extra: z.ZodType<Extra>;
     /** False: at once, whatever else is done to the host. */
     waits?: boolean;
-    judge?: (plan: { id: string } & Extra) => Promise<undefined>;
+    validate?: (plan: { id: string } & Extra) => Promise<undefined>;
     work: (plan: { id: string } & Extra, operationId: string) => Promise<unknown>;
   },
 ) =>
@@ -145,8 +145,8 @@ const onHost = <Extra extends object>(
         locks: waits ? [`host:${host.id}`] : [],
       };
     },
-    judge,
-    act: (run, plan) => run.each(async () => void (await work(plan, run.operation.id))),
+    validate,
+    execute: (run, plan) => run.each(async () => void (await work(plan, run.operation.id))),
   });
 
 const none = z.object({});
@@ -155,14 +155,14 @@ export const renameHostAction = (parts: OnHost) =>
   onHost(parts, {
     name: 'renameHost',
     extra: z.object({ name: hostName }),
-    judge: async ({ id, name }) => {
+    validate: async ({ id, name }) => {
       if ((parts.hosts.ofName(name)?.id ?? id) !== id) throw nameTaken(name, 'host');
     },
     work: ({ id, name }, operationId) => parts.hosts.change(id, { name }, operationId),
   });
 
 /** Ends its agent's connection and refuses it from now on; the engine and its swarm membership stay as they are. */
-export const revokeHostAction = (parts: OnHost & Pick<HostParts, 'links' | 'commands' | 'clock'>) =>
+export const revokeHostAction = (parts: OnHost & Pick<HostDeps, 'links' | 'commands' | 'clock'>) =>
   onHost(parts, {
     name: 'revokeHost',
     extra: none,
@@ -183,7 +183,7 @@ export const releaseHostAction = (parts: OnHost) =>
     name: 'releaseHost',
     permission: 'host:enrol',
     extra: z.object({ engine: optional(z.string().min(1)) }),
-    judge: async ({ id, engine }) => {
+    validate: async ({ id, engine }) => {
       if (!parts.hosts.find(id)?.quarantine)
         throw new Failure('HOST_NOT_QUARANTINED', `host ${id} is not in quarantine`);
       const holder = engine === null ? null : parts.hosts.ofEngine(engine);
@@ -205,7 +205,7 @@ export const forgetHostAction = (parts: OnHost & { links: Links }) =>
   onHost(parts, {
     name: 'forgetHost',
     extra: none,
-    judge: async ({ id }) => {
+    validate: async ({ id }) => {
       if (parts.links.of(id))
         throw new Failure(
           'HOST_CONNECTED',

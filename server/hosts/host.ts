@@ -3,12 +3,12 @@ import type { Report } from '../../protocol/report.ts';
 import { Failure } from '../platform/failure.ts';
 
 /** Of a report as JSON. One of a host with a hundred addresses has 10,000. */
-const mostReportCharacters = 262_144;
+const maxReportCharacters = 262_144;
 
 /** @throws Failure BAD_USER_INPUT of one that is larger than what is kept of a host. */
 export const checkSize = (report: Report): void => {
-  if (JSON.stringify(report).length > mostReportCharacters)
-    throw new Failure('BAD_USER_INPUT', `the report is larger than ${mostReportCharacters} characters`);
+  if (JSON.stringify(report).length > maxReportCharacters)
+    throw new Failure('BAD_USER_INPUT', `the report is larger than ${maxReportCharacters} characters`);
 };
 
 /** ENROLLED: its agent never attached. QUARANTINED: somebody else may have its key; its agent is not listened to. */

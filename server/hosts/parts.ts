@@ -4,4 +4,4 @@ import type { Commands } from './agents/commands.ts';
 import type { Hosts } from './registry.ts';
 
 /** What a part is made with that also speaks to the agents of hosts. */
-export type HostParts = Audited & { hosts: Hosts; links: Links; commands: Commands };
+export type HostDeps = Audited & { hosts: Hosts; links: Links; commands: Commands };

@@ -60,7 +60,7 @@ const columnsOf = ({
 });
 
 /** Changes of one transaction, at most: each holds up whoever waits for the write queue by some 50 microseconds. */
-const mostTogether = 200;
+const maxTogether = 200;
 /** Between two such transactions: each is an fsync, which holds up the whole process, whether it is for one or for many. */
 const apartMs = 20;
 
@@ -147,7 +147,7 @@ export const createHosts = async ({ db, events, clock, log }: Platform) => {
    * once would wait for a thousand commits. Inside the write queue, so that two changes at once cannot undo each other.
    */
   const changeTogether = createGather<Asked, Done>(
-    mostTogether,
+    maxTogether,
     (take) =>
       events.transact(
         async (tx, emit) => {

@@ -6,9 +6,9 @@ import { waitFor } from '../operations/wait.ts';
 import { Failure } from '../platform/failure.ts';
 import { findHost, inScope, type ScopeOf } from './actions.ts';
 import { clusterOf, type Host, offline } from './host.ts';
-import type { HostParts } from './parts.ts';
+import type { HostDeps } from './parts.ts';
 
-export type UpdateAgentsParts = Pick<HostParts, 'hosts' | 'links' | 'commands'> & {
+export type UpdateAgentsDeps = Pick<HostDeps, 'hosts' | 'links' | 'commands'> & {
   scopeOf: ScopeOf;
   /** SHA-256 of the agent that this server installs, in hex. */
   agentProgram: () => string;
@@ -27,7 +27,7 @@ const notAllowed = (who: string): Failure =>
   );
 
 /** The same question until the new program answers it. @throws Failure HOST_OFFLINE, or the agent's */
-const update = async ({ commands, agentProgram }: UpdateAgentsParts, run: Run, host: Host): Promise<void> => {
+const update = async ({ commands, agentProgram }: UpdateAgentsDeps, run: Run, host: Host): Promise<void> => {
   let wasReplaced = false;
   const isBack = await waitFor(
     run,
@@ -53,19 +53,19 @@ const update = async ({ commands, agentProgram }: UpdateAgentsParts, run: Run, h
     );
 };
 
-export const updateAgentsAction = (parts: UpdateAgentsParts) =>
+export const updateAgentsAction = (deps: UpdateAgentsDeps) =>
   defineAction({
     name: 'updateAgents',
     permission: 'host:update',
     input: z.object({ hosts: z.array(z.string().min(1)).min(1).max(10_000).nullish() }),
     named: ({ hosts }) => (hosts ?? []).map((name) => ({ kind: 'HOST', name })),
     resolve: async ({ hosts: asked }, requester) => {
-      const scope = parts.scopeOf(requester);
+      const scope = deps.scopeOf(requester);
       const isAble = (host: Host): boolean =>
-        inScope(host, scope) && parts.links.of(host.id) !== null && allowsUpdate(host);
+        inScope(host, scope) && deps.links.of(host.id) !== null && allowsUpdate(host);
       const found = asked
-        ? [...new Set(asked)].map((id) => findHost(parts.hosts, id, scope))
-        : parts.hosts.sorted().filter(isAble);
+        ? [...new Set(asked)].map((id) => findHost(deps.hosts, id, scope))
+        : deps.hosts.sorted().filter(isAble);
       if (found.length === 0) throw notAllowed('the connected hosts do');
       const clusters = new Set(found.map(clusterOf));
       return {
@@ -75,21 +75,21 @@ export const updateAgentsAction = (parts: UpdateAgentsParts) =>
         locks: found.map(({ id }) => `host:${id}`),
       };
     },
-    judge: async ({ hosts }) => {
-      for (const host of hosts.flatMap((id) => parts.hosts.find(id) ?? [])) {
-        if (!parts.links.of(host.id)) throw offline(host);
+    validate: async ({ hosts }) => {
+      for (const host of hosts.flatMap((id) => deps.hosts.find(id) ?? [])) {
+        if (!deps.links.of(host.id)) throw offline(host);
         if (!allowsUpdate(host)) throw notAllowed(`host ${host.name} does`);
       }
     },
-    act: async (run) => {
+    execute: async (run) => {
       for (const target of run.operation.targets) {
         if (run.operation.targets.some(({ state }) => state === 'FAILED')) {
           if (target.state === 'PENDING') target.state = 'SKIPPED';
           continue;
         }
         await run.carry(target, async ({ id }: Target) => {
-          const host = id === null ? null : parts.hosts.find(id);
-          if (host) await update(parts, run, host);
+          const host = id === null ? null : deps.hosts.find(id);
+          if (host) await update(deps, run, host);
         });
       }
     },

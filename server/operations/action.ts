@@ -19,7 +19,7 @@ export type Resolved<Plan> = {
 };
 
 /** What was found when an operation was judged. What cannot be done at all is a Failure that is thrown. */
-export type Verdict = {
+export type ValidationResult = {
   /** Safety checks that failed; refused unless every one is overridden. */
   guards?: readonly Guard[];
   warnings?: readonly Warning[];
@@ -113,13 +113,13 @@ export type Action<Input, Plan, Secret = void> = {
   named?(input: NoInfer<Input>): { kind: string; name: string }[];
   resolve(input: Input, requester: Requester): Promise<Resolved<Plan>>;
   /** Left out, or without an answer: nothing stands in the way. A Failure that it throws is the refusal. */
-  judge?(plan: Plan, operation: Operation): Promise<Verdict | undefined>;
+  validate?(plan: Plan, operation: Operation): Promise<ValidationResult | undefined>;
   /**
    * Whether what the plan needs can be read now. After a restart an operation is not gone on with before it says so, or
    * two minutes have passed: agents take a moment to come back. Left out: at once.
    */
   reachable?(plan: Plan): Promise<boolean>;
-  act(run: Run, plan: Plan): Promise<Secret>;
+  execute(run: Run, plan: Plan): Promise<Secret>;
   /**
    * All that `act` changes, it changes by commands. These wait for the intent by themselves, so the operation begins while
    * it is being written, and both are committed together. Left out: it begins when the intent is durable.
@@ -143,4 +143,4 @@ export const defineAction = <Input, Plan, Secret = void>(
 export type AnyAction = Action<unknown, unknown, unknown>;
 
 /** Whether the actor holds the permission: for the cluster, or for any (undefined), or for things of no cluster (null). */
-export type Authorise = (actor: Actor, permission: string, clusterId?: string | null) => boolean;
+export type Authorize = (actor: Actor, permission: string, clusterId?: string | null) => boolean;

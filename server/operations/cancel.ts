@@ -2,13 +2,13 @@
 import * as z from 'zod';
 import { isFinal } from '../../shared/operation-states.ts';
 import { Failure } from '../platform/failure.ts';
-import { type Authorise, defineAction } from './action.ts';
+import { type Authorize, defineAction } from './action.ts';
 import type { Operations } from './operations.ts';
 
 const permission = 'operation:cancel';
 
 /** @param operations late, because they are created with their actions. */
-export const cancelOperationAction = (operations: () => Operations, authorise: Authorise) =>
+export const cancelOperationAction = (operations: () => Operations, authorise: Authorize) =>
   defineAction({
     name: 'cancelOperation',
     permission,
@@ -22,10 +22,10 @@ export const cancelOperationAction = (operations: () => Operations, authorise: A
       const { clusterId, action } = operation;
       return { clusterId, plan: { id }, targets: [{ kind: 'OPERATION', id, name: action }] };
     },
-    judge: async ({ id }) => {
+    validate: async ({ id }) => {
       const operation = await operations().find(id);
       if (operation && isFinal(operation.state))
         throw new Failure('NOT_CANCELLABLE', `operation ${id} has already ended: ${operation.state}`);
     },
-    act: (run, { id }) => run.each(async () => void (await operations().cancel(id))),
+    execute: (run, { id }) => run.each(async () => void (await operations().cancel(id))),
   });

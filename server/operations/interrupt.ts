@@ -9,24 +9,24 @@ const lookMs = 1_000;
 export const interrupt = <Other>({
   inTheWay,
   end,
-  canJudge,
-  judge,
+  canValidate,
+  validate,
   refuse,
   clock,
   log,
 }: {
   inTheWay: () => readonly Other[];
   end: (other: Other) => void;
-  canJudge: () => Promise<boolean>;
-  judge: () => Promise<Failure | null>;
+  canValidate: () => Promise<boolean>;
+  validate: () => Promise<Failure | null>;
   refuse: (refusal: Failure) => void;
   clock: Clock;
   log: Log;
 }): (() => Promise<void>) => {
   let wasRefused = false;
   const look = async (): Promise<void> => {
-    if (inTheWay().length === 0 || !(await canJudge())) return;
-    const refusal = await judge();
+    if (inTheWay().length === 0 || !(await canValidate())) return;
+    const refusal = await validate();
     if (!refusal) inTheWay().forEach(end);
     // The second time: the one in the way may just be writing what this one needs.
     else if (wasRefused) refuse(refusal);

@@ -78,7 +78,7 @@ export const createLocks = (clock: Clock, nameOf: (owner: string, waiter: string
     acquire: async (names, owner, waitMs, signal) => {
       const held: string[] = [];
       const releaseAll = (): void => giveBack(held.splice(0), owner);
-      const until = clock.monotonicMs() + clock.patienceMs(waitMs);
+      const until = clock.monotonicMs() + clock.workTimeoutMs(waitMs);
       try {
         for (const name of [...new Set(names)].sort()) {
           signal.throwIfAborted();

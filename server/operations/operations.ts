@@ -9,7 +9,7 @@ import { failpoint } from '../platform/failpoints.ts';
 import { Failure, failureInfo, needsPermission, notRecorded } from '../platform/failure.ts';
 import { uuidv7 } from '../platform/ids.ts';
 import { noTrace, type Trace } from '../platform/trace.ts';
-import type { AnyAction, Authorise } from './action.ts';
+import type { AnyAction, Authorize } from './action.ts';
 import { type ChangesSeen, createAddSeen } from './add-seen.ts';
 import { type CommonInput, inputHash, parseInput, withoutSecrets } from './input.ts';
 import type { Operation } from './operation.ts';
@@ -37,7 +37,7 @@ const keyLifetimeMs = 24 * 3_600_000;
 
 export const createOperations = ({
   actions,
-  authorise,
+  authorize,
   denials,
   onRecorded = () => undefined,
   onEnd = () => undefined,
@@ -51,7 +51,7 @@ export const createOperations = ({
   ...parts
 }: Audited & {
   actions: readonly AnyAction[];
-  authorise: Authorise;
+  authorize: Authorize;
   denials: Denials;
   /** Told of the first intent that could not be put on record, and of the first one afterwards that was. */
   onRecorded?: (could: boolean) => void;
@@ -69,7 +69,7 @@ export const createOperations = ({
   const store = createOperationStore({ ...parts, clock, log, onEnd });
   const runner: OperationRunner = createOperationRunner({
     store,
-    authorise,
+    authorize,
     isLimited: (operation) => limitsOf(operation) !== null,
     addSeen: createAddSeen(changesSeen, log),
     trace,
@@ -153,7 +153,7 @@ export const createOperations = ({
     try {
       await limits?.(action.name, own, null);
       const resolved = await action.resolve(own, requester);
-      if (!authorise(requester.actor, action.permission, resolved.clusterId)) throw unseen();
+      if (!authorize(requester.actor, action.permission, resolved.clusterId)) throw unseen();
       operation.clusterId = resolved.clusterId;
       operation.plan = resolved.plan;
       operation.locks = [...(resolved.locks ?? [])];
@@ -200,7 +200,7 @@ export const createOperations = ({
     input: Record<string, unknown>,
   ): Promise<Answer> => {
     const action = actionOf(name);
-    if (!authorise(requester.actor, action.permission)) {
+    if (!authorize(requester.actor, action.permission)) {
       const failure = needsPermission(name, action.permission);
       await denials.denied({ ...requester, action: name, failure });
       throw failure;

@@ -7,7 +7,7 @@ import { failpoint } from '../platform/failpoints.ts';
 import { Failure, failureInfo, optionsLost } from '../platform/failure.ts';
 import type { Log } from '../platform/log.ts';
 import type { Attributes, Trace } from '../platform/trace.ts';
-import type { AnyAction, Authorise, Run } from './action.ts';
+import type { AnyAction, Authorize, Run } from './action.ts';
 import type { createAddSeen } from './add-seen.ts';
 import { type Ending, endingOf } from './ending.ts';
 import { interrupt } from './interrupt.ts';
@@ -51,7 +51,7 @@ const spanOf = ({ id, clusterId }: Operation, { resumed }: How): Attributes => (
 
 export const createOperationRunner = ({
   store,
-  authorise,
+  authorize,
   isLimited,
   addSeen,
   trace,
@@ -59,7 +59,7 @@ export const createOperationRunner = ({
   log,
 }: {
   store: OperationStore;
-  authorise: Authorise;
+  authorize: Authorize;
   /** Whether the caller of an operation may see only its own operations. */
   isLimited: (operation: Operation) => boolean;
   addSeen: ReturnType<typeof createAddSeen>;
@@ -94,7 +94,7 @@ export const createOperationRunner = ({
   };
 
   const refusalOf = (action: AnyAction, operation: Operation): Promise<Failure | null> =>
-    authorise(operation.actor, action.permission, operation.clusterId)
+    authorize(operation.actor, action.permission, operation.clusterId)
       ? judged(trace, action, operation)
       : Promise.resolve(rightsLost());
 
@@ -114,8 +114,8 @@ export const createOperationRunner = ({
         return all.slice(0, all.indexOf(live)).filter(isInTheWay);
       },
       end: (other) => void cancelLive(other, `replaced by operation ${operation.id}`),
-      canJudge: async () => !recovered || ((await action.reachable?.(operation.plan)) ?? true),
-      judge: () => refusalOf(action, operation),
+      canValidate: async () => !recovered || ((await action.reachable?.(operation.plan)) ?? true),
+      validate: () => refusalOf(action, operation),
       refuse: (refusal) => leaveQueue.abort(refusal),
       clock,
       log,
@@ -173,7 +173,7 @@ export const createOperationRunner = ({
       log,
     });
     await failpoint('operation.judged');
-    const secret = await action.act(run, operation.plan);
+    const secret = await action.execute(run, operation.plan);
     await failpoint('operation.observed');
     return { secret: secret ?? null, ending: endingOf(operation, cancel.signal.aborted) };
   };

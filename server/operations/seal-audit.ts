@@ -21,7 +21,7 @@ export const sealAuditAction = (sealHistory: SealHistory) =>
       };
     },
     // Run again from the top it goes on: what is sealed is not sealed again, only deleted.
-    act: (run, { upTo }) =>
+    execute: (run, { upTo }) =>
       run.each(
         async () =>
           void (await run.step(

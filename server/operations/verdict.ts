@@ -1,12 +1,12 @@
 // What stands in the way of an operation.
 import { Failure } from '../platform/failure.ts';
 import type { Trace } from '../platform/trace.ts';
-import type { AnyAction, Verdict } from './action.ts';
+import type { AnyAction, ValidationResult } from './action.ts';
 import type { Guard, GuardName, Operation } from './operation.ts';
 
 /** @throws Failure for the safety checks that failed and are not overridden. */
 export const checkGuards = (
-  { guards = [] }: Verdict,
+  { guards = [] }: ValidationResult,
   { overrides }: { overrides: readonly GuardName[] },
 ): void => {
   const standing = guards.filter(({ guard }) => !overrides.includes(guard));
@@ -28,7 +28,7 @@ export const judged = (trace: Trace, action: AnyAction, operation: Operation): P
         guards = [],
         warnings = [],
         impact = null,
-      } = (await action.judge?.(operation.plan, operation)) ?? {};
+      } = (await action.validate?.(operation.plan, operation)) ?? {};
       Object.assign(operation, { guards: [...guards], warnings: [...warnings], impact });
       checkGuards({ guards }, operation);
       return null;

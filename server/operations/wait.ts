@@ -5,7 +5,7 @@ import type { Run } from './action.ts';
 
 /** When the time is over that callers give in seconds. Agents and engines have ten real ones (`Clock.patienceMs`). */
 export const deadlineOf = (clock: Clock, from: Date, seconds: number): Date =>
-  new Date(from.getTime() + clock.patienceMs(seconds * 1_000));
+  new Date(from.getTime() + clock.workTimeoutMs(seconds * 1_000));
 
 /**
  * Asks until the answer is not null, or the time is over.
@@ -23,7 +23,7 @@ export const waitFor = async <T>(
   const leftMs =
     'deadline' in limit
       ? limit.deadline.getTime() - clock.now().getTime()
-      : clock.patienceMs(limit.timeoutMs);
+      : clock.workTimeoutMs(limit.timeoutMs);
   const until = clock.monotonicMs() + leftMs;
   for (;;) {
     signal?.throwIfAborted();

@@ -2,10 +2,10 @@
 // nobody else.
 import { setImmediate } from 'node:timers/promises';
 
-const mostHeldMs = 25;
+const maxHeldMs = 25;
 
 /** @param mostMs of one turn, with what its pieces bring about in microtasks. @param onError hears of a piece that threw. */
-export const createBoundedTurns = (mostMs: number, onError: (error: unknown) => void) => {
+export const createBoundedTurns = (maxMs: number, onError: (error: unknown) => void) => {
   let waiting: (() => void)[] = [];
   let endsAtMs = 0;
   let isCounting = false;
@@ -23,18 +23,18 @@ export const createBoundedTurns = (mostMs: number, onError: (error: unknown) => 
   /** A turn has its time from its first piece on. */
   const count = async (): Promise<void> => {
     isCounting = true;
-    endsAtMs = performance.now() + mostMs;
+    endsAtMs = performance.now() + maxMs;
     await setImmediate();
     isCounting = false;
   };
 
   const nextTurn = async (): Promise<void> => {
-    const heldUntilMs = performance.now() + mostHeldMs;
+    const heldUntilMs = performance.now() + maxHeldMs;
     do {
       areComing = false;
       await setImmediate();
     } while (areComing && performance.now() < heldUntilMs);
-    endsAtMs = performance.now() + mostMs;
+    endsAtMs = performance.now() + maxMs;
   };
 
   const drain = async (): Promise<void> => {

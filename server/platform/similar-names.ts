@@ -24,16 +24,16 @@ const distance = (from: string, to: string): number => {
   return row.at(-1) ?? 0;
 };
 
-const mostCompared = 1_000;
+const maxCompared = 1_000;
 
 /** The one of these names that was probably meant, or null. */
 export const probablyMeant = (typed: string, names: readonly string[]): string | null => {
   const wanted = typed.toLowerCase().slice(0, 255);
-  const mostSlips = Math.min(2, Math.floor(wanted.length / 3));
+  const maxSlips = Math.min(2, Math.floor(wanted.length / 3));
   const [best] = names
-    .slice(0, mostCompared)
+    .slice(0, maxCompared)
     .map((name) => ({ name, slips: distance(wanted, name.toLowerCase().slice(0, 255)) }))
-    .filter(({ slips }) => slips <= mostSlips)
+    .filter(({ slips }) => slips <= maxSlips)
     .sort((a, b) => a.slips - b.slips);
   return best?.name ?? null;
 };

@@ -7,7 +7,7 @@ import { createIsOwnHost } from '../hosts/own-host.ts';
 import type { Operation } from '../operations/operation.ts';
 import type { Seal } from '../platform/seal.ts';
 import { createPublish } from './clusters/changes/publish.ts';
-import type { ClusterParts } from './clusters/deps.ts';
+import type { ClusterDeps } from './clusters/deps.ts';
 import { createUnlessLeaderless } from './clusters/health/leaderless.ts';
 import { followLocked } from './clusters/health/locked-managers.ts';
 import { createNoteTrouble, followReports } from './clusters/health/read-errors.ts';
@@ -62,7 +62,7 @@ export const openSwarm = async ({
   clock,
   log,
 }: Audited &
-  Pick<ClusterParts, 'hosts' | 'links' | 'commands' | 'scopeOf'> & {
+  Pick<ClusterDeps, 'hosts' | 'links' | 'commands' | 'scopeOf'> & {
     config: { watchIntervalMs: number; objectsIntervalMs: number; ownHost: string };
     digestKey: string;
     seal: Seal;

@@ -1,6 +1,6 @@
 // Lists every action that the operation runner can execute.
 import {
-  type AccountParts,
+  type AccountDeps,
   createAccountAction,
   deleteAccountAction,
   setPasswordAction,
@@ -11,21 +11,21 @@ import type { ApiKeys } from '../access/api-keys.ts';
 import { revokeSessionAction } from '../access/revoke-session.ts';
 import type { SealHistory } from '../audit/seal-history.ts';
 import { applyFleetAction } from '../features/fleet/apply.ts';
-import type { ApplyFleetParts } from '../features/fleet/carry.ts';
+import type { ApplyFleetDeps } from '../features/fleet/carry.ts';
 import { forgetFleetAction } from '../features/fleet/forget.ts';
-import type { MaintenanceParts } from '../features/maintenance/parts.ts';
+import type { MaintenanceDeps } from '../features/maintenance/parts.ts';
 import { rollMaintenanceAction } from '../features/maintenance/roll.ts';
 import {
   pauseMaintenanceAction,
   proceedMaintenanceAction,
   resumeMaintenanceAction,
 } from '../features/maintenance/steer.ts';
-import type { StacksParts } from '../features/stacks/checks.ts';
+import type { StacksDeps } from '../features/stacks/checks.ts';
 import { deployStackAction } from '../features/stacks/deploy.ts';
 import { removeStackAction } from '../features/stacks/remove.ts';
 import { rollbackStackAction } from '../features/stacks/roll-back.ts';
 import type { ParseStack } from '../features/stacks/source.ts';
-import type { UndoParts } from '../features/undo/plan.ts';
+import type { UndoDeps } from '../features/undo/plan.ts';
 import { undoOperationAction } from '../features/undo/undo.ts';
 import { pruneHostsAction } from '../features/usage/prune.ts';
 import {
@@ -33,7 +33,7 @@ import {
   deleteWebhookAction,
   rotateWebhookSecretAction,
   updateWebhookAction,
-  type WebhookParts,
+  type WebhookDeps,
 } from '../features/webhooks/actions.ts';
 import { redeliverAction, testWebhookAction } from '../features/webhooks/send-actions.ts';
 import {
@@ -45,7 +45,7 @@ import {
 } from '../hosts/actions.ts';
 import type { Enrolments } from '../hosts/enrolments.ts';
 import { preflightAction } from '../hosts/preflight/preflight.ts';
-import { type UpdateAgentsParts, updateAgentsAction } from '../hosts/update-agents.ts';
+import { type UpdateAgentsDeps, updateAgentsAction } from '../hosts/update-agents.ts';
 import type { AnyAction } from '../operations/action.ts';
 import { cancelOperationAction } from '../operations/cancel.ts';
 import type { Operations } from '../operations/operations.ts';
@@ -63,7 +63,7 @@ import { updateClusterAction } from '../swarm/clusters/actions/update.ts';
 import type { Discover } from '../swarm/clusters/observe/discover.ts';
 import { decommissionNodesAction } from '../swarm/membership/decommission.ts';
 import { dissolveClusterAction } from '../swarm/membership/dissolve.ts';
-import type { MembershipParts } from '../swarm/membership/join.ts';
+import type { MembershipDeps } from '../swarm/membership/join.ts';
 import { joinHostsAction } from '../swarm/membership/join.ts';
 import { leaveSwarmAction } from '../swarm/membership/leave.ts';
 import { recoverClusterAction } from '../swarm/membership/recover.ts';
@@ -82,7 +82,7 @@ import { createKeptAction } from '../swarm/secrets/create.ts';
 import { removeKeptAction } from '../swarm/secrets/remove.ts';
 import { createServiceAction } from '../swarm/services/create.ts';
 import { warnOfRollbacks } from '../swarm/services/needed-to-roll-back.ts';
-import type { ServicesParts } from '../swarm/services/parts.ts';
+import type { ServicesDeps } from '../swarm/services/parts.ts';
 import {
   removeRegistryCredentialsAction,
   saveRegistryCredentialsAction,
@@ -94,36 +94,36 @@ import { scaleServiceAction } from '../swarm/services/scale.ts';
 import type { SwarmState } from '../swarm/services/state.ts';
 import { updateServiceAction } from '../swarm/services/update.ts';
 
-export type ActionDeps = AccountParts &
-  MembershipParts &
-  ServicesParts &
-  StacksParts &
-  WebhookParts & {
+export type ActionDeps = AccountDeps &
+  MembershipDeps &
+  ServicesDeps &
+  StacksDeps &
+  WebhookDeps & {
     /** This is a function because the runner is created after its actions. */
     operations: () => Operations;
-    db: UndoParts['db'];
+    db: UndoDeps['db'];
     sealHistory: SealHistory;
     apiKeys: ApiKeys;
     enrolments: Enrolments;
-    agentProgram: UpdateAgentsParts['agentProgram'];
+    agentProgram: UpdateAgentsDeps['agentProgram'];
     discover: Discover;
     find: FindNodes;
     guards: DrainGuards;
     workload: ReadWorkload;
     state: SwarmState;
-    hooks: MaintenanceParts['hooks'];
-    away: MaintenanceParts['away'];
+    hooks: MaintenanceDeps['hooks'];
+    away: MaintenanceDeps['away'];
     tasksOf: ReadWorkload['ofNode'];
     dataPathPortOf: (clusterId: string) => number | null;
     parseStack: ParseStack;
-    planFleet: ApplyFleetParts['planFleet'];
-    declarations: ApplyFleetParts['declarations'];
+    planFleet: ApplyFleetDeps['planFleet'];
+    declarations: ApplyFleetDeps['declarations'];
   };
 
 export const createActions = (deps: ActionDeps): AnyAction[] => {
-  const { operations, authorise, apiKeys, holders, enrolments, clock } = deps;
+  const { operations, authorize, apiKeys, holders, enrolments, clock } = deps;
   return [
-    cancelOperationAction(operations, authorise),
+    cancelOperationAction(operations, authorize),
     sealAuditAction(deps.sealHistory),
     createApiKeyAction(apiKeys, holders, clock),
     revokeApiKeyAction(apiKeys, holders),

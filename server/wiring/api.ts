@@ -7,7 +7,7 @@ import { createTransports } from '../api/transports.ts';
 import type { Config } from '../config/config.ts';
 import type { Features } from '../features/open.ts';
 import { createOpenShell } from '../features/shell/open-shell.ts';
-import type { Parts } from '../graphql/context.ts';
+import type { Deps } from '../graphql/context.ts';
 import type { AgentInstall } from '../hosts/agents/install.ts';
 import type { Operations } from '../operations/operations.ts';
 import type { Log } from '../platform/log.ts';
@@ -58,7 +58,7 @@ export const wireApi = ({
   const { holders, scopeOf } = access;
   const { clusters, services, state } = swarm;
   const { declarations, usage, problems, recordAccess } = features;
-  const sharedContext: Parts = {
+  const sharedContext: Deps = {
     db,
     events,
     clock,

@@ -43,7 +43,7 @@ export const wireOperations = ({
   log: Log;
 }): Operations => {
   const { holders } = access;
-  const { authorise } = holders;
+  const { authorize } = holders;
   const { commands } = agents;
   const { clusters, managers, services } = swarm;
   // Circular dependency: some actions look up or start other operations.
@@ -62,7 +62,7 @@ export const wireOperations = ({
     operations: getOperations,
     sealHistory: archive.sealHistory,
 
-    authorise,
+    authorize,
     holders,
     scopeOf: access.scopeOf,
     apiKeys: access.apiKeys,
@@ -116,7 +116,7 @@ export const wireOperations = ({
     db,
     events,
     audit,
-    authorise,
+    authorize,
     denials,
     inputHashKey: identity.sign('skep: hashes of inputs'),
     onRecorded: features.recorded,

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import * as documents from '../../client/generated/documents.ts';
 import { resumable } from '../../client/resumable.ts';
 import { createReadDocument } from '../../server/api/document.ts';
-import { costOf, mostCost } from '../../server/api/document-cost.ts';
+import { costOf, maxCost } from '../../server/api/document-cost.ts';
 import { schema } from '../../server/api/schema.ts';
 
 const read = createReadDocument(schema);
@@ -26,7 +26,7 @@ describe('the ready documents', () => {
     expect(errors).toEqual([]);
     const operation = getOperationAST(document);
     if (!operation) throw new Error('no operation');
-    expect(costOf(schema, document, operation, { first: 100 })).toBeLessThanOrEqual(mostCost);
+    expect(costOf(schema, document, operation, { first: 100 })).toBeLessThanOrEqual(maxCost);
   });
 
   it.each(fieldsOf(schema.getMutationType()))('%s tells how its operation ends', (name) => {

@@ -9,7 +9,7 @@ it('tells real time', () => {
   const from = clock.monotonicMs();
   expect(clock.monotonicMs()).toBeGreaterThanOrEqual(from);
   expect(Math.abs(clock.now().getTime() - Date.now())).toBeLessThan(1_000);
-  expect(clock.patienceMs(60_000)).toBe(60_000);
+  expect(clock.workTimeoutMs(60_000)).toBe(60_000);
   expect(log.warn).not.toHaveBeenCalled();
 });
 
@@ -26,7 +26,7 @@ it('at a hundred times the speed makes durations shorter and dates run as fast',
 
 it('gives agents and engines ten seconds of real time at any speed, if they have as many', () => {
   const clock = createClock({ speed: 10 });
-  expect([5_000, 30_000, 200_000].map((ms) => clock.patienceMs(ms))).toEqual([50_000, 100_000, 200_000]);
+  expect([5_000, 30_000, 200_000].map((ms) => clock.workTimeoutMs(ms))).toEqual([50_000, 100_000, 200_000]);
 });
 
 it('repeats, and does nothing more once it was cancelled', async () => {

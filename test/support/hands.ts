@@ -17,14 +17,14 @@ const isFocused = (target: Locator): Promise<boolean> =>
   target.evaluate((element) => element === document.activeElement);
 
 /** More than any page has before its end. */
-const mostSteps = 200;
+const maxSteps = 200;
 
 /** Goes there as people do: with Tab, and within menus and tabs with the arrows. @throws Error where no key leads there */
 const reach = async (page: Page, target: Locator): Promise<void> => {
   await target.waitFor();
   // A locator needs several round trips for each use, which takes seconds on a busy page. A handle needs one.
   let handle = await target.elementHandle();
-  for (let step = 0; step < mostSteps; step += 1) {
+  for (let step = 0; step < maxSteps; step += 1) {
     const next = await handle?.evaluate((element) => {
       if (!element.isConnected) return undefined;
       if (element === document.activeElement) return 'reached';

@@ -2,7 +2,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { type GraphQLSchema, getOperationAST } from 'graphql';
 import { LRUCache } from 'lru-cache';
-import type { Parts } from '../../graphql/context.ts';
+import type { Deps } from '../../graphql/context.ts';
 import type { Admit, Operation } from '../admit-document.ts';
 import type { ReadDocument } from '../document.ts';
 import { createPermissionsKey } from '../permissions-key.ts';
@@ -43,7 +43,7 @@ export const createAnswerCache = ({
   admit,
 }: {
   schema: GraphQLSchema;
-  parts: Parts;
+  parts: Deps;
   read: ReadDocument;
   admit: Admit;
 }): AnswerFromCache => {
@@ -78,7 +78,7 @@ export const createAnswerCache = ({
     if (admission) await admission;
     graphql.isAdmitted = true;
     // Nothing waits from here on, so permissions and state are those of this moment.
-    if (!query.permissions.every((permission) => holders.authorise(asker.requester.actor, permission)))
+    if (!query.permissions.every((permission) => holders.authorize(asker.requester.actor, permission)))
       return null;
     const version = `${clusters.version()} ${query.ofEvents ? events.head() : ''}`;
     if (known?.version === version) return known.bytes;

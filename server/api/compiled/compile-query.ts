@@ -191,7 +191,7 @@ const compile = (
 };
 
 /** Compiled queries that are kept for one document. */
-const mostPerDocument = 8;
+const maxPerDocument = 8;
 
 /** @returns null: graphql's own execution has to answer it. */
 export type CompileQuery = (
@@ -221,7 +221,7 @@ export const createCompileQuery = (schema: GraphQLSchema): CompileQuery => {
     let compiled = ofDocument.get(key);
     if (compiled === undefined) {
       compiled = compileOrNull(schema, document, operation, variables);
-      if (ofDocument.size < mostPerDocument) ofDocument.set(key, compiled);
+      if (ofDocument.size < maxPerDocument) ofDocument.set(key, compiled);
     }
     if (!compiled) return null;
     const { write } = compiled;

@@ -45,7 +45,7 @@ export type Findings = {
 
 export type Check = { take(line: Line): void; end(): Findings };
 
-const mostFaults = 100;
+const maxFaults = 100;
 
 /**
  * @param kept heads that agents, or somebody, kept outside the database.
@@ -61,7 +61,7 @@ export const createCheck = ({
   const faults: Fault[] = [];
   const notes: string[] = [];
   const fault = (seq: number, message: string): void => {
-    if (faults.length < mostFaults) faults.push({ seq, message });
+    if (faults.length < maxFaults) faults.push({ seq, message });
   };
   const bySeq = groupBySeq(kept);
   const mismatched: { head: SignedHead; from: string }[] = [];

@@ -13,7 +13,7 @@ import { BackupFault } from './fault.ts';
 import { formatVersion, type Manifest, manifestBegin, manifestShape } from './manifest.ts';
 
 /** It is read as a whole; a file of the history takes 200 bytes of it. */
-const mostManifestBytes = 16 * 1_024 * 1_024;
+const maxManifestBytes = 16 * 1_024 * 1_024;
 
 const bad = (message: string, cause?: unknown): BackupFault => new BackupFault('bad', message, { cause });
 
@@ -121,7 +121,7 @@ export const unpack = async (file: string, folder: string): Promise<Manifest> =>
     );
   const size = statSync(join(folder, manifestName), { throwIfNoEntry: false })?.size;
   if (size === undefined) throw bad(`it has no ${manifestName}, so it is not a Skep backup`);
-  if (size > mostManifestBytes) throw bad(`its ${manifestName} is damaged`);
+  if (size > maxManifestBytes) throw bad(`its ${manifestName} is damaged`);
   const manifest = parseManifest(await readFile(join(folder, manifestName), 'utf8'));
   const there = await pathsIn(folder);
   for (const { path, size, sha256 } of manifest.files) {

@@ -3,11 +3,11 @@
 import * as z from 'zod';
 import { hints } from '../../../shared/hints.ts';
 import { scrub } from '../../../shared/secrets.ts';
-import { type Authorise, defineAction, type Run } from '../../operations/action.ts';
+import { type Authorize, defineAction, type Run } from '../../operations/action.ts';
 import type { Operation, Target } from '../../operations/operation.ts';
 import { skipRest } from '../../operations/skip-rest.ts';
 import { Failure } from '../../platform/failure.ts';
-import { type ApplyFleetParts, type ApplyPlan, carryStep, filesOf, observeAll, planOnce } from './carry.ts';
+import { type ApplyFleetDeps, type ApplyPlan, carryStep, filesOf, observeAll, planOnce } from './carry.ts';
 import { requesterOf } from './child.ts';
 import type { Step } from './fleet-plan.ts';
 import { judgeSteps } from './judge.ts';
@@ -26,13 +26,13 @@ export const fleetLock = (clusterName: string): string => `fleet:${clusterName}`
 
 /** @throws Failure FORBIDDEN: it does what these allow. */
 const checkRights = (
-  { authorise }: ApplyFleetParts,
-  actor: Parameters<Authorise>[0],
+  { authorize }: ApplyFleetDeps,
+  actor: Parameters<Authorize>[0],
   clusterId: string | null,
   steps: readonly Step[],
 ): void => {
   const needed = [...new Set(steps.map(({ permission }) => permission))];
-  const lacking = needed.filter((permission) => !authorise(actor, permission, clusterId));
+  const lacking = needed.filter((permission) => !authorize(actor, permission, clusterId));
   if (lacking.length > 0)
     throw new Failure(
       'FORBIDDEN',
@@ -46,9 +46,9 @@ const isOnTheWay = (state: Target['state']): boolean =>
 
 /** By the first word of their keys: steps that do not rest on each other. */
 const sideBySide: ReadonlySet<string> = new Set(['labels', 'network']);
-const mostSideBySide = 16;
+const maxSideBySide = 16;
 
-const carryAll = async (parts: ApplyFleetParts, run: Run, plan: ApplyPlan): Promise<void> => {
+const carryAll = async (deps: ApplyFleetDeps, run: Run, plan: ApplyPlan): Promise<void> => {
   const { targets } = run.operation;
   const isWorth = (): boolean => !run.cancel.aborted && targets.every(({ state }) => isOnTheWay(state));
   const tellProgress = (): void =>
@@ -63,24 +63,24 @@ const carryAll = async (parts: ApplyFleetParts, run: Run, plan: ApplyPlan): Prom
     let end = first + 1;
     while (end < targets.length && sideBySide.has(kind ?? '') && kindOf(end) === kind) end += 1;
     const left = targets.slice(first, end).entries();
-    const planned = planOnce(parts, run, plan);
+    const planned = planOnce(deps, run, plan);
     const carry = async (): Promise<void> => {
       for (const [index, target] of left) {
         // One that was begun before a restart is gone on with: its child is there.
         if (!isWorth() && target.state !== 'RUNNING') continue;
         const key = plan.keys[first + index] ?? '';
-        await run.carry(target, (one) => carryStep(parts, run, plan, planned, key, one));
+        await run.carry(target, (one) => carryStep(deps, run, plan, planned, key, one));
         tellProgress();
       }
     };
-    await Promise.all(Array.from({ length: mostSideBySide }, carry));
+    await Promise.all(Array.from({ length: maxSideBySide }, carry));
     first = end;
   }
   skipRest(run);
 };
 
-export const applyFleetAction = (parts: ApplyFleetParts) => {
-  const { planFleet } = parts;
+export const applyFleetAction = (deps: ApplyFleetDeps) => {
+  const { planFleet } = deps;
   return defineAction({
     name: 'applyFleet',
     permission: 'fleet:apply',
@@ -103,28 +103,28 @@ export const applyFleetAction = (parts: ApplyFleetParts) => {
         throw new Failure('NOT_FOUND', `no cluster ${parsed.cluster}`, hints.listClusters.api);
       const files = readStackFiles(stacks);
       const { clusterId, steps } = await planFleet.plan(parsed, requester, files);
-      checkRights(parts, requester.actor, clusterId, steps);
+      checkRights(deps, requester.actor, clusterId, steps);
       const plan: ApplyPlan = { document, clusterId, keys: steps.map(({ key }) => key), begun: {} };
       filesOf.set(plan, files);
       return {
         clusterId,
         plan,
         targets: steps.map(({ kind, id, mutation, name }) => ({ kind, id, name: `${mutation} ${name}` })),
-        locks: [fleetLock(parts.clusters.find(clusterId ?? '')?.name ?? parsed.cluster)],
+        locks: [fleetLock(deps.clusters.find(clusterId ?? '')?.name ?? parsed.cluster)],
       };
     },
-    reachable: async ({ clusterId }) => clusterId === null || parts.change.reachable(clusterId),
-    judge: async (plan, operation) => {
+    reachable: async ({ clusterId }) => clusterId === null || deps.change.reachable(clusterId),
+    validate: async (plan, operation) => {
       const document = await planFleet.parse(plan.document);
       const now = await planFleet.plan(document, requesterOf(operation), filesOf.get(plan));
-      return judgeSteps(parts.operations(), now, operation);
+      return judgeSteps(deps.operations(), now, operation);
     },
-    act: async (run, plan) => {
-      await carryAll(parts, run, plan);
+    execute: async (run, plan) => {
+      await carryAll(deps, run, plan);
       if (run.operation.targets.some(({ state }) => state !== 'SUCCEEDED')) return;
-      const clusterId = await observeAll(parts, run, plan);
+      const clusterId = await observeAll(deps, run, plan);
       await run.step('declare', null, () =>
-        parts.declarations.declare({
+        deps.declarations.declare({
           clusterId,
           document: plan.document,
           operationId: run.operation.id,

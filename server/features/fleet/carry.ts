@@ -1,11 +1,11 @@
 // Carrying out one step of a fleet document: planned afresh, then a child operation, or nothing where it is so already.
 
-import type { Authorise, Run } from '../../operations/action.ts';
+import type { Authorize, Run } from '../../operations/action.ts';
 import type { Target } from '../../operations/operation.ts';
 import type { Operations } from '../../operations/operations.ts';
 import { waitFor } from '../../operations/wait.ts';
 import { Failure, failureInfo } from '../../platform/failure.ts';
-import type { ClusterParts } from '../../swarm/clusters/deps.ts';
+import type { ClusterDeps } from '../../swarm/clusters/deps.ts';
 import type { ChangeNode } from '../../swarm/nodes/change.ts';
 import { awaitChild, type Begun, beginChild, earlierChild, failureOfChild, requesterOf } from './child.ts';
 import type { Declarations } from './declarations.ts';
@@ -13,10 +13,10 @@ import type { FleetPlan, PlanFleet } from './fleet-plan.ts';
 import { describeAll } from './judge.ts';
 import type { StackFiles } from './stack-files.ts';
 
-export type ApplyFleetParts = Pick<ClusterParts, 'clusters' | 'clock'> & {
+export type ApplyFleetDeps = Pick<ClusterDeps, 'clusters' | 'clock'> & {
   /** Late, for the door is built with its actions. */
   operations: () => Operations;
-  authorise: Authorise;
+  authorize: Authorize;
   planFleet: PlanFleet;
   declarations: Declarations;
   change: ChangeNode;
@@ -35,7 +35,7 @@ export type ApplyPlan = {
 /** In memory alone, as long as the operation lives in this process. */
 export const filesOf = new WeakMap<ApplyPlan, StackFiles>();
 
-type Parts = Pick<ApplyFleetParts, 'operations' | 'planFleet' | 'clock'>;
+type Deps = Pick<ApplyFleetDeps, 'operations' | 'planFleet' | 'clock'>;
 
 /** How long a manager may not answer: as after a change of roles, while another leader is elected. */
 const readMs = 30_000;
@@ -44,7 +44,7 @@ const observeMs = 20_000;
 const lookEveryMs = 500;
 
 /** A plan of what is now. @throws Failure why it cannot be read, when that does not pass. */
-export const planNow = async ({ planFleet }: Parts, run: Run, applied: ApplyPlan): Promise<FleetPlan> => {
+export const planNow = async ({ planFleet }: Deps, run: Run, applied: ApplyPlan): Promise<FleetPlan> => {
   const parsed = await planFleet.parse(applied.document);
   let why: unknown = null;
   const plan = await waitFor(
@@ -63,23 +63,23 @@ export const planNow = async ({ planFleet }: Parts, run: Run, applied: ApplyPlan
 };
 
 /** For steps that do not rest on each other: the first that needs a plan makes it for all. */
-export const planOnce = (parts: Parts, run: Run, plan: ApplyPlan): (() => Promise<FleetPlan>) => {
+export const planOnce = (deps: Deps, run: Run, plan: ApplyPlan): (() => Promise<FleetPlan>) => {
   let made: Promise<FleetPlan> | null = null;
   return () => {
-    made ??= planNow(parts, run, plan);
+    made ??= planNow(deps, run, plan);
     return made;
   };
 };
 
 /** Kept before anything is asked for: after a restart its child is looked for. */
 const begin = async (
-  parts: Parts,
+  deps: Deps,
   run: Run,
   plan: ApplyPlan,
   planned: () => Promise<FleetPlan>,
   key: string,
 ): Promise<{ begun: Begun; id: string } | null> => {
-  const operations = parts.operations();
+  const operations = deps.operations();
   const earlier = plan.begun[key];
   const found = earlier ? await earlierChild(operations, run.operation, key, earlier) : null;
   if (earlier && found) return { begun: earlier, id: found.id };
@@ -104,14 +104,14 @@ const begin = async (
 };
 
 export const carryStep = async (
-  parts: Parts,
+  deps: Deps,
   run: Run,
   plan: ApplyPlan,
   planned: () => Promise<FleetPlan>,
   key: string,
   target: Target,
 ): Promise<void> => {
-  const child = await begin(parts, run, plan, planned, key);
+  const child = await begin(deps, run, plan, planned, key);
   if (!child) {
     run.skip(key, target.id, 'nothing to do');
     return;
@@ -119,7 +119,7 @@ export const carryStep = async (
   child.begun.id = child.id;
   await run.step(key, target.id, async (tell) => {
     tell(`operation ${child.id}`, { childOperationId: child.id });
-    const ended = await awaitChild(parts.operations(), run, child.id);
+    const ended = await awaitChild(deps.operations(), run, child.id);
     const failure = failureOfChild(ended);
     if (!failure) return;
     if (run.cancel.aborted && ended.state === 'CANCELLED') {
@@ -135,14 +135,14 @@ export const carryStep = async (
  * Until a read shows no difference: that all steps succeeded is not enough to say so.
  * @returns the cluster's id. @throws Failure NOT_OBSERVED
  */
-export const observeAll = (parts: Parts, run: Run, plan: ApplyPlan): Promise<string> =>
+export const observeAll = (deps: Deps, run: Run, plan: ApplyPlan): Promise<string> =>
   run.step('observe', null, async () => {
     let last: FleetPlan | null = null;
     const clusterId = await waitFor(
       run,
       async () => {
-        const began = parts.clock.now();
-        last = await planNow(parts, run, plan);
+        const began = deps.clock.now();
+        last = await planNow(deps, run, plan);
         if (last.differences.length > 0 || last.clusterId === null) return null;
         run.observed(began);
         return last.clusterId;

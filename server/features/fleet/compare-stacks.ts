@@ -3,7 +3,7 @@ import type { Requester } from '../../audit/actor.ts';
 import { Failure } from '../../platform/failure.ts';
 import { stackNamed } from '../../swarm/clusters/object-rules/stack-scope.ts';
 import type { Service } from '../../swarm/services/swarm-service.ts';
-import { mayWrite, type StacksParts } from '../stacks/checks.ts';
+import { mayWrite, type StacksDeps } from '../stacks/checks.ts';
 import { planStack } from '../stacks/make-plan.ts';
 import type { Step as StackStep } from '../stacks/plan.ts';
 import { type ParseStack, readSource } from '../stacks/source.ts';
@@ -31,14 +31,14 @@ const differencesOf = (name: string, { name: part, id, does, changes }: StackSte
 
 /** @param files null: they are not at hand, as when the server looks for drift. @throws Failure of the files and the reads */
 export const compareStacks = async (
-  parts: StacksParts & { parseStack: ParseStack },
+  deps: StacksDeps & { parseStack: ParseStack },
   requester: Requester,
   clusterId: string | null,
   entries: readonly StackEntry[],
   services: readonly Service[],
   files: StackFiles | null,
 ): Promise<StackWork[]> => {
-  const may = (permission: string): boolean => parts.authorise(requester.actor, permission, clusterId);
+  const may = (permission: string): boolean => deps.authorize(requester.actor, permission, clusterId);
   if (entries.length > 0 && files && !may('service:write'))
     throw new Failure('FORBIDDEN', 'stacks also need the permission service:write', 'ask an admin');
   return Promise.all(
@@ -64,8 +64,8 @@ export const compareStacks = async (
       if (!isThere || !found || clusterId === null)
         return { entry, input, differences: isThere ? [] : [{ ...missing, changeable: true }] };
       // A tag that has moved since is no difference.
-      const stack = await readSource(parts, clusterId, name, { ...found.source, resolveImage: 'NEVER' });
-      const { steps } = await planStack(parts, clusterId, stack, {
+      const stack = await readSource(deps, clusterId, name, { ...found.source, resolveImage: 'NEVER' });
+      const { steps } = await planStack(deps, clusterId, stack, {
         prune,
         // What it may do is judged with the deployment.
         mayPrivileged: true,

@@ -5,13 +5,13 @@ import { defineAction } from '../../operations/action.ts';
 import { Failure } from '../../platform/failure.ts';
 import { findCluster } from '../../swarm/clusters/find.ts';
 import { fleetLock } from './apply.ts';
-import type { ApplyFleetParts } from './carry.ts';
+import type { ApplyFleetDeps } from './carry.ts';
 
 export const forgetFleetAction = ({
   declarations,
   clusters,
   scopeOf,
-}: Pick<ApplyFleetParts, 'declarations' | 'clusters'> & { scopeOf: ScopeOf }) =>
+}: Pick<ApplyFleetDeps, 'declarations' | 'clusters'> & { scopeOf: ScopeOf }) =>
   defineAction({
     name: 'forgetFleet',
     permission: 'fleet:apply',
@@ -27,9 +27,9 @@ export const forgetFleetAction = ({
         locks: [fleetLock(name)],
       };
     },
-    judge: async ({ clusterId, name }) => {
+    validate: async ({ clusterId, name }) => {
       if (!declarations.find(clusterId))
         throw new Failure('NOT_FOUND', `${name} has no fleet document`, 'there is nothing to forget');
     },
-    act: (run, { clusterId }) => run.each(() => declarations.forget(clusterId, run.operation.id)),
+    execute: (run, { clusterId }) => run.each(() => declarations.forget(clusterId, run.operation.id)),
   });

@@ -1,5 +1,5 @@
 // Whether a fleet document can be carried out: what is never changed in place, and what the steps that can be judged now say.
-import type { Verdict } from '../../operations/action.ts';
+import type { ValidationResult } from '../../operations/action.ts';
 import { type Guard, guardNames, type Operation, type Warning } from '../../operations/operation.ts';
 import type { Operations } from '../../operations/operations.ts';
 import { together } from '../../operations/verdict.ts';
@@ -11,12 +11,12 @@ const shown = (value: unknown): string => (value === null ? 'nothing' : JSON.str
 export const describeDifference = ({ kind, name, path, declared, actual }: Difference): string =>
   `${[kind, name, path].filter((part) => part !== '').join(' ')} is ${shown(actual)}, but should be ${shown(declared)}`;
 
-const mostTold = 10;
+const maxTold = 10;
 /** The first ten in words, and how many more. */
 export const describeAll = (differences: readonly Difference[]): string => {
-  const more = differences.length - mostTold;
+  const more = differences.length - maxTold;
   return (
-    differences.slice(0, mostTold).map(describeDifference).join('; ') + (more > 0 ? `; and ${more} more` : '')
+    differences.slice(0, maxTold).map(describeDifference).join('; ') + (more > 0 ? `; and ${more} more` : '')
   );
 };
 
@@ -55,7 +55,7 @@ export const judgeSteps = async (
   operations: Operations,
   { steps, unchangeable }: FleetPlan,
   operation: Operation,
-): Promise<Required<Pick<Verdict, 'guards' | 'warnings'>>> => {
+): Promise<Required<Pick<ValidationResult, 'guards' | 'warnings'>>> => {
   if (unchangeable.length > 0)
     throw new Failure(
       'FLEET_UNCHANGEABLE',

@@ -8,7 +8,7 @@ import { compareServices } from './compare-services.ts';
 import { type DeclaredHost, declaredHosts } from './declared-hosts.ts';
 import type { FleetDocument } from './document.ts';
 import type { Difference, FleetPlan, PlanFleet, Step, Undeclared } from './fleet-plan.ts';
-import { clusterNamed, type FleetParts, type FleetState, readFleet } from './state.ts';
+import { clusterNamed, type FleetDeps, type FleetState, readFleet } from './state.ts';
 import { initStep, nodeSteps } from './steps-of-nodes.ts';
 import { networkSteps, serviceSteps, stackSteps } from './steps-of-objects.ts';
 
@@ -96,11 +96,11 @@ export const compareFleet = (document: FleetDocument, state: FleetState): FleetP
 };
 
 /** A document is read at each step of its apply and at each look for drift, and reading a long one takes a while. */
-const mostDocuments = 50;
+const maxDocuments = 50;
 
 /** @param parseFleet reads a document off the main thread */
-export const createPlanFleet = (parts: FleetParts, parseFleet: PlanFleet['parse']): PlanFleet => {
-  const documents = new LRUCache<string, FleetDocument>({ max: mostDocuments });
+export const createPlanFleet = (deps: FleetDeps, parseFleet: PlanFleet['parse']): PlanFleet => {
+  const documents = new LRUCache<string, FleetDocument>({ max: maxDocuments });
   return {
     parse: async (text) => {
       const document = documents.get(text) ?? (await parseFleet(text));
@@ -108,8 +108,8 @@ export const createPlanFleet = (parts: FleetParts, parseFleet: PlanFleet['parse'
       return document;
     },
     cached: (text) => documents.get(text) ?? null,
-    knowsCluster: ({ cluster }, requester) => clusterNamed(parts, cluster, requester) !== undefined,
+    knowsCluster: ({ cluster }, requester) => clusterNamed(deps, cluster, requester) !== undefined,
     plan: async (document, requester, files = null) =>
-      compareFleet(document, await readFleet(parts, document, requester, files)),
+      compareFleet(document, await readFleet(deps, document, requester, files)),
   };
 };

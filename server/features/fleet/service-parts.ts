@@ -77,7 +77,7 @@ const within = (
   );
 
 /** Those that say more come first: one that says little would take what only another fits. */
-const mostSaid = <T extends object>(list: readonly T[]): T[] => {
+const maxSaid = <T extends object>(list: readonly T[]): T[] => {
   const said = (one: T): number => Object.values(one).filter((value) => value !== null).length;
   return [...list].sort((a, b) => said(b) - said(a));
 };
@@ -92,7 +92,7 @@ const isFile = ({ ref, ...wanted }: GivenFile, file: File): boolean =>
 
 /** Those that are there in the words of those that are declared: what is not said of one is left alone. */
 const filesAs = (wanted: readonly GivenFile[], files: readonly File[]): unknown[] => {
-  const left = mostSaid(wanted);
+  const left = maxSaid(wanted);
   return files.map((file) => {
     const at = left.findIndex((each) => isFile(each, file));
     if (at >= 0) return left.splice(at, 1)[0];
@@ -102,7 +102,7 @@ const filesAs = (wanted: readonly GivenFile[], files: readonly File[]): unknown[
 };
 
 const portsAs = (wanted: NonNullable<Given['ports']>, ports: Service['ports']): unknown[] => {
-  const left = mostSaid(wanted);
+  const left = maxSaid(wanted);
   return ports.map((port) => {
     const at = left.findIndex((each) =>
       Object.entries(each).every(

@@ -12,7 +12,7 @@ import type { NodeObservation } from '../../swarm/clusters/observe/observation.t
 import type { ReadCluster } from '../../swarm/clusters/observe/read.ts';
 import { readNetworks } from '../../swarm/networks/network.ts';
 import type { Service } from '../../swarm/services/swarm-service.ts';
-import type { StacksParts } from '../stacks/checks.ts';
+import type { StacksDeps } from '../stacks/checks.ts';
 import type { ParseStack } from '../stacks/source.ts';
 import { compareStacks, type StackWork } from './compare-stacks.ts';
 import type { FleetDocument } from './document.ts';
@@ -30,14 +30,14 @@ export type FleetState = {
   stacks: readonly StackWork[];
 };
 
-export type FleetParts = StacksParts & { read: ReadCluster; parseStack: ParseStack };
+export type FleetDeps = StacksDeps & { read: ReadCluster; parseStack: ParseStack };
 
 /** Docker's ids: nobody calls a cluster so. */
 const isId = (ref: string): boolean => /^[a-z0-9]{25}$/.test(ref);
 
 /** In any letter case: DEMO is no second cluster beside demo. Null: to be made; undefined: an id that is unknown or out of scope. */
 export const clusterNamed = (
-  { clusters, scopeOf }: Pick<FleetParts, 'clusters' | 'scopeOf'>,
+  { clusters, scopeOf }: Pick<FleetDeps, 'clusters' | 'scopeOf'>,
   ref: string,
   requester: Requester,
 ): Cluster | null | undefined => {
@@ -56,19 +56,18 @@ export const clusterNamed = (
 
 /** @throws Failure CLUSTER_UNREACHABLE, NO_LEADER, NOT_ALLOWED …, of the first read that fails */
 export const readFleet = async (
-  parts: FleetParts,
+  deps: FleetDeps,
   document: FleetDocument,
   requester: Requester,
   files: StackFiles | null,
 ): Promise<FleetState> => {
-  const cluster = clusterNamed(parts, document.cluster, requester);
+  const cluster = clusterNamed(deps, document.cluster, requester);
   if (cluster === undefined)
     throw new Failure('NOT_FOUND', `no cluster ${document.cluster}`, hints.listClusters.api);
-  const scope = parts.scopeOf(requester);
-  const hosts = () =>
-    parts.hosts.sorted().filter((host) => host.status !== 'REVOKED' && inScope(host, scope));
+  const scope = deps.scopeOf(requester);
+  const hosts = () => deps.hosts.sorted().filter((host) => host.status !== 'REVOKED' && inScope(host, scope));
   const stacksOf = (services: readonly Service[] | null): Promise<StackWork[]> =>
-    compareStacks(parts, requester, cluster?.id ?? null, document.stacks, services ?? [], files);
+    compareStacks(deps, requester, cluster?.id ?? null, document.stacks, services ?? [], files);
   if (!cluster)
     return {
       cluster: null,
@@ -81,9 +80,9 @@ export const readFleet = async (
   const withNetworks =
     document.networks.length > 0 || document.services.some(({ wanted }) => wanted.networks !== null);
   const [{ nodes }, networks, services] = await Promise.all([
-    parts.read.fresh(cluster.id),
-    withNetworks ? readNetworks(parts, cluster.id) : null,
-    document.services.length + document.stacks.length > 0 ? parts.services.all(cluster.id) : null,
+    deps.read.fresh(cluster.id),
+    withNetworks ? readNetworks(deps, cluster.id) : null,
+    document.services.length + document.stacks.length > 0 ? deps.services.all(cluster.id) : null,
   ]);
   const stacks = await stacksOf(services);
   return { cluster, nodes, hosts: hosts(), networks: networks?.networks ?? null, services, stacks };

@@ -7,7 +7,7 @@ import { Failure } from '../../platform/failure.ts';
 export type Path = readonly (string | number)[];
 
 /** An alias stands for what was written once; more of them than a person writes are a bomb. */
-const mostAliases = 100;
+const maxAliases = 100;
 
 export const pathText = (path: Path): string =>
   path.reduce<string>(
@@ -120,14 +120,14 @@ export const readText = (text: string): Read => {
       }
       return lines.linePos(at).line;
     };
-    return { value: parsed.toJS({ maxAliasCount: mostAliases }), lineOf };
+    return { value: parsed.toJS({ maxAliasCount: maxAliases }), lineOf };
   } catch (error) {
     if (error instanceof Failure) throw error;
     if (error instanceof LimitError)
       throw refusal(`line ${lines.linePos(error.offset).line}: ${error.message}`);
     if (error instanceof ReferenceError && /alias count/.test(error.message))
       throw refusal(
-        `it has too many aliases; the limit is ${mostAliases} for each anchor`,
+        `it has too many aliases; the limit is ${maxAliases} for each anchor`,
         'write it without aliases',
       );
     // The library finds an unknown anchor or a wrong merge only while it converts the document.

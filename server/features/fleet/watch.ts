@@ -5,7 +5,7 @@ import type { Operations } from '../../operations/operations.ts';
 import { Failure } from '../../platform/failure.ts';
 import { createWakeSignal, type WakeSignal } from '../../platform/wake-signal.ts';
 import type { Cluster } from '../../swarm/clusters/cluster.ts';
-import type { ClusterParts } from '../../swarm/clusters/deps.ts';
+import type { ClusterDeps } from '../../swarm/clusters/deps.ts';
 import type { Declarations } from './declarations.ts';
 import type { PlanFleet } from './fleet-plan.ts';
 
@@ -35,7 +35,7 @@ export const createWatchDrift = ({
   intervalMs,
   clock,
   log,
-}: Pick<ClusterParts, 'clusters' | 'clock' | 'log'> & {
+}: Pick<ClusterDeps, 'clusters' | 'clock' | 'log'> & {
   declarations: Declarations;
   operations: Operations;
   planFleet: PlanFleet;

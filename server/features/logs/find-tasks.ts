@@ -29,7 +29,7 @@ export type PlacedTask = {
   isRunning: boolean;
 };
 
-export type TaskParts = { clusters: Clusters; services: ReadServices; state: SwarmState; clock: Clock };
+export type TaskDeps = { clusters: Clusters; services: ReadServices; state: SwarmState; clock: Clock };
 
 export type FindTasks = {
   /** Newest first. Where no manager answers, as they were read last. @throws Failure NOT_FOUND, or of reading services */
@@ -63,7 +63,7 @@ const newestOf = (tasks: readonly Task[], slot: number): Task[] => {
   return [own.find(hasNotEnded) ?? own[0]].filter((task) => task !== undefined);
 };
 
-export const createFindTasks = ({ clusters, services, state, clock }: TaskParts): FindTasks => {
+export const createFindTasks = ({ clusters, services, state, clock }: TaskDeps): FindTasks => {
   /** Null: there is no such thing. */
   const select = (clusterId: string, { kind, ref, stacks }: Selection): readonly Task[] | null => {
     const isSeen = ({ serviceId }: Task): boolean => {
@@ -120,7 +120,8 @@ export const createFindTasks = ({ clusters, services, state, clock }: TaskParts)
           if (!(error instanceof Failure)) throw error;
           // Without a leader logs are worth most, and where the tasks are is still known.
           if (isKnown()) break;
-          if (error.code !== 'CLUSTER_UNREACHABLE' || waited >= clock.patienceMs(readWithinMs)) throw error;
+          if (error.code !== 'CLUSTER_UNREACHABLE' || waited >= clock.workTimeoutMs(readWithinMs))
+            throw error;
           await clock.delay(100);
         }
       }

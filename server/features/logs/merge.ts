@@ -35,7 +35,7 @@ const patienceMs = 10_000;
 /** New lines of several tasks wait so long for one another, unless there are many. */
 const settleMs = 100;
 const many = 200;
-const mostAtOnce = 1_000;
+const maxAtOnce = 1_000;
 
 /** @param late told of a task that is waited for no longer; its lines still come, out of order. */
 export const createMerge = <Of>({
@@ -51,7 +51,7 @@ export const createMerge = <Of>({
 }): Merge<Of> => {
   const sources = new Set<Source<Of>>();
   const wakeSignal = createWakeSignal(clock);
-  const longestMs = clock.patienceMs(patienceMs);
+  const longestMs = clock.workTimeoutMs(patienceMs);
   let failure: { error: unknown } | null = null;
   let isWoken = false;
 
@@ -133,7 +133,7 @@ export const createMerge = <Of>({
         if (past.length === 0 && sources.size > 1 && waiting < many) await clock.delay(settleMs, signal);
         const horizon = past.map(({ latest }) => latest).sort()[0] ?? null;
         const taken = take(horizon);
-        for (let at = 0; at < taken.length; at += mostAtOnce) yield taken.slice(at, at + mostAtOnce);
+        for (let at = 0; at < taken.length; at += maxAtOnce) yield taken.slice(at, at + maxAtOnce);
       }
     },
   };

@@ -3,9 +3,9 @@ import { leastWindow } from '../../../protocol/channel.ts';
 import type { LogPosition } from '../../../protocol/streams.ts';
 import { Failure, failureInfo } from '../../platform/failure.ts';
 import { type LogCursor, writeCursor } from './cursor.ts';
-import { createFindTasks, type PlacedTask, type Selection, type TaskParts } from './find-tasks.ts';
+import { createFindTasks, type PlacedTask, type Selection, type TaskDeps } from './find-tasks.ts';
 import { createMerge, type Entry } from './merge.ts';
-import { type LogArgs, type Notice, readTaskLog, type TaskLogParts } from './task-log.ts';
+import { type LogArgs, type Notice, readTaskLog, type TaskLogDeps } from './task-log.ts';
 
 export type LogEntry = Entry<PlacedTask>;
 export type LogBatch = { lines: LogEntry[]; notices: Notice[]; cursor: string };
@@ -20,13 +20,13 @@ export type ReadLogs = (asked: Asked, signal: AbortSignal) => AsyncGenerator<Log
 
 /** Held for one slow reader, of all its tasks together; and of one task. */
 const heldSize = 16 * 1024 * 1024;
-const mostWindow = 512 * 1024;
-const mostTasks = 500;
-const mostOpen = 2_000;
+const maxWindow = 512 * 1024;
+const maxTasks = 500;
+const maxOpen = 2_000;
 
-export const createReadLogs = (parts: TaskParts & TaskLogParts): ReadLogs => {
-  const { clock } = parts;
-  const findTasks = createFindTasks(parts);
+export const createReadLogs = (deps: TaskDeps & TaskLogDeps): ReadLogs => {
+  const { clock } = deps;
+  const findTasks = createFindTasks(deps);
   let open = 0;
 
   return async function* read({ clusterId, selection, after, ...args }, signal) {
@@ -57,23 +57,23 @@ export const createReadLogs = (parts: TaskParts & TaskLogParts): ReadLogs => {
         tell({ code: 'ENGINE_TIMEOUT', message: `node ${node} does not answer`, node, taskId: id }),
     });
     const add = (tasks: readonly PlacedTask[]): void => {
-      const window = Math.min(mostWindow, Math.max(leastWindow, Math.floor(heldSize / tasks.length)));
+      const window = Math.min(maxWindow, Math.max(leastWindow, Math.floor(heldSize / tasks.length)));
       for (const task of tasks) {
         if (known.has(task.id)) continue;
         known.add(task.id);
-        if (open >= mostOpen)
-          throw new Failure('TOO_MANY', `${mostOpen} logs are being read already`, 'end some of them first');
+        if (open >= maxOpen)
+          throw new Failure('TOO_MANY', `${maxOpen} logs are being read already`, 'end some of them first');
         open += 1;
         opened += 1;
         const isNew = task.createdAt.getTime() > began;
         const own = { ...args, after: positions.get(task.id) ?? null, ...(isNew ? { tail: null } : {}) };
-        merge.add(task, readTaskLog(parts, task, own, tell, ended.signal, window));
+        merge.add(task, readTaskLog(deps, task, own, tell, ended.signal, window));
       }
     };
     // As they are read for everybody: a subscriber asks no manager again and again.
     const forget = !follows
       ? () => undefined
-      : parts.state.onChange((changed) => {
+      : deps.state.onChange((changed) => {
           if (changed !== clusterId) return;
           try {
             add(findTasks.known(clusterId, selection));
@@ -85,15 +85,15 @@ export const createReadLogs = (parts: TaskParts & TaskLogParts): ReadLogs => {
 
     try {
       const tasks = await findTasks.now(clusterId, selection);
-      if (tasks.length > mostTasks)
+      if (tasks.length > maxTasks)
         tell({
           code: 'TOO_MANY',
-          message: `only the newest ${mostTasks} of ${tasks.length} tasks are shown`,
+          message: `only the newest ${maxTasks} of ${tasks.length} tasks are shown`,
           node: '',
           taskId: null,
         });
-      for (const { id } of tasks.slice(mostTasks)) known.add(id);
-      add(tasks.slice(0, mostTasks));
+      for (const { id } of tasks.slice(maxTasks)) known.add(id);
+      add(tasks.slice(0, maxTasks));
       for await (const lines of merge.entries()) {
         for (const { at, of } of lines) {
           const before = positions.get(of.id);

@@ -21,7 +21,7 @@ export type RecordAccess = {
 };
 
 const sameReadingMs = 3_600_000;
-const mostKnown = 10_000;
+const maxKnown = 10_000;
 
 export const createRecordAccess = ({
   events,
@@ -52,7 +52,7 @@ export const createRecordAccess = ({
     known.delete(key);
     known.set(key, clock.monotonicMs());
     const [oldest] = known.keys();
-    if (known.size > mostKnown && oldest !== undefined) known.delete(oldest);
+    if (known.size > maxKnown && oldest !== undefined) known.delete(oldest);
   };
   const again = async (requester: Requester, access: Access): Promise<void> => {
     const at = known.get(keyOf(requester, access));

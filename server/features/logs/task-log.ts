@@ -11,7 +11,7 @@ import type { Piece } from './merge.ts';
 export type Notice = { code: FailureCode; message: string; node: string; taskId: string | null };
 export type LogArgs = Omit<StreamArgs<'ReadLogs'>, 'task'>;
 
-export type TaskLogParts = { hosts: Hosts; channels: Channels; clock: Clock };
+export type TaskLogDeps = { hosts: Hosts; channels: Channels; clock: Clock };
 
 const againMs = 1_000;
 /** An agent that was reading and went away may be back so soon. */
@@ -20,7 +20,7 @@ const passing: readonly FailureCode[] = ['HOST_OFFLINE', 'ENGINE_UNREACHABLE', '
 
 /** @param tell hears what is missing, once for each reason in a row. @param signal ends it. @param window of its channel */
 export async function* readTaskLog(
-  { hosts, channels, clock }: TaskLogParts,
+  { hosts, channels, clock }: TaskLogDeps,
   task: PlacedTask,
   args: LogArgs,
   tell: (notice: Notice) => void,
@@ -76,7 +76,7 @@ export async function* readTaskLog(
       const wasReading = position !== null || brokenAt !== null;
       brokenAt ??= clock.monotonicMs();
       const mayBeBack =
-        args.follow || (wasReading && clock.monotonicMs() - brokenAt < clock.patienceMs(backWithinMs));
+        args.follow || (wasReading && clock.monotonicMs() - brokenAt < clock.workTimeoutMs(backWithinMs));
       const goesOn = (isGone || passing.includes(error.code)) && mayBeBack;
       if (!isGone && told !== error.code && (args.follow || !goesOn)) {
         told = error.code;

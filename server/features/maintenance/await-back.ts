@@ -7,7 +7,7 @@ import type { Run } from '../../operations/action.ts';
 import { deadlineOf, waitFor } from '../../operations/wait.ts';
 import { Failure, failureIsAnswer } from '../../platform/failure.ts';
 import { isReachable } from '../../swarm/clusters/health/quorum.ts';
-import type { MaintenanceParts } from './parts.ts';
+import type { MaintenanceDeps } from './parts.ts';
 import type { Plan, Work } from './plan.ts';
 
 const lookEveryMs = 500;
@@ -15,7 +15,7 @@ const engineMs = 3_000;
 
 /** Why its own side is not there, or null. An older agent that may not list containers has answered, too. */
 const whyHostAway = async (
-  { hosts, links, commands }: MaintenanceParts,
+  { hosts, links, commands }: MaintenanceDeps,
   nodeId: string,
 ): Promise<string | null> => {
   const host = hosts.ofMember(nodeId);
@@ -38,10 +38,10 @@ const whyHostAway = async (
 };
 
 /** Why it is not back yet, or when the read began that shows it back. */
-const look = async (parts: MaintenanceParts, { clusterId }: Plan, nodeId: string): Promise<string | Date> => {
-  const away = await whyHostAway(parts, nodeId);
+const look = async (deps: MaintenanceDeps, { clusterId }: Plan, nodeId: string): Promise<string | Date> => {
+  const away = await whyHostAway(deps, nodeId);
   if (away !== null) return away;
-  const state = await parts.read.fresh(clusterId).catch(failureIsAnswer);
+  const state = await deps.read.fresh(clusterId).catch(failureIsAnswer);
   if (state instanceof Failure) return state.message;
   const node = state.nodes.find(({ id }) => id === nodeId);
   if (!node)
@@ -52,7 +52,7 @@ const look = async (parts: MaintenanceParts, { clusterId }: Plan, nodeId: string
   if (!isReachable(node)) return `the other managers cannot reach manager ${node.hostname} yet`;
   if (!state.nodes.some(({ managerStatus }) => managerStatus?.leader))
     return 'the managers have no leader yet';
-  const own = parts.hosts.ofMember(nodeId)?.report?.swarm;
+  const own = deps.hosts.ofMember(nodeId)?.report?.swarm;
   if (own && !own.controlAvailable) return `the engine of ${node.hostname} does not work as a manager yet`;
   return state.began;
 };
@@ -62,7 +62,7 @@ const look = async (parts: MaintenanceParts, { clusterId }: Plan, nodeId: string
  * @throws Failure NOT_BACK at the deadline, NODE_NOT_FOUND.
  */
 export const awaitBack = (
-  parts: MaintenanceParts,
+  deps: MaintenanceDeps,
   run: Run,
   plan: Plan,
   nodeId: string,
@@ -76,7 +76,7 @@ export const awaitBack = (
       run,
       async () => {
         if (run.cancel.aborted) return 'cancelled';
-        const answer = await look(parts, plan, nodeId);
+        const answer = await look(deps, plan, nodeId);
         if (answer instanceof Date) return answer;
         why = answer;
         tell(why);

@@ -2,7 +2,7 @@
 import type { Run } from '../../operations/action.ts';
 import { waitFor } from '../../operations/wait.ts';
 import { Failure, failureIsAnswer, failureIsNull } from '../../platform/failure.ts';
-import type { MaintenanceParts } from './parts.ts';
+import type { MaintenanceDeps } from './parts.ts';
 import type { Plan, Work } from './plan.ts';
 import { whyNeeded } from './rule.ts';
 
@@ -10,7 +10,7 @@ const lookEveryMs = 250;
 
 /** The signs that a machine or its engine was stopped, by a read of the managers and by what its agent reported. */
 const seenAway = async (
-  { read, hosts, away }: MaintenanceParts,
+  { read, hosts, away }: MaintenanceDeps,
   { clusterId }: Plan,
   nodeId: string,
   work: Work,
@@ -33,7 +33,7 @@ const seenAway = async (
  * @returns false: cancelled.
  */
 const stillSpared = async (
-  { read }: MaintenanceParts,
+  { read }: MaintenanceDeps,
   run: Run,
   { clusterId }: Plan,
   nodeId: string,
@@ -60,7 +60,7 @@ const stillSpared = async (
 };
 
 const callHook = async (
-  parts: MaintenanceParts,
+  deps: MaintenanceDeps,
   run: Run,
   plan: Plan,
   nodeId: string,
@@ -68,8 +68,8 @@ const callHook = async (
 ): Promise<string | null> => {
   const { clusterId, hook } = plan;
   if (hook === null) throw new Error('a plan with HOOK has no hook');
-  const host = parts.hosts.ofMember(nodeId);
-  const cluster = parts.clusters.find(clusterId);
+  const host = deps.hosts.ofMember(nodeId);
+  const cluster = deps.clusters.find(clusterId);
   const role = cluster?.nodes.get(nodeId)?.role ?? 'UNKNOWN';
   const call = {
     operation: run.operation.id,
@@ -79,7 +79,7 @@ const callHook = async (
   };
   const either = AbortSignal.any([run.signal, run.cancel]);
   try {
-    const status = await parts.hooks.call(hook, `${run.operation.id}:${nodeId}`, call, either);
+    const status = await deps.hooks.call(hook, `${run.operation.id}:${nodeId}`, call, either);
     return `hook ${hook} answered ${status}`;
   } catch (error) {
     run.signal.throwIfAborted();
@@ -94,7 +94,7 @@ const callHook = async (
  * @throws Failure HOOK_FAILED
  */
 export const awaitGoAhead = (
-  parts: MaintenanceParts,
+  deps: MaintenanceDeps,
   run: Run,
   plan: Plan,
   nodeId: string,
@@ -107,9 +107,9 @@ export const awaitGoAhead = (
       if (work.wentOn) return work.wentOn.why;
       if (plan.proceed === 'NONE') return 'no go-ahead needed';
       if (plan.proceed === 'HOOK') {
-        if (!(await stillSpared(parts, run, plan, nodeId, tell))) return null;
+        if (!(await stillSpared(deps, run, plan, nodeId, tell))) return null;
         tell(`hook ${plan.hook} was called for ${name}`);
-        return callHook(parts, run, plan, nodeId, name);
+        return callHook(deps, run, plan, nodeId, name);
       }
       tell(
         plan.proceed === 'GO_AHEAD'
@@ -121,7 +121,7 @@ export const awaitGoAhead = (
         async () => {
           if (run.cancel.aborted) return 'cancelled';
           if (work.wentOn) return work.wentOn.why;
-          return plan.proceed === 'RESTART' ? seenAway(parts, plan, nodeId, work) : null;
+          return plan.proceed === 'RESTART' ? seenAway(deps, plan, nodeId, work) : null;
         },
         { timeoutMs: Number.POSITIVE_INFINITY, intervalMs: lookEveryMs },
       );

@@ -10,7 +10,7 @@ import { awaitEmpty, restore } from '../../swarm/nodes/empty.ts';
 import { presentNodes } from '../../swarm/nodes/plan.ts';
 import { awaitBack } from './await-back.ts';
 import { awaitGoAhead } from './await-go-ahead.ts';
-import type { MaintenanceParts } from './parts.ts';
+import type { MaintenanceDeps } from './parts.ts';
 import type { Phase, Plan, Work } from './plan.ts';
 
 /** What was observed of a node's beginning, and is stored before anything is done to it. */
@@ -18,22 +18,22 @@ export type Begin = { nodeId: string; work: Work; drained: () => void };
 
 /** @returns false: cancelled. */
 const drain = (
-  parts: MaintenanceParts,
+  deps: MaintenanceDeps,
   run: Run,
   plan: Plan,
   { nodeId, work, drained }: Begin,
 ): Promise<boolean> =>
   run.step('drain', nodeId, async (tell) => {
     const { clusterId } = plan;
-    const [node] = presentNodes(await parts.change.readForChange(clusterId), [nodeId]);
-    if (node?.availability !== 'DRAIN') await setAvailability(parts, run, clusterId, nodeId, 'DRAIN');
+    const [node] = presentNodes(await deps.change.readForChange(clusterId), [nodeId]);
+    if (node?.availability !== 'DRAIN') await setAvailability(deps, run, clusterId, nodeId, 'DRAIN');
     drained();
     if (work.wasDown) {
       tell('it was Down, so its tasks already run elsewhere');
       return true;
     }
     const deadline = deadlineOf(run.clock, new Date(work.since), plan.drainDeadlineSeconds);
-    const emptied = await awaitEmpty(parts, run, clusterId, nodeId, deadline, (left) => {
+    const emptied = await awaitEmpty(deps, run, clusterId, nodeId, deadline, (left) => {
       if (left > 0) tell(`${left} tasks are left`);
     });
     return emptied === 'EMPTY';
@@ -44,7 +44,7 @@ const drain = (
  * @throws Failure DRAIN_DEADLINE, HOOK_FAILED, NOT_BACK, and what a change of a node throws: it stays in drain.
  */
 export const maintainOne = async (
-  parts: MaintenanceParts,
+  deps: MaintenanceDeps,
   run: Run,
   plan: Plan,
   target: Target,
@@ -56,29 +56,29 @@ export const maintainOne = async (
     await run.keep();
   };
   const giveBack = async (): Promise<void> => {
-    if (work.earlier !== 'DRAIN') await restore(parts, run, plan.clusterId, nodeId, work.earlier);
+    if (work.earlier !== 'DRAIN') await restore(deps, run, plan.clusterId, nodeId, work.earlier);
     skipTarget(target, `cancelled; ${target.name} is ${work.earlier} again`);
   };
   await run.keep();
   if (work.phase === 'DRAIN') {
-    if (run.cancel.aborted || !(await drain(parts, run, plan, begin))) return giveBack();
-    work.bootId = parts.hosts.ofMember(nodeId)?.report?.bootId ?? null;
+    if (run.cancel.aborted || !(await drain(deps, run, plan, begin))) return giveBack();
+    work.bootId = deps.hosts.ofMember(nodeId)?.report?.bootId ?? null;
     await enter('GO_AHEAD');
   }
   drained();
   if (work.phase === 'GO_AHEAD') {
-    const why = await awaitGoAhead(parts, run, plan, nodeId, { name: target.name, work });
+    const why = await awaitGoAhead(deps, run, plan, nodeId, { name: target.name, work });
     if (why === null) return giveBack();
-    work.wentOn ??= { at: parts.clock.now().toISOString(), why };
+    work.wentOn ??= { at: deps.clock.now().toISOString(), why };
     await enter('BACK');
   }
   if (work.phase === 'BACK') {
-    if (!(await awaitBack(parts, run, plan, nodeId, { name: target.name, work }))) return giveBack();
+    if (!(await awaitBack(deps, run, plan, nodeId, { name: target.name, work }))) return giveBack();
     await enter('ACTIVATE');
   }
   if (work.earlier === 'DRAIN') {
     run.skip('activate', nodeId, `${target.name} was already in drain`);
     return;
   }
-  await run.step('activate', nodeId, () => restore(parts, run, plan.clusterId, nodeId, work.earlier));
+  await run.step('activate', nodeId, () => restore(deps, run, plan.clusterId, nodeId, work.earlier));
 };

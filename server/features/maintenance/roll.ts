@@ -8,7 +8,7 @@ import { quorumNow, quorumOf } from '../../swarm/clusters/health/quorum.ts';
 import { presentNodes } from '../../swarm/nodes/plan.ts';
 import { impactOf } from '../../swarm/nodes/role-rules.ts';
 import { maintainOne } from './maintain.ts';
-import type { MaintenanceParts } from './parts.ts';
+import type { MaintenanceDeps } from './parts.ts';
 import { input, type Plan } from './plan.ts';
 import { isUnavailable, judgeTolerance, warnOfTolerance, whyNever } from './rule.ts';
 import { selectNodes } from './select.ts';
@@ -18,7 +18,7 @@ import { awaitTurn, resumedTurn, type Turn } from './turn.ts';
  * Carries out several at once. The next turn is looked for once the node of the turn before is seen in drain, or has
  * ended: until then that one holds the lock by which no other drain of the cluster is judged on what is about to change.
  */
-const roll = async (parts: MaintenanceParts, run: Run, plan: Plan): Promise<void> => {
+const roll = async (deps: MaintenanceDeps, run: Run, plan: Plan): Promise<void> => {
   const works: Promise<void>[] = [];
   const tellProgress = (): void => {
     const { targets } = run.operation;
@@ -33,7 +33,7 @@ const roll = async (parts: MaintenanceParts, run: Run, plan: Plan): Promise<void
         resolve();
       };
       const work = run
-        .carry(target, (one: Target) => maintainOne(parts, run, plan, one, { ...begin, drained }))
+        .carry(target, (one: Target) => maintainOne(deps, run, plan, one, { ...begin, drained }))
         .finally(() => {
           drained();
           release();
@@ -53,7 +53,7 @@ const roll = async (parts: MaintenanceParts, run: Run, plan: Plan): Promise<void
   try {
     await Promise.all(resumed);
     for (;;) {
-      const turn = await awaitTurn(parts, run, plan);
+      const turn = await awaitTurn(deps, run, plan);
       if (turn === null) break;
       await start(turn);
     }
@@ -64,16 +64,16 @@ const roll = async (parts: MaintenanceParts, run: Run, plan: Plan): Promise<void
   await Promise.all(works);
 };
 
-export const rollMaintenanceAction = (parts: MaintenanceParts) =>
+export const rollMaintenanceAction = (deps: MaintenanceDeps) =>
   defineAction({
     name: 'rollMaintenance',
     permission: 'maintenance:run',
     input,
     named: ({ nodes }) => (nodes ?? []).map((name) => ({ kind: 'NODE', name })),
-    resolve: async (asked, requester) => selectNodes(parts, asked, requester),
-    reachable: ({ clusterId }) => parts.change.reachable(clusterId),
-    judge: async ({ clusterId, nodeIds }, operation) => {
-      const { nodes, ...state } = await parts.change.readForRoles(clusterId);
+    resolve: async (asked, requester) => selectNodes(deps, asked, requester),
+    reachable: ({ clusterId }) => deps.change.reachable(clusterId),
+    validate: async ({ clusterId, nodeIds }, operation) => {
+      const { nodes, ...state } = await deps.change.readForRoles(clusterId);
       const targets = presentNodes({ ...state, nodes }, nodeIds);
       const never = whyNever(nodes, targets);
       if (never) throw never;
@@ -84,7 +84,7 @@ export const rollMaintenanceAction = (parts: MaintenanceParts) =>
         impact: impactOf(before, quorumOf(all, managers.length > 0 ? reachable - 1 : reachable)),
         guards: together(
           targets.flatMap((node) => [
-            ...parts.guards.judge(operation, nodes, [node]),
+            ...deps.guards.validate(operation, nodes, [node]),
             ...judgeTolerance(nodes, node),
           ]),
         ),
@@ -98,5 +98,5 @@ export const rollMaintenanceAction = (parts: MaintenanceParts) =>
         ],
       };
     },
-    act: (run, plan) => roll(parts, run, plan),
+    execute: (run, plan) => roll(deps, run, plan),
   });

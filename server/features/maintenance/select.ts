@@ -5,7 +5,7 @@ import type { Resolved } from '../../operations/action.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { SeenNode } from '../../swarm/clusters/cluster.ts';
 import { findCluster } from '../../swarm/clusters/find.ts';
-import type { MaintenanceParts } from './parts.ts';
+import type { MaintenanceDeps } from './parts.ts';
 import type { Input, Plan, Selector } from './plan.ts';
 
 const fits = ({ role, labels }: Selector, node: SeenNode): boolean =>
@@ -13,7 +13,7 @@ const fits = ({ role, labels }: Selector, node: SeenNode): boolean =>
 
 /** @throws Failure NOT_FOUND: the cluster, a node, the hook, or nothing is selected. */
 export const selectNodes = (
-  { find, clusters, scopeOf, hooks }: MaintenanceParts,
+  { find, clusters, scopeOf, hooks }: MaintenanceDeps,
   input: Input,
   requester: Requester,
 ): Resolved<Plan> => {

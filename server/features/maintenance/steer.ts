@@ -7,12 +7,12 @@ import { defineAction } from '../../operations/action.ts';
 import type { Operation } from '../../operations/operation.ts';
 import type { Operations } from '../../operations/operations.ts';
 import { Failure } from '../../platform/failure.ts';
-import type { MaintenanceParts } from './parts.ts';
+import type { MaintenanceDeps } from './parts.ts';
 import type { Plan, Work } from './plan.ts';
 
 const permission = 'maintenance:run';
 
-export type SteerParts = Pick<MaintenanceParts, 'find' | 'clock' | 'authorise'> & {
+export type SteerDeps = Pick<MaintenanceDeps, 'find' | 'clock' | 'authorize'> & {
   /** Late, for the door is built with its actions. */
   operations: () => Operations;
 };
@@ -22,18 +22,18 @@ export const planOf = ({ action, plan }: Pick<Operation, 'action' | 'plan'>): Pl
   action === 'rollMaintenance' && plan != null ? (plan as Plan) : null;
 
 const findMaintenance = async (
-  { operations, authorise }: SteerParts,
+  { operations, authorize }: SteerDeps,
   id: string,
   requester: Requester,
 ): Promise<Operation> => {
   const found = await operations().find(id);
-  if (found?.action !== 'rollMaintenance' || !authorise(requester.actor, permission, found.clusterId))
+  if (found?.action !== 'rollMaintenance' || !authorize(requester.actor, permission, found.clusterId))
     throw new Failure('NOT_FOUND', `no rolling maintenance ${id}`, 'list operations');
   return found;
 };
 
 /** @throws Failure NOT_CANCELLABLE when it has ended. */
-const openMaintenance = async ({ operations }: SteerParts, id: string): Promise<Operation | null> => {
+const openMaintenance = async ({ operations }: SteerDeps, id: string): Promise<Operation | null> => {
   const found = await operations().find(id);
   if (found && isFinal(found.state))
     throw new Failure('NOT_CANCELLABLE', `operation ${id} has already ended: ${found.state}`);
@@ -52,7 +52,7 @@ const steerInput = z.object({ operation: z.string().min(1) });
 /** @param change what is said, to the plan. */
 const steerAction = (
   name: string,
-  parts: SteerParts,
+  deps: SteerDeps,
   change: (plan: Plan, said: { at: string; by: string }) => void,
 ) =>
   defineAction({
@@ -62,7 +62,7 @@ const steerAction = (
     input: steerInput,
     named: ({ operation }) => [{ kind: 'OPERATION', name: operation }],
     resolve: async ({ operation }, requester) => {
-      const found = await findMaintenance(parts, operation, requester);
+      const found = await findMaintenance(deps, operation, requester);
       return {
         clusterId: found.clusterId,
         plan: { id: found.id },
@@ -70,24 +70,24 @@ const steerAction = (
         locks: [],
       };
     },
-    judge: async ({ id }) => void (await openMaintenance(parts, id)),
-    act: (run, { id }) =>
+    validate: async ({ id }) => void (await openMaintenance(deps, id)),
+    execute: (run, { id }) =>
       run.each(async () => {
         const by = run.operation.actor.name ?? run.operation.actor.id ?? 'somebody';
-        await parts
+        await deps
           .operations()
-          .amend(id, (plan) => change(plan as Plan, { at: parts.clock.now().toISOString(), by }));
+          .amend(id, (plan) => change(plan as Plan, { at: deps.clock.now().toISOString(), by }));
       }),
   });
 
 /** Nodes in work are carried through; no further one is begun. Paused twice is paused. */
-export const pauseMaintenanceAction = (parts: SteerParts) =>
-  steerAction('pauseMaintenance', parts, (plan, said) => {
+export const pauseMaintenanceAction = (deps: SteerDeps) =>
+  steerAction('pauseMaintenance', deps, (plan, said) => {
     plan.paused ??= said;
   });
 
-export const resumeMaintenanceAction = (parts: SteerParts) =>
-  steerAction('resumeMaintenance', parts, (plan) => {
+export const resumeMaintenanceAction = (deps: SteerDeps) =>
+  steerAction('resumeMaintenance', deps, (plan) => {
     plan.paused = null;
   });
 
@@ -99,7 +99,7 @@ const letGoOn = (work: Work | undefined, said: { at: string; by: string }): void
   if (work?.phase === 'GO_AHEAD') work.wentOn ??= { at: said.at, why: `${said.by} gave the go-ahead` };
 };
 
-export const proceedMaintenanceAction = (parts: SteerParts) =>
+export const proceedMaintenanceAction = (deps: SteerDeps) =>
   defineAction({
     name: 'proceedMaintenance',
     permission,
@@ -110,10 +110,10 @@ export const proceedMaintenanceAction = (parts: SteerParts) =>
       ...(nodes ?? []).map((name) => ({ kind: 'NODE', name })),
     ],
     resolve: async ({ operation, nodes }, requester) => {
-      const found = await findMaintenance(parts, operation, requester);
+      const found = await findMaintenance(deps, operation, requester);
       const plan = planOf(found);
       const named = nodes
-        ? parts.find.all(nodes, found.clusterId, requester).nodes
+        ? deps.find.all(nodes, found.clusterId, requester).nodes
         : found.targets.flatMap(({ id, name }) =>
             plan && id !== null && waits(plan, id) ? [{ id, hostname: name }] : [],
           );
@@ -130,8 +130,8 @@ export const proceedMaintenanceAction = (parts: SteerParts) =>
         locks: [],
       };
     },
-    judge: async ({ id, nodeIds }) => {
-      const found = await openMaintenance(parts, id);
+    validate: async ({ id, nodeIds }) => {
+      const found = await openMaintenance(deps, id);
       const plan = found && planOf(found);
       const not = nodeIds.find((nodeId) => !plan || !waits(plan, nodeId));
       if (nodeIds.length > 0 && not === undefined) return;
@@ -142,14 +142,14 @@ export const proceedMaintenanceAction = (parts: SteerParts) =>
         'see its steps for what each node waits for',
       );
     },
-    act: (run, { id, nodeIds }) =>
+    execute: (run, { id, nodeIds }) =>
       run.each(async ({ id: nodeId }) => {
         if (nodeId === null || !nodeIds.includes(nodeId)) return;
         const by = run.operation.actor.name ?? run.operation.actor.id ?? 'somebody';
-        await parts
+        await deps
           .operations()
           .amend(id, (plan) =>
-            letGoOn((plan as Plan).works[nodeId], { at: parts.clock.now().toISOString(), by }),
+            letGoOn((plan as Plan).works[nodeId], { at: deps.clock.now().toISOString(), by }),
           );
       }),
   });

@@ -9,7 +9,7 @@ import { Failure } from '../../platform/failure.ts';
 import { isMember } from '../../swarm/clusters/health/quorum.ts';
 import type { NodeObservation } from '../../swarm/clusters/observe/observation.ts';
 import type { Begin } from './maintain.ts';
-import type { MaintenanceParts } from './parts.ts';
+import type { MaintenanceDeps } from './parts.ts';
 import type { Plan, Work } from './plan.ts';
 import { inTurn, judgeTolerance, whyWait } from './rule.ts';
 
@@ -50,7 +50,7 @@ const working = ({ operation }: Run): ReadonlySet<string> =>
 
 /** Why the node is not taken now, by the rule; null: it may be. @throws Failure for guards */
 const whyNotNow = (
-  { guards }: MaintenanceParts,
+  { guards }: MaintenanceDeps,
   run: Run,
   plan: Plan,
   nodes: readonly NodeObservation[],
@@ -62,7 +62,7 @@ const whyNotNow = (
   if (why !== null) return why;
   // One that was taken a moment ago may not be seen in drain yet.
   const soon = nodes.map((node) => (ours.has(node.id) ? { ...node, availability: 'DRAIN' as const } : node));
-  const standing = [...guards.judge(run.operation, soon, [next]), ...judgeTolerance(nodes, next)];
+  const standing = [...guards.validate(run.operation, soon, [next]), ...judgeTolerance(nodes, next)];
   checkGuards({ guards: standing }, run.operation);
   return null;
 };
@@ -71,7 +71,7 @@ const whyNotNow = (
 type Look = Turn | 'END' | (string & {});
 
 const takeLocks = async (
-  parts: MaintenanceParts,
+  deps: MaintenanceDeps,
   run: Run,
   plan: Plan,
   next: NodeObservation,
@@ -87,12 +87,12 @@ const takeLocks = async (
   };
   try {
     release = await run.hold(locksOf(clusterId, next.id, isManager), lockMs);
-    const { nodes } = await parts.change.readForChange(clusterId);
+    const { nodes } = await deps.change.readForChange(clusterId);
     const node = nodes.find(({ id }) => id === next.id);
     if (!node) throw new Failure('NODE_NOT_FOUND', `the cluster no longer has ${target.name}`);
     const why =
       (node.role === 'MANAGER' || isMember(node)) === isManager
-        ? whyNotNow(parts, run, plan, nodes, node)
+        ? whyNotNow(deps, run, plan, nodes, node)
         : `the role of ${node.hostname} has just changed`;
     if (why !== null || plan.paused || isEnding(run)) {
       letGo();
@@ -101,7 +101,7 @@ const takeLocks = async (
     const work: Work = {
       phase: 'DRAIN',
       earlier: node.availability,
-      since: parts.clock.now().toISOString(),
+      since: deps.clock.now().toISOString(),
       wasDown: node.status.state === 'DOWN',
       isManager,
       bootId: null,
@@ -115,18 +115,18 @@ const takeLocks = async (
   }
 };
 
-const lookFor = async (parts: MaintenanceParts, run: Run, plan: Plan): Promise<Look> => {
+const lookFor = async (deps: MaintenanceDeps, run: Run, plan: Plan): Promise<Look> => {
   const pending = run.operation.targets.filter(({ state }) => state === 'PENDING');
   if (pending.length === 0 || isEnding(run)) return 'END';
   if (plan.paused) return `paused by ${plan.paused.by}; to continue, run resumeMaintenance`;
   try {
-    const { nodes } = await parts.change.readForChange(plan.clusterId);
+    const { nodes } = await deps.change.readForChange(plan.clusterId);
     const gone = pending.find(({ id }) => !nodes.some((node) => node.id === id));
     if (gone) return await gonePending(run, gone);
     const [next] = inTurn(nodes.filter(({ id }) => pending.some((target) => target.id === id)));
     const target = pending.find(({ id }) => id === next?.id);
     if (!next || !target) return 'END';
-    return whyNotNow(parts, run, plan, nodes, next) ?? (await takeLocks(parts, run, plan, next, target));
+    return whyNotNow(deps, run, plan, nodes, next) ?? (await takeLocks(deps, run, plan, next, target));
   } catch (error) {
     // Nobody can be asked, or somebody holds what it needs: that passes.
     if (error instanceof Failure) return error.message;
@@ -145,8 +145,8 @@ const gonePending = async (run: Run, target: Target): Promise<Look> => {
  * Waits until a further node may be taken. What it waits for stands in a step.
  * @returns null: none is left to begin, or none is to be begun any more.
  */
-export const awaitTurn = async (parts: MaintenanceParts, run: Run, plan: Plan): Promise<Turn | null> => {
-  const first = await lookFor(parts, run, plan);
+export const awaitTurn = async (deps: MaintenanceDeps, run: Run, plan: Plan): Promise<Turn | null> => {
+  const first = await lookFor(deps, run, plan);
   if (typeof first !== 'string') return first;
   if (first === 'END') return null;
   return run.step('await turn', null, async (tell) => {
@@ -154,7 +154,7 @@ export const awaitTurn = async (parts: MaintenanceParts, run: Run, plan: Plan): 
     const turn = await waitFor<Turn | 'END'>(
       run,
       async () => {
-        const look = await lookFor(parts, run, plan);
+        const look = await lookFor(deps, run, plan);
         if (typeof look !== 'string') return look;
         if (look === 'END') return 'END';
         tell(look);

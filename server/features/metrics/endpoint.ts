@@ -9,7 +9,7 @@ import type { Scrape } from './scrape.ts';
 export type AdmitScrape = (request: IncomingMessage) => Promise<{ scope: readonly string[] | null }>;
 
 /** At a time: each goes through all nodes. */
-const mostScrapes = 4;
+const maxScrapes = 4;
 
 /** @param scrape null: there are no metrics here. */
 export const createMetricsEndpoint = ({
@@ -28,8 +28,8 @@ export const createMetricsEndpoint = ({
       return;
     }
     const { scope } = await admit(request);
-    if (running >= mostScrapes)
-      throw new Failure('RATE_LIMITED', `${mostScrapes} scrapes are running`, 'scrape less often', {
+    if (running >= maxScrapes)
+      throw new Failure('RATE_LIMITED', `${maxScrapes} scrapes are running`, 'scrape less often', {
         retryAfterSeconds: 1,
       });
     running += 1;

@@ -21,7 +21,7 @@ const stuckMs = 300_000;
 /** The same, where its new task waits for a node, and the old one runs on. */
 const stuckPendingMs = 30_000;
 /** Causes that are looked for in one service: its other tasks mostly have the same. */
-const mostCauses = 5;
+const maxCauses = 5;
 
 /** How long a task may be on its way. */
 const graceOf = ({ state }: Task): number => {
@@ -92,7 +92,7 @@ const kindsByWeight: readonly ProblemKind[] = [
 /** The cause that most places have, with how many have others. */
 const mainCause = async (places: readonly Place[], { clusterId, whyTask }: Of) => {
   const causes = new Map<string, { reason: TaskReason; count: number }>();
-  for (const { telling, pending } of places.slice(0, mostCauses)) {
+  for (const { telling, pending } of places.slice(0, maxCauses)) {
     const waits = pending && (await whyTask.of(clusterId, pending));
     // Where a node can run it, it is between two tries.
     const isHeld = waits !== null && waits.nodes > 0 && waits.excluded.length === waits.nodes;

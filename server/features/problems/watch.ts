@@ -5,7 +5,7 @@ import { changesOf } from '../../platform/changes.ts';
 import type { Database } from '../../platform/database/database.ts';
 import type { Platform } from '../../platform/platform.ts';
 import { createLookAgain } from '../../platform/wake-signal.ts';
-import type { ClusterParts } from '../../swarm/clusters/deps.ts';
+import type { ClusterDeps } from '../../swarm/clusters/deps.ts';
 import type { SwarmState } from '../../swarm/services/state.ts';
 import type { WhyTask } from '../../swarm/services/why-task.ts';
 import type { Declarations } from '../fleet/declarations.ts';
@@ -18,7 +18,7 @@ import { factsOfServer } from './of-server.ts';
 import { factsOfServices } from './of-services.ts';
 import { byWeight, type Fact, idOf, type Problem } from './problem.ts';
 
-export type ProblemSources = Pick<ClusterParts, 'clusters' | 'hosts'> & {
+export type ProblemSources = Pick<ClusterDeps, 'clusters' | 'hosts'> & {
   state: SwarmState;
   whyTask: WhyTask;
   usage: Usage;

@@ -41,9 +41,9 @@ const longestMessage = 256 * 1_024;
 /** Proxies end connections on which nothing comes for a minute. */
 const pingMs = 10_000;
 /** Messages that are held while the program takes none. A page's confirmations must get past what it pastes. */
-const mostHeld = { program: 1, page: 64 };
+const maxHeld = { program: 1, page: 64 };
 /** A caller may still have output to read when the program has ended. */
-const mostReadingMs = 24 * 3_600_000;
+const maxReadingMs = 24 * 3_600_000;
 const closeWithinMs = 2_000;
 
 const send = (socket: WebSocket, data: string | Buffer): Promise<void> =>
@@ -114,7 +114,7 @@ export const createShellEndpoint = ({
     noServer: true,
     maxPayload: longestMessage,
     perMessageDeflate: false,
-    ...{ closeTimeout: mostReadingMs },
+    ...{ closeTimeout: maxReadingMs },
   });
   const admission = createSocketAdmission(limits);
   const pages = new WeakSet<WebSocket>();
@@ -128,7 +128,7 @@ export const createShellEndpoint = ({
   const serve = async (socket: WebSocket, request: IncomingMessage): Promise<void> => {
     // From now on, since much can come at once. What is not taken yet holds up the caller.
     const isPage = isWebPage(request);
-    const highWaterMark = isPage ? mostHeld.page : mostHeld.program;
+    const highWaterMark = isPage ? maxHeld.page : maxHeld.program;
     const messages = on(socket, 'message', { close: ['close'], highWaterMark }) as Messages;
     const pace = isPage ? pacePage(socket) : undefined;
     if (isPage) pages.add(socket);

@@ -5,9 +5,9 @@ import type { Requester } from '../../audit/actor.ts';
 import { programName } from '../../audit/redact-record.ts';
 import { type Channels, channelFailure } from '../../hosts/agents/channels.ts';
 import { Failure, needsPermission } from '../../platform/failure.ts';
-import type { ClusterParts } from '../../swarm/clusters/deps.ts';
+import type { ClusterDeps } from '../../swarm/clusters/deps.ts';
 import { findCluster } from '../../swarm/clusters/find.ts';
-import { createFindTasks, type TaskParts } from '../logs/find-tasks.ts';
+import { createFindTasks, type TaskDeps } from '../logs/find-tasks.ts';
 import type { RecordAccess } from '../logs/record-access.ts';
 import type { ShellRequest } from './shell-request.ts';
 
@@ -28,8 +28,8 @@ export const createOpenShell = ({
   hosts,
   recordAccess,
   ...parts
-}: TaskParts &
-  Pick<ClusterParts, 'scopeOf' | 'hosts'> & {
+}: TaskDeps &
+  Pick<ClusterDeps, 'scopeOf' | 'hosts'> & {
     holders: Holders;
     channels: Channels;
     recordAccess: RecordAccess;
@@ -38,7 +38,7 @@ export const createOpenShell = ({
   return async (requester, { cluster, task: ref, reason, ...asked }) => {
     const { id: clusterId } = findCluster(parts.clusters, cluster, scopeOf, requester);
     const may = (permission: 'task:exec' | 'service:privileged' | 'service:engine'): boolean =>
-      holders.authorise(requester.actor, permission, clusterId);
+      holders.authorize(requester.actor, permission, clusterId);
     if (!may('task:exec')) throw needsPermission('exec', 'task:exec');
     const [task] = await findTasks.now(clusterId, {
       kind: 'TASK',

@@ -8,7 +8,7 @@ import type { WebSocket } from 'ws';
 import * as z from 'zod';
 import { parseJson } from '../../../shared/json.ts';
 
-const mostAhead = 128 * 1_024;
+const maxAhead = 128 * 1_024;
 
 const confirmation = z.strictObject({ shown: z.int().min(1) });
 
@@ -24,7 +24,7 @@ export const pacePage = (socket: WebSocket): ((bytes: number) => Promise<void>) 
   let proceed = (): void => {};
   const confirmed = (bytes: number): void => {
     ahead -= bytes;
-    if (ahead <= mostAhead) proceed();
+    if (ahead <= maxAhead) proceed();
   };
   // Not in turn with what is typed: that may wait for the program, and the program for this.
   socket.on('message', (data: Buffer, isBinary: boolean) => {
@@ -34,7 +34,7 @@ export const pacePage = (socket: WebSocket): ((bytes: number) => Promise<void>) 
   socket.once('close', () => confirmed(Number.POSITIVE_INFINITY));
   return async (bytes) => {
     ahead += bytes;
-    if (ahead > mostAhead)
+    if (ahead > maxAhead)
       await new Promise<void>((resolve) => {
         proceed = resolve;
       });

@@ -7,7 +7,7 @@ import type { Target } from '../../operations/operation.ts';
 import { interrupted } from '../../platform/failure.ts';
 import { byName } from './by-name.ts';
 import { awaitTasks, hasFailed, tasksTold } from './carry-out.ts';
-import type { StacksParts } from './checks.ts';
+import type { StacksDeps } from './checks.ts';
 import { withImageOf } from './compare.ts';
 import type { DeployPlan, Given } from './deployment.ts';
 import { loginFor } from './images.ts';
@@ -17,7 +17,7 @@ import { restoreAll } from './restore-all.ts';
 
 /** The steps for which nothing is sent. A service that is as the files want it is sent for its credentials, or if it is paused. */
 export const keptOf = (
-  { registries }: StacksParts,
+  { registries }: StacksDeps,
   clusterId: string,
   steps: readonly Step[],
   { credentials, judged }: Given,
@@ -53,8 +53,8 @@ const idOf = ({ kind, args, result }: SentBefore): string => {
   return String(args.service ?? args.id);
 };
 
-export const goOnAfterRestart = async (parts: StacksParts, run: Run, plan: DeployPlan): Promise<void> => {
-  const sent = await parts.commands.sentBefore(run);
+export const goOnAfterRestart = async (deps: StacksDeps, run: Run, plan: DeployPlan): Promise<void> => {
+  const sent = await deps.commands.sentBefore(run);
   plan.done = run.operation.targets.flatMap((target) => {
     const last = lastOf(sent, target);
     if (last?.outcome !== 'DONE') return [];
@@ -74,9 +74,9 @@ export const goOnAfterRestart = async (parts: StacksParts, run: Run, plan: Deplo
         );
       if (last && last.outcome !== 'DONE') throw failureOf(last);
       if (target.kind !== 'SERVICE' || last?.kind === 'RemoveService') return;
-      await awaitTasks({ parts, run, plan }, target, { known: none, earlier: none, unchanged }, told);
+      await awaitTasks({ parts: deps, run, plan }, target, { known: none, earlier: none, unchanged }, told);
     },
     { parallel: true },
   );
-  if (plan.rollbackOnFailure && hasFailed(run.operation)) await restoreAll(parts, run, plan);
+  if (plan.rollbackOnFailure && hasFailed(run.operation)) await restoreAll(deps, run, plan);
 };

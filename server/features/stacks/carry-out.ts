@@ -18,7 +18,7 @@ import { rightsIn } from '../../swarm/services/privileged.ts';
 import { standingOf } from '../../swarm/services/standing.ts';
 import { createSum } from '../../swarm/services/sum.ts';
 import { byName } from './by-name.ts';
-import { createClassifier, type StacksParts, whyDenied } from './checks.ts';
+import { createClassifier, type StacksDeps, whyDenied } from './checks.ts';
 import { withImageOf } from './compare.ts';
 import type { Context, DeployPlan, Given } from './deployment.ts';
 import { loginFor } from './images.ts';
@@ -279,7 +279,7 @@ const deploy = async (context: Context, stack: Stack): Promise<void> => {
 };
 
 export const carryOutPlan = async (
-  parts: StacksParts,
+  parts: StacksDeps,
   run: Run,
   plan: DeployPlan,
   given: Given,

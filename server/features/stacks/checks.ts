@@ -10,13 +10,13 @@ import type { Warning } from '../../operations/operation.ts';
 import { Failure } from '../../platform/failure.ts';
 import { mapInSlices } from '../../platform/time-slices.ts';
 import { knownCluster } from '../../swarm/clusters/find.ts';
-import type { ManagerParts } from '../../swarm/clusters/managers/query-manager.ts';
+import type { ManagerDeps } from '../../swarm/clusters/managers/query-manager.ts';
 import { suitableManagers } from '../../swarm/clusters/managers/suitable-managers.ts';
 import { hostAccessFailure, requiredAllowances } from '../../swarm/clusters/object-rules/host-access.ts';
 import { reasonsOf } from '../../swarm/nodes/explain-placement.ts';
 import { needsOf } from '../../swarm/nodes/needs.ts';
 import { type Given, nothingGiven, seenOf } from '../../swarm/services/options.ts';
-import type { ServicesParts } from '../../swarm/services/parts.ts';
+import type { ServicesDeps } from '../../swarm/services/parts.ts';
 import { hostNetworksIn, type Rights } from '../../swarm/services/privileged.ts';
 import { whyNeverReplaced } from '../../swarm/services/replacement.ts';
 import type { Service } from '../../swarm/services/swarm-service.ts';
@@ -25,7 +25,7 @@ import type { WhyTask } from '../../swarm/services/why-task.ts';
 import { atPlace, type Step } from './plan.ts';
 import type { Present } from './present.ts';
 
-export type StacksParts = ServicesParts & ManagerParts & { whyTask: WhyTask };
+export type StacksDeps = ServicesDeps & ManagerDeps & { whyTask: WhyTask };
 
 /** As createService is given it, as far as a check looks at it. Networks, secrets and configs may be made with it. */
 const givenOf = (spec: Json): Given =>
@@ -77,7 +77,7 @@ export const lackingFor = (
 
 /** Said before anything is created. What passes, such as a leader that is missing, the commands wait for. */
 const whyNotAllowed = (
-  { managers, clusters }: StacksParts,
+  { managers, clusters }: StacksDeps,
   clusterId: string,
   findings: readonly Finding[],
   isThere: boolean,
@@ -94,26 +94,26 @@ const whyNotAllowed = (
 
 /** Why the caller or the agents may not write a service with these findings; null if they may. */
 export const whyDenied = (
-  parts: StacksParts,
+  deps: StacksDeps,
   clusterId: string,
   findings: readonly Finding[],
   isThere: boolean,
   may: Rights,
-): Failure | null => hostAccessFailure(findings, may) ?? whyNotAllowed(parts, clusterId, findings, isThere);
+): Failure | null => hostAccessFailure(findings, may) ?? whyNotAllowed(deps, clusterId, findings, isThere);
 
 /** Why the managers would refuse the service; null: they take it, as far as is known. */
 export const whyRefused = async (
-  parts: StacksParts,
+  deps: StacksDeps,
   clusterId: string,
   { name, spec }: Made,
   before: Service | null,
   stacks: readonly string[] | null,
 ): Promise<Failure | null> =>
-  whyUnacceptable(parts, { clusterId, name, given: givenOf(spec), before, stacks });
+  whyUnacceptable(deps, { clusterId, name, given: givenOf(spec), before, stacks });
 
 /** Why its new tasks would wait for ever; null: they would not, or it is gone. */
 export const whyStuck = async (
-  { services, clusters }: StacksParts,
+  { services, clusters }: StacksDeps,
   clusterId: string,
   { spec }: Made,
   id: string,
@@ -127,16 +127,12 @@ export const whyStuck = async (
 };
 
 /** How many tasks of a service end because its new placement excludes their nodes. */
-export const displacedBy = (
-  { whyTask }: StacksParts,
-  clusterId: string,
-  { spec }: Made,
-  id: string,
-): number => whyTask.displaced(clusterId, needsOf(spec.TaskTemplate as Json, []), id);
+export const displacedBy = ({ whyTask }: StacksDeps, clusterId: string, { spec }: Made, id: string): number =>
+  whyTask.displaced(clusterId, needsOf(spec.TaskTemplate as Json, []), id);
 
 /** Why not all of its tasks would run. */
 export const whyNotStarting = (
-  { whyTask }: StacksParts,
+  { whyTask }: StacksDeps,
   clusterId: string,
   { spec }: Made,
   serviceId: string | null,

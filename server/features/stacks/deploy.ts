@@ -19,7 +19,7 @@ import { mixedEngines } from '../../swarm/services/warnings.ts';
 import { goOnAfterRestart, keptOf } from './after-restart.ts';
 import { byName } from './by-name.ts';
 import { carryOutPlan } from './carry-out.ts';
-import { forbidden, lackingFor, mayWrite, type StacksParts, warningsOf } from './checks.ts';
+import { forbidden, lackingFor, mayWrite, type StacksDeps, warningsOf } from './checks.ts';
 import { withConcurrencyLimits } from './concurrency.ts';
 import type { DeployPlan, Given } from './deployment.ts';
 import { planStack } from './make-plan.ts';
@@ -81,7 +81,7 @@ const serviceWaitMs = 60_000;
 export const stackLock = (clusterId: string, stack: string): string => `stack:${clusterId}:${stack}`;
 
 export const deployStackAction = (
-  parts: { state: Pick<SwarmState, 'services'>; parseStack: ParseStack } & StacksParts,
+  deps: { state: Pick<SwarmState, 'services'>; parseStack: ParseStack } & StacksDeps,
 ): Action<Input, DeployPlan> => {
   /** What was read of the caller's files lives as long as its operation, in memory alone. */
   const held = new WeakMap<DeployPlan, Given>();
@@ -101,15 +101,15 @@ export const deployStackAction = (
           'rollbackOnFailure waits for the tasks, and detach does not',
           'leave one of them out',
         );
-      const { id: clusterId } = changeableCluster(parts, ref, requester);
-      const stack = await readSource(parts, clusterId, name, source);
-      const may = (permission: string): boolean => parts.authorise(requester.actor, permission, clusterId);
+      const { id: clusterId } = changeableCluster(deps, ref, requester);
+      const stack = await readSource(deps, clusterId, name, source);
+      const may = (permission: string): boolean => deps.authorize(requester.actor, permission, clusterId);
       const given: Given = {
         stack,
         credentials: source.credentials,
         may,
         mayWrite: mayWrite(may),
-        within: parts.holders.stacksOf(requester.actor),
+        within: deps.holders.stacksOf(requester.actor),
       };
       const plan = {
         clusterId,
@@ -118,31 +118,31 @@ export const deployStackAction = (
         detach,
         rollbackOnFailure,
         deadlineSeconds,
-        ...rightsOf(parts, requester, clusterId),
+        ...rightsOf(deps, requester, clusterId),
         kept: [],
         done: [],
       };
       held.set(plan, given);
-      const known = parts.services.isCurrent(clusterId)
-        ? parts.state.services(clusterId)
-        : await parts.services.all(clusterId);
+      const known = deps.services.isCurrent(clusterId)
+        ? deps.state.services(clusterId)
+        : await deps.services.all(clusterId);
       const targets = intended(stack, known, prune);
       return { clusterId, plan, targets, locks: [stackLock(clusterId, name), ...locksOf(targets)] };
     },
-    interrupts: isStuck(parts),
-    reachable: ({ clusterId }) => canAskManager(parts, clusterId),
-    judge: async (plan, operation) => {
+    interrupts: isStuck(deps),
+    reachable: ({ clusterId }) => canAskManager(deps, clusterId),
+    validate: async (plan, operation) => {
       const given = held.get(plan);
       if (!given) throw interrupted('the server restarted before this began, and does not store stack files');
-      const cluster = clusterNow(parts, plan.clusterId);
-      const { stack, steps, refusal, present } = await planStack(parts, plan.clusterId, given.stack, {
+      const cluster = clusterNow(deps, plan.clusterId);
+      const { stack, steps, refusal, present } = await planStack(deps, plan.clusterId, given.stack, {
         ...plan,
         ...given,
       });
       const lacking = lackingFor(steps, given.may);
       if (lacking.length > 0) throw forbidden(lacking);
       given.judged = { stack, present, steps };
-      plan.kept = keptOf(parts, plan.clusterId, steps, given);
+      plan.kept = keptOf(deps, plan.clusterId, steps, given);
       // Another deployment of this stack may have ended since.
       operation.targets = targetsOf(steps).map((target) => ({ ...target, state: 'PENDING', failure: null }));
       if (refusal) {
@@ -158,10 +158,10 @@ export const deployStackAction = (
       );
       return { warnings: [...warningsOf(stack), ...waiting, ...mixedEngines(cluster)] };
     },
-    act: async (run, plan) => {
+    execute: async (run, plan) => {
       const given = held.get(plan);
       await run.hold(locksOf(run.operation.targets), serviceWaitMs);
-      const limited = withConcurrencyLimits(parts);
+      const limited = withConcurrencyLimits(deps);
       if (given) await carryOutPlan(limited, run, plan, given);
       else await goOnAfterRestart(limited, run, plan);
     },

@@ -3,7 +3,7 @@
 import type { Stack } from '../../../stack-file/stack.ts';
 import type { Run } from '../../operations/action.ts';
 import type { Rights } from '../../swarm/services/privileged.ts';
-import type { StacksParts } from './checks.ts';
+import type { StacksDeps } from './checks.ts';
 import type { Taken } from './last-deployment.ts';
 import type { Step } from './plan.ts';
 import type { Present } from './present.ts';
@@ -39,7 +39,7 @@ export type Given = {
  * services that were sent, by id, and whether each was still as it was compared.
  */
 export type Context = {
-  parts: StacksParts;
+  parts: StacksDeps;
   run: Run;
   plan: DeployPlan;
   credentials: string | null;

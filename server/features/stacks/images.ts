@@ -5,7 +5,7 @@ import { isObject, type Json, valueAt } from '../../../shared/json.ts';
 import { imageLabel } from '../../../stack-file/converting.ts';
 import type { Made, Stack } from '../../../stack-file/stack.ts';
 import { optional } from '../../operations/input.ts';
-import type { ManagerParts } from '../../swarm/clusters/managers/query-manager.ts';
+import type { ManagerDeps } from '../../swarm/clusters/managers/query-manager.ts';
 import { pulledOf, registryAuthFor } from '../../swarm/registries/credentials.ts';
 import {
   hasDigest,
@@ -63,7 +63,7 @@ export const loginFor = (
 
 /** Where a registry does not answer the image stays as it is written, with a warning. */
 export const withDigests = async (
-  parts: ManagerParts & { registries: Registries },
+  deps: ManagerDeps & { registries: Registries },
   clusterId: string,
   stack: Stack,
   {
@@ -95,8 +95,8 @@ export const withDigests = async (
     images.map(async (image) => {
       const service = firstUsers.get(image) as Made;
       const after = pulledOf(service.spec);
-      const auth = registryAuthFor(parts.registries, clusterId, { after, before: null, given: credentials });
-      const answer = await readImage(parts, clusterId, image, auth);
+      const auth = registryAuthFor(deps.registries, clusterId, { after, before: null, given: credentials });
+      const answer = await readImage(deps, clusterId, image, auth);
       if (typeof answer !== 'string') found.set(image, answer);
       else if (!isDeployed(image))
         warnings.push({

@@ -10,8 +10,8 @@ import type { Done } from './restore.ts';
 export type Taken = { stack: string; done: Done[]; restored?: boolean };
 export type LastDeployment = { id: string; endedAt: Date; done: Done[] };
 
-const mostLookedAt = 50;
-const mostEvents = 200;
+const maxLookedAt = 50;
+const maxEvents = 200;
 
 const withoutEffect: ReadonlySet<string> = new Set(['REFUSED', 'FAILED', 'EXPIRED']);
 
@@ -49,7 +49,7 @@ export const lastDeployment = async (
       planJson: { contains: `"stack":${JSON.stringify(stack)}` },
     },
     orderBy: { id: 'desc' },
-    take: mostLookedAt,
+    take: maxLookedAt,
   });
   const rolledBack = new Set<string>();
   for (const { id, action, state, planJson, endedAt } of rows) {
@@ -99,7 +99,7 @@ export const changedSince = async (
   const found = await Promise.all(
     updated.map(async ({ id, name, isChanged = false }) => {
       if (isChanged) return [name];
-      const events = await pastEvents(sql, { topic: 'SERVICE', subjectId: id, first: mostEvents });
+      const events = await pastEvents(sql, { topic: 'SERVICE', subjectId: id, first: maxEvents });
       const isChangedSince = events.some(
         ({ at, operationId, changes }) =>
           at > endedAt && operationId !== own && changes.some((change) => isSetByPeople('SERVICE', change)),

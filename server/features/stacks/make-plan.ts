@@ -9,7 +9,7 @@ import {
   createClassifier,
   displacedBy,
   normalizeStack,
-  type StacksParts,
+  type StacksDeps,
   whyDenied,
   whyNotStarting,
   whyRefused,
@@ -40,19 +40,19 @@ export type May = { prune: boolean } & Rights &
 
 /** @param given as the files have it. @throws Failure of the reads */
 export const planStack = async (
-  parts: StacksParts,
+  deps: StacksDeps,
   clusterId: string,
   given: Stack,
   may: May,
 ): Promise<StackPlan> => {
   const [all, known] = await Promise.all([
-    readPresent(parts, clusterId, given.name),
-    parts.services.all(clusterId),
+    readPresent(deps, clusterId, given.name),
+    deps.services.all(clusterId),
   ]);
   const present = usableObjects(all, may.within);
   // Comparing a value with another stack's secret would let the caller guess it.
   const stack = await withVersions(
-    { parts, clusterId, ...may },
+    { parts: deps, clusterId, ...may },
     await normalizeStack(given),
     ownedObjects(all, may.within),
   );
@@ -71,7 +71,7 @@ export const planStack = async (
     const wanted = ownIds.has(service.id) ? desired.get(service.name) : undefined;
     return wanted ? { ...service, ...seenOf(wanted.spec, 'ports') } : service;
   });
-  const read = { ...parts, services: { ...parts.services, all: async () => leaving } };
+  const read = { ...deps, services: { ...deps.services, all: async () => leaving } };
   const serviceSteps = byName(steps.filter(({ kind }) => kind === 'SERVICE'));
   const knownById = new Map(known.map((service) => [service.id, service]));
   const leftOvers = leftOver(stack, present);
@@ -81,9 +81,9 @@ export const planStack = async (
     if (!planned || planned.does === 'KEEP') return;
     const before = knownById.get(planned.id ?? '') ?? null;
     const failure =
-      whyDenied(parts, clusterId, classify(service), before !== null, may) ??
+      whyDenied(deps, clusterId, classify(service), before !== null, may) ??
       (await whyRefused(read, clusterId, service, before, may.within)) ??
-      (planned.id && planned.restarts > 0 ? await whyStuck(parts, clusterId, service, planned.id) : null);
+      (planned.id && planned.restarts > 0 ? await whyStuck(deps, clusterId, service, planned.id) : null);
     if (failure) {
       const left = leftOvers.find(({ name }) => name === failure.details.conflictingService);
       const message = `${failure.message}${left ? ', which the files no longer have; remove it with --prune' : ''}`;
@@ -95,8 +95,8 @@ export const planStack = async (
       planned.problems.push(
         `a key for stacks cannot use the volume ${foreign}; give it a name that starts with ${given.name}_ and that no other stack can have`,
       );
-    if (planned.id) planned.restarts ||= displacedBy(parts, clusterId, service, planned.id);
-    const why = whyNotStarting(parts, clusterId, service, planned.id, may.within);
+    if (planned.id) planned.restarts ||= displacedBy(deps, clusterId, service, planned.id);
+    const why = whyNotStarting(deps, clusterId, service, planned.id, may.within);
     if (why) planned.waits = why;
   });
   // What an updated service has now is its previous specification then.

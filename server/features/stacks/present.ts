@@ -5,7 +5,7 @@ import type { Network } from '../../../protocol/results/networks.ts';
 import { serviceAnnotations } from '../../../protocol/results/services.ts';
 import { hostNetworkDescription } from '../../../shared/spec-policy/classify.ts';
 import { namespaceLabel } from '../../../stack-file/converting.ts';
-import { askManager, type ManagerParts } from '../../swarm/clusters/managers/query-manager.ts';
+import { askManager, type ManagerDeps } from '../../swarm/clusters/managers/query-manager.ts';
 import { readNetworks } from '../../swarm/networks/network.ts';
 import { type Kept, readKept } from '../../swarm/secrets/secret-or-config.ts';
 
@@ -46,11 +46,11 @@ export const stackOf = ({ labels }: { labels: Readonly<Record<string, string>> }
 
 /** @throws Failure as `askManager` */
 export const readServicesOf = async (
-  parts: ManagerParts,
+  deps: ManagerDeps,
   clusterId: string,
   stack: string,
 ): Promise<PresentService[]> => {
-  const { services } = await askManager(parts, clusterId, {
+  const { services } = await askManager(deps, clusterId, {
     kind: 'ReadServices',
     ofService: null,
     ofStack: stack,
@@ -60,16 +60,12 @@ export const readServicesOf = async (
 };
 
 /** @throws Failure as `askManager` */
-export const readPresent = async (
-  parts: ManagerParts,
-  clusterId: string,
-  stack: string,
-): Promise<Present> => {
+export const readPresent = async (deps: ManagerDeps, clusterId: string, stack: string): Promise<Present> => {
   const [services, { networks }, { kept: secrets }, { kept: configs }] = await Promise.all([
-    readServicesOf(parts, clusterId, stack),
-    readNetworks(parts, clusterId, true),
-    readKept(parts, 'SECRET', clusterId, true),
-    readKept(parts, 'CONFIG', clusterId, true),
+    readServicesOf(deps, clusterId, stack),
+    readNetworks(deps, clusterId, true),
+    readKept(deps, 'SECRET', clusterId, true),
+    readKept(deps, 'CONFIG', clusterId, true),
   ]);
   return { services, networks, secrets, configs };
 };

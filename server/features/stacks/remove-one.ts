@@ -5,7 +5,7 @@ import type { Target } from '../../operations/operation.ts';
 import { waitFor } from '../../operations/wait.ts';
 import { Failure } from '../../platform/failure.ts';
 import { changeThroughManager } from '../../swarm/clusters/managers/change-through-manager.ts';
-import type { ManagerParts } from '../../swarm/clusters/managers/query-manager.ts';
+import type { ManagerDeps } from '../../swarm/clusters/managers/query-manager.ts';
 
 /** A network is free when the last task on it has ended. */
 const endingMs = 120_000;
@@ -19,7 +19,7 @@ const bodyOf = ({ kind, id }: Pick<Target, 'kind' | 'id'>): CommandBody => {
 };
 
 export const removeOne = (
-  parts: ManagerParts,
+  deps: ManagerDeps,
   run: Run,
   clusterId: string,
   target: Pick<Target, 'kind' | 'id' | 'name'>,
@@ -33,7 +33,7 @@ export const removeOne = (
         tried += 1;
         const change = { step: `remove:${target.id}:${tried}`, body: bodyOf(target) };
         try {
-          const { outcome } = await changeThroughManager(parts, run, clusterId, change, tell);
+          const { outcome } = await changeThroughManager(deps, run, clusterId, change, tell);
           return outcome === 'DONE' ? true : null;
         } catch (error) {
           if (!(error instanceof Failure) || !/in use|active endpoints/.test(error.message)) throw error;

@@ -7,7 +7,7 @@ import { canAskManager } from '../../swarm/clusters/managers/query-manager.ts';
 import { lockOf } from '../../swarm/services/parts.ts';
 import { isStuck } from '../../swarm/services/stuck.ts';
 import { mixedEngines } from '../../swarm/services/warnings.ts';
-import { forbidden, lackingFor, type StacksParts } from './checks.ts';
+import { forbidden, lackingFor, type StacksDeps } from './checks.ts';
 import { stackLock } from './deploy.ts';
 import { type Step, step } from './plan.ts';
 import { readPresent, stackOf } from './present.ts';
@@ -20,14 +20,14 @@ const input = z.object({
 type Input = z.output<typeof input>;
 type Plan = { clusterId: string };
 
-export const removeStackAction = (parts: StacksParts): Action<Input, Plan> => ({
+export const removeStackAction = (deps: StacksDeps): Action<Input, Plan> => ({
   name: 'removeStack',
   permission: 'service:write',
   input: input as z.ZodType<Input>,
   named: ({ stack }) => [{ kind: 'STACK', name: stack }],
   resolve: async ({ cluster: ref, stack }, requester) => {
-    const { id: clusterId } = changeableCluster(parts, ref, requester);
-    const { services, secrets, configs, networks } = await readPresent(parts, clusterId, stack);
+    const { id: clusterId } = changeableCluster(deps, ref, requester);
+    const { services, secrets, configs, networks } = await readPresent(deps, clusterId, stack);
     const of = (kind: Step['kind'], all: readonly { id: string; name: string }[]): Step[] =>
       all.map(({ id, name }) => ({ ...step(kind, name, null), id, does: 'REMOVE' }));
     const isOwn = (each: { labels: Record<string, string> }): boolean => stackOf(each) === stack;
@@ -39,7 +39,7 @@ export const removeStackAction = (parts: StacksParts): Action<Input, Plan> => ({
     ];
     if (steps.length === 0)
       throw new Failure('NOT_FOUND', `nothing found in stack ${stack}`, 'see: skep stack ls');
-    const lacking = lackingFor(steps, (each) => parts.authorise(requester.actor, each, clusterId));
+    const lacking = lackingFor(steps, (each) => deps.authorize(requester.actor, each, clusterId));
     if (lacking.length > 0) throw forbidden(lacking);
     return {
       clusterId,
@@ -48,11 +48,11 @@ export const removeStackAction = (parts: StacksParts): Action<Input, Plan> => ({
       locks: [stackLock(clusterId, stack), ...services.map(({ id }) => lockOf(id))],
     };
   },
-  interrupts: isStuck(parts),
-  reachable: ({ clusterId }) => canAskManager(parts, clusterId),
-  judge: async ({ clusterId }) => ({ warnings: mixedEngines(clusterNow(parts, clusterId)) }),
-  act: async (run, { clusterId }) => {
-    await run.each((target) => removeOne(parts, run, clusterId, target));
-    run.observed(parts.clock.now());
+  interrupts: isStuck(deps),
+  reachable: ({ clusterId }) => canAskManager(deps, clusterId),
+  validate: async ({ clusterId }) => ({ warnings: mixedEngines(clusterNow(deps, clusterId)) }),
+  execute: async (run, { clusterId }) => {
+    await run.each((target) => removeOne(deps, run, clusterId, target));
+    run.observed(deps.clock.now());
   },
 });

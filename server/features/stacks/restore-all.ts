@@ -1,7 +1,7 @@
 // --rollback-on-failure: after a service did not start, the stack becomes what it was.
 import type { Run } from '../../operations/action.ts';
 import { Failure } from '../../platform/failure.ts';
-import type { StacksParts } from './checks.ts';
+import type { StacksDeps } from './checks.ts';
 import type { Taken } from './last-deployment.ts';
 import type { PresentService } from './present.ts';
 import { type Done, type Restoring, restoreOne } from './restore.ts';
@@ -16,7 +16,7 @@ const changedByOthers = new Failure(
  * @param removed services as they were, while the process lives that removed them.
  */
 export const restoreAll = async (
-  parts: StacksParts,
+  deps: StacksDeps,
   run: Run,
   plan: Restoring & Taken,
   removed: readonly PresentService[] = [],
@@ -30,7 +30,7 @@ export const restoreAll = async (
       if (done.isChanged) throw changedByOthers;
       // A copy: the waits for it say how it stands, and this one has its outcome.
       const one = { kind, id, name, state: 'RUNNING' as const, failure: null };
-      await restoreOne(parts, run, plan, done, one, { removed });
+      await restoreOne(deps, run, plan, done, one, { removed });
     } catch (error) {
       if (!(error instanceof Failure)) throw error;
       run.warn({ code: 'NOT_RESTORED', message: `${name}: ${error.message}`, target: id });

@@ -11,7 +11,7 @@ import { authorizeHostAccess } from '../../swarm/clusters/object-rules/host-acce
 import { pulledOf, registryAuthFor } from '../../swarm/registries/credentials.ts';
 import { changeService } from '../../swarm/services/change.ts';
 import { type Rights, rightsIn } from '../../swarm/services/privileged.ts';
-import type { StacksParts } from './checks.ts';
+import type { StacksDeps } from './checks.ts';
 import { asNewService } from './new-service.ts';
 import type { Step } from './plan.ts';
 import type { PresentService } from './present.ts';
@@ -29,7 +29,7 @@ export type Done = Pick<Step, 'kind' | 'name'> & {
 export type Restoring = { clusterId: string; deadlineSeconds: number } & Rights;
 
 const rollBack = async (
-  parts: StacksParts,
+  deps: StacksDeps,
   run: Run,
   { clusterId, deadlineSeconds, ...rights }: Restoring,
   target: Target,
@@ -47,10 +47,10 @@ const rollBack = async (
     rollingBack: true,
   };
   try {
-    await changeService(parts, run, target, change, told);
+    await changeService(deps, run, target, change, told);
   } catch (error) {
     if (!(error instanceof Failure) || error.code !== 'NO_PREVIOUS_SPEC') throw error;
-    const status = (await parts.services.one(clusterId, serviceId))?.service.updateStatus;
+    const status = (await deps.services.one(clusterId, serviceId))?.service.updateStatus;
     // Its own `failure_action: rollback` was faster.
     if (!status?.state.startsWith('rollback')) throw error;
   }
@@ -61,7 +61,7 @@ const rollBack = async (
  * @throws Failure why it cannot be restored, or is not as before.
  */
 export const restoreOne = async (
-  parts: StacksParts,
+  deps: StacksDeps,
   run: Run,
   plan: Restoring,
   { did, ...done }: Done,
@@ -71,7 +71,7 @@ export const restoreOne = async (
     told = () => undefined,
   }: { removed?: readonly PresentService[]; told?: (done: number, total: number) => void } = {},
 ): Promise<void> => {
-  if (did === 'CREATE') return removeOne(parts, run, plan.clusterId, target);
+  if (did === 'CREATE') return removeOne(deps, run, plan.clusterId, target);
   if (done.kind !== 'SERVICE')
     throw new Failure(
       'NO_PREVIOUS_SPEC',
@@ -79,7 +79,7 @@ export const restoreOne = async (
         ? `the labels of ${done.name} stay as they are now`
         : `${done.name} was removed, and its value is not stored`,
     );
-  if (did === 'UPDATE') return rollBack(parts, run, plan, target, told);
+  if (did === 'UPDATE') return rollBack(deps, run, plan, target, told);
   const before = removed.find(({ id }) => id === done.id);
   if (!before)
     throw new Failure(
@@ -89,7 +89,7 @@ export const restoreOne = async (
     );
   const needs = authorizeHostAccess(classifyService(before.spec), plan);
   const after = pulledOf(before.spec);
-  const registryAuth = registryAuthFor(parts.registries, plan.clusterId, {
+  const registryAuth = registryAuthFor(deps.registries, plan.clusterId, {
     after,
     before: null,
     given: null,
@@ -102,7 +102,7 @@ export const restoreOne = async (
   };
   await run.step('restore', done.id, async (tell) => {
     const change = { step: `restore:${done.id}`, body, needs };
-    const result = await changeThroughManager(parts, run, plan.clusterId, change, tell);
+    const result = await changeThroughManager(deps, run, plan.clusterId, change, tell);
     if (result.outcome === 'UNKNOWN') throw failureOf(result);
   });
 };

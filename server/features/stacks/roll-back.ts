@@ -13,7 +13,7 @@ import { rightsOf } from '../../swarm/services/privileged.ts';
 import { isStuck } from '../../swarm/services/stuck.ts';
 import { createSum } from '../../swarm/services/sum.ts';
 import { mixedEngines } from '../../swarm/services/warnings.ts';
-import { forbidden, lackingFor, type StacksParts } from './checks.ts';
+import { forbidden, lackingFor, type StacksDeps } from './checks.ts';
 import { withConcurrencyLimits } from './concurrency.ts';
 import { stackLock } from './deploy.ts';
 import { changedSince, lastDeployment, type Taken } from './last-deployment.ts';
@@ -31,21 +31,21 @@ type Plan = Restoring & Taken & { /** Id of the deployment. */ of: string };
 const isKept = ({ kind, did }: Done): boolean => did === 'CREATE' || (kind === 'SERVICE' && did === 'UPDATE');
 const isService = ({ kind }: { kind: string }): boolean => kind === 'SERVICE';
 
-export const rollbackStackAction = (parts: StacksParts & { db: Database }): Action<Input, Plan> => ({
+export const rollbackStackAction = (deps: StacksDeps & { db: Database }): Action<Input, Plan> => ({
   name: 'rollbackStack',
   permission: 'service:write',
   input: input as unknown as z.ZodType<Input>,
   named: ({ stack }) => [{ kind: 'STACK', name: stack }],
   resolve: async ({ cluster: ref, stack, deadlineSeconds }, requester) => {
-    const { id: clusterId } = changeableCluster(parts, ref, requester);
-    const { id: of, done } = await lastDeployment(parts.db, clusterId, stack);
+    const { id: clusterId } = changeableCluster(deps, ref, requester);
+    const { id: of, done } = await lastDeployment(deps.db, clusterId, stack);
     const kept = done.filter(isKept);
     const lacking = lackingFor(
       kept.map(({ kind }) => ({ kind, does: 'REMOVE' })),
-      (permission) => parts.authorise(requester.actor, permission, clusterId),
+      (permission) => deps.authorize(requester.actor, permission, clusterId),
     );
     if (lacking.length > 0) throw forbidden(lacking);
-    const rights = rightsOf(parts, requester, clusterId);
+    const rights = rightsOf(deps, requester, clusterId);
     // Networks, secrets and configs are free when the tasks have ended.
     const targets = [...kept.filter(isService), ...kept.filter((each) => !isService(each)).reverse()];
     return {
@@ -55,10 +55,10 @@ export const rollbackStackAction = (parts: StacksParts & { db: Database }): Acti
       locks: [stackLock(clusterId, stack), ...targets.filter(isService).map(({ id }) => lockOf(id))],
     };
   },
-  interrupts: isStuck(parts),
-  reachable: ({ clusterId }) => canAskManager(parts, clusterId),
-  judge: async ({ clusterId, stack, of, done, ...rights }) => {
-    const last = await lastDeployment(parts.db, clusterId, stack);
+  interrupts: isStuck(deps),
+  reachable: ({ clusterId }) => canAskManager(deps, clusterId),
+  validate: async ({ clusterId, stack, of, done, ...rights }) => {
+    const last = await lastDeployment(deps.db, clusterId, stack);
     // A rollback that was earlier in the queue may have restored some of the services.
     if (last.id !== of || last.done.length !== done.length)
       throw new Failure(
@@ -67,12 +67,12 @@ export const rollbackStackAction = (parts: StacksParts & { db: Database }): Acti
         'check it, then run the command again',
       );
     const updated = done.filter((each) => isService(each) && each.did === 'UPDATE');
-    const { services } = withConcurrencyLimits(parts);
+    const { services } = withConcurrencyLimits(deps);
     for (const read of await Promise.all(updated.map(({ id }) => services.one(clusterId, id))))
-      if (read) assertMayRollBack(parts, clusterId, read, rights);
+      if (read) assertMayRollBack(deps, clusterId, read, rights);
     const left = done.filter((each) => !isKept(each));
     return {
-      guards: (await changedSince(parts.db, last)).map((name) => ({
+      guards: (await changedSince(deps.db, last)).map((name) => ({
         guard: 'CHANGED_SINCE' as const,
         message: `${name} was changed after the deployment, and Docker keeps only the version before that change`,
       })),
@@ -85,12 +85,12 @@ export const rollbackStackAction = (parts: StacksParts & { db: Database }): Acti
               : `the labels of ${name} stay as they are`,
           target: id,
         })),
-        ...mixedEngines(clusterNow(parts, clusterId)),
+        ...mixedEngines(clusterNow(deps, clusterId)),
       ],
     };
   },
-  act: async (run, plan) => {
-    const limited = withConcurrencyLimits(parts);
+  execute: async (run, plan) => {
+    const limited = withConcurrencyLimits(deps);
     const sum = createSum((done, total) => run.progress({ done, total, unit: 'tasks' }));
     const { targets } = run.operation;
     const restore = (target: (typeof targets)[number]): Promise<void> =>
@@ -102,6 +102,6 @@ export const rollbackStackAction = (parts: StacksParts & { db: Database }): Acti
     await Promise.all(targets.filter(isService).map(restore));
     if (targets.some(({ state }) => state === 'FAILED' || state === 'UNKNOWN')) skipRest(run);
     for (const target of targets) await restore(target);
-    run.observed(parts.clock.now());
+    run.observed(deps.clock.now());
   },
 });

@@ -3,7 +3,7 @@
 import * as z from 'zod';
 import type { Stack } from '../../../stack-file/stack.ts';
 import { optional } from '../../operations/input.ts';
-import type { ManagerParts } from '../../swarm/clusters/managers/query-manager.ts';
+import type { ManagerDeps } from '../../swarm/clusters/managers/query-manager.ts';
 import { objectName } from '../../swarm/clusters/object-rules/object-name.ts';
 import { credentialsList } from '../../swarm/registries/credentials.ts';
 import type { Registries } from '../../swarm/registries/saved.ts';
@@ -60,14 +60,14 @@ export type ParseStack = (name: string, source: Source) => Promise<Stack>;
 
 /** The stack with the digests of its images. @throws Failure as `ParseStack`, and of the reads */
 export const readSource = async (
-  parts: ManagerParts & { registries: Registries; parseStack: ParseStack },
+  deps: ManagerDeps & { registries: Registries; parseStack: ParseStack },
   clusterId: string,
   name: string,
   source: Source,
 ): Promise<Stack> => {
-  const stack = await parts.parseStack(name, source);
+  const stack = await deps.parseStack(name, source);
   const { resolveImage: when, credentials } = source;
   if (when === 'NEVER') return stack;
-  const present = when === 'CHANGED' ? await readServicesOf(parts, clusterId, name) : [];
-  return withDigests(parts, clusterId, stack, { when, credentials, present });
+  const present = when === 'CHANGED' ? await readServicesOf(deps, clusterId, name) : [];
+  return withDigests(deps, clusterId, stack, { when, credentials, present });
 };

@@ -5,7 +5,7 @@ import type { Requester } from '../../audit/actor.ts';
 import type { Target } from '../../operations/operation.ts';
 import type { Limits, Operations } from '../../operations/operations.ts';
 import { Failure } from '../../platform/failure.ts';
-import type { ManagerParts } from '../../swarm/clusters/managers/query-manager.ts';
+import type { ManagerDeps } from '../../swarm/clusters/managers/query-manager.ts';
 import { stackNamed } from '../../swarm/clusters/object-rules/stack-scope.ts';
 import { readNetworks } from '../../swarm/networks/network.ts';
 import { readKept } from '../../swarm/secrets/secret-or-config.ts';
@@ -87,7 +87,7 @@ export const createStackLimits = ({
   services,
   operations,
   ...parts
-}: ManagerParts & {
+}: ManagerDeps & {
   holders: Pick<Holders, 'stacksOf'>;
   services: Pick<ReadServices, 'all'>;
   /** Late, for the door is built with its limits. */

@@ -4,7 +4,7 @@ import { isObject, type Json, valueAt } from '../../../shared/json.ts';
 import type { MadeFile, Stack } from '../../../stack-file/stack.ts';
 import type { Remark } from '../../../stack-file/value.ts';
 import { Failure } from '../../platform/failure.ts';
-import { askManager, type ManagerParts } from '../../swarm/clusters/managers/query-manager.ts';
+import { askManager, type ManagerDeps } from '../../swarm/clusters/managers/query-manager.ts';
 import {
   type Kept,
   type KeptKind,
@@ -22,7 +22,7 @@ export const fileKinds = {
 const kinds = ['SECRET', 'CONFIG'] as const;
 
 export type Comparing = {
-  parts: ManagerParts;
+  parts: ManagerDeps;
   clusterId: string;
   /** Who may not write them does not learn whether a value is right. */
   mayWrite: Readonly<Record<KeptKind, boolean>>;

@@ -12,7 +12,7 @@ const isCall = ({ method, path, status, offsetMs, durationMs }: EngineTimes['cal
   offsetMs >= 0 &&
   durationMs >= 0;
 
-const mostCalls = 100;
+const maxCalls = 100;
 
 /**
  * In the middle of the command's time, as if the ways there and back took the same; never beyond its ends.
@@ -22,7 +22,7 @@ export const placeCalls = ({ tookMs, calls }: EngineTimes, start: number, end: n
   const within = (at: number): number => Math.min(Math.max(at, start), end);
   const begun = start + Math.max(0, end - start - Math.max(0, tookMs)) / 2;
   return calls
-    .slice(0, mostCalls)
+    .slice(0, maxCalls)
     .filter(isCall)
     .map(({ method, path, status, offsetMs, durationMs }) => ({
       method,

@@ -14,15 +14,15 @@ import { type Describe, grouped, joined, type Restoring } from './restore.ts';
 import { restoreService } from './services.ts';
 import { restoreStack } from './stacks.ts';
 
-export type UndoParts = {
+export type UndoDeps = {
   db: Database;
   change: Pick<ChangeNode, 'readForChange' | 'reachable'>;
   services: Pick<ReadServices, 'one'>;
 };
 
-const mostEvents = 200;
+const maxEvents = 200;
 
-export const createPlanUndo = ({ db, change, services }: UndoParts) => {
+export const createPlanUndo = ({ db, change, services }: UndoDeps) => {
   const find = async (id: string): Promise<{ actor: Actor; reason: string | null } | null> => {
     const row = await db.read.operation.findUnique({
       where: { id },
@@ -31,7 +31,7 @@ export const createPlanUndo = ({ db, change, services }: UndoParts) => {
     return row && { actor: JSON.parse(row.actorJson), reason: row.reason };
   };
   const eventsAfter = async (topic: Topic, subjectId: string, after: Date): Promise<StoredEvent[]> =>
-    (await pastEvents(db.sql, { topic, subjectId, first: mostEvents })).filter(({ at }) => at > after);
+    (await pastEvents(db.sql, { topic, subjectId, first: maxEvents })).filter(({ at }) => at > after);
 
   const describe: Describe = async (topic, id, path, after) => {
     const last = (await eventsAfter(topic, id, after)).find(({ changes }) =>

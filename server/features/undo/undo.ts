@@ -1,7 +1,7 @@
 // undoOperation: puts back what an operation changed, by the mutations that anybody would use, each an operation of its own.
 import * as z from 'zod';
 import { isFinal } from '../../../shared/operation-states.ts';
-import type { Authorise, Run } from '../../operations/action.ts';
+import type { Authorize, Run } from '../../operations/action.ts';
 import { defineAction } from '../../operations/action.ts';
 import type { Operation } from '../../operations/operation.ts';
 import type { Operations } from '../../operations/operations.ts';
@@ -9,7 +9,7 @@ import { Failure } from '../../platform/failure.ts';
 import { awaitChild, type Begun, beginChild, earlierChild, failureOfChild } from '../fleet/child.ts';
 import type { Step } from '../fleet/fleet-plan.ts';
 import { judgeSteps } from '../fleet/judge.ts';
-import { createPlanUndo, type UndoParts } from './plan.ts';
+import { createPlanUndo, type UndoDeps } from './plan.ts';
 import type { Restore, Restoring } from './restore.ts';
 
 const permission = 'operation:undo';
@@ -38,12 +38,12 @@ const stepOf = ({ mutation, input, kind, things }: Restore, index: number): Step
 
 export const undoOperationAction = ({
   operations,
-  authorise,
+  authorize,
   ...parts
-}: UndoParts & {
+}: UndoDeps & {
   /** Late, for the door is built with its actions. */
   operations: () => Operations;
-  authorise: Authorise;
+  authorize: Authorize;
 }) => {
   const planUndo = createPlanUndo(parts);
   const find = (id: string): Promise<Operation | null> => operations().find(id);
@@ -81,7 +81,7 @@ export const undoOperationAction = ({
     named: ({ id }) => [{ kind: 'OPERATION', name: id }],
     resolve: async ({ id }, { actor }) => {
       const operation = await find(id);
-      if (!operation || !authorise(actor, permission, operation.clusterId))
+      if (!operation || !authorize(actor, permission, operation.clusterId))
         throw new Failure('NOT_FOUND', `no operation ${id}`, 'list operations');
       if (!isFinal(operation.state))
         throw new Failure(
@@ -104,7 +104,7 @@ export const undoOperationAction = ({
       };
     },
     reachable: async ({ clusterId }) => clusterId === null || parts.change.reachable(clusterId),
-    judge: async ({ id, clusterId, restores, left }, operation) => {
+    validate: async ({ id, clusterId, restores, left }, operation) => {
       const undone = await find(id);
       const { since } = undone ? await planUndo(undone, find) : { since: [] };
       const steps = {
@@ -127,7 +127,7 @@ export const undoOperationAction = ({
         ],
       };
     },
-    act: async (run, plan) => {
+    execute: async (run, plan) => {
       const targets = [...run.operation.targets];
       for (const [index, { things }] of plan.restores.entries()) {
         let work: Promise<void> | undefined;

@@ -7,13 +7,13 @@ import { clusterOf, type Host, whySilent } from '../../hosts/host.ts';
 import type { Action, Run } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import { Failure } from '../../platform/failure.ts';
-import type { ClusterParts } from '../../swarm/clusters/deps.ts';
+import type { ClusterDeps } from '../../swarm/clusters/deps.ts';
 import type { ReadWorkload } from '../../swarm/nodes/workload.ts';
 import type { ReadServices } from '../../swarm/services/read.ts';
 import { whyNotDisk } from './disk.ts';
 import { type Chosen, chooseRemovable, type Needed, readRemovable } from './removable.ts';
 
-export type PruneParts = Pick<ClusterParts, 'hosts' | 'links' | 'commands' | 'scopeOf'> & {
+export type PruneDeps = Pick<ClusterDeps, 'hosts' | 'links' | 'commands' | 'scopeOf'> & {
   workload: Pick<ReadWorkload, 'ofNode'>;
   services: Pick<ReadServices, 'all'>;
 };
@@ -40,12 +40,12 @@ export type PrunePlan = { allImages: boolean; hosts: HostPrune[] };
 
 /** The engine deletes file by file; other changes of the host wait for one command at most. */
 const atOnce = 10;
-const patienceMs = 900_000;
+const workTimeoutMs = 900_000;
 
-const whyNot = ({ links }: PruneParts, host: Host): Failure | null =>
+const whyNot = ({ links }: PruneDeps, host: Host): Failure | null =>
   whySilent(host, links.of(host.id) !== null) ?? whyNotDisk(links, host, 'FreeDisk');
 
-const neededOn = async ({ workload, services }: PruneParts, host: Host): Promise<Needed> => {
+const neededOn = async ({ workload, services }: PruneDeps, host: Host): Promise<Needed> => {
   const cluster = clusterOf(host);
   const nodeId = host.report?.swarm?.nodeId;
   if (cluster === null || !nodeId) return { tasks: new Set(), images: [] };
@@ -57,13 +57,13 @@ const neededOn = async ({ workload, services }: PruneParts, host: Host): Promise
   };
 };
 
-const choose = async (parts: PruneParts, host: Host, { allImages, volumes }: Input): Promise<HostPrune> => {
-  const refusal = whyNot(parts, host);
+const choose = async (deps: PruneDeps, host: Host, { allImages, volumes }: Input): Promise<HostPrune> => {
+  const refusal = whyNot(deps, host);
   if (refusal) throw refusal;
   // First the disk: the container of a task that begins now is not in it yet.
-  const found = await readRemovable(parts.commands, host.id);
+  const found = await readRemovable(deps.commands, host.id);
   let note: string | null = null;
-  const needed = await neededOn(parts, host).catch((error: unknown) => {
+  const needed = await neededOn(deps, host).catch((error: unknown) => {
     if (!(error instanceof Failure)) throw error;
     note = `containers of tasks and images with a name stay, because the cluster does not answer: ${error.message}`;
     return null;
@@ -82,7 +82,7 @@ const choose = async (parts: PruneParts, host: Host, { allImages, volumes }: Inp
   };
 };
 
-const free = async (parts: PruneParts, run: Run, plan: HostPrune, allImages: boolean): Promise<void> => {
+const free = async (deps: PruneDeps, run: Run, plan: HostPrune, allImages: boolean): Promise<void> => {
   const { host, containers, images, volumes } = plan;
   const things = [
     ...containers.map(({ id, name }) => ({ kind: 'containers' as const, ref: id, name })),
@@ -97,7 +97,7 @@ const free = async (parts: PruneParts, run: Run, plan: HostPrune, allImages: boo
     const isLast = at + atOnce >= things.length;
     const step = `free ${at / atOnce + 1}`;
     await run.step(step, host, async () => {
-      const ended = await parts.commands.carryOut({
+      const ended = await deps.commands.carryOut({
         run,
         hostId: host,
         step: `${host} ${step}`,
@@ -108,7 +108,7 @@ const free = async (parts: PruneParts, run: Run, plan: HostPrune, allImages: boo
           volumes: of('volumes'),
           buildCache: !isLast ? 'none' : allImages ? 'all' : 'unused',
         },
-        patienceMs,
+        workTimeoutMs,
       });
       if (ended.outcome !== 'DONE') throw failureOf(ended);
       for (const { name, reason } of ended.result.kept) {
@@ -118,7 +118,7 @@ const free = async (parts: PruneParts, run: Run, plan: HostPrune, allImages: boo
     });
   }
   const began = run.clock.now();
-  const left = await readRemovable(parts.commands, host);
+  const left = await readRemovable(deps.commands, host);
   const still = new Set([...left.containers.map(({ id }) => id), ...left.volumes]);
   for (const { tags, digests, id } of left.images)
     for (const ref of [...tags, ...digests, id]) still.add(ref);
@@ -138,15 +138,15 @@ const free = async (parts: PruneParts, run: Run, plan: HostPrune, allImages: boo
   );
 };
 
-export const pruneHostsAction = (parts: PruneParts): Action<Input, PrunePlan> => ({
+export const pruneHostsAction = (deps: PruneDeps): Action<Input, PrunePlan> => ({
   name: 'pruneHosts',
   permission: 'host:prune',
   input: input as z.ZodType<Input>,
   named: ({ hosts }) => hosts.map((name) => ({ kind: 'HOST', name })),
   resolve: async (asked, requester) => {
-    const scope = parts.scopeOf(requester);
-    const found = [...new Set(asked.hosts)].map((id) => findHost(parts.hosts, id, scope));
-    const hosts = await Promise.all(found.map((host) => choose(parts, host, asked)));
+    const scope = deps.scopeOf(requester);
+    const found = [...new Set(asked.hosts)].map((id) => findHost(deps.hosts, id, scope));
+    const hosts = await Promise.all(found.map((host) => choose(deps, host, asked)));
     const missing = asked.volumes.filter((name) => !hosts.some(({ volumes }) => volumes.includes(name)));
     if (missing.length > 0)
       throw new Failure(
@@ -162,11 +162,11 @@ export const pruneHostsAction = (parts: PruneParts): Action<Input, PrunePlan> =>
       locks: found.map(({ id }) => `disk:${id}`),
     };
   },
-  reachable: async ({ hosts }) => hosts.every(({ host }) => parts.links.of(host) !== null),
-  judge: async ({ hosts }) => {
+  reachable: async ({ hosts }) => hosts.every(({ host }) => deps.links.of(host) !== null),
+  validate: async ({ hosts }) => {
     for (const { host: id } of hosts) {
-      const host = parts.hosts.find(id);
-      const refusal = host ? whyNot(parts, host) : new Failure('NOT_FOUND', `no host ${id}`);
+      const host = deps.hosts.find(id);
+      const refusal = host ? whyNot(deps, host) : new Failure('NOT_FOUND', `no host ${id}`);
       if (refusal) throw refusal;
     }
     const warnings = hosts.flatMap(({ host, note }) =>
@@ -174,11 +174,11 @@ export const pruneHostsAction = (parts: PruneParts): Action<Input, PrunePlan> =>
     );
     return { warnings };
   },
-  act: (run, plan) =>
+  execute: (run, plan) =>
     run.each(
       async ({ id }) => {
         const own = plan.hosts.find(({ host }) => host === id);
-        if (own) await free(parts, run, own, plan.allImages);
+        if (own) await free(deps, run, own, plan.allImages);
       },
       { parallel: true },
     ),

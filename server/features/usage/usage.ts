@@ -41,7 +41,7 @@ const watchedForMs = 15_000;
 /** Older amounts are not those of now. */
 const freshMs = 45_000;
 const totalsMs = 1_000;
-const mostClocks = 3;
+const maxClocks = 3;
 /** 5 KB for a host, 0.3 KB for a task or service. */
 const ofHosts = ringsOf(hostNames, 600_000);
 const ofTasks = ringsOf(taskNames, 3_600_000);
@@ -145,7 +145,7 @@ export const createUsage = ({ hosts, clock }: { hosts: Pick<Hosts, 'find'>; cloc
       }
       const lookedMs = before?.lookedMs ?? Number.NEGATIVE_INFINITY;
       const ahead = told.clockMs === undefined ? [] : [told.clockMs - at.getTime()];
-      const clocks = [...(before?.clocks ?? []), ...ahead].slice(-mostClocks);
+      const clocks = [...(before?.clocks ?? []), ...ahead].slice(-maxClocks);
       const unreadableDisk = told.unreadableDisk ?? null;
       kept.set(hostId, { at, heardMs, lookedMs, told: told.host, unreadableDisk, day, clocks, tasks });
       // Rates need a second reading.
@@ -164,7 +164,7 @@ export const createUsage = ({ hosts, clock }: { hosts: Pick<Hosts, 'find'>; cloc
     /** Milliseconds that its clock is ahead of this one; null: not known. A message that was slow says too little. */
     clockAheadMs: (hostId: string): number | null => {
       const clocks = fresh(hostId)?.clocks ?? [];
-      return clocks.length < mostClocks ? null : Math.max(...clocks);
+      return clocks.length < maxClocks ? null : Math.max(...clocks);
     },
     ofTask: (hostId: string, taskId: string): TaskUsage | null =>
       fresh(hostId)?.tasks.get(taskId)?.usage ?? null,

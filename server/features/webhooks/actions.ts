@@ -10,14 +10,14 @@ import { optional } from '../../operations/input.ts';
 import { Failure, interrupted, nameTaken } from '../../platform/failure.ts';
 import { uuidv7 } from '../../platform/ids.ts';
 import type { Seal } from '../../platform/seal.ts';
-import type { ClusterParts } from '../../swarm/clusters/deps.ts';
+import type { ClusterDeps } from '../../swarm/clusters/deps.ts';
 import type { Deliver } from './deliver.ts';
 import type { Deliveries } from './deliveries.ts';
 import { addressInput, alarmsInput, clustersInput, webhookName } from './input.ts';
 import type { Webhooks } from './registry.ts';
 import { newSecret, type Webhook } from './webhook.ts';
 
-export type WebhookParts = Pick<ClusterParts, 'clusters' | 'scopeOf' | 'clock'> & {
+export type WebhookDeps = Pick<ClusterDeps, 'clusters' | 'scopeOf' | 'clock'> & {
   webhooks: Webhooks;
   deliveries: Deliveries;
   deliver: Deliver;
@@ -33,7 +33,7 @@ export const hostOf = (url: string): string => new URL(url).host;
 
 /** @throws Failure NOT_FOUND, also where it is out of scope. */
 export const findWebhook = (
-  { webhooks, scopeOf }: Pick<WebhookParts, 'webhooks' | 'scopeOf'>,
+  { webhooks, scopeOf }: Pick<WebhookDeps, 'webhooks' | 'scopeOf'>,
   id: string,
   requester: Parameters<ScopeOf>[0],
 ): Webhook => {
@@ -52,7 +52,7 @@ export const placed = (webhook: Webhook, scope: readonly string[] | null, locks:
 
 /** @throws Failure NOT_FOUND of a cluster that is not there or not seen; FORBIDDEN when all are asked for by who sees some. */
 const checkClusters = (
-  { clusters, scopeOf }: WebhookParts,
+  { clusters, scopeOf }: WebhookDeps,
   wanted: readonly string[] | null,
   requester: Parameters<ScopeOf>[0],
 ): void => {
@@ -67,7 +67,7 @@ const checkClusters = (
  * Plain HTTP leads to the server's own machine, where an engine may listen that asks nobody who it is.
  * @throws Failure FORBIDDEN
  */
-const checkAddress = ({ scopeOf }: WebhookParts, url: string, requester: Parameters<ScopeOf>[0]): void => {
+const checkAddress = ({ scopeOf }: WebhookDeps, url: string, requester: Parameters<ScopeOf>[0]): void => {
   if (new URL(url).protocol === 'http:' && scopeOf(requester) !== null)
     throw new Failure(
       'FORBIDDEN',
@@ -77,66 +77,66 @@ const checkAddress = ({ scopeOf }: WebhookParts, url: string, requester: Paramet
 };
 
 /** More would be a mistake: each is told of each alarm. */
-const mostWebhooks = 100;
+const maxWebhooks = 100;
 
 /** One lock for all names: two of the same are refused, whoever comes first. */
 const nameLock = 'webhooks';
-const checkName = ({ webhooks }: WebhookParts, name: string | null, id: string): void => {
+const checkName = ({ webhooks }: WebhookDeps, name: string | null, id: string): void => {
   if (name !== null && (webhooks.ofName(name)?.id ?? id) !== id) throw nameTaken(name, 'webhook');
 };
 
 /** Addresses and secrets are sealed in plans, which stand in the database. @throws Failure INTERRUPTED */
-const unseal = ({ seal }: WebhookParts, sealed: string, id: string): string => {
+const unseal = ({ seal }: WebhookDeps, sealed: string, id: string): string => {
   const text = seal.open(sealed, `plan ${id}`);
   if (text !== null) return text;
   throw interrupted('the server’s key has changed since');
 };
 
-export const createWebhookAction = (parts: WebhookParts) =>
+export const createWebhookAction = (deps: WebhookDeps) =>
   defineAction({
     name: 'createWebhook',
     permission: 'webhook:write',
     ownData: true,
     input: z.object({
       name: webhookName,
-      url: addressInput(parts.linkLocalAllowed),
+      url: addressInput(deps.linkLocalAllowed),
       alarms: alarmsInput,
       clusters: optional(clustersInput),
     }),
     secrets: ['url'],
     named: ({ name }) => [{ kind: 'WEBHOOK', name }],
     resolve: async ({ url, ...input }, requester) => {
-      checkAddress(parts, url, requester);
-      checkClusters(parts, input.clusters, requester);
+      checkAddress(deps, url, requester);
+      checkClusters(deps, input.clusters, requester);
       const id = uuidv7();
-      const plan = { ...input, id, host: hostOf(url), sealed: parts.seal.close(url, `plan ${id}`) };
+      const plan = { ...input, id, host: hostOf(url), sealed: deps.seal.close(url, `plan ${id}`) };
       return {
-        clusterId: parts.scopeOf(requester) === null ? null : (input.clusters?.[0] ?? null),
+        clusterId: deps.scopeOf(requester) === null ? null : (input.clusters?.[0] ?? null),
         plan,
         targets: [target(plan)],
         locks: [nameLock],
       };
     },
-    judge: async ({ name, id }) => {
-      if (parts.webhooks.list().length >= mostWebhooks)
+    validate: async ({ name, id }) => {
+      if (deps.webhooks.list().length >= maxWebhooks)
         throw new Failure(
           'TOO_MANY',
-          `there are already ${mostWebhooks} webhooks, which is the limit`,
+          `there are already ${maxWebhooks} webhooks, which is the limit`,
           'delete one: skep webhook rm WEBHOOK',
         );
-      checkName(parts, name, id);
+      checkName(deps, name, id);
     },
-    act: (run, { sealed, id, name, host, alarms, clusters }) =>
+    execute: (run, { sealed, id, name, host, alarms, clusters }) =>
       answerOfOne<Shown>(run, async () => {
         const changes = [{ path: 'host', old: null, new: host }];
         // Made by an earlier process: nobody has its secret, and rotateWebhookSecret gives another.
-        if (parts.webhooks.find(id)) {
+        if (deps.webhooks.find(id)) {
           run.changed(id, changes);
           return null;
         }
-        const url = unseal(parts, sealed, id);
+        const url = unseal(deps, sealed, id);
         const secret = newSecret();
-        await parts.webhooks.create({
+        await deps.webhooks.create({
           id,
           name,
           url,
@@ -144,7 +144,7 @@ export const createWebhookAction = (parts: WebhookParts) =>
           secrets: [{ text: secret, until: null }],
           alarms,
           clusters,
-          createdAt: parts.clock.now(),
+          createdAt: deps.clock.now(),
           createdById: run.operation.actor.id,
           disabled: null,
           failingSince: null,
@@ -154,7 +154,7 @@ export const createWebhookAction = (parts: WebhookParts) =>
       }),
   });
 
-export const updateWebhookAction = (parts: WebhookParts) =>
+export const updateWebhookAction = (deps: WebhookDeps) =>
   defineAction({
     name: 'updateWebhook',
     permission: 'webhook:write',
@@ -163,7 +163,7 @@ export const updateWebhookAction = (parts: WebhookParts) =>
       .object({
         id: z.string().min(1),
         name: optional(webhookName),
-        url: optional(addressInput(parts.linkLocalAllowed)),
+        url: optional(addressInput(deps.linkLocalAllowed)),
         alarms: optional(alarmsInput),
         clusters: optional(clustersInput),
         allClusters: optional(z.boolean(), false),
@@ -181,30 +181,30 @@ export const updateWebhookAction = (parts: WebhookParts) =>
     secrets: ['url'],
     named: ({ id }) => [{ kind: 'WEBHOOK', name: id }],
     resolve: async ({ url, ...input }, requester) => {
-      const webhook = findWebhook(parts, input.id, requester);
-      if (url !== null) checkAddress(parts, url, requester);
-      if (input.clusters || input.allClusters) checkClusters(parts, input.clusters, requester);
+      const webhook = findWebhook(deps, input.id, requester);
+      if (url !== null) checkAddress(deps, url, requester);
+      if (input.clusters || input.allClusters) checkClusters(deps, input.clusters, requester);
       return {
-        ...placed(webhook, parts.scopeOf(requester), [nameLock]),
+        ...placed(webhook, deps.scopeOf(requester), [nameLock]),
         plan: {
           ...input,
           host: url === null ? null : hostOf(url),
-          sealed: url === null ? null : parts.seal.close(url, `plan ${input.id}`),
+          sealed: url === null ? null : deps.seal.close(url, `plan ${input.id}`),
           /** As judged: a restart finds the new one. */
           hostBefore: webhook.host,
         },
       };
     },
-    judge: async (plan) => {
-      checkName(parts, plan.name, plan.id);
-      plan.hostBefore = parts.webhooks.find(plan.id)?.host ?? plan.hostBefore;
+    validate: async (plan) => {
+      checkName(deps, plan.name, plan.id);
+      plan.hostBefore = deps.webhooks.find(plan.id)?.host ?? plan.hostBefore;
     },
-    act: (run, { id, name, sealed, host, hostBefore, alarms, clusters, allClusters, enabled }) =>
+    execute: (run, { id, name, sealed, host, hostBefore, alarms, clusters, allClusters, enabled }) =>
       run.each(async () => {
-        const url = sealed === null ? null : unseal(parts, sealed, id);
-        if (!parts.webhooks.find(id)) throw new Failure('NOT_FOUND', `no webhook ${id}`, 'list webhooks');
-        const now = parts.clock.now();
-        await parts.webhooks.change(
+        const url = sealed === null ? null : unseal(deps, sealed, id);
+        if (!deps.webhooks.find(id)) throw new Failure('NOT_FOUND', `no webhook ${id}`, 'list webhooks');
+        const now = deps.clock.now();
+        await deps.webhooks.change(
           id,
           ({ disabled }) => ({
             ...(name !== null && { name }),
@@ -215,9 +215,9 @@ export const updateWebhookAction = (parts: WebhookParts) =>
             ...(enabled === false && { disabled: disabled ?? { at: now, reason: 'BY_OPERATOR' as const } }),
           }),
           async (tx, _, after) => {
-            if (after.disabled) parts.deliveries.giveUp(tx, id, now);
+            if (after.disabled) deps.deliveries.giveUp(tx, id, now);
             // Whoever sees these clusters alone may give another address from now on.
-            else if (clusters) parts.deliveries.giveUpBeyond(tx, id, clusters, now);
+            else if (clusters) deps.deliveries.giveUpBeyond(tx, id, clusters, now);
           },
         );
         if (host !== null) run.changed(id, [{ path: 'host', old: hostBefore, new: host }]);
@@ -225,10 +225,10 @@ export const updateWebhookAction = (parts: WebhookParts) =>
   });
 
 /** Secrets that sign at once: each makes every header longer. */
-const mostSecrets = 5;
+const maxSecrets = 5;
 const hourMs = 3_600_000;
 
-export const rotateWebhookSecretAction = (parts: WebhookParts) =>
+export const rotateWebhookSecretAction = (deps: WebhookDeps) =>
   defineAction({
     name: 'rotateWebhookSecret',
     permission: 'webhook:write',
@@ -239,16 +239,16 @@ export const rotateWebhookSecretAction = (parts: WebhookParts) =>
     }),
     named: ({ id }) => [{ kind: 'WEBHOOK', name: id }],
     resolve: async (input, requester) => ({
-      ...placed(findWebhook(parts, input.id, requester), parts.scopeOf(requester)),
+      ...placed(findWebhook(deps, input.id, requester), deps.scopeOf(requester)),
       // In the plan, so that a server that goes on does not take away the one before by making another.
-      plan: { ...input, sealed: parts.seal.close(newSecret(), `plan ${input.id}`) },
+      plan: { ...input, sealed: deps.seal.close(newSecret(), `plan ${input.id}`) },
     }),
-    act: (run, { id, overlapHours, sealed }) =>
+    execute: (run, { id, overlapHours, sealed }) =>
       answerOfOne<Shown>(run, async () => {
-        const secret = unseal(parts, sealed, id);
-        const now = parts.clock.now();
+        const secret = unseal(deps, sealed, id);
+        const now = deps.clock.now();
         const until = new Date(now.getTime() + overlapHours * hourMs);
-        const after = await parts.webhooks.change(id, ({ secrets }) =>
+        const after = await deps.webhooks.change(id, ({ secrets }) =>
           secrets.some(({ text }) => text === secret)
             ? null
             : {
@@ -260,16 +260,16 @@ export const rotateWebhookSecretAction = (parts: WebhookParts) =>
                       until: old.until && old.until < until ? old.until : until,
                     }))
                     .filter((old) => old.until > now),
-                ].slice(0, mostSecrets),
+                ].slice(0, maxSecrets),
               },
         );
-        if (!after && !parts.webhooks.find(id))
+        if (!after && !deps.webhooks.find(id))
           throw new Failure('NOT_FOUND', `no webhook ${id}`, 'list webhooks');
         return run.resumed ? null : { id, secret };
       }),
   });
 
-export const deleteWebhookAction = (parts: WebhookParts) =>
+export const deleteWebhookAction = (deps: WebhookDeps) =>
   defineAction({
     name: 'deleteWebhook',
     permission: 'webhook:write',
@@ -277,8 +277,8 @@ export const deleteWebhookAction = (parts: WebhookParts) =>
     input: z.object({ id: z.string().min(1) }),
     named: ({ id }) => [{ kind: 'WEBHOOK', name: id }],
     resolve: async ({ id }, requester) => ({
-      ...placed(findWebhook(parts, id, requester), parts.scopeOf(requester)),
+      ...placed(findWebhook(deps, id, requester), deps.scopeOf(requester)),
       plan: { id },
     }),
-    act: (run, { id }) => run.each(() => parts.webhooks.remove(id)),
+    execute: (run, { id }) => run.each(() => deps.webhooks.remove(id)),
   });

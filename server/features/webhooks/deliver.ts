@@ -205,13 +205,13 @@ export const createDeliver = ({
 
   const loop = (async () => {
     let prunedAt = Number.NEGATIVE_INFINITY;
-    const mostWaitMs = 1_200 * Math.max(...retrySeconds);
+    const maxWaitMs = 1_200 * Math.max(...retrySeconds);
     while (!stopping.signal.aborted) {
       let waitMs = againMs;
       try {
         if (clock.monotonicMs() - prunedAt > pruneMs) {
           prunedAt = clock.monotonicMs();
-          await deliveries.prune(new Date(clock.now().getTime() + mostWaitMs));
+          await deliveries.prune(new Date(clock.now().getTime() + maxWaitMs));
         }
         waitMs = await look();
       } catch (error) {

@@ -13,7 +13,7 @@ import { isToldOf } from './webhook.ts';
 /** How long an ended delivery is kept, and how many of one webhook are. */
 export const kept = { days: 30, ofWebhook: 1_000 } as const;
 /** Of one webhook, waiting: a receiver that has been away for a day while everything failed is not told of more. */
-const mostPending = 5_000;
+const maxPending = 5_000;
 const dayMs = 24 * 3_600_000;
 
 /** A webhook may have been told of more clusters before it was changed. @param scope clusters; null: all. */
@@ -57,12 +57,12 @@ export const createDeliveries = ({
       (
         await tx.$sql.all<{ count: number }>(
           'SELECT COUNT(*) AS "count" FROM (SELECT 1 FROM "WebhookDelivery" WHERE "webhookId" = ? AND "state" = \'PENDING\' LIMIT ?) AS "some"',
-          [webhookId, mostPending],
+          [webhookId, maxPending],
         )
       )[0]?.count ??
       0;
     counts.set(webhookId, count + 1);
-    return count >= mostPending;
+    return count >= maxPending;
   };
 
   return {

@@ -19,7 +19,7 @@ export type Delivery = Omit<Row, 'state' | 'attemptsJson'> & {
 };
 
 /** More come only by asking for one again and again. */
-const mostAttempts = 40;
+const maxAttempts = 40;
 
 const storedAttempts = z.array(
   z.object({
@@ -51,7 +51,7 @@ export const deliveryOf = ({ attemptsJson, ...row }: Row): Delivery => {
 };
 
 export const attemptsJson = (attempts: readonly Attempt[]): string =>
-  JSON.stringify(attempts.slice(-mostAttempts));
+  JSON.stringify(attempts.slice(-maxAttempts));
 
 /** Whether the receiver took it. */
 export const isTaken = (status: number | null): boolean => status !== null && status >= 200 && status < 300;

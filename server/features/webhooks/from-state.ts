@@ -2,7 +2,7 @@
 import type { PreparedRead } from '../../platform/database/prepared-sql.ts';
 import { pastEvents } from '../../platform/events/past-events.ts';
 import { clusterScalars } from '../../swarm/clusters/cluster.ts';
-import type { ClusterParts } from '../../swarm/clusters/deps.ts';
+import type { ClusterDeps } from '../../swarm/clusters/deps.ts';
 import { overdueTokens } from '../../swarm/clusters/health/reminders.ts';
 import type { Declarations } from '../fleet/declarations.ts';
 import type { ProblemKind } from '../problems/problem.ts';
@@ -12,7 +12,7 @@ import { type Condition, type Conditions, keyOf, type Step } from './conditions.
 import type { Names } from './from-events.ts';
 import type { Told } from './message.ts';
 
-export type World = Pick<ClusterParts, 'hosts' | 'clusters'> & {
+export type World = Pick<ClusterDeps, 'hosts' | 'clusters'> & {
   declarations: Declarations;
   problems: Pick<Problems, 'all' | 'onChange'>;
   names: Names;

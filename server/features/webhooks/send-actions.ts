@@ -3,13 +3,13 @@ import * as z from 'zod';
 import { within } from '../../access/rights.ts';
 import { defineAction } from '../../operations/action.ts';
 import { Failure } from '../../platform/failure.ts';
-import { findWebhook, placed, type WebhookParts } from './actions.ts';
+import { findWebhook, placed, type WebhookDeps } from './actions.ts';
 import { testType } from './alarms.ts';
 import { isSeen, newId } from './deliveries.ts';
 import { isTaken } from './delivery.ts';
 import { postErrors } from './post.ts';
 
-export const testWebhookAction = (parts: WebhookParts) =>
+export const testWebhookAction = (deps: WebhookDeps) =>
   defineAction({
     name: 'testWebhook',
     permission: 'webhook:write',
@@ -17,14 +17,14 @@ export const testWebhookAction = (parts: WebhookParts) =>
     input: z.object({ id: z.string().min(1) }),
     named: ({ id }) => [{ kind: 'WEBHOOK', name: id }],
     resolve: async ({ id }, requester) => ({
-      ...placed(findWebhook(parts, id, requester), parts.scopeOf(requester)),
+      ...placed(findWebhook(deps, id, requester), deps.scopeOf(requester)),
       plan: { id, delivery: newId() },
     }),
-    act: async (run, { id, delivery }) => {
+    execute: async (run, { id, delivery }) => {
       await run.each(async () => {
-        const known = await parts.deliveries.find(delivery);
+        const known = await deps.deliveries.find(delivery);
         if (!known)
-          await parts.deliveries.addAlone(delivery, id, {
+          await deps.deliveries.addAlone(delivery, id, {
             kind: null,
             type: testType,
             clusterId: null,
@@ -32,7 +32,7 @@ export const testWebhookAction = (parts: WebhookParts) =>
             told: { page: '/' },
           });
         // One that an earlier process sent and wrote down is not sent again.
-        const made = known?.attempts.at(-1) ?? (await parts.deliver.once(delivery));
+        const made = known?.attempts.at(-1) ?? (await deps.deliver.once(delivery));
         if (made === null) throw new Failure('NOT_FOUND', `no webhook ${id}`, 'list webhooks');
         if (!isTaken(made.status))
           throw new Failure(
@@ -45,7 +45,7 @@ export const testWebhookAction = (parts: WebhookParts) =>
     },
   });
 
-export const redeliverAction = (parts: WebhookParts) =>
+export const redeliverAction = (deps: WebhookDeps) =>
   defineAction({
     name: 'redeliver',
     permission: 'webhook:write',
@@ -53,9 +53,9 @@ export const redeliverAction = (parts: WebhookParts) =>
     input: z.object({ delivery: z.string().min(1) }),
     named: ({ delivery }) => [{ kind: 'WEBHOOK_DELIVERY', name: delivery }],
     resolve: async ({ delivery }, requester) => {
-      const found = await parts.deliveries.find(delivery);
-      const scope = parts.scopeOf(requester);
-      const webhook = found && parts.webhooks.find(found.webhookId);
+      const found = await deps.deliveries.find(delivery);
+      const scope = deps.scopeOf(requester);
+      const webhook = found && deps.webhooks.find(found.webhookId);
       if (!found || !webhook || !isSeen(found, scope) || !within(webhook.clusters, scope))
         throw new Failure('NOT_FOUND', `no delivery ${delivery}`, 'list the deliveries of the webhook');
       const { clusterId, targets, locks } = placed(webhook, scope);
@@ -66,8 +66,8 @@ export const redeliverAction = (parts: WebhookParts) =>
         locks,
       };
     },
-    judge: async ({ webhook }) => {
-      const found = parts.webhooks.find(webhook);
+    validate: async ({ webhook }) => {
+      const found = deps.webhooks.find(webhook);
       if (found?.disabled)
         throw new Failure(
           'WEBHOOK_DISABLED',
@@ -75,16 +75,16 @@ export const redeliverAction = (parts: WebhookParts) =>
           'run updateWebhook(enabled: true)',
         );
     },
-    act: (run, { delivery, webhook }) =>
+    execute: (run, { delivery, webhook }) =>
       run.each(async () => {
-        await parts.webhooks.change(
+        await deps.webhooks.change(
           webhook,
           () => ({}),
           async (tx) =>
-            parts.deliveries.change(tx, delivery, {
+            deps.deliveries.change(tx, delivery, {
               state: 'PENDING',
               tries: 0,
-              nextAttemptAt: parts.clock.now(),
+              nextAttemptAt: deps.clock.now(),
               endedAt: null,
             }),
         );

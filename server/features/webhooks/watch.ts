@@ -34,7 +34,7 @@ const keepPositionEvery = 500;
  * Events, steps and beginnings of one transaction. Each message is a row for each webhook, of which there may be a hundred:
  * all nodes of a fleet that go down together would hold up every other write, or never be done in time.
  */
-const mostAtOnce = 50;
+const maxAtOnce = 50;
 /** Between two looks: events come in bursts, and one look answers them all. */
 const apartMs = 25;
 /** So long after a start the list of problems may lack what was wrong before. */
@@ -103,7 +103,7 @@ export const createWatchAlarms = async ({
     const now = clock.now();
     if (now < startedAt) startedAt = now;
     const first = applySteps(holds, steps, now);
-    const { after, messages } = tellDue(first.after, now, startedAt, graceMs, mostAtOnce);
+    const { after, messages } = tellDue(first.after, now, startedAt, graceMs, maxAtOnce);
     const all = [...first.messages, ...messages];
     const gone = [...holds].filter(([key, { id }]) => after.get(key)?.id !== id);
     const news = [...after].filter(([key, condition]) => holds.get(key) !== condition);
@@ -135,8 +135,8 @@ export const createWatchAlarms = async ({
   /** For what follows from what is, not from events: what is written of it before a kill does not follow again. */
   const writeInParts = async (steps: readonly Step[], to: number): Promise<void> => {
     let at = 0;
-    for (; steps.length - at > mostAtOnce; at += mostAtOnce)
-      await write(steps.slice(at, at + mostAtOnce), position);
+    for (; steps.length - at > maxAtOnce; at += maxAtOnce)
+      await write(steps.slice(at, at + maxAtOnce), position);
     await write(steps.slice(at), to);
   };
 
@@ -152,7 +152,7 @@ export const createWatchAlarms = async ({
 
   const next = async (): Promise<{ steps: Step[]; to: number }> => {
     const page = await reader.page(topic, position, reader.head());
-    const taken = page.events.slice(0, mostAtOnce);
+    const taken = page.events.slice(0, maxAtOnce);
     const to = page.events.length > taken.length ? (taken.at(-1)?.seq ?? page.to) : page.to;
     return { steps: taken.flatMap(understood), to };
   };

@@ -15,7 +15,7 @@ export type Envelope = {
 export type Link = ReturnType<typeof createLink>;
 
 /** Of commands that the agent has not taken. One that lets so many pile up is cut off, and gets them when it is back. */
-const mostWaiting = 1_000;
+const maxWaiting = 1_000;
 /** Nobody has to look by himself: a push rings. */
 const idleMs = 60_000;
 
@@ -48,7 +48,7 @@ export const createLink = (hostId: string, bootId: string, socket: LinkSocket) =
     /** Whether the agent listens already: what is sent before is lost. */
     isHeard: () => isHeard,
     push: (envelope: Envelope) => {
-      if (waiting.length >= mostWaiting) return close(4408, 'commands are not taken');
+      if (waiting.length >= maxWaiting) return close(4408, 'commands are not taken');
       waiting.push(envelope);
       wakeSignal.wake();
     },

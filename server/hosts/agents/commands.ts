@@ -52,7 +52,7 @@ type EffectRequest<Name extends CommandName> = {
   step: string;
   body: NamedCommand<Name>;
   expectations?: readonly Expectation[];
-  patienceMs?: number;
+  workTimeoutMs?: number;
 };
 
 /** What the watcher will see when the command takes effect: not EXTERNAL (swarm/clusters/explain.ts). */
@@ -69,7 +69,7 @@ export type OnSent = (command: Sent) => { trace: boolean; ended(result: CommandR
 
 const readTimeoutMs = 30_000;
 /** One that hangs does not hold up the others; a hundred callers do not ask a hundred times. */
-const mostSameReads = 4;
+const maxSameReads = 4;
 const effectPatienceMs = 60_000;
 const expiresInMs = 30_000;
 
@@ -139,7 +139,7 @@ export const createCommands = ({
   /** Effects without a result: sent again when the agent comes back. */
   const effects = new Map<string, Pending>();
   const reads = new Map<string, Pending>();
-  const share = createShareReads(mostSameReads);
+  const share = createShareReads(maxSameReads);
 
   links.onOpen((link) => {
     for (const { hostId, envelope } of effects.values()) if (hostId === link.hostId) link.push(envelope);
@@ -274,7 +274,7 @@ export const createCommands = ({
       step,
       body,
       expectations = [],
-      patienceMs = effectPatienceMs,
+      workTimeoutMs = effectPatienceMs,
     }: EffectRequest<Name>): Promise<Completion<Name>> => {
       const operationId = run.operation.id;
       const args = told(body);
@@ -284,7 +284,7 @@ export const createCommands = ({
       const parse = (result: CommandResult): Completion<Name> => toCompletion<Name>(body.kind, result);
       const send = (to: string, id: string): Promise<Completion<Name>> =>
         heard(to, { id, operation: operationId, expiresInMs: isMasked ? 0 : expiresInMs, body }, (envelope) =>
-          whenCompleted({ hostId: to, envelope }, patienceMs, run.signal),
+          whenCompleted({ hostId: to, envelope }, workTimeoutMs, run.signal),
         ).then(parse);
       const earlier = run.resumed
         ? await db.read.command.findUnique({ where: { operationId_step: { operationId, step } } })

@@ -3,7 +3,7 @@ import type { Log } from '../../platform/log.ts';
 
 const gatherMs = 100;
 /** Of one line. */
-const mostHosts = 200;
+const maxHosts = 200;
 
 type Told = { host: string; name: string };
 
@@ -20,7 +20,7 @@ export const createConnectionLog = (log: Log, one: string, many: string): ((told
   return (told) => {
     if (waiting !== null) {
       waiting.push(told);
-      if (waiting.length === mostHosts) write([]);
+      if (waiting.length === maxHosts) write([]);
       return;
     }
     log.info(told, one);

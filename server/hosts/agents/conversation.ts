@@ -43,8 +43,8 @@ import { channelOf } from './tls-channel.ts';
 
 /** Longer than an agent takes whose engine hangs, and than a probe of an older connection. */
 const attachWithinMs = 30_000;
-const mostRecalled = 500;
-const mostHeads = 1_000;
+const maxRecalled = 500;
+const maxHeads = 1_000;
 
 export type Conversation = {
   /** Null: refused, and the socket is closed where there is a reason to give. */
@@ -62,7 +62,7 @@ export type Conversation = {
 
 export type Converse = (socket: WebSocket, under: Socket, sourceAddress: string | null) => Conversation;
 
-export type ConverseParts = {
+export type ConverseDeps = {
   identity: ServerIdentity;
   hosts: Hosts;
   links: Links;
@@ -111,7 +111,7 @@ export const createConverse = ({
   behindProxy,
   clock,
   log,
-}: ConverseParts): Converse => {
+}: ConverseDeps): Converse => {
   const tellAttached = createConnectionLog(log, 'agent attached', 'agents attached');
   const tellGone = createConnectionLog(log, 'agent gone', 'agents gone');
 
@@ -209,7 +209,7 @@ export const createConverse = ({
         return {};
       },
       recall: async ({ commands: told }) => {
-        const recalled = told.slice(-mostRecalled).map(({ at, args = null, ...one }) => ({
+        const recalled = told.slice(-maxRecalled).map(({ at, args = null, ...one }) => ({
           ...one,
           args,
           at: new Date(at),
@@ -218,7 +218,7 @@ export const createConverse = ({
         return {};
       },
       witness: async ({ heads, ...rest }) => {
-        await witnesses.said(attached().hostId, { ...rest, heads: heads.slice(-mostHeads) });
+        await witnesses.said(attached().hostId, { ...rest, heads: heads.slice(-maxHeads) });
         return {};
       },
     };

@@ -10,14 +10,14 @@ import { createBoundedTurns } from '../../platform/bounded-turns.ts';
 import { Failure, failureInfo } from '../../platform/failure.ts';
 import { createKeepAlive } from '../../platform/keep-alive.ts';
 import { agentLimits, createAgentAdmission } from './admission.ts';
-import { type ConverseParts, createConverse } from './conversation.ts';
+import { type ConverseDeps, createConverse } from './conversation.ts';
 import { type Line, type Mask, speak } from './messages.ts';
 import { createSpeakToOlder, olderProtocol } from './older-agents/speak.ts';
 
 /** Of one turn of the event loop, for all agents: a thousand that come back must not keep callers waiting. */
-const mostTurnMs = 8;
+const maxTurnMs = 8;
 /** Messages of one socket that wait for their turn before it is read no further. */
-const mostWaiting = 8;
+const maxWaiting = 8;
 const longestMessage = 16 * 1_024 * 1_024;
 
 const ignored = (): void => undefined;
@@ -26,7 +26,7 @@ export const createAgentEndpoint = ({
   sourceOf,
   forOlderAgents,
   ...parts
-}: Omit<ConverseParts, 'admission'> & {
+}: Omit<ConverseDeps, 'admission'> & {
   sourceOf: (request: IncomingMessage) => string | null;
   /** A command in the words of agents up to 0.1.0. */
   forOlderAgents: (body: CommandBody) => object;
@@ -35,7 +35,7 @@ export const createAgentEndpoint = ({
   const admission = createAgentAdmission();
   const converse = createConverse({ ...parts, admission });
   const keepAlive = createKeepAlive(heartbeatSeconds * 1_000);
-  const turns = createBoundedTurns(mostTurnMs, (error) =>
+  const turns = createBoundedTurns(maxTurnMs, (error) =>
     log.error({ err: error }, 'a message of an agent was not taken'),
   );
   const sockets = new WebSocketServer({
@@ -68,7 +68,7 @@ export const createAgentEndpoint = ({
       let open = 0;
       /** An agent that says more than is answered is read no further. */
       const pace = (): void => {
-        const isFull = waiting >= mostWaiting || open >= agentLimits.operations;
+        const isFull = waiting >= maxWaiting || open >= agentLimits.operations;
         if (isFull) socket.pause();
         else if (socket.isPaused) socket.resume();
       };

@@ -30,7 +30,7 @@ export type Witnesses = Awaited<ReturnType<typeof createWitnesses>>;
 const pushEveryMs = 2_000;
 const idleMs = 60_000;
 /** Statements of one comparison, and heads of such a statement: a longer one must not get the others refused with it. */
-const mostTogether = 50;
+const maxTogether = 50;
 const longestTogether = 100;
 const answerWithinMs = 5_000;
 
@@ -66,7 +66,7 @@ export const createWitnesses = async ({
 
   /** Many agents say at once what they keep, and mostly the same: one comparison for all of one turn of the loop. */
   const compareTogether = createGather<readonly SignedHead[], readonly ComparedHead[]>(
-    mostTogether,
+    maxTogether,
     async (take) => {
       await setImmediate();
       const asked = take();

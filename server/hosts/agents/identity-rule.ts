@@ -29,7 +29,7 @@ const quarantined = ({ name }: Host, { message }: Quarantine): Failure =>
   );
 
 /** An agent that comes back often may have a bad line; copies of a running machine replace each other at once, again and again. */
-const mostReplaced = 3;
+const maxReplaced = 3;
 const replacedWithinMs = 30_000;
 
 export const createIdentityRule = ({
@@ -62,7 +62,7 @@ export const createIdentityRule = ({
     const now = clock.monotonicMs();
     const times = [...(replaced.get(hostId) ?? []), now].filter((time) => now - time < replacedWithinMs);
     replaced.set(hostId, times);
-    return times.length > mostReplaced;
+    return times.length > maxReplaced;
   };
 
   const quarantine = async (

@@ -15,7 +15,7 @@ const runningNode = '/proc/self/exe';
 /** By `process.arch`, as `uname -m` has them. */
 const machines: Partial<Record<string, string>> = { x64: 'x86_64', arm64: 'aarch64' };
 /** Downloads of Node at a time: it has 100 MB, and whoever reaches the server may ask. The script retries. */
-const mostNodes = 20;
+const maxNodes = 20;
 /** A reader that takes nothing for so long is left. */
 const idleMs = 60_000;
 
@@ -110,7 +110,7 @@ export const createAgentInstall = ({
       response.writeHead(404).end('install Node.js 20.19 or newer: https://nodejs.org/en/download\n');
       return;
     }
-    if (nodesSent >= mostNodes) {
+    if (nodesSent >= maxNodes) {
       response.writeHead(503, { 'retry-after': '5' }).end();
       return;
     }

@@ -8,11 +8,11 @@ import type { ServerIdentity } from './server-identity.ts';
 export type IsOurHead = (head: SignedHead) => boolean;
 
 /** A thousand agents that come back at once keep the same newest head, or one of the last few. */
-const mostKnown = 200;
+const maxKnown = 200;
 
 export const createIsOurHead = ({ id, publicKey }: ServerIdentity): IsOurHead => {
   // Those alone that are: nobody else can fill it.
-  const known = new LRUCache<string, true>({ max: mostKnown });
+  const known = new LRUCache<string, true>({ max: maxKnown });
   return (head) => {
     if (head.server !== id) return false;
     const text = headText(head);

@@ -29,7 +29,7 @@ export type Recalled = {
 export type Branches = ReturnType<typeof createBranches>;
 
 /** Of one query. */
-const mostHashes = 200;
+const maxHashes = 200;
 
 /** @param onOlder the database was found to be older than an agent knows. */
 export const createBranches = ({
@@ -54,7 +54,7 @@ export const createBranches = ({
   const isOurs = createIsOurHead(identity);
 
   /** Asked by each agent that attaches: one query for all of one turn of the loop. Null: there is no such record. */
-  const hashAt = createGather<number, string | null>(mostHashes, async (take) => {
+  const hashAt = createGather<number, string | null>(maxHashes, async (take) => {
     await setImmediate();
     const asked = take();
     const hashes = await hashesOf(db.sql, asked);

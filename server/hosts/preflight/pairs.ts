@@ -12,7 +12,7 @@ export const defaultDataPathPort = 4_789;
 export type PairEnd = { isNamed: boolean; managesAt: number | null };
 
 /** Up to here each host is probed with each. */
-const mostInFull = 50;
+const maxInFull = 50;
 const othersBeyond = 10;
 
 /** All ports of one direction. @param managesAt of the target; null: it is no manager. */
@@ -47,7 +47,7 @@ export const pairsOf = (
     for (const [b, second] of ends.entries()) {
       if (a >= b || !(first.isNamed || second.isNamed)) continue;
       const isTaken =
-        ends.length <= mostInFull ||
+        ends.length <= maxInFull ||
         (first.managesAt !== null && !first.isNamed) ||
         (second.managesAt !== null && !second.isNamed) ||
         (first.isNamed && isNear(a, b)) ||

@@ -9,7 +9,7 @@ import { answeringHost, findHost, type ScopeOf } from '../actions.ts';
 import { candidateAddresses } from '../addresses.ts';
 import type { Links } from '../agents/agent-connections.ts';
 import { clusterOf, type Host, whySilent } from '../host.ts';
-import type { HostParts } from '../parts.ts';
+import type { HostDeps } from '../parts.ts';
 import { type NetworksOf, networkFindings, poolFindings } from './address-pool.ts';
 import { blockedPorts, takenPorts, untestedPorts } from './blocked-ports.ts';
 import {
@@ -56,7 +56,7 @@ const input = z
   });
 type Input = z.infer<typeof input>;
 
-type Parts = Pick<HostParts, 'hosts' | 'links' | 'clock'> & {
+type Deps = Pick<HostDeps, 'hosts' | 'links' | 'clock'> & {
   probePorts: ProbePorts;
   scopeOf: ScopeOf;
   /** Of a cluster that was read; null: not known. */
@@ -91,7 +91,7 @@ const isSilent = (host: Host, links: Links): boolean => whySilent(host, links.of
 const isMember = ({ report }: Host): boolean => report?.swarm?.localState !== 'INACTIVE';
 
 /** Those that are named, and the connected hosts of the cluster. */
-const partsOf = ({ hosts, links }: Parts, plan: Input): { parts: Part[]; left: Finding[] } => {
+const partsOf = ({ hosts, links }: Deps, plan: Input): { parts: Part[]; left: Finding[] } => {
   const named = plan.hosts.flatMap((wanted) => {
     const host = hosts.find(wanted.host);
     return host ? [{ host, wanted }] : [];
@@ -186,7 +186,7 @@ const espOf = (links: readonly { from: number; to: number }[]): ReadyLink[] => {
 };
 
 /** Probes, and judges what came of it. */
-const examine = async (all: Parts, plan: Input): Promise<Readiness> => {
+const examine = async (all: Deps, plan: Input): Promise<Readiness> => {
   const { parts, left } = partsOf(all, plan);
   const ends: ProbeEnd[] = parts.map(({ host, place }) => ({
     hostId: host.id,
@@ -250,7 +250,7 @@ const examine = async (all: Parts, plan: Input): Promise<Readiness> => {
   };
 };
 
-export const preflightAction = (parts: Parts) =>
+export const preflightAction = (parts: Deps) =>
   defineAction({
     name: 'preflight',
     permission: 'host:preflight',
@@ -276,10 +276,10 @@ export const preflightAction = (parts: Parts) =>
       };
     },
     reachable: async ({ hosts }) => hosts.every(({ host }) => parts.links.of(host) !== null),
-    judge: async ({ hosts }) => {
+    validate: async ({ hosts }) => {
       for (const { host } of hosts) answeringHost(parts, host);
     },
-    act: async (run, plan) => {
+    execute: async (run, plan) => {
       const began = parts.clock.now();
       const readiness = await run.step(
         'probe',

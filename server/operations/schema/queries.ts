@@ -64,7 +64,7 @@ builder.queryFields((t) => ({
     resolve: async (_, { id }, { operations, holders, requester }) => {
       const found = await operations.find(id);
       const { actor } = requester;
-      if (!found || !holders.authorise(actor, 'operation:read', found.clusterId)) return null;
+      if (!found || !holders.authorize(actor, 'operation:read', found.clusterId)) return null;
       return holders.stacksOf(actor) === null || found.actor.id === actor.id ? found : null;
     },
   }),

@@ -12,7 +12,7 @@ import { LRUCache } from 'lru-cache';
 import { type Sqlite, type SqliteStatement, type SqliteValue, sqliteCodeOf } from './open-sqlite.ts';
 
 /** Prepared statements that are kept for each connection and use; preparing one costs about as much as running it. */
-export const mostStatements = 300;
+export const maxStatements = 300;
 
 /** As Prisma writes times into SQLite. */
 export const timeText = (time: Date): string => time.toISOString().replace('Z', '+00:00');
@@ -94,7 +94,7 @@ type Prepared = {
 };
 
 export const createQueries = (handle: Sqlite): Queries => {
-  const statements = new LRUCache<string, Prepared>({ max: mostStatements });
+  const statements = new LRUCache<string, Prepared>({ max: maxStatements });
   const prepared = (sql: string): Prepared => {
     const known = statements.get(sql);
     if (known) return known;

@@ -7,7 +7,7 @@ import type { Sqlite, SqliteStatement, SqliteValue } from './open-sqlite.ts';
 import type { ColumnValue, Statements } from './prepared-sql.ts';
 import { createReaderAdapter, createWriterAdapter } from './prisma-adapters.ts';
 import { connect } from './sqlite-connection.ts';
-import { createQueries, mostStatements, timeText } from './sqlite-queries.ts';
+import { createQueries, maxStatements, timeText } from './sqlite-queries.ts';
 import { createGroupTransaction } from './sqlite-transaction.ts';
 import type { Store } from './store.ts';
 
@@ -17,7 +17,7 @@ const bound = (value: ColumnValue): SqliteValue => {
 };
 
 const statementsOf = (handle: Sqlite): Statements => {
-  const statements = new LRUCache<string, SqliteStatement<unknown>>({ max: mostStatements });
+  const statements = new LRUCache<string, SqliteStatement<unknown>>({ max: maxStatements });
   const prepared = (text: string): SqliteStatement<unknown> => {
     const known = statements.get(text);
     if (known) return known;

@@ -3,7 +3,7 @@ import { setImmediate } from 'node:timers/promises';
 import type { GroupTransaction } from './store.ts';
 
 /** A group takes no further write once it has this many. */
-export const mostWritesInGroup = 64;
+export const maxWritesInGroup = 64;
 /** Queries settle in microtasks alone: sockets and timers have their turn this often, between two writes. */
 const turnMs = 1;
 
@@ -79,7 +79,7 @@ export const createWriteQueue = ({
           isEnding ||= next.endsGroup;
         } else if (isLast) break;
         const nowMs = performance.now();
-        if (members.length === mostWritesInGroup || nowMs - startedMs >= mostGroupMs) break;
+        if (members.length === maxWritesInGroup || nowMs - startedMs >= mostGroupMs) break;
         // What follows from these writes without a wait comes along: a commit costs more than a turn.
         isLast = waiting.length === 0;
         if (!isLast && nowMs - turnedMs < turnMs) continue;

@@ -1,7 +1,7 @@
 import type { ScopeOf } from '../../hosts/actions.ts';
-import type { HostParts } from '../../hosts/parts.ts';
+import type { HostDeps } from '../../hosts/parts.ts';
 import type { Managers } from './managers/managers.ts';
 import type { Clusters } from './registry.ts';
 
 /** What a part is made with that also knows clusters and their managers. */
-export type ClusterParts = HostParts & { clusters: Clusters; managers: Managers; scopeOf: ScopeOf };
+export type ClusterDeps = HostDeps & { clusters: Clusters; managers: Managers; scopeOf: ScopeOf };

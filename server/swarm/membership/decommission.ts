@@ -3,7 +3,7 @@
 
 import * as z from 'zod';
 import { hints } from '../../../shared/hints.ts';
-import { defineAction, type Run, type Verdict } from '../../operations/action.ts';
+import { defineAction, type Run, type ValidationResult } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import type { Operation, Target } from '../../operations/operation.ts';
 import { skipTarget } from '../../operations/skip-rest.ts';
@@ -12,7 +12,7 @@ import { Failure, needsPermission } from '../../platform/failure.ts';
 import { isFormerManager } from '../clusters/cluster.ts';
 import type { Availability, NodeObservation } from '../clusters/observe/observation.ts';
 import { setAvailability } from '../nodes/availability.ts';
-import { createTaskProgress, type DrainParts, deadlineSeconds } from '../nodes/drain.ts';
+import { createTaskProgress, type DrainDeps, deadlineSeconds } from '../nodes/drain.ts';
 import { awaitEmpty, restore } from '../nodes/empty.ts';
 import {
   asAsked,
@@ -27,7 +27,7 @@ import { demotionOrder } from '../nodes/role-rules.ts';
 import { demoteToLeave } from '../nodes/roles.ts';
 import { demotionReachable, weighDemotion } from '../nodes/weigh-roles.ts';
 import { hasLeft } from './cleanup.ts';
-import type { MembershipParts } from './join.ts';
+import type { MembershipDeps } from './join.ts';
 import { awaitDown, leaveOne } from './leave.ts';
 import { hostToLeave, leaveCutOff, mayStillRun, removeOne } from './remove.ts';
 
@@ -55,12 +55,12 @@ type Way = 'DOWN' | 'CUT_OFF' | 'LEAVES' | 'LEFT' | 'FORCED';
 /** What the caller must hold beside the action's own permission: it does what these allow. */
 const partsPermissions = ['node:availability', 'node:demote', 'host:leave'];
 
-export const decommissionNodesAction = (parts: MembershipParts & DrainParts) => {
-  const { change, guards, hosts, workload, clock } = parts;
+export const decommissionNodesAction = (deps: MembershipDeps & DrainDeps) => {
+  const { change, guards, hosts, workload, clock } = deps;
 
   const wayOf = ({ id, status }: NodeObservation): Way => {
-    if (hasLeft(parts, id)) return 'LEFT';
-    const host = hostToLeave(parts, id);
+    if (hasLeft(deps, id)) return 'LEFT';
+    const host = hostToLeave(deps, id);
     if (status.state === 'DOWN') return host ? 'CUT_OFF' : 'DOWN';
     return host?.report?.swarm?.localState === 'ACTIVE' ? 'LEAVES' : 'FORCED';
   };
@@ -74,11 +74,11 @@ export const decommissionNodesAction = (parts: MembershipParts & DrainParts) => 
       );
   };
 
-  const judge = async (plan: Plan, operation: Operation): Promise<Verdict> => {
+  const validate = async (plan: Plan, operation: Operation): Promise<ValidationResult> => {
     const state = await change.readForRoles(plan.clusterId);
     const targets = presentNodes(state, plan.nodeIds);
     for (const node of targets) checkNode(node, plan.force);
-    const roles = await weighDemotion(parts, plan.clusterId, state.nodes, targets);
+    const roles = await weighDemotion(deps, plan.clusterId, state.nodes, targets);
     plan.earlier = Object.fromEntries(targets.map(({ id, availability }) => [id, availability]));
     plan.leaving = targets
       .filter((node) => ['LEAVES', 'CUT_OFF'].includes(wayOf(node)))
@@ -87,7 +87,7 @@ export const decommissionNodesAction = (parts: MembershipParts & DrainParts) => 
     const preview = await previewDrain(workload, plan.clusterId, state.nodes, drained);
     const left = targets.filter((node) => wayOf(node) === 'FORCED');
     return {
-      guards: [...roles.guards, ...guards.judge(operation, state.nodes, drained)],
+      guards: [...roles.guards, ...guards.validate(operation, state.nodes, drained)],
       warnings: [
         ...roles.warnings,
         ...preview.warnings,
@@ -138,13 +138,13 @@ export const decommissionNodesAction = (parts: MembershipParts & DrainParts) => 
     const emptied = run.cancel.aborted
       ? 'CANCELLED'
       : await run.step('drain', id, async () => {
-          if (node.availability !== 'DRAIN') await setAvailability(parts, run, plan.clusterId, id, 'DRAIN');
+          if (node.availability !== 'DRAIN') await setAvailability(deps, run, plan.clusterId, id, 'DRAIN');
           const deadline = deadlineOf(clock, new Date(since), plan.deadlineSeconds);
-          return awaitEmpty(parts, run, plan.clusterId, id, deadline, told);
+          return awaitEmpty(deps, run, plan.clusterId, id, deadline, told);
         });
     if (emptied === 'EMPTY' && !run.cancel.aborted) return true;
     const earlier = plan.earlier[id] ?? 'ACTIVE';
-    if (earlier !== 'DRAIN') await restore(parts, run, plan.clusterId, id, earlier);
+    if (earlier !== 'DRAIN') await restore(deps, run, plan.clusterId, id, earlier);
     return false;
   };
 
@@ -160,12 +160,12 @@ export const decommissionNodesAction = (parts: MembershipParts & DrainParts) => 
       if (begun(run, 'demote', [id]) === null) run.skip('demote', id, `${hostname} is a worker`);
       return;
     }
-    const cluster = parts.clusters.find(clusterId);
+    const cluster = deps.clusters.find(clusterId);
     if (cluster && isFormerManager(cluster, node)) {
       run.skip('demote', id, `${hostname} is not in the raft group since the recovery`);
       return;
     }
-    await run.step('demote', id, () => demoteToLeave(parts, run, clusterId, id, id, isCutOff));
+    await run.step('demote', id, () => demoteToLeave(deps, run, clusterId, id, id, isCutOff));
   };
 
   const decommissionOne = async (
@@ -193,8 +193,8 @@ export const decommissionNodesAction = (parts: MembershipParts & DrainParts) => 
     const leaves = (way === 'LEAVES' || way === 'CUT_OFF') && host !== null;
     if (run.cancel.aborted && begun(run, 'leave', both) === null)
       return skipTarget(target, `cancelled; ${target.name} is a drained worker and still a member`);
-    if (leaves && way === 'CUT_OFF') await leaveCutOff(parts, run, host);
-    else if (leaves) await leaveOne(parts, run, host.id, nodeId);
+    if (leaves && way === 'CUT_OFF') await leaveCutOff(deps, run, host);
+    else if (leaves) await leaveOne(deps, run, host.id, nodeId);
     else if (begun(run, 'leave', both) === null)
       run.skip(
         'leave',
@@ -205,10 +205,10 @@ export const decommissionNodesAction = (parts: MembershipParts & DrainParts) => 
             ? `${node.hostname} is Down, so its engine cannot be reached`
             : `${node.hostname} has no connected agent`,
       );
-    if (way === 'LEAVES' || way === 'LEFT') await awaitDown(parts, run, clusterId, nodeId);
+    if (way === 'LEAVES' || way === 'LEFT') await awaitDown(deps, run, clusterId, nodeId);
     if (run.cancel.aborted)
       return skipTarget(target, `cancelled; ${target.name} has left the swarm but is still listed`);
-    await removeOne(parts, run, clusterId, nodeId, way === 'FORCED');
+    await removeOne(deps, run, clusterId, nodeId, way === 'FORCED');
   };
 
   return defineAction({
@@ -218,7 +218,7 @@ export const decommissionNodesAction = (parts: MembershipParts & DrainParts) => 
     named: namedNodes,
     resolve: async ({ force, deadlineSeconds: seconds, ...nodes }, requester) => {
       const resolved = resolveNodes(
-        parts.find,
+        deps.find,
         nodes,
         requester,
         { force, deadlineSeconds: seconds, earlier: {}, leaving: [] },
@@ -226,17 +226,17 @@ export const decommissionNodesAction = (parts: MembershipParts & DrainParts) => 
         { allowPrefix: false },
       );
       const lacking = partsPermissions.find(
-        (permission) => !parts.authorise(requester.actor, permission, resolved.clusterId),
+        (permission) => !deps.authorize(requester.actor, permission, resolved.clusterId),
       );
       if (lacking) throw needsPermission('decommissionNodes also', lacking);
       const members = resolved.plan.nodeIds.flatMap((id) => hosts.ofMember(id)?.id ?? []);
       return { ...resolved, locks: [...(resolved.locks ?? []), ...members.map((id) => `host:${id}`)] };
     },
     reachable: async (plan) =>
-      plan.leaving.every((id) => parts.links.of(id) !== null) && (await demotionReachable(parts, plan)),
-    judge,
+      plan.leaving.every((id) => deps.links.of(id) !== null) && (await demotionReachable(deps, plan)),
+    validate,
     // One by one, the leader last: each may be a manager, and what runs on one may move to the next.
-    act: async (run, plan) => {
+    execute: async (run, plan) => {
       const first = await change.readForChange(plan.clusterId);
       const order = demotionOrder(asAsked(first.nodes, plan.nodeIds)).map(({ id }) => id);
       run.operation.targets.sort((a, b) => order.indexOf(a.id ?? '') - order.indexOf(b.id ?? ''));

@@ -2,7 +2,7 @@
 // https://docs.docker.com/reference/cli/docker/swarm/leave/
 import * as z from 'zod';
 import { clusterOf, type Host } from '../../hosts/host.ts';
-import { defineAction, type Run, type Verdict } from '../../operations/action.ts';
+import { defineAction, type Run, type ValidationResult } from '../../operations/action.ts';
 import type { Guard, Warning } from '../../operations/operation.ts';
 import { Failure, failureIsNull } from '../../platform/failure.ts';
 import { nodeScalars } from '../clusters/changes/publish.ts';
@@ -10,7 +10,7 @@ import type { Cluster } from '../clusters/cluster.ts';
 import { checkConfirmed, checkWritable, findCluster, knownCluster } from '../clusters/find.ts';
 import { quorumNow, quorumOf } from '../clusters/health/quorum.ts';
 import { impactOf } from '../nodes/role-rules.ts';
-import type { MembershipParts } from './join.ts';
+import type { MembershipDeps } from './join.ts';
 import { leaveOne } from './leave.ts';
 
 const input = z.object({ cluster: z.string().min(1), confirm: z.string() });
@@ -25,8 +25,8 @@ const isMember = (host: Host, cluster: Cluster): boolean =>
   host.report?.swarm != null &&
   host.report.swarm.localState !== 'INACTIVE';
 
-export const dissolveClusterAction = (parts: MembershipParts) => {
-  const { clusters, hosts, links, read, clock } = parts;
+export const dissolveClusterAction = (deps: MembershipDeps) => {
+  const { clusters, hosts, links, read, clock } = deps;
 
   const connectedMembers = (cluster: Cluster): Host[] =>
     hosts.list().filter((host) => links.of(host.id) !== null && isMember(host, cluster));
@@ -55,7 +55,7 @@ export const dissolveClusterAction = (parts: MembershipParts) => {
       }));
   };
 
-  const judge = async ({ cluster: id, confirm, members }: Plan): Promise<Verdict> => {
+  const validate = async ({ cluster: id, confirm, members }: Plan): Promise<ValidationResult> => {
     const known = knownCluster(clusters, id);
     checkWritable(known);
     checkConfirmed(known, confirm);
@@ -123,7 +123,7 @@ export const dissolveClusterAction = (parts: MembershipParts) => {
     input,
     named: ({ cluster }) => [{ kind: 'CLUSTER', name: cluster }],
     resolve: async (asked, requester) => {
-      const cluster = findCluster(clusters, asked.cluster, parts.scopeOf, requester);
+      const cluster = findCluster(clusters, asked.cluster, deps.scopeOf, requester);
       const members = inOrder(cluster, connectedMembers(cluster));
       return {
         clusterId: cluster.id,
@@ -140,12 +140,12 @@ export const dissolveClusterAction = (parts: MembershipParts) => {
       };
     },
     reachable: async ({ members }) => members.every(({ hostId }) => links.of(hostId) !== null),
-    judge,
-    act: async (run, { cluster, members }) => {
+    validate,
+    execute: async (run, { cluster, members }) => {
       await run.each(async (target) => {
         const member = members.find(({ hostId }) => hostId === target.id);
         if (!member) return;
-        await leaveOne(parts, run, member.hostId, member.nodeId, member.manager);
+        await leaveOne(deps, run, member.hostId, member.nodeId, member.manager);
         run.observed(clock.now());
         run.progress({
           done: run.operation.targets.filter(({ state }) => state === 'SUCCEEDED').length + 1,

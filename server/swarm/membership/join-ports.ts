@@ -22,7 +22,7 @@ export type Joining = {
 };
 
 /** Of more, the others are not probed, and a warning says so. */
-const mostProbed = 200;
+const maxProbed = 200;
 
 const portOf = (address: string | null): number => Number(/:(\d+)$/.exec(address ?? '')?.[1] ?? managerPort);
 
@@ -102,7 +102,7 @@ export const judgePorts = async ({
   isConnected: (host: Host) => boolean;
 }): Promise<{ guards: Guard[]; warnings: Warning[] }> => {
   const managers = managersOf(state, hosts, isConnected);
-  const probed = joining.slice(0, mostProbed);
+  const probed = joining.slice(0, maxProbed);
   const ends: ProbeEnd[] = [...managers, ...probed.map((one) => endOf(one, managers))];
   const dataPathPort = dataPathPortOf(state.swarm);
   const links = probed.flatMap(({ listenAddr }, index): ProbeLink[] => {
@@ -160,7 +160,7 @@ export const judgePorts = async ({
         ? [
             {
               code: 'NOT_PROBED',
-              message: `the ports of ${left} hosts were not tested; a join tests at most ${mostProbed} hosts`,
+              message: `the ports of ${left} hosts were not tested; a join tests at most ${maxProbed} hosts`,
               target: null,
             },
           ]

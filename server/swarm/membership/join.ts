@@ -10,11 +10,11 @@ import { type NetworksOf, networkFindings } from '../../hosts/preflight/address-
 import { firewallFindings } from '../../hosts/preflight/check-hosts.ts';
 import type { ProbePorts } from '../../hosts/preflight/probe-ports.ts';
 import {
-  type Authorise,
+  type Authorize,
   defineAction,
   type Resolved,
   type Run,
-  type Verdict,
+  type ValidationResult,
 } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import type { Guard, Warning } from '../../operations/operation.ts';
@@ -25,14 +25,14 @@ import { readJoinToken } from '../clusters/actions/join-tokens.ts';
 import { anyValue, joinedPath } from '../clusters/changes/attribution.ts';
 import { clusterNow, findCluster } from '../clusters/find.ts';
 import { quorumNow, quorumOf } from '../clusters/health/quorum.ts';
-import type { ObjectParts } from '../clusters/managers/query-manager.ts';
+import type { ObjectDeps } from '../clusters/managers/query-manager.ts';
 import { membershipOf } from '../clusters/observe/host-membership.ts';
 import type { Availability } from '../clusters/observe/observation.ts';
 import type { Clusters } from '../clusters/registry.ts';
 import { engineAvailability, setAvailability } from '../nodes/availability.ts';
 import { hasLabels, labelsInput, lastOfEach } from '../nodes/labels.ts';
 import { evenOrMany, impactOf } from '../nodes/role-rules.ts';
-import type { RoleParts } from '../nodes/roles.ts';
+import type { RoleDeps } from '../nodes/roles.ts';
 import { asWarning, type Joining, judgePorts } from './join-ports.ts';
 import { previousNode, warnOfLoss } from './previous-node.ts';
 
@@ -63,12 +63,12 @@ type Plan = Omit<Input, 'hosts'> & { hosts: (Input['hosts'][number] & { kept?: A
 const observeMs = 60_000;
 const joinPatienceMs = 75_000;
 
-export type MembershipParts = ObjectParts &
-  Omit<RoleParts, 'find'> & {
+export type MembershipDeps = ObjectDeps &
+  Omit<RoleDeps, 'find'> & {
     links: Links;
     probePorts: ProbePorts;
     networksOf: NetworksOf;
-    authorise: Authorise;
+    authorize: Authorize;
   };
 
 /** The node that this host is in the cluster, when it is a member of it already. */
@@ -81,11 +81,11 @@ const memberId = (host: Host, clusters: Clusters, clusterId: string): string | n
     : null;
 };
 
-const checkJoin = (parts: MembershipParts, host: Host, clusterId: string): void => {
-  if (memberId(host, parts.clusters, clusterId)) return;
-  if (host.report?.swarm?.localState !== 'ACTIVE') return void freeHost(parts, host.id);
+const checkJoin = (deps: MembershipDeps, host: Host, clusterId: string): void => {
+  if (memberId(host, deps.clusters, clusterId)) return;
+  if (host.report?.swarm?.localState !== 'ACTIVE') return void freeHost(deps, host.id);
   // It may be a member of the very same cluster, which no longer lists it.
-  if (membershipOf(host, parts.clusters) === 'ORPHANED')
+  if (membershipOf(host, deps.clusters) === 'ORPHANED')
     throw new Failure(
       'ALREADY_IN_SWARM',
       `host ${host.name} still runs as node ${host.membership?.nodeId}, which was removed from its cluster`,
@@ -99,19 +99,19 @@ const checkJoin = (parts: MembershipParts, host: Host, clusterId: string): void 
 };
 
 const judge = async (
-  parts: MembershipParts,
+  deps: MembershipDeps,
   { cluster: id, hosts: asked, role, availability, restore }: Plan,
-): Promise<Verdict> => {
-  const cluster = clusterNow(parts, id);
-  const state = await parts.read.fresh(id);
+): Promise<ValidationResult> => {
+  const cluster = clusterNow(deps, id);
+  const state = await deps.read.fresh(id);
   const { nodes } = state;
   const guards: Guard[] = [];
   const warnings: Warning[] = [];
   const joining: Joining[] = [];
   for (const { host: hostId, ...places } of asked) {
-    const host = findHost(parts.hosts, hostId, null);
-    checkJoin(parts, host, id);
-    if (memberId(host, parts.clusters, id))
+    const host = findHost(deps.hosts, hostId, null);
+    checkJoin(deps, host, id);
+    if (memberId(host, deps.clusters, id))
       warnings.push({
         code: 'ALREADY_MEMBER',
         message: `host ${host.name} is already a member`,
@@ -119,26 +119,26 @@ const judge = async (
       });
     else {
       joining.push({ host, ...places });
-      const previous = restore ? null : previousNode(parts.clusters.find(id) ?? cluster, host);
+      const previous = restore ? null : previousNode(deps.clusters.find(id) ?? cluster, host);
       if (previous) warnings.push(...warnOfLoss(host, previous, { labels: places.labels, availability }));
     }
     guards.push(...notLocal(host, places.advertiseAddr));
   }
   if (joining.length > 0) {
     const ports = await judgePorts({
-      probePorts: parts.probePorts,
+      probePorts: deps.probePorts,
       state,
       joining,
       asManagers: role === 'MANAGER',
-      hosts: parts.hosts.list(),
-      isConnected: (host) => parts.links.of(host.id) !== null,
+      hosts: deps.hosts.list(),
+      isConnected: (host) => deps.links.of(host.id) !== null,
     });
     guards.push(...ports.guards);
     warnings.push(...ports.warnings);
     const within = await networkFindings(
       joining.map(({ host }) => host),
       id,
-      parts.networksOf,
+      deps.networksOf,
     );
     warnings.push(...[...within, ...firewallFindings(joining.map(({ host }) => host))].map(asWarning));
   }
@@ -155,8 +155,8 @@ const judge = async (
   };
 };
 
-export const joinHostsAction = (parts: MembershipParts) => {
-  const { clusters, hosts, commands, read, change } = parts;
+export const joinHostsAction = (deps: MembershipDeps) => {
+  const { clusters, hosts, commands, read, change } = deps;
 
   /** Lets the engine join. @returns the new node's id. */
   const join = async (
@@ -166,7 +166,7 @@ export const joinHostsAction = (parts: MembershipParts) => {
     availability: string,
   ): Promise<string> => {
     const hostId = asked.host;
-    const { token } = await readJoinToken(parts, plan.cluster, plan.role);
+    const { token } = await readJoinToken(deps, plan.cluster, plan.role);
     const { nodes } = await read.fresh(plan.cluster);
     const reachable = nodes.filter(({ managerStatus }) => managerStatus?.reachability === 'REACHABLE');
     const remoteAddrs = reachable
@@ -187,7 +187,7 @@ export const joinHostsAction = (parts: MembershipParts) => {
         cluster: plan.cluster,
       },
       expectations: [{ clusterId: plan.cluster, subjectId: hostId, path: joinedPath, value: anyValue }],
-      patienceMs: joinPatienceMs,
+      workTimeoutMs: joinPatienceMs,
     });
     if (outcome === 'DONE') return result.nodeId;
     return untilSeen(
@@ -208,7 +208,7 @@ export const joinHostsAction = (parts: MembershipParts) => {
 
   /** Whether the host's own report says so too, unless its agent is gone: what is asked next is judged by it. */
   const isReported = (hostId: string, nodeId: string, role: Role): boolean => {
-    if (!parts.links.of(hostId)) return true;
+    if (!deps.links.of(hostId)) return true;
     const swarm = hosts.find(hostId)?.report?.swarm;
     return swarm?.nodeId === nodeId && (role === 'WORKER' || swarm.controlAvailable);
   };
@@ -239,8 +239,8 @@ export const joinHostsAction = (parts: MembershipParts) => {
     input,
     named: ({ hosts: asked }) => asked.map(({ host }) => ({ kind: 'HOST', name: host })),
     resolve: async (plan, requester): Promise<Resolved<Plan>> => {
-      const cluster = findCluster(clusters, plan.cluster, parts.scopeOf, requester);
-      const found = plan.hosts.map(({ host }) => findHost(hosts, host, parts.scopeOf(requester)));
+      const cluster = findCluster(clusters, plan.cluster, deps.scopeOf, requester);
+      const found = plan.hosts.map(({ host }) => findHost(hosts, host, deps.scopeOf(requester)));
       const restored = plan.hosts.map((asked, index) => {
         const host = found[index];
         const previous = host && previousNode(cluster, host);
@@ -263,10 +263,10 @@ export const joinHostsAction = (parts: MembershipParts) => {
       };
     },
     reachable: async (plan) =>
-      plan.hosts.every(({ host }) => parts.links.of(host) !== null) && (await read.reachable(plan.cluster)),
-    judge: (plan) => judge(parts, plan),
+      plan.hosts.every(({ host }) => deps.links.of(host) !== null) && (await read.reachable(plan.cluster)),
+    validate: (plan) => judge(deps, plan),
     // Managers one by one: each of them changes the raft group.
-    act: (run, plan) =>
+    execute: (run, plan) =>
       run.each(
         async (target) => {
           const asked = plan.hosts.find(({ host }) => host === target.id);
@@ -291,7 +291,7 @@ export const joinHostsAction = (parts: MembershipParts) => {
           await change.apply(run, plan.cluster, nodeId, { setLabels: asked.labels }, (node) =>
             hasLabels(node.labels, { set: asked.labels, remove: [] }),
           );
-          await setAvailability(parts, run, plan.cluster, nodeId, availability);
+          await setAvailability(deps, run, plan.cluster, nodeId, availability);
         },
         { parallel: plan.role === 'WORKER' },
       ),

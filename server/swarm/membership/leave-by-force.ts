@@ -5,9 +5,9 @@ import { Failure } from '../../platform/failure.ts';
 import { isFormerManager } from '../clusters/cluster.ts';
 import { managersSeen } from '../clusters/health/manager-states.ts';
 import { membershipOf } from '../clusters/observe/host-membership.ts';
-import type { MembershipParts } from './join.ts';
+import type { MembershipDeps } from './join.ts';
 
-type Parts = Pick<MembershipParts, 'clusters' | 'hosts'>;
+type Deps = Pick<MembershipDeps, 'clusters' | 'hosts'>;
 
 /** Its own engine says that it has no leader, or that it cannot start as the manager that it was. */
 const isStuck = ({ report }: Host): boolean =>
@@ -18,7 +18,7 @@ const isStuck = ({ report }: Host): boolean =>
  * it was a manager before its cluster was begun anew, or when its cluster is not known and its own engine has no leader.
  * @throws Failure FORCE_NEEDLESS, NO_LEADER
  */
-const checkHost = ({ clusters }: Parts, host: Host): void => {
+const checkHost = ({ clusters }: Deps, host: Host): void => {
   if (membershipOf(host, clusters) === 'ORPHANED') return;
   const id = clusterOf(host);
   const cluster = id === null ? null : clusters.find(id);
@@ -45,22 +45,22 @@ const checkHost = ({ clusters }: Parts, host: Host): void => {
 
 /** @param members the hosts, connected; `nodeId` null: in no swarm. @throws Failure LAST_MANAGER, and those of `checkHost` */
 export const checkByForce = (
-  parts: Parts,
+  deps: Deps,
   clusterId: string | null,
   members: readonly { hostId: string; nodeId: string | null }[],
 ): void => {
   const leaving = new Set(members.flatMap(({ hostId, nodeId }) => (nodeId === null ? [] : [hostId])));
   for (const id of leaving) {
-    const host = parts.hosts.find(id);
-    if (host) checkHost(parts, host);
+    const host = deps.hosts.find(id);
+    if (host) checkHost(deps, host);
   }
-  const cluster = clusterId === null ? null : parts.clusters.find(clusterId);
+  const cluster = clusterId === null ? null : deps.clusters.find(clusterId);
   if (!cluster || cluster.dissolvedAt) return;
   // With these gone nobody would be left who knows the cluster's state.
   const stays = cluster.split
     ? cluster.split.sides.some((side) => !side.hosts.some((id) => leaving.has(id)))
     : !cluster.trouble?.quorumLost ||
-      managersSeen(cluster, parts.hosts).some(
+      managersSeen(cluster, deps.hosts).some(
         ({ host, state }) => state === 'UP' && host && !leaving.has(host.id),
       );
   if (!stays)

@@ -5,7 +5,7 @@ import * as z from 'zod';
 import { findHost, findHostsOfOneCluster } from '../../hosts/actions.ts';
 import { changeHost } from '../../hosts/agents/commands.ts';
 import { type Host, offline } from '../../hosts/host.ts';
-import { defineAction, type Run, type Verdict } from '../../operations/action.ts';
+import { defineAction, type Run, type ValidationResult } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import type { Target } from '../../operations/operation.ts';
 import { checkGuards } from '../../operations/verdict.ts';
@@ -21,7 +21,7 @@ import { judgeAvailability } from '../nodes/drain-guards.ts';
 import { demotionOrder } from '../nodes/role-rules.ts';
 import { demoteToLeave } from '../nodes/roles.ts';
 import { demotionReachable, weighDemotion } from '../nodes/weigh-roles.ts';
-import type { MembershipParts } from './join.ts';
+import type { MembershipDeps } from './join.ts';
 import { checkByForce } from './leave-by-force.ts';
 
 const input = z.object({
@@ -64,14 +64,14 @@ const checkMembership = (host: Host, nodeId: string | null): void => {
  * @param force also as a manager, which the raft group then still counts.
  */
 export const leaveOne = async (
-  parts: MembershipParts,
+  deps: MembershipDeps,
   run: Run,
   hostId: string,
   nodeId: string,
   force = false,
 ): Promise<void> => {
   await run.step('leave', hostId, async () => {
-    await changeHost(parts.commands, {
+    await changeHost(deps.commands, {
       run,
       hostId,
       step: `leave:${hostId}`,
@@ -79,7 +79,7 @@ export const leaveOne = async (
     });
     await untilSeen(
       run,
-      async () => parts.hosts.find(hostId)?.report?.swarm?.localState === 'INACTIVE',
+      async () => deps.hosts.find(hostId)?.report?.swarm?.localState === 'INACTIVE',
       () => new Failure('OUTCOME_UNKNOWN', 'the host did not leave in time', 'check the host: skep host ls'),
       { intervalMs: 50 },
     );
@@ -88,7 +88,7 @@ export const leaveOne = async (
 
 /** Waits until managers know that the node is gone: Down, or no longer listed. */
 export const awaitDown = async (
-  parts: MembershipParts,
+  deps: MembershipDeps,
   run: Run,
   clusterId: string,
   nodeId: string,
@@ -97,7 +97,7 @@ export const awaitDown = async (
     await untilSeen(
       run,
       async () => {
-        const node = (await parts.read.fresh(clusterId)).nodes.find(({ id }) => id === nodeId);
+        const node = (await deps.read.fresh(clusterId)).nodes.find(({ id }) => id === nodeId);
         return !node || node.status.state === 'DOWN';
       },
       () =>
@@ -106,40 +106,40 @@ export const awaitDown = async (
           `node ${nodeId} did not become Down in time`,
           'check the node: skep node ls',
         ),
-      { timeoutMs: downWithinMs(parts.clusters.find(clusterId)), intervalMs: 250 },
+      { timeoutMs: downWithinMs(deps.clusters.find(clusterId)), intervalMs: 250 },
     );
   });
 };
 
 /** Leaves, and waits until managers know it where there are any that list it. */
 const leaveOneByForce = async (
-  parts: MembershipParts,
+  deps: MembershipDeps,
   run: Run,
   clusterId: string | null,
   { hostId, nodeId }: { hostId: string; nodeId: string },
 ): Promise<void> => {
-  await leaveOne(parts, run, hostId, nodeId, true);
-  const cluster = clusterId === null ? null : parts.clusters.find(clusterId);
+  await leaveOne(deps, run, hostId, nodeId, true);
+  const cluster = clusterId === null ? null : deps.clusters.find(clusterId);
   if (!cluster || cluster.dissolvedAt || cluster.split || cluster.trouble || !cluster.nodes.has(nodeId))
     return;
-  await awaitDown(parts, run, cluster.id, nodeId);
+  await awaitDown(deps, run, cluster.id, nodeId);
 };
 
-export const leaveSwarmAction = (parts: MembershipParts) => {
-  const { clusters, hosts, links, read } = parts;
+export const leaveSwarmAction = (deps: MembershipDeps) => {
+  const { clusters, hosts, links, read } = deps;
 
   const weighLeave = async (
     clusterId: string,
     nodes: readonly NodeObservation[],
     ids: ReadonlySet<string | null>,
-  ): Promise<Required<Verdict>> => {
+  ): Promise<Required<ValidationResult>> => {
     const leaving = nodes.filter(({ id }) => ids.has(id));
-    const roles = await weighDemotion(parts, clusterId, nodes, leaving);
+    const roles = await weighDemotion(deps, clusterId, nodes, leaving);
     const active = judgeAvailability(nodes, leaving, 'DRAIN', nodesLeft(hosts));
     return { ...roles, guards: [...roles.guards, ...active] };
   };
 
-  const judge = async ({ clusterId, members, force }: Plan): Promise<Verdict> => {
+  const validate = async ({ clusterId, members, force }: Plan): Promise<ValidationResult> => {
     for (const { hostId, nodeId } of members) {
       const host = findHost(hosts, hostId, null);
       if (!links.of(hostId)) throw offline(host);
@@ -148,12 +148,12 @@ export const leaveSwarmAction = (parts: MembershipParts) => {
     const outside = members
       .filter(({ nodeId }) => nodeId === null)
       .map(({ hostId }) => ({ code: 'NOT_IN_SWARM', message: 'the host is not in a swarm', target: hostId }));
-    if (force) checkByForce(parts, clusterId, members);
+    if (force) checkByForce(deps, clusterId, members);
     const cluster = clusterId === null ? null : clusters.find(clusterId);
     if (force || !cluster) return { warnings: outside };
     checkWritable(cluster);
     const ids = new Set(members.map(({ nodeId }) => nodeId));
-    const { nodes } = await parts.change.readForRoles(cluster.id);
+    const { nodes } = await deps.change.readForRoles(cluster.id);
     const verdict = await weighLeave(cluster.id, nodes, ids);
     return { ...verdict, warnings: [...verdict.warnings, ...outside] };
   };
@@ -164,8 +164,8 @@ export const leaveSwarmAction = (parts: MembershipParts) => {
     input,
     named: ({ hosts: asked }) => asked.map((name) => ({ kind: 'HOST', name })),
     resolve: async (asked, requester) => {
-      const { found, clusterId } = findHostsOfOneCluster(hosts, asked.hosts, parts.scopeOf(requester));
-      if (asked.force && !parts.authorise(requester.actor, 'cluster:force', clusterId))
+      const { found, clusterId } = findHostsOfOneCluster(hosts, asked.hosts, deps.scopeOf(requester));
+      if (asked.force && !deps.authorize(requester.actor, 'cluster:force', clusterId))
         throw needsPermission('leaving by force', 'cluster:force');
       // A join that is still pending has no node id yet: it can be left all the same.
       const members = found.map((host) => ({ hostId: host.id, nodeId: nodeIdOf(host) }));
@@ -184,17 +184,17 @@ export const leaveSwarmAction = (parts: MembershipParts) => {
       members.every(({ hostId }) => links.of(hostId) !== null) &&
       (force ||
         clusterId === null ||
-        (await demotionReachable(parts, {
+        (await demotionReachable(deps, {
           clusterId,
           nodeIds: members.flatMap(({ nodeId }) => nodeId ?? []),
         }))),
-    judge,
-    act: async (run, { clusterId, members, force }) => {
+    validate,
+    execute: async (run, { clusterId, members, force }) => {
       const memberOf = (target: Target) => members.find(({ hostId }) => hostId === target.id);
       if (force) {
         await run.each(async (target) => {
           const { hostId, nodeId = null } = memberOf(target) ?? {};
-          if (hostId && nodeId !== null) await leaveOneByForce(parts, run, clusterId, { hostId, nodeId });
+          if (hostId && nodeId !== null) await leaveOneByForce(deps, run, clusterId, { hostId, nodeId });
         });
         return;
       }
@@ -209,15 +209,15 @@ export const leaveSwarmAction = (parts: MembershipParts) => {
         const member = memberOf(target);
         if (!member || member.nodeId === null) return;
         const { hostId, nodeId } = member;
-        const nodes = known === null ? [] : (await parts.change.readForRoles(known)).nodes;
+        const nodes = known === null ? [] : (await deps.change.readForRoles(known)).nodes;
         const node = nodes.find(({ id }) => id === nodeId);
         if (known !== null && node && !nodesLeft(hosts).has(nodeId)) {
           // Those before it took a while: the rule is applied to what is so now, unless it is on its way out already.
           if (!isLeaving(node)) checkGuards(await weighLeave(known, nodes, new Set([nodeId])), run.operation);
-          if (isMember(node)) await demoteToLeave(parts, run, known, nodeId, hostId);
+          if (isMember(node)) await demoteToLeave(deps, run, known, nodeId, hostId);
         }
-        await leaveOne(parts, run, hostId, nodeId);
-        if (known !== null && node) await awaitDown(parts, run, known, nodeId);
+        await leaveOne(deps, run, hostId, nodeId);
+        if (known !== null && node) await awaitDown(deps, run, known, nodeId);
       });
     },
   });

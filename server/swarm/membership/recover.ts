@@ -5,7 +5,7 @@ import * as z from 'zod';
 import { answeringHost, findHost } from '../../hosts/actions.ts';
 import { changeHost } from '../../hosts/agents/commands.ts';
 import type { Host } from '../../hosts/host.ts';
-import { defineAction, type Run, type Verdict } from '../../operations/action.ts';
+import { defineAction, type Run, type ValidationResult } from '../../operations/action.ts';
 import type { Guard, Warning } from '../../operations/operation.ts';
 import { untilSeen } from '../../operations/wait.ts';
 import { Failure } from '../../platform/failure.ts';
@@ -17,7 +17,7 @@ import { isRecoverable, managersSeen } from '../clusters/health/manager-states.t
 import { quorumNow, quorumOf } from '../clusters/health/quorum.ts';
 import { isAutolocked } from '../clusters/settings.ts';
 import { impactOf } from '../nodes/role-rules.ts';
-import type { MembershipParts } from './join.ts';
+import type { MembershipDeps } from './join.ts';
 
 const input = z.object({
   cluster: z.string().min(1),
@@ -34,11 +34,11 @@ type Plan = Omit<Input, 'advertiseAddr' | 'listenAddr'> & {
 };
 
 /** The engine answers within 13 seconds (measured), and is given 60. */
-const patienceMs = 75_000;
+const workTimeoutMs = 75_000;
 
 /** Whether it is still a manager that could go on alone. @throws Failure of `answeringHost`, SWARM_LOCKED, NOT_MANAGER */
-const managerToGoOn = (parts: MembershipParts, cluster: Cluster, { host: id, nodeId }: Plan): Host => {
-  const host = answeringHost(parts, id);
+const managerToGoOn = (deps: MembershipDeps, cluster: Cluster, { host: id, nodeId }: Plan): Host => {
+  const host = answeringHost(deps, id);
   const swarm = host.report?.swarm;
   if (swarm?.localState === 'LOCKED')
     throw new Failure(
@@ -60,7 +60,7 @@ const managerToGoOn = (parts: MembershipParts, cluster: Cluster, { host: id, nod
  * Docker would start the node without the key that its files are locked with, give up, and take the host for one in no
  * swarm: https://github.com/moby/moby/issues/36852
  */
-const checkAutolock = (cluster: Cluster, host: Host, hosts: MembershipParts['hosts']): void => {
+const checkAutolock = (cluster: Cluster, host: Host, hosts: MembershipDeps['hosts']): void => {
   if (!isAutolocked(cluster.swarm?.spec)) return;
   const others = managersSeen(cluster, hosts).filter(({ state }) => state !== 'UP');
   const names = others.map(({ name }) => name).join(', ');
@@ -77,8 +77,8 @@ const listenAddrOf = (cluster: Cluster, nodeId: string): string => {
   return port === undefined ? defaultListenAddr : `0.0.0.0:${port}`;
 };
 
-export const recoverClusterAction = (parts: MembershipParts) => {
-  const { clusters, hosts, links, commands, read } = parts;
+export const recoverClusterAction = (deps: MembershipDeps) => {
+  const { clusters, hosts, links, commands, read } = deps;
 
   /** A cluster that works, or may work again in a moment, is never forced. @throws Failure HAS_QUORUM, NO_LEADER */
   const checkQuorumLost = async (cluster: Cluster): Promise<void> => {
@@ -134,11 +134,11 @@ export const recoverClusterAction = (parts: MembershipParts) => {
       })),
   ];
 
-  const judge = async (plan: Plan): Promise<Verdict> => {
+  const validate = async (plan: Plan): Promise<ValidationResult> => {
     const cluster = knownCluster(clusters, plan.cluster);
     checkWritable(cluster);
     checkConfirmed(cluster, plan.confirm);
-    const host = managerToGoOn(parts, cluster, plan);
+    const host = managerToGoOn(deps, cluster, plan);
     await checkQuorumLost(cluster);
     checkAutolock(cluster, host, hosts);
     const managers = managersSeen(cluster, hosts);
@@ -194,8 +194,8 @@ export const recoverClusterAction = (parts: MembershipParts) => {
     input,
     named: ({ host }) => [{ kind: 'HOST', name: host }],
     resolve: async (asked, requester) => {
-      const cluster = findCluster(clusters, asked.cluster, parts.scopeOf, requester);
-      const host = findHost(hosts, asked.host, parts.scopeOf(requester));
+      const cluster = findCluster(clusters, asked.cluster, deps.scopeOf, requester);
+      const host = findHost(hosts, asked.host, deps.scopeOf(requester));
       const swarm = host.report?.swarm;
       const nodeId = swarm?.nodeId ?? host.membership?.nodeId ?? '';
       return {
@@ -215,8 +215,8 @@ export const recoverClusterAction = (parts: MembershipParts) => {
       };
     },
     reachable: async ({ host }) => links.of(host) !== null,
-    judge,
-    act: (run, plan) =>
+    validate,
+    execute: (run, plan) =>
       run.each(async () => {
         const { nodeId, advertiseAddr, listenAddr, dataPathAddr } = plan;
         const cluster = clusters.find(plan.cluster);
@@ -238,7 +238,7 @@ export const recoverClusterAction = (parts: MembershipParts) => {
               dataPathAddr,
               forceRotate,
             },
-            patienceMs,
+            workTimeoutMs,
           });
           return outcome === 'UNKNOWN';
         });

@@ -4,7 +4,7 @@
 import * as z from 'zod';
 import { hints } from '../../../shared/hints.ts';
 import type { Host } from '../../hosts/host.ts';
-import { defineAction, type Run, type Verdict } from '../../operations/action.ts';
+import { defineAction, type Run, type ValidationResult } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import type { Warning } from '../../operations/operation.ts';
 import { checkGuards } from '../../operations/verdict.ts';
@@ -18,7 +18,7 @@ import { judgeAvailability } from '../nodes/drain-guards.ts';
 import { namedNodes, nodesInput, presentNodes, resolveNodes } from '../nodes/plan.ts';
 import type { FindNodes } from '../nodes/reference.ts';
 import { hasLeft } from './cleanup.ts';
-import type { MembershipParts } from './join.ts';
+import type { MembershipDeps } from './join.ts';
 import { awaitDown, leaveOne } from './leave.ts';
 
 const input = nodesInput.extend({
@@ -26,7 +26,7 @@ const input = nodesInput.extend({
 });
 
 /** The node's host, when its agent is connected. */
-const connectedHost = ({ hosts, links }: MembershipParts, nodeId: string): Host | null => {
+const connectedHost = ({ hosts, links }: MembershipDeps, nodeId: string): Host | null => {
   const host = hosts.ofMember(nodeId);
   return host && links.of(host.id) ? host : null;
 };
@@ -35,8 +35,8 @@ const connectedHost = ({ hosts, links }: MembershipParts, nodeId: string): Host 
  * The host whose engine still runs as this node and can leave now, or null. That the managers report a node Down does not
  * mean that its engine is: they may just not reach each other. A locked or failed engine does not report its node id.
  */
-export const hostToLeave = (parts: MembershipParts, nodeId: string): Host | null => {
-  const host = connectedHost(parts, nodeId);
+export const hostToLeave = (deps: MembershipDeps, nodeId: string): Host | null => {
+  const host = connectedHost(deps, nodeId);
   const swarm = host?.report?.swarm;
   if (!swarm || swarm.localState === 'INACTIVE') return null;
   const isThisNode =
@@ -45,8 +45,8 @@ export const hostToLeave = (parts: MembershipParts, nodeId: string): Host | null
 };
 
 /** Lets such a host leave after the managers have let go of its node: its own engine may still act as a manager. */
-export const leaveCutOff = (parts: MembershipParts, run: Run, host: Host): Promise<void> =>
-  leaveOne(parts, run, host.id, host.report?.swarm?.nodeId ?? '', true);
+export const leaveCutOff = (deps: MembershipDeps, run: Run, host: Host): Promise<void> =>
+  leaveOne(deps, run, host.id, host.report?.swarm?.nodeId ?? '', true);
 
 /** Of a Down node whose engine cannot be reached: nobody knows whether it runs. */
 export const mayStillRun = ({ id, hostname }: NodeObservation): Warning => ({
@@ -57,7 +57,7 @@ export const mayStillRun = ({ id, hostname }: NodeObservation): Warning => ({
 
 /** Removes one node, and waits until no manager lists it. */
 export const removeOne = async (
-  parts: MembershipParts,
+  deps: MembershipDeps,
   run: Run,
   clusterId: string,
   nodeId: string,
@@ -65,7 +65,7 @@ export const removeOne = async (
 ): Promise<void> => {
   await run.step('remove', nodeId, (tell) =>
     changeThroughManager(
-      parts,
+      deps,
       run,
       clusterId,
       {
@@ -79,7 +79,7 @@ export const removeOne = async (
   await run.step('observe', nodeId, async () => {
     await untilSeen(
       run,
-      async () => !(await parts.read.fresh(clusterId)).nodes.some(({ id }) => id === nodeId),
+      async () => !(await deps.read.fresh(clusterId)).nodes.some(({ id }) => id === nodeId),
       () =>
         new Failure('OUTCOME_UNKNOWN', `node ${nodeId} is still listed`, 'check the cluster: skep node ls'),
       { intervalMs: 50 },
@@ -87,8 +87,8 @@ export const removeOne = async (
   });
 };
 
-export const removeNodesAction = (parts: MembershipParts & { find: FindNodes }) => {
-  const { hosts, clusters, change } = parts;
+export const removeNodesAction = (deps: MembershipDeps & { find: FindNodes }) => {
+  const { hosts, clusters, change } = deps;
 
   const checkNode = (node: NodeObservation, force: boolean): void => {
     const cluster = clusters.ofNode(node.id);
@@ -108,10 +108,13 @@ export const removeNodesAction = (parts: MembershipParts & { find: FindNodes }) 
       );
   };
 
-  const judgeRemoval = (nodes: readonly NodeObservation[], targets: readonly NodeObservation[]): Verdict => ({
+  const judgeRemoval = (
+    nodes: readonly NodeObservation[],
+    targets: readonly NodeObservation[],
+  ): ValidationResult => ({
     warnings: targets
       .filter(
-        ({ id, status }) => status.state === 'DOWN' && !hasLeft(parts, id) && hostToLeave(parts, id) === null,
+        ({ id, status }) => status.state === 'DOWN' && !hasLeft(deps, id) && hostToLeave(deps, id) === null,
       )
       .map(mayStillRun),
     guards: judgeAvailability(
@@ -129,7 +132,7 @@ export const removeNodesAction = (parts: MembershipParts & { find: FindNodes }) 
     named: namedNodes,
     resolve: async ({ force, ...nodes }, requester) =>
       resolveNodes(
-        parts.find,
+        deps.find,
         nodes,
         requester,
         { force },
@@ -137,13 +140,13 @@ export const removeNodesAction = (parts: MembershipParts & { find: FindNodes }) 
         { allowPrefix: false },
       ),
     reachable: ({ clusterId }) => change.reachable(clusterId),
-    judge: async ({ clusterId, nodeIds, force }) => {
+    validate: async ({ clusterId, nodeIds, force }) => {
       const state = await change.readForChange(clusterId);
       const targets = presentNodes(state, nodeIds);
       for (const node of targets) checkNode(node, force);
       return judgeRemoval(state.nodes, targets);
     },
-    act: (run, { clusterId, force }) =>
+    execute: (run, { clusterId, force }) =>
       run.each(async (target) => {
         if (target.id === null) return;
         const state = await change.readForChange(clusterId);
@@ -154,12 +157,12 @@ export const removeNodesAction = (parts: MembershipParts & { find: FindNodes }) 
         }
         checkNode(node, force);
         checkGuards(judgeRemoval(state.nodes, [node]), run.operation);
-        const host = hostToLeave(parts, node.id);
-        if (host && node.status.state === 'DOWN') await leaveCutOff(parts, run, host);
+        const host = hostToLeave(deps, node.id);
+        if (host && node.status.state === 'DOWN') await leaveCutOff(deps, run, host);
         else if (host && force && host.report?.swarm?.localState === 'ACTIVE')
-          await leaveOne(parts, run, host.id, node.id);
-        if (!force && node.status.state !== 'DOWN') await awaitDown(parts, run, clusterId, node.id);
-        await removeOne(parts, run, clusterId, node.id, force);
+          await leaveOne(deps, run, host.id, node.id);
+        if (!force && node.status.state !== 'DOWN') await awaitDown(deps, run, clusterId, node.id);
+        await removeOne(deps, run, clusterId, node.id, force);
       }),
   });
 };

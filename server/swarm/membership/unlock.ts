@@ -13,7 +13,7 @@ import { Failure, interrupted } from '../../platform/failure.ts';
 import { readUnlockKey } from '../clusters/actions/unlock-key.ts';
 import { checkWritable } from '../clusters/find.ts';
 import { isAutolocked } from '../clusters/settings.ts';
-import type { MembershipParts } from './join.ts';
+import type { MembershipDeps } from './join.ts';
 
 const input = z.object({
   hosts: z.array(z.string().min(1)).min(1, 'must name at least one host').max(1_000),
@@ -27,7 +27,7 @@ const input = z.object({
 });
 
 /** The engine answers within 3 seconds (measured), where there is a leader; the agent gives it 30. */
-const patienceMs = 45_000;
+const workTimeoutMs = 45_000;
 const observeMs = 15_000;
 
 const keyNeeded = (why: string): Failure =>
@@ -35,8 +35,8 @@ const keyNeeded = (why: string): Failure =>
 
 const isLocked = (host: Host | null): boolean => host?.report?.swarm?.localState === 'LOCKED';
 
-export const unlockHostsAction = (parts: MembershipParts) => {
-  const { clusters, hosts, links, commands, read, clock } = parts;
+export const unlockHostsAction = (deps: MembershipDeps) => {
+  const { clusters, hosts, links, commands, read, clock } = deps;
 
   /** The key is read when it is sent; here only whether it can be. */
   const checkKey = async (clusterId: string | null): Promise<void> => {
@@ -93,7 +93,7 @@ export const unlockHostsAction = (parts: MembershipParts) => {
     secrets: ['unlockKey'],
     named: ({ hosts: asked }) => asked.map((name) => ({ kind: 'HOST', name })),
     resolve: async (asked, requester) => {
-      const { found, clusterId } = findHostsOfOneCluster(hosts, asked.hosts, parts.scopeOf(requester));
+      const { found, clusterId } = findHostsOfOneCluster(hosts, asked.hosts, deps.scopeOf(requester));
       const members = found.map(({ id, membership }) => ({ hostId: id, nodeId: membership?.nodeId ?? null }));
       return {
         clusterId,
@@ -103,11 +103,11 @@ export const unlockHostsAction = (parts: MembershipParts) => {
       };
     },
     reachable: async ({ members }) => members.every(({ hostId }) => links.of(hostId) !== null),
-    judge: async ({ clusterId, members, keyGiven }) => {
+    validate: async ({ clusterId, members, keyGiven }) => {
       const cluster = clusterId === null ? null : clusters.find(clusterId);
       if (cluster) checkWritable(cluster);
       for (const { hostId } of members) {
-        const { name, report } = answeringHost(parts, hostId);
+        const { name, report } = answeringHost(deps, hostId);
         if (report?.swarm?.localState === 'INACTIVE')
           throw new Failure('NOT_IN_SWARM', `host ${name} is not in a swarm`, 'there is nothing to unlock');
       }
@@ -121,11 +121,11 @@ export const unlockHostsAction = (parts: MembershipParts) => {
         })),
       };
     },
-    act: async (run, { clusterId, members, keyGiven }) => {
+    execute: async (run, { clusterId, members, keyGiven }) => {
       const readOnce = async (): Promise<string> => {
         if (clusterId === null) throw keyNeeded('the host’s cluster is unknown');
         await run.secretRead();
-        return readUnlockKey(parts, clusterId);
+        return readUnlockKey(deps, clusterId);
       };
       let fromManager: Promise<string> | null = null;
       /** Null: it was given to an earlier process, and is not kept. */
@@ -153,7 +153,7 @@ export const unlockHostsAction = (parts: MembershipParts) => {
               hostId,
               step: `unlock:${hostId}`,
               body: { kind: 'UnlockSwarm', unlockKey },
-              patienceMs,
+              workTimeoutMs,
             });
             if (result.failure?.code === 'UNLOCK_KEY_INVALID')
               throw invalid(keyGiven, result.failure.message);

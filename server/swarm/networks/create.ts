@@ -9,7 +9,7 @@ import { classifyUnknownFields } from '../../../shared/spec-policy/unknown-field
 import { clusterOf } from '../../hosts/host.ts';
 import { hostsWithin } from '../../hosts/preflight/address-pool.ts';
 import type { Hosts } from '../../hosts/registry.ts';
-import { type Authorise, defineAction, type Run } from '../../operations/action.ts';
+import { type Authorize, defineAction, type Run } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import type { Warning } from '../../operations/operation.ts';
 import { untilSeen } from '../../operations/wait.ts';
@@ -18,7 +18,7 @@ import { Failure, nameTaken } from '../../platform/failure.ts';
 import { isCidr, isWithin, overlap, sameAddress, sameSubnet } from '../../platform/subnet.ts';
 import { clusterNow, findCluster } from '../clusters/find.ts';
 import { changeThroughManager } from '../clusters/managers/change-through-manager.ts';
-import { canAskManager, type ObjectParts } from '../clusters/managers/query-manager.ts';
+import { canAskManager, type ObjectDeps } from '../clusters/managers/query-manager.ts';
 import { suitableManagers } from '../clusters/managers/suitable-managers.ts';
 import { authorizeHostAccess, requiredAllowances } from '../clusters/object-rules/host-access.ts';
 import { objectName } from '../clusters/object-rules/object-name.ts';
@@ -107,7 +107,7 @@ const checkFree = ({ name, subnets, spec }: Plan, networks: readonly Network[]):
 };
 
 /** The engine takes a subnet that hosts are in, and they lose traffic to each other. */
-const ofHosts = ({ hosts }: Pick<NetworkParts, 'hosts'>, { cluster, subnets }: Plan): Warning[] =>
+const ofHosts = ({ hosts }: Pick<NetworkDeps, 'hosts'>, { cluster, subnets }: Plan): Warning[] =>
   subnets.flatMap(({ subnet }) => {
     const within = hostsWithin(
       hosts.list().filter((host) => clusterOf(host) === cluster),
@@ -125,7 +125,7 @@ const ofHosts = ({ hosts }: Pick<NetworkParts, 'hosts'>, { cluster, subnets }: P
   });
 
 /** Newer managers cannot allocate it, and the network never gets addresses: https://github.com/moby/moby/issues/52469 */
-const ofIpv6 = ({ hosts }: Pick<NetworkParts, 'hosts'>, { cluster, subnets }: Plan): Warning[] => {
+const ofIpv6 = ({ hosts }: Pick<NetworkDeps, 'hosts'>, { cluster, subnets }: Plan): Warning[] => {
   const subnet = subnets.find((each) => each.subnet.includes(':'))?.subnet;
   const isNew = hosts
     .list()
@@ -170,18 +170,18 @@ const requestOf = (wanted: Omit<Plan, 'cluster' | 'spec'>): Json => ({
   },
 });
 
-export type NetworkParts = ObjectParts & { hosts: Hosts; authorise: Authorise };
+export type NetworkDeps = ObjectDeps & { hosts: Hosts; authorize: Authorize };
 
 const unknownFieldsOf = ({ spec }: Plan): Finding[] => classifyUnknownFields(networkFields, spec ?? {});
 
-export const createNetworkAction = (parts: NetworkParts) => {
-  const { clusters, scopeOf } = parts;
+export const createNetworkAction = (deps: NetworkDeps) => {
+  const { clusters, scopeOf } = deps;
 
   const observe = async (run: Run, plan: Plan, networkId: string | null): Promise<Network> => {
     const seen = await untilSeen(
       run,
       async () => {
-        const { networks } = await readNetworks(parts, plan.cluster, true);
+        const { networks } = await readNetworks(deps, plan.cluster, true);
         const made = networks.find(({ id, name }) =>
           networkId === null ? name === plan.name : id === networkId,
         );
@@ -211,30 +211,30 @@ export const createNetworkAction = (parts: NetworkParts) => {
         clusterId: asked.cluster,
         plan: {
           ...asked,
-          mayControlEngine: parts.authorise(requester.actor, 'service:engine', asked.cluster),
+          mayControlEngine: deps.authorize(requester.actor, 'service:engine', asked.cluster),
         },
         targets: [{ kind: 'NETWORK', id: null, name: asked.name }],
         // One after the other: of two with the same subnet the engine would take both.
         locks: [`networks:${asked.cluster}`],
       };
     },
-    reachable: ({ cluster }) => canAskManager(parts, cluster),
-    judge: async (plan) => {
-      const cluster = clusterNow(parts, plan.cluster);
+    reachable: ({ cluster }) => canAskManager(deps, cluster),
+    validate: async (plan) => {
+      const cluster = clusterNow(deps, plan.cluster);
       const allowances = authorizeHostAccess(unknownFieldsOf(plan), { ...plan, mayPrivileged: false });
       if (plan.spec)
-        suitableManagers(parts.managers, cluster, ['CreateNetwork', 'ReplaceService', ...allowances]);
-      checkFree(plan, (await readNetworks(parts, plan.cluster, true)).networks);
-      const { guards, warnings } = judgeKernels(parts, plan);
-      return { guards, warnings: [...warnings, ...ofHosts(parts, plan), ...ofIpv6(parts, plan)] };
+        suitableManagers(deps.managers, cluster, ['CreateNetwork', 'ReplaceService', ...allowances]);
+      checkFree(plan, (await readNetworks(deps, plan.cluster, true)).networks);
+      const { guards, warnings } = judgeKernels(deps, plan);
+      return { guards, warnings: [...warnings, ...ofHosts(deps, plan), ...ofIpv6(deps, plan)] };
     },
-    act: (run, plan) =>
+    execute: (run, plan) =>
       run.each(async (target) => {
         const { cluster, spec: more, mayControlEngine: _, ...wanted } = plan;
         const spec = more ? { ...requestOf(wanted), ...more } : null;
         const { outcome, result } = await run.step('create', null, (tell) =>
           changeThroughManager(
-            parts,
+            deps,
             run,
             cluster,
             {

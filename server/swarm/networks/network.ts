@@ -2,18 +2,18 @@
 import type { AttachedService, Network } from '../../../protocol/results/networks.ts';
 import type { ResultOf } from '../../../protocol/results.ts';
 import { Failure } from '../../platform/failure.ts';
-import { askManager, type ManagerParts } from '../clusters/managers/query-manager.ts';
+import { askManager, type ManagerDeps } from '../clusters/managers/query-manager.ts';
 
 export type Networks = ResultOf<'ReadNetworks'>;
 
 /** A read begun now. @throws Failure CLUSTER_UNREACHABLE, NOT_ALLOWED, or the engine's. */
 export const readNetworks = async (
-  parts: ManagerParts,
+  deps: ManagerDeps,
   clusterId: string,
   withoutServices = false,
 ): Promise<Networks> => {
   const body = { kind: 'ReadNetworks', withoutServices } as const;
-  const { networks, services } = await askManager(parts, clusterId, body);
+  const { networks, services } = await askManager(deps, clusterId, body);
   // A targets list may name a network by its name, as whoever made the service wrote it.
   const idOf = (ref: string): string =>
     networks.some(({ id }) => id === ref) ? ref : (networks.find(({ name }) => name === ref)?.id ?? ref);

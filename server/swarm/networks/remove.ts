@@ -6,21 +6,21 @@ import { untilSeen } from '../../operations/wait.ts';
 import { Failure } from '../../platform/failure.ts';
 import { changeableCluster, clusterNow } from '../clusters/find.ts';
 import { changeThroughManager } from '../clusters/managers/change-through-manager.ts';
-import { canAskManager, type ObjectParts } from '../clusters/managers/query-manager.ts';
+import { canAskManager, type ObjectDeps } from '../clusters/managers/query-manager.ts';
 import { listServiceNames } from '../clusters/object-rules/visible-names.ts';
 import { attachedTo, findNetwork, readNetworks } from './network.ts';
 
 const input = z.object({ cluster: z.string().min(1), network: z.string().trim().min(1) });
 
-export const removeNetworkAction = (parts: ObjectParts) =>
+export const removeNetworkAction = (deps: ObjectDeps) =>
   defineAction({
     name: 'removeNetwork',
     permission: 'network:write',
     input,
     named: ({ network }) => [{ kind: 'NETWORK', name: network }],
     resolve: async ({ cluster, network: ref }, requester) => {
-      changeableCluster(parts, cluster, requester);
-      const before = findNetwork((await readNetworks(parts, cluster, true)).networks, ref);
+      changeableCluster(deps, cluster, requester);
+      const before = findNetwork((await readNetworks(deps, cluster, true)).networks, ref);
       const { id, name } = before;
       return {
         clusterId: cluster,
@@ -30,10 +30,10 @@ export const removeNetworkAction = (parts: ObjectParts) =>
         locks: [`networks:${cluster}`],
       };
     },
-    reachable: ({ cluster }) => canAskManager(parts, cluster),
-    judge: async ({ cluster, networkId, name }, operation) => {
-      clusterNow(parts, cluster);
-      const { networks, services } = await readNetworks(parts, cluster);
+    reachable: ({ cluster }) => canAskManager(deps, cluster),
+    validate: async ({ cluster, networkId, name }, operation) => {
+      clusterNow(deps, cluster);
+      const { networks, services } = await readNetworks(deps, cluster);
       const network = networks.find(({ id }) => id === networkId);
       if (!network) throw new Failure('NOT_FOUND', `network ${name} no longer exists`, 'list networks');
       if (network.ingress)
@@ -46,21 +46,21 @@ export const removeNetworkAction = (parts: ObjectParts) =>
       if (users.length > 0)
         throw new Failure(
           'IN_USE',
-          `network ${name} is in use by ${listServiceNames(parts, operation, users)}`,
+          `network ${name} is in use by ${listServiceNames(deps, operation, users)}`,
           'remove it from these services, or remove the services',
         );
     },
-    act: (run, { cluster, networkId }) =>
+    execute: (run, { cluster, networkId }) =>
       run.each(async () => {
         const body = { kind: 'RemoveNetwork', network: networkId } as const;
         await run.step('remove', networkId, (tell) =>
-          changeThroughManager(parts, run, cluster, { step: 'remove', body }, tell),
+          changeThroughManager(deps, run, cluster, { step: 'remove', body }, tell),
         );
         await run.step('observe', networkId, async () => {
           await untilSeen(
             run,
             async () =>
-              !(await readNetworks(parts, cluster, true)).networks.some(({ id }) => id === networkId),
+              !(await readNetworks(deps, cluster, true)).networks.some(({ id }) => id === networkId),
             () => new Failure('OUTCOME_UNKNOWN', 'the network still exists', 'list networks, then decide'),
           );
           run.changed(networkId, [{ path: 'listed', old: true, new: false }]);

@@ -53,15 +53,15 @@ export const setNodeAvailabilityAction = ({
         availability === 'ACTIVE' ? [] : [`availability:${cluster}`],
       ),
     reachable: ({ clusterId }) => change.reachable(clusterId),
-    judge: async ({ clusterId, nodeIds, availability }, operation) => {
+    validate: async ({ clusterId, nodeIds, availability }, operation) => {
       const state = await change.readForChange(clusterId);
       const targets = presentNodes(state, nodeIds);
       if (availability !== 'DRAIN')
         return { guards: judgeAvailability(state.nodes, targets, availability, guards.leaving(operation)) };
       const preview = await previewDrain(workload, clusterId, state.nodes, targets);
-      return { ...preview, guards: guards.judge(operation, state.nodes, targets) };
+      return { ...preview, guards: guards.validate(operation, state.nodes, targets) };
     },
-    act: (run, { clusterId, availability }) =>
+    execute: (run, { clusterId, availability }) =>
       run.each(
         async (target) => {
           if (target.id === null) return;

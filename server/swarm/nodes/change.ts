@@ -9,7 +9,7 @@ import { Failure, failureIsNull } from '../../platform/failure.ts';
 import { clusterNow, knownCluster } from '../clusters/find.ts';
 import type { UnlessLeaderless } from '../clusters/health/leaderless.ts';
 import { changeThroughManager, type ManagerChange } from '../clusters/managers/change-through-manager.ts';
-import type { ManagerParts } from '../clusters/managers/query-manager.ts';
+import type { ManagerDeps } from '../clusters/managers/query-manager.ts';
 import type { ReadAgreed } from '../clusters/observe/confirmed-read.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
 import type { FreshRead, ReadCluster, SeenAlone } from '../clusters/observe/read.ts';
@@ -79,7 +79,7 @@ export const createChangeNode = ({
   unlessLeaderless,
   clock,
   ...parts
-}: ManagerParts & {
+}: ManagerDeps & {
   read: ReadCluster;
   readAgreed: ReadAgreed;
   unlessLeaderless: UnlessLeaderless;

@@ -88,7 +88,7 @@ export const createDrainGuards = ({
     /** Ids of the nodes that other open operations are about to take out of service, or just have, and of those that left. */
     leaving,
     /** @param operation the one that is judged. */
-    judge: (
+    validate: (
       operation: Operation,
       nodes: readonly NodeObservation[],
       targets: readonly NodeObservation[],

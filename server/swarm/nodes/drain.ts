@@ -12,7 +12,7 @@ import { Failure } from '../../platform/failure.ts';
 import type { Availability } from '../clusters/observe/observation.ts';
 import { setAvailability } from './availability.ts';
 import type { DrainGuards } from './drain-guards.ts';
-import { awaitEmpty, type EmptyParts, restore } from './empty.ts';
+import { awaitEmpty, type EmptyDeps, restore } from './empty.ts';
 import { type NodesPlan, namedNodes, nodesInput, presentNodes, resolveNodes } from './plan.ts';
 import { previewDrain } from './preview.ts';
 import type { FindNodes } from './reference.ts';
@@ -31,7 +31,7 @@ type Plan = NodesPlan & {
   earlier: Record<string, Availability>;
 };
 
-export type DrainParts = EmptyParts & { find: FindNodes; guards: DrainGuards };
+export type DrainDeps = EmptyDeps & { find: FindNodes; guards: DrainGuards };
 
 /** Tasks that have ended, of all that the nodes had when they were looked at first. */
 export const createTaskProgress = (run: Run) => {
@@ -47,8 +47,8 @@ export const createTaskProgress = (run: Run) => {
   };
 };
 
-export const drainNodesAction = (parts: DrainParts) => {
-  const { change, workload, clock } = parts;
+export const drainNodesAction = (deps: DrainDeps) => {
+  const { change, workload, clock } = deps;
 
   const drainOne = async (
     run: Run,
@@ -71,19 +71,19 @@ export const drainNodesAction = (parts: DrainParts) => {
       );
     if (!run.cancel.aborted && !begun && node) {
       // Those before it took a while: the rule is applied to what is so now.
-      const guards = parts.guards
-        .judge(run.operation, state.nodes, [node])
+      const guards = deps.guards
+        .validate(run.operation, state.nodes, [node])
         .filter(({ guard }) => guard === 'LAST_ACTIVE_NODE');
       checkGuards({ guards }, run.operation);
       if (node.availability === 'DRAIN')
         run.warn({ code: 'ALREADY_DRAINED', message: `${target.name} was already in drain`, target: nodeId });
-      else await setAvailability(parts, run, clusterId, nodeId, 'DRAIN');
+      else await setAvailability(deps, run, clusterId, nodeId, 'DRAIN');
     }
-    const emptied = await awaitEmpty(parts, run, clusterId, nodeId, deadline, (left) =>
+    const emptied = await awaitEmpty(deps, run, clusterId, nodeId, deadline, (left) =>
       progress(nodeId, left),
     );
     if (emptied === 'EMPTY') return;
-    if (earlier !== 'DRAIN') await restore(parts, run, clusterId, nodeId, earlier);
+    if (earlier !== 'DRAIN') await restore(deps, run, clusterId, nodeId, earlier);
     skipTarget(target, `cancelled; ${target.name} is ${earlier} again`);
   };
 
@@ -93,13 +93,13 @@ export const drainNodesAction = (parts: DrainParts) => {
     input,
     named: namedNodes,
     resolve: async ({ deadlineSeconds: seconds, parallel, ...nodes }, requester) =>
-      resolveNodes(parts.find, nodes, requester, {
+      resolveNodes(deps.find, nodes, requester, {
         deadlineSeconds: seconds,
         parallel,
         earlier: {},
       }),
     reachable: ({ clusterId }) => change.reachable(clusterId),
-    judge: async (plan, operation) => {
+    validate: async (plan, operation) => {
       const state = await change.readForChange(plan.clusterId);
       const targets = presentNodes(state, plan.nodeIds);
       // Under the locks of the nodes: nobody else of ours changes it from now on.
@@ -115,10 +115,10 @@ export const drainNodesAction = (parts: DrainParts) => {
       return {
         impact: preview.impact,
         warnings: [...preview.warnings, ...silent],
-        guards: parts.guards.judge(operation, state.nodes, targets),
+        guards: deps.guards.validate(operation, state.nodes, targets),
       };
     },
-    act: async (run, plan) => {
+    execute: async (run, plan) => {
       const progress = createTaskProgress(run);
       // What is still to come counts, too.
       for (const { id, state } of run.operation.targets) {

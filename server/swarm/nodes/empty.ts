@@ -12,7 +12,7 @@ import type { ChangeNode } from './change.ts';
 import { hasNotEnded, type Task } from './tasks.ts';
 import type { ReadWorkload } from './workload.ts';
 
-export type EmptyParts = { change: ChangeNode; read: ReadCluster; workload: ReadWorkload; clock: Clock };
+export type EmptyDeps = { change: ChangeNode; read: ReadCluster; workload: ReadWorkload; clock: Clock };
 
 /** EMPTY: no task is left. CANCELLED: somebody cancelled before, the node is still in drain. */
 export type Emptied = 'EMPTY' | 'CANCELLED';
@@ -23,17 +23,17 @@ const namedTasks = 10;
 
 /** Gives the node the availability back that it had before the operation. */
 export const restore = (
-  parts: EmptyParts,
+  deps: EmptyDeps,
   run: Run,
   clusterId: string,
   nodeId: string,
   earlier: Availability,
 ): Promise<void> =>
-  run.step('restore availability', nodeId, () => setAvailability(parts, run, clusterId, nodeId, earlier));
+  run.step('restore availability', nodeId, () => setAvailability(deps, run, clusterId, nodeId, earlier));
 
 /** Tasks by the names of their services, where those can be read. */
 const nameTasks = async (
-  { workload }: EmptyParts,
+  { workload }: EmptyDeps,
   clusterId: string,
   tasks: readonly Task[],
 ): Promise<string> => {
@@ -57,7 +57,7 @@ type Look = { node: NodeObservation; left: Task[]; began: Date };
  * @throws Failure DRAIN_DEADLINE with the tasks left, NODE_NOT_FOUND, NOT_OBSERVED when it is no longer in drain.
  */
 export const awaitEmpty = (
-  parts: EmptyParts,
+  deps: EmptyDeps,
   run: Run,
   clusterId: string,
   nodeId: string,
@@ -70,7 +70,7 @@ export const awaitEmpty = (
     /** Both reads begin now: the node is seen in drain, then its tasks. */
     const look = async (): Promise<Look | null> => {
       try {
-        const state = await parts.read.fresh(clusterId);
+        const state = await deps.read.fresh(clusterId);
         const node = state.nodes.find(({ id }) => id === nodeId);
         if (!node)
           throw new Failure(
@@ -78,7 +78,7 @@ export const awaitEmpty = (
             `the cluster no longer has node ${nodeId}`,
             hints.listNodes.api,
           );
-        const tasks = await parts.workload.ofNode(clusterId, nodeId);
+        const tasks = await deps.workload.ofNode(clusterId, nodeId);
         return { node, left: tasks.filter(hasNotEnded), began: state.began };
       } catch (error) {
         if (!(error instanceof Failure) || error.code === 'NODE_NOT_FOUND') throw error;
@@ -114,11 +114,11 @@ export const awaitEmpty = (
       { deadline, intervalMs: lookEveryMs },
     );
     if (emptied !== null) return emptied;
-    throw await tooLate(parts, clusterId, nodeId, seen.last, seen.trouble);
+    throw await tooLate(deps, clusterId, nodeId, seen.last, seen.trouble);
   });
 
 const tooLate = async (
-  parts: EmptyParts,
+  deps: EmptyDeps,
   clusterId: string,
   nodeId: string,
   last: Look | null,
@@ -133,7 +133,7 @@ const tooLate = async (
   const { node, left } = last;
   return new Failure(
     'DRAIN_DEADLINE',
-    `${node.hostname} stays in drain with ${left.length} tasks left: ${await nameTasks(parts, clusterId, left)}`,
+    `${node.hostname} stays in drain with ${left.length} tasks left: ${await nameTasks(deps, clusterId, left)}`,
     `run it again to keep waiting, check why the tasks do not stop, or run: skep node update --availability active ${node.hostname}`,
   );
 };

@@ -12,17 +12,17 @@ export type FindLabelLoss = (
 ) => Promise<LabelLoss | null>;
 
 /** A cluster of thousands would be read for one sentence. */
-const mostNodes = 100;
-const mostEvents = 50;
+const maxNodes = 100;
+const maxEvents = 50;
 
 /** The newest change that took the label from nodes which do not have it now; null: none is known. */
 export const createFindLabelLoss =
   ({ db }: { db: Database }): FindLabelLoss =>
   async (nodes, { key, value }) => {
-    const without = nodes.filter(({ labels }) => labels[key] !== value).slice(0, mostNodes);
+    const without = nodes.filter(({ labels }) => labels[key] !== value).slice(0, maxNodes);
     const losses: { node: NodeObservation; at: Date; operationId: string | null }[] = [];
     for (const node of without) {
-      const events = await pastEvents(db.sql, { topic: 'NODE', subjectId: node.id, first: mostEvents });
+      const events = await pastEvents(db.sql, { topic: 'NODE', subjectId: node.id, first: maxEvents });
       const found = events.find(({ changes }) =>
         changes.some((change) => change.path === `labels.${key}` && change.old === value),
       );

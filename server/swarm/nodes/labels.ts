@@ -86,7 +86,7 @@ export const updateNodeLabelsAction = ({
     resolve: async ({ set, remove, ...nodes }, requester) =>
       resolveNodes(find, nodes, requester, { set, remove }),
     reachable: ({ clusterId }) => change.reachable(clusterId),
-    judge: async ({ clusterId, nodeIds, set, remove }, { dryRun }) => {
+    validate: async ({ clusterId, nodeIds, set, remove }, { dryRun }) => {
       // Nothing here refuses, so only a dry run reads the cluster again.
       const [state, running] = await Promise.all([
         dryRun ? change.readForChange(clusterId) : change.seenForChange(clusterId),
@@ -107,7 +107,7 @@ export const updateNodeLabelsAction = ({
       return { warnings: [...warnings, ...warnOfMoves(running, nodes, { set, remove })] };
     },
     onlyCommands: true,
-    act: (run, { clusterId, set, remove }) =>
+    execute: (run, { clusterId, set, remove }) =>
       run.each(
         async (target) => {
           if (target.id === null) return;

@@ -1,6 +1,6 @@
 // Why a task was killed: the managers do not know of its memory and its health checks, the engine that ran it does.
 import { redactText } from '../../../shared/redact.ts';
-import type { HostParts } from '../../hosts/parts.ts';
+import type { HostDeps } from '../../hosts/parts.ts';
 import { failureIsNull } from '../../platform/failure.ts';
 import type { Task } from './tasks.ts';
 
@@ -18,14 +18,14 @@ export const createKills = () => {
     /** @param health what its last health check said */
     note: (task: string, lacked: boolean, health?: string): void => {
       known.set(task, { lacked, health });
-      if (known.size > mostKept) known.delete(known.keys().next().value ?? '');
+      if (known.size > maxKept) known.delete(known.keys().next().value ?? '');
     },
   };
 };
 
 const askMs = 3_000;
-const mostAtOnce = 20;
-const mostKept = 5_000;
+const maxAtOnce = 20;
+const maxKept = 5_000;
 
 const isKilled = ({ error }: Task): boolean => /non-zero exit \(137\)$/.test(error ?? '');
 const isUnhealthy = ({ error }: Task): boolean => /unhealthy container$/.test(error ?? '');
@@ -35,7 +35,7 @@ export const createExplainKills = ({
   links,
   commands,
   kills,
-}: Pick<HostParts, 'hosts' | 'links' | 'commands'> & {
+}: Pick<HostDeps, 'hosts' | 'links' | 'commands'> & {
   /** What agents told by themselves already; more is added. */
   kills: Kills;
 }): ExplainKills => {
@@ -62,7 +62,7 @@ export const createExplainKills = ({
     await Promise.all(
       [...nodes].map((nodeId) => {
         const own = open.filter((task) => task.nodeId === nodeId).map(({ id }) => id);
-        return ask(nodeId, own.slice(0, mostAtOnce));
+        return ask(nodeId, own.slice(0, maxAtOnce));
       }),
     );
     return tasks.map((task) => {

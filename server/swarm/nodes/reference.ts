@@ -5,7 +5,7 @@ import type { Hosts } from '../../hosts/registry.ts';
 import { Failure } from '../../platform/failure.ts';
 import { isSameMachine, probablyMeant } from '../../platform/similar-names.ts';
 import type { Cluster, SeenNode } from '../clusters/cluster.ts';
-import type { ClusterParts } from '../clusters/deps.ts';
+import type { ClusterDeps } from '../clusters/deps.ts';
 import { clustersInScope, findCluster } from '../clusters/find.ts';
 
 export type Found = { cluster: Cluster; node: SeenNode };
@@ -19,7 +19,7 @@ export const createFindNodes = ({
   clusters,
   hosts,
   scopeOf,
-}: Pick<ClusterParts, 'clusters' | 'scopeOf'> & {
+}: Pick<ClusterDeps, 'clusters' | 'scopeOf'> & {
   hosts: Pick<Hosts, 'find' | 'ofMember'>;
 }) => {
   /** What Skep calls the machine of a node; also of one that its host has left behind. */

@@ -1,6 +1,6 @@
 // What promotions and demotions are judged by, on nodes as a manager listed them. Pure. The arithmetic: clusters/quorum.ts.
 
-import type { Verdict } from '../../operations/action.ts';
+import type { ValidationResult } from '../../operations/action.ts';
 import type { Guard, Impact, Warning } from '../../operations/operation.ts';
 import { Failure } from '../../platform/failure.ts';
 import {
@@ -72,7 +72,7 @@ const checkLeader = (nodes: readonly NodeObservation[]): void => {
 export const judgePromotion = (
   nodes: readonly NodeObservation[],
   targets: readonly NodeObservation[],
-): Required<Verdict> => {
+): Required<ValidationResult> => {
   const notReady = targets.find(({ status, role }) => status.state !== 'READY' && role === 'WORKER');
   if (notReady)
     throw new Failure(
@@ -120,7 +120,7 @@ const checkQuorum = (
 export const judgeDemotion = (
   nodes: readonly NodeObservation[],
   targets: readonly NodeObservation[],
-): Required<Verdict> => {
+): Required<ValidationResult> => {
   const managers = targets.filter(isMember);
   const before = quorumNow(nodes);
   if (managers.length === 0) return { guards: [], warnings: [], impact: impactOf(before, before) };

@@ -4,7 +4,7 @@ import { defineAction, type Run } from '../../operations/action.ts';
 import type { Target } from '../../operations/operation.ts';
 import { checkGuards } from '../../operations/verdict.ts';
 import { Failure } from '../../platform/failure.ts';
-import type { ClusterParts } from '../clusters/deps.ts';
+import type { ClusterDeps } from '../clusters/deps.ts';
 import { isReachable, quorumNow } from '../clusters/health/quorum.ts';
 import type { FreshRead, ReadCluster } from '../clusters/observe/read.ts';
 import type { ChangeNode, Watching } from './change.ts';
@@ -23,7 +23,7 @@ const slowMs = 5_000;
 /** Demotions are carried out in 40 milliseconds (measured); one that takes longer was put off. */
 const putOffMs = 2_000;
 
-export type RoleParts = Pick<ClusterParts, 'managers' | 'clusters' | 'hosts'> & {
+export type RoleDeps = Pick<ClusterDeps, 'managers' | 'clusters' | 'hosts'> & {
   find: FindNodes;
   change: ChangeNode;
   settle: Settle;
@@ -47,7 +47,7 @@ const standing = ({ nodes }: FreshRead): string => {
 
 /** Makes one node a manager, and waits until it is a reachable member of the raft group and knows it itself. */
 const promoteOne = async (
-  { change, settle }: RoleParts,
+  { change, settle }: RoleDeps,
   run: Run,
   clusterId: string,
   nodeId: string,
@@ -80,7 +80,7 @@ const promoteOne = async (
         'the managers list it, but its own engine does not work as a manager yet; check the engine’s log',
       target: nodeId,
     });
-  if (run.clock.monotonicMs() - began > run.clock.patienceMs(slowMs))
+  if (run.clock.monotonicMs() - began > run.clock.workTimeoutMs(slowMs))
     run.warn({
       code: 'SLOW_PROMOTION',
       message:
@@ -108,7 +108,7 @@ const watchDemotion: Watching = {
 
 /** From then on what is read of the cluster is read through another manager. @returns when that is so. */
 const moveWatcher = async (
-  { hosts, read }: Pick<RoleParts, 'hosts' | 'read'>,
+  { hosts, read }: Pick<RoleDeps, 'hosts' | 'read'>,
   run: Run,
   clusterId: string,
   nodeId: string,
@@ -133,22 +133,22 @@ const moveWatcher = async (
  * @throws Failure what the rule says, DEMOTION_PUT_OFF, and what a change of a node throws.
  */
 export const demoteOne = async (
-  parts: Omit<RoleParts, 'find'>,
+  deps: Omit<RoleDeps, 'find'>,
   run: Run,
   clusterId: string,
   nodeId: string,
   target = nodeId,
   isCutOff = false,
 ): Promise<boolean> => {
-  const { change, managers, settle } = parts;
+  const { change, managers, settle } = deps;
   const { nodes } = await change.readForRoles(clusterId);
   const node = nodes.find(({ id }) => id === nodeId);
   // One that was asked for before a restart is on its way: what is left is to see it arrive.
   if (node?.role === 'MANAGER')
-    checkGuards(await weighDemotion(parts, clusterId, nodes, [node]), run.operation);
+    checkGuards(await weighDemotion(deps, clusterId, nodes, [node]), run.operation);
   const release = managers.avoid(nodeId);
   try {
-    await moveWatcher(parts, run, clusterId, nodeId);
+    await moveWatcher(deps, run, clusterId, nodeId);
     await change.apply(
       run,
       clusterId,
@@ -184,24 +184,24 @@ const alreadySo = (run: Run, target: Target, what: string): void =>
     target: target.id,
   });
 
-export const promoteNodesAction = (parts: RoleParts) =>
+export const promoteNodesAction = (deps: RoleDeps) =>
   defineAction({
     name: 'promoteNodes',
     permission: 'node:promote',
     input: nodesInput,
     named: namedNodes,
-    resolve: async (input, requester) => resolveNodes(parts.find, input, requester, {}, roleLock),
-    reachable: ({ clusterId }) => parts.change.reachable(clusterId),
-    judge: async ({ clusterId, nodeIds }) => {
-      const state = await parts.change.readForRoles(clusterId);
-      return weighPromotion(parts, state.nodes, presentNodes(state, nodeIds));
+    resolve: async (input, requester) => resolveNodes(deps.find, input, requester, {}, roleLock),
+    reachable: ({ clusterId }) => deps.change.reachable(clusterId),
+    validate: async ({ clusterId, nodeIds }) => {
+      const state = await deps.change.readForRoles(clusterId);
+      return weighPromotion(deps, state.nodes, presentNodes(state, nodeIds));
     },
-    act: async (run, { clusterId, nodeIds }) => {
-      const first = await parts.change.readForChange(clusterId);
+    execute: async (run, { clusterId, nodeIds }) => {
+      const first = await deps.change.readForChange(clusterId);
       const { order } = promotionOrder(
         first.nodes,
         asAsked(first.nodes, nodeIds),
-        await parts.joinAddresses(),
+        await deps.joinAddresses(),
       );
       inOrder(
         run,
@@ -209,7 +209,7 @@ export const promoteNodesAction = (parts: RoleParts) =>
       );
       await run.each(async (target) => {
         if (target.id === null) return;
-        const state = await parts.change.readForRoles(clusterId);
+        const state = await deps.change.readForRoles(clusterId);
         const [node] = presentNodes(state, [target.id]);
         if (node?.role === 'MANAGER' && isReachable(node)) {
           if (!run.resumed) alreadySo(run, target, 'MANAGER');
@@ -218,40 +218,40 @@ export const promoteNodesAction = (parts: RoleParts) =>
         }
         // Its turn may come a minute after the judgement: the rule is applied to what is so now.
         if (node?.role === 'WORKER')
-          checkGuards(await weighPromotion(parts, state.nodes, [node]), run.operation);
-        await promoteOne(parts, run, clusterId, target.id);
+          checkGuards(await weighPromotion(deps, state.nodes, [node]), run.operation);
+        await promoteOne(deps, run, clusterId, target.id);
       });
     },
   });
 
-export const demoteNodesAction = (parts: RoleParts) =>
+export const demoteNodesAction = (deps: RoleDeps) =>
   defineAction({
     name: 'demoteNodes',
     permission: 'node:demote',
     input: nodesInput,
     named: namedNodes,
-    resolve: async (input, requester) => resolveNodes(parts.find, input, requester, {}, roleLock),
-    reachable: (plan) => demotionReachable(parts, plan),
-    judge: async ({ clusterId, nodeIds }) => {
-      const state = await parts.change.readForRoles(clusterId);
-      return weighDemotion(parts, clusterId, state.nodes, presentNodes(state, nodeIds));
+    resolve: async (input, requester) => resolveNodes(deps.find, input, requester, {}, roleLock),
+    reachable: (plan) => demotionReachable(deps, plan),
+    validate: async ({ clusterId, nodeIds }) => {
+      const state = await deps.change.readForRoles(clusterId);
+      return weighDemotion(deps, clusterId, state.nodes, presentNodes(state, nodeIds));
     },
-    act: async (run, { clusterId, nodeIds }) => {
-      const first = await parts.change.readForChange(clusterId);
+    execute: async (run, { clusterId, nodeIds }) => {
+      const first = await deps.change.readForChange(clusterId);
       inOrder(
         run,
         demotionOrder(asAsked(first.nodes, nodeIds)).map(({ id }) => id),
       );
       await run.each(async (target) => {
         if (target.id === null) return;
-        const state = await parts.change.readForChange(clusterId);
+        const state = await deps.change.readForChange(clusterId);
         const [node] = presentNodes(state, [target.id]);
         if (node?.role === 'WORKER' && node.managerStatus === null) {
           if (!run.resumed) alreadySo(run, target, 'WORKER');
           run.observed(state.began);
           return;
         }
-        if (!(await demoteOne(parts, run, clusterId, target.id)))
+        if (!(await demoteOne(deps, run, clusterId, target.id)))
           run.warn({
             code: 'CONTROL_PENDING',
             message:

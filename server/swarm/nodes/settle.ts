@@ -1,7 +1,7 @@
 // A role step is over when the node's own engine has followed. One that meets an engine before it has followed the last
 // makes it wait for 16 seconds, twice, before it follows either (swarmkit node/node.go, superviseManager).
 
-import type { HostParts } from '../../hosts/parts.ts';
+import type { HostDeps } from '../../hosts/parts.ts';
 import type { Run } from '../../operations/action.ts';
 import { waitFor } from '../../operations/wait.ts';
 import type { Change } from '../../platform/events/event.ts';
@@ -23,7 +23,7 @@ export const createSettle = ({
   clock,
   hosts,
   links,
-}: Pick<HostParts, 'db' | 'clock' | 'hosts' | 'links'>) => {
+}: Pick<HostDeps, 'db' | 'clock' | 'hosts' | 'links'>) => {
   /** When the node was seen to become a worker, if that is so short a time ago that it matters. */
   const demotedAt = async (nodeId: string): Promise<number | null> => {
     const since = clock.now().getTime() - demotionMs;

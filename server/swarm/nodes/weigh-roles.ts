@@ -1,6 +1,6 @@
 // What a change of roles is weighed by: the rules, and what they cannot know, who is connected and who joined where.
 
-import type { Verdict } from '../../operations/action.ts';
+import type { ValidationResult } from '../../operations/action.ts';
 import type { Guard } from '../../operations/operation.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { Cluster } from '../clusters/cluster.ts';
@@ -13,14 +13,14 @@ import { joinedThrough, promotionOrder, type ReadJoinAddresses } from './join-ad
 import type { NodesPlan } from './plan.ts';
 import { judgeDemotion, judgePromotion } from './role-rules.ts';
 
-type Parts = { clusters: Clusters; managers: Managers; joinAddresses: ReadJoinAddresses };
+type Deps = { clusters: Clusters; managers: Managers; joinAddresses: ReadJoinAddresses };
 
 /** The whole rule for promotions: role-rules.ts, and whether each engine has a way into the raft group. */
 export const weighPromotion = async (
-  { joinAddresses }: Pick<Parts, 'joinAddresses'>,
+  { joinAddresses }: Pick<Deps, 'joinAddresses'>,
   nodes: readonly NodeObservation[],
   targets: readonly NodeObservation[],
-): Promise<Required<Verdict>> => {
+): Promise<Required<ValidationResult>> => {
   const verdict = judgePromotion(nodes, targets);
   const { stranded } = promotionOrder(nodes, targets, await joinAddresses());
   const guards: Guard[] = stranded.map(({ node, address }) => ({
@@ -39,7 +39,7 @@ const isSeenWithout = (managers: Managers, cluster: Cluster, leaving: readonly s
  * manager would stay there is nobody to wait for, and the judgement says so.
  */
 export const demotionReachable = async (
-  { clusters, managers, change }: Pick<Parts, 'clusters' | 'managers'> & { change: ChangeNode },
+  { clusters, managers, change }: Pick<Deps, 'clusters' | 'managers'> & { change: ChangeNode },
   { clusterId, nodeIds }: NodesPlan,
 ): Promise<boolean> => {
   const cluster = clusters.find(clusterId);
@@ -50,11 +50,11 @@ export const demotionReachable = async (
 
 /** The whole rule for demotions: role-rules.ts, who else loses by it, and whether Skep could see how it ends. */
 export const weighDemotion = async (
-  { clusters, managers, joinAddresses }: Parts,
+  { clusters, managers, joinAddresses }: Deps,
   clusterId: string,
   nodes: readonly NodeObservation[],
   targets: readonly NodeObservation[],
-): Promise<Required<Verdict>> => {
+): Promise<Required<ValidationResult>> => {
   const verdict = judgeDemotion(nodes, targets);
   const leaving = targets.filter(isMember);
   const cluster = clusters.find(clusterId);

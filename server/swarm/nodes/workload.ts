@@ -1,9 +1,9 @@
 // What runs in a cluster and what may run where, read live: tasks through a manager, plain containers through the host.
 import type { WorkloadService } from '../../../protocol/results/workload.ts';
 import type { ResultOf } from '../../../protocol/results.ts';
-import type { HostParts } from '../../hosts/parts.ts';
+import type { HostDeps } from '../../hosts/parts.ts';
 import { failureIsNull } from '../../platform/failure.ts';
-import { askManager, type ManagerParts } from '../clusters/managers/query-manager.ts';
+import { askManager, type ManagerDeps } from '../clusters/managers/query-manager.ts';
 import type { ExplainKills } from './out-of-memory.ts';
 import { parseTasks, type Task } from './tasks.ts';
 
@@ -24,8 +24,8 @@ export const createReadWorkload = ({
   links,
   explainKills,
   ...parts
-}: ManagerParts &
-  Pick<HostParts, 'hosts' | 'links'> & {
+}: ManagerDeps &
+  Pick<HostDeps, 'hosts' | 'links'> & {
     explainKills: ExplainKills;
   }) => {
   return {

@@ -1,7 +1,7 @@
 // Reads what changed of a cluster's services, networks, secrets or configs, without what is secret of them.
 import { createHmac } from 'node:crypto';
 import { mapInSlices } from '../../platform/time-slices.ts';
-import type { ManagerParts } from '../clusters/managers/query-manager.ts';
+import type { ManagerDeps } from '../clusters/managers/query-manager.ts';
 import { readNetworks } from '../networks/network.ts';
 import { readKept } from '../secrets/secret-or-config.ts';
 import type { ReadChanges } from '../services/read-changes.ts';
@@ -31,7 +31,7 @@ export const createReadObjects = ({
   changes,
   digest,
   ...parts
-}: ManagerParts & { changes: ReadChanges; digest: (values: readonly string[]) => string }): ReadObjects => {
+}: ManagerDeps & { changes: ReadChanges; digest: (values: readonly string[]) => string }): ReadObjects => {
   /** Its previous version has an environment, too. */
   const toldOfService = (
     clusterId: string,

@@ -3,7 +3,7 @@
 import type { Notice } from '../../../protocol/messages.ts';
 import type { Host } from '../../hosts/host.ts';
 import { Failure } from '../../platform/failure.ts';
-import type { ClusterParts } from '../clusters/deps.ts';
+import type { ClusterDeps } from '../clusters/deps.ts';
 import type { Kills } from '../nodes/out-of-memory.ts';
 import { hasNotEnded, type Task } from '../nodes/tasks.ts';
 import type { ReadChanges } from '../services/read-changes.ts';
@@ -22,7 +22,7 @@ const unsettledMs = 1_000;
 const allTasksMs = 60_000;
 
 /** More at once are cheaper to list with all others. */
-const mostNamed = 200;
+const maxNamed = 200;
 /** Between two reads of everything, as many times as long as one takes: a large cluster is read up to once a minute. */
 const restFactor = 30;
 
@@ -47,7 +47,7 @@ export const createWatchObjects = ({
   intervalMs,
   clock,
   log,
-}: Pick<ClusterParts, 'clusters' | 'hosts' | 'clock' | 'log'> & {
+}: Pick<ClusterDeps, 'clusters' | 'hosts' | 'clock' | 'log'> & {
   read: ReadObjects;
   changes: ReadChanges;
   state: KeepState;
@@ -117,7 +117,7 @@ export const createWatchObjects = ({
       const some = [...new Set([...restless, ...named.services])];
       const isAll = isDue(allAt, allEveryMs) || state.hasFailed(clusterId);
       const kinds = new Set(isAll ? objectKinds : named.kinds);
-      if (some.length > mostNamed) kinds.add('SERVICE');
+      if (some.length > maxNamed) kinds.add('SERVICE');
 
       const beganMs = clock.monotonicMs();
       let isNews = named.restless.size > 0;

@@ -4,7 +4,7 @@ import type { ResultOf } from '../../../protocol/results.ts';
 import { sh } from '../../../shared/shell-word.ts';
 import { registryOf } from '../../../stack-file/registry.ts';
 import { Failure } from '../../platform/failure.ts';
-import { askManager, type ManagerParts } from '../clusters/managers/query-manager.ts';
+import { askManager, type ManagerDeps } from '../clusters/managers/query-manager.ts';
 import { noLogin } from './credentials.ts';
 
 export type RegistryImage = ResultOf<'ReadImage'>;
@@ -63,13 +63,13 @@ export const unresolvedWarning = (image: string, why: string): string =>
 
 /** The digest of an image, and what it runs on. A text: why there is none, and the next step. */
 export const readImage = async (
-  parts: ManagerParts,
+  deps: ManagerDeps,
   clusterId: string,
   image: string,
   registryAuth: string | null,
 ): Promise<RegistryImage | string> => {
   try {
-    return await askManager(parts, clusterId, { kind: 'ReadImage', image, registryAuth });
+    return await askManager(deps, clusterId, { kind: 'ReadImage', image, registryAuth });
   } catch (error) {
     if (!(error instanceof Failure)) throw error;
     return whyNoAnswer(registryOf(image), error, registryAuth !== null && registryAuth !== noLogin);

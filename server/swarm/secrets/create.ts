@@ -5,7 +5,7 @@ import { defineAction } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import { Failure } from '../../platform/failure.ts';
 import { clusterNow, findCluster } from '../clusters/find.ts';
-import { canAskManager, type ObjectParts } from '../clusters/managers/query-manager.ts';
+import { canAskManager, type ObjectDeps } from '../clusters/managers/query-manager.ts';
 import { labelsInput } from '../nodes/labels.ts';
 import { makeKept } from './make.ts';
 import { type KeptKind, keptKinds, keptName, readKept } from './secret-or-config.ts';
@@ -21,7 +21,7 @@ const fields = z.object({
   templateDriver: plugin,
 });
 
-export const createKeptAction = (parts: ObjectParts, kind: KeptKind) => {
+export const createKeptAction = (deps: ObjectDeps, kind: KeptKind) => {
   const { one, most } = keptKinds[kind];
   return defineAction({
     name: `create${one.charAt(0).toUpperCase()}${one.slice(1)}`,
@@ -30,7 +30,7 @@ export const createKeptAction = (parts: ObjectParts, kind: KeptKind) => {
     secrets: ['value'],
     named: ({ name }) => [{ kind, name }],
     resolve: async ({ cluster, name, labels, driver, templateDriver }, requester) => {
-      findCluster(parts.clusters, cluster, parts.scopeOf, requester);
+      findCluster(deps.clusters, cluster, deps.scopeOf, requester);
       return {
         clusterId: cluster,
         plan: { cluster, name, labels, driver, templateDriver },
@@ -38,10 +38,10 @@ export const createKeptAction = (parts: ObjectParts, kind: KeptKind) => {
         locks: [`${one}:${cluster}:${name}`],
       };
     },
-    reachable: ({ cluster }) => canAskManager(parts, cluster),
-    judge: async ({ cluster, name }) => {
-      clusterNow(parts, cluster);
-      const { kept } = await readKept(parts, kind, cluster, true);
+    reachable: ({ cluster }) => canAskManager(deps, cluster),
+    validate: async ({ cluster, name }) => {
+      clusterNow(deps, cluster);
+      const { kept } = await readKept(deps, kind, cluster, true);
       if (kept.some((each) => each.name === name))
         throw new Failure(
           'NAME_TAKEN',
@@ -49,6 +49,6 @@ export const createKeptAction = (parts: ObjectParts, kind: KeptKind) => {
           'choose another name; a value cannot be changed',
         );
     },
-    act: (run, plan) => run.each((target) => makeKept(parts, kind, run, target, plan)),
+    execute: (run, plan) => run.each((target) => makeKept(deps, kind, run, target, plan)),
   });
 };

@@ -5,7 +5,7 @@ import type { Target } from '../../operations/operation.ts';
 import { untilSeen } from '../../operations/wait.ts';
 import { Failure, interrupted } from '../../platform/failure.ts';
 import { changeThroughManager } from '../clusters/managers/change-through-manager.ts';
-import type { ObjectParts } from '../clusters/managers/query-manager.ts';
+import type { ObjectDeps } from '../clusters/managers/query-manager.ts';
 import { type Kept, type KeptKind, keptKinds, readKept } from './secret-or-config.ts';
 
 /** Never the value: that is in `run.given.value`, in base64, while the process lives that was asked. */
@@ -22,7 +22,7 @@ export type Making = {
 export const createCommands = { SECRET: 'CreateSecret', CONFIG: 'CreateConfig' } as const;
 
 const observe = async (
-  parts: ObjectParts,
+  deps: ObjectDeps,
   kind: KeptKind,
   run: Run,
   { cluster, name, labels }: Making,
@@ -32,7 +32,7 @@ const observe = async (
   const seen = await untilSeen(
     run,
     async () =>
-      (await readKept(parts, kind, cluster, true)).kept.find((each) =>
+      (await readKept(deps, kind, cluster, true)).kept.find((each) =>
         id === null ? each.name === name : each.id === id,
       ),
     () =>
@@ -54,7 +54,7 @@ const observe = async (
  * of it then, and any other engine refuses to keep nothing.
  */
 const send = async (
-  parts: ObjectParts,
+  deps: ObjectDeps,
   kind: KeptKind,
   run: Run,
   { cluster, name, labels, driver, templateDriver }: Making,
@@ -70,7 +70,7 @@ const send = async (
   // Earlier agents would leave out what they do not know.
   const needs = isPlain ? [] : ['ReplaceService'];
   try {
-    return await changeThroughManager(parts, run, cluster, { step: 'create', body, needs }, tell);
+    return await changeThroughManager(deps, run, cluster, { step: 'create', body, needs }, tell);
   } catch (error) {
     if (value === undefined && error instanceof Failure && error.code === 'INVALID_ARGUMENT')
       throw interrupted(
@@ -85,14 +85,14 @@ const send = async (
  * @throws Failure of the engine, INTERRUPTED, NOT_OBSERVED, OUTCOME_UNKNOWN
  */
 export const makeKept = async (
-  parts: ObjectParts,
+  deps: ObjectDeps,
   kind: KeptKind,
   run: Run,
   target: Target,
   making: Making,
 ): Promise<void> => {
-  const { outcome, result } = await run.step('create', null, (tell) => send(parts, kind, run, making, tell));
+  const { outcome, result } = await run.step('create', null, (tell) => send(deps, kind, run, making, tell));
   const id = outcome === 'DONE' ? result.id : null;
   target.id = id;
-  target.id = (await run.step('observe', id, () => observe(parts, kind, run, making, id))).id;
+  target.id = (await run.step('observe', id, () => observe(deps, kind, run, making, id))).id;
 };

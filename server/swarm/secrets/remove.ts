@@ -7,7 +7,7 @@ import { untilSeen } from '../../operations/wait.ts';
 import { Failure } from '../../platform/failure.ts';
 import { changeableCluster, clusterNow } from '../clusters/find.ts';
 import { changeThroughManager } from '../clusters/managers/change-through-manager.ts';
-import { canAskManager, type ObjectParts } from '../clusters/managers/query-manager.ts';
+import { canAskManager, type ObjectDeps } from '../clusters/managers/query-manager.ts';
 import { listServiceNames } from '../clusters/object-rules/visible-names.ts';
 import { findKept, type KeptKind, keptKinds, readKept, usersOf } from './secret-or-config.ts';
 
@@ -20,7 +20,7 @@ type Input = { cluster: string; secret?: string; config?: string };
 
 /** Removes it and waits until no manager lists it. @throws Failure of the engine, OUTCOME_UNKNOWN */
 export const dropKept = async (
-  parts: ObjectParts,
+  deps: ObjectDeps,
   kind: KeptKind,
   run: Run,
   cluster: string,
@@ -30,19 +30,19 @@ export const dropKept = async (
   const body: CommandBody =
     kind === 'SECRET' ? { kind: 'RemoveSecret', secret: id } : { kind: 'RemoveConfig', config: id };
   await run.step('remove', id, (tell) =>
-    changeThroughManager(parts, run, cluster, { step: 'remove', body }, tell),
+    changeThroughManager(deps, run, cluster, { step: 'remove', body }, tell),
   );
   await run.step('observe', id, async () => {
     await untilSeen(
       run,
-      async () => !(await readKept(parts, kind, cluster, true)).kept.some((each) => each.id === id),
+      async () => !(await readKept(deps, kind, cluster, true)).kept.some((each) => each.id === id),
       () => new Failure('OUTCOME_UNKNOWN', `the ${one} still exists`, `list ${all}, then decide`),
     );
     run.changed(id, [{ path: 'listed', old: true, new: false }]);
   });
 };
 
-export const removeKeptAction = (parts: ObjectParts, kind: KeptKind) => {
+export const removeKeptAction = (deps: ObjectDeps, kind: KeptKind) => {
   const { one, all } = keptKinds[kind];
   const refOf = (input: Input): string => input[one] ?? '';
   return defineAction({
@@ -52,8 +52,8 @@ export const removeKeptAction = (parts: ObjectParts, kind: KeptKind) => {
     named: (input) => [{ kind, name: refOf(input) }],
     resolve: async (input, requester) => {
       const { cluster } = input;
-      changeableCluster(parts, cluster, requester);
-      const { id, name } = findKept(kind, (await readKept(parts, kind, cluster, true)).kept, refOf(input));
+      changeableCluster(deps, cluster, requester);
+      const { id, name } = findKept(kind, (await readKept(deps, kind, cluster, true)).kept, refOf(input));
       return {
         clusterId: cluster,
         plan: { cluster, id, name },
@@ -61,20 +61,20 @@ export const removeKeptAction = (parts: ObjectParts, kind: KeptKind) => {
         locks: [`${one}:${cluster}:${name}`],
       };
     },
-    reachable: ({ cluster }) => canAskManager(parts, cluster),
-    judge: async ({ cluster, id, name }, operation) => {
-      clusterNow(parts, cluster);
-      const { kept, services } = await readKept(parts, kind, cluster);
+    reachable: ({ cluster }) => canAskManager(deps, cluster),
+    validate: async ({ cluster, id, name }, operation) => {
+      clusterNow(deps, cluster);
+      const { kept, services } = await readKept(deps, kind, cluster);
       if (!kept.some((each) => each.id === id))
         throw new Failure('NOT_FOUND', `${one} ${name} no longer exists`, `list ${all}`);
       const users = usersOf(services, id);
       if (users.length > 0)
         throw new Failure(
           'IN_USE',
-          `${one} ${name} is in use by ${listServiceNames(parts, operation, users)}`,
+          `${one} ${name} is in use by ${listServiceNames(deps, operation, users)}`,
           'remove it from these services, or remove the services',
         );
     },
-    act: (run, { cluster, id }) => run.each(() => dropKept(parts, kind, run, cluster, id)),
+    execute: (run, { cluster, id }) => run.each(() => dropKept(deps, kind, run, cluster, id)),
   });
 };

@@ -3,7 +3,7 @@ import * as z from 'zod';
 import type { SecretOrConfig, UsingService } from '../../../protocol/results/secrets.ts';
 import type { ResultOf } from '../../../protocol/results.ts';
 import { Failure } from '../../platform/failure.ts';
-import { askManager, type ManagerParts } from '../clusters/managers/query-manager.ts';
+import { askManager, type ManagerDeps } from '../clusters/managers/query-manager.ts';
 
 /**
  * `most`: of a value in bytes, as the managers have it: less than 500 KiB and 1,000 KiB (Docker's documents say 500 kB and
@@ -33,12 +33,12 @@ export type Kept = SecretOrConfig;
 
 /** A read begun now. @throws Failure CLUSTER_UNREACHABLE, NOT_ALLOWED, or the engine's. */
 export const readKept = (
-  parts: ManagerParts,
+  deps: ManagerDeps,
   kind: KeptKind,
   clusterId: string,
   withoutServices = false,
 ): Promise<ResultOf<'ReadSecrets' | 'ReadConfigs'>> =>
-  askManager(parts, clusterId, { kind: keptKinds[kind].read, withoutServices });
+  askManager(deps, clusterId, { kind: keptKinds[kind].read, withoutServices });
 
 /** Those that use it, by name. */
 export const usersOf = (services: readonly UsingService[], id: string): UsingService[] =>

@@ -6,7 +6,7 @@ import { Failure } from '../../platform/failure.ts';
 import { knownCluster } from '../clusters/find.ts';
 import { suitableManagers } from '../clusters/managers/suitable-managers.ts';
 import { authorizeHostAccess } from '../clusters/object-rules/host-access.ts';
-import type { ServicesParts } from './parts.ts';
+import type { ServicesDeps } from './parts.ts';
 import type { ServiceRead } from './read.ts';
 
 /**
@@ -36,7 +36,7 @@ export const authorizeRollback = ({ service, stored }: ServiceRead, rights: Righ
 
 /** Also checks that a manager's agent allows it. @throws Failure as `authorizeRollback` and `suitableManagers` */
 export const assertMayRollBack = (
-  { managers, clusters }: Pick<ServicesParts, 'managers' | 'clusters'>,
+  { managers, clusters }: Pick<ServicesDeps, 'managers' | 'clusters'>,
   clusterId: string,
   read: ServiceRead,
   rights: Rights,

@@ -14,7 +14,7 @@ import { neededFor, registryAuthFor } from '../registries/credentials.ts';
 import { authorizeRollback } from './authorize-rollback.ts';
 import { converge } from './converge.ts';
 import { optionsIn, seenOf } from './options.ts';
-import { presentService, type ServicesParts } from './parts.ts';
+import { presentService, type ServicesDeps } from './parts.ts';
 import { pulledWith } from './pin-image.ts';
 import { labelsAfter, otherChanges } from './raw-spec.ts';
 import { type Service, setByPeople } from './swarm-service.ts';
@@ -38,7 +38,7 @@ export type Change = {
 
 /** With the credentials for its image: others that it has stay, unless it gets its image elsewhere now. */
 const withAuth = (
-  { registries }: ServicesParts,
+  { registries }: ServicesDeps,
   { clusterId, body, credentials = null, renewAuth = false }: Change,
   before: Service,
 ): Change['body'] => {
@@ -60,7 +60,7 @@ const withAuth = (
  * @throws Failure of the engine, OUTCOME_UNKNOWN, ROLLED_BACK, UPDATE_PAUSED, NOT_CONVERGED
  */
 export const changeService = async (
-  parts: ServicesParts,
+  deps: ServicesDeps,
   run: Run,
   target: Target,
   wanted: Change,
@@ -69,8 +69,8 @@ export const changeService = async (
 ): Promise<void> => {
   const { clusterId, deadlineSeconds, step, rollingBack = false } = wanted;
   const serviceId = wanted.body.service;
-  const before = await presentService(parts, clusterId, serviceId, [target]);
-  const body = withAuth(parts, wanted, before.service);
+  const before = await presentService(deps, clusterId, serviceId, [target]);
+  const body = withAuth(deps, wanted, before.service);
   // A restore after a failed deployment has no earlier check. After a restart the rollback may have been done already.
   const isBegun =
     run.resumed && run.operation.steps.some(({ name, target: id }) => name === 'update' && id === serviceId);
@@ -95,16 +95,16 @@ export const changeService = async (
         ...(body.kind === 'UpdateService' && body.before ? (['CheckRegistryLogin'] as const) : []),
       ],
     };
-    const result = await changeThroughManager(parts, run, clusterId, change, tell);
+    const result = await changeThroughManager(deps, run, clusterId, change, tell);
     if (result.outcome !== 'DONE')
-      return assertWritten(parts, clusterId, target, before.service.version, result);
+      return assertWritten(deps, clusterId, target, before.service.version, result);
     const { changed, warnings } = result.result;
     for (const message of warnings) run.warn({ code: 'ENGINE_WARNING', message, target: serviceId });
     return !changed;
   });
   const seen = await run.step('converge', serviceId, (tell) =>
     converge(
-      parts.services,
+      deps.services,
       run,
       target,
       {
@@ -141,13 +141,13 @@ const changesBefore = (service: Service, body: Change['body']): SeenChange[] => 
 
 /** Without an answer only a newer version of the service says that it was written. @returns false: it was changed. */
 const assertWritten = async (
-  parts: ServicesParts,
+  deps: ServicesDeps,
   clusterId: string,
   target: Target,
   version: number,
   result: CommandResult,
 ): Promise<false> => {
-  const { service } = await presentService(parts, clusterId, target.id ?? '', [target]);
+  const { service } = await presentService(deps, clusterId, target.id ?? '', [target]);
   if (service.version > version) return false;
   throw new Failure('OUTCOME_UNKNOWN', failureOf(result).message, 'check the service, then decide');
 };

@@ -19,7 +19,7 @@ import { converge } from './converge.ts';
 import { deadlineInput, detachInput, envInput, givenEnv, serviceName } from './input.ts';
 import { unanswered } from './kernels.ts';
 import { changedBy, changeOf, type Given, givenIn, image, optionInputs } from './options.ts';
-import type { ServicesParts } from './parts.ts';
+import type { ServicesDeps } from './parts.ts';
 import { type PinnedImage, pinImage, pulledWith, withPlatforms } from './pin-image.ts';
 import { warnOfPlacement } from './placement-warnings.ts';
 import { findHostAccess, type Rights, rightsIn, rightsOf } from './privileged.ts';
@@ -92,13 +92,13 @@ const buildSpec = ({ spec, name, everyNode, pinned }: Plan, given: Given): Json 
 /** A command that is under way takes no longer than this to be carried out, or expires. */
 const underWayMs = 35_000;
 
-export const createServiceAction = (parts: ServicesParts) => {
-  const { services, managers } = parts;
+export const createServiceAction = (deps: ServicesDeps) => {
+  const { services, managers } = deps;
 
   /** The id of the service of that name, once a manager lists it. */
   const idByName = (run: Run, { clusterId, name }: Plan, timeoutMs: number): Promise<string | null> =>
     waitFor(run, async () => (await services.one(clusterId, name).catch(() => null))?.service.id ?? null, {
-      timeoutMs: run.clock.patienceMs(timeoutMs, timeoutMs),
+      timeoutMs: run.clock.workTimeoutMs(timeoutMs, timeoutMs),
       intervalMs: 500,
     });
 
@@ -117,7 +117,7 @@ export const createServiceAction = (parts: ServicesParts) => {
     if ((plan.envGiven && env === null) || (plan.credentialsGiven && credentials === null))
       return findEarlier(run, plan);
     const pulled = { after: pulledWith(given, null), before: null, given: credentials };
-    const registryAuth = registryAuthFor(parts.registries, clusterId, pulled);
+    const registryAuth = registryAuthFor(deps.registries, clusterId, pulled);
     const body = {
       kind: 'CreateService' as const,
       spec: buildSpec(plan, given),
@@ -126,7 +126,7 @@ export const createServiceAction = (parts: ServicesParts) => {
       ...rightsIn(plan),
     };
     const needs = [...(plan.allowances ?? []), ...neededFor(credentials)];
-    const result = await changeThroughManager(parts, run, clusterId, { step: 'create:1', body, needs }, tell);
+    const result = await changeThroughManager(deps, run, clusterId, { step: 'create:1', body, needs }, tell);
     if (result.outcome === 'DONE') {
       const { id, warnings } = result.result;
       for (const message of warnings) run.warn({ code: 'ENGINE_WARNING', message, target: id });
@@ -147,11 +147,11 @@ export const createServiceAction = (parts: ServicesParts) => {
       { cluster: id, name, mode, env, spec, deadlineSeconds, detach, credentials, resolveImage, ...own },
       requester,
     ) => {
-      changeableCluster(parts, id, requester);
+      changeableCluster(deps, id, requester);
       const { image, ...others } = own;
       if (spec) assertAlone(others);
       const given = spec ? { ...givenOf(spec), image } : own;
-      const pinned = await pinImage(parts, id, { wanted: given, before: null, credentials, resolveImage });
+      const pinned = await pinImage(deps, id, { wanted: given, before: null, credentials, resolveImage });
       return {
         clusterId: id,
         plan: {
@@ -163,7 +163,7 @@ export const createServiceAction = (parts: ServicesParts) => {
           envGiven: env !== null,
           credentialsGiven: credentials !== null,
           pinned,
-          ...rightsOf(parts, requester, id),
+          ...rightsOf(deps, requester, id),
           deadlineSeconds,
           detach,
           allowances: [] as string[],
@@ -173,16 +173,16 @@ export const createServiceAction = (parts: ServicesParts) => {
       };
     },
     reachable: ({ clusterId }) => services.reachable(clusterId),
-    judge: async (plan, { dryRun, actor }) => {
+    validate: async (plan, { dryRun, actor }) => {
       const { clusterId, name } = plan;
       const wanted = givenIn(plan, false);
-      const cluster = clusterNow(parts, clusterId);
+      const cluster = clusterNow(deps, clusterId);
       plan.allowances = authorizeHostAccess(
-        await findHostAccess(parts, clusterId, buildSpec(plan, wanted)),
+        await findHostAccess(deps, clusterId, buildSpec(plan, wanted)),
         plan,
       );
       suitableManagers(managers, cluster, ['CreateService', ...plan.allowances]);
-      const unacceptable = await whyUnacceptable(parts, { clusterId, name, given: wanted, before: null });
+      const unacceptable = await whyUnacceptable(deps, { clusterId, name, given: wanted, before: null });
       if (unacceptable) throw unacceptable;
       const reached = {
         networks: wanted.networks ?? [],
@@ -192,7 +192,7 @@ export const createServiceAction = (parts: ServicesParts) => {
       const warnings = [
         ...(plan.pinned?.warnings ?? []),
         ...warnOfPlacement(
-          parts,
+          deps,
           plan.clusterId,
           { dryRun, actor },
           {
@@ -205,11 +205,11 @@ export const createServiceAction = (parts: ServicesParts) => {
         ...tooMany(cluster, name, wanted.replicas),
         ...mixedEngines(cluster),
         ...checkSwapSupport(cluster, plan.spec),
-        ...unanswered(parts, clusterId, reached),
+        ...unanswered(deps, clusterId, reached),
       ];
       return { warnings };
     },
-    act: (run, plan) =>
+    execute: (run, plan) =>
       run.each(async (target) => {
         target.id ??= await run.step('create', null, (tell) => create(run, plan, tell));
         const serviceId = target.id;

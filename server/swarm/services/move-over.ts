@@ -5,7 +5,7 @@ import type { Target } from '../../operations/operation.ts';
 import { skipRest } from '../../operations/skip-rest.ts';
 import { deadlineOf } from '../../operations/wait.ts';
 import { Failure, failureIsNull } from '../../platform/failure.ts';
-import type { ObjectParts } from '../clusters/managers/query-manager.ts';
+import type { ObjectDeps } from '../clusters/managers/query-manager.ts';
 import { listServiceNames } from '../clusters/object-rules/visible-names.ts';
 import { makeKept } from '../secrets/make.ts';
 import { dropKept } from '../secrets/remove.ts';
@@ -13,7 +13,7 @@ import { type KeptKind, readKept, usersOf } from '../secrets/secret-or-config.ts
 import { changeService } from './change.ts';
 import { filesWith, uses } from './new-version.ts';
 import { changeOf } from './options.ts';
-import { presentService, type ServicesParts } from './parts.ts';
+import { presentService, type ServicesDeps } from './parts.ts';
 import { type Rights, rightsIn } from './privileged.ts';
 import { createSum } from './sum.ts';
 
@@ -38,23 +38,23 @@ const partOf = { SECRET: 'secrets', CONFIG: 'configs' } as const;
 
 /** Which services use which, for whoever has to decide how to go on; empty: it could not be read. */
 const whoUsesWhich = async (
-  parts: ObjectParts,
+  deps: ObjectDeps,
   kind: KeptKind,
   { clusterId, old, name }: RotationPlan,
   { operation }: Run,
 ): Promise<string> => {
-  const read = await readKept(parts, kind, clusterId).catch(failureIsNull);
+  const read = await readKept(deps, kind, clusterId).catch(failureIsNull);
   if (!read) return '';
   const made = read.kept.find((each) => each.name === name);
   const told = [old, ...(made ? [made] : [])].map((each) => {
     const users = usersOf(read.services, each.id);
-    return `${each.name} is used by ${users.length > 0 ? listServiceNames(parts, operation, users) : 'none'}`;
+    return `${each.name} is used by ${users.length > 0 ? listServiceNames(deps, operation, users) : 'none'}`;
   });
   return `; ${told.join(', ')}`;
 };
 
 export const moveOver = async (
-  parts: ServicesParts,
+  deps: ServicesDeps,
   kind: KeptKind,
   run: Run,
   plan: RotationPlan,
@@ -67,16 +67,16 @@ export const moveOver = async (
   const move = async (target: Target): Promise<void> => {
     const serviceId = target.id ?? '';
     const newId = made.id ?? '';
-    const { service } = await presentService(parts, clusterId, serviceId, [target]);
+    const { service } = await presentService(deps, clusterId, serviceId, [target]);
     if (!uses(service, kind, old.id) && !uses(service, kind, newId)) {
       run.skip('update', serviceId, `it no longer uses ${old.name}`);
       return;
     }
     const isBegun = run.operation.steps.some(({ name, target: id }) => name === 'update' && id === serviceId);
-    if (!isBegun && deadlineOf(run.clock, run.operation.startedAt, deadlineSeconds) <= parts.clock.now())
+    if (!isBegun && deadlineOf(run.clock, run.operation.startedAt, deadlineSeconds) <= deps.clock.now())
       throw new Failure('NOT_BEGUN', 'the deadline has passed', 'use a longer deadlineSeconds');
     await changeService(
-      parts,
+      deps,
       run,
       target,
       {
@@ -98,14 +98,14 @@ export const moveOver = async (
   };
 
   const removeOld = async (): Promise<void> => {
-    const users = usersOf((await readKept(parts, kind, clusterId)).services, old.id);
+    const users = usersOf((await readKept(deps, kind, clusterId)).services, old.id);
     if (users.length > 0)
       throw new Failure(
         'IN_USE',
-        `${old.name} was not removed, because it is in use by ${listServiceNames(parts, run.operation, users)}`,
+        `${old.name} was not removed, because it is in use by ${listServiceNames(deps, run.operation, users)}`,
         'update these services, then remove it',
       );
-    await dropKept(parts, kind, run, clusterId, old.id);
+    await dropKept(deps, kind, run, clusterId, old.id);
   };
 
   /** Says beside what went wrong who uses which. */
@@ -116,14 +116,14 @@ export const moveOver = async (
       if (!(error instanceof Failure)) throw error;
       throw new Failure(
         error.code,
-        `${error.message}${await whoUsesWhich(parts, kind, plan, run)}`,
+        `${error.message}${await whoUsesWhich(deps, kind, plan, run)}`,
         error.hint,
       );
     }
   };
 
   await run.carry(made, (target) =>
-    makeKept(parts, kind, run, target, { cluster: clusterId, name: plan.name, labels: plan.labels }),
+    makeKept(deps, kind, run, target, { cluster: clusterId, name: plan.name, labels: plan.labels }),
   );
   // Nothing was begun but this: its failure is that of all.
   if (made.state === 'FAILED')

@@ -2,27 +2,27 @@
 
 import type { Requester } from '../../audit/actor.ts';
 import type { Hosts } from '../../hosts/registry.ts';
-import type { Authorise, Resolved } from '../../operations/action.ts';
+import type { Authorize, Resolved } from '../../operations/action.ts';
 import type { Target } from '../../operations/operation.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { Cluster } from '../clusters/cluster.ts';
 import { changeableCluster } from '../clusters/find.ts';
-import type { ObjectParts } from '../clusters/managers/query-manager.ts';
+import type { ObjectDeps } from '../clusters/managers/query-manager.ts';
 import type { Registries } from '../registries/saved.ts';
 import type { ReadServices, ServiceRead } from './read.ts';
 import type { WhyTask } from './why-task.ts';
 
-export type ServicesParts = ObjectParts & {
+export type ServicesDeps = ObjectDeps & {
   hosts: Hosts;
   registries: Registries;
   services: ReadServices;
   whyTask: WhyTask;
-  authorise: Authorise;
+  authorize: Authorize;
 };
 
 /** By id or exact name. @throws Failure NOT_FOUND, and what a read throws */
 export const namedService = async (
-  { services }: ServicesParts,
+  { services }: ServicesDeps,
   { id, name }: Cluster,
   ref: string,
 ): Promise<ServiceRead> => {
@@ -33,13 +33,13 @@ export const namedService = async (
 
 /** Where an action on one service points. @throws Failure of `changeableCluster` and `namedService` */
 export const resolveService = async <Extra extends object>(
-  parts: ServicesParts,
+  deps: ServicesDeps,
   { cluster: id, service: ref }: { cluster: string; service: string },
   requester: Requester,
   extra: Extra,
 ): Promise<Resolved<{ clusterId: string; serviceId: string } & Extra>> => {
-  const cluster = changeableCluster(parts, id, requester);
-  const { service } = await namedService(parts, cluster, ref);
+  const cluster = changeableCluster(deps, id, requester);
+  const { service } = await namedService(deps, cluster, ref);
   return {
     clusterId: cluster.id,
     plan: { clusterId: cluster.id, serviceId: service.id, ...extra },
@@ -50,7 +50,7 @@ export const resolveService = async <Extra extends object>(
 
 /** @throws Failure SERVICE_NOT_FOUND when the cluster has lost it since, with its name among the operation's targets. */
 export const presentService = async (
-  { services }: ServicesParts,
+  { services }: ServicesDeps,
   clusterId: string,
   serviceId: string,
   targets: readonly Pick<Target, 'id' | 'name'>[],

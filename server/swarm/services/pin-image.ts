@@ -3,7 +3,7 @@
 import type { Json } from '../../../shared/json.ts';
 import { familiarImage } from '../../../stack-file/container.ts';
 import type { Warning } from '../../operations/operation.ts';
-import type { ManagerParts } from '../clusters/managers/query-manager.ts';
+import type { ManagerDeps } from '../clusters/managers/query-manager.ts';
 import { type Pulled, registryAuthFor } from '../registries/credentials.ts';
 import { hasDigest, readImage, unresolvedWarning, withDigest } from '../registries/read-image.ts';
 import type { Registries } from '../registries/saved.ts';
@@ -28,7 +28,7 @@ export const pulledWith = (
 
 /** @param credentials of the caller, as `credentialsList` leaves them */
 export const pinImage = async (
-  parts: ManagerParts & { registries: Registries },
+  deps: ManagerDeps & { registries: Registries },
   clusterId: string,
   {
     wanted,
@@ -47,8 +47,8 @@ export const pinImage = async (
   const isSameDigest = hasDigest(image) && image === before?.image;
   if (!resolveImage) return { image, ...(!isSameDigest && { platforms: null }), warnings: [] };
   const [after, old] = [pulledWith(wanted, before), before && pulledWith({}, before)];
-  const auth = registryAuthFor(parts.registries, clusterId, { after, before: old, given: credentials });
-  const found = await readImage(parts, clusterId, image, auth);
+  const auth = registryAuthFor(deps.registries, clusterId, { after, before: old, given: credentials });
+  const found = await readImage(deps, clusterId, image, auth);
   if (typeof found !== 'string')
     return { image: withDigest(image, found), platforms: found.platforms, warnings: [] };
   if (isSameDigest) return { image, warnings: [] };

@@ -4,7 +4,7 @@ import type { Operation, Warning } from '../../operations/operation.ts';
 import { reasonsOf } from '../nodes/explain-placement.ts';
 import { type Needs, needsOf } from '../nodes/needs.ts';
 import { changedBy, changeOf, type Given } from './options.ts';
-import type { ServicesParts } from './parts.ts';
+import type { ServicesDeps } from './parts.ts';
 import type { ServiceRead } from './read.ts';
 
 /** `wanted`: null: nothing of its tasks changes. `replicas`: null: one per node. `before`: null: the service is new. */
@@ -27,7 +27,7 @@ const needsAfter = ({ wanted, before }: Change): Needs => {
 
 /** A dry run also names the excluded nodes that are not needed. */
 export const warnOfPlacement = (
-  { whyTask, holders }: Pick<ServicesParts, 'whyTask' | 'holders'>,
+  { whyTask, holders }: Pick<ServicesDeps, 'whyTask' | 'holders'>,
   clusterId: string,
   { dryRun, actor }: Pick<Operation, 'dryRun' | 'actor'>,
   change: Change,

@@ -4,8 +4,8 @@ import type { Json } from '../../../shared/json.ts';
 import { classifyWrite, networksOf } from '../../../shared/spec-policy/classify.ts';
 import type { Finding } from '../../../shared/spec-policy/finding.ts';
 import type { Actor } from '../../audit/actor.ts';
-import type { Authorise } from '../../operations/action.ts';
-import type { ManagerParts } from '../clusters/managers/query-manager.ts';
+import type { Authorize } from '../../operations/action.ts';
+import type { ManagerDeps } from '../clusters/managers/query-manager.ts';
 import { noNetworks, readNetworks } from '../networks/network.ts';
 import type { Given } from './options.ts';
 
@@ -24,13 +24,13 @@ export type Rights = { mayPrivileged: boolean; mayControlEngine?: boolean };
 
 /** Who may control the engine may all the rest. */
 export const rightsOf = (
-  { authorise }: { authorise: Authorise },
+  { authorize }: { authorize: Authorize },
   { actor }: { actor: Actor },
   clusterId: string,
 ): Rights =>
-  authorise(actor, 'service:engine', clusterId)
+  authorize(actor, 'service:engine', clusterId)
     ? { mayPrivileged: true, mayControlEngine: true }
-    : { mayPrivileged: authorise(actor, 'service:privileged', clusterId) };
+    : { mayPrivileged: authorize(actor, 'service:privileged', clusterId) };
 
 /** For a plan's command. */
 export const rightsIn = ({ mayPrivileged, mayControlEngine }: Rights): Rights => ({
@@ -47,7 +47,7 @@ export const hostNetworksIn = (networks: readonly Network[]): string[] =>
 
 /** Classifies a normalized spec that will be written, and looks up the networks that it newly refers to. */
 export const findHostAccess = async (
-  parts: ManagerParts,
+  parts: ManagerDeps,
   clusterId: string,
   spec: Json,
   stored?: StoredSpec,

@@ -1,7 +1,7 @@
 // Reads what changed of the services and tasks of a cluster, and keeps all of them in memory.
 import type { Clock } from '../../../shared/clock.ts';
 import { mapInSlices } from '../../platform/time-slices.ts';
-import { askManager, type ManagerParts } from '../clusters/managers/query-manager.ts';
+import { askManager, type ManagerDeps } from '../clusters/managers/query-manager.ts';
 import type { ExplainKills } from '../nodes/out-of-memory.ts';
 import { parseTasks } from '../nodes/tasks.ts';
 import type { KeepState } from './state.ts';
@@ -22,14 +22,14 @@ const known = (
 ): Record<string, string> => Object.fromEntries(ids.map((id) => [id, (has(id) && marks.get(id)) || '']));
 
 /** Read in one call of the engine: 1,000 tasks are 1 MB. */
-const mostTasks = 1_000;
+const maxTasks = 1_000;
 
 export const createReadChanges = ({
   state,
   explainKills,
   clock,
   ...parts
-}: ManagerParts & { state: KeepState; explainKills: ExplainKills; clock: Clock }) => {
+}: ManagerDeps & { state: KeepState; explainKills: ExplainKills; clock: Clock }) => {
   const clusters = new Map<string, Marks>();
   parts.clusters.onForgotten((clusterId) => void clusters.delete(clusterId));
   const marksOf = (clusterId: string): Marks => {
@@ -41,14 +41,14 @@ export const createReadChanges = ({
   /** Some services after the other, so that no answer is large. */
   const inGroups = (clusterId: string, services: readonly string[]): string[][] => {
     const groups: string[][] = [];
-    let tasks = mostTasks;
+    let tasks = maxTasks;
     for (const id of services) {
       const own = Math.max(
         1,
         state.tasks(clusterId, id).length,
         state.service(clusterId, id)?.desiredTasks ?? 0,
       );
-      if (tasks + own > mostTasks) {
+      if (tasks + own > maxTasks) {
         groups.push([]);
         tasks = 0;
       }

@@ -10,7 +10,7 @@ import { hostNetworkDescription, networksOf } from '../../../shared/spec-policy/
 import { Failure } from '../../platform/failure.ts';
 import { mapInSlices } from '../../platform/time-slices.ts';
 import { knownCluster } from '../clusters/find.ts';
-import { askManager, type ManagerParts } from '../clusters/managers/query-manager.ts';
+import { askManager, type ManagerDeps } from '../clusters/managers/query-manager.ts';
 import { suitableManagers } from '../clusters/managers/suitable-managers.ts';
 import type { ExplainKills } from '../nodes/out-of-memory.ts';
 import { parseTasks, type Task } from '../nodes/tasks.ts';
@@ -59,7 +59,7 @@ export const createReadServices = ({
   state,
   clock,
   ...parts
-}: ManagerParts & {
+}: ManagerDeps & {
   explainKills: ExplainKills;
   /** Learns of what is read. */
   state: KeepState;

@@ -8,14 +8,14 @@ import { skipRest } from '../../operations/skip-rest.ts';
 import { Failure, failureIsNull, needsPermission } from '../../platform/failure.ts';
 import { findCluster } from '../clusters/find.ts';
 import { changeThroughManager } from '../clusters/managers/change-through-manager.ts';
-import { askManager, type ManagerParts } from '../clusters/managers/query-manager.ts';
+import { askManager, type ManagerDeps } from '../clusters/managers/query-manager.ts';
 import { usesSaved } from '../registries/credentials.ts';
 import { whyNoAnswer } from '../registries/read-image.ts';
-import { lockOf, presentService, type ServicesParts } from './parts.ts';
+import { lockOf, presentService, type ServicesDeps } from './parts.ts';
 import { pulledWith } from './pin-image.ts';
 import type { Service } from './swarm-service.ts';
 
-type RegistryParts = ServicesParts & ManagerParts;
+type RegistryDeps = ServicesDeps & ManagerDeps;
 
 const registry = z
   .string()
@@ -54,7 +54,7 @@ const busyMs = 60_000;
 
 /** A wrong password is noticed now, and not when a node has to pull. @throws Failure INVALID_ARGUMENT */
 const check = async (
-  parts: RegistryParts,
+  deps: RegistryDeps,
   run: Run,
   { clusterId, registry, username }: SavePlan,
   password: string,
@@ -62,7 +62,7 @@ const check = async (
   const body = { kind: 'CheckRegistryLogin', registry: loginKey(registry), username, password } as const;
   let accepted = true;
   try {
-    ({ accepted } = await askManager(parts, clusterId, body));
+    ({ accepted } = await askManager(deps, clusterId, body));
   } catch (error) {
     if (!(error instanceof Failure)) throw error;
     const message = `saved without a check: ${whyNoAnswer(registry, error, true)}`;
@@ -77,14 +77,14 @@ const check = async (
 };
 
 /** Those that pull from the registry and use what is saved for it. */
-const servicesOf = async (parts: RegistryParts, { clusterId, registry }: Plan): Promise<Service[]> =>
-  (await parts.services.all(clusterId)).filter((service) => {
+const servicesOf = async (deps: RegistryDeps, { clusterId, registry }: Plan): Promise<Service[]> =>
+  (await deps.services.all(clusterId)).filter((service) => {
     const pulled = pulledWith({}, service);
     return registryOf(pulled.image) === registry && usesSaved(pulled);
   });
 
-const warnOfOld = async (parts: RegistryParts, run: Run, plan: Plan, more: string): Promise<void> => {
-  const services = (await servicesOf(parts, plan).catch(failureIsNull)) ?? [];
+const warnOfOld = async (deps: RegistryDeps, run: Run, plan: Plan, more: string): Promise<void> => {
+  const services = (await servicesOf(deps, plan).catch(failureIsNull)) ?? [];
   if (services.length === 0) return;
   const names = services.map(({ name }) => name).join(', ');
   const message = `these services keep the credentials that they have ${more}: ${names}`;
@@ -92,14 +92,14 @@ const warnOfOld = async (parts: RegistryParts, run: Run, plan: Plan, more: strin
 };
 
 /** Its tasks stay as they are: only who pulls its image later needs them. */
-const renew = async (parts: RegistryParts, run: Run, clusterId: string, target: Target): Promise<void> => {
+const renew = async (deps: RegistryDeps, run: Run, clusterId: string, target: Target): Promise<void> => {
   const serviceId = target.id ?? '';
   const release = await run.hold([lockOf(serviceId)], busyMs);
   try {
-    const { service } = await presentService(parts, clusterId, serviceId, [target]);
+    const { service } = await presentService(deps, clusterId, serviceId, [target]);
     if (service.updateStatus?.state === 'updating')
       throw new Failure('BUSY', `${service.name} is being updated`, 'save the credentials again afterwards');
-    const registryAuth = parts.registries.authFor(clusterId, service.image ?? '');
+    const registryAuth = deps.registries.authFor(clusterId, service.image ?? '');
     const body = {
       kind: 'UpdateService' as const,
       service: serviceId,
@@ -110,13 +110,13 @@ const renew = async (parts: RegistryParts, run: Run, clusterId: string, target: 
       registryAuth,
       renewAuth: true,
     };
-    await changeThroughManager(parts, run, clusterId, { step: `renew:${serviceId}`, body });
+    await changeThroughManager(deps, run, clusterId, { step: `renew:${serviceId}`, body });
   } finally {
     release();
   }
 };
 
-export const saveRegistryCredentialsAction = (parts: RegistryParts) =>
+export const saveRegistryCredentialsAction = (deps: RegistryDeps) =>
   defineAction({
     name: 'saveRegistryCredentials',
     permission: 'registry:write',
@@ -124,22 +124,22 @@ export const saveRegistryCredentialsAction = (parts: RegistryParts) =>
     secrets: ['password'],
     named: ({ registry: name }) => [target(name)],
     resolve: async ({ cluster: ref, registry: name, username, updateServices }, requester) => {
-      const { id: clusterId } = findCluster(parts.clusters, ref, parts.scopeOf, requester);
+      const { id: clusterId } = findCluster(deps.clusters, ref, deps.scopeOf, requester);
       const saved = placed({ clusterId, registry: name, username, updateServices });
       if (!updateServices) return saved;
-      if (!parts.authorise(requester.actor, 'service:write', clusterId))
+      if (!deps.authorize(requester.actor, 'service:write', clusterId))
         throw needsPermission('updateServices', 'service:write');
-      const services = (await servicesOf(parts, saved.plan)).map((service) => ({
+      const services = (await servicesOf(deps, saved.plan)).map((service) => ({
         kind: 'SERVICE',
         id: service.id,
         name: service.name,
       }));
       return { ...saved, targets: [...saved.targets, ...services] };
     },
-    act: async (run, plan) => {
+    execute: async (run, plan) => {
       const { clusterId, registry: name, username } = plan;
       const [own, ...services] = run.operation.targets;
-      const before = parts.registries.list(clusterId).find((one) => one.registry === name);
+      const before = deps.registries.list(clusterId).find((one) => one.registry === name);
       if (own)
         await run.carry(own, async () => {
           const { password } = run.given;
@@ -149,29 +149,29 @@ export const saveRegistryCredentialsAction = (parts: RegistryParts) =>
               'the server restarted before it saved the password',
               'run the command again',
             );
-          await run.step('check', name, () => check(parts, run, plan, password));
-          await parts.registries.save(
-            { clusterId, registry: name, username, savedAt: parts.clock.now() },
+          await run.step('check', name, () => check(deps, run, plan, password));
+          await deps.registries.save(
+            { clusterId, registry: name, username, savedAt: deps.clock.now() },
             password,
           );
           run.changed(name, [{ path: 'username', old: before?.username ?? null, new: username }]);
         });
       if (own?.state !== 'SUCCEEDED') return skipRest(run);
-      for (const service of services) await run.carry(service, (one) => renew(parts, run, clusterId, one));
+      for (const service of services) await run.carry(service, (one) => renew(deps, run, clusterId, one));
       if (!plan.updateServices)
-        await warnOfOld(parts, run, plan, 'until you update them. To do that now, use updateServices');
+        await warnOfOld(deps, run, plan, 'until you update them. To do that now, use updateServices');
     },
   });
 
-export const removeRegistryCredentialsAction = (parts: RegistryParts) =>
+export const removeRegistryCredentialsAction = (deps: RegistryDeps) =>
   defineAction({
     name: 'removeRegistryCredentials',
     permission: 'registry:write',
     input: z.object(about),
     named: ({ registry: name }) => [target(name)],
     resolve: async ({ cluster: ref, registry: name }, requester) => {
-      const { id, name: cluster } = findCluster(parts.clusters, ref, parts.scopeOf, requester);
-      if (!parts.registries.list(id).some((one) => one.registry === name))
+      const { id, name: cluster } = findCluster(deps.clusters, ref, deps.scopeOf, requester);
+      if (!deps.registries.list(id).some((one) => one.registry === name))
         throw new Failure(
           'NOT_FOUND',
           `no credentials for ${name} are saved for ${cluster}`,
@@ -179,11 +179,11 @@ export const removeRegistryCredentialsAction = (parts: RegistryParts) =>
         );
       return placed({ clusterId: id, registry: name });
     },
-    act: (run, plan) =>
+    execute: (run, plan) =>
       run.each(async () => {
-        await parts.registries.remove(plan.clusterId, plan.registry);
+        await deps.registries.remove(plan.clusterId, plan.registry);
         await warnOfOld(
-          parts,
+          deps,
           run,
           plan,
           'and can still pull. To prevent it, change the password at the registry',

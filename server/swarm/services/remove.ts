@@ -12,46 +12,46 @@ import { changeThroughManager } from '../clusters/managers/change-through-manage
 import { suitableManagers } from '../clusters/managers/suitable-managers.ts';
 import { hasNotEnded, type Task } from '../nodes/tasks.ts';
 import { deadlineInput, serviceRef } from './input.ts';
-import { presentService, resolveService, type ServicesParts } from './parts.ts';
+import { presentService, resolveService, type ServicesDeps } from './parts.ts';
 import { isStuck } from './stuck.ts';
 import { setByPeople } from './swarm-service.ts';
 import { mixedEngines } from './warnings.ts';
 
 const input = z.object({ cluster: z.string(), service: serviceRef, deadlineSeconds: deadlineInput });
 
-export type RemoveParts = ServicesParts & {
+export type RemoveDeps = ServicesDeps & {
   /** All tasks that the managers know of a node, also those whose service is gone. */
   tasksOf: (clusterId: string, nodeId: string) => Promise<Task[]>;
 };
 
 const everyMs = 250;
 
-export const removeServiceAction = (parts: RemoveParts) =>
+export const removeServiceAction = (deps: RemoveDeps) =>
   defineAction({
     name: 'removeService',
     permission: 'service:write',
     input,
     named: ({ service }) => [{ kind: 'SERVICE', name: service }],
     resolve: async ({ deadlineSeconds, ...named }, requester) =>
-      resolveService(parts, named, requester, { deadlineSeconds, nodeIds: [] as string[] }),
-    interrupts: isStuck(parts),
-    reachable: ({ clusterId }) => parts.services.reachable(clusterId),
-    judge: async (plan, { targets }) => {
-      const cluster = clusterNow(parts, plan.clusterId);
-      const { tasks } = await presentService(parts, plan.clusterId, plan.serviceId, targets);
+      resolveService(deps, named, requester, { deadlineSeconds, nodeIds: [] as string[] }),
+    interrupts: isStuck(deps),
+    reachable: ({ clusterId }) => deps.services.reachable(clusterId),
+    validate: async (plan, { targets }) => {
+      const cluster = clusterNow(deps, plan.clusterId);
+      const { tasks } = await presentService(deps, plan.clusterId, plan.serviceId, targets);
       // Once the service is gone its tasks are found by their nodes alone.
       plan.nodeIds = [...new Set(tasks.filter(hasNotEnded).flatMap(({ nodeId }) => nodeId ?? []))];
-      suitableManagers(parts.managers, cluster, ['RemoveService']);
+      suitableManagers(deps.managers, cluster, ['RemoveService']);
       return { warnings: mixedEngines(cluster) };
     },
-    act: (run, { clusterId, serviceId, deadlineSeconds, nodeIds }) =>
+    execute: (run, { clusterId, serviceId, deadlineSeconds, nodeIds }) =>
       run.each(async (target) => {
-        const before = await parts.services.one(clusterId, serviceId);
+        const before = await deps.services.one(clusterId, serviceId);
         await run.step('remove', serviceId, async (tell) => {
           const body = { kind: 'RemoveService' as const, service: serviceId };
           const change = { step: `remove:${serviceId}:1`, body };
-          const result = await changeThroughManager(parts, run, clusterId, change, tell);
-          if (result.outcome === 'UNKNOWN' && (await parts.services.one(clusterId, serviceId)))
+          const result = await changeThroughManager(deps, run, clusterId, change, tell);
+          if (result.outcome === 'UNKNOWN' && (await deps.services.one(clusterId, serviceId)))
             throw failureOf(result);
         });
         const deadline = deadlineOf(run.clock, run.operation.startedAt, deadlineSeconds);
@@ -61,8 +61,8 @@ export const removeServiceAction = (parts: RemoveParts) =>
             run,
             async () => {
               if (run.cancel.aborted) return 'cancelled';
-              const began = parts.clock.now();
-              const left = await remaining(parts, clusterId, serviceId, nodeIds).catch(failureIsNull);
+              const began = deps.clock.now();
+              const left = await remaining(deps, clusterId, serviceId, nodeIds).catch(failureIsNull);
               if (left === null) return null;
               run.progress({ done: Math.max(0, total - left), total, unit: 'tasks' });
               tell(`${left} of its tasks have not ended`);
@@ -87,7 +87,7 @@ export const removeServiceAction = (parts: RemoveParts) =>
 
 /** Tasks that have not ended, and the service itself as one more. */
 const remaining = async (
-  { services, tasksOf }: RemoveParts,
+  { services, tasksOf }: RemoveDeps,
   clusterId: string,
   serviceId: string,
   nodeIds: readonly string[],

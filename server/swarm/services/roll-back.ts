@@ -9,7 +9,7 @@ import { assertMayRollBack } from './authorize-rollback.ts';
 import { changeService } from './change.ts';
 import { changedByRollback } from './differences.ts';
 import { deadlineInput, detachInput, serviceRef } from './input.ts';
-import { presentService, resolveService, type ServicesParts } from './parts.ts';
+import { presentService, resolveService, type ServicesDeps } from './parts.ts';
 import { rightsIn, rightsOf } from './privileged.ts';
 import { allAtOnce } from './replacement.ts';
 import { isStuck } from './stuck.ts';
@@ -29,24 +29,24 @@ const updating: ReadonlySet<string> = new Set([
   'rotateConfig',
 ]);
 
-export const rollbackServiceAction = (parts: ServicesParts) =>
+export const rollbackServiceAction = (deps: ServicesDeps) =>
   defineAction({
     name: 'rollbackService',
     permission: 'service:write',
     input,
     named: ({ service }) => [{ kind: 'SERVICE', name: service }],
     resolve: async ({ deadlineSeconds, detach, ...named }, requester) =>
-      resolveService(parts, named, requester, {
-        ...rightsOf(parts, requester, named.cluster),
+      resolveService(deps, named, requester, {
+        ...rightsOf(deps, requester, named.cluster),
         deadlineSeconds,
         detach,
       }),
     // The update that it rolls back may never end by itself.
-    interrupts: (other) => updating.has(other.action) || isStuck(parts)(other),
-    reachable: ({ clusterId }) => parts.services.reachable(clusterId),
-    judge: async ({ clusterId, serviceId, ...rights }, { targets }) => {
-      const cluster = clusterNow(parts, clusterId);
-      const read = await presentService(parts, clusterId, serviceId, targets);
+    interrupts: (other) => updating.has(other.action) || isStuck(deps)(other),
+    reachable: ({ clusterId }) => deps.services.reachable(clusterId),
+    validate: async ({ clusterId, serviceId, ...rights }, { targets }) => {
+      const cluster = clusterNow(deps, clusterId);
+      const read = await presentService(deps, clusterId, serviceId, targets);
       const { service } = read;
       if (!service.canRollBack)
         throw new Failure(
@@ -60,8 +60,8 @@ export const rollbackServiceAction = (parts: ServicesParts) =>
           `${service.name} cannot roll back, because its previous spec needs objects that no longer exist: ${service.missingToRollBack.join(', ')}`,
           `update it instead: skep service update ${service.name}`,
         );
-      assertMayRollBack(parts, clusterId, read, rights);
-      const { networks } = await readNetworks(parts, clusterId, true).catch(noNetworks);
+      assertMayRollBack(deps, clusterId, read, rights);
+      const { networks } = await readNetworks(deps, clusterId, true).catch(noNetworks);
       const warnings = [
         ...changedByRollback(service, networks),
         ...allAtOnce(service, 'rollbackConfig'),
@@ -69,9 +69,9 @@ export const rollbackServiceAction = (parts: ServicesParts) =>
       ];
       return { warnings };
     },
-    act: (run, { clusterId, serviceId, deadlineSeconds, detach, ...rights }) =>
+    execute: (run, { clusterId, serviceId, deadlineSeconds, detach, ...rights }) =>
       run.each((target) =>
-        changeService(parts, run, target, {
+        changeService(deps, run, target, {
           clusterId,
           deadlineSeconds,
           detach,

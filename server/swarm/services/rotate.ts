@@ -4,7 +4,7 @@
 import * as z from 'zod';
 import type { UsingService } from '../../../protocol/results/secrets.ts';
 import { classifyService } from '../../../shared/spec-policy/classify.ts';
-import { defineAction, type Verdict } from '../../operations/action.ts';
+import { defineAction, type ValidationResult } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import type { Operation } from '../../operations/operation.ts';
 import { Failure, nameTaken, needsPermission } from '../../platform/failure.ts';
@@ -27,7 +27,7 @@ import { withValue } from '../secrets/value.ts';
 import { deadlineInput, serviceRef } from './input.ts';
 import { moveOver, type RotationPlan } from './move-over.ts';
 import { hasOtherThanFiles, nextName } from './new-version.ts';
-import { lockOf, presentService, type ServicesParts } from './parts.ts';
+import { lockOf, presentService, type ServicesDeps } from './parts.ts';
 import { rightsOf } from './privileged.ts';
 import { mixedEngines } from './warnings.ts';
 
@@ -60,18 +60,18 @@ const chosen = (
   return [...new Set(found)];
 };
 
-export const rotateKeptAction = (parts: ServicesParts, kind: KeptKind) => {
+export const rotateKeptAction = (deps: ServicesDeps, kind: KeptKind) => {
   const { one, all, most } = keptKinds[kind];
   const name = `rotate${one.charAt(0).toUpperCase()}${one.slice(1)}`;
   const refOf = (input: Input): string => input[one] ?? '';
 
-  const judge = async (plan: RotationPlan, operation: Operation): Promise<Verdict> => {
+  const validate = async (plan: RotationPlan, operation: Operation): Promise<ValidationResult> => {
     const namesOf = (services: readonly { name: string }[]): string =>
-      listServiceNames(parts, operation, services);
+      listServiceNames(deps, operation, services);
     const { clusterId, old, removeOld } = plan;
-    const cluster = clusterNow(parts, clusterId);
-    suitableManagers(parts.managers, cluster, [createCommands[kind]]);
-    const { kept, services: using } = await readKept(parts, kind, clusterId);
+    const cluster = clusterNow(deps, clusterId);
+    suitableManagers(deps.managers, cluster, [createCommands[kind]]);
+    const { kept, services: using } = await readKept(deps, kind, clusterId);
     if (!kept.some(({ id }) => id === old.id))
       throw new Failure('NOT_FOUND', `${one} ${old.name} no longer exists`, `list ${all}`);
     if (kept.some((each) => each.name === plan.name)) throw nameTaken(plan.name, one);
@@ -83,7 +83,7 @@ export const rotateKeptAction = (parts: ServicesParts, kind: KeptKind) => {
         `${namesOf(staying)} would still use ${old.name}, which you want to remove`,
         'include these services, or leave out removeOld',
       );
-    const services = (await parts.services.all(clusterId)).filter(({ id }) => moved.has(id));
+    const services = (await deps.services.all(clusterId)).filter(({ id }) => moved.has(id));
     const other = services.filter((service) => hasOtherThanFiles(service, kind));
     if (other.length > 0)
       throw new Failure(
@@ -94,7 +94,7 @@ export const rotateKeptAction = (parts: ServicesParts, kind: KeptKind) => {
     const reaching = services.filter(({ privileged }) => privileged.length > 0);
     const findings = await Promise.all(
       reaching.map(async ({ id, name: service }) => {
-        const { spec, hostNetworks } = (await presentService(parts, clusterId, id, reaching)).stored;
+        const { spec, hostNetworks } = (await presentService(deps, clusterId, id, reaching)).stored;
         return classifyService(spec, { hostNetworks: new Set(hostNetworks) }).map(
           ({ level, description }) => ({
             level,
@@ -106,7 +106,7 @@ export const rotateKeptAction = (parts: ServicesParts, kind: KeptKind) => {
     plan.allowances = authorizeHostAccess(findings.flat(), plan);
     plan.privileged = reaching.map(({ id }) => id);
     if (plan.services.length > 0)
-      suitableManagers(parts.managers, cluster, ['UpdateService', ...plan.allowances]);
+      suitableManagers(deps.managers, cluster, ['UpdateService', ...plan.allowances]);
     const message = `${namesOf(staying)} is not updated and still uses ${old.name}`;
     return {
       warnings: [
@@ -123,14 +123,14 @@ export const rotateKeptAction = (parts: ServicesParts, kind: KeptKind) => {
     secrets: ['value'],
     named: (input) => [{ kind, name: refOf(input) }],
     resolve: async (input, requester) => {
-      const { id: clusterId } = changeableCluster(parts, input.cluster, requester);
-      if (!parts.authorise(requester.actor, 'service:write', clusterId))
+      const { id: clusterId } = changeableCluster(deps, input.cluster, requester);
+      if (!deps.authorize(requester.actor, 'service:write', clusterId))
         throw needsPermission(`${name} also`, 'service:write');
-      const { kept, services } = await readKept(parts, kind, clusterId);
+      const { kept, services } = await readKept(deps, kind, clusterId);
       const old = findKept(kind, kept, refOf(input));
       const users = usersOf(services, old.id);
-      const stacks = parts.holders.stacksOf(requester.actor);
-      const visibleName = createNameFilter(stacks, parts.state.services(clusterId));
+      const stacks = deps.holders.stacksOf(requester.actor);
+      const visibleName = createNameFilter(stacks, deps.state.services(clusterId));
       const isVisible = (service: UsingService): boolean => visibleName(service.name) === service.name;
       const moved = input.services
         ? chosen(input.services, services.filter(isVisible), users, old.name)
@@ -148,7 +148,7 @@ export const rotateKeptAction = (parts: ServicesParts, kind: KeptKind) => {
           })),
           services: moved.map(({ id, name: service }) => ({ id, name: service })),
           removeOld: input.removeOld,
-          ...rightsOf(parts, requester, clusterId),
+          ...rightsOf(deps, requester, clusterId),
           privileged: [],
           deadlineSeconds: input.deadlineSeconds,
         },
@@ -164,8 +164,8 @@ export const rotateKeptAction = (parts: ServicesParts, kind: KeptKind) => {
       };
     },
     reachable: async ({ clusterId }) =>
-      (await canAskManager(parts, clusterId)) && (await parts.services.reachable(clusterId)),
-    judge,
-    act: (run, plan) => moveOver(parts, kind, run, plan),
+      (await canAskManager(deps, clusterId)) && (await deps.services.reachable(clusterId)),
+    validate,
+    execute: (run, plan) => moveOver(deps, kind, run, plan),
   });
 };

@@ -9,7 +9,7 @@ import { suitableManagers } from '../clusters/managers/suitable-managers.ts';
 import { changeService } from './change.ts';
 import { deadlineInput, detachInput, serviceRef } from './input.ts';
 import { changeOf } from './options.ts';
-import { lockOf, namedService, presentService, type ServicesParts } from './parts.ts';
+import { lockOf, namedService, presentService, type ServicesDeps } from './parts.ts';
 import { warnOfPlacement } from './placement-warnings.ts';
 import { isStuck } from './stuck.ts';
 import { createSum } from './sum.ts';
@@ -25,18 +25,18 @@ const input = z.object({
   detach: detachInput,
 });
 
-export const scaleServiceAction = (parts: ServicesParts) =>
+export const scaleServiceAction = (deps: ServicesDeps) =>
   defineAction({
     name: 'scaleService',
     permission: 'service:write',
     input,
     named: ({ services }) => services.map(({ service }) => ({ kind: 'SERVICE', name: service })),
     resolve: async ({ cluster: ref, services, deadlineSeconds, detach }, requester) => {
-      const cluster = changeableCluster(parts, ref, requester);
+      const cluster = changeableCluster(deps, ref, requester);
       const found = await Promise.all(
         services.map(async ({ service, replicas }) => ({
           replicas,
-          service: (await namedService(parts, cluster, service)).service,
+          service: (await namedService(deps, cluster, service)).service,
         })),
       );
       const ids = new Set(found.map(({ service }) => service.id));
@@ -54,13 +54,13 @@ export const scaleServiceAction = (parts: ServicesParts) =>
         locks: [...ids].map(lockOf),
       };
     },
-    interrupts: isStuck(parts),
-    reachable: ({ clusterId }) => parts.services.reachable(clusterId),
-    judge: async ({ clusterId, replicas }, { dryRun, actor, targets }) => {
-      const cluster = clusterNow(parts, clusterId);
+    interrupts: isStuck(deps),
+    reachable: ({ clusterId }) => deps.services.reachable(clusterId),
+    validate: async ({ clusterId, replicas }, { dryRun, actor, targets }) => {
+      const cluster = clusterNow(deps, clusterId);
       const warnings: Warning[] = [];
       for (const [id, wanted] of Object.entries(replicas)) {
-        const read = await presentService(parts, clusterId, id, targets);
+        const read = await presentService(deps, clusterId, id, targets);
         const { service } = read;
         if (service.mode !== 'REPLICATED')
           throw new Failure(
@@ -71,24 +71,24 @@ export const scaleServiceAction = (parts: ServicesParts) =>
         warnings.push(
           ...tooMany(cluster, service.name, wanted),
           ...warnOfPlacement(
-            parts,
+            deps,
             clusterId,
             { dryRun, actor },
             { wanted: null, replicas: wanted, before: read },
           ),
         );
       }
-      suitableManagers(parts.managers, cluster, ['UpdateService']);
+      suitableManagers(deps.managers, cluster, ['UpdateService']);
       return { warnings: [...warnings, ...mixedEngines(cluster)] };
     },
-    act: (run, { clusterId, replicas, deadlineSeconds, detach }) => {
+    execute: (run, { clusterId, replicas, deadlineSeconds, detach }) => {
       const sum = createSum((done, total) => run.progress({ done, total, unit: 'tasks' }));
       for (const [id, wanted] of Object.entries(replicas)) sum(id, 0, wanted);
       return run.each(
         async (target) => {
           const serviceId = target.id ?? '';
           await changeService(
-            parts,
+            deps,
             run,
             target,
             {

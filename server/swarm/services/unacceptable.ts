@@ -2,13 +2,13 @@
 // manager/controlapi/service.go.
 
 import { Failure, failureIsNull } from '../../platform/failure.ts';
-import type { ManagerParts } from '../clusters/managers/query-manager.ts';
+import type { ManagerDeps } from '../clusters/managers/query-manager.ts';
 import { isInStacks } from '../clusters/object-rules/stack-scope.ts';
 import { hiddenServiceName } from '../clusters/object-rules/visible-names.ts';
 import { readNetworks } from '../networks/network.ts';
 import { type KeptKind, keptKinds, readKept } from '../secrets/secret-or-config.ts';
 import type { Given } from './options.ts';
-import type { ServicesParts } from './parts.ts';
+import type { ServicesDeps } from './parts.ts';
 import type { Service } from './swarm-service.ts';
 
 /** With what is given; of a service that is there, the rest is as it was. */
@@ -73,34 +73,34 @@ const whyNoPorts = (
   return null;
 };
 
-const whyNoNetworks = async (parts: ManagerParts, { clusterId, given: { networks }, before }: Wanted) => {
+const whyNoNetworks = async (deps: ManagerDeps, { clusterId, given: { networks }, before }: Wanted) => {
   // The swarm does not list the predefined networks, which a stored spec has by id.
   const own = networks?.filter((ref) => !predefined.includes(ref) && !before?.networks.includes(ref)) ?? [];
   if (own.length === 0) return null;
   // What cannot be read here may be there: the managers decide.
-  const read = await readNetworks(parts, clusterId).catch(failureIsNull);
+  const read = await readNetworks(deps, clusterId).catch(failureIsNull);
   const missing =
     read && own.find((ref) => !read.networks.some(({ id, name }) => ref === id || ref === name));
   return missing ? `the cluster has no network ${missing}; see: skep network ls` : null;
 };
 
-const whyNoFiles = async (parts: ManagerParts, { clusterId, given: wanted }: Wanted, kind: KeptKind) => {
+const whyNoFiles = async (deps: ManagerDeps, { clusterId, given: wanted }: Wanted, kind: KeptKind) => {
   const { one, all } = keptKinds[kind];
   const files = wanted[all];
   if (!files || files.length === 0) return null;
   const same = findDuplicate(files.map(({ ref, fileName }) => fileName ?? ref));
   if (same !== undefined) return `two ${all} have the same file: ${same}`;
-  const read = await readKept(parts, kind, clusterId).catch(failureIsNull);
+  const read = await readKept(deps, kind, clusterId).catch(failureIsNull);
   const missing =
     read && files.find(({ ref }) => !read.kept.some(({ id, name }) => ref === id || ref === name));
   return missing ? `the cluster has no ${one} ${missing.ref}; see: skep ${one} ls` : null;
 };
 
 /** @returns null: the managers take it, as far as is known. */
-export const whyUnacceptable = async (parts: ServicesParts, wanted: Wanted): Promise<Failure | null> => {
+export const whyUnacceptable = async (deps: ServicesDeps, wanted: Wanted): Promise<Failure | null> => {
   const { clusterId, name, given, before } = wanted;
   const asksOfOthers = before === null || given.ports !== null;
-  const services = asksOfOthers ? await parts.services.all(clusterId) : [];
+  const services = asksOfOthers ? await deps.services.all(clusterId) : [];
   const taken =
     before === null ? services.find((other) => other.name.toLowerCase() === name.toLowerCase()) : undefined;
   if (taken && !isInStacks(wanted.stacks ?? null, taken))
@@ -121,8 +121,8 @@ export const whyUnacceptable = async (parts: ServicesParts, wanted: Wanted): Pro
     whyNoImage(given.image) ??
     (mount === undefined ? null : `two mounts have the same target: ${mount}`) ??
     (given.ports || given.endpointMode ? whyNoPorts(wanted, services) : null) ??
-    (await whyNoNetworks(parts, wanted)) ??
-    (await whyNoFiles(parts, wanted, 'SECRET')) ??
-    (await whyNoFiles(parts, wanted, 'CONFIG'));
+    (await whyNoNetworks(deps, wanted)) ??
+    (await whyNoFiles(deps, wanted, 'SECRET')) ??
+    (await whyNoFiles(deps, wanted, 'CONFIG'));
   return typeof why === 'string' ? new Failure('INVALID_ARGUMENT', why) : why;
 };

@@ -20,7 +20,7 @@ import { removedBy } from './differences.ts';
 import { deadlineInput, detachInput, envInput, givenEnv, serviceRef } from './input.ts';
 import { unanswered } from './kernels.ts';
 import { changedBy, changeOf, type Given, givenIn, optionInputs } from './options.ts';
-import { presentService, resolveService, type ServicesParts } from './parts.ts';
+import { presentService, resolveService, type ServicesDeps } from './parts.ts';
 import { type PinnedImage, pinImage, withPlatforms } from './pin-image.ts';
 import { warnOfPlacement } from './placement-warnings.ts';
 import { findHostAccess, isWorkload, rightsIn, rightsOf } from './privileged.ts';
@@ -68,7 +68,7 @@ const buildChange = (
 const applyTo = ({ stored }: ServiceRead, edit: Edit | null, change: Json): Json =>
   edit ? withDifference(stored.spec, edit.from, change) : withChange(stored.spec, change);
 
-export const updateServiceAction = (parts: ServicesParts) =>
+export const updateServiceAction = (deps: ServicesDeps) =>
   defineAction({
     name: 'updateService',
     permission: 'service:write',
@@ -97,7 +97,7 @@ export const updateServiceAction = (parts: ServicesParts) =>
           'input has no change',
           'set at least one field, or forceUpdate to restart its tasks',
         );
-      const resolved = await resolveService(parts, { cluster, service }, requester, {
+      const resolved = await resolveService(deps, { cluster, service }, requester, {
         given,
         /** What differs between two specifications, in the place of all that is given but the image. */
         edit,
@@ -107,7 +107,7 @@ export const updateServiceAction = (parts: ServicesParts) =>
         envGiven: env !== null,
         envNames: env === null ? null : (JSON.parse(env) as string[]).map(envName),
         forceUpdate,
-        ...rightsOf(parts, requester, cluster),
+        ...rightsOf(deps, requester, cluster),
         deadlineSeconds,
         detach,
         /** What the agent must allow, as checked. */
@@ -115,9 +115,9 @@ export const updateServiceAction = (parts: ServicesParts) =>
       });
       const { plan } = resolved;
       if (image !== null) {
-        const { service: before } = await presentService(parts, cluster, plan.serviceId, resolved.targets);
+        const { service: before } = await presentService(deps, cluster, plan.serviceId, resolved.targets);
         const labels = edit ? labelsAfter(before.labels, edit.from, edit.spec) : given.labels;
-        plan.pinned = await pinImage(parts, cluster, {
+        plan.pinned = await pinImage(deps, cluster, {
           wanted: { image, labels },
           before,
           credentials,
@@ -127,13 +127,13 @@ export const updateServiceAction = (parts: ServicesParts) =>
       }
       return resolved;
     },
-    interrupts: isStuck(parts),
-    reachable: ({ clusterId }) => parts.services.reachable(clusterId),
-    judge: async (plan, { dryRun, actor, targets }) => {
+    interrupts: isStuck(deps),
+    reachable: ({ clusterId }) => deps.services.reachable(clusterId),
+    validate: async (plan, { dryRun, actor, targets }) => {
       const { clusterId, serviceId, envGiven, forceUpdate, edit } = plan;
       const wanted = givenIn(plan, false);
-      const cluster = clusterNow(parts, clusterId);
-      const read = await presentService(parts, clusterId, serviceId, targets);
+      const cluster = clusterNow(deps, clusterId);
+      const read = await presentService(deps, clusterId, serviceId, targets);
       const { service } = read;
       if (wanted.replicas !== null && service.mode !== 'REPLICATED')
         throw new Failure(
@@ -148,7 +148,7 @@ export const updateServiceAction = (parts: ServicesParts) =>
       const restarts = envGiven || forceUpdate || edit?.setsEnv || edit?.removeEnv != null;
       const findings = [
         ...(restarts || changesHostAccess(read.stored.spec, spec)
-          ? await findHostAccess(parts, clusterId, spec, read.stored)
+          ? await findHostAccess(deps, clusterId, spec, read.stored)
           : []),
         ...(replaces ? service.privileged : []).map((description) => ({
           level: 'privileged' as const,
@@ -156,12 +156,12 @@ export const updateServiceAction = (parts: ServicesParts) =>
         })),
       ];
       plan.allowances = authorizeHostAccess(findings, plan);
-      suitableManagers(parts.managers, cluster, [
+      suitableManagers(deps.managers, cluster, [
         'UpdateService',
         ...(edit ? ['CheckRegistryLogin'] : []),
         ...plan.allowances,
       ]);
-      const unacceptable = await whyUnacceptable(parts, {
+      const unacceptable = await whyUnacceptable(deps, {
         clusterId,
         name: service.name,
         given: wanted,
@@ -177,13 +177,13 @@ export const updateServiceAction = (parts: ServicesParts) =>
         ports: wanted.ports ?? service.ports,
       };
       const networks = wanted.networks
-        ? (await readNetworks(parts, clusterId, true).catch(noNetworks)).networks
+        ? (await readNetworks(deps, clusterId, true).catch(noNetworks)).networks
         : [];
       const warnings = [
         ...(plan.pinned?.warnings ?? []),
         ...(edit ? [] : removedBy(service, wanted, plan.envNames ?? null, networks)),
         ...warnOfPlacement(
-          parts,
+          deps,
           clusterId,
           { dryRun, actor },
           {
@@ -197,11 +197,11 @@ export const updateServiceAction = (parts: ServicesParts) =>
         ...tooMany(cluster, service.name, wanted.replicas),
         ...mixedEngines(cluster),
         ...checkSwapSupport(cluster, edit?.spec, edit?.from),
-        ...(asksForReach === null ? [] : unanswered(parts, clusterId, reached)),
+        ...(asksForReach === null ? [] : unanswered(deps, clusterId, reached)),
       ];
       return { warnings };
     },
-    act: (run, plan) =>
+    execute: (run, plan) =>
       run.each(async (target) => {
         const { clusterId, serviceId, deadlineSeconds, detach, forceUpdate, allowances, edit } = plan;
         const env = givenEnv(run.given);
@@ -213,7 +213,7 @@ export const updateServiceAction = (parts: ServicesParts) =>
           (plan.credentialsGiven && credentials === null);
         if (isLost) throw withoutSecrets(run.resumed);
         const given = givenIn(plan, run.resumed);
-        await changeService(parts, run, target, {
+        await changeService(deps, run, target, {
           clusterId,
           deadlineSeconds,
           detach,

@@ -30,7 +30,7 @@ export const useOf = ({ system }: Arena): Use => {
   return { rssMb: Math.round(Number(kb) / 1_024), handles: readdirSync(`/proc/${pid}/fd`).length };
 };
 
-const mostMb = 490;
+const maxMb = 490;
 const moreHandles = 8;
 /** More than the 5 seconds for which Node's server keeps the connection of a caller that asks no more. */
 const idleMs = 15_000;
@@ -41,7 +41,7 @@ export const checkUse = async (arena: Arena, base: Use): Promise<string[]> => {
   await until(() => useOf(arena).handles <= most, 'handles are back', idleMs).catch(() => undefined);
   const { rssMb, handles } = useOf(arena);
   return [
-    ...(rssMb > mostMb ? [`the server holds ${rssMb} MB, ${base.rssMb} at first`] : []),
+    ...(rssMb > maxMb ? [`the server holds ${rssMb} MB, ${base.rssMb} at first`] : []),
     ...(handles > most ? [`the server holds ${handles} handles, ${base.handles} at first`] : []),
   ];
 };

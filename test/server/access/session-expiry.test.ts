@@ -3,8 +3,8 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { createApiKeys } from '../../../server/access/api-keys.ts';
 import { createHolders } from '../../../server/access/holders.ts';
 import { createPersons } from '../../../server/access/persons.ts';
-import { createSessions, mostSessions, signInsPerMinute } from '../../../server/access/sessions.ts';
-import { createTickets, mostTickets } from '../../../server/access/tickets.ts';
+import { createSessions, maxSessions, signInsPerMinute } from '../../../server/access/sessions.ts';
+import { createTickets, maxTickets } from '../../../server/access/tickets.ts';
 import { createAudit } from '../../../server/audit/record.ts';
 import { createEvents } from '../../../server/platform/events/events.ts';
 import { createLog } from '../../../server/platform/log.ts';
@@ -124,8 +124,8 @@ it('of one key so many are open, and begin in a minute; the oldest goes for the 
     secrets.push((await sessions.signIn(key, requester, 'KEY')).secret);
   expect(await codeOf(sessions.signIn(key, requester, 'KEY'))).toBe('RATE_LIMITED');
   const open = secrets.map((secret) => sessions.authenticate(secret) !== null);
-  expect(open.filter(Boolean)).toHaveLength(mostSessions);
-  expect(open.lastIndexOf(false)).toBe(signInsPerMinute - mostSessions - 1);
+  expect(open.filter(Boolean)).toHaveLength(maxSessions);
+  expect(open.lastIndexOf(false)).toBe(signInsPerMinute - maxSessions - 1);
 });
 
 it('a start keeps what lives and deletes the rest; after a restore nothing is kept', async () => {
@@ -160,7 +160,7 @@ it('a ticket is good for five minutes, once, and of one key there are few', () =
   expect(tickets.take(inTime.ticket)).toMatchObject({ holderId: 'a' });
   expect(tickets.take(inTime.ticket)).toBeNull();
   const other = tickets.create('b');
-  const many = Array.from({ length: mostTickets + 1 }, () => tickets.create('a'));
+  const many = Array.from({ length: maxTickets + 1 }, () => tickets.create('a'));
   expect(tickets.take(at(many, 0).ticket)).toBeNull();
   for (const { ticket } of many.slice(1)) expect(tickets.take(ticket)).toMatchObject({ holderId: 'a' });
   expect(tickets.take(other.ticket)).toMatchObject({ holderId: 'b' });

@@ -66,10 +66,10 @@ it('a person holds what the sign-in gave, for its clusters, and nothing before i
   const { start, signIn, personNow } = await createParts();
   const parts = await start();
   const { holders } = parts;
-  expect([holders.authorise(actor, 'cluster:read'), holders.clustersOf(actor)]).toEqual([false, []]);
+  expect([holders.authorize(actor, 'cluster:read'), holders.clustersOf(actor)]).toEqual([false, []]);
   await signIn(parts, personNow());
   const may = (permission: string, clusterId?: string | null) =>
-    holders.authorise(actor, permission, clusterId);
+    holders.authorize(actor, permission, clusterId);
   expect([may('node:promote'), may('node:promote', 'one'), may('secret:reveal', 'one')]).toEqual([
     true,
     true,
@@ -83,7 +83,7 @@ it('a person holds what the sign-in gave, for its clusters, and nothing before i
   expect(holders.clustersOf(actor)).toEqual(['one']);
   for (const kind of ['API_KEY', 'AGENT', 'EXTERNAL', 'ANONYMOUS'] as const)
     expect([
-      holders.authorise({ ...actor, kind }, 'cluster:read'),
+      holders.authorize({ ...actor, kind }, 'cluster:read'),
       holders.clustersOf({ ...actor, kind }),
     ]).toEqual([false, []]);
 });
@@ -93,12 +93,12 @@ it('what it holds outlives its session, for what it began, and a restart; it end
   const parts = await start();
   const { session } = await signIn(parts, personNow());
   await parts.sessions.signOut(session, requester);
-  expect(parts.holders.authorise(actor, 'node:promote', 'one')).toBe(true);
+  expect(parts.holders.authorize(actor, 'node:promote', 'one')).toBe(true);
   const again = await start();
-  expect(again.holders.authorise(actor, 'node:promote', 'one')).toBe(true);
+  expect(again.holders.authorize(actor, 'node:promote', 'one')).toBe(true);
   pass(12 * hourMs);
-  expect(again.holders.authorise(actor, 'node:promote', 'one')).toBe(false);
-  expect((await start()).holders.authorise(actor, 'node:promote', 'one')).toBe(false);
+  expect(again.holders.authorize(actor, 'node:promote', 'one')).toBe(false);
+  expect((await start()).holders.authorize(actor, 'node:promote', 'one')).toBe(false);
 });
 
 it('an ended person holds nothing until it signs in again, also after a restart, and who listens is told', async () => {
@@ -111,14 +111,14 @@ it('an ended person holds nothing until it signs in again, also after a restart,
   });
   await parts.persons.end(actor.id);
   expect(told).toBe(1);
-  expect([parts.sessions.authenticate(secret), parts.holders.authorise(actor, 'cluster:read')]).toEqual([
+  expect([parts.sessions.authenticate(secret), parts.holders.authorize(actor, 'cluster:read')]).toEqual([
     null,
     false,
   ]);
-  expect((await start()).holders.authorise(actor, 'cluster:read')).toBe(false);
+  expect((await start()).holders.authorize(actor, 'cluster:read')).toBe(false);
   await signIn(parts, personNow({ role: 'viewer' }));
-  expect(parts.holders.authorise(actor, 'cluster:read')).toBe(true);
-  expect(parts.holders.authorise(actor, 'node:promote')).toBe(false);
+  expect(parts.holders.authorize(actor, 'cluster:read')).toBe(true);
+  expect(parts.holders.authorize(actor, 'node:promote')).toBe(false);
 });
 
 it('a link cannot put the end of a person off', async () => {
@@ -149,7 +149,7 @@ it('a sign-in that cannot be put on record gives no rights', async () => {
     write: (tx) => write(tx, person),
   });
   await expect(refused).rejects.toMatchObject({ code: 'AUDIT_UNAVAILABLE' });
-  expect([parts.persons.find(actor.id), parts.holders.authorise(actor, 'cluster:read')]).toEqual([
+  expect([parts.persons.find(actor.id), parts.holders.authorize(actor, 'cluster:read')]).toEqual([
     null,
     false,
   ]);

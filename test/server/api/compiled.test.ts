@@ -131,7 +131,7 @@ const contextOf = (nodes: readonly object[], services: readonly object[]): Conte
       list: () => clusters,
       find: (id: string) => clusters.find((each) => each.id === id) ?? null,
     },
-    holders: { authorise: () => true, stacksOf: () => null },
+    holders: { authorize: () => true, stacksOf: () => null },
     services: { isCurrent: (id: string) => id === 'one' },
     state: {
       services: (id: string) => (id === 'one' ? known : []),

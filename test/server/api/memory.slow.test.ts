@@ -9,7 +9,7 @@ import WebSocket from 'ws';
 import { type Ask, createAsk } from '../../../lab/client.ts';
 import { type ServerProcess, startServer } from '../../../lab/processes.ts';
 import { protocolName } from '../../../protocol/messages.ts';
-import { createTake, mostCounted } from '../../../server/access/attempts.ts';
+import { createTake, maxCounted } from '../../../server/access/attempts.ts';
 import { createReadDocument } from '../../../server/api/document.ts';
 import { schema } from '../../../server/api/schema.ts';
 import { agentLimits } from '../../../server/hosts/agents/admission.ts';
@@ -182,7 +182,7 @@ describe('what is counted and what is remembered', () => {
     await take('first');
     await take('second');
     await expect(take('first')).rejects.toMatchObject({ code: 'RATE_LIMITED' });
-    for (let n = 0; n < mostCounted - 1; n += 1) await take(`other-${n}`);
+    for (let n = 0; n < maxCounted - 1; n += 1) await take(`other-${n}`);
     await expect(take('first')).rejects.toMatchObject({ code: 'RATE_LIMITED' });
     await take('second');
   });

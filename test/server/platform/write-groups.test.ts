@@ -7,7 +7,7 @@ import { verifyChain } from '../../../server/audit/chain.ts';
 import { createAudit } from '../../../server/audit/record.ts';
 import type { Transaction } from '../../../server/platform/database/database.ts';
 import { openSqlite } from '../../../server/platform/database/open-sqlite.ts';
-import { mostWritesInGroup } from '../../../server/platform/database/write-queue.ts';
+import { maxWritesInGroup } from '../../../server/platform/database/write-queue.ts';
 import { createEvents } from '../../../server/platform/events/events.ts';
 import { createClock } from '../../../shared/clock.ts';
 import { postgresLacks } from '../../support/database.ts';
@@ -83,7 +83,7 @@ itWatched('acknowledges nothing, and calls nothing, before the COMMIT', async ()
 });
 
 itWatched(
-  `ends a group after ${mostWritesInGroup} writes, so that the first is not kept waiting by the last`,
+  `ends a group after ${maxWritesInGroup} writes, so that the first is not kept waiting by the last`,
   async () => {
     const { db, seen } = await watched();
     const waiting: number[] = [];
@@ -96,7 +96,7 @@ itWatched(
       ),
     );
     expect(Math.max(...waiting)).toBeGreaterThan(1);
-    expect(Math.max(...waiting)).toBeLessThan(mostWritesInGroup);
+    expect(Math.max(...waiting)).toBeLessThan(maxWritesInGroup);
     expect(seen()).toHaveLength(150);
   },
 );

@@ -60,7 +60,7 @@ const textOf = (record: HistoryRecord): string =>
 
 /** It reads on by itself until so many rows are shown, or so many records are read. */
 const enoughHits = 20;
-const mostRead = 1_000;
+const maxRead = 1_000;
 
 const dayText = (at: string): string => {
   const date = new Date(at);
@@ -87,7 +87,7 @@ export default () => {
     (record) => (group.has?.(record) ?? true) && (text.trim() === '' || matches(textOf(record), text)),
   );
   useEffect(() => {
-    if (!isReading && shown.length < enoughHits && records.length < mostRead) more();
+    if (!isReading && shown.length < enoughHits && records.length < maxRead) more();
   }, [isReading, shown.length, records.length, more]);
   const open = isSearching || search.has('target') ? [] : (running.data?.operations.edges ?? []);
   const links = exact.filter((name) => name !== 'cluster' && search.has(name));

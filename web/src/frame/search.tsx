@@ -12,7 +12,7 @@ import { useSituation } from './situation.tsx';
 
 /** Milliseconds after the last letter until the server is asked. */
 const restMs = 120;
-const mostShown = 14;
+const maxShown = 14;
 
 const startsLike = ({ name }: Found, text: string): number =>
   name.toLowerCase().startsWith(text.toLowerCase()) ? 0 : 1;
@@ -49,7 +49,7 @@ export const Search = ({ start, onClose }: { start: string; onClose: () => void 
   const here = findHere(clusters, hrefOf).filter(({ kind, name }) => matches(`${kind} ${name}`, wanted));
   const found = [...here, ...there]
     .sort((a, b) => startsLike(a, wanted) - startsLike(b, wanted))
-    .slice(0, mostShown);
+    .slice(0, maxShown);
   const chosen = Math.min(at, found.length - 1);
   const open = (item: Found | undefined): void => {
     if (!item) return;

@@ -123,7 +123,7 @@ type Page<Item> = {
 };
 
 /** More that changed at once are read with all others. */
-const mostSingle = 100;
+const maxSingle = 100;
 
 /** The state of things when a list was read. */
 const readAt = new WeakMap<object, Live>();
@@ -160,7 +160,7 @@ export const useLiveList = <Data, Variables extends object, Item extends { id: s
     if (options.topics.some((topic) => topic !== single && now.ticks[topic] !== before.ticks[topic]))
       return null;
     const ids = changedBetween(before, now, single);
-    return ids && ids.length <= mostSingle ? ids : null;
+    return ids && ids.length <= maxSingle ? ids : null;
   };
   const run = async (known: unknown): Promise<Answer<readonly Item[]>> => {
     const old = known as readonly Item[] | undefined;

@@ -34,13 +34,13 @@ const nothing: Read<unknown> = { data: undefined, errors: [], isReading: true };
 const gatherMs = 150;
 
 /** Of queries that no page shows any more. */
-const mostKept = 60;
+const maxKept = 60;
 
 export const createReads = (): Reads => {
   const entries = new Map<string, Entry>();
   const forget = (): void => {
     for (const [key, { listeners }] of entries) {
-      if (entries.size <= mostKept) return;
+      if (entries.size <= maxKept) return;
       if (listeners.size === 0) entries.delete(key);
     }
   };

@@ -82,13 +82,13 @@ export const createStore = (): Store => {
 };
 
 /** So many ids are kept for each topic. */
-const mostKnown = 200;
+const maxKnown = 200;
 
 /** @param id of what changed; null: anything may have changed */
 export const ticked = (live: Live, topic: Topic, id: string | null): Live => ({
   ...live,
   ticks: { ...live.ticks, [topic]: live.ticks[topic] + 1 },
-  changed: { ...live.changed, [topic]: [...(live.changed[topic] ?? []), id].slice(-mostKnown) },
+  changed: { ...live.changed, [topic]: [...(live.changed[topic] ?? []), id].slice(-maxKnown) },
 });
 
 /** The ids of what changed between two moments. Null: not known. */

@@ -7,7 +7,7 @@ import { compareNames } from '../ui/columns.ts';
 import { plural } from '../ui/words.ts';
 import { linesAsText } from './line.ts';
 import { LineList } from './line-list.tsx';
-import { mostLines, type Source, useLines } from './use-lines.ts';
+import { maxLines, type Source, useLines } from './use-lines.ts';
 
 const pasts = {
   tail: 'Last 200 lines of each task',
@@ -84,7 +84,7 @@ const Reader = ({ of }: { of: Source }) => {
           onClick={() => save(linesAsText(shown), `${of.service ?? of.stack}.log`)}
         />
         <span className="end small" data-lines={shown.length}>
-          {lines.length >= mostLines ? `The last ${mostLines.toLocaleString('en')} lines. ` : ''}
+          {lines.length >= maxLines ? `The last ${maxLines.toLocaleString('en')} lines. ` : ''}
           {state}
         </span>
       </search>

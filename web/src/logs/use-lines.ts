@@ -8,7 +8,7 @@ import { createMoves } from './moves.ts';
 import { useWhyMoved } from './why-moved.ts';
 
 /** Lines that a page keeps: the newest. */
-export const mostLines = 100_000;
+export const maxLines = 100_000;
 /** Milliseconds that lines are gathered for. */
 const gatherMs = 100;
 
@@ -63,7 +63,7 @@ export const useLines = (source: Source, isPaused: boolean): Seen => {
           if (moved) waiting.lines.push({ ...lineOf({ ...line, text: moved }, count++), raw: null });
           waiting.lines.push(lineOf(line, count++));
         }
-        if (waiting.lines.length > 2 * mostLines) waiting.lines = waiting.lines.slice(-mostLines);
+        if (waiting.lines.length > 2 * maxLines) waiting.lines = waiting.lines.slice(-maxLines);
         if (notices.length > 0) setSeen((before) => ({ ...before, notices }));
       },
       onTooOld: () => end('Too much was written while the connection was lost. Open the logs again.'),
@@ -79,7 +79,7 @@ export const useLines = (source: Source, isPaused: boolean): Seen => {
       waiting.lines = [];
       setSeen((before) => ({
         ...before,
-        lines: [...before.lines, ...next].slice(-mostLines),
+        lines: [...before.lines, ...next].slice(-maxLines),
         tasks: withTasksOf(before.tasks, next),
         held: 0,
       }));

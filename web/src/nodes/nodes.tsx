@@ -37,14 +37,14 @@ const share = (used: number | null | undefined, all: number | null | undefined):
   used && all ? used / all : -1;
 
 /** Letters of labels in a row; its page has all. */
-const mostLetters = 24;
+const maxLetters = 24;
 
 /** The first ones that have room, and at least one. */
 const fitting = (labels: NodeWithUsage['labels']): NodeWithUsage['labels'] => {
   let letters = 0;
   const end = labels.findIndex((label) => {
     letters += labelText(label).length;
-    return letters > mostLetters;
+    return letters > maxLetters;
   });
   return end < 0 ? labels : labels.slice(0, Math.max(1, end));
 };

@@ -43,7 +43,7 @@ const columns: readonly Column<Row>[] = [
 ];
 
 /** Problems that are shown above the table; the rest is on the clusters’ own pages. */
-const mostShown = 6;
+const maxShown = 6;
 
 export const Clusters = () => {
   const { clusters, problems } = useSituation();
@@ -69,7 +69,7 @@ export const Clusters = () => {
         <section>
           <h2 className="sr">Problems</h2>
           <Problems
-            problems={urgent.slice(0, mostShown)}
+            problems={urgent.slice(0, maxShown)}
             clusterOf={({ clusterId }) => clusters.find(({ id }) => id === clusterId)?.name}
           />
         </section>

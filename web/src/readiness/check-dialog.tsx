@@ -19,7 +19,7 @@ type Host = {
 };
 
 /** The most that one check takes. */
-const mostHosts = 200;
+const maxHosts = 200;
 
 const Form = ({ hosts, onClose }: { hosts: readonly Host[]; onClose: () => void }) => {
   const ask = useAsk();
@@ -27,7 +27,7 @@ const Form = ({ hosts, onClose }: { hosts: readonly Host[]; onClose: () => void 
   const free = hosts.filter(({ swarm }) => !swarm?.nodeId);
   // Those in no swarm are the ones that may join one. If there are none, all are checked.
   const [chosen, setChosen] = useState<readonly string[]>(() =>
-    (free.length > 0 ? free : hosts).slice(0, mostHosts).map(({ id }) => id),
+    (free.length > 0 ? free : hosts).slice(0, maxHosts).map(({ id }) => id),
   );
   const [cluster, setCluster] = useState(free.length > 0 ? (clusters[0]?.id ?? '') : '');
   const [role, setRole] = useState<PreflightRole>(cluster ? 'WORKER' : 'MANAGER');

@@ -23,11 +23,11 @@ export const serviceActions: Record<ServiceActionName, { title: string; text?: s
   };
 
 /** Each is asked for by itself. */
-const mostAtOnce = 20;
+const maxAtOnce = 20;
 
 /** Why it cannot be asked for at all. Null: the server is to say. */
 export const whyNotOf = (name: ServiceActionName, services: readonly ServiceSeen[]): string | null => {
-  if (services.length > mostAtOnce) return `Select at most ${mostAtOnce} services`;
+  if (services.length > maxAtOnce) return `Select at most ${maxAtOnce} services`;
   const others = services.filter(({ mode }) => mode !== 'REPLICATED');
   if (name === 'scale' && others.length > 0)
     return `One task for each node: ${names(

@@ -24,9 +24,9 @@ export type Connection = {
 /** The server takes larger messages, but they would hold up the others. */
 const longestPiece = 32 * 1_024;
 /** Output that is shown, but not confirmed yet. */
-const mostUnconfirmed = 16 * 1_024;
+const maxUnconfirmed = 16 * 1_024;
 /** The server sends something every 10 seconds. Counted, since a computer that sleeps hears nothing for hours. */
-const mostSilent = 4;
+const maxSilent = 4;
 const checkMs = 10_000;
 
 /** @param onOutput calls `shown` when it is on the screen */
@@ -51,11 +51,11 @@ export const connectShell = (
   };
   const timer = setInterval(() => {
     silent += 1;
-    if (silent > mostSilent) finish('lost');
+    if (silent > maxSilent) finish('lost');
   }, checkMs);
   const confirm = (bytes: number): void => {
     unconfirmed += bytes;
-    if (unconfirmed < mostUnconfirmed) return;
+    if (unconfirmed < maxUnconfirmed) return;
     tell({ shown: unconfirmed });
     unconfirmed = 0;
   };

@@ -4,7 +4,7 @@ import { Dialog } from '../ui/dialog.tsx';
 import { plural } from '../ui/words.ts';
 
 /** Characters. */
-export const mostPasted = 1_000_000;
+export const maxPasted = 1_000_000;
 
 // biome-ignore lint/suspicious/noControlCharactersInRegex: these are what it removes
 const controls = /[\u0000-\u0008\u000b\u000c\u000e-\u001f\u007f-\u009f]/g;

@@ -5,14 +5,14 @@ import { useTheme } from '../frame/theme.ts';
 import { useDialog } from '../ui/dialog.tsx';
 import { showMessage } from '../ui/message.tsx';
 import { type Connection, connectShell, type Ending, type ShellRequest } from './connection.ts';
-import { cleanPaste, mostPasted, PasteDialog } from './pasted.tsx';
+import { cleanPaste, maxPasted, PasteDialog } from './pasted.tsx';
 import { openScreen, type Screen } from './screen.ts';
 
 /** What a page can do with it. */
 export type Shell = { type(text: string): void; end(): void };
 
 /** Characters of the first output that say why nothing was started. */
-const mostKept = 1_000;
+const maxKept = 1_000;
 
 export const TerminalBox = ({
   ref,
@@ -45,7 +45,7 @@ export const TerminalBox = ({
     const { terminal } = screen;
     const connection = connectShell(request, screen.size(), {
       onOutput: (bytes, shown) => {
-        if (output.length < mostKept) output += new TextDecoder().decode(bytes.subarray(0, mostKept));
+        if (output.length < maxKept) output += new TextDecoder().decode(bytes.subarray(0, maxKept));
         terminal.write(bytes, shown);
       },
       onEnd: (ending) => {
@@ -80,7 +80,7 @@ export const TerminalBox = ({
     if (!terminal || terminal.options.disableStdin || text === '') return;
     // With bracketed paste, a shell takes the lines as one text and waits for Enter.
     const isSafe = terminal.modes.bracketedPasteMode || !text.includes('\n');
-    if (text.length > mostPasted)
+    if (text.length > maxPasted)
       showMessage('That is too long to paste. Send a file with: skep exec -i … < FILE');
     else if (isSafe) terminal.paste(text);
     else

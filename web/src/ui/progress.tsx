@@ -1,5 +1,5 @@
 // Progress: one cell for each task or step. Beyond that, the number beside it must do.
-const mostCells = 200;
+const maxCells = 200;
 
 export const Progress = ({
   progress,
@@ -9,7 +9,7 @@ export const Progress = ({
   /** It still runs. */
   isOpen: boolean;
 }) => {
-  if (!progress || progress.total === 0 || progress.total > mostCells) return null;
+  if (!progress || progress.total === 0 || progress.total > maxCells) return null;
   const { done, total, unit } = progress;
   return (
     <div className="steps" role="img" aria-label={`${done} of ${total} ${unit}`}>

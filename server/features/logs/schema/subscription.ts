@@ -33,7 +33,7 @@ async function* read(context: Context, asked: Asked, ended: AbortController): As
   });
   try {
     for await (const batch of context.readLogs(asked, ended.signal)) {
-      if (!holders.authorise(requester.actor, 'log:read', asked.clusterId))
+      if (!holders.authorize(requester.actor, 'log:read', asked.clusterId))
         throw new Failure('FORBIDDEN', 'you no longer have the permission log:read', 'ask an admin');
       yield batch;
     }

@@ -6,7 +6,7 @@ import type { Problem } from '../problem.ts';
 import { ProblemRef } from './problem.ts';
 
 const visible = ({ problems, holders, requester }: Context): Problem[] =>
-  problems.list().filter(({ clusterId }) => holders.authorise(requester.actor, 'cluster:read', clusterId));
+  problems.list().filter(({ clusterId }) => holders.authorize(requester.actor, 'cluster:read', clusterId));
 
 builder.queryField('problems', (t) =>
   t.field({

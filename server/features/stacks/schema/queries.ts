@@ -59,9 +59,9 @@ builder.queryFields((t) => ({
           'BAD_USER_INPUT',
           given.error.issues.map(({ path, message }) => `input.${path.join('.')} ${message}`).join(', '),
         );
-      const parts = { ...context, authorise: holders.authorise };
+      const parts = { ...context, authorize: holders.authorize };
       const stack = await readSource(parts, found.id, given.data.stack, given.data);
-      const may = (permission: string): boolean => holders.authorise(requester.actor, permission, found.id);
+      const may = (permission: string): boolean => holders.authorize(requester.actor, permission, found.id);
       const plan = await planStack(parts, found.id, stack, {
         prune: input.prune ?? false,
         mayWrite: mayWrite(may),

@@ -13,7 +13,7 @@ const beatEveryMs = 1_000;
 /** A server that gives no sign for so long is ended in the database, such as one whose machine is frozen. */
 const silentAfterSeconds = 10;
 /** So many seconds may PostgreSQL not answer its active server. Counted by beats: a busy machine delays those as well. */
-const mostUnanswered = 10;
+const maxUnanswered = 10;
 /** After so many, callers hear of it. */
 const unansweredTold = 5;
 
@@ -123,7 +123,7 @@ export const keepLease = (
   const timer = setInterval(() => {
     const unanswered = reader.beat();
     const unwritten = writer.beat();
-    if (unanswered > mostUnanswered) return end(`PostgreSQL has not answered for ${mostUnanswered} seconds`);
+    if (unanswered > maxUnanswered) return end(`PostgreSQL has not answered for ${maxUnanswered} seconds`);
     const before = problem;
     problem = unanswered > unansweredTold ? silent : unwritten > unansweredTold ? unconfirmed : null;
     if (problem !== before) changed(problem);

@@ -6,19 +6,19 @@ import { timeText } from '../sqlite-queries.ts';
 import type { Ask } from './connect.ts';
 
 /** A session keeps each name; what comes after so many is not prepared. */
-const mostNames = 1_000;
+const maxNames = 1_000;
 const names = new Map<string, string>();
 
 /** The name under which each session prepares this text; empty: it does not. */
 export const nameOf = (sql: string): string => {
   const known = names.get(sql);
-  if (known !== undefined || names.size >= mostNames) return known ?? '';
+  if (known !== undefined || names.size >= maxNames) return known ?? '';
   const name = `skep_${names.size}`;
   names.set(sql, name);
   return name;
 };
 
-const texts = new LRUCache<string, string>({ max: mostNames });
+const texts = new LRUCache<string, string>({ max: maxNames });
 export const numbered = (text: string): string => {
   const known = texts.get(text);
   if (known !== undefined) return known;

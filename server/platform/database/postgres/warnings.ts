@@ -1,7 +1,7 @@
 // What an operator should correct in a PostgreSQL that works.
 import type { Session } from './connect.ts';
 
-const mostClockMs = 5_000;
+const maxClockMs = 5_000;
 
 export const warnOfSettings = async (
   { ask, former, unranked }: Session,
@@ -14,7 +14,7 @@ export const warnOfSettings = async (
   if (copies === '')
     warn('PostgreSQL has no synchronous copy: a failover can lose changes. Set synchronous_standby_names');
   const differenceMs = Math.abs(Number(now) - Date.now());
-  if (differenceMs > mostClockMs)
+  if (differenceMs > maxClockMs)
     warn(
       `The clocks of this machine and of PostgreSQL differ by ${Math.round(differenceMs / 1_000)} seconds. Synchronize them, for example with chrony`,
     );

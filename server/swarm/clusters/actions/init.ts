@@ -16,7 +16,7 @@ import type { Guard } from '../../../operations/operation.ts';
 import { untilSeen } from '../../../operations/wait.ts';
 import { Failure, nameTaken } from '../../../platform/failure.ts';
 import { type Discover, nameOf } from '../observe/discover.ts';
-import type { SpecParts } from './write-swarm-spec.ts';
+import type { SpecDeps } from './write-swarm-spec.ts';
 
 export const clusterName = z.string().trim().min(1).max(100);
 const address = z.string().trim().min(1).max(255);
@@ -96,7 +96,7 @@ export const initClusterAction = ({
   read,
   discover,
   scopeOf,
-}: SpecParts & { hosts: Hosts; links: Links; discover: Discover }) =>
+}: SpecDeps & { hosts: Hosts; links: Links; discover: Discover }) =>
   defineAction({
     name: 'initCluster',
     permission: 'cluster:init',
@@ -119,7 +119,7 @@ export const initClusterAction = ({
       };
     },
     reachable: async ({ host }) => links.of(host) !== null,
-    judge: async (plan) => {
+    validate: async (plan) => {
       const host = freeHost({ hosts, links }, plan.host);
       if (clusters.list().some(({ name }) => name === plan.name)) throw nameTaken(plan.name, 'cluster');
       return {
@@ -140,7 +140,7 @@ export const initClusterAction = ({
         ],
       };
     },
-    act: async (run, { host: hostId, name, ...args }) => {
+    execute: async (run, { host: hostId, name, ...args }) => {
       const release = discover.claim(hostId);
       try {
         await run.each(async () => {

@@ -12,9 +12,9 @@ import { anyValue } from '../changes/attribution.ts';
 import type { TokenRole } from '../cluster.ts';
 import { findCluster } from '../find.ts';
 import { changeThroughManager } from '../managers/change-through-manager.ts';
-import { askManager, type ManagerParts } from '../managers/query-manager.ts';
+import { askManager, type ManagerDeps } from '../managers/query-manager.ts';
 import type { Clusters } from '../registry.ts';
-import { readToChange, type SpecParts } from './write-swarm-spec.ts';
+import { readToChange, type SpecDeps } from './write-swarm-spec.ts';
 
 const tokenInput = z.object({ cluster: z.string().min(1), role: z.enum(['WORKER', 'MANAGER']) });
 type TokenInput = z.infer<typeof tokenInput>;
@@ -24,13 +24,13 @@ export const engineRole = (role: TokenRole): 'worker' | 'manager' =>
 
 /** The token of a role and the address to join at, from a manager, for at once and nowhere else. */
 export const readJoinToken = (
-  parts: ManagerParts,
+  deps: ManagerDeps,
   clusterId: string,
   role: TokenRole,
 ): Promise<ResultOf<'ReadJoinToken'>> =>
-  askManager(parts, clusterId, { kind: 'ReadJoinToken', role: engineRole(role) });
+  askManager(deps, clusterId, { kind: 'ReadJoinToken', role: engineRole(role) });
 
-const aboutToken = (name: string, permission: string, { clusters, scopeOf }: SpecParts) => ({
+const aboutToken = (name: string, permission: string, { clusters, scopeOf }: SpecDeps) => ({
   name,
   permission,
   input: tokenInput,
@@ -64,34 +64,34 @@ const noteToken = (
   );
 
 /** Also of a cluster that is only discovered: reading changes nothing. */
-export const revealJoinTokenAction = (parts: SpecParts) =>
+export const revealJoinTokenAction = (deps: SpecDeps) =>
   defineAction({
-    ...aboutToken('revealJoinToken', 'secret:reveal', parts),
-    judge: async ({ cluster: id }) => {
-      const cluster = parts.clusters.find(id);
-      if (cluster) parts.managers.first(cluster);
+    ...aboutToken('revealJoinToken', 'secret:reveal', deps),
+    validate: async ({ cluster: id }) => {
+      const cluster = deps.clusters.find(id);
+      if (cluster) deps.managers.first(cluster);
     },
-    act: (run, { cluster: id, role }) =>
+    execute: (run, { cluster: id, role }) =>
       answerOfOne(run, async () => {
         refuseUnanswered(run, 'token');
         await run.secretRead();
-        const { token, address } = await readJoinToken(parts, id, role);
-        await noteToken(parts.clusters, id, role, 'revealedAt', parts.clock.now(), run);
+        const { token, address } = await readJoinToken(deps, id, role);
+        await noteToken(deps.clusters, id, role, 'revealedAt', deps.clock.now(), run);
         return { token, command: `docker swarm join --token ${token} ${address}` };
       }),
   });
 
-export const rotateJoinTokenAction = (parts: SpecParts) =>
+export const rotateJoinTokenAction = (deps: SpecDeps) =>
   defineAction({
-    ...aboutToken('rotateJoinToken', 'secret:rotate', parts),
-    reachable: ({ cluster: id }) => parts.read.reachable(id),
-    judge: async (plan) => {
-      plan.digestBefore = (await readToChange(parts, plan.cluster)).swarm.tokens[plan.role];
+    ...aboutToken('rotateJoinToken', 'secret:rotate', deps),
+    reachable: ({ cluster: id }) => deps.read.reachable(id),
+    validate: async (plan) => {
+      plan.digestBefore = (await readToChange(deps, plan.cluster)).swarm.tokens[plan.role];
     },
-    act: (run, { cluster: id, role, digestBefore }) =>
+    execute: (run, { cluster: id, role, digestBefore }) =>
       run.each(async (target) => {
         const digest = await run.step('rotate', target.id, async () => {
-          const { outcome, result } = await changeThroughManager(parts, run, id, {
+          const { outcome, result } = await changeThroughManager(deps, run, id, {
             step: 'rotate',
             body: { kind: 'RotateJoinToken', role: engineRole(role) },
             expectations: [{ clusterId: id, subjectId: id, path: `joinTokens.${role}`, value: anyValue }],
@@ -102,7 +102,7 @@ export const rotateJoinTokenAction = (parts: SpecParts) =>
           await untilSeen(
             run,
             async () => {
-              const now = (await parts.read.fresh(id)).swarm.tokens[role];
+              const now = (await deps.read.fresh(id)).swarm.tokens[role];
               return digest === null ? now !== digestBefore : now === digest;
             },
             () =>
@@ -112,7 +112,7 @@ export const rotateJoinTokenAction = (parts: SpecParts) =>
                 'compare its fingerprint, then try again',
               ),
           );
-          await noteToken(parts.clusters, id, role, 'rotatedAt', parts.clock.now(), run);
+          await noteToken(deps.clusters, id, role, 'rotatedAt', deps.clock.now(), run);
         });
       }),
   });

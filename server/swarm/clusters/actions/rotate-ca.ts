@@ -13,7 +13,7 @@ import type { CaRotation } from '../cluster.ts';
 import { findCluster } from '../find.ts';
 import type { NodeObservation } from '../observe/observation.ts';
 import type { FreshRead } from '../observe/read.ts';
-import { readToChange, type SpecParts, sendSpec } from './write-swarm-spec.ts';
+import { readToChange, type SpecDeps, sendSpec } from './write-swarm-spec.ts';
 
 const input = z.object({
   cluster: z.string().min(1),
@@ -32,7 +32,7 @@ const blockedBy = ({ id, hostname, status }: NodeObservation): Warning => ({
 });
 
 /** Keeps what is begun with the cluster before anything is sent: whatever happens then, the pinned digest can follow. */
-const begin = async ({ clusters, read }: SpecParts, run: Run, id: string): Promise<CaRotation> => {
+const begin = async ({ clusters, read }: SpecDeps, run: Run, id: string): Promise<CaRotation> => {
   const known = clusters.find(id)?.caRotation;
   if (known?.operationId === run.operation.id) return known;
   const { swarm } = await read.fresh(id);
@@ -63,19 +63,19 @@ const tellProgress = (run: Run, state: FreshRead, tell: (detail: string) => void
   return missing;
 };
 
-export const rotateCaAction = (parts: SpecParts) =>
+export const rotateCaAction = (deps: SpecDeps) =>
   defineAction({
     name: 'rotateCA',
     permission: 'secret:rotate',
     input,
     named: ({ cluster }) => [{ kind: 'CLUSTER', name: cluster }],
     resolve: async (plan, requester) => {
-      const { id, name } = findCluster(parts.clusters, plan.cluster, parts.scopeOf, requester);
+      const { id, name } = findCluster(deps.clusters, plan.cluster, deps.scopeOf, requester);
       return { clusterId: id, plan, targets: [{ kind: 'CLUSTER', id, name }], locks: [`spec:${id}`] };
     },
-    reachable: ({ cluster }) => parts.read.reachable(cluster),
-    judge: async ({ cluster: id }) => {
-      const { swarm, nodes } = await readToChange(parts, id);
+    reachable: ({ cluster }) => deps.read.reachable(cluster),
+    validate: async ({ cluster: id }) => {
+      const { swarm, nodes } = await readToChange(deps, id);
       return {
         warnings: [
           ...(swarm.rootRotationInProgress
@@ -96,11 +96,11 @@ export const rotateCaAction = (parts: SpecParts) =>
         ],
       };
     },
-    act: (run, { cluster: id, deadlineSeconds }) =>
+    execute: (run, { cluster: id, deadlineSeconds }) =>
       run.each(async (target) => {
         const { from, forceRotate } = await run.step('rotate', id, async () => {
-          const begun = await begin(parts, run, id);
-          const sent = sendSpec(parts, run, id, { forceRotate: begun.forceRotate }, [
+          const begun = await begin(deps, run, id);
+          const sent = sendSpec(deps, run, id, { forceRotate: begun.forceRotate }, [
             { path: 'spec.CAConfig.ForceRotate', value: begun.forceRotate },
             { path: 'spec.CAConfig.SigningCACert', value: null },
             { path: 'caDigest', value: anyValue },
@@ -110,7 +110,7 @@ export const rotateCaAction = (parts: SpecParts) =>
           await sent.catch(async (error: unknown) => {
             // Nothing was begun: a new root that is seen later is not ours.
             if (error instanceof Failure)
-              await parts.clusters.change(id, () => ({ caRotation: null }), run.operation.id);
+              await deps.clusters.change(id, () => ({ caRotation: null }), run.operation.id);
             throw error;
           });
           return begun;
@@ -118,13 +118,13 @@ export const rotateCaAction = (parts: SpecParts) =>
         let missing: NodeObservation[] = [];
         let isBegun = false;
         const since = run.operation.steps.find(({ name }) => name === 'rotate')?.startedAt;
-        const begun = since === undefined ? parts.clock.now() : new Date(since);
+        const begun = since === undefined ? deps.clock.now() : new Date(since);
         const seen = await run.step('await certificates', id, (tell) =>
           waitFor(
             run,
             async () => {
               if (run.cancel.aborted) return 'cancelled' as const;
-              const state = await parts.read.fresh(id).catch(failureIsNull);
+              const state = await deps.read.fresh(id).catch(failureIsNull);
               if (!state || rotationsOf(state.swarm.spec) < forceRotate) return null;
               run.unknown(false);
               isBegun = true;
@@ -160,7 +160,7 @@ export const rotateCaAction = (parts: SpecParts) =>
         const { caDigest } = seen.swarm;
         if (caDigest === from)
           throw new Failure('NOT_OBSERVED', 'the rotation was undone: the cluster has its old root CA again');
-        if (parts.clusters.find(id)?.caDigest !== caDigest)
+        if (deps.clusters.find(id)?.caDigest !== caDigest)
           throw new Failure(
             'CLUSTER_CHANGED',
             `the root CA is now ${caDigest}, which is not from this rotation`,

@@ -9,17 +9,17 @@ import { Failure } from '../../../platform/failure.ts';
 import { anyValue } from '../changes/attribution.ts';
 import { findCluster } from '../find.ts';
 import { isReachable } from '../health/quorum.ts';
-import { askManager, type ManagerParts } from '../managers/query-manager.ts';
+import { askManager, type ManagerDeps } from '../managers/query-manager.ts';
 import type { Clusters } from '../registry.ts';
 import { isAutolocked } from '../settings.ts';
-import { readToChange, type SpecParts, sendSpec } from './write-swarm-spec.ts';
+import { readToChange, type SpecDeps, sendSpec } from './write-swarm-spec.ts';
 
 const input = z.object({ cluster: z.string().min(1) });
 type Input = z.infer<typeof input>;
 
 /** The unlock key, from a manager, for at once and nowhere else; empty with autolock off. */
-export const readUnlockKey = async (parts: ManagerParts, clusterId: string): Promise<string> =>
-  (await askManager(parts, clusterId, { kind: 'ReadUnlockKey' })).unlockKey;
+export const readUnlockKey = async (deps: ManagerDeps, clusterId: string): Promise<string> =>
+  (await askManager(deps, clusterId, { kind: 'ReadUnlockKey' })).unlockKey;
 
 export const noteUnlockKey = (
   clusters: Clusters,
@@ -37,12 +37,12 @@ export const keepTheKey = (cluster: string): Warning => ({
   target: cluster,
 });
 
-const aboutKey = (name: string, permission: string, { clusters, scopeOf }: SpecParts) => ({
+const aboutKey = (name: string, permission: string, { clusters, scopeOf }: SpecDeps) => ({
   name,
   permission,
   input,
   named: ({ cluster }: Input) => [{ kind: 'UNLOCK_KEY', name: `unlock key of ${cluster}` }],
-  resolve: async ({ cluster: id }: Input, requester: Parameters<SpecParts['scopeOf']>[0]) => {
+  resolve: async ({ cluster: id }: Input, requester: Parameters<SpecDeps['scopeOf']>[0]) => {
     const cluster = findCluster(clusters, id, scopeOf, requester);
     return {
       clusterId: id,
@@ -55,32 +55,32 @@ const aboutKey = (name: string, permission: string, { clusters, scopeOf }: SpecP
 });
 
 /** Null in the answer with autolock off. Also of a cluster that is only discovered: reading changes nothing. */
-export const revealUnlockKeyAction = (parts: SpecParts) =>
+export const revealUnlockKeyAction = (deps: SpecDeps) =>
   defineAction({
-    ...aboutKey('revealUnlockKey', 'secret:reveal', parts),
-    judge: async ({ cluster: id }) => {
-      const cluster = parts.clusters.find(id);
-      if (cluster) parts.managers.first(cluster);
+    ...aboutKey('revealUnlockKey', 'secret:reveal', deps),
+    validate: async ({ cluster: id }) => {
+      const cluster = deps.clusters.find(id);
+      if (cluster) deps.managers.first(cluster);
     },
-    act: (run, { cluster: id }) =>
+    execute: (run, { cluster: id }) =>
       answerOfOne(run, async () => {
         refuseUnanswered(run, 'key');
         await run.secretRead();
-        const unlockKey = await readUnlockKey(parts, id);
+        const unlockKey = await readUnlockKey(deps, id);
         if (unlockKey === '') return null;
-        await noteUnlockKey(parts.clusters, id, 'revealedAt', parts.clock.now(), run.operation.id);
+        await noteUnlockKey(deps.clusters, id, 'revealedAt', deps.clock.now(), run.operation.id);
         return { unlockKey };
       }),
   });
 
 /** The new key is told by revealUnlockKey alone. */
-export const rotateUnlockKeyAction = (parts: SpecParts) =>
+export const rotateUnlockKeyAction = (deps: SpecDeps) =>
   defineAction({
-    ...aboutKey('rotateUnlockKey', 'secret:rotate', parts),
-    reachable: ({ cluster: id }) => parts.read.reachable(id),
-    judge: async (plan) => {
+    ...aboutKey('rotateUnlockKey', 'secret:rotate', deps),
+    reachable: ({ cluster: id }) => deps.read.reachable(id),
+    validate: async (plan) => {
       const { cluster: id } = plan;
-      const { swarm, nodes } = await readToChange(parts, id);
+      const { swarm, nodes } = await readToChange(deps, id);
       plan.digestBefore = swarm.unlockKeyDigest ?? null;
       if (!isAutolocked(swarm.spec))
         throw new Failure(
@@ -100,17 +100,17 @@ export const rotateUnlockKeyAction = (parts: SpecParts) =>
         ],
       };
     },
-    act: (run, { cluster: id, digestBefore }) =>
+    execute: (run, { cluster: id, digestBefore }) =>
       run.each(async () => {
         const answer = await run.step('rotate', id, () =>
-          sendSpec(parts, run, id, { rotateUnlockKey: true }, [{ path: 'unlockKey', value: anyValue }]),
+          sendSpec(deps, run, id, { rotateUnlockKey: true }, [{ path: 'unlockKey', value: anyValue }]),
         );
         await run.step('observe', id, async () => {
           const wanted = answer?.unlockKeyDigest;
           await untilSeen(
             run,
             async () => {
-              const now = (await parts.read.fresh(id)).swarm.unlockKeyDigest;
+              const now = (await deps.read.fresh(id)).swarm.unlockKeyDigest;
               return now !== null && (wanted ? now === wanted : now !== digestBefore);
             },
             () =>
@@ -120,7 +120,7 @@ export const rotateUnlockKeyAction = (parts: SpecParts) =>
                 'compare its fingerprint, then try again',
               ),
           );
-          await noteUnlockKey(parts.clusters, id, 'rotatedAt', parts.clock.now(), run.operation.id);
+          await noteUnlockKey(deps.clusters, id, 'rotatedAt', deps.clock.now(), run.operation.id);
         });
       }),
   });

@@ -9,7 +9,7 @@ import { anyValue } from '../changes/attribution.ts';
 import { findCluster } from '../find.ts';
 import { hasSettings, isAutolocked, wantedInSpec } from '../settings.ts';
 import { keepTheKey, noteUnlockKey } from './unlock-key.ts';
-import { readToChange, type SpecParts, sendSpec } from './write-swarm-spec.ts';
+import { readToChange, type SpecDeps, sendSpec } from './write-swarm-spec.ts';
 
 const whole = z.number().int();
 const none = 'must be 0 or more';
@@ -51,7 +51,7 @@ const input = z.object({
   keepOldSnapshots: optional(whole.min(0, none)),
 });
 
-export const updateClusterAction = (parts: SpecParts) =>
+export const updateClusterAction = (deps: SpecDeps) =>
   defineAction({
     name: 'updateCluster',
     permission: 'cluster:update',
@@ -60,7 +60,7 @@ export const updateClusterAction = (parts: SpecParts) =>
     resolve: async ({ cluster: id, externalCas, ...wanted }, requester) => {
       if (externalCas === null && Object.values(wanted).every((value) => value === null))
         throw new Failure('BAD_USER_INPUT', 'input has no setting to change', 'set at least one');
-      const cluster = findCluster(parts.clusters, id, parts.scopeOf, requester);
+      const cluster = findCluster(deps.clusters, id, deps.scopeOf, requester);
       return {
         clusterId: id,
         plan: { cluster: id, wanted, externalCas },
@@ -68,16 +68,16 @@ export const updateClusterAction = (parts: SpecParts) =>
         locks: [`spec:${id}`],
       };
     },
-    reachable: ({ cluster }) => parts.read.reachable(cluster),
-    judge: async ({ cluster: id, wanted }) => {
-      const { swarm } = await readToChange(parts, id);
+    reachable: ({ cluster }) => deps.read.reachable(cluster),
+    validate: async ({ cluster: id, wanted }) => {
+      const { swarm } = await readToChange(deps, id);
       return { warnings: wanted.autolock === true && !isAutolocked(swarm.spec) ? [keepTheKey(id)] : [] };
     },
-    act: (run, { cluster: id, wanted, externalCas }) =>
+    execute: (run, { cluster: id, wanted, externalCas }) =>
       run.each(async () => {
         const values = wantedInSpec(wanted);
         const answer = await run.step('update', id, () =>
-          sendSpec(parts, run, id, { ...wanted, externalCas: externalCas ?? null }, [
+          sendSpec(deps, run, id, { ...wanted, externalCas: externalCas ?? null }, [
             ...(externalCas ? [{ path: 'spec.CAConfig.ExternalCAs', value: anyValue }] : []),
             // Docker leaves out what is zero.
             ...values.flatMap(({ path, value }) => [
@@ -90,7 +90,7 @@ export const updateClusterAction = (parts: SpecParts) =>
         await run.step('observe', id, async () => {
           await untilSeen(
             run,
-            async () => hasSettings((await parts.read.fresh(id)).swarm.spec, wanted),
+            async () => hasSettings((await deps.read.fresh(id)).swarm.spec, wanted),
             () =>
               new Failure(
                 answer ? 'NOT_OBSERVED' : 'OUTCOME_UNKNOWN',
@@ -106,8 +106,7 @@ export const updateClusterAction = (parts: SpecParts) =>
           const locks = answer?.changes.some(
             ({ path, new: now }) => path.endsWith('.AutoLockManagers') && now === true,
           );
-          if (locks)
-            await noteUnlockKey(parts.clusters, id, 'rotatedAt', parts.clock.now(), run.operation.id);
+          if (locks) await noteUnlockKey(deps.clusters, id, 'rotatedAt', deps.clock.now(), run.operation.id);
         });
       }),
   });

@@ -7,10 +7,10 @@ import type { Run } from '../../../operations/action.ts';
 import type { Change } from '../../../platform/events/event.ts';
 import { clusterNow } from '../find.ts';
 import { changeThroughManager } from '../managers/change-through-manager.ts';
-import type { ManagerParts, ObjectParts } from '../managers/query-manager.ts';
+import type { ManagerDeps, ObjectDeps } from '../managers/query-manager.ts';
 import type { FreshRead, ReadCluster } from '../observe/read.ts';
 
-export type SpecParts = ObjectParts & { read: ReadCluster };
+export type SpecDeps = ObjectDeps & { read: ReadCluster };
 
 type Body = Extract<CommandBody, { kind: 'UpdateSwarm' }>;
 
@@ -19,7 +19,7 @@ export type SpecAnswer = Omit<ResultOf<'UpdateSwarm'>, 'changes'> & { changes: C
 
 /** As it is now, to judge a change of it. @throws Failure of `clusterNow`, and what a read throws. */
 export const readToChange = async (
-  { clusters, read }: Pick<SpecParts, 'clusters' | 'read'>,
+  { clusters, read }: Pick<SpecDeps, 'clusters' | 'read'>,
   id: string,
 ): Promise<FreshRead> => {
   clusterNow({ clusters }, id);
@@ -32,13 +32,13 @@ export const readToChange = async (
  * @throws Failure as `changeThroughManager`
  */
 export const sendSpec = async (
-  parts: ManagerParts,
+  deps: ManagerDeps,
   run: Run,
   clusterId: string,
   wanted: Partial<Omit<Body, 'kind'>>,
   expectations: readonly Omit<Expectation, 'clusterId' | 'subjectId'>[],
 ): Promise<SpecAnswer | null> => {
-  const { outcome, result } = await changeThroughManager(parts, run, clusterId, {
+  const { outcome, result } = await changeThroughManager(deps, run, clusterId, {
     step: 'update',
     // Earlier agents would leave it out.
     needs: wanted.externalCas ? ['ReplaceService'] : [],

@@ -4,7 +4,7 @@ import { external, system } from '../../../audit/actor.ts';
 import type { Transaction } from '../../../platform/database/database.ts';
 import type { Change, Emit } from '../../../platform/events/event.ts';
 import { type CaRotation, type Cluster, isFormerManager, type SeenNode } from '../cluster.ts';
-import type { ClusterParts } from '../deps.ts';
+import type { ClusterDeps } from '../deps.ts';
 import type { NodeObservation, Observation } from '../observe/observation.ts';
 import { type Explanation, explain } from './attribution.ts';
 import { followRotation, isOfRotation } from './ca-rotation.ts';
@@ -46,7 +46,7 @@ const never = new Date(0);
 /** How long a node without a name is left out of what is shown. */
 const describeMs = 5_000;
 /** Of nodes that were seen without a name and may never be seen again. */
-const mostUndescribed = 1_000;
+const maxUndescribed = 1_000;
 
 /** What events tell of a node: all that was seen but its certificate's root, which is the cluster's. */
 export const nodeScalars = (node: SeenNode): unknown => {
@@ -59,7 +59,7 @@ export const createPublish = ({
   hosts,
   audit,
   clock,
-}: Pick<ClusterParts, 'clusters' | 'hosts' | 'audit' | 'clock'>): Publish => {
+}: Pick<ClusterDeps, 'clusters' | 'hosts' | 'audit' | 'clock'>): Publish => {
   const hostOf = (nodeId: string): string | null => hosts.ofMember(nodeId)?.id ?? null;
 
   /** Who was not known when its node was read first: the agent reports it a moment later. */
@@ -70,9 +70,9 @@ export const createPublish = ({
 
   /** When nodes were read each alone, until a list is published that was begun later. */
   const readAlone = new Map<string, Date>();
-  const undescribed = new LRUCache<string, number>({ max: mostUndescribed });
+  const undescribed = new LRUCache<string, number>({ max: maxUndescribed });
   /** Left out of the first sight of their cluster for want of a name: nobody's change when they come. */
-  const atFirstSight = new LRUCache<string, true>({ max: mostUndescribed });
+  const atFirstSight = new LRUCache<string, true>({ max: maxUndescribed });
   /** A node is listed a moment before its engine has told its name: it counts from when it has, or soon after. */
   const described = ({ nodes }: Observation, known: Cluster): NodeObservation[] =>
     nodes.filter(({ id, hostname }) => {

@@ -1,7 +1,7 @@
 // Telling early that a cluster has no leader: its engines keep silent for up to 26 seconds before they say so.
 
 import { Failure } from '../../../platform/failure.ts';
-import type { ClusterParts } from '../deps.ts';
+import type { ClusterDeps } from '../deps.ts';
 import { awayMajority, managersSeen } from './manager-states.ts';
 
 /**
@@ -17,7 +17,7 @@ const silentMs = 8_000;
 const lookAgainMs = 1_000;
 
 export const createUnlessLeaderless =
-  ({ clusters, hosts, clock }: Pick<ClusterParts, 'clusters' | 'hosts' | 'clock'>): UnlessLeaderless =>
+  ({ clusters, hosts, clock }: Pick<ClusterDeps, 'clusters' | 'hosts' | 'clock'>): UnlessLeaderless =>
   (clusterId, reading) =>
     new Promise((resolve, reject) => {
       /** Null: enough managers may be there. */

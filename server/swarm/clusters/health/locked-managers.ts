@@ -1,5 +1,5 @@
 // Managers that wait for their unlock key: their own engines say so, while the other managers may still list them as reachable.
-import type { HostParts } from '../../../hosts/parts.ts';
+import type { HostDeps } from '../../../hosts/parts.ts';
 import type { Cluster } from '../cluster.ts';
 import type { Clusters } from '../registry.ts';
 import { managersSeen } from './manager-states.ts';
@@ -13,7 +13,7 @@ export const followLocked = ({
   hosts,
   clusters,
   log,
-}: Pick<HostParts, 'hosts' | 'log'> & { clusters: Clusters }): void => {
+}: Pick<HostDeps, 'hosts' | 'log'> & { clusters: Clusters }): void => {
   const lockedOf = (cluster: Cluster): Cluster['lockedManagers'] =>
     managersSeen(cluster, hosts)
       .filter(({ state }) => state === 'LOCKED')

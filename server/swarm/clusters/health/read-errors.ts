@@ -2,14 +2,14 @@
 
 import { Failure } from '../../../platform/failure.ts';
 import { type Cluster, troubleAfter } from '../cluster.ts';
-import type { ClusterParts } from '../deps.ts';
+import type { ClusterDeps } from '../deps.ts';
 import { howToUnlock } from './locked-managers.ts';
 
 /** Keeps one more failed read with the cluster; an event follows when its state differs. Never rejects. */
 export type NoteTrouble = (clusterId: string, failure: Pick<Failure, 'code' | 'message'>) => Promise<void>;
 
 export const createNoteTrouble =
-  ({ clusters, clock, log }: Pick<ClusterParts, 'clusters' | 'clock' | 'log'>): NoteTrouble =>
+  ({ clusters, clock, log }: Pick<ClusterDeps, 'clusters' | 'clock' | 'log'>): NoteTrouble =>
   (clusterId, failure) =>
     clusters
       .change(clusterId, ({ trouble: before }) => {
@@ -40,7 +40,7 @@ export const followReports = ({
   clusters,
   managers,
   noteTrouble,
-}: Pick<ClusterParts, 'hosts' | 'clusters' | 'managers'> & {
+}: Pick<ClusterDeps, 'hosts' | 'clusters' | 'managers'> & {
   noteTrouble: NoteTrouble;
 }): void => {
   hosts.onChange(({ membership, report: now }, before) => {

@@ -3,7 +3,7 @@
 
 import type { Host } from '../../../hosts/host.ts';
 import type { Cluster, Side } from '../cluster.ts';
-import type { ClusterParts } from '../deps.ts';
+import type { ClusterDeps } from '../deps.ts';
 import type { ReadCluster } from '../observe/read.ts';
 import type { ListCluster } from '../observe/read-from-host.ts';
 import { isReachable, quorumNow } from './quorum.ts';
@@ -56,7 +56,7 @@ export const createWatchSplit = ({
   read,
   clock,
   log,
-}: Pick<ClusterParts, 'clusters' | 'hosts' | 'links' | 'clock' | 'log'> & {
+}: Pick<ClusterDeps, 'clusters' | 'hosts' | 'links' | 'clock' | 'log'> & {
   listCluster: ListCluster;
   read: ReadCluster;
 }): WatchSplit => {

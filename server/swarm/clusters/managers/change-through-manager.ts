@@ -7,7 +7,7 @@ import type { ConcurrencyLimit } from '../../../platform/concurrency-limit.ts';
 import { Failure } from '../../../platform/failure.ts';
 import { expectObjects } from '../changes/object-expectations.ts';
 import { knownCluster } from '../find.ts';
-import type { ManagerParts } from './query-manager.ts';
+import type { ManagerDeps } from './query-manager.ts';
 import { suitableManagers } from './suitable-managers.ts';
 
 /**
@@ -50,14 +50,14 @@ const nameOf = (step: string, sent: number): string =>
   sent === 0 ? step : `${step.replace(/:1$/, '')}:${sent + 1}`;
 
 const sendUntilAccepted = async <Name extends CommandName>(
-  { clusters, managers, commands }: ManagerParts,
+  { clusters, managers, commands }: ManagerDeps,
   run: Run,
   clusterId: string,
   { step, body, needs = [], expectations = expectObjects(clusterId, body) }: ManagerChange<Name>,
   tell: (detail: string) => void,
 ): Promise<Completion<Name>> => {
   const began = run.clock.monotonicMs();
-  const until = began + run.clock.patienceMs(retryForMs);
+  const until = began + run.clock.workTimeoutMs(retryForMs);
   let sent = 0;
   for (let tried = 0; ; tried += 1) {
     const hostId = (): string => {
@@ -104,7 +104,7 @@ export type LimitedChanges = { limitChanges?: ConcurrencyLimit };
  * @throws Failure what the engine or the agent refused it with, and those of `suitableManagers`.
  */
 export const changeThroughManager = <Name extends CommandName>(
-  deps: ManagerParts & LimitedChanges,
+  deps: ManagerDeps & LimitedChanges,
   run: Run,
   clusterId: string,
   change: ManagerChange<Name>,

@@ -6,15 +6,15 @@ import type { Clock } from '../../../../shared/clock.ts';
 import type { ScopeOf } from '../../../hosts/actions.ts';
 import type { Host } from '../../../hosts/host.ts';
 import { Failure } from '../../../platform/failure.ts';
-import type { ClusterParts } from '../deps.ts';
+import type { ClusterDeps } from '../deps.ts';
 import { knownCluster } from '../find.ts';
 import { explainLeaderless } from '../health/read-errors.ts';
 import type { VisibilityDeps } from '../object-rules/visible-names.ts';
 import { suitableManagers } from './suitable-managers.ts';
 
-export type ManagerParts = Pick<ClusterParts, 'clusters' | 'managers' | 'commands'>;
+export type ManagerDeps = Pick<ClusterDeps, 'clusters' | 'managers' | 'commands'>;
 /** What actions of a cluster's objects (networks, secrets, configs) are made of. */
-export type ObjectParts = ManagerParts & VisibilityDeps & { scopeOf: ScopeOf; clock: Clock };
+export type ObjectDeps = ManagerDeps & VisibilityDeps & { scopeOf: ScopeOf; clock: Clock };
 
 /** How long a manager may be silent before the next one is asked as well: a hung one must not blind us. */
 const patienceMs = 2_000;
@@ -57,7 +57,7 @@ const firstAnswer = <T>(hosts: readonly Host[], ask: (host: Host) => Promise<T>)
  * @throws Failure NOT_FOUND, CLUSTER_UNREACHABLE, SWARM_LOCKED, NO_SUITABLE_MANAGER, NOT_ALLOWED, or the engine's.
  */
 export const askEach = async <T>(
-  { clusters, managers }: Omit<ManagerParts, 'commands'>,
+  { clusters, managers }: Omit<ManagerDeps, 'commands'>,
   clusterId: string,
   command: CommandName,
   ask: (host: Host) => Promise<T>,
@@ -72,16 +72,16 @@ export const askEach = async <T>(
 
 /** A read begun now. @throws Failure as `askEach`. */
 export const askManager = <Name extends CommandName>(
-  parts: ManagerParts,
+  deps: ManagerDeps,
   clusterId: string,
   body: NamedCommand<Name>,
   timeoutMs?: number,
 ): Promise<ResultOf<Name>> =>
-  askEach(parts, clusterId, body.kind, ({ id }) => parts.commands.read(id, body, timeoutMs));
+  askEach(deps, clusterId, body.kind, ({ id }) => deps.commands.read(id, body, timeoutMs));
 
 /** Whether there is a manager to ask: what an operation that goes on after a restart waits for. */
 export const canAskManager = async (
-  { clusters, managers }: ManagerParts,
+  { clusters, managers }: ManagerDeps,
   clusterId: string,
 ): Promise<boolean> => {
   const cluster = clusters.find(clusterId);

@@ -2,7 +2,7 @@
 import type { Host } from '../../../hosts/host.ts';
 import { waitFor } from '../../../operations/wait.ts';
 import { Failure, failureIsNull } from '../../../platform/failure.ts';
-import type { ClusterParts } from '../deps.ts';
+import type { ClusterDeps } from '../deps.ts';
 import type { NodeObservation } from './observation.ts';
 import type { FreshRead, ReadCluster } from './read.ts';
 import type { ListCluster } from './read-from-host.ts';
@@ -33,7 +33,7 @@ export const createReadAgreed = ({
   listCluster,
   read,
   clock,
-}: Pick<ClusterParts, 'clusters' | 'managers' | 'clock'> & {
+}: Pick<ClusterDeps, 'clusters' | 'managers' | 'clock'> & {
   listCluster: ListCluster;
   read: ReadCluster;
 }): ReadAgreed => {

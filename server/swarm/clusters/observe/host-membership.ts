@@ -2,7 +2,7 @@
 import type { Host } from '../../../hosts/host.ts';
 import type { Hosts } from '../../../hosts/registry.ts';
 import type { Cluster } from '../cluster.ts';
-import type { ClusterParts } from '../deps.ts';
+import type { ClusterDeps } from '../deps.ts';
 import type { Clusters } from '../registry.ts';
 
 /**
@@ -43,7 +43,7 @@ export const followMemberships = ({
   hosts,
   clusters,
   log,
-}: Pick<ClusterParts, 'hosts' | 'clusters' | 'log'>): void => {
+}: Pick<ClusterDeps, 'hosts' | 'clusters' | 'log'>): void => {
   const store = (host: Host, membership: NonNullable<Host['membership']>): void => {
     if (host.membership?.nodeId === membership.nodeId && host.membership.clusterId === membership.clusterId)
       return;

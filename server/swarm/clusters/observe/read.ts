@@ -5,7 +5,7 @@ import { Failure } from '../../../platform/failure.ts';
 import { createShareReads } from '../../../platform/shared-reads.ts';
 import type { Publish } from '../changes/publish.ts';
 import type { Cluster } from '../cluster.ts';
-import type { ClusterParts } from '../deps.ts';
+import type { ClusterDeps } from '../deps.ts';
 import { knownCluster } from '../find.ts';
 import type { NoteTrouble } from '../health/read-errors.ts';
 import { askEach } from '../managers/query-manager.ts';
@@ -34,7 +34,7 @@ export const createReadCluster = ({
   publish,
   noteTrouble,
   clock,
-}: Pick<ClusterParts, 'clusters' | 'managers' | 'clock'> & {
+}: Pick<ClusterDeps, 'clusters' | 'managers' | 'clock'> & {
   listCluster: ListCluster;
   publish: Publish;
   noteTrouble: NoteTrouble;

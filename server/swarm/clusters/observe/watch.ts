@@ -2,7 +2,7 @@
 import type { Notice } from '../../../../protocol/messages.ts';
 import { Failure } from '../../../platform/failure.ts';
 import { createWakeSignal, type WakeSignal } from '../../../platform/wake-signal.ts';
-import type { ClusterParts } from '../deps.ts';
+import type { ClusterDeps } from '../deps.ts';
 import type { UnlessLeaderless } from '../health/leaderless.ts';
 import type { NoteTrouble } from '../health/read-errors.ts';
 import type { ReadCluster } from './read.ts';
@@ -24,7 +24,7 @@ export const createWatch = ({
   intervalMs,
   clock,
   log,
-}: Pick<ClusterParts, 'clusters' | 'hosts' | 'clock' | 'log'> & {
+}: Pick<ClusterDeps, 'clusters' | 'hosts' | 'clock' | 'log'> & {
   read: ReadCluster;
   unlessLeaderless: UnlessLeaderless;
   noteTrouble: NoteTrouble;

@@ -2,7 +2,7 @@
 // whatever engines and people do between two steps.
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { Verdict } from '../../../../server/operations/action.ts';
+import type { ValidationResult } from '../../../../server/operations/action.ts';
 import { type GuardName, guardNames } from '../../../../server/operations/operation.ts';
 import { checkGuards } from '../../../../server/operations/verdict.ts';
 import { isReachable, quorumOf } from '../../../../server/swarm/clusters/health/quorum.ts';
@@ -77,7 +77,7 @@ const named = (model: Model, which: readonly number[]): NodeObservation[] => {
 const now = (model: Model, ids: ReadonlySet<string>): NodeObservation[] =>
   observed(model).filter(({ id }) => ids.has(id));
 
-const isAllowed = (judge: () => Verdict, overrides: readonly GuardName[]): boolean => {
+const isAllowed = (judge: () => ValidationResult, overrides: readonly GuardName[]): boolean => {
   try {
     checkGuards(judge(), { overrides });
     return true;
