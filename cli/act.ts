@@ -4,7 +4,7 @@ import { isFinal } from '../shared/operation-states.ts';
 import { Complaint } from './complaint.ts';
 import { type Ending, endingOf, endingOfError } from './exit-codes.ts';
 import { follow, isAway, pauseForServer } from './follow.ts';
-import type { Guard, OperationToldFragment, TypedDocumentString } from './generated/documents.ts';
+import type { Guard, OperationFieldsFragment, TypedDocumentString } from './generated/documents.ts';
 import { createProgress } from './progress.ts';
 import { describeDryRun, describeTrouble, printWarnings } from './report.ts';
 import type { Session } from './session.ts';
@@ -27,16 +27,16 @@ type CommonInput = {
   idempotencyKey?: string | null | undefined;
 };
 
-type Answered = OperationToldFragment | { operation: OperationToldFragment };
+type Answered = OperationFieldsFragment | { operation: OperationFieldsFragment };
 /** A mutation of one field that gives an operation, or an operation with more beside it. */
 export type ActDocument<Input, Answer extends Answered> = TypedDocumentString<
   Record<string, Answer>,
   { input: Input }
 >;
 
-export type Done<Answer> = { operation: OperationToldFragment; answer: Answer };
+export type Done<Answer> = { operation: OperationFieldsFragment; answer: Answer };
 
-const operationOf = (answer: Answered): OperationToldFragment =>
+const operationOf = (answer: Answered): OperationFieldsFragment =>
   'operation' in answer ? answer.operation : answer;
 
 /** Longest wait of one request when nobody says how long: proxies cut longer ones. The rest is waited by events. */
@@ -89,10 +89,10 @@ export const perform = async <Input extends CommonInput, Answer extends Answered
     throw why;
   };
   // The same key stands for the same operation, so asking again only looks at it.
-  const look = async (): Promise<OperationToldFragment> => operationOf(await send(0));
+  const look = async (): Promise<OperationFieldsFragment> => operationOf(await send(0));
 
   const progress = createProgress(session);
-  let known: OperationToldFragment | null = null;
+  let known: OperationFieldsFragment | null = null;
   const interrupted = new Promise<'interrupted'>((resolve) => {
     if (session.signal.aborted) resolve('interrupted');
     session.signal.addEventListener('abort', () => resolve('interrupted'), { once: true });
@@ -155,9 +155,9 @@ export const perform = async <Input extends CommonInput, Answer extends Answered
 
 /** Only the response to the mutation says which value a warning is about. Later warnings are appended. */
 const withOwnWarnings = (
-  latest: OperationToldFragment,
-  response: OperationToldFragment,
-): OperationToldFragment => ({
+  latest: OperationFieldsFragment,
+  response: OperationFieldsFragment,
+): OperationFieldsFragment => ({
   ...latest,
   warnings: latest.warnings.map((warning, index) => {
     const own = response.warnings[index];
@@ -165,7 +165,7 @@ const withOwnWarnings = (
   }),
 });
 
-const interruption = async (operation: OperationToldFragment | null): Promise<Complaint> =>
+const interruption = async (operation: OperationFieldsFragment | null): Promise<Complaint> =>
   operation === null
     ? new Complaint(
         'interrupted',
@@ -184,7 +184,7 @@ const interruption = async (operation: OperationToldFragment | null): Promise<Co
 export const tell = <Answer>(
   session: Session,
   { operation, answer }: Done<Answer>,
-  lines: (operation: OperationToldFragment, answer: Answer) => readonly string[] = () => [],
+  lines: (operation: OperationFieldsFragment, answer: Answer) => readonly string[] = () => [],
 ): Ending => {
   const ending = endingOf(operation);
   printWarnings(session, operation);
@@ -203,7 +203,7 @@ export const act = async <Input extends CommonInput, Answer extends Answered>(
   document: ActDocument<Input, Answer>,
   own: Omit<Input, keyof CommonInput>,
   options: ActOptions,
-  lines?: (operation: OperationToldFragment, answer: Answer) => readonly string[],
+  lines?: (operation: OperationFieldsFragment, answer: Answer) => readonly string[],
 ): Promise<Ending> => tell(session, await perform(session, document, own, options), lines);
 
 /** What says that nothing was changed. */

@@ -2,11 +2,11 @@
 import { Complaint, misuse, notFound } from './complaint.ts';
 import {
   ClusterNamesDocument,
+  type HostFieldsFragment,
   HostsDocument,
-  type HostToldFragment,
   NodesDocument,
+  type WebhookFieldsFragment,
   WebhooksDocument,
-  type WebhookToldFragment,
 } from './generated/documents.ts';
 import { allOf } from './pages.ts';
 import type { Session } from './session.ts';
@@ -86,7 +86,7 @@ export const theClusterIfAny = async (session: Session): Promise<NamedCluster | 
   return only && !second ? only : null;
 };
 
-export const webhookNamed = async (session: Session, name: string): Promise<WebhookToldFragment> =>
+export const webhookNamed = async (session: Session, name: string): Promise<WebhookFieldsFragment> =>
   pick(
     (await session.ask(WebhooksDocument, {})).webhooks,
     name,
@@ -100,17 +100,17 @@ export const chosenCluster = async (session: Session): Promise<string | undefine
   session.settings.cluster === null ? undefined : (await theCluster(session)).id;
 
 /** Where others reach it: as its node, or else where its agent comes from. Docker's own bridges are no such address. */
-export const addressOf = ({ swarm, addresses }: HostToldFragment): string | null =>
+export const addressOf = ({ swarm, addresses }: HostFieldsFragment): string | null =>
   swarm?.nodeAddress ??
   addresses.find(
     ({ address, interface: name }) => !/^(docker|br-|veth)/.test(name) && !/^(127\.|::1$)/.test(address),
   )?.address ??
   null;
 
-export const allHosts = (session: Session): Promise<HostToldFragment[]> =>
+export const allHosts = (session: Session): Promise<HostFieldsFragment[]> =>
   allOf(async (after) => (await session.ask(HostsDocument, { filter: null, after })).hosts);
 
-const pickHost = (hosts: readonly HostToldFragment[], name: string): HostToldFragment =>
+const pickHost = (hosts: readonly HostFieldsFragment[], name: string): HostFieldsFragment =>
   pick(
     hosts,
     name,
@@ -120,10 +120,13 @@ const pickHost = (hosts: readonly HostToldFragment[], name: string): HostToldFra
     (host) => [host.name, host.status, addressOf(host)],
   );
 
-export const hostNamed = async (session: Session, name: string): Promise<HostToldFragment> =>
+export const hostNamed = async (session: Session, name: string): Promise<HostFieldsFragment> =>
   pickHost(await allHosts(session), name);
 
-export const hostsNamed = async (session: Session, names: readonly string[]): Promise<HostToldFragment[]> => {
+export const hostsNamed = async (
+  session: Session,
+  names: readonly string[],
+): Promise<HostFieldsFragment[]> => {
   const hosts = await allHosts(session);
   return names.map((name) => pickHost(hosts, name));
 };
@@ -131,14 +134,14 @@ export const hostsNamed = async (session: Session, names: readonly string[]): Pr
 /**
  * The host of `--on`, SKEP_ON or the context. Null: none was named, and `self` is the leader.
  */
-export const namedHost = async (session: Session): Promise<HostToldFragment | null> =>
+export const namedHost = async (session: Session): Promise<HostFieldsFragment | null> =>
   session.settings.on === null ? null : hostNamed(session, session.settings.on);
 
 /** The hosts that were named, or else the one of `--on`. @throws Complaint when there is none */
 export const hostsMeant = async (
   session: Session,
   names: readonly string[] | undefined,
-): Promise<HostToldFragment[]> => {
+): Promise<HostFieldsFragment[]> => {
   if (names && names.length > 0) return hostsNamed(session, names);
   const host = await namedHost(session);
   if (!host) throw misuse('No host given.', 'Use --host HOST, --on HOST or SKEP_ON');

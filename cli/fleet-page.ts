@@ -1,12 +1,16 @@
 // A fleet's plan and declaration, for people.
-import type { FleetDifferenceToldFragment, FleetOfQuery, PlanFleetQuery } from './generated/documents.ts';
+import type {
+  ClusterFleetQuery,
+  FleetDifferenceFieldsFragment,
+  PlanFleetQuery,
+} from './generated/documents.ts';
 import { targetInWords } from './own-words.ts';
 import { ago, capitalised, shownValue, tableOf } from './print.ts';
 import { inOneLine } from './printable.ts';
 
 export type FleetPlan = NonNullable<PlanFleetQuery['planFleet']>;
-type Difference = FleetDifferenceToldFragment;
-type Fleet = NonNullable<NonNullable<FleetOfQuery['cluster']>['fleet']>;
+type Difference = FleetDifferenceFieldsFragment;
+type Fleet = NonNullable<NonNullable<ClusterFleetQuery['cluster']>['fleet']>;
 
 const isSame = (
   one: { kind: string; name: string; path: string },

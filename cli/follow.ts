@@ -6,7 +6,7 @@ import {
   EventCursorDocument,
   OperationByIdDocument,
   OperationChangedDocument,
-  type OperationToldFragment,
+  type OperationFieldsFragment,
 } from './generated/documents.ts';
 import type { Session } from './session.ts';
 
@@ -33,7 +33,7 @@ export async function* follow(
   session: Session,
   id: string,
   { signal, seen = false }: { signal: AbortSignal; seen?: boolean },
-): AsyncGenerator<OperationToldFragment> {
+): AsyncGenerator<OperationFieldsFragment> {
   let wasSeen = seen;
   for (;;) {
     try {
@@ -56,7 +56,7 @@ async function* stepsOf(
   session: Session,
   id: string,
   signal: AbortSignal,
-): AsyncGenerator<OperationToldFragment> {
+): AsyncGenerator<OperationFieldsFragment> {
   // The cursor is taken before the operation is read: no step falls between the two.
   const { eventCursor } = await session.ask(EventCursorDocument, {});
   const { operation } = await session.ask(OperationByIdDocument, { id });

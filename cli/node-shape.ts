@@ -1,12 +1,12 @@
 // A node in the two forms of `docker node inspect`: the engine's JSON, and the page for people.
-import type { NodeToldFragment } from './generated/documents.ts';
+import type { NodeFieldsFragment } from './generated/documents.ts';
 import { capitalised, inBytes } from './print.ts';
 
 const mapOf = (labels: readonly { key: string; value: string }[]): Record<string, string> =>
   Object.fromEntries(labels.map(({ key, value }) => [key, value]));
 
 /** As GET /nodes/{id} has it, of what Skep knows. */
-export const dockerNode = (node: NodeToldFragment): object => ({
+export const dockerNode = (node: NodeFieldsFragment): object => ({
   ID: node.id,
   Version: { Index: node.version },
   CreatedAt: node.joinedAt,
@@ -63,7 +63,7 @@ const labelLines = (title: string, labels: readonly { key: string; value: string
     ? []
     : [`${title}:`, ...labels.map(({ key, value }) => ` - ${key}${value === '' ? '' : `=${value}`}`)];
 
-const pluginLines = (plugins: NodeToldFragment['plugins']): string[] => {
+const pluginLines = (plugins: NodeFieldsFragment['plugins']): string[] => {
   const types = [...new Set(plugins.map(({ type }) => type))].sort();
   const of = (type: string): string =>
     plugins
@@ -75,7 +75,7 @@ const pluginLines = (plugins: NodeToldFragment['plugins']): string[] => {
 };
 
 /** As `docker node inspect --pretty` lays it out. */
-export const prettyNode = (node: NodeToldFragment): string =>
+export const prettyNode = (node: NodeFieldsFragment): string =>
   [
     `ID:\t\t\t${node.id}`,
     ...labelLines('Labels', node.labels),

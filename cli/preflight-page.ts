@@ -1,11 +1,11 @@
 // What a preflight found, for people: the hosts, the matrix, what to do.
 
-import type { ReadinessToldFragment } from './generated/documents.ts';
+import type { ReadinessFieldsFragment } from './generated/documents.ts';
 import { deriveOlderServerGroupKey } from './older-server.ts';
 import { tableOf } from './print.ts';
 import { inOneLine } from './printable.ts';
 
-type Link = ReadinessToldFragment['links'][number];
+type Link = ReadinessFieldsFragment['links'][number];
 
 /** `7946/udp`; ESP has no port. */
 const wayOf = ({ port, protocol }: Link): string =>
@@ -14,11 +14,11 @@ const wayOf = ({ port, protocol }: Link): string =>
 const isClosed = ({ result }: Link): boolean => result === 'CLOSED' || result === 'FILTERED';
 
 /** Ways on which no answer came, each in a line. */
-export const closedWays = ({ links }: ReadinessToldFragment): string[] =>
+export const closedWays = ({ links }: ReadinessFieldsFragment): string[] =>
   links.filter(isClosed).map((link) => inOneLine(`${link.from.name} ${link.to.name} ${wayOf(link)}`));
 
 /** Ways by TCP that could not be tested, each in a line: by UDP it is so of every member, whose engine holds the port. */
-export const untestedWays = ({ links }: ReadinessToldFragment): string[] =>
+export const untestedWays = ({ links }: ReadinessFieldsFragment): string[] =>
   links
     .filter(({ result, protocol }) => result === 'UNTESTABLE' && protocol === 'TCP')
     .map((link) => inOneLine(`${link.from.name} ${link.to.name} ${wayOf(link)}`));
@@ -57,10 +57,10 @@ const matrixOf = (links: readonly Link[]): string => {
   );
 };
 
-type Finding = ReadinessToldFragment['findings'][number];
+type Finding = ReadinessFieldsFragment['findings'][number];
 
 /** Findings that differ only in the host are one, with the names of the other hosts. */
-const findingsOf = ({ hosts, findings }: ReadinessToldFragment): string => {
+const findingsOf = ({ hosts, findings }: ReadinessFieldsFragment): string => {
   const groups = new Map<string, { first: Finding; also: string[] }>();
   for (const finding of findings) {
     const { severity, code, message, remedy, hostId, groupKey } = finding;
@@ -82,7 +82,7 @@ const findingsOf = ({ hosts, findings }: ReadinessToldFragment): string => {
     .join('\n');
 };
 
-export const preflightPage = (readiness: ReadinessToldFragment): string => {
+export const preflightPage = (readiness: ReadinessFieldsFragment): string => {
   const { hosts, links, findings } = readiness;
   const isBlocked = findings.some(({ severity }) => severity === 'BLOCKS');
   const parts = [

@@ -1,18 +1,18 @@
 // How far an operation is: a bar on a terminal, a line for each step elsewhere.
 
 import type { SingleBar } from 'cli-progress';
-import type { OperationToldFragment } from './generated/documents.ts';
+import type { OperationFieldsFragment } from './generated/documents.ts';
 import { parseOlderServerWaitReason } from './older-server.ts';
 import { inOwnWords } from './own-words.ts';
 import type { Session } from './session.ts';
 import { whyQueued } from './why-queued.ts';
 
-type Steps = NonNullable<OperationToldFragment['progress']>;
+type Steps = NonNullable<OperationFieldsFragment['progress']>;
 
-export type Progress = { show(operation: OperationToldFragment): void; end(): void };
+export type Progress = { show(operation: OperationFieldsFragment): void; end(): void };
 
 /** What the operation waits for: why tasks do not run, or the machine in a maintenance. */
-const reasonOf = ({ steps }: OperationToldFragment): string => {
+const reasonOf = ({ steps }: OperationFieldsFragment): string => {
   const reasons = steps.flatMap(({ name, state, detail, waitReason }) => {
     if (state !== 'RUNNING' || detail === null) return [];
     if (name === 'converge')
@@ -31,7 +31,7 @@ export const createProgress = (session: Session): Progress => {
   let isOver = false;
   let told = '';
   let late: NodeJS.Timeout | undefined;
-  const draw = async (operation: OperationToldFragment, { done, total, unit }: Steps): Promise<void> => {
+  const draw = async (operation: OperationFieldsFragment, { done, total, unit }: Steps): Promise<void> => {
     const { state: word } = operation;
     const action = inOwnWords(operation.action);
     const state = `${word}${reasonOf(operation)}`;

@@ -1,6 +1,6 @@
 // How an operation ended, in words.
 import { isOpen } from '../shared/operation-states.ts';
-import type { OperationToldFragment } from './generated/documents.ts';
+import type { OperationFieldsFragment } from './generated/documents.ts';
 import { inOwnWords, targetInWords } from './own-words.ts';
 import { capitalised } from './print.ts';
 import type { Session } from './session.ts';
@@ -8,16 +8,16 @@ import type { Session } from './session.ts';
 /** `NO_FAULT_TOLERANCE` as it is typed: `no-fault-tolerance`. */
 export const kebab = (word: string): string => word.toLowerCase().replaceAll('_', '-');
 
-export const printWarnings = (session: Session, { warnings }: OperationToldFragment): void => {
+export const printWarnings = (session: Session, { warnings }: OperationFieldsFragment): void => {
   if (session.quiet) return;
   for (const { code, message } of warnings) session.err(`Warning: ${inOwnWords(message)} (${code})`);
 };
 
 /** Whether a warning of this code speaks of this target. */
-export const isWarned = ({ warnings }: OperationToldFragment, code: string, id: string | null): boolean =>
+export const isWarned = ({ warnings }: OperationFieldsFragment, code: string, id: string | null): boolean =>
   warnings.some((warning) => warning.code === code && warning.target === id);
 
-const impactLines = ({ impact }: OperationToldFragment): string[] => {
+const impactLines = ({ impact }: OperationFieldsFragment): string[] => {
   if (!impact) return [];
   const lines: string[] = [];
   const change = (what: string, before: number | null, after: number | null): void => {
@@ -36,14 +36,14 @@ const impactLines = ({ impact }: OperationToldFragment): string[] => {
 };
 
 /** Which things are meant: a short name may be the beginning of another one's id. */
-const targetLines = ({ targets }: OperationToldFragment): string[] =>
+const targetLines = ({ targets }: OperationFieldsFragment): string[] =>
   targets
     .filter(({ id }) => id !== null)
     .map(
       ({ kind, id, name }) => `${capitalised(kind)}: ${name === id ? id : `${targetInWords(name)} (${id})`}`,
     );
 
-export const describeDryRun = (operation: OperationToldFragment): string =>
+export const describeDryRun = (operation: OperationFieldsFragment): string =>
   [
     `Dry run: ${inOwnWords(operation.action)} would run. Nothing was changed.`,
     ...targetLines(operation),
@@ -51,7 +51,7 @@ export const describeDryRun = (operation: OperationToldFragment): string =>
   ].join('\n');
 
 /** What to say of one that did not succeed: code, words, what to do, guards, targets. */
-export const describeTrouble = (operation: OperationToldFragment): string => {
+export const describeTrouble = (operation: OperationFieldsFragment): string => {
   const { id, action, state, failure, guards, targets, dryRun } = operation;
   const lines: string[] = [];
   if (failure) {

@@ -1,11 +1,11 @@
 // What a deployment would do, as a table, with what is wrong below it.
-import type { PlanStackQuery, StackStepToldFragment } from './generated/documents.ts';
+import type { PlanStackQuery, StackStepFieldsFragment } from './generated/documents.ts';
 import { shownValue, tableOf } from './print.ts';
 import { inOneLine } from './printable.ts';
 
 type Plan = NonNullable<PlanStackQuery['planStack']>;
 
-const placeOf = ({ file, line }: StackStepToldFragment): string => (file === null ? '' : `${file}:${line}`);
+const placeOf = ({ file, line }: StackStepFieldsFragment): string => (file === null ? '' : `${file}:${line}`);
 
 const nameIn = (item: unknown): unknown => {
   const { SecretName, ConfigName, Target } = Object(item);
@@ -25,7 +25,7 @@ const shownChange = (old: unknown, now: unknown): string => {
   return names.map((name) => name || 'none').join(' → ');
 };
 
-const changesOf = ({ changes, restarts, action }: StackStepToldFragment): string =>
+const changesOf = ({ changes, restarts, action }: StackStepFieldsFragment): string =>
   [
     ...(action === 'UPDATE' || action === 'CREATE'
       ? changes.map(({ path, old, new: now }) =>
@@ -37,7 +37,7 @@ const changesOf = ({ changes, restarts, action }: StackStepToldFragment): string
       : []),
   ].join('; ');
 
-const troublesOf = (step: StackStepToldFragment): string[] => [
+const troublesOf = (step: StackStepFieldsFragment): string[] => [
   ...step.problems.map((text) => `Error: ${placeOf(step)}: ${text}`),
   ...(step.waits === null ? [] : [`Warning: ${placeOf(step)}: ${step.name}: ${step.waits}`]),
 ];

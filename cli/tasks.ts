@@ -4,7 +4,7 @@ import {
   type ServiceRowFragment,
   ServicesDocument,
   type ServiceTasksQuery,
-  type TaskToldFragment,
+  type TaskFieldsFragment,
 } from './generated/documents.ts';
 import { isWord, type ListOptions, matching, startsWith } from './list.ts';
 import { allOf } from './pages.ts';
@@ -17,17 +17,17 @@ export const taskColumns = async (
   session: Session,
   clusters: readonly string[],
   { trunc = true, resolve = true }: ListOptions = {},
-): Promise<Column<TaskToldFragment>[]> => {
+): Promise<Column<TaskFieldsFragment>[]> => {
   const services = new Map<string, ServiceRowFragment>();
   for (const cluster of clusters)
     for (const service of await allOf(
       async (after) => (await session.ask(ServicesDocument, { cluster, after })).services,
     ))
       services.set(service.id, service);
-  const serviceOf = ({ serviceId }: TaskToldFragment): string =>
+  const serviceOf = ({ serviceId }: TaskFieldsFragment): string =>
     serviceId === null ? '' : ((resolve ? services.get(serviceId)?.name : null) ?? serviceId);
   /** Those that are open on the task's node; ingress ports are of the service. */
-  const portsOf = ({ ports, state }: TaskToldFragment): string =>
+  const portsOf = ({ ports, state }: TaskFieldsFragment): string =>
     (state === 'RUNNING' ? ports : [])
       .map(({ published, target, protocol }) => `*:${published}->${target}/${protocol.toLowerCase()}`)
       .join(',');
@@ -46,7 +46,7 @@ export const taskColumns = async (
 const desiredStates = ['RUNNING', 'SHUTDOWN', 'ACCEPTED', 'READY', 'COMPLETE', 'REMOVE'];
 
 /** With docker's filters. @returns those that were shown */
-export const printTasks = async <Task extends TaskToldFragment>(
+export const printTasks = async <Task extends TaskFieldsFragment>(
   session: Session,
   tasks: readonly Task[],
   clusters: readonly string[],

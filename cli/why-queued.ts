@@ -1,13 +1,13 @@
 // Says why a change is still waiting: which operation runs first, if that is known.
-import { OperationsDocument, type OperationToldFragment } from './generated/documents.ts';
+import { type OperationFieldsFragment, OperationsDocument } from './generated/documents.ts';
 import { inOwnWords } from './own-words.ts';
 import type { Session } from './session.ts';
 
 /** The one that changes the same things; else the only one there is. */
 const inTheWay = async (
   session: Session,
-  { id, cluster, targets }: OperationToldFragment,
-): Promise<OperationToldFragment | undefined> => {
+  { id, cluster, targets }: OperationFieldsFragment,
+): Promise<OperationFieldsFragment | undefined> => {
   const filter = { open: true, ...(cluster && { cluster: cluster.id }) };
   const { operations } = await session.ask(OperationsDocument, { filter, first: 100 });
   const names = new Set(targets.map(({ kind, name }) => `${kind} ${name}`));
@@ -21,7 +21,7 @@ const inTheWay = async (
   );
 };
 
-export const whyQueued = async (session: Session, operation: OperationToldFragment): Promise<string> => {
+export const whyQueued = async (session: Session, operation: OperationFieldsFragment): Promise<string> => {
   const first = await inTheWay(session, operation).catch(() => undefined);
   return first
     ? `${inOwnWords(first.action)} by ${first.actor.name} runs first. Cancel that one: skep op cancel ${first.id}`

@@ -5,8 +5,8 @@ import { group, leaf, parsed, plain, repeated, type Setting } from '../command.t
 import { misuse } from '../complaint.ts';
 import { theCluster } from '../find.ts';
 import {
+  type AccountFieldsFragment,
   AccountsDocument,
-  type AccountToldFragment,
   CreateAccountDocument,
   DeleteAccountDocument,
   type Role,
@@ -18,7 +18,7 @@ import { ago, type Column, printList } from '../print.ts';
 import type { Session } from '../session.ts';
 import { parseWord, readOrAskPassword } from '../values.ts';
 
-const columns: Column<AccountToldFragment>[] = [
+const columns: Column<AccountFieldsFragment>[] = [
   ['NAME', ({ name }) => name],
   ['ROLE', ({ role }) => role.toLowerCase()],
   ['PERMISSIONS', ({ permissions }) => permissions.join(',')],

@@ -7,9 +7,9 @@ import {
   ApiKeysDocument,
   AuditLogDocument,
   AuditRecordedDocument,
-  type AuditToldFragment,
+  type AuditRecordFieldsFragment,
   EventCursorDocument,
-  NodeInFullDocument,
+  NodeDetailsDocument,
   VerifyAuditDocument,
 } from '../generated/documents.ts';
 import { targetsInWords } from '../own-words.ts';
@@ -18,7 +18,7 @@ import { inOneLine } from '../printable.ts';
 import type { Session } from '../session.ts';
 import { parseCount, parseTime } from '../values.ts';
 
-const columns: Column<AuditToldFragment>[] = [
+const columns: Column<AuditRecordFieldsFragment>[] = [
   ['SEQ', ({ seq }) => String(seq)],
   ['AT', ({ at }) => at],
   ['WHO', ({ actor }) => actor.name],
@@ -33,7 +33,7 @@ const columns: Column<AuditToldFragment>[] = [
   ],
 ];
 
-const inALine = (record: AuditToldFragment): string =>
+const inALine = (record: AuditRecordFieldsFragment): string =>
   columns
     .map(([, cell]) => inOneLine(cell(record)))
     .filter((text) => text !== '')
@@ -41,7 +41,7 @@ const inALine = (record: AuditToldFragment): string =>
 
 /** A node by reference, or by the id of one that is gone. */
 const nodeId = async (session: Session, ref: string, cluster: string | undefined): Promise<string> => {
-  const { node } = await session.ask(NodeInFullDocument, { ref, cluster });
+  const { node } = await session.ask(NodeDetailsDocument, { ref, cluster });
   if (node) return node.id;
   if (/^[a-z\d]{25}$/.test(ref)) return ref;
   throw notFound(`There is no node ${ref}.`, 'List nodes: skep node ls. For a removed node, use the full id');
@@ -125,7 +125,7 @@ export const addAudit = (setting: Setting, program: Command): void => {
         printList(session, records, columns);
         return 'succeeded';
       }
-      const show = (record: AuditToldFragment): void =>
+      const show = (record: AuditRecordFieldsFragment): void =>
         session.out(session.format === 'json' ? JSON.stringify(record) : inALine(record));
       for (const record of records) show(record);
       let shown = records.at(-1)?.seq ?? 0;

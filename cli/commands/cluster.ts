@@ -6,10 +6,10 @@ import { notFound } from '../complaint.ts';
 import { noClusterHint, theCluster } from '../find.ts';
 import {
   AdoptClusterDocument,
-  ClusterInFullDocument,
-  type ClusterInFullQuery,
+  ClusterDetailsDocument,
+  type ClusterDetailsQuery,
+  type ClusterFieldsFragment,
   ClustersDocument,
-  type ClusterToldFragment,
   DissolveClusterDocument,
   ForgetClusterDocument,
   RenameClusterDocument,
@@ -19,10 +19,10 @@ import { ago, type Column, capitalised, printList } from '../print.ts';
 import { addClusterRecovery } from './cluster-recovery.ts';
 
 /** Few managers are a choice; services without tasks are not. `skep problems` says more. */
-const stateOf = ({ state, isHealthy }: Pick<ClusterToldFragment, 'state' | 'isHealthy'>): string =>
+const stateOf = ({ state, isHealthy }: Pick<ClusterFieldsFragment, 'state' | 'isHealthy'>): string =>
   state !== 'HEALTHY' && state !== 'AT_RISK' ? capitalised(state) : isHealthy ? 'Healthy' : 'Has problems';
 
-const columns: Column<ClusterToldFragment>[] = [
+const columns: Column<ClusterFieldsFragment>[] = [
   ['ID', ({ id }) => id],
   ['NAME', ({ name }) => name],
   ['STATE', stateOf],
@@ -32,7 +32,7 @@ const columns: Column<ClusterToldFragment>[] = [
   ['ADOPTED', ({ adoptedAt }) => (adoptedAt === null ? 'no' : ago(adoptedAt))],
 ];
 
-type Full = NonNullable<ClusterInFullQuery['cluster']>;
+type Full = NonNullable<ClusterDetailsQuery['cluster']>;
 
 const page = (cluster: Full): string =>
   [
@@ -83,7 +83,7 @@ export const addCluster = (setting: Setting, program: Command): void => {
     plain,
     async (session, [name]) => {
       const { id } = await theCluster(session, name);
-      const { cluster: found } = await session.ask(ClusterInFullDocument, { id });
+      const { cluster: found } = await session.ask(ClusterDetailsDocument, { id });
       if (!found) throw notFound(`There is no cluster ${name ?? id}.`);
       session.out(session.format === 'json' ? JSON.stringify(found, null, 2) : page(found));
       return 'succeeded';

@@ -7,7 +7,7 @@ import { theCluster } from '../find.ts';
 import { type FleetPlan, fleetPage, planPage, quietDifference } from '../fleet-page.ts';
 import {
   ApplyFleetDocument,
-  FleetOfDocument,
+  ClusterFleetDocument,
   ForgetFleetDocument,
   PlanFleetDocument,
 } from '../generated/documents.ts';
@@ -84,7 +84,7 @@ export const addFleet = (setting: Setting, program: Command): void => {
     plain,
     async (session, [name]) => {
       const { id } = await theCluster(session, name);
-      const { cluster } = await session.ask(FleetOfDocument, { cluster: id });
+      const { cluster } = await session.ask(ClusterFleetDocument, { cluster: id });
       if (!cluster?.fleet)
         throw notFound(
           `No fleet document was applied to ${cluster?.name ?? id}.`,

@@ -7,7 +7,7 @@ import {
   AddHostsDocument,
   CreateEnrolmentDocument,
   ForgetHostDocument,
-  type HostToldFragment,
+  type HostFieldsFragment,
   RejectedAgentsDocument,
   ReleaseHostDocument,
   RenameHostDocument,
@@ -19,7 +19,7 @@ import { ago, type Column, capitalised, printList } from '../print.ts';
 import { parseCountFromOne, parseDuration } from '../values.ts';
 import { addHostDisk } from './host-disk.ts';
 
-const columns: Column<HostToldFragment>[] = [
+const columns: Column<HostFieldsFragment>[] = [
   ['ID', ({ id }) => id],
   ['NAME', ({ name }) => name],
   ['STATUS', ({ status }) => capitalised(status)],

@@ -5,8 +5,8 @@ import { group, leaf, parsed, plain, repeated, type Setting } from '../command.t
 import { notFound } from '../complaint.ts';
 import { theCluster } from '../find.ts';
 import {
+  type ApiKeyFieldsFragment,
   ApiKeysDocument,
-  type ApiKeyToldFragment,
   CreateApiKeyDocument,
   RevokeApiKeyDocument,
   type Role,
@@ -16,7 +16,7 @@ import { permissionsMeant } from '../permissions.ts';
 import { ago, type Column, printList } from '../print.ts';
 import { parseDuration, parseWord } from '../values.ts';
 
-const columns: Column<ApiKeyToldFragment>[] = [
+const columns: Column<ApiKeyFieldsFragment>[] = [
   ['ID', ({ id }) => id],
   ['NAME', ({ name }) => name],
   ['ROLE', ({ role }) => role.toLowerCase()],

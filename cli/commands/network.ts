@@ -8,7 +8,7 @@ import { theCluster } from '../find.ts';
 import {
   CreateNetworkDocument,
   NetworksDocument,
-  type NetworkToldFragment,
+  type NetworkWithServicesFragment,
   RemoveNetworkDocument,
 } from '../generated/documents.ts';
 import { printInspected } from '../inspected.ts';
@@ -19,20 +19,20 @@ import { pairOf } from '../service/flag.ts';
 import type { Session } from '../session.ts';
 import { parseLabel } from '../values.ts';
 
-const columnsOf = (trunc = true): Column<NetworkToldFragment>[] => [
+const columnsOf = (trunc = true): Column<NetworkWithServicesFragment>[] => [
   ['NETWORK ID', ({ id }) => (trunc ? id.slice(0, 12) : id)],
   ['NAME', ({ name }) => name],
   ['DRIVER', ({ driver }) => driver ?? ''],
   ['SCOPE', ({ scope }) => scope],
 ];
 
-const list = async (session: Session): Promise<NetworkToldFragment[]> => {
+const list = async (session: Session): Promise<NetworkWithServicesFragment[]> => {
   const { id: cluster } = await theCluster(session);
   return allOf(async (after) => (await session.ask(NetworksDocument, { cluster, after })).networks);
 };
 
 /** As `docker network inspect` has it, of what Skep knows. */
-const dockerNetwork = (network: NetworkToldFragment): object => ({
+const dockerNetwork = (network: NetworkWithServicesFragment): object => ({
   Name: network.name,
   Id: network.id,
   Scope: network.scope,
@@ -52,7 +52,7 @@ const dockerNetwork = (network: NetworkToldFragment): object => ({
   Labels: Object.fromEntries(network.labels.map(({ key, value }) => [key, value])),
 });
 
-const testsOf = ({ id, name, labels, driver, scope, ingress }: NetworkToldFragment) => ({
+const testsOf = ({ id, name, labels, driver, scope, ingress }: NetworkWithServicesFragment) => ({
   id: startsWith(id),
   name: (text: string) => name.includes(text),
   label: (text: string) => hasLabel(labels, text),
@@ -298,7 +298,7 @@ export const addNetwork = (setting: Setting, program: Command): void => {
         const one = all.find(({ id, name }) => name === wanted || id === wanted || id.startsWith(wanted));
         return one ?? notFound(`There is no network ${wanted}.`, 'List networks: skep network ls');
       });
-      const shape = (one: NetworkToldFragment): object => ({
+      const shape = (one: NetworkWithServicesFragment): object => ({
         ...dockerNetwork(one),
         ...(verbose && {
           Services: Object.fromEntries(

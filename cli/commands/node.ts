@@ -7,7 +7,7 @@ import { chosenCluster, namedHost, namedNodes, noClusterHint, nodeRefs, noNode }
 import {
   type Availability,
   DemoteNodesDocument,
-  NodeInFullDocument,
+  NodeDetailsDocument,
   type NodeRole,
   NodesDocument,
   type NodesQuery,
@@ -100,7 +100,7 @@ export const addNode = (setting: Setting, program: Command): void => {
       const refs = await nodeRefs(session, names);
       const looked = await Promise.all(
         refs.map(async (ref, at) => {
-          const { node: one } = await session.ask(NodeInFullDocument, { ref, cluster });
+          const { node: one } = await session.ask(NodeDetailsDocument, { ref, cluster });
           return one ?? noNode(names[at] ?? ref, cluster);
         }),
       );

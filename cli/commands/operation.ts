@@ -9,9 +9,9 @@ import { follow } from '../follow.ts';
 import {
   CancelOperationDocument,
   OperationByIdDocument,
+  type OperationFieldsFragment,
   type OperationState,
   OperationsDocument,
-  type OperationToldFragment,
   UndoOperationDocument,
 } from '../generated/documents.ts';
 import { inOwnWords, targetInWords, targetsInWords } from '../own-words.ts';
@@ -20,7 +20,7 @@ import { createProgress } from '../progress.ts';
 import { describeTrouble } from '../report.ts';
 import { parseCount, parseDuration, parseWord } from '../values.ts';
 
-const columns: Column<OperationToldFragment>[] = [
+const columns: Column<OperationFieldsFragment>[] = [
   ['ID', ({ id }) => id],
   ['ACTION', ({ action }) => action],
   ['TARGETS', ({ targets }) => targetsInWords(targets)],
@@ -30,7 +30,7 @@ const columns: Column<OperationToldFragment>[] = [
   ['REASON', ({ reason }) => reason ?? ''],
 ];
 
-const page = (operation: OperationToldFragment): string =>
+const page = (operation: OperationFieldsFragment): string =>
   [
     `ID:\t\t${operation.id}`,
     `Action:\t\t${operation.action}`,
@@ -173,7 +173,7 @@ export const addOperation = (setting: Setting, program: Command): void => {
     async (session, [id = ''], { wait }) => {
       const late = wait === undefined ? [] : [AbortSignal.timeout(wait * 1_000)];
       const progress = createProgress(session);
-      let seen: OperationToldFragment | null = null;
+      let seen: OperationFieldsFragment | null = null;
       try {
         for await (const step of follow(session, id, {
           signal: AbortSignal.any([session.signal, ...late]),

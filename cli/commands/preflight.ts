@@ -5,10 +5,10 @@ import { leaf, manyParsed, parsed, type Setting } from '../command.ts';
 import { misuse, notFound } from '../complaint.ts';
 import { allHosts, hostsNamed, theClusterIfAny } from '../find.ts';
 import {
-  type HostToldFragment,
+  type HostFieldsFragment,
+  OperationReadinessDocument,
   PreflightDocument,
   type PreflightRole,
-  ReadinessOfDocument,
 } from '../generated/documents.ts';
 import { closedWays, preflightPage, untestedWays } from '../preflight-page.ts';
 import type { Session } from '../session.ts';
@@ -27,7 +27,7 @@ const meant = async (
   session: Session,
   names: readonly string[],
   cluster: string | undefined,
-): Promise<HostToldFragment[]> => {
+): Promise<HostFieldsFragment[]> => {
   if (names.length > 0) return hostsNamed(session, names);
   const hosts = (await allHosts(session)).filter(
     ({ status, swarm, node }) =>
@@ -38,7 +38,7 @@ const meant = async (
   return hosts;
 };
 
-const addressOf = (given: readonly OfHost[] | undefined, { name, hostname, id }: HostToldFragment) =>
+const addressOf = (given: readonly OfHost[] | undefined, { name, hostname, id }: HostFieldsFragment) =>
   given?.findLast(({ host }) => [name, hostname, id].includes(host))?.address;
 
 export const addPreflight = (setting: Setting, program: Command): void => {
@@ -97,7 +97,8 @@ export const addPreflight = (setting: Setting, program: Command): void => {
         answer.readiness ??
         (options.dryRun || operation.state !== 'SUCCEEDED'
           ? null
-          : ((await session.ask(ReadinessOfDocument, { id: operation.id })).operation?.readiness ?? null));
+          : ((await session.ask(OperationReadinessDocument, { id: operation.id })).operation?.readiness ??
+            null));
       const ending = tell(session, { operation, answer: { readiness, operation } }, () => {
         if (!readiness) return [];
         return session.quiet

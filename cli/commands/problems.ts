@@ -4,8 +4,8 @@ import { leaf, type Setting } from '../command.ts';
 import { chosenCluster } from '../find.ts';
 import {
   ProblemChangedDocument,
+  type ProblemFieldsFragment,
   ProblemsDocument,
-  type ProblemToldFragment,
 } from '../generated/documents.ts';
 import { ago, tableOf } from '../print.ts';
 import { inOneLine } from '../printable.ts';
@@ -14,7 +14,7 @@ import type { Session } from '../session.ts';
 const sentence = (text: string): string => text.replace(/^./, (letter) => letter.toUpperCase());
 
 /** A row for each, and below it the cause and the next step: the command has a line of its own, to be copied. */
-const listed = (problems: readonly ProblemToldFragment[]): string => {
+const listed = (problems: readonly ProblemFieldsFragment[]): string => {
   const [head = '', ...rows] = tableOf(
     ['SEVERITY', 'PROBLEM', 'SINCE'],
     problems.map(({ severity, what, since }) => [severity.toLowerCase(), what, ago(since)]),

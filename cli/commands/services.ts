@@ -8,7 +8,7 @@ import {
   RemoveServiceDocument,
   RollbackServiceDocument,
   ScaleServiceDocument,
-  ServiceInFullDocument,
+  ServiceDetailsDocument,
   type ServiceRowFragment,
   ServicesDocument,
   ServiceTasksDocument,
@@ -154,7 +154,7 @@ export const addService = (setting: Setting, program: Command): void => {
       const { id: cluster } = await theCluster(session);
       const looked = [];
       for (const id of names)
-        looked.push((await session.ask(ServiceInFullDocument, { cluster, id })).service ?? noService(id));
+        looked.push((await session.ask(ServiceDetailsDocument, { cluster, id })).service ?? noService(id));
       const networks = options.pretty ? await networkNames(session, cluster) : new Map<string, string>();
       await showFound(looked, (found) =>
         printInspected(

@@ -6,7 +6,7 @@ import { misuse, toldBefore } from '../complaint.ts';
 import { allHosts, hostNamed, hostsMeant, theCluster } from '../find.ts';
 import {
   type Availability,
-  type HostToldFragment,
+  type HostFieldsFragment,
   InitClusterDocument,
   JoinHostsDocument,
   LeaveSwarmDocument,
@@ -27,7 +27,7 @@ const firstHost = async (
   session: Session,
   named: string | undefined,
   address: string | undefined,
-): Promise<HostToldFragment> => {
+): Promise<HostFieldsFragment> => {
   const name = named ?? session.settings.on;
   if (name !== null && name !== undefined) return hostNamed(session, name);
   const hosts = await allHosts(session);

@@ -5,7 +5,7 @@ import { leaf, manyParsed, parsed, plain, type Setting } from '../command.ts';
 import { webhookNamed } from '../find.ts';
 import {
   DeliveriesDocument,
-  type DeliveryToldFragment,
+  type DeliveryFieldsFragment,
   RedeliverDocument,
   TestWebhookDocument,
   type WebhookDeliveryState,
@@ -13,13 +13,13 @@ import {
 import { ago, type Column, capitalised, printList } from '../print.ts';
 import { parseCountFromOne, parseWord } from '../values.ts';
 
-type Attempt = DeliveryToldFragment['attempts'][number];
+type Attempt = DeliveryFieldsFragment['attempts'][number];
 
 /** The status, or why there was none. */
 const outcomeOf = (attempt: Attempt | undefined): string =>
   attempt ? String(attempt.status ?? capitalised(attempt.error ?? '')) : '';
 
-const columns: Column<DeliveryToldFragment>[] = [
+const columns: Column<DeliveryFieldsFragment>[] = [
   ['ID', ({ id }) => id],
   ['TYPE', ({ type }) => type],
   ['STATE', ({ state }) => capitalised(state)],

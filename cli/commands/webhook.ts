@@ -10,8 +10,8 @@ import {
   DeleteWebhookDocument,
   RotateWebhookSecretDocument,
   UpdateWebhookDocument,
+  type WebhookFieldsFragment,
   WebhooksDocument,
-  type WebhookToldFragment,
 } from '../generated/documents.ts';
 import { checkOutput, keepSecret } from '../keep-secret.ts';
 import { ago, type Column, capitalised, printList } from '../print.ts';
@@ -33,7 +33,7 @@ export const alarmKinds = [
   'TOKEN_OVERDUE',
 ] as const satisfies readonly AlarmKind[];
 
-const columns: Column<WebhookToldFragment>[] = [
+const columns: Column<WebhookFieldsFragment>[] = [
   ['ID', ({ id }) => id],
   ['NAME', ({ name }) => name],
   ['HOST', ({ host }) => host],

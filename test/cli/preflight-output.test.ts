@@ -1,6 +1,6 @@
 // What a preflight found, as people read it: what is closed stands out.
 import { expect, it } from 'vitest';
-import type { ReadinessToldFragment } from '../../cli/generated/documents.ts';
+import type { ReadinessFieldsFragment } from '../../cli/generated/documents.ts';
 import { closedWays, preflightPage } from '../../cli/preflight-page.ts';
 
 const end = (name: string) => ({ id: `host_${name}`, name });
@@ -9,10 +9,10 @@ const link = (
   to: string,
   port: number | null,
   protocol: 'TCP' | 'UDP' | 'ESP',
-  result: ReadinessToldFragment['links'][number]['result'],
+  result: ReadinessFieldsFragment['links'][number]['result'],
 ) => ({ from: end(from), to: end(to), port, protocol, result, detail: null, needed: port !== null });
 
-const readiness: ReadinessToldFragment = {
+const readiness: ReadinessFieldsFragment = {
   ready: false,
   findings: [
     {

@@ -1,6 +1,6 @@
 // One action in the history. It opens to show what changed, and can be undone from there.
 import { type ReactNode, useState } from 'react';
-import type { RunningPartsFragment } from '../../generated/documents.ts';
+import type { RunningOperationPartsFragment } from '../../generated/documents.ts';
 import { LinkButton } from '../ui/button.tsx';
 import { State, type StateName } from '../ui/state.tsx';
 import { When } from '../ui/time.tsx';
@@ -97,7 +97,7 @@ export const HistoryRow = ({ record }: { record: HistoryRecord }) => {
   );
 };
 
-export const RunningHistoryRow = ({ running }: { running: RunningPartsFragment }) => {
+export const RunningHistoryRow = ({ running }: { running: RunningOperationPartsFragment }) => {
   const { id, action, startedAt, actor, targets, progress, reason } = running;
   return (
     <Row

@@ -1,7 +1,7 @@
 // Changes as sentences: when, who, what and why.
 import type { ReactNode } from 'react';
 import { Link } from 'wouter';
-import type { DonePartsFragment, RunningPartsFragment } from '../../generated/documents.ts';
+import type { AuditRecordPartsFragment, RunningOperationPartsFragment } from '../../generated/documents.ts';
 import { State } from '../ui/state.tsx';
 import { When } from '../ui/time.tsx';
 import { actorName, sentence } from './sentence.ts';
@@ -32,7 +32,7 @@ export const ChangeRow = ({
   </li>
 );
 
-export const RunningRow = ({ running }: { running: RunningPartsFragment }) => {
+export const RunningRow = ({ running }: { running: RunningOperationPartsFragment }) => {
   const { id, action, actor, targets, progress, reason, startedAt } = running;
   return (
     <ChangeRow
@@ -48,13 +48,13 @@ export const RunningRow = ({ running }: { running: RunningPartsFragment }) => {
 const lowered = (text: string): string => text.charAt(0).toLowerCase() + text.slice(1);
 
 /** `drained w-1`, or `tried to drain w-1, but …`. */
-export const doneText = (record: DonePartsFragment): string => {
+export const doneText = (record: AuditRecordPartsFragment): string => {
   const { action, targets, outcome, failure } = record;
   if (outcome === null || outcome === 'SUCCEEDED') return sentence(record);
   return `tried to ${actionText(action, targets, 'base')}${failure ? `, but ${lowered(failure.message)}` : ''}`;
 };
 
-export const DoneRow = ({ record }: { record: DonePartsFragment }) => {
+export const DoneRow = ({ record }: { record: AuditRecordPartsFragment }) => {
   const { seq, at, actor, reason, operationId } = record;
   return (
     <ChangeRow at={at} reason={reason} end={<Link href={`/activity/${operationId ?? seq}`}>Details</Link>}>

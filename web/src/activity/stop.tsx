@@ -1,5 +1,5 @@
 // Stops an operation that is in progress.
-import { CancelOperationDocument, type RunningPartsFragment } from '../../generated/documents.ts';
+import { CancelOperationDocument, type RunningOperationPartsFragment } from '../../generated/documents.ts';
 import { createAction } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
 import { useAsk } from '../live/live.tsx';
@@ -11,7 +11,7 @@ import { actionText } from './verbs.ts';
 export const StopButton = ({
   operation: { id, action, targets },
 }: {
-  operation: Pick<RunningPartsFragment, 'id' | 'action' | 'targets'>;
+  operation: Pick<RunningOperationPartsFragment, 'id' | 'action' | 'targets'>;
 }) => {
   const open = useDialog();
   const whyNot = usePermission()('operation:cancel');

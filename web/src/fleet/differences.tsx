@@ -1,9 +1,9 @@
 // What is expected beside what is.
-import type { FleetDifferenceToldFragment } from '../../generated/documents.ts';
+import type { FleetDifferenceFieldsFragment } from '../../generated/documents.ts';
 import { type Column, Table } from '../ui/table.tsx';
 import { words } from '../ui/words.ts';
 
-type Row = FleetDifferenceToldFragment & { key: string };
+type Row = FleetDifferenceFieldsFragment & { key: string };
 
 const shown = (value: unknown, none: string) =>
   value === null || value === undefined ? (
@@ -30,7 +30,7 @@ export const Differences = ({
   differences,
   label,
 }: {
-  differences: readonly FleetDifferenceToldFragment[];
+  differences: readonly FleetDifferenceFieldsFragment[];
   label: string;
 }) => (
   <Table

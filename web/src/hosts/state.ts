@@ -1,8 +1,8 @@
 // The state of a host in a few words.
-import type { HostSeenFragment } from '../../generated/documents.ts';
+import type { HostSummaryFragment } from '../../generated/documents.ts';
 import type { StateName } from '../ui/state.tsx';
 
-export type HostSeen = HostSeenFragment;
+export type HostSeen = HostSummaryFragment;
 
 export const stateOf = ({ status, engineFailure, swarm }: HostSeen): readonly [StateName, string] => {
   if (status === 'QUARANTINED') return ['bad', 'In quarantine'];

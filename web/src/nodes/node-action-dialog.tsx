@@ -1,6 +1,6 @@
 // The dialog of an action on nodes: what this action asks beside the reason, and a safer way where there is one.
 import { useState } from 'react';
-import { StandInDocument } from '../../generated/documents.ts';
+import { PromotionCandidatesDocument } from '../../generated/documents.ts';
 import { ActionDialog, type Better } from '../actions/action-dialog.tsx';
 import { useAsk, useLiveQuery } from '../live/live.tsx';
 import type { LiveOperation } from '../live/store.ts';
@@ -27,7 +27,7 @@ export const NodeActionDialog = ({
   const open = useDialog();
   /** A worker that could vote instead. */
   const standIn = useLiveQuery(
-    StandInDocument,
+    PromotionCandidatesDocument,
     { cluster: nodes[0]?.cluster.id ?? '' },
     { topics: [], pause: name !== 'demote' },
   );

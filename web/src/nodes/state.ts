@@ -1,10 +1,10 @@
 // The state of a node in one word, and how urgent it is.
-import type { NodeSeenFragment, UsagePartsFragment } from '../../generated/documents.ts';
+import type { NodeSummaryFragment, UsagePartsFragment } from '../../generated/documents.ts';
 import type { StateName } from '../ui/state.tsx';
 import { stateOfUse } from '../ui/state.tsx';
 import { words } from '../ui/words.ts';
 
-export type NodeSeen = NodeSeenFragment;
+export type NodeSeen = NodeSummaryFragment;
 export type Usage = UsagePartsFragment;
 export type NodeWithUsage = NodeSeen & { usage: Usage | null };
 

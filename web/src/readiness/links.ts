@@ -1,7 +1,7 @@
 // The results of a check, by pair of hosts.
-import type { ReadinessOfQuery } from '../../generated/documents.ts';
+import type { OperationReadinessQuery } from '../../generated/documents.ts';
 
-export type Readiness = NonNullable<NonNullable<ReadinessOfQuery['operation']>['readiness']>;
+export type Readiness = NonNullable<NonNullable<OperationReadinessQuery['operation']>['readiness']>;
 export type ReadinessLink = Readiness['links'][number];
 
 /** `7946/udp`, `ESP`. */

@@ -1,7 +1,7 @@
 // Whether hosts can form or join a swarm: the newest check, or the one in the address.
 import { Link, useSearchParams } from 'wouter';
 import { isFinal } from '../../../shared/operation-states.ts';
-import { PreflightsDocument, ReadinessOfDocument } from '../../generated/documents.ts';
+import { OperationReadinessDocument, PreflightsDocument } from '../../generated/documents.ts';
 import { ChangeRow } from '../activity/rows.tsx';
 import { actorName } from '../activity/sentence.ts';
 import { useLiveQuery } from '../live/live.tsx';
@@ -66,7 +66,7 @@ const Findings = ({ findings }: { findings: Readiness['findings'] }) => (
 
 const Checked = ({ id }: { id: string }) => {
   const { data, errors, loading, reload } = useLiveQuery(
-    ReadinessOfDocument,
+    OperationReadinessDocument,
     { id },
     { topics: ['operation'] },
   );

@@ -3,7 +3,7 @@ import {
   RemoveServiceDocument,
   RollbackServiceDocument,
   ScaleServiceDocument,
-  type ServiceSeenFragment,
+  type ServiceSummaryFragment,
   UpdateServiceDocument,
 } from '../../generated/documents.ts';
 import { type Action, createAction } from '../actions/action.ts';
@@ -11,7 +11,7 @@ import { several } from '../actions/several.ts';
 import type { Ask } from '../live/transport.ts';
 import { names, plural } from '../ui/words.ts';
 
-export type ServiceSeen = ServiceSeenFragment;
+export type ServiceSeen = ServiceSummaryFragment;
 export type ServiceActionName = 'scale' | 'restart' | 'rollBack' | 'remove';
 
 export const serviceActions: Record<ServiceActionName, { title: string; text?: string; isRisky?: boolean }> =
