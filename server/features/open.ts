@@ -54,7 +54,7 @@ export const openFeatures = async ({
     identity: ServerIdentity;
     rejectedAgents: RejectedAgents;
   }) => {
-  const { clusters, managers, services, registries, state, whyTask, read } = swarm;
+  const { clusters, managers, services, registries, state, explainTask, read } = swarm;
   const declarations = await createDeclarations({ db, events, clusters, clock });
   const usage = createUsage({ hosts, clock });
   const { parseStack, parseFleet, stop: stopParsers } = createParsers();
@@ -65,7 +65,7 @@ export const openFeatures = async ({
       services,
       registries,
       state,
-      whyTask,
+      whyTask: explainTask,
       read,
       hosts,
       commands,
@@ -88,7 +88,7 @@ export const openFeatures = async ({
     clusters,
     hosts,
     state,
-    whyTask,
+    whyTask: explainTask,
     usage,
     declarations,
     rejectedAgents,
@@ -123,7 +123,7 @@ export const openFeatures = async ({
         clusters,
         operations,
         planFleet,
-        onObjects: swarm.onObjects,
+        onObjects: swarm.onObjectsChange,
         intervalMs: config.driftIntervalMs,
         clock,
         log,

@@ -1,4 +1,4 @@
-// The parts of all swarms, put together: what is known of them, how it is read, and how it is changed.
+// Wires up the swarm subsystem: the cached state of all clusters, and the services that read and change them.
 
 import type { Audited } from '../audit/audited.ts';
 import { createReconnects } from '../hosts/agents/reconnects.ts';
@@ -41,10 +41,10 @@ import { createWhyTask } from './services/why-task.ts';
 export type Swarm = Awaited<ReturnType<typeof openSwarm>>;
 
 /**
- * @param digestKey of this installation, for digests of environments
- * @param seal of registry credentials
- * @param openOperations all that have not ended, in the order in which they came
- * @param isTakeover this server was a standby before it became active
+ * @param digestKey this installation's key for digests of environment variables.
+ * @param seal encrypts registry credentials.
+ * @param openOperations returns all unfinished operations in order of arrival.
+ * @param isTakeover whether this server was a standby before it became active.
  */
 export const openSwarm = async ({
   config,
@@ -98,13 +98,19 @@ export const openSwarm = async ({
   const state = createSwarmState();
   clusters.onForgotten(state.forget);
   const registries = await createRegistries({ db, clusters, seal, log });
-  const services = createReadServices({ clusters, managers, commands, explainKills, state, clock });
-  const changes = createReadChanges({ clusters, managers, commands, state, explainKills, clock });
+  const readServices = createReadServices({ clusters, managers, commands, explainKills, state, clock });
+  const readChanges = createReadChanges({ clusters, managers, commands, state, explainKills, clock });
   const watchObjects = createWatchObjects({
     clusters,
     hosts,
-    read: createReadObjects({ clusters, managers, commands, changes, digest: createDigest(digestKey) }),
-    changes,
+    read: createReadObjects({
+      clusters,
+      managers,
+      commands,
+      changes: readChanges,
+      digest: createDigest(digestKey),
+    }),
+    changes: readChanges,
     state,
     kills,
     publish: createPublishObjects({ clusters, db, events, audit }),
@@ -112,9 +118,9 @@ export const openSwarm = async ({
     clock,
     log,
   });
-  const notice: Watch['notice'] = (hostId, told) => {
-    watchObjects.notice(hostId, told);
-    return watch.notice(hostId, told);
+  const notice: Watch['notice'] = (hostId, event) => {
+    watchObjects.notice(hostId, event);
+    return watch.notice(hostId, event);
   };
   return {
     clusters,
@@ -133,15 +139,21 @@ export const openSwarm = async ({
     }),
     workload: createReadWorkload({ clusters, managers, commands, hosts, links, explainKills }),
     registries,
-    services,
-    /** What is known of services and tasks, without asking an engine. */
+    services: readServices,
+    /** The cached services and tasks. Reading them does not query an engine. */
     state: state as SwarmState,
-    whyTask: createWhyTask({ clusters, state, findLabelLoss: createFindLabelLoss({ db }) }),
-    /** Calls with the id of a cluster whose services, networks, secrets or configs changed. */
-    onObjects: watchObjects.onChange,
-    /** An agent heard something of its swarm. */
+    explainTask: createWhyTask({ clusters, state, findLabelLoss: createFindLabelLoss({ db }) }),
+    /**
+     * Registers a listener that receives the id of a cluster whose services, networks, secrets or configs
+     * changed.
+     */
+    onObjectsChange: watchObjects.onChange,
+    /** Handles a swarm event that an agent reported. */
     notice,
-    /** Just after the server's start, waits briefly for the agents of the operation's targets and of a manager. */
+    /**
+     * Right after the server starts, waits briefly for the agents of the operation's targets and of a manager
+     * to reconnect.
+     */
     waitForAgents: async ({ clusterId, targets }: Operation): Promise<void> => {
       const isTarget = ({ id, membership }: Host): boolean =>
         targets.some((target) => target.id === id || target.id === membership?.nodeId);

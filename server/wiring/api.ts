@@ -101,7 +101,7 @@ export const wireApi = ({
     sortedNodes: swarm.sortedNodes,
     workload: swarm.workload,
     registries: swarm.registries,
-    whyTask: swarm.whyTask,
+    explainTask: swarm.explainTask,
 
     declarations,
     usage,

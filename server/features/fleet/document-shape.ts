@@ -2,7 +2,7 @@
 
 import * as z from 'zod';
 import { optional } from '../../operations/input.ts';
-import { clusterName, joinAddressParts, swarmParts } from '../../swarm/clusters/actions/init.ts';
+import { clusterNameSchema, joinAddressFields, swarmInitFields } from '../../swarm/clusters/actions/init.ts';
 import { createNetworkParts } from '../../swarm/networks/create.ts';
 import { labelKey } from '../../swarm/nodes/labels.ts';
 import { createServiceParts, replicasFitMode, replicasMisfit } from '../../swarm/services/create.ts';
@@ -33,7 +33,7 @@ const node = z
     labels: optional(z.record(labelKey, z.string().max(4_096).nullable())).describe(
       'Node labels. Null removes a label. Labels you leave out stay.',
     ),
-    ...joinAddressParts,
+    ...joinAddressFields,
   })
   .refine(({ host, match: fitting }) => (host === null) !== (fitting === null), {
     message: 'must have either host or match',
@@ -53,10 +53,10 @@ const stack = z.object({
 
 export const documentShape = z.object({
   skepFleet: z.literal(documentVersion).describe('Version of this format.'),
-  cluster: clusterName.describe(
+  cluster: clusterNameSchema.describe(
     'Name or id. If no cluster has this name, Skep creates it on the first manager.',
   ),
-  ...swarmParts,
+  ...swarmInitFields,
   nodes: z.array(node).min(1, 'must name at least one host').max(1_000),
   networks: optional(z.array(createNetworkParts).max(500), []),
   services: optional(z.array(service).max(500), []),

@@ -7,7 +7,7 @@ import { inScope } from '../../hosts/actions.ts';
 import type { Host } from '../../hosts/host.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { Cluster } from '../../swarm/clusters/cluster.ts';
-import { clustersInScope } from '../../swarm/clusters/find.ts';
+import { listClustersInScope } from '../../swarm/clusters/find.ts';
 import type { NodeObservation } from '../../swarm/clusters/observe/observation.ts';
 import type { ReadCluster } from '../../swarm/clusters/observe/read.ts';
 import { readNetworks } from '../../swarm/networks/network.ts';
@@ -41,7 +41,7 @@ export const clusterNamed = (
   ref: string,
   requester: Requester,
 ): Cluster | null | undefined => {
-  const present = clustersInScope(clusters, scopeOf(requester)).filter(({ dissolvedAt }) => !dissolvedAt);
+  const present = listClustersInScope(clusters, scopeOf(requester)).filter(({ dissolvedAt }) => !dissolvedAt);
   const found = present.find(({ id }) => id === ref) ?? present.find(({ name }) => name === ref);
   if (found) return found;
   const alike = present.filter(({ name }) => name.toLowerCase() === ref.toLowerCase());

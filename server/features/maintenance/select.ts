@@ -3,12 +3,12 @@ import { hints } from '../../../shared/hints.ts';
 import type { Requester } from '../../audit/actor.ts';
 import type { Resolved } from '../../operations/action.ts';
 import { Failure } from '../../platform/failure.ts';
-import type { SeenNode } from '../../swarm/clusters/cluster.ts';
+import type { ObservedNode } from '../../swarm/clusters/cluster.ts';
 import { findCluster } from '../../swarm/clusters/find.ts';
 import type { MaintenanceDeps } from './parts.ts';
 import type { Input, Plan, Selector } from './plan.ts';
 
-const fits = ({ role, labels }: Selector, node: SeenNode): boolean =>
+const fits = ({ role, labels }: Selector, node: ObservedNode): boolean =>
   (role == null || node.role === role) && labels.every(({ key, value }) => node.labels[key] === value);
 
 /** @throws Failure NOT_FOUND: the cluster, a node, the hook, or nothing is selected. */

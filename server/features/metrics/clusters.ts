@@ -1,5 +1,5 @@
 // Gauges of clusters, as last seen, and of what differs from their declarations.
-import { clusterStates, quorumOfCluster, stateOf } from '../../swarm/clusters/cluster.ts';
+import { clusterStates, getClusterQuorum, getClusterState } from '../../swarm/clusters/cluster.ts';
 import type { Clusters } from '../../swarm/clusters/registry.ts';
 import type { Declarations } from '../fleet/declarations.ts';
 import { gauge, gaugesOf, type Source, secondsOf } from './family.ts';
@@ -24,7 +24,7 @@ export const clusterMetrics = (
       },
       clusters.list,
       (cluster) => {
-        const now = stateOf(cluster);
+        const now = getClusterState(cluster);
         return clusterStates.map((state) => ({
           labels: { cluster: cluster.id, state },
           value: Number(state === now),
@@ -32,17 +32,17 @@ export const clusterMetrics = (
       },
     ),
     one('skep_cluster_nodes', 'Number of nodes.', ({ nodes }) => nodes.size),
-    one('skep_cluster_managers', 'Number of managers.', (it) => quorumOfCluster(it).managers),
+    one('skep_cluster_managers', 'Number of managers.', (it) => getClusterQuorum(it).managers),
     one(
       'skep_cluster_managers_reachable',
       'Number of managers that the leader reaches.',
-      (it) => quorumOfCluster(it).reachable,
+      (it) => getClusterQuorum(it).reachable,
     ),
-    one('skep_cluster_managers_needed', 'Managers needed for quorum.', (it) => quorumOfCluster(it).needed),
+    one('skep_cluster_managers_needed', 'Managers needed for quorum.', (it) => getClusterQuorum(it).needed),
     one(
       'skep_cluster_managers_tolerated',
       'Managers that may still fail. Negative: quorum is lost.',
-      (it) => quorumOfCluster(it).tolerates,
+      (it) => getClusterQuorum(it).tolerates,
     ),
     one(
       'skep_cluster_observed_timestamp_seconds',

@@ -1,5 +1,5 @@
 // Gauges of nodes, as last seen.
-import type { Cluster, SeenNode } from '../../swarm/clusters/cluster.ts';
+import type { Cluster, ObservedNode } from '../../swarm/clusters/cluster.ts';
 import { isReachable } from '../../swarm/clusters/health/quorum.ts';
 import type { Clusters } from '../../swarm/clusters/registry.ts';
 import { gauge, gaugesOf, type Source } from './family.ts';
@@ -7,10 +7,10 @@ import { gauge, gaugesOf, type Source } from './family.ts';
 const own = ['cluster', 'node'];
 
 export const nodeMetrics = (clusters: Pick<Clusters, 'list'>): readonly Source[] => {
-  function* all(): Iterable<{ cluster: Cluster; node: SeenNode }> {
+  function* all(): Iterable<{ cluster: Cluster; node: ObservedNode }> {
     for (const cluster of clusters.list()) for (const node of cluster.nodes.values()) yield { cluster, node };
   }
-  const labels = (cluster: Cluster, node: SeenNode) => ({ cluster: cluster.id, node: node.id });
+  const labels = (cluster: Cluster, node: ObservedNode) => ({ cluster: cluster.id, node: node.id });
   const one = gaugesOf(own, all, ({ cluster, node }) => labels(cluster, node));
   return [
     gauge(

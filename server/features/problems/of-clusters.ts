@@ -3,7 +3,7 @@
 import { sh } from '../../../shared/shell-word.ts';
 import type { Hosts } from '../../hosts/registry.ts';
 import { type NextStep, nextStep } from '../../operations/next-step.ts';
-import { type Cluster, quorumOfCluster, stateOf } from '../../swarm/clusters/cluster.ts';
+import { type Cluster, getClusterQuorum, getClusterState } from '../../swarm/clusters/cluster.ts';
 import { adviceFor } from '../../swarm/clusters/health/advice.ts';
 import { awayMajority, managersSeen } from '../../swarm/clusters/health/manager-states.ts';
 import { type ReminderCode, remindersOf } from '../../swarm/clusters/health/reminders.ts';
@@ -36,7 +36,7 @@ const ofState = (
   shortMs: number,
 ): Fact[] => {
   const { name, trouble, split } = cluster;
-  const state = stateOf(cluster);
+  const state = getClusterState(cluster);
   const broken = brokenStates[state];
   const advice = (): { cause: string; next: NextStep } => {
     const { cause = '', remedy = 'See what each manager needs' } = adviceFor(cluster, hosts) ?? {};
@@ -47,7 +47,7 @@ const ofState = (
   };
   // When most managers are lost, a minute can pass before the state is QUORUM_LOST. The leader says it sooner, if it is
   // left, and agents do if it is not.
-  const { managers, reachable, tolerates } = quorumOfCluster(cluster);
+  const { managers, reachable, tolerates } = getClusterQuorum(cluster);
   const seen = managersSeen(cluster, hosts);
   const away = trouble?.leaderlessSince ? awayMajority(seen).length : 0;
   const isLost = away > 0 || (managers >= 3 && tolerates < 0);

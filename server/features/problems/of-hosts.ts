@@ -6,7 +6,7 @@ import { getEngineError } from '../../hosts/engine-error.ts';
 import { clusterOf, type Host } from '../../hosts/host.ts';
 import type { Hosts } from '../../hosts/registry.ts';
 import { type NextStep, nextStep } from '../../operations/next-step.ts';
-import type { Cluster, SeenNode } from '../../swarm/clusters/cluster.ts';
+import type { Cluster, ObservedNode } from '../../swarm/clusters/cluster.ts';
 import { movedFrom } from '../../swarm/clusters/health/advice.ts';
 import type { HostUsage } from '../usage/usage.ts';
 import { type Fact, idOf } from './problem.ts';
@@ -25,7 +25,7 @@ const idOfOne = (topic: 'host' | 'node', id: string): string =>
 /** Its socket refuses. An engine that is only slow may wait for an election of the managers. */
 const isGone = ({ report }: Host): boolean => getEngineError(report)?.code === 'ENGINE_UNREACHABLE';
 
-const whyDown = (node: SeenNode, host: Host | null): Pick<Fact, 'cause' | 'next'> => {
+const whyDown = (node: ObservedNode, host: Host | null): Pick<Fact, 'cause' | 'next'> => {
   const { id, hostname } = node;
   const back = nextStep(
     `Start ${hostname}. If it does not come back, remove it from the swarm`,
@@ -61,7 +61,7 @@ const whyDown = (node: SeenNode, host: Host | null): Pick<Fact, 'cause' | 'next'
 };
 
 /** The node that the same host is now. */
-const successorOf = (cluster: Cluster, node: SeenNode): SeenNode | undefined =>
+const successorOf = (cluster: Cluster, node: ObservedNode): ObservedNode | undefined =>
   node.hostId === null
     ? undefined
     : [...cluster.nodes.values()].find(
@@ -71,7 +71,7 @@ const successorOf = (cluster: Cluster, node: SeenNode): SeenNode | undefined =>
 /** @param shortMs how long a lost connection is no problem */
 export const factsOfNode = (
   cluster: Cluster,
-  node: SeenNode,
+  node: ObservedNode,
   hosts: Pick<Hosts, 'ofMember'>,
   shortMs: number,
 ): Fact[] => {

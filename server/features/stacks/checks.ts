@@ -9,7 +9,7 @@ import type { Made, Stack } from '../../../stack-file/stack.ts';
 import type { Warning } from '../../operations/operation.ts';
 import { Failure } from '../../platform/failure.ts';
 import { mapInSlices } from '../../platform/time-slices.ts';
-import { knownCluster } from '../../swarm/clusters/find.ts';
+import { requireCluster } from '../../swarm/clusters/find.ts';
 import type { ManagerDeps } from '../../swarm/clusters/managers/query-manager.ts';
 import { suitableManagers } from '../../swarm/clusters/managers/suitable-managers.ts';
 import { hostAccessFailure, requiredAllowances } from '../../swarm/clusters/object-rules/host-access.ts';
@@ -84,7 +84,10 @@ const whyNotAllowed = (
 ): Failure | null => {
   try {
     const command = isThere ? 'ReplaceService' : 'CreateService';
-    suitableManagers(managers, knownCluster(clusters, clusterId), [command, ...requiredAllowances(findings)]);
+    suitableManagers(managers, requireCluster(clusters, clusterId), [
+      command,
+      ...requiredAllowances(findings),
+    ]);
     return null;
   } catch (error) {
     if (!(error instanceof Failure)) throw error;
@@ -122,7 +125,7 @@ export const whyStuck = async (
   if (updateConfig?.order !== 'start-first' || !ports.some(({ mode }) => mode === 'host')) return null;
   const found = await services.one(clusterId, id);
   const wanted = { ...nothingGiven, updateConfig, ports, constraints } as Given;
-  const why = found && whyNeverReplaced(knownCluster(clusters, clusterId), found, wanted);
+  const why = found && whyNeverReplaced(requireCluster(clusters, clusterId), found, wanted);
   return why && new Failure(why.code, why.message, 'write order: stop-first in update_config');
 };
 

@@ -6,7 +6,7 @@ import type { Made, Stack } from '../../../stack-file/stack.ts';
 import type { Action, Resolved } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import { Failure, interrupted } from '../../platform/failure.ts';
-import { changeableCluster, clusterNow } from '../../swarm/clusters/find.ts';
+import { findWritableCluster, getWritableCluster } from '../../swarm/clusters/find.ts';
 import { canAskManager } from '../../swarm/clusters/managers/query-manager.ts';
 import { stackNamed } from '../../swarm/clusters/object-rules/stack-scope.ts';
 import { deadlineInput } from '../../swarm/services/input.ts';
@@ -101,7 +101,7 @@ export const deployStackAction = (
           'rollbackOnFailure waits for the tasks, and detach does not',
           'leave one of them out',
         );
-      const { id: clusterId } = changeableCluster(deps, ref, requester);
+      const { id: clusterId } = findWritableCluster(deps, ref, requester);
       const stack = await readSource(deps, clusterId, name, source);
       const may = (permission: string): boolean => deps.authorize(requester.actor, permission, clusterId);
       const given: Given = {
@@ -134,7 +134,7 @@ export const deployStackAction = (
     validate: async (plan, operation) => {
       const given = held.get(plan);
       if (!given) throw interrupted('the server restarted before this began, and does not store stack files');
-      const cluster = clusterNow(deps, plan.clusterId);
+      const cluster = getWritableCluster(deps, plan.clusterId);
       const { stack, steps, refusal, present } = await planStack(deps, plan.clusterId, given.stack, {
         ...plan,
         ...given,

@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import type { Action } from '../../operations/action.ts';
 import { Failure } from '../../platform/failure.ts';
-import { changeableCluster, clusterNow } from '../../swarm/clusters/find.ts';
+import { findWritableCluster, getWritableCluster } from '../../swarm/clusters/find.ts';
 import { canAskManager } from '../../swarm/clusters/managers/query-manager.ts';
 import { lockOf } from '../../swarm/services/parts.ts';
 import { isStuck } from '../../swarm/services/stuck.ts';
@@ -26,7 +26,7 @@ export const removeStackAction = (deps: StacksDeps): Action<Input, Plan> => ({
   input: input as z.ZodType<Input>,
   named: ({ stack }) => [{ kind: 'STACK', name: stack }],
   resolve: async ({ cluster: ref, stack }, requester) => {
-    const { id: clusterId } = changeableCluster(deps, ref, requester);
+    const { id: clusterId } = findWritableCluster(deps, ref, requester);
     const { services, secrets, configs, networks } = await readPresent(deps, clusterId, stack);
     const of = (kind: Step['kind'], all: readonly { id: string; name: string }[]): Step[] =>
       all.map(({ id, name }) => ({ ...step(kind, name, null), id, does: 'REMOVE' }));
@@ -50,7 +50,7 @@ export const removeStackAction = (deps: StacksDeps): Action<Input, Plan> => ({
   },
   interrupts: isStuck(deps),
   reachable: ({ clusterId }) => canAskManager(deps, clusterId),
-  validate: async ({ clusterId }) => ({ warnings: mixedEngines(clusterNow(deps, clusterId)) }),
+  validate: async ({ clusterId }) => ({ warnings: mixedEngines(getWritableCluster(deps, clusterId)) }),
   execute: async (run, { clusterId }) => {
     await run.each((target) => removeOne(deps, run, clusterId, target));
     run.observed(deps.clock.now());

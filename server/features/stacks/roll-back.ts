@@ -4,7 +4,7 @@ import type { Action } from '../../operations/action.ts';
 import { skipRest } from '../../operations/skip-rest.ts';
 import type { Database } from '../../platform/database/database.ts';
 import { Failure } from '../../platform/failure.ts';
-import { changeableCluster, clusterNow } from '../../swarm/clusters/find.ts';
+import { findWritableCluster, getWritableCluster } from '../../swarm/clusters/find.ts';
 import { canAskManager } from '../../swarm/clusters/managers/query-manager.ts';
 import { assertMayRollBack } from '../../swarm/services/authorize-rollback.ts';
 import { deadlineInput } from '../../swarm/services/input.ts';
@@ -37,7 +37,7 @@ export const rollbackStackAction = (deps: StacksDeps & { db: Database }): Action
   input: input as unknown as z.ZodType<Input>,
   named: ({ stack }) => [{ kind: 'STACK', name: stack }],
   resolve: async ({ cluster: ref, stack, deadlineSeconds }, requester) => {
-    const { id: clusterId } = changeableCluster(deps, ref, requester);
+    const { id: clusterId } = findWritableCluster(deps, ref, requester);
     const { id: of, done } = await lastDeployment(deps.db, clusterId, stack);
     const kept = done.filter(isKept);
     const lacking = lackingFor(
@@ -85,7 +85,7 @@ export const rollbackStackAction = (deps: StacksDeps & { db: Database }): Action
               : `the labels of ${name} stay as they are`,
           target: id,
         })),
-        ...mixedEngines(clusterNow(deps, clusterId)),
+        ...mixedEngines(getWritableCluster(deps, clusterId)),
       ],
     };
   },

@@ -1,7 +1,7 @@
 // From the list of problems to what holds: the same things are wrong for a receiver as for `skep problems`.
 import type { PreparedRead } from '../../platform/database/prepared-sql.ts';
 import { pastEvents } from '../../platform/events/past-events.ts';
-import { clusterScalars } from '../../swarm/clusters/cluster.ts';
+import { toClusterScalars } from '../../swarm/clusters/cluster.ts';
 import type { ClusterDeps } from '../../swarm/clusters/deps.ts';
 import { overdueTokens } from '../../swarm/clusters/health/reminders.ts';
 import type { Declarations } from '../fleet/declarations.ts';
@@ -94,7 +94,7 @@ const toldOf = async (
       page: '/fleet',
     };
   }
-  const { state = null, managers = 0, reachable = 0, tolerates = 0 } = found ? clusterScalars(found) : {};
+  const { state = null, managers = 0, reachable = 0, tolerates = 0 } = found ? toClusterScalars(found) : {};
   return {
     cluster,
     from: await stateBefore(sql, 'CLUSTER', subjectId),
@@ -109,7 +109,7 @@ const goesOn = ({ kind, subjectId, clusterId }: Condition, { clusters }: World):
   const cluster = clusterId === null ? null : clusters.find(clusterId);
   if (!cluster) return false;
   if (kind === 'NODE_DOWN') return cluster.nodes.get(subjectId)?.status.state !== 'READY';
-  const { state, tolerates } = clusterScalars(cluster);
+  const { state, tolerates } = toClusterScalars(cluster);
   if (kind === 'QUORUM_AT_RISK') return !readStates.has(state) || tolerates <= 0;
   return (kind === 'QUORUM_LOST' || kind === 'CLUSTER_SPLIT') && !readStates.has(state);
 };

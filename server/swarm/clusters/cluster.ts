@@ -1,4 +1,4 @@
-// What is known of a cluster, and what events tell of it.
+// The cached model of a cluster, and the values that are derived from it for events.
 
 import { type Quorum, quorumNow, quorumOf } from './health/quorum.ts';
 import type { NodeObservation, SwarmObservation } from './observe/observation.ts';
@@ -16,38 +16,53 @@ export const clusterStates = [
 ] as const;
 export type ClusterState = (typeof clusterStates)[number];
 export type TokenRole = 'WORKER' | 'MANAGER';
-/** `seenAt`: since when it is the one that it is, as far as was seen; null: it has not changed since this is kept. */
+/**
+ * Timestamps of a join token or unlock key. `seenAt` is when its current value was first observed, or null if
+ * it has not changed since tracking started.
+ */
 export type SecretTimes = { rotatedAt: Date | null; revealedAt: Date | null; seenAt: Date | null };
 
-/** The newest rotation of the root CA that Skep began: the digest that is pinned follows it to its end. */
+/**
+ * The latest root CA rotation that Skep started. The pinned digest follows this rotation until it completes.
+ */
 export type CaRotation = {
-  /** Whose it is. */
+  /** The operation that started the rotation. */
   operationId: string;
-  /** Digest of the root before it. */
+  /** Digest of the root before the rotation. */
   from: string;
-  /** `CAConfig.ForceRotate` of the spec that began it. */
+  /** `CAConfig.ForceRotate` of the spec that started the rotation. */
   forceRotate: number;
-  /** Public key of the new root, base64 of SPKI DER, as managers announced it; null: not seen yet. */
+  /**
+   * Public key of the new root (base64 of SPKI DER) as the managers announced it, or null if not observed
+   * yet.
+   */
   issuer: string | null;
-  /** Digest of the root after it; null: it has not ended. The one before it: somebody took it back. */
+  /**
+   * Digest of the root after the rotation, or null while it runs. It equals `from` if the rotation was
+   * reverted.
+   */
   to: string | null;
 };
 
-/** A node as it was seen last. */
-export type SeenNode = NodeObservation & {
-  /** It came while a join was open: ours or not is not known yet. */
+/** A node as it was last observed. */
+export type ObservedNode = NodeObservation & {
+  /** The node appeared during an open join, and it is not yet known whether that join added it. */
   unexplained: boolean;
-  /** When the managers last wrote it as it became Down, or before it was first seen Down; null: it is not Down. */
+  /**
+   * When the managers last updated the node as it became Down, or before it was first observed Down. Null if
+   * it is not Down.
+   */
   downSince: string | null;
-  /** The host that it is, or was last known to be: a host that joins again is another node. */
+  /** The node's current or last known host. A host that joins again becomes a different node. */
   hostId: string | null;
 };
 
 /**
- * Why the newest read failed; null: it did not. `since`: of the first failure in a row. `leaderlessSince`: when managers
- * first said that they have no leader; null: none of them said so, or nobody was there to ask since.
+ * Why the latest read failed, or null if it succeeded. `since` is the time of the first consecutive failure.
+ * `leaderlessSince` is when managers first reported having no leader; it is null if none did, or if no
+ * manager was available at some point since.
  */
-export type Trouble = {
+export type ReadError = {
   code: string;
   message: string;
   since: Date;
@@ -55,58 +70,66 @@ export type Trouble = {
   quorumLost: boolean;
 } | null;
 
-/** One of two live swarms with the same id. */
-export type Side = {
+/** One of two running swarms with the same id. */
+export type SplitSide = {
   /** Node id of its leader. */
   leader: string;
   /** Node ids of its raft group. */
   managers: readonly string[];
-  /** The hosts whose engines answer for it. */
+  /** The hosts whose engines respond for this side. */
   hosts: readonly string[];
 };
-/** `since`: when it was recognised, ISO 8601. The first side is the one that is read. */
-export type Split = { since: string; sides: readonly Side[] };
+/** `since` is when the split was detected (ISO 8601). Skep reads the first side. */
+export type Split = { since: string; sides: readonly SplitSide[] };
 
 export type Cluster = {
   id: string;
   name: string;
-  /** Null: discovered, read-only. */
+  /** Null for a discovered cluster, which is read-only. */
   adoptedAt: Date | null;
-  /** The root certificate's digest, pinned. */
+  /** The pinned digest of the root certificate. */
   caDigest: string | null;
   dissolvedAt: Date | null;
   createdAt: Date;
-  /** When the read began that everything below is of; null: never read. */
+  /** Start time of the read that produced the fields below, or null if the cluster was never read. */
   observedAt: Date | null;
   swarm: SwarmObservation | null;
   tokens: Record<TokenRole, SecretTimes>;
   unlockKey: SecretTimes;
   caRotation: CaRotation | null;
-  nodes: ReadonlyMap<string, SeenNode>;
-  /** The host whose agent answered last. */
+  nodes: ReadonlyMap<string, ObservedNode>;
+  /** The host whose agent responded last. */
   watchedThrough: string | null;
-  trouble: Trouble;
-  /** Node ids of those that were managers before recoverCluster; they stay until they are gone or managers again. */
+  trouble: ReadError;
+  /**
+   * Ids of the nodes that were managers before recoverCluster. An id stays until its node is removed or is a
+   * manager again.
+   */
   formerManagers: readonly string[];
-  /** Managers whose own agents report that they wait for their unlock key; `host`: its name. Newer than `nodes`. */
+  /**
+   * Managers whose agents report that they are waiting for the unlock key. `host` is the host's name. This is
+   * more recent than `nodes`.
+   */
   lockedManagers: readonly { nodeId: string; host: string }[];
-  /** Null: one swarm has this id, as far as is known. */
+  /** Null unless more than one swarm is known to have this id. */
   split: Split | null;
 };
 
-/** An election takes up to 27 seconds (measured); no leader for longer is a lost quorum. */
-const electionMs = 30_000;
+/**
+ * An election takes up to 27 seconds (measured). A cluster without a leader for longer has lost its quorum.
+ */
+const maxElectionMs = 30_000;
 
-/** Nobody was there to ask: an election may have begun meanwhile. */
-const nobodyThere: ReadonlySet<string> = new Set(['CLUSTER_UNREACHABLE', 'SWARM_LOCKED']);
+/** Errors that mean no manager could be queried. A new election may have started in the meantime. */
+const noManagerCodes: ReadonlySet<string> = new Set(['CLUSTER_UNREACHABLE', 'SWARM_LOCKED']);
 
-/** What is known of the trouble after one more failed read. */
-export const troubleAfter = (
-  before: Trouble,
+/** Returns the cluster's read error after one more failed read. */
+export const nextReadError = (
+  before: ReadError,
   { code, message }: { code: string; message: string },
   now: Date,
-): NonNullable<Trouble> => {
-  const earlier = nobodyThere.has(code) ? null : (before?.leaderlessSince ?? null);
+): NonNullable<ReadError> => {
+  const earlier = noManagerCodes.has(code) ? null : (before?.leaderlessSince ?? null);
   const leaderlessSince = earlier ?? (code === 'NO_LEADER' ? now : null);
   return {
     code,
@@ -116,25 +139,25 @@ export const troubleAfter = (
     quorumLost:
       code === 'NO_LEADER' &&
       leaderlessSince !== null &&
-      now.getTime() - leaderlessSince.getTime() > electionMs,
+      now.getTime() - leaderlessSince.getTime() > maxElectionMs,
   };
 };
 
-/** A locked manager is not in the raft group, whatever the others list. */
-export const quorumOfCluster = (cluster: Cluster): Quorum => {
+/** A locked manager does not count as reachable, whatever the other managers list. */
+export const getClusterQuorum = (cluster: Cluster): Quorum => {
   const members = [...cluster.nodes.values()].filter((node) => !isFormerManager(cluster, node));
   const locked = new Set(cluster.lockedManagers.map(({ nodeId }) => nodeId));
   const { managers } = quorumNow(members);
   return quorumOf(managers, quorumNow(members.filter(({ id }) => !locked.has(id))).reachable);
 };
 
-/** So many managers wait for their unlock key that the others cannot elect a leader. */
+/** Whether so many managers are waiting for the unlock key that the others cannot elect a leader. */
 export const isLockedOut = (cluster: Cluster): boolean => {
-  const { managers, needed } = quorumOfCluster(cluster);
+  const { managers, needed } = getClusterQuorum(cluster);
   return managers > 0 && managers - cluster.lockedManagers.length < needed;
 };
 
-export const stateOf = (cluster: Cluster): ClusterState => {
+export const getClusterState = (cluster: Cluster): ClusterState => {
   if (cluster.dissolvedAt) return 'DISSOLVED';
   if (cluster.split) return 'SPLIT';
   if ((!cluster.trouble || cluster.trouble.code === 'NO_LEADER') && isLockedOut(cluster))
@@ -142,12 +165,12 @@ export const stateOf = (cluster: Cluster): ClusterState => {
   if (cluster.trouble?.code === 'NO_LEADER') return cluster.trouble.quorumLost ? 'QUORUM_LOST' : 'NO_LEADER';
   if (cluster.trouble) return 'UNREACHABLE';
   if (!cluster.adoptedAt) return 'DISCOVERED';
-  return quorumOfCluster(cluster).tolerates > 0 ? 'HEALTHY' : 'AT_RISK';
+  return getClusterQuorum(cluster).tolerates > 0 ? 'HEALTHY' : 'AT_RISK';
 };
 
 /**
- * Listed as a manager and in no raft group, of the time before the cluster was begun anew. A promotion that was asked for
- * a moment ago looks the same for half a second, but its node is Ready.
+ * Whether a node is listed as a manager but is in no raft group, left over from before the cluster was
+ * recovered. A node that was just promoted looks the same for half a second, but it is Ready.
  */
 export const isFormerManager = (
   { formerManagers }: Pick<Cluster, 'formerManagers'>,
@@ -155,33 +178,33 @@ export const isFormerManager = (
 ): boolean =>
   role === 'MANAGER' && managerStatus === null && (status.state !== 'READY' || formerManagers.includes(id));
 
-export const leaderOf = (cluster: Cluster): SeenNode | null =>
+export const findLeader = (cluster: Cluster): ObservedNode | null =>
   [...cluster.nodes.values()].find(({ managerStatus }) => managerStatus?.leader) ?? null;
 
-/** The first twelve digits: enough to tell two tokens apart, far too few to find one. */
-export const fingerprintOf = (digest: string): string => digest.slice(0, 12);
+/** Returns the first twelve digits: enough to distinguish two tokens, far too few to recover one. */
+export const toFingerprint = (digest: string): string => digest.slice(0, 12);
 
-export const clusterScalars = (cluster: Cluster) => {
-  const { managers, reachable, tolerates } = quorumOfCluster(cluster);
+export const toClusterScalars = (cluster: Cluster) => {
+  const { managers, reachable, tolerates } = getClusterQuorum(cluster);
   return {
     id: cluster.id,
     name: cluster.name,
-    state: stateOf(cluster),
-    leader: leaderOf(cluster)?.id ?? null,
+    state: getClusterState(cluster),
+    leader: findLeader(cluster)?.id ?? null,
     managers,
     reachable,
     tolerates,
     autolock: isAutolocked(cluster.swarm?.spec),
     specVersion: cluster.swarm?.version ?? 0,
     joinTokens: {
-      WORKER: cluster.swarm && fingerprintOf(cluster.swarm.tokens.WORKER),
-      MANAGER: cluster.swarm && fingerprintOf(cluster.swarm.tokens.MANAGER),
+      WORKER: cluster.swarm && toFingerprint(cluster.swarm.tokens.WORKER),
+      MANAGER: cluster.swarm && toFingerprint(cluster.swarm.tokens.MANAGER),
     },
-    unlockKey: cluster.swarm?.unlockKeyDigest ? fingerprintOf(cluster.swarm.unlockKeyDigest) : null,
+    unlockKey: cluster.swarm?.unlockKeyDigest ? toFingerprint(cluster.swarm.unlockKeyDigest) : null,
     caDigest: cluster.swarm?.caDigest ?? null,
     rootRotationInProgress: cluster.swarm?.rootRotationInProgress ?? false,
     watcher: { host: cluster.watchedThrough, stale: cluster.trouble !== null },
   };
 };
-/** What events and filters know of a cluster. */
-export type ClusterScalars = ReturnType<typeof clusterScalars>;
+/** The fields of a cluster that are available to events and filters. */
+export type ClusterScalars = ReturnType<typeof toClusterScalars>;

@@ -3,5 +3,5 @@ import type { HostDeps } from '../../hosts/parts.ts';
 import type { Managers } from './managers/managers.ts';
 import type { Clusters } from './registry.ts';
 
-/** What a part is made with that also knows clusters and their managers. */
+/** Dependencies of a module that needs clusters and their managers in addition to hosts. */
 export type ClusterDeps = HostDeps & { clusters: Clusters; managers: Managers; scopeOf: ScopeOf };

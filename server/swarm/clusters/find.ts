@@ -1,4 +1,4 @@
-// Finding the cluster that an input names, in the requester's scope.
+// Looks up the cluster that an input refers to, within the requester's scope.
 
 import { hints } from '../../../shared/hints.ts';
 import type { Requester } from '../../audit/actor.ts';
@@ -8,10 +8,12 @@ import { type Cluster, isLockedOut } from './cluster.ts';
 import { howToUnlock } from './health/locked-managers.ts';
 import type { Clusters } from './registry.ts';
 
-export const clustersInScope = (clusters: Clusters, scope: readonly string[] | null): readonly Cluster[] =>
-  clusters.list().filter(({ id }) => scope === null || scope.includes(id));
+export const listClustersInScope = (
+  clusters: Clusters,
+  scope: readonly string[] | null,
+): readonly Cluster[] => clusters.list().filter(({ id }) => scope === null || scope.includes(id));
 
-/** @throws Failure NOT_FOUND, also where it is out of scope. */
+/** @throws Failure NOT_FOUND, also if the cluster is out of scope. */
 export const findCluster = (
   clusters: Clusters,
   id: string,
@@ -26,13 +28,16 @@ export const findCluster = (
 };
 
 /** @throws Failure NOT_FOUND */
-export const knownCluster = (clusters: Clusters, id: string): Cluster => {
+export const requireCluster = (clusters: Clusters, id: string): Cluster => {
   const cluster = clusters.find(id);
   if (!cluster) throw new Failure('NOT_FOUND', `no cluster ${id}`, hints.listClusters.api);
   return cluster;
 };
 
-/** What can lose a cluster needs its name typed. @throws Failure NOT_CONFIRMED */
+/**
+ * An action that can destroy a cluster requires its name as confirmation.
+ * @throws Failure NOT_CONFIRMED
+ */
 export const checkConfirmed = ({ name }: Cluster, confirm: string): void => {
   if (confirm !== name)
     throw new Failure(
@@ -42,7 +47,10 @@ export const checkConfirmed = ({ name }: Cluster, confirm: string): void => {
     );
 };
 
-/** @throws Failure NOT_ADOPTED, CLUSTER_SPLIT, CLUSTER_CHANGED, NOT_FOUND: no change is sent to it. */
+/**
+ * Checks that changes may be sent to the cluster.
+ * @throws Failure NOT_ADOPTED, CLUSTER_SPLIT, CLUSTER_CHANGED, NOT_FOUND
+ */
 export const checkWritable = (cluster: Cluster): void => {
   if (cluster.dissolvedAt) throw new Failure('NOT_FOUND', `cluster ${cluster.name} was dissolved`);
   if (!cluster.adoptedAt)
@@ -57,17 +65,20 @@ export const checkWritable = (cluster: Cluster): void => {
       `two running swarms have the id of ${cluster.name}`,
       `see which hosts are on each side: skep cluster advice ${cluster.name}; then let the hosts of the wrong one leave by force`,
     );
-  const seen = cluster.swarm?.caDigest ?? null;
-  if (cluster.caDigest !== null && seen !== null && seen !== cluster.caDigest)
+  const observedDigest = cluster.swarm?.caDigest ?? null;
+  if (cluster.caDigest !== null && observedDigest !== null && observedDigest !== cluster.caDigest)
     throw new Failure(
       'CLUSTER_CHANGED',
-      `the CA digest of ${cluster.name} is ${seen}, but ${cluster.caDigest} is pinned`,
+      `the CA digest of ${cluster.name} is ${observedDigest}, but ${cluster.caDigest} is pinned`,
       `if you rotated its CA on purpose, run: skep cluster adopt ${cluster.name}. Otherwise check that this is really your cluster`,
     );
 };
 
-/** The cluster that an input names, to change something in it. @throws Failure of `findCluster` and `checkWritable` */
-export const changeableCluster = (
+/**
+ * Finds the cluster that an input refers to and checks that it may be changed.
+ * @throws Failure from `findCluster` and `checkWritable`
+ */
+export const findWritableCluster = (
   { clusters, scopeOf }: { clusters: Clusters; scopeOf: ScopeOf },
   id: string,
   requester: Requester,
@@ -78,11 +89,12 @@ export const changeableCluster = (
 };
 
 /**
- * As it is when the operation has its locks. Its managers cannot agree while too many of them wait for their unlock key.
+ * Returns the current cluster once the operation holds its locks. Managers cannot reach consensus while too
+ * many of them are waiting for the unlock key.
  * @throws Failure SWARM_LOCKED, NOT_FOUND, and those of `checkWritable`
  */
-export const clusterNow = ({ clusters }: { clusters: Clusters }, id: string): Cluster => {
-  const cluster = knownCluster(clusters, id);
+export const getWritableCluster = ({ clusters }: { clusters: Clusters }, id: string): Cluster => {
+  const cluster = requireCluster(clusters, id);
   checkWritable(cluster);
   if (!isLockedOut(cluster)) return cluster;
   const names = cluster.lockedManagers.map(({ host }) => host);

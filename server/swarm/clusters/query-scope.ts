@@ -1,15 +1,15 @@
-// The clusters that a query of their objects is about: the one that it names, or all that the caller sees.
+// Selects the clusters that an object query covers: the one it names, or all that are visible to the caller.
 import type { Requester } from '../../audit/actor.ts';
 import type { ScopeOf } from '../../hosts/actions.ts';
 import type { Cluster } from './cluster.ts';
-import { clustersInScope } from './find.ts';
+import { listClustersInScope } from './find.ts';
 import type { Clusters } from './registry.ts';
 
-/** Empty where the one that is named is unknown or out of scope. Without those that were dissolved. */
-export const clustersAsked = (
+/** The result is empty if the named cluster is unknown or out of scope. Dissolved clusters are excluded. */
+export const listQueriedClusters = (
   { clusters, scopeOf, requester }: { clusters: Clusters; scopeOf: ScopeOf; requester: Requester },
   id: string | null | undefined,
 ): Cluster[] =>
-  clustersInScope(clusters, scopeOf(requester)).filter(
+  listClustersInScope(clusters, scopeOf(requester)).filter(
     (cluster) => (id == null || cluster.id === id) && !cluster.dissolvedAt,
   );

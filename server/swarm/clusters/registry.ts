@@ -1,4 +1,5 @@
-// The clusters: a row each, and in memory with their nodes as last seen. Rules and acts never read this; they read afresh.
+// The cluster registry: one row per cluster, cached in memory with its nodes as last observed. Operations
+// never validate or execute against these cached observations; they read the cluster again.
 
 import type { Cluster as Row } from '../../../prisma/generated/client.ts';
 import { hints } from '../../../shared/hints.ts';
@@ -8,11 +9,11 @@ import { changesOf } from '../../platform/changes.ts';
 import type { Transaction } from '../../platform/database/database.ts';
 import type { Change, Emit } from '../../platform/events/event.ts';
 import { Failure } from '../../platform/failure.ts';
-import { type Cluster, clusterScalars, type SeenNode } from './cluster.ts';
+import { type Cluster, type ObservedNode, toClusterScalars } from './cluster.ts';
 
 export type Clusters = Awaited<ReturnType<typeof createClusters>>;
 
-const clusterOf = (row: Row, nodes: ReadonlyMap<string, SeenNode>, now: Date): Cluster => ({
+const fromRow = (row: Row, nodes: ReadonlyMap<string, ObservedNode>, now: Date): Cluster => ({
   id: row.id,
   name: row.name,
   adoptedAt: row.adoptedAt,
@@ -43,7 +44,7 @@ const clusterOf = (row: Row, nodes: ReadonlyMap<string, SeenNode>, now: Date): C
   watchedThrough: null,
   formerManagers: row.formerManagersJson === null ? [] : JSON.parse(row.formerManagersJson),
   split: row.splitJson === null ? null : JSON.parse(row.splitJson),
-  // Agents report it again when they connect.
+  // Agents report this again when they connect.
   lockedManagers: [],
   trouble: {
     code: 'CLUSTER_UNREACHABLE',
@@ -54,7 +55,7 @@ const clusterOf = (row: Row, nodes: ReadonlyMap<string, SeenNode>, now: Date): C
   },
 });
 
-const columnsOf = (cluster: Cluster): Omit<Row, 'id'> => ({
+const toColumns = (cluster: Cluster): Omit<Row, 'id'> => ({
   name: cluster.name,
   adoptedAt: cluster.adoptedAt,
   caDigest: cluster.caDigest,
@@ -76,30 +77,31 @@ const columnsOf = (cluster: Cluster): Omit<Row, 'id'> => ({
   caRotationJson: cluster.caRotation && JSON.stringify(cluster.caRotation),
 });
 
-const storeNode =
+const upsertNodeSql =
   'INSERT INTO "Node" ("clusterId", "id", "observationJson", "unexplained", "firstSeenAt") VALUES (?, ?, ?, ?, ?) ON CONFLICT ("clusterId", "id") DO UPDATE SET "observationJson" = excluded."observationJson", "unexplained" = excluded."unexplained"';
 
-/** Rows of the nodes that differ. */
+/** Writes the rows of the nodes that changed. */
 const storeNodes = async (tx: Transaction, before: Cluster, after: Cluster, now: Date): Promise<void> => {
   for (const node of after.nodes.values()) {
     if (before.nodes.get(node.id) === node) continue;
     const { unexplained, ...observation } = node;
-    tx.$sql.run(storeNode, [after.id, node.id, JSON.stringify(observation), unexplained, now]);
+    tx.$sql.run(upsertNodeSql, [after.id, node.id, JSON.stringify(observation), unexplained, now]);
   }
-  const gone = [...before.nodes.keys()].filter((id) => !after.nodes.has(id));
-  if (gone.length > 0) await tx.node.deleteMany({ where: { clusterId: after.id, id: { in: gone } } });
+  const removedIds = [...before.nodes.keys()].filter((id) => !after.nodes.has(id));
+  if (removedIds.length > 0)
+    await tx.node.deleteMany({ where: { clusterId: after.id, id: { in: removedIds } } });
 };
 
 export const createClusters = async ({ db, events, audit, clock }: Omit<Audited, 'log'>) => {
   const clusters = new Map<string, Cluster>();
   for (const row of await db.read.cluster.findMany()) {
     const nodes = await db.read.node.findMany({ where: { clusterId: row.id } });
-    const seen = nodes.map(({ id, observationJson, unexplained }): [string, SeenNode] => [
+    const nodeEntries = nodes.map(({ id, observationJson, unexplained }): [string, ObservedNode] => [
       id,
-      // Stored before the two were looked at.
+      // Defaults for rows that were stored before these two fields existed.
       { downSince: null, hostId: null, ...JSON.parse(observationJson), unexplained },
     ]);
-    clusters.set(row.id, clusterOf(row, new Map(seen), clock.now()));
+    clusters.set(row.id, fromRow(row, new Map(nodeEntries), clock.now()));
   }
   let version = 0;
   const put = (cluster: Cluster): void => {
@@ -107,8 +109,8 @@ export const createClusters = async ({ db, events, audit, clock }: Omit<Audited,
     clusters.set(cluster.id, cluster);
   };
   const listeners: ((cluster: Cluster) => void)[] = [];
-  const forgotten: ((id: string) => void)[] = [];
-  const tell = (id: string): void => {
+  const forgetListeners: ((id: string) => void)[] = [];
+  const notifyListeners = (id: string): void => {
     const cluster = clusters.get(id);
     if (cluster) for (const listener of listeners) listener(cluster);
   };
@@ -120,8 +122,8 @@ export const createClusters = async ({ db, events, audit, clock }: Omit<Audited,
     old: Cluster | null,
     operationId: string | null,
   ) => {
-    const after = clusterScalars(cluster);
-    const before = old && clusterScalars(old);
+    const after = toClusterScalars(cluster);
+    const before = old && toClusterScalars(old);
     const changes: Change[] = kind === 'UPDATED' ? changesOf(before, after) : [];
     if (kind === 'UPDATED' && changes.length === 0) return Promise.resolve();
     return emit({
@@ -138,14 +140,14 @@ export const createClusters = async ({ db, events, audit, clock }: Omit<Audited,
 
   return {
     /**
-     * Moves with each change of what is known of any cluster, in the same step; not with how fresh it is (`note`). Counted
-     * since the server started.
+     * Increments synchronously with every change to a cluster, except for `setLastRead`. It restarts at 0
+     * with the server.
      */
     version: (): number => version,
     find: (id: string): Cluster | null => clusters.get(id) ?? null,
     list: (): readonly Cluster[] => [...clusters.values()],
-    /** The cluster that has this node, by NodeID alone. */
-    ofNode: (nodeId: string): Cluster | null =>
+    /** Finds the cluster that contains this node, by NodeID alone. */
+    findByNode: (nodeId: string): Cluster | null =>
       [...clusters.values()].find(({ nodes }) => nodes.has(nodeId)) ?? null,
     create: async ({
       id,
@@ -163,8 +165,8 @@ export const createClusters = async ({ db, events, audit, clock }: Omit<Audited,
       const createdAt = clock.now();
       const data = { id, name, adoptedAt: adopted ? createdAt : null, caDigest, createdAt };
       const cluster = await events.transact(async (tx, emit) => {
-        const made = clusterOf(await tx.cluster.create({ data }), new Map(), createdAt);
-        await emitCluster(emit, 'ADDED', made, null, null);
+        const created = fromRow(await tx.cluster.create({ data }), new Map(), createdAt);
+        await emitCluster(emit, 'ADDED', created, null, null);
         if (discoveredThrough !== undefined)
           await audit.append(tx, emit, {
             phase: 'OBSERVED',
@@ -174,14 +176,14 @@ export const createClusters = async ({ db, events, audit, clock }: Omit<Audited,
             targets: [{ kind: 'CLUSTER', id, name }],
             input: { discoveredThrough },
           });
-        return made;
+        return created;
       }, put);
-      tell(id);
+      notifyListeners(id);
       return cluster;
     },
     /**
-     * Changes a cluster inside the write queue; `also` writes what belongs to the change in the same transaction.
-     * The event is written when its scalars differ.
+     * Changes a cluster inside the write queue. The callback can write related rows in the same transaction.
+     * An event is emitted if the cluster's scalars changed.
      */
     change: async (
       id: string,
@@ -199,20 +201,20 @@ export const createClusters = async ({ db, events, audit, clock }: Omit<Audited,
           const changed = await change(before, tx, emit);
           if (!changed) return null;
           const after: Cluster = { ...before, ...changed };
-          // Most changes are of nodes alone, and leave the cluster's own row as it is.
-          tx.$sql.update('Cluster', id, columnsOf(after), columnsOf(before));
+          // Most changes affect only nodes and leave the cluster's own row untouched.
+          tx.$sql.update('Cluster', id, toColumns(after), toColumns(before));
           if (after.nodes !== before.nodes) await storeNodes(tx, before, after, clock.now());
           await emitCluster(emit, 'UPDATED', after, before, operationId);
           return after;
         },
         (after) => after && put(after),
       );
-      tell(id);
+      notifyListeners(id);
     },
-    /** What is true but worth no write: when it was read last, through whom. */
-    note: (id: string, note: Pick<Cluster, 'observedAt' | 'watchedThrough'>): void => {
+    /** Records when and through which host the cluster was last read. This is not worth a database write. */
+    setLastRead: (id: string, lastRead: Pick<Cluster, 'observedAt' | 'watchedThrough'>): void => {
       const cluster = clusters.get(id);
-      if (cluster) clusters.set(id, { ...cluster, ...note });
+      if (cluster) clusters.set(id, { ...cluster, ...lastRead });
     },
     forget: async (id: string): Promise<void> => {
       await events.transact(
@@ -230,10 +232,10 @@ export const createClusters = async ({ db, events, audit, clock }: Omit<Audited,
           clusters.delete(id);
         },
       );
-      for (const listener of forgotten) listener(id);
+      for (const listener of forgetListeners) listener(id);
     },
     onChange: (listener: (cluster: Cluster) => void): void => void listeners.push(listener),
-    /** Told when Skep no longer knows a cluster. */
-    onForgotten: (listener: (id: string) => void): void => void forgotten.push(listener),
+    /** Registers a listener that is called when a cluster is forgotten. */
+    onForgotten: (listener: (id: string) => void): void => void forgetListeners.push(listener),
   };
 };

@@ -1,4 +1,4 @@
-// Clusters in GraphQL: state, quorum, tokens, watcher, and what can be done to a cluster as such.
+// GraphQL schema of clusters: state, quorum, tokens, watcher, and cluster-level mutations.
 import './schema/enums.ts';
 import './schema/quorum.ts';
 import './schema/join-token.ts';

@@ -1,26 +1,26 @@
-// What can be set of a swarm, in Docker's own spec (GET /swarm, `Spec`): read, wished for, compared.
+// Reads and compares the configurable settings in Docker's swarm spec (GET /swarm, `Spec`).
 import { type Json, valueAt } from '../../../shared/json.ts';
 
-/** Seconds where Docker has nanoseconds. Null, of what is wished for: as it is. */
-export type Settings = {
-  /** Managers that start again wait for the unlock key. */
+/** Durations are in seconds, where Docker uses nanoseconds. In `DesiredSettings`, null means unchanged. */
+export type SwarmSettings = {
+  /** Whether managers wait for the unlock key after a restart. */
   autolock: boolean;
   /** `CAConfig.NodeCertExpiry`. */
   certificateExpirySeconds: number;
-  /** `Dispatcher.HeartbeatPeriod`; 0: Docker's default, 5 seconds. */
+  /** `Dispatcher.HeartbeatPeriod`. 0 means Docker's default of 5 seconds. */
   heartbeatPeriodSeconds: number;
-  /** `Orchestration.TaskHistoryRetentionLimit`; negative: all tasks are kept. */
+  /** `Orchestration.TaskHistoryRetentionLimit`. A negative value retains all tasks. */
   taskHistoryLimit: number;
   /** `Raft.SnapshotInterval`, in log entries. */
   snapshotInterval: number;
   /** `Raft.KeepOldSnapshots`. */
   keepOldSnapshots: number;
 };
-export type WantedSettings = { [Name in keyof Settings]: Settings[Name] | null };
+export type DesiredSettings = { [Name in keyof SwarmSettings]: SwarmSettings[Name] | null };
 
 const secondNs = 1_000_000_000;
 
-const places: Record<keyof Settings, { path: string; unit: number }> = {
+const specFields: Record<keyof SwarmSettings, { path: string; unit: number }> = {
   autolock: { path: 'EncryptionConfig.AutoLockManagers', unit: 1 },
   certificateExpirySeconds: { path: 'CAConfig.NodeCertExpiry', unit: secondNs },
   heartbeatPeriodSeconds: { path: 'Dispatcher.HeartbeatPeriod', unit: secondNs },
@@ -28,30 +28,33 @@ const places: Record<keyof Settings, { path: string; unit: number }> = {
   snapshotInterval: { path: 'Raft.SnapshotInterval', unit: 1 },
   keepOldSnapshots: { path: 'Raft.KeepOldSnapshots', unit: 1 },
 };
-const names = Object.keys(places) as (keyof Settings)[];
+const settingNames = Object.keys(specFields) as (keyof SwarmSettings)[];
 
-export const isAutolocked = (spec: Json | undefined): boolean => valueAt(spec, places.autolock.path) === true;
+export const isAutolocked = (spec: Json | undefined): boolean =>
+  valueAt(spec, specFields.autolock.path) === true;
 
-/** Docker leaves out what is zero. */
-export const settingsOf = (spec: Json): Settings => {
-  const numbers = names.map((name) => [
+/** Docker omits zero values. */
+export const parseSwarmSettings = (spec: Json): SwarmSettings => {
+  const numbers = settingNames.map((name) => [
     name,
-    Number(valueAt(spec, places[name].path) ?? 0) / places[name].unit,
+    Number(valueAt(spec, specFields[name].path) ?? 0) / specFields[name].unit,
   ]);
   return { ...Object.fromEntries(numbers), autolock: isAutolocked(spec) };
 };
 
-/** What is wished for, as values of the spec: path without `spec.`, and Docker's unit. */
-export const wantedInSpec = (wanted: WantedSettings): { path: string; value: number | boolean }[] =>
-  names.flatMap((name) => {
-    const value = wanted[name];
+/**
+ * Converts the desired settings to spec values, with paths without the `spec.` prefix and in Docker's units.
+ */
+export const toSpecValues = (desired: DesiredSettings): { path: string; value: number | boolean }[] =>
+  settingNames.flatMap((name) => {
+    const value = desired[name];
     if (value === null) return [];
-    const { path, unit } = places[name];
+    const { path, unit } = specFields[name];
     return [{ path, value: typeof value === 'boolean' ? value : value * unit }];
   });
 
-/** Whether all that is wished for is so. */
-export const hasSettings = (spec: Json, wanted: WantedSettings): boolean => {
-  const now = settingsOf(spec);
-  return names.every((name) => wanted[name] === null || wanted[name] === now[name]);
+/** Whether the spec has all the desired settings. */
+export const hasSettings = (spec: Json, desired: DesiredSettings): boolean => {
+  const current = parseSwarmSettings(spec);
+  return settingNames.every((name) => desired[name] === null || desired[name] === current[name]);
 };

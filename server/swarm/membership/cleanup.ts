@@ -2,7 +2,7 @@
 
 import type { Host } from '../../hosts/host.ts';
 import type { Hosts } from '../../hosts/registry.ts';
-import type { Cluster, SeenNode } from '../clusters/cluster.ts';
+import type { Cluster, ObservedNode } from '../clusters/cluster.ts';
 import { membershipOf, nodesLeft } from '../clusters/observe/host-membership.ts';
 import type { Clusters } from '../clusters/registry.ts';
 
@@ -23,13 +23,13 @@ export type CleanupAdvice = {
 };
 
 /** Since when it has been Down; also of a node that was stored before this was looked at. */
-export const downSinceOf = ({ status, downSince, updatedAt }: SeenNode): Date | null =>
+export const downSinceOf = ({ status, downSince, updatedAt }: ObservedNode): Date | null =>
   status.state === 'DOWN' ? new Date(downSince ?? updatedAt) : null;
 
 /** The host is a member as another node: nothing comes back as the old one. */
 const isAnother = (host: Host, nodeId: string, clusters: Clusters): boolean => {
   const now = host.report?.swarm?.nodeId ?? null;
-  return now !== null && now !== nodeId && clusters.ofNode(now) !== null;
+  return now !== null && now !== nodeId && clusters.findByNode(now) !== null;
 };
 
 /** No engine runs as this node any more: its host has left the swarm, or is another node by now. */
@@ -37,14 +37,14 @@ export const hasLeft = (
   { clusters, hosts }: { clusters: Clusters; hosts: Hosts },
   nodeId: string,
 ): boolean => {
-  const hostId = clusters.ofNode(nodeId)?.nodes.get(nodeId)?.hostId ?? null;
+  const hostId = clusters.findByNode(nodeId)?.nodes.get(nodeId)?.hostId ?? null;
   const host = hostId === null ? null : hosts.find(hostId);
   return nodesLeft(hosts).has(nodeId) || (host !== null && isAnother(host, nodeId, clusters));
 };
 
 const adviceOnNode = (
   { clusters, hosts }: { clusters: Clusters; hosts: Hosts },
-  node: SeenNode,
+  node: ObservedNode,
   isLong: boolean,
 ): Omit<CleanupAdvice, 'since' | 'nodeId'> | null => {
   const host = hosts.ofMember(node.id) ?? (node.hostId === null ? null : hosts.find(node.hostId));

@@ -7,7 +7,7 @@ import type { Guard, Warning } from '../../operations/operation.ts';
 import { Failure, failureIsNull } from '../../platform/failure.ts';
 import { nodeScalars } from '../clusters/changes/publish.ts';
 import type { Cluster } from '../clusters/cluster.ts';
-import { checkConfirmed, checkWritable, findCluster, knownCluster } from '../clusters/find.ts';
+import { checkConfirmed, checkWritable, findCluster, requireCluster } from '../clusters/find.ts';
 import { quorumNow, quorumOf } from '../clusters/health/quorum.ts';
 import { impactOf } from '../nodes/role-rules.ts';
 import type { MembershipDeps } from './join.ts';
@@ -56,7 +56,7 @@ export const dissolveClusterAction = (deps: MembershipDeps) => {
   };
 
   const validate = async ({ cluster: id, confirm, members }: Plan): Promise<ValidationResult> => {
-    const known = knownCluster(clusters, id);
+    const known = requireCluster(clusters, id);
     checkWritable(known);
     checkConfirmed(known, confirm);
     // A cluster that nobody can read any more is dissolved all the same, by what was seen last.

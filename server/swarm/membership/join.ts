@@ -20,10 +20,15 @@ import { optional } from '../../operations/input.ts';
 import type { Guard, Warning } from '../../operations/operation.ts';
 import { untilSeen } from '../../operations/wait.ts';
 import { Failure, failureIsNull } from '../../platform/failure.ts';
-import { defaultListenAddr, freeHost, joinAddressParts, notLocal } from '../clusters/actions/init.ts';
+import {
+  checkAddressIsLocal,
+  defaultListenAddr,
+  joinAddressFields,
+  requireFreeHost,
+} from '../clusters/actions/init.ts';
 import { readJoinToken } from '../clusters/actions/join-tokens.ts';
 import { anyValue, joinedPath } from '../clusters/changes/attribution.ts';
-import { clusterNow, findCluster } from '../clusters/find.ts';
+import { findCluster, getWritableCluster } from '../clusters/find.ts';
 import { quorumNow, quorumOf } from '../clusters/health/quorum.ts';
 import type { ObjectDeps } from '../clusters/managers/query-manager.ts';
 import { membershipOf } from '../clusters/observe/host-membership.ts';
@@ -38,7 +43,7 @@ import { previousNode, warnOfLoss } from './previous-node.ts';
 
 const hostInput = z.object({
   host: z.string().min(1),
-  ...joinAddressParts,
+  ...joinAddressFields,
   labels: labelsInput,
 });
 
@@ -76,14 +81,14 @@ const memberId = (host: Host, clusters: Clusters, clusterId: string): string | n
   const nodeId = host.report?.swarm?.nodeId ?? null;
   return nodeId !== null &&
     membershipOf(host, clusters) === 'MEMBER' &&
-    clusters.ofNode(nodeId)?.id === clusterId
+    clusters.findByNode(nodeId)?.id === clusterId
     ? nodeId
     : null;
 };
 
 const checkJoin = (deps: MembershipDeps, host: Host, clusterId: string): void => {
   if (memberId(host, deps.clusters, clusterId)) return;
-  if (host.report?.swarm?.localState !== 'ACTIVE') return void freeHost(deps, host.id);
+  if (host.report?.swarm?.localState !== 'ACTIVE') return void requireFreeHost(deps, host.id);
   // It may be a member of the very same cluster, which no longer lists it.
   if (membershipOf(host, deps.clusters) === 'ORPHANED')
     throw new Failure(
@@ -102,7 +107,7 @@ const judge = async (
   deps: MembershipDeps,
   { cluster: id, hosts: asked, role, availability, restore }: Plan,
 ): Promise<ValidationResult> => {
-  const cluster = clusterNow(deps, id);
+  const cluster = getWritableCluster(deps, id);
   const state = await deps.read.fresh(id);
   const { nodes } = state;
   const guards: Guard[] = [];
@@ -122,7 +127,7 @@ const judge = async (
       const previous = restore ? null : previousNode(deps.clusters.find(id) ?? cluster, host);
       if (previous) warnings.push(...warnOfLoss(host, previous, { labels: places.labels, availability }));
     }
-    guards.push(...notLocal(host, places.advertiseAddr));
+    guards.push(...checkAddressIsLocal(host, places.advertiseAddr));
   }
   if (joining.length > 0) {
     const ports = await judgePorts({

@@ -16,7 +16,7 @@ import { checkWritable } from '../clusters/find.ts';
 import { isLeaving, isMember } from '../clusters/health/quorum.ts';
 import { nodesLeft } from '../clusters/observe/host-membership.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
-import { settingsOf } from '../clusters/settings.ts';
+import { parseSwarmSettings } from '../clusters/settings.ts';
 import { judgeAvailability } from '../nodes/drain-guards.ts';
 import { demotionOrder } from '../nodes/role-rules.ts';
 import { demoteToLeave } from '../nodes/roles.ts';
@@ -40,7 +40,7 @@ type Plan = {
  * after six; a heartbeat takes 5 seconds by default.
  */
 const downWithinMs = (cluster: Cluster | null): number => {
-  const seconds = cluster?.swarm ? settingsOf(cluster.swarm.spec).heartbeatPeriodSeconds : 0;
+  const seconds = cluster?.swarm ? parseSwarmSettings(cluster.swarm.spec).heartbeatPeriodSeconds : 0;
   return 60_000 + 6_000 * (seconds || 5);
 };
 

@@ -2,13 +2,13 @@
 
 import type { Host } from '../../hosts/host.ts';
 import type { Warning } from '../../operations/operation.ts';
-import type { Cluster, SeenNode } from '../clusters/cluster.ts';
+import type { Cluster, ObservedNode } from '../clusters/cluster.ts';
 import type { Availability } from '../clusters/observe/observation.ts';
 
 type Label = { key: string; value: string };
 export type Kept = { nodeId: string; labels: readonly Label[]; availability: Availability };
 
-const joinedAt = ({ joinedAt: at }: SeenNode): number => Date.parse(at);
+const joinedAt = ({ joinedAt: at }: ObservedNode): number => Date.parse(at);
 
 /** Null: the cluster lists no earlier node of the host, or one that nothing was set on. */
 export const previousNode = (cluster: Cluster, host: Host): Kept | null => {

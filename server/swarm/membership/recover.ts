@@ -9,10 +9,10 @@ import { defineAction, type Run, type ValidationResult } from '../../operations/
 import type { Guard, Warning } from '../../operations/operation.ts';
 import { untilSeen } from '../../operations/wait.ts';
 import { Failure } from '../../platform/failure.ts';
-import { defaultListenAddr, joinAddressParts, notLocal } from '../clusters/actions/init.ts';
+import { checkAddressIsLocal, defaultListenAddr, joinAddressFields } from '../clusters/actions/init.ts';
 import { rotationsOf } from '../clusters/changes/ca-rotation.ts';
 import type { Cluster } from '../clusters/cluster.ts';
-import { checkConfirmed, checkWritable, findCluster, knownCluster } from '../clusters/find.ts';
+import { checkConfirmed, checkWritable, findCluster, requireCluster } from '../clusters/find.ts';
 import { isRecoverable, managersSeen } from '../clusters/health/manager-states.ts';
 import { quorumNow, quorumOf } from '../clusters/health/quorum.ts';
 import { isAutolocked } from '../clusters/settings.ts';
@@ -23,7 +23,7 @@ const input = z.object({
   cluster: z.string().min(1),
   host: z.string().min(1),
   confirm: z.string(),
-  ...joinAddressParts,
+  ...joinAddressFields,
 });
 type Input = z.infer<typeof input>;
 /** `nodeId`: the manager that goes on, as of the intent. */
@@ -135,7 +135,7 @@ export const recoverClusterAction = (deps: MembershipDeps) => {
   ];
 
   const validate = async (plan: Plan): Promise<ValidationResult> => {
-    const cluster = knownCluster(clusters, plan.cluster);
+    const cluster = requireCluster(clusters, plan.cluster);
     checkWritable(cluster);
     checkConfirmed(cluster, plan.confirm);
     const host = managerToGoOn(deps, cluster, plan);
@@ -144,7 +144,7 @@ export const recoverClusterAction = (deps: MembershipDeps) => {
     const managers = managersSeen(cluster, hosts);
     const up = managers.filter(({ state }) => state === 'UP').length;
     return {
-      guards: [...majorityRecoverable(cluster), ...notLocal(host, plan.advertiseAddr)],
+      guards: [...majorityRecoverable(cluster), ...checkAddressIsLocal(host, plan.advertiseAddr)],
       warnings: warningsOf(cluster, plan.nodeId),
       impact: impactOf(quorumOf(managers.length, up), quorumOf(1, 1)),
     };

@@ -91,7 +91,7 @@ export const removeNodesAction = (deps: MembershipDeps & { find: FindNodes }) =>
   const { hosts, clusters, change } = deps;
 
   const checkNode = (node: NodeObservation, force: boolean): void => {
-    const cluster = clusters.ofNode(node.id);
+    const cluster = clusters.findByNode(node.id);
     // Who was a manager before the cluster was begun anew is in no raft group, and cannot be demoted.
     const former = cluster !== null && isFormerManager(cluster, node);
     if (!former && (node.role === 'MANAGER' || node.managerStatus !== null))

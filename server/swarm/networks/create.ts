@@ -16,7 +16,7 @@ import { untilSeen } from '../../operations/wait.ts';
 import { changesOf } from '../../platform/changes.ts';
 import { Failure, nameTaken } from '../../platform/failure.ts';
 import { isCidr, isWithin, overlap, sameAddress, sameSubnet } from '../../platform/subnet.ts';
-import { clusterNow, findCluster } from '../clusters/find.ts';
+import { findCluster, getWritableCluster } from '../clusters/find.ts';
 import { changeThroughManager } from '../clusters/managers/change-through-manager.ts';
 import { canAskManager, type ObjectDeps } from '../clusters/managers/query-manager.ts';
 import { suitableManagers } from '../clusters/managers/suitable-managers.ts';
@@ -220,7 +220,7 @@ export const createNetworkAction = (deps: NetworkDeps) => {
     },
     reachable: ({ cluster }) => canAskManager(deps, cluster),
     validate: async (plan) => {
-      const cluster = clusterNow(deps, plan.cluster);
+      const cluster = getWritableCluster(deps, plan.cluster);
       const allowances = authorizeHostAccess(unknownFieldsOf(plan), { ...plan, mayPrivileged: false });
       if (plan.spec)
         suitableManagers(deps.managers, cluster, ['CreateNetwork', 'ReplaceService', ...allowances]);

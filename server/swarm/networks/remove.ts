@@ -4,7 +4,7 @@ import * as z from 'zod';
 import { defineAction } from '../../operations/action.ts';
 import { untilSeen } from '../../operations/wait.ts';
 import { Failure } from '../../platform/failure.ts';
-import { changeableCluster, clusterNow } from '../clusters/find.ts';
+import { findWritableCluster, getWritableCluster } from '../clusters/find.ts';
 import { changeThroughManager } from '../clusters/managers/change-through-manager.ts';
 import { canAskManager, type ObjectDeps } from '../clusters/managers/query-manager.ts';
 import { listServiceNames } from '../clusters/object-rules/visible-names.ts';
@@ -19,7 +19,7 @@ export const removeNetworkAction = (deps: ObjectDeps) =>
     input,
     named: ({ network }) => [{ kind: 'NETWORK', name: network }],
     resolve: async ({ cluster, network: ref }, requester) => {
-      changeableCluster(deps, cluster, requester);
+      findWritableCluster(deps, cluster, requester);
       const before = findNetwork((await readNetworks(deps, cluster, true)).networks, ref);
       const { id, name } = before;
       return {
@@ -32,7 +32,7 @@ export const removeNetworkAction = (deps: ObjectDeps) =>
     },
     reachable: ({ cluster }) => canAskManager(deps, cluster),
     validate: async ({ cluster, networkId, name }, operation) => {
-      clusterNow(deps, cluster);
+      getWritableCluster(deps, cluster);
       const { networks, services } = await readNetworks(deps, cluster);
       const network = networks.find(({ id }) => id === networkId);
       if (!network) throw new Failure('NOT_FOUND', `network ${name} no longer exists`, 'list networks');

@@ -6,7 +6,7 @@ import type { Run } from '../../operations/action.ts';
 import { waitFor } from '../../operations/wait.ts';
 import { changesOf } from '../../platform/changes.ts';
 import { Failure, failureIsNull } from '../../platform/failure.ts';
-import { clusterNow, knownCluster } from '../clusters/find.ts';
+import { getWritableCluster, requireCluster } from '../clusters/find.ts';
 import type { UnlessLeaderless } from '../clusters/health/leaderless.ts';
 import { changeThroughManager, type ManagerChange } from '../clusters/managers/change-through-manager.ts';
 import type { ManagerDeps } from '../clusters/managers/query-manager.ts';
@@ -90,7 +90,7 @@ export const createChangeNode = ({
     reachable: read.reachable,
     /** A fresh read that the judge works on. @throws Failure NOT_ADOPTED and what a read throws. */
     readForChange: async (clusterId: string): Promise<FreshRead> => {
-      clusterNow(parts, clusterId);
+      getWritableCluster(parts, clusterId);
       return unlessLeaderless(clusterId, read.fresh(clusterId));
     },
     /**
@@ -98,14 +98,14 @@ export const createChangeNode = ({
      * agent reads the node itself before it writes. @throws Failure as above.
      */
     seenForChange: async (clusterId: string): Promise<Pick<FreshRead, 'nodes'>> => {
-      const { observedAt, trouble, nodes } = clusterNow(parts, clusterId);
+      const { observedAt, trouble, nodes } = getWritableCluster(parts, clusterId);
       const isRecent = observedAt !== null && clock.now().getTime() - observedAt.getTime() < recentMs;
       if (isRecent && trouble === null) return { nodes: [...nodes.values()] };
       return unlessLeaderless(clusterId, read.fresh(clusterId));
     },
     /** The same for a change of managers. @throws Failure NO_LEADER too, where managers contradict each other. */
     readForRoles: async (clusterId: string): Promise<FreshRead> => {
-      clusterNow(parts, clusterId);
+      getWritableCluster(parts, clusterId);
       return unlessLeaderless(clusterId, readAgreed(clusterId));
     },
     /**
@@ -123,7 +123,7 @@ export const createChangeNode = ({
       observeMs: number = 30_000,
       watching: Watching = {},
     ): Promise<void> => {
-      const before = knownCluster(parts.clusters, clusterId).nodes.get(nodeId);
+      const before = requireCluster(parts.clusters, clusterId).nodes.get(nodeId);
       const observed = (after: NodeObservation | undefined, at: Date): void => {
         run.observed(at);
         if (before && after) run.changed(nodeId, changesOf(setByPeople(before), setByPeople(after)));

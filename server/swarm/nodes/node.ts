@@ -1,5 +1,5 @@
 // A node with its cluster, as queries and events tell of it.
-import type { Cluster, SeenNode } from '../clusters/cluster.ts';
+import type { Cluster, ObservedNode } from '../clusters/cluster.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
 
 /** A node as last seen, or as it was at an event. */
@@ -8,10 +8,10 @@ export type NodeView = NodeObservation & { clusterId: string; downSince?: string
 /** As GraphQL tells it. Docker's nanoseconds are for nobody. */
 const toMilliseconds = (time: string): string => new Date(time).toISOString();
 
-const views = new WeakMap<SeenNode, NodeView>();
+const views = new WeakMap<ObservedNode, NodeView>();
 
 /** As long as a node is known to be the same, its view is the same object: what is made of it can be kept with it. */
-export const nodeView = ({ id: clusterId }: Cluster, node: SeenNode): NodeView => {
+export const nodeView = ({ id: clusterId }: Cluster, node: ObservedNode): NodeView => {
   const known = views.get(node);
   if (known?.clusterId === clusterId) return known;
   const view = {

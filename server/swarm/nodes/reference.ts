@@ -4,11 +4,11 @@ import type { Requester } from '../../audit/actor.ts';
 import type { Hosts } from '../../hosts/registry.ts';
 import { Failure } from '../../platform/failure.ts';
 import { isSameMachine, probablyMeant } from '../../platform/similar-names.ts';
-import type { Cluster, SeenNode } from '../clusters/cluster.ts';
+import type { Cluster, ObservedNode } from '../clusters/cluster.ts';
 import type { ClusterDeps } from '../clusters/deps.ts';
-import { clustersInScope, findCluster } from '../clusters/find.ts';
+import { findCluster, listClustersInScope } from '../clusters/find.ts';
 
-export type Found = { cluster: Cluster; node: SeenNode };
+export type Found = { cluster: Cluster; node: ObservedNode };
 
 /** Docker's ids have 25 characters. */
 const idLength = 25;
@@ -23,13 +23,13 @@ export const createFindNodes = ({
   hosts: Pick<Hosts, 'find' | 'ofMember'>;
 }) => {
   /** What Skep calls the machine of a node; also of one that its host has left behind. */
-  const hostNameOf = ({ id, hostId }: SeenNode): string | null =>
+  const hostNameOf = ({ id, hostId }: ObservedNode): string | null =>
     (hosts.ofMember(id) ?? (hostId === null ? null : hosts.find(hostId)))?.name ?? null;
-  const namesOf = (node: SeenNode): string[] => {
+  const namesOf = (node: ObservedNode): string[] => {
     const name = hostNameOf(node);
     return name === null || name === node.hostname ? [node.hostname] : [node.hostname, name];
   };
-  const describe = (node: SeenNode): string => {
+  const describe = (node: ObservedNode): string => {
     const { id, hostname, status, role } = node;
     const host = hostNameOf(node);
     const facts = [hostname, status.state, role, host !== null && host !== hostname ? `host ${host}` : null];
@@ -42,7 +42,7 @@ export const createFindNodes = ({
     requester: Requester,
     { allowPrefix = true }: { allowPrefix?: boolean } = {},
   ): Found => {
-    const visible = clustersInScope(clusters, scopeOf(requester));
+    const visible = listClustersInScope(clusters, scopeOf(requester));
     const searched = clusterId === null ? visible : [findCluster(clusters, clusterId, scopeOf, requester)];
     const everywhere = searched.flatMap((cluster) =>
       [...cluster.nodes.values()].map((node) => ({ cluster, node })),
@@ -51,7 +51,7 @@ export const createFindNodes = ({
     if (byId) return byId;
     if (searched.length !== 1 && ref.length !== idLength)
       throw new Failure('NOT_FOUND', `no node with the id ${ref}`, hints.nameCluster.api);
-    const ways: ((node: SeenNode) => boolean)[] = [
+    const ways: ((node: ObservedNode) => boolean)[] = [
       ({ hostname }) => hostname === ref,
       // Together: a short name may be the beginning of another node's id, and then it is not clear which is meant.
       (node) => hostNameOf(node) === ref || (allowPrefix && node.id.startsWith(ref)),
@@ -90,7 +90,7 @@ export const createFindNodes = ({
       clusterId: string | null,
       requester: Requester,
       options?: { allowPrefix?: boolean },
-    ): { cluster: Cluster; nodes: SeenNode[] } => {
+    ): { cluster: Cluster; nodes: ObservedNode[] } => {
       const found = refs.map((ref) => one(ref, clusterId, requester, options));
       const [first] = found;
       if (!first) throw new Failure('BAD_USER_INPUT', 'input.nodes is empty', 'name at least one node');

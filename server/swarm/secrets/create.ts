@@ -4,7 +4,7 @@ import * as z from 'zod';
 import { defineAction } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import { Failure } from '../../platform/failure.ts';
-import { clusterNow, findCluster } from '../clusters/find.ts';
+import { findCluster, getWritableCluster } from '../clusters/find.ts';
 import { canAskManager, type ObjectDeps } from '../clusters/managers/query-manager.ts';
 import { labelsInput } from '../nodes/labels.ts';
 import { makeKept } from './make.ts';
@@ -40,7 +40,7 @@ export const createKeptAction = (deps: ObjectDeps, kind: KeptKind) => {
     },
     reachable: ({ cluster }) => canAskManager(deps, cluster),
     validate: async ({ cluster, name }) => {
-      clusterNow(deps, cluster);
+      getWritableCluster(deps, cluster);
       const { kept } = await readKept(deps, kind, cluster, true);
       if (kept.some((each) => each.name === name))
         throw new Failure(

@@ -5,7 +5,7 @@ import type { CommandBody } from '../../../protocol/commands.ts';
 import { defineAction, type Run } from '../../operations/action.ts';
 import { untilSeen } from '../../operations/wait.ts';
 import { Failure } from '../../platform/failure.ts';
-import { changeableCluster, clusterNow } from '../clusters/find.ts';
+import { findWritableCluster, getWritableCluster } from '../clusters/find.ts';
 import { changeThroughManager } from '../clusters/managers/change-through-manager.ts';
 import { canAskManager, type ObjectDeps } from '../clusters/managers/query-manager.ts';
 import { listServiceNames } from '../clusters/object-rules/visible-names.ts';
@@ -52,7 +52,7 @@ export const removeKeptAction = (deps: ObjectDeps, kind: KeptKind) => {
     named: (input) => [{ kind, name: refOf(input) }],
     resolve: async (input, requester) => {
       const { cluster } = input;
-      changeableCluster(deps, cluster, requester);
+      findWritableCluster(deps, cluster, requester);
       const { id, name } = findKept(kind, (await readKept(deps, kind, cluster, true)).kept, refOf(input));
       return {
         clusterId: cluster,
@@ -63,7 +63,7 @@ export const removeKeptAction = (deps: ObjectDeps, kind: KeptKind) => {
     },
     reachable: ({ cluster }) => canAskManager(deps, cluster),
     validate: async ({ cluster, id, name }, operation) => {
-      clusterNow(deps, cluster);
+      getWritableCluster(deps, cluster);
       const { kept, services } = await readKept(deps, kind, cluster);
       if (!kept.some((each) => each.id === id))
         throw new Failure('NOT_FOUND', `${one} ${name} no longer exists`, `list ${all}`);

@@ -3,7 +3,7 @@ import type { Rights } from '../../../shared/spec-policy/authorize.ts';
 import { classifyService } from '../../../shared/spec-policy/classify.ts';
 import { differsOnlyInPlacement, hasPlacement } from '../../../shared/spec-policy/placement.ts';
 import { Failure } from '../../platform/failure.ts';
-import { knownCluster } from '../clusters/find.ts';
+import { requireCluster } from '../clusters/find.ts';
 import { suitableManagers } from '../clusters/managers/suitable-managers.ts';
 import { authorizeHostAccess } from '../clusters/object-rules/host-access.ts';
 import type { ServicesDeps } from './parts.ts';
@@ -42,5 +42,5 @@ export const assertMayRollBack = (
   rights: Rights,
 ): void => {
   const needs = authorizeRollback(read, rights);
-  suitableManagers(managers, knownCluster(clusters, clusterId), ['RollBackService', ...needs]);
+  suitableManagers(managers, requireCluster(clusters, clusterId), ['RollBackService', ...needs]);
 };

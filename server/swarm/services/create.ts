@@ -10,7 +10,7 @@ import { optional } from '../../operations/input.ts';
 import { deadlineOf, waitFor } from '../../operations/wait.ts';
 import { changesOf } from '../../platform/changes.ts';
 import { interrupted } from '../../platform/failure.ts';
-import { changeableCluster, clusterNow } from '../clusters/find.ts';
+import { findWritableCluster, getWritableCluster } from '../clusters/find.ts';
 import { changeThroughManager } from '../clusters/managers/change-through-manager.ts';
 import { suitableManagers } from '../clusters/managers/suitable-managers.ts';
 import { authorizeHostAccess } from '../clusters/object-rules/host-access.ts';
@@ -147,7 +147,7 @@ export const createServiceAction = (deps: ServicesDeps) => {
       { cluster: id, name, mode, env, spec, deadlineSeconds, detach, credentials, resolveImage, ...own },
       requester,
     ) => {
-      changeableCluster(deps, id, requester);
+      findWritableCluster(deps, id, requester);
       const { image, ...others } = own;
       if (spec) assertAlone(others);
       const given = spec ? { ...givenOf(spec), image } : own;
@@ -176,7 +176,7 @@ export const createServiceAction = (deps: ServicesDeps) => {
     validate: async (plan, { dryRun, actor }) => {
       const { clusterId, name } = plan;
       const wanted = givenIn(plan, false);
-      const cluster = clusterNow(deps, clusterId);
+      const cluster = getWritableCluster(deps, clusterId);
       plan.allowances = authorizeHostAccess(
         await findHostAccess(deps, clusterId, buildSpec(plan, wanted)),
         plan,

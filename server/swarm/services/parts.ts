@@ -6,7 +6,7 @@ import type { Authorize, Resolved } from '../../operations/action.ts';
 import type { Target } from '../../operations/operation.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { Cluster } from '../clusters/cluster.ts';
-import { changeableCluster } from '../clusters/find.ts';
+import { findWritableCluster } from '../clusters/find.ts';
 import type { ObjectDeps } from '../clusters/managers/query-manager.ts';
 import type { Registries } from '../registries/saved.ts';
 import type { ReadServices, ServiceRead } from './read.ts';
@@ -38,7 +38,7 @@ export const resolveService = async <Extra extends object>(
   requester: Requester,
   extra: Extra,
 ): Promise<Resolved<{ clusterId: string; serviceId: string } & Extra>> => {
-  const cluster = changeableCluster(deps, id, requester);
+  const cluster = findWritableCluster(deps, id, requester);
   const { service } = await namedService(deps, cluster, ref);
   return {
     clusterId: cluster.id,

@@ -9,7 +9,7 @@ import { redactFields } from '../../../shared/redact.ts';
 import { hostNetworkDescription, networksOf } from '../../../shared/spec-policy/classify.ts';
 import { Failure } from '../../platform/failure.ts';
 import { mapInSlices } from '../../platform/time-slices.ts';
-import { knownCluster } from '../clusters/find.ts';
+import { requireCluster } from '../clusters/find.ts';
 import { askManager, type ManagerDeps } from '../clusters/managers/query-manager.ts';
 import { suitableManagers } from '../clusters/managers/suitable-managers.ts';
 import type { ExplainKills } from '../nodes/out-of-memory.ts';
@@ -108,7 +108,7 @@ export const createReadServices = ({
     one,
     /** Whether what is kept in memory follows the cluster: all was read, nothing failed since, and a manager can be asked. */
     isCurrent: (clusterId: string): boolean => {
-      const cluster = knownCluster(parts.clusters, clusterId);
+      const cluster = requireCluster(parts.clusters, clusterId);
       if (!state.readAt(clusterId).services || state.hasFailed(clusterId) || cluster.trouble) return false;
       try {
         return suitableManagers(parts.managers, cluster, ['ReadServices']).length > 0;

@@ -7,7 +7,7 @@ import { skipTarget } from '../../operations/skip-rest.ts';
 import { deadlineOf, waitFor } from '../../operations/wait.ts';
 import { changesOf } from '../../platform/changes.ts';
 import { Failure, failureIsNull } from '../../platform/failure.ts';
-import { clusterNow } from '../clusters/find.ts';
+import { getWritableCluster } from '../clusters/find.ts';
 import { changeThroughManager } from '../clusters/managers/change-through-manager.ts';
 import { suitableManagers } from '../clusters/managers/suitable-managers.ts';
 import { hasNotEnded, type Task } from '../nodes/tasks.ts';
@@ -37,7 +37,7 @@ export const removeServiceAction = (deps: RemoveDeps) =>
     interrupts: isStuck(deps),
     reachable: ({ clusterId }) => deps.services.reachable(clusterId),
     validate: async (plan, { targets }) => {
-      const cluster = clusterNow(deps, plan.clusterId);
+      const cluster = getWritableCluster(deps, plan.clusterId);
       const { tasks } = await presentService(deps, plan.clusterId, plan.serviceId, targets);
       // Once the service is gone its tasks are found by their nodes alone.
       plan.nodeIds = [...new Set(tasks.filter(hasNotEnded).flatMap(({ nodeId }) => nodeId ?? []))];

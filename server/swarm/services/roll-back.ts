@@ -3,7 +3,7 @@
 import * as z from 'zod';
 import { defineAction } from '../../operations/action.ts';
 import { Failure } from '../../platform/failure.ts';
-import { clusterNow } from '../clusters/find.ts';
+import { getWritableCluster } from '../clusters/find.ts';
 import { noNetworks, readNetworks } from '../networks/network.ts';
 import { assertMayRollBack } from './authorize-rollback.ts';
 import { changeService } from './change.ts';
@@ -45,7 +45,7 @@ export const rollbackServiceAction = (deps: ServicesDeps) =>
     interrupts: (other) => updating.has(other.action) || isStuck(deps)(other),
     reachable: ({ clusterId }) => deps.services.reachable(clusterId),
     validate: async ({ clusterId, serviceId, ...rights }, { targets }) => {
-      const cluster = clusterNow(deps, clusterId);
+      const cluster = getWritableCluster(deps, clusterId);
       const read = await presentService(deps, clusterId, serviceId, targets);
       const { service } = read;
       if (!service.canRollBack)

@@ -8,7 +8,7 @@ import { defineAction, type ValidationResult } from '../../operations/action.ts'
 import { optional } from '../../operations/input.ts';
 import type { Operation } from '../../operations/operation.ts';
 import { Failure, nameTaken, needsPermission } from '../../platform/failure.ts';
-import { changeableCluster, clusterNow } from '../clusters/find.ts';
+import { findWritableCluster, getWritableCluster } from '../clusters/find.ts';
 import { canAskManager } from '../clusters/managers/query-manager.ts';
 import { suitableManagers } from '../clusters/managers/suitable-managers.ts';
 import { authorizeHostAccess } from '../clusters/object-rules/host-access.ts';
@@ -69,7 +69,7 @@ export const rotateKeptAction = (deps: ServicesDeps, kind: KeptKind) => {
     const namesOf = (services: readonly { name: string }[]): string =>
       listServiceNames(deps, operation, services);
     const { clusterId, old, removeOld } = plan;
-    const cluster = clusterNow(deps, clusterId);
+    const cluster = getWritableCluster(deps, clusterId);
     suitableManagers(deps.managers, cluster, [createCommands[kind]]);
     const { kept, services: using } = await readKept(deps, kind, clusterId);
     if (!kept.some(({ id }) => id === old.id))
@@ -123,7 +123,7 @@ export const rotateKeptAction = (deps: ServicesDeps, kind: KeptKind) => {
     secrets: ['value'],
     named: (input) => [{ kind, name: refOf(input) }],
     resolve: async (input, requester) => {
-      const { id: clusterId } = changeableCluster(deps, input.cluster, requester);
+      const { id: clusterId } = findWritableCluster(deps, input.cluster, requester);
       if (!deps.authorize(requester.actor, 'service:write', clusterId))
         throw needsPermission(`${name} also`, 'service:write');
       const { kept, services } = await readKept(deps, kind, clusterId);

@@ -4,7 +4,7 @@ import * as z from 'zod';
 import { defineAction } from '../../operations/action.ts';
 import type { Warning } from '../../operations/operation.ts';
 import { Failure } from '../../platform/failure.ts';
-import { changeableCluster, clusterNow } from '../clusters/find.ts';
+import { findWritableCluster, getWritableCluster } from '../clusters/find.ts';
 import { suitableManagers } from '../clusters/managers/suitable-managers.ts';
 import { changeService } from './change.ts';
 import { deadlineInput, detachInput, serviceRef } from './input.ts';
@@ -32,7 +32,7 @@ export const scaleServiceAction = (deps: ServicesDeps) =>
     input,
     named: ({ services }) => services.map(({ service }) => ({ kind: 'SERVICE', name: service })),
     resolve: async ({ cluster: ref, services, deadlineSeconds, detach }, requester) => {
-      const cluster = changeableCluster(deps, ref, requester);
+      const cluster = findWritableCluster(deps, ref, requester);
       const found = await Promise.all(
         services.map(async ({ service, replicas }) => ({
           replicas,
@@ -57,7 +57,7 @@ export const scaleServiceAction = (deps: ServicesDeps) =>
     interrupts: isStuck(deps),
     reachable: ({ clusterId }) => deps.services.reachable(clusterId),
     validate: async ({ clusterId, replicas }, { dryRun, actor, targets }) => {
-      const cluster = clusterNow(deps, clusterId);
+      const cluster = getWritableCluster(deps, clusterId);
       const warnings: Warning[] = [];
       for (const [id, wanted] of Object.entries(replicas)) {
         const read = await presentService(deps, clusterId, id, targets);

@@ -3,7 +3,7 @@ import { type Json, valueAt } from '../../../shared/json.ts';
 import { sh } from '../../../shared/shell-word.ts';
 import type { Warning } from '../../operations/operation.ts';
 import { Failure } from '../../platform/failure.ts';
-import { type Cluster, leaderOf } from '../clusters/cluster.ts';
+import { type Cluster, findLeader } from '../clusters/cluster.ts';
 import { compareVersions } from '../clusters/managers/suitable-managers.ts';
 
 const swapPaths = ['TaskTemplate.Resources.SwapBytes', 'TaskTemplate.Resources.MemorySwappiness'];
@@ -26,7 +26,7 @@ export const checkSwapSupport = (
   before?: Json,
 ): Warning[] => {
   if (!setsSwap(spec, before)) return [];
-  const leader = leaderOf(cluster);
+  const leader = findLeader(cluster);
   if (leader && isTooOld(leader.engineVersion))
     throw new Failure(
       'INVALID_ARGUMENT',

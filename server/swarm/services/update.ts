@@ -10,7 +10,7 @@ import { hasPlacement, withPlacement } from '../../../shared/spec-policy/placeme
 import { defineAction } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import { Failure, interrupted } from '../../platform/failure.ts';
-import { clusterNow } from '../clusters/find.ts';
+import { getWritableCluster } from '../clusters/find.ts';
 import { suitableManagers } from '../clusters/managers/suitable-managers.ts';
 import { authorizeHostAccess } from '../clusters/object-rules/host-access.ts';
 import { noNetworks, readNetworks } from '../networks/network.ts';
@@ -132,7 +132,7 @@ export const updateServiceAction = (deps: ServicesDeps) =>
     validate: async (plan, { dryRun, actor, targets }) => {
       const { clusterId, serviceId, envGiven, forceUpdate, edit } = plan;
       const wanted = givenIn(plan, false);
-      const cluster = clusterNow(deps, clusterId);
+      const cluster = getWritableCluster(deps, clusterId);
       const read = await presentService(deps, clusterId, serviceId, targets);
       const { service } = read;
       if (wanted.replicas !== null && service.mode !== 'REPLICATED')

@@ -1,12 +1,12 @@
 // What is said of a change of a service before it is made, for it can be done and may surprise.
 import type { Warning } from '../../operations/operation.ts';
-import { type Cluster, leaderOf } from '../clusters/cluster.ts';
+import { type Cluster, findLeader } from '../clusters/cluster.ts';
 import { compareVersions } from '../clusters/managers/suitable-managers.ts';
 
 const versionsOf = (cluster: Cluster): { leader: string | null; newest: string | null } => {
   const managers = [...cluster.nodes.values()].filter(({ managerStatus }) => managerStatus !== null);
   const versions = managers.map(({ engineVersion }) => engineVersion).sort(compareVersions);
-  return { leader: leaderOf(cluster)?.engineVersion ?? null, newest: versions.at(-1) ?? null };
+  return { leader: findLeader(cluster)?.engineVersion ?? null, newest: versions.at(-1) ?? null };
 };
 
 /** Where the leader is older than another manager: what only the newer one knows is lost, whoever writes. */

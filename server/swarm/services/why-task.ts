@@ -1,5 +1,5 @@
 // Why a task does not run, from what is known in memory: where it waits, what ended it, or why no node takes it.
-import type { SeenNode } from '../clusters/cluster.ts';
+import type { ObservedNode } from '../clusters/cluster.ts';
 import { createNameFilter } from '../clusters/object-rules/visible-names.ts';
 import type { Clusters } from '../clusters/registry.ts';
 import { type ExcludedNode, type Placement, placementOf, whyNowhere } from '../nodes/explain-placement.ts';
@@ -40,7 +40,7 @@ const placed = (task: Task): PlacedTask => {
   return made;
 };
 
-type Known = { of: ReadonlyMap<string, SeenNode>; rooms: Room[]; placements: Map<string, Placement> };
+type Known = { of: ReadonlyMap<string, ObservedNode>; rooms: Room[]; placements: Map<string, Placement> };
 
 export const createWhyTask = ({
   clusters,

@@ -2,7 +2,7 @@
 import { type Arg, builder } from '../../../graphql/builder.ts';
 import type { Context } from '../../../graphql/context.ts';
 import { Failure } from '../../../platform/failure.ts';
-import { clustersInScope, findCluster } from '../../../swarm/clusters/find.ts';
+import { findCluster, listClustersInScope } from '../../../swarm/clusters/find.ts';
 import type { PlacedTask, Selection } from '../find-tasks.ts';
 import type { Asked, LogEntry } from '../read-logs.ts';
 import type { Access } from '../record-access.ts';
@@ -85,7 +85,7 @@ const momentOf = (date: Date | null | undefined): string | null =>
 
 /** Whether the caller sees the cluster. */
 export const isVisible = ({ clusters, scopeOf, requester }: Context, cluster: string): boolean =>
-  clustersInScope(clusters, scopeOf(requester)).some(({ id }) => id === cluster);
+  listClustersInScope(clusters, scopeOf(requester)).some(({ id }) => id === cluster);
 
 /** @throws Failure NOT_FOUND, AMBIGUOUS_REFERENCE, BAD_USER_INPUT, FORBIDDEN */
 export const askedOf = (

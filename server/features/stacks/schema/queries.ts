@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import { builder, guarded } from '../../../graphql/builder.ts';
 import { Failure } from '../../../platform/failure.ts';
-import { clustersInScope } from '../../../swarm/clusters/find.ts';
+import { listClustersInScope } from '../../../swarm/clusters/find.ts';
 import { isInStacks } from '../../../swarm/clusters/object-rules/stack-scope.ts';
 import { rightsOf } from '../../../swarm/services/privileged.ts';
 import { lackingFor, mayWrite } from '../checks.ts';
@@ -26,7 +26,9 @@ builder.queryFields((t) => ({
     extensions: { cost: 500 },
     args: { cluster: t.arg.id({ required: true }) },
     resolve: async (_, { cluster }, { clusters, scopeOf, requester, services, holders }) => {
-      const found = clustersInScope(clusters, scopeOf(requester)).find(({ id }) => id === String(cluster));
+      const found = listClustersInScope(clusters, scopeOf(requester)).find(
+        ({ id }) => id === String(cluster),
+      );
       if (!found) return null;
       const all = await services.all(found.id);
       const seen = holders.stacksOf(requester.actor);
@@ -48,7 +50,7 @@ builder.queryFields((t) => ({
     args: { input: t.arg({ type: PlanStackInput, required: true }) },
     resolve: async (_, { input }, context) => {
       const { clusters, scopeOf, requester, holders } = context;
-      const found = clustersInScope(clusters, scopeOf(requester)).find(
+      const found = listClustersInScope(clusters, scopeOf(requester)).find(
         ({ id }) => id === String(input.cluster),
       );
       const within = holders.stacksOf(requester.actor);

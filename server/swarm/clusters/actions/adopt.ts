@@ -1,4 +1,4 @@
-// What Skep itself keeps of a cluster: adopting one that it did not make, its name, forgetting it.
+// Actions that change only Skep's record of a cluster: adopt, rename and forget.
 
 import * as z from 'zod';
 import { defineAction, type Run } from '../../../operations/action.ts';
@@ -6,9 +6,9 @@ import { optional } from '../../../operations/input.ts';
 import { Failure, nameTaken } from '../../../platform/failure.ts';
 import type { Cluster } from '../cluster.ts';
 import type { ClusterDeps } from '../deps.ts';
-import { findCluster, knownCluster } from '../find.ts';
+import { findCluster, requireCluster } from '../find.ts';
 import type { ReadCluster } from '../observe/read.ts';
-import { clusterName } from './init.ts';
+import { clusterNameSchema } from './init.ts';
 
 type Deps = Pick<ClusterDeps, 'clusters' | 'managers' | 'scopeOf' | 'clock'> & { read: ReadCluster };
 
@@ -17,8 +17,8 @@ const checkName = ({ clusters }: Deps, id: string, name: string | null): void =>
     throw nameTaken(name, 'cluster');
 };
 
-/** An action on one cluster by its id. */
-const onCluster = <Extra>(
+/** Defines an action that targets one cluster by id. */
+const defineClusterAction = <Extra>(
   { clusters, scopeOf }: Deps,
   {
     name,
@@ -27,7 +27,7 @@ const onCluster = <Extra>(
     work,
   }: {
     name: string;
-    /** Further fields of the input. */
+    /** Additional input fields. */
     extra: z.ZodType<Extra>;
     validate: (cluster: Cluster, extra: Extra) => Promise<undefined>;
     work: (id: string, extra: Extra, run: Run) => Promise<void>;
@@ -43,17 +43,17 @@ const onCluster = <Extra>(
       const { id, name } = findCluster(clusters, plan.cluster, scopeOf, requester);
       return { clusterId: id, plan, targets: [{ kind: 'CLUSTER', id, name }], locks: [`spec:${id}`] };
     },
-    validate: (plan) => validate(knownCluster(clusters, plan.cluster), plan),
+    validate: (plan) => validate(requireCluster(clusters, plan.cluster), plan),
     execute: (run, plan) => run.each(() => work(plan.cluster, plan, run)),
   });
 
-/** From now on changes are sent to it; its CA digest is pinned. */
+/** Adopts a cluster that Skep did not create: allows changes to it and pins its CA digest. */
 export const adoptClusterAction = (deps: Deps) => ({
   reachable: ({ cluster }: { cluster: string }) => deps.read.reachable(cluster),
-  ...onCluster(deps, {
+  ...defineClusterAction(deps, {
     name: 'adoptCluster',
     extra: z.object({
-      name: optional(clusterName),
+      name: optional(clusterNameSchema),
       caDigest: optional(z.string().regex(/^[0-9a-f]{64}$/, 'must be a SHA-256 in hex')),
     }),
     validate: async ({ id }, { name, caDigest }) => {
@@ -83,16 +83,16 @@ export const adoptClusterAction = (deps: Deps) => ({
 });
 
 export const renameClusterAction = (deps: Deps) =>
-  onCluster(deps, {
+  defineClusterAction(deps, {
     name: 'renameCluster',
-    extra: z.object({ name: clusterName }),
+    extra: z.object({ name: clusterNameSchema }),
     validate: async ({ id }, { name }) => void checkName(deps, id, name),
     work: (id, { name }, run) => deps.clusters.change(id, () => ({ name }), run.operation.id),
   });
 
-/** Skep no longer knows it; the swarm stays as it is, and so does the history. */
+/** Removes the cluster from Skep. The swarm and the audit log are not affected. */
 export const forgetClusterAction = (deps: Deps) =>
-  onCluster(deps, {
+  defineClusterAction(deps, {
     name: 'forgetCluster',
     extra: z.object({}),
     validate: async (cluster) => {

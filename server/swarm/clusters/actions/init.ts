@@ -1,4 +1,5 @@
-// initCluster: docker swarm init on a host. https://docs.docker.com/reference/cli/docker/swarm/init/
+// The initCluster action runs `docker swarm init` on a host.
+// https://docs.docker.com/reference/cli/docker/swarm/init/
 
 import * as z from 'zod';
 import { answeringHost, findHost } from '../../../hosts/actions.ts';
@@ -18,47 +19,51 @@ import { Failure, nameTaken } from '../../../platform/failure.ts';
 import { type Discover, nameOf } from '../observe/discover.ts';
 import type { SpecDeps } from './write-swarm-spec.ts';
 
-export const clusterName = z.string().trim().min(1).max(100);
-const address = z.string().trim().min(1).max(255);
+export const clusterNameSchema = z.string().trim().min(1).max(100);
+const addressSchema = z.string().trim().min(1).max(255);
 
-/** Which of its addresses a host uses in the swarm. */
-export const joinAddressParts = {
-  advertiseAddr: optional(address),
-  listenAddr: optional(address),
-  dataPathAddr: optional(address),
+/** Input fields that select the addresses a host uses in the swarm. */
+export const joinAddressFields = {
+  advertiseAddr: optional(addressSchema),
+  listenAddr: optional(addressSchema),
+  dataPathAddr: optional(addressSchema),
 };
 
-/** What can be said of a swarm when it is made, and never afterwards. */
-export const swarmParts = {
+/** Input fields for settings that can be set only when a swarm is created. */
+export const swarmInitFields = {
   dataPathPort: optional(z.number().int().min(1_024).max(49_151)),
   defaultAddrPool: optional(z.array(z.string().min(1)).min(1).max(100)),
   subnetSize: optional(z.number().int().min(1).max(30)),
 };
 
-const input = z.object({
+const inputSchema = z.object({
   host: z.string().min(1),
-  name: optional(clusterName),
-  ...joinAddressParts,
-  ...swarmParts,
+  name: optional(clusterNameSchema),
+  ...joinAddressFields,
+  ...swarmInitFields,
   autolock: optional(z.boolean(), false),
 });
 
 /** Docker's default: the manager's port on all addresses. */
 export const defaultListenAddr = '0.0.0.0:2377';
 
-/** An IP or interface that the host's agent does not have, with or without a port. */
-export const notLocal = (host: Host, wanted: string | null): Guard[] => {
-  if (wanted === null || !host.report) return [];
-  const bare = bareAddress(wanted);
-  const has = host.report.addresses.some((own) => own.address === bare || own.interface === bare);
-  return has
+/** Returns a guard if the host does not have this IP or interface. The address may include a port. */
+export const checkAddressIsLocal = (host: Host, address: string | null): Guard[] => {
+  if (address === null || !host.report) return [];
+  const bare = bareAddress(address);
+  const isLocal = host.report.addresses.some((local) => local.address === bare || local.interface === bare);
+  return isLocal
     ? []
     : [{ guard: 'ADDRESS_NOT_LOCAL', message: `host ${host.name} does not have the address ${bare}` }];
 };
 
-/** @throws Failure of `answeringHost`; JOIN_PENDING, SWARM_LOCKED, ALREADY_IN_SWARM, ENGINE_UNSUPPORTED */
-export const freeHost = (parts: { hosts: Hosts; links: Links }, id: string): Host => {
-  const host = answeringHost(parts, id);
+/**
+ * Returns the host if it can create or join a swarm.
+ * @throws Failure if the host is not responding; JOIN_PENDING, SWARM_LOCKED, ALREADY_IN_SWARM,
+ * ENGINE_UNSUPPORTED
+ */
+export const requireFreeHost = (deps: { hosts: Hosts; links: Links }, id: string): Host => {
+  const host = answeringHost(deps, id);
   const swarm = host.report?.swarm;
   const leave = `run: skep swarm leave --host ${host.name}`;
   if (swarm?.localState === 'PENDING')
@@ -69,7 +74,7 @@ export const freeHost = (parts: { hosts: Hosts; links: Links }, id: string): Hos
       `host ${host.name} is a manager that needs its unlock key`,
       `run: skep swarm unlock --host ${host.name}`,
     );
-  // Such an engine runs no node, and is still a member.
+  // An engine in this state runs no node but is still a member.
   if (swarm?.localState === 'ERROR')
     throw new Failure(
       'ALREADY_IN_SWARM',
@@ -100,11 +105,11 @@ export const initClusterAction = ({
   defineAction({
     name: 'initCluster',
     permission: 'cluster:init',
-    input,
+    input: inputSchema,
     named: ({ host }) => [{ kind: 'HOST', name: host }],
-    resolve: async (asked, requester) => {
-      const host = findHost(hosts, asked.host, scopeOf(requester));
-      const advertiseAddr = asked.advertiseAddr ?? (host.report && onlyAddress(host.report));
+    resolve: async (input, requester) => {
+      const host = findHost(hosts, input.host, scopeOf(requester));
+      const advertiseAddr = input.advertiseAddr ?? (host.report && onlyAddress(host.report));
       if (!advertiseAddr)
         throw new Failure(
           'INVALID_ARGUMENT',
@@ -113,17 +118,17 @@ export const initClusterAction = ({
         );
       return {
         clusterId: null,
-        plan: { ...asked, advertiseAddr, listenAddr: asked.listenAddr ?? defaultListenAddr },
+        plan: { ...input, advertiseAddr, listenAddr: input.listenAddr ?? defaultListenAddr },
         targets: [{ kind: 'HOST', id: host.id, name: host.name }],
-        locks: [`host:${host.id}`, ...(asked.name ? [`name:${asked.name}`] : [])],
+        locks: [`host:${host.id}`, ...(input.name ? [`name:${input.name}`] : [])],
       };
     },
     reachable: async ({ host }) => links.of(host) !== null,
     validate: async (plan) => {
-      const host = freeHost({ hosts, links }, plan.host);
+      const host = requireFreeHost({ hosts, links }, plan.host);
       if (clusters.list().some(({ name }) => name === plan.name)) throw nameTaken(plan.name, 'cluster');
       return {
-        guards: notLocal(host, plan.advertiseAddr),
+        guards: checkAddressIsLocal(host, plan.advertiseAddr),
         warnings: [
           ...[...poolFindings([host], plan), ...firewallFindings([host])].map(
             ({ code, message, remedy }) => ({
@@ -144,9 +149,9 @@ export const initClusterAction = ({
       const release = discover.claim(hostId);
       try {
         await run.each(async () => {
-          const made = await run.step('init', hostId, async () => {
+          const created = await run.step('init', hostId, async () => {
             await changeHost(commands, { run, hostId, step: 'init', body: { kind: 'InitSwarm', ...args } });
-            // Also after an unknown outcome: what the host reports decides.
+            // The host's report decides the result, even after an unknown outcome.
             return untilSeen(
               run,
               async () => {
@@ -170,15 +175,15 @@ export const initClusterAction = ({
               { intervalMs: 20 },
             );
           });
-          run.operation.clusterId = made.clusterId;
-          const { clusterId, nodeId } = made;
+          run.operation.clusterId = created.clusterId;
+          const { clusterId, nodeId } = created;
           await run.step('observe', hostId, async () => {
             if (!clusters.find(clusterId))
               await clusters.create({
                 id: clusterId,
                 name: name ?? nameOf(clusterId),
                 adopted: true,
-                caDigest: made.caDigest,
+                caDigest: created.caDigest,
               });
             await hosts.change(hostId, { membership: { nodeId, clusterId } }, run.operation.id);
             await untilSeen(

@@ -1,4 +1,4 @@
-// Join tokens: read only by their own audited mutation, rotated, never stored.
+// Reveals and rotates join tokens. A token is returned only by its own audited mutation and is never stored.
 // https://docs.docker.com/reference/cli/docker/swarm/join-token/
 
 import * as z from 'zod';
@@ -14,59 +14,59 @@ import { findCluster } from '../find.ts';
 import { changeThroughManager } from '../managers/change-through-manager.ts';
 import { askManager, type ManagerDeps } from '../managers/query-manager.ts';
 import type { Clusters } from '../registry.ts';
-import { readToChange, type SpecDeps } from './write-swarm-spec.ts';
+import { readWritableCluster, type SpecDeps } from './write-swarm-spec.ts';
 
-const tokenInput = z.object({ cluster: z.string().min(1), role: z.enum(['WORKER', 'MANAGER']) });
-type TokenInput = z.infer<typeof tokenInput>;
+const tokenInputSchema = z.object({ cluster: z.string().min(1), role: z.enum(['WORKER', 'MANAGER']) });
+type TokenInput = z.infer<typeof tokenInputSchema>;
 
-export const engineRole = (role: TokenRole): 'worker' | 'manager' =>
+export const toEngineRole = (role: TokenRole): 'worker' | 'manager' =>
   role === 'MANAGER' ? 'manager' : 'worker';
 
-/** The token of a role and the address to join at, from a manager, for at once and nowhere else. */
+/** Reads a role's token and the join address from a manager. Use the token immediately and never store it. */
 export const readJoinToken = (
   deps: ManagerDeps,
   clusterId: string,
   role: TokenRole,
 ): Promise<ResultOf<'ReadJoinToken'>> =>
-  askManager(deps, clusterId, { kind: 'ReadJoinToken', role: engineRole(role) });
+  askManager(deps, clusterId, { kind: 'ReadJoinToken', role: toEngineRole(role) });
 
-const aboutToken = (name: string, permission: string, { clusters, scopeOf }: SpecDeps) => ({
+const tokenActionBase = (name: string, permission: string, { clusters, scopeOf }: SpecDeps) => ({
   name,
   permission,
-  input: tokenInput,
+  input: tokenInputSchema,
   named: ({ cluster, role }: TokenInput) => [
     { kind: 'JOIN_TOKEN', name: `${role.toLowerCase()} of ${cluster}` },
   ],
   resolve: async ({ cluster: id, role }: TokenInput, requester: Parameters<ScopeOf>[0]) => {
-    const { name: ofCluster } = findCluster(clusters, id, scopeOf, requester);
+    const { name: clusterName } = findCluster(clusters, id, scopeOf, requester);
     return {
       clusterId: id,
-      /** As judged: another rotation may be before this one in the queue. */
+      /** Set during validation, because another rotation may be ahead of this one in the queue. */
       plan: { cluster: id, role, digestBefore: null as string | null },
-      targets: [{ kind: 'JOIN_TOKEN', id: `${id}:${role}`, name: `${role.toLowerCase()} of ${ofCluster}` }],
+      targets: [{ kind: 'JOIN_TOKEN', id: `${id}:${role}`, name: `${role.toLowerCase()} of ${clusterName}` }],
       locks: [`spec:${id}`],
     };
   },
 });
 
-const noteToken = (
+const recordTokenTime = (
   clusters: Clusters,
   id: string,
   role: TokenRole,
-  at: 'rotatedAt' | 'revealedAt',
-  when: Date,
+  field: 'rotatedAt' | 'revealedAt',
+  time: Date,
   run: Run,
 ) =>
   clusters.change(
     id,
-    ({ tokens }) => ({ tokens: { ...tokens, [role]: { ...tokens[role], [at]: when } } }),
+    ({ tokens }) => ({ tokens: { ...tokens, [role]: { ...tokens[role], [field]: time } } }),
     run.operation.id,
   );
 
-/** Also of a cluster that is only discovered: reading changes nothing. */
+/** This also works on a cluster that is not adopted, because reading changes nothing. */
 export const revealJoinTokenAction = (deps: SpecDeps) =>
   defineAction({
-    ...aboutToken('revealJoinToken', 'secret:reveal', deps),
+    ...tokenActionBase('revealJoinToken', 'secret:reveal', deps),
     validate: async ({ cluster: id }) => {
       const cluster = deps.clusters.find(id);
       if (cluster) deps.managers.first(cluster);
@@ -76,24 +76,24 @@ export const revealJoinTokenAction = (deps: SpecDeps) =>
         refuseUnanswered(run, 'token');
         await run.secretRead();
         const { token, address } = await readJoinToken(deps, id, role);
-        await noteToken(deps.clusters, id, role, 'revealedAt', deps.clock.now(), run);
+        await recordTokenTime(deps.clusters, id, role, 'revealedAt', deps.clock.now(), run);
         return { token, command: `docker swarm join --token ${token} ${address}` };
       }),
   });
 
 export const rotateJoinTokenAction = (deps: SpecDeps) =>
   defineAction({
-    ...aboutToken('rotateJoinToken', 'secret:rotate', deps),
+    ...tokenActionBase('rotateJoinToken', 'secret:rotate', deps),
     reachable: ({ cluster: id }) => deps.read.reachable(id),
     validate: async (plan) => {
-      plan.digestBefore = (await readToChange(deps, plan.cluster)).swarm.tokens[plan.role];
+      plan.digestBefore = (await readWritableCluster(deps, plan.cluster)).swarm.tokens[plan.role];
     },
     execute: (run, { cluster: id, role, digestBefore }) =>
       run.each(async (target) => {
         const digest = await run.step('rotate', target.id, async () => {
           const { outcome, result } = await changeThroughManager(deps, run, id, {
             step: 'rotate',
-            body: { kind: 'RotateJoinToken', role: engineRole(role) },
+            body: { kind: 'RotateJoinToken', role: toEngineRole(role) },
             expectations: [{ clusterId: id, subjectId: id, path: `joinTokens.${role}`, value: anyValue }],
           });
           return outcome === 'DONE' ? result.digest : null;
@@ -102,8 +102,8 @@ export const rotateJoinTokenAction = (deps: SpecDeps) =>
           await untilSeen(
             run,
             async () => {
-              const now = (await deps.read.fresh(id)).swarm.tokens[role];
-              return digest === null ? now !== digestBefore : now === digest;
+              const current = (await deps.read.fresh(id)).swarm.tokens[role];
+              return digest === null ? current !== digestBefore : current === digest;
             },
             () =>
               new Failure(
@@ -112,7 +112,7 @@ export const rotateJoinTokenAction = (deps: SpecDeps) =>
                 'compare its fingerprint, then try again',
               ),
           );
-          await noteToken(deps.clusters, id, role, 'rotatedAt', deps.clock.now(), run);
+          await recordTokenTime(deps.clusters, id, role, 'rotatedAt', deps.clock.now(), run);
         });
       }),
   });

@@ -1,5 +1,6 @@
-// rotateCA: docker swarm ca --rotate. Done when every node has a certificate of the new root, which the old root signs
-// over; a single node that is Down keeps it open for ever. https://docs.docker.com/engine/swarm/how-swarm-mode-works/pki/
+// The rotateCA action runs `docker swarm ca --rotate`. The rotation completes when every node has a
+// certificate from the new root, which the old root cross-signs. A single node that is Down blocks it
+// indefinitely. https://docs.docker.com/engine/swarm/how-swarm-mode-works/pki/
 
 import * as z from 'zod';
 import { defineAction, type Run } from '../../../operations/action.ts';
@@ -13,53 +14,63 @@ import type { CaRotation } from '../cluster.ts';
 import { findCluster } from '../find.ts';
 import type { NodeObservation } from '../observe/observation.ts';
 import type { FreshRead } from '../observe/read.ts';
-import { readToChange, type SpecDeps, sendSpec } from './write-swarm-spec.ts';
+import { readWritableCluster, type SpecDeps, updateSwarmSpec } from './write-swarm-spec.ts';
 
-const input = z.object({
+const inputSchema = z.object({
   cluster: z.string().min(1),
   deadlineSeconds: optional(z.number().int().min(1).max(86_400), 300),
 });
 
 const pollMs = 500;
 
-const namesOf = (nodes: readonly NodeObservation[]): string =>
+const formatNodes = (nodes: readonly NodeObservation[]): string =>
   nodes.map(({ hostname, status }) => `${hostname} (${status.state})`).join(', ');
 
-const blockedBy = ({ id, hostname, status }: NodeObservation): Warning => ({
+const toBlockedWarning = ({ id, hostname, status }: NodeObservation): Warning => ({
   code: 'CA_ROTATION_BLOCKED',
   message: `node ${hostname} is ${status.state}; the rotation waits until you bring it back or remove it`,
   target: id,
 });
 
-/** Keeps what is begun with the cluster before anything is sent: whatever happens then, the pinned digest can follow. */
-const begin = async ({ clusters, read }: SpecDeps, run: Run, id: string): Promise<CaRotation> => {
-  const known = clusters.find(id)?.caRotation;
-  if (known?.operationId === run.operation.id) return known;
+/**
+ * Stores the rotation with the cluster before anything is sent, so that the pinned digest can follow it
+ * whatever happens next.
+ */
+const recordRotation = async ({ clusters, read }: SpecDeps, run: Run, id: string): Promise<CaRotation> => {
+  const existing = clusters.find(id)?.caRotation;
+  if (existing?.operationId === run.operation.id) return existing;
   const { swarm } = await read.fresh(id);
   if (swarm.caDigest === null)
     throw new Failure('ENGINE_BAD_ANSWER', 'the manager does not tell the root certificate');
   const isRunning = swarm.rootRotationInProgress;
-  const begun: CaRotation = {
+  const rotation: CaRotation = {
     operationId: run.operation.id,
     from: swarm.caDigest,
     forceRotate: rotationsOf(swarm.spec) + (isRunning ? 0 : 1),
     issuer: isRunning ? swarm.issuer : null,
     to: null,
   };
-  await clusters.change(id, () => ({ caRotation: begun }), run.operation.id);
-  return begun;
+  await clusters.change(id, () => ({ caRotation: rotation }), run.operation.id);
+  return rotation;
 };
 
-/** Tells how far it is. @returns what it waits for. */
-const tellProgress = (run: Run, state: FreshRead, tell: (detail: string) => void): NodeObservation[] => {
+/**
+ * Reports the rotation's progress.
+ * @returns the nodes that it is waiting for.
+ */
+const reportProgress = (
+  run: Run,
+  state: FreshRead,
+  setDetail: (detail: string) => void,
+): NodeObservation[] => {
   const missing = withoutNewCertificate(state);
   const total = state.nodes.length;
   const done = total - missing.length;
   const blocking = missing.filter(({ status }) => status.state !== 'READY');
-  for (const node of blocking) run.warn(blockedBy(node));
+  for (const node of blocking) run.warn(toBlockedWarning(node));
   const before = run.operation.progress;
   if (before?.done !== done || before.total !== total) run.progress({ done, total, unit: 'nodes' });
-  if (missing.length > 0) tell(`waits for ${namesOf(blocking.length > 0 ? blocking : missing)}`);
+  if (missing.length > 0) setDetail(`waits for ${formatNodes(blocking.length > 0 ? blocking : missing)}`);
   return missing;
 };
 
@@ -67,7 +78,7 @@ export const rotateCaAction = (deps: SpecDeps) =>
   defineAction({
     name: 'rotateCA',
     permission: 'secret:rotate',
-    input,
+    input: inputSchema,
     named: ({ cluster }) => [{ kind: 'CLUSTER', name: cluster }],
     resolve: async (plan, requester) => {
       const { id, name } = findCluster(deps.clusters, plan.cluster, deps.scopeOf, requester);
@@ -75,7 +86,7 @@ export const rotateCaAction = (deps: SpecDeps) =>
     },
     reachable: ({ cluster }) => deps.read.reachable(cluster),
     validate: async ({ cluster: id }) => {
-      const { swarm, nodes } = await readToChange(deps, id);
+      const { swarm, nodes } = await readWritableCluster(deps, id);
       return {
         warnings: [
           ...(swarm.rootRotationInProgress
@@ -92,15 +103,15 @@ export const rotateCaAction = (deps: SpecDeps) =>
             message: 'both join tokens change at the end; the old ones stop working',
             target: id,
           },
-          ...nodes.filter(({ status }) => status.state !== 'READY').map(blockedBy),
+          ...nodes.filter(({ status }) => status.state !== 'READY').map(toBlockedWarning),
         ],
       };
     },
     execute: (run, { cluster: id, deadlineSeconds }) =>
       run.each(async (target) => {
         const { from, forceRotate } = await run.step('rotate', id, async () => {
-          const begun = await begin(deps, run, id);
-          const sent = sendSpec(deps, run, id, { forceRotate: begun.forceRotate }, [
+          const begun = await recordRotation(deps, run, id);
+          const sent = updateSwarmSpec(deps, run, id, { forceRotate: begun.forceRotate }, [
             { path: 'spec.CAConfig.ForceRotate', value: begun.forceRotate },
             { path: 'spec.CAConfig.SigningCACert', value: null },
             { path: 'caDigest', value: anyValue },
@@ -108,7 +119,7 @@ export const rotateCaAction = (deps: SpecDeps) =>
             { path: 'joinTokens.MANAGER', value: anyValue },
           ]);
           await sent.catch(async (error: unknown) => {
-            // Nothing was begun: a new root that is seen later is not ours.
+            // The rotation did not start, so a new root that is observed later is not ours.
             if (error instanceof Failure)
               await deps.clusters.change(id, () => ({ caRotation: null }), run.operation.id);
             throw error;
@@ -116,10 +127,10 @@ export const rotateCaAction = (deps: SpecDeps) =>
           return begun;
         });
         let missing: NodeObservation[] = [];
-        let isBegun = false;
+        let hasStarted = false;
         const since = run.operation.steps.find(({ name }) => name === 'rotate')?.startedAt;
         const begun = since === undefined ? deps.clock.now() : new Date(since);
-        const seen = await run.step('await certificates', id, (tell) =>
+        const result = await run.step('await certificates', id, (setDetail) =>
           waitFor(
             run,
             async () => {
@@ -127,14 +138,14 @@ export const rotateCaAction = (deps: SpecDeps) =>
               const state = await deps.read.fresh(id).catch(failureIsNull);
               if (!state || rotationsOf(state.swarm.spec) < forceRotate) return null;
               run.unknown(false);
-              isBegun = true;
-              missing = tellProgress(run, state, tell);
+              hasStarted = true;
+              missing = reportProgress(run, state, setDetail);
               return state.swarm.rootRotationInProgress ? null : state;
             },
             { deadline: deadlineOf(run.clock, begun, deadlineSeconds), intervalMs: pollMs },
           ),
         );
-        if (seen === 'cancelled') {
+        if (result === 'cancelled') {
           target.state = 'SKIPPED';
           run.warn({
             code: 'CA_ROTATION_GOES_ON',
@@ -143,21 +154,21 @@ export const rotateCaAction = (deps: SpecDeps) =>
           });
           return;
         }
-        if (!isBegun)
+        if (!hasStarted)
           throw new Failure(
             'OUTCOME_UNKNOWN',
             'the rotation did not begin in time',
             'check the cluster: skep cluster ls',
           );
-        if (!seen)
+        if (!result)
           throw new Failure(
             'CA_ROTATION_BLOCKED',
             missing.length > 0
-              ? `not done after ${deadlineSeconds} seconds; waiting for ${namesOf(missing)}`
+              ? `not done after ${deadlineSeconds} seconds; waiting for ${formatNodes(missing)}`
               : `not done after ${deadlineSeconds} seconds`,
             'bring these nodes back or remove them; the rotation then continues',
           );
-        const { caDigest } = seen.swarm;
+        const { caDigest } = result.swarm;
         if (caDigest === from)
           throw new Failure('NOT_OBSERVED', 'the rotation was undone: the cluster has its old root CA again');
         if (deps.clusters.find(id)?.caDigest !== caDigest)
@@ -166,7 +177,7 @@ export const rotateCaAction = (deps: SpecDeps) =>
             `the root CA is now ${caDigest}, which is not from this rotation`,
             'find out who else rotated it; adoptCluster accepts it',
           );
-        run.observed(seen.began);
+        run.observed(result.began);
         run.changed(id, [{ path: 'caDigest', old: from, new: caDigest }]);
       }),
   });

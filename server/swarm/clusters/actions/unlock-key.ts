@@ -1,5 +1,5 @@
-// The unlock key of a cluster with autolock: read only by its own audited mutation, rotated, never stored.
-// https://docs.docker.com/engine/swarm/swarm_manager_locking/
+// Reveals and rotates the unlock key of a cluster with autolock. The key is returned only by its own audited
+// mutation and is never stored. https://docs.docker.com/engine/swarm/swarm_manager_locking/
 import * as z from 'zod';
 import { defineAction } from '../../../operations/action.ts';
 import { answerOfOne, refuseUnanswered } from '../../../operations/answer.ts';
@@ -12,41 +12,44 @@ import { isReachable } from '../health/quorum.ts';
 import { askManager, type ManagerDeps } from '../managers/query-manager.ts';
 import type { Clusters } from '../registry.ts';
 import { isAutolocked } from '../settings.ts';
-import { readToChange, type SpecDeps, sendSpec } from './write-swarm-spec.ts';
+import { readWritableCluster, type SpecDeps, updateSwarmSpec } from './write-swarm-spec.ts';
 
-const input = z.object({ cluster: z.string().min(1) });
-type Input = z.infer<typeof input>;
+const inputSchema = z.object({ cluster: z.string().min(1) });
+type Input = z.infer<typeof inputSchema>;
 
-/** The unlock key, from a manager, for at once and nowhere else; empty with autolock off. */
+/**
+ * Reads the unlock key from a manager; it is empty if autolock is off. Use the key immediately and never
+ * store it.
+ */
 export const readUnlockKey = async (deps: ManagerDeps, clusterId: string): Promise<string> =>
   (await askManager(deps, clusterId, { kind: 'ReadUnlockKey' })).unlockKey;
 
-export const noteUnlockKey = (
+export const recordUnlockKeyTime = (
   clusters: Clusters,
   id: string,
-  at: 'rotatedAt' | 'revealedAt',
-  when: Date,
+  field: 'rotatedAt' | 'revealedAt',
+  time: Date,
   operationId: string,
 ): Promise<void> =>
-  clusters.change(id, ({ unlockKey }) => ({ unlockKey: { ...unlockKey, [at]: when } }), operationId);
+  clusters.change(id, ({ unlockKey }) => ({ unlockKey: { ...unlockKey, [field]: time } }), operationId);
 
-export const keepTheKey = (cluster: string): Warning => ({
+export const saveUnlockKeyWarning = (cluster: string): Warning => ({
   code: 'UNLOCK_KEY_TO_KEEP',
   message:
     'managers now need the new unlock key after a restart; run revealUnlockKey and save the key outside the swarm',
   target: cluster,
 });
 
-const aboutKey = (name: string, permission: string, { clusters, scopeOf }: SpecDeps) => ({
+const keyActionBase = (name: string, permission: string, { clusters, scopeOf }: SpecDeps) => ({
   name,
   permission,
-  input,
+  input: inputSchema,
   named: ({ cluster }: Input) => [{ kind: 'UNLOCK_KEY', name: `unlock key of ${cluster}` }],
   resolve: async ({ cluster: id }: Input, requester: Parameters<SpecDeps['scopeOf']>[0]) => {
     const cluster = findCluster(clusters, id, scopeOf, requester);
     return {
       clusterId: id,
-      /** As judged: another rotation may be before this one in the queue. */
+      /** Set during validation, because another rotation may be ahead of this one in the queue. */
       plan: { cluster: id, digestBefore: null as string | null },
       targets: [{ kind: 'UNLOCK_KEY', id, name: `unlock key of ${cluster.name}` }],
       locks: [`spec:${id}`],
@@ -54,10 +57,13 @@ const aboutKey = (name: string, permission: string, { clusters, scopeOf }: SpecD
   },
 });
 
-/** Null in the answer with autolock off. Also of a cluster that is only discovered: reading changes nothing. */
+/**
+ * Returns null if autolock is off. This also works on a cluster that is not adopted, because reading changes
+ * nothing.
+ */
 export const revealUnlockKeyAction = (deps: SpecDeps) =>
   defineAction({
-    ...aboutKey('revealUnlockKey', 'secret:reveal', deps),
+    ...keyActionBase('revealUnlockKey', 'secret:reveal', deps),
     validate: async ({ cluster: id }) => {
       const cluster = deps.clusters.find(id);
       if (cluster) deps.managers.first(cluster);
@@ -68,19 +74,19 @@ export const revealUnlockKeyAction = (deps: SpecDeps) =>
         await run.secretRead();
         const unlockKey = await readUnlockKey(deps, id);
         if (unlockKey === '') return null;
-        await noteUnlockKey(deps.clusters, id, 'revealedAt', deps.clock.now(), run.operation.id);
+        await recordUnlockKeyTime(deps.clusters, id, 'revealedAt', deps.clock.now(), run.operation.id);
         return { unlockKey };
       }),
   });
 
-/** The new key is told by revealUnlockKey alone. */
+/** Does not return the new key; only revealUnlockKey does. */
 export const rotateUnlockKeyAction = (deps: SpecDeps) =>
   defineAction({
-    ...aboutKey('rotateUnlockKey', 'secret:rotate', deps),
+    ...keyActionBase('rotateUnlockKey', 'secret:rotate', deps),
     reachable: ({ cluster: id }) => deps.read.reachable(id),
     validate: async (plan) => {
       const { cluster: id } = plan;
-      const { swarm, nodes } = await readToChange(deps, id);
+      const { swarm, nodes } = await readWritableCluster(deps, id);
       plan.digestBefore = swarm.unlockKeyDigest ?? null;
       if (!isAutolocked(swarm.spec))
         throw new Failure(
@@ -88,11 +94,11 @@ export const rotateUnlockKeyAction = (deps: SpecDeps) =>
           'autolock is off, so there is no unlock key',
           'turn autolock on: skep swarm update --autolock yes',
         );
-      const away = nodes.filter((node) => node.managerStatus !== null && !isReachable(node));
+      const unreachable = nodes.filter((node) => node.managerStatus !== null && !isReachable(node));
       return {
         warnings: [
-          keepTheKey(id),
-          ...away.map((node) => ({
+          saveUnlockKeyWarning(id),
+          ...unreachable.map((node) => ({
             code: 'OLD_UNLOCK_KEY_TO_KEEP',
             message: `manager ${node.hostname} is not reachable; it may still need the old key when it comes back`,
             target: node.id,
@@ -102,16 +108,16 @@ export const rotateUnlockKeyAction = (deps: SpecDeps) =>
     },
     execute: (run, { cluster: id, digestBefore }) =>
       run.each(async () => {
-        const answer = await run.step('rotate', id, () =>
-          sendSpec(deps, run, id, { rotateUnlockKey: true }, [{ path: 'unlockKey', value: anyValue }]),
+        const result = await run.step('rotate', id, () =>
+          updateSwarmSpec(deps, run, id, { rotateUnlockKey: true }, [{ path: 'unlockKey', value: anyValue }]),
         );
         await run.step('observe', id, async () => {
-          const wanted = answer?.unlockKeyDigest;
+          const expected = result?.unlockKeyDigest;
           await untilSeen(
             run,
             async () => {
-              const now = (await deps.read.fresh(id)).swarm.unlockKeyDigest;
-              return now !== null && (wanted ? now === wanted : now !== digestBefore);
+              const current = (await deps.read.fresh(id)).swarm.unlockKeyDigest;
+              return current !== null && (expected ? current === expected : current !== digestBefore);
             },
             () =>
               new Failure(
@@ -120,7 +126,7 @@ export const rotateUnlockKeyAction = (deps: SpecDeps) =>
                 'compare its fingerprint, then try again',
               ),
           );
-          await noteUnlockKey(deps.clusters, id, 'rotatedAt', deps.clock.now(), run.operation.id);
+          await recordUnlockKeyTime(deps.clusters, id, 'rotatedAt', deps.clock.now(), run.operation.id);
         });
       }),
   });

@@ -1,4 +1,5 @@
-// updateCluster: docker swarm update, of what is given only. https://docs.docker.com/reference/cli/docker/swarm/update/
+// The updateCluster action runs `docker swarm update`, changing only the settings in the input.
+// https://docs.docker.com/reference/cli/docker/swarm/update/
 
 import * as z from 'zod';
 import { defineAction } from '../../../operations/action.ts';
@@ -7,15 +8,15 @@ import { untilSeen } from '../../../operations/wait.ts';
 import { Failure } from '../../../platform/failure.ts';
 import { anyValue } from '../changes/attribution.ts';
 import { findCluster } from '../find.ts';
-import { hasSettings, isAutolocked, wantedInSpec } from '../settings.ts';
-import { keepTheKey, noteUnlockKey } from './unlock-key.ts';
-import { readToChange, type SpecDeps, sendSpec } from './write-swarm-spec.ts';
+import { hasSettings, isAutolocked, toSpecValues } from '../settings.ts';
+import { recordUnlockKeyTime, saveUnlockKeyWarning } from './unlock-key.ts';
+import { readWritableCluster, type SpecDeps, updateSwarmSpec } from './write-swarm-spec.ts';
 
-const whole = z.number().int();
-const none = 'must be 0 or more';
+const integerSchema = z.number().int();
+const nonNegativeMessage = 'must be 0 or more';
 const defaultHeartbeatSeconds = 5;
 
-const externalCa = z
+const externalCaSchema = z
   .object({
     url: z.url('must be a URL'),
     protocol: optional(z.literal('cfssl', 'must be cfssl'), 'cfssl'),
@@ -33,80 +34,87 @@ const externalCa = z
     ...(caCertificate && { CACert: caCertificate }),
   }));
 
-const input = z.object({
+const inputSchema = z.object({
   cluster: z.string().min(1),
-  externalCas: optional(z.array(externalCa).max(20)),
+  externalCas: optional(z.array(externalCaSchema).max(20)),
   autolock: optional(z.boolean()),
   certificateExpirySeconds: optional(
-    whole.min(3_600, 'must be at least 3600; Docker accepts no certificate valid for less than an hour'),
+    integerSchema.min(
+      3_600,
+      'must be at least 3600; Docker accepts no certificate valid for less than an hour',
+    ),
   ),
   heartbeatPeriodSeconds: optional(
-    whole
+    integerSchema
       .min(0, 'must be 0 or more; 0 is Docker’s default of 5 seconds')
-      // Sent as 0 the managers keep the old period until another one leads (swarmkit manager/dispatcher/dispatcher.go).
+      // If 0 is sent, the managers keep the old period until the leader changes (swarmkit
+      // manager/dispatcher/dispatcher.go).
       .transform((seconds) => seconds || defaultHeartbeatSeconds),
   ),
-  taskHistoryLimit: optional(whole.min(-1, 'must be -1 or more; -1 keeps all tasks')),
-  snapshotInterval: optional(whole.min(1, 'must be at least 1')),
-  keepOldSnapshots: optional(whole.min(0, none)),
+  taskHistoryLimit: optional(integerSchema.min(-1, 'must be -1 or more; -1 keeps all tasks')),
+  snapshotInterval: optional(integerSchema.min(1, 'must be at least 1')),
+  keepOldSnapshots: optional(integerSchema.min(0, nonNegativeMessage)),
 });
 
 export const updateClusterAction = (deps: SpecDeps) =>
   defineAction({
     name: 'updateCluster',
     permission: 'cluster:update',
-    input,
+    input: inputSchema,
     named: ({ cluster }) => [{ kind: 'CLUSTER', name: cluster }],
-    resolve: async ({ cluster: id, externalCas, ...wanted }, requester) => {
-      if (externalCas === null && Object.values(wanted).every((value) => value === null))
+    resolve: async ({ cluster: id, externalCas, ...desired }, requester) => {
+      if (externalCas === null && Object.values(desired).every((value) => value === null))
         throw new Failure('BAD_USER_INPUT', 'input has no setting to change', 'set at least one');
       const cluster = findCluster(deps.clusters, id, deps.scopeOf, requester);
       return {
         clusterId: id,
-        plan: { cluster: id, wanted, externalCas },
+        plan: { cluster: id, wanted: desired, externalCas },
         targets: [{ kind: 'CLUSTER', id, name: cluster.name }],
         locks: [`spec:${id}`],
       };
     },
     reachable: ({ cluster }) => deps.read.reachable(cluster),
-    validate: async ({ cluster: id, wanted }) => {
-      const { swarm } = await readToChange(deps, id);
-      return { warnings: wanted.autolock === true && !isAutolocked(swarm.spec) ? [keepTheKey(id)] : [] };
+    validate: async ({ cluster: id, wanted: desired }) => {
+      const { swarm } = await readWritableCluster(deps, id);
+      return {
+        warnings: desired.autolock === true && !isAutolocked(swarm.spec) ? [saveUnlockKeyWarning(id)] : [],
+      };
     },
-    execute: (run, { cluster: id, wanted, externalCas }) =>
+    execute: (run, { cluster: id, wanted: desired, externalCas }) =>
       run.each(async () => {
-        const values = wantedInSpec(wanted);
-        const answer = await run.step('update', id, () =>
-          sendSpec(deps, run, id, { ...wanted, externalCas: externalCas ?? null }, [
+        const values = toSpecValues(desired);
+        const result = await run.step('update', id, () =>
+          updateSwarmSpec(deps, run, id, { ...desired, externalCas: externalCas ?? null }, [
             ...(externalCas ? [{ path: 'spec.CAConfig.ExternalCAs', value: anyValue }] : []),
-            // Docker leaves out what is zero.
+            // Docker omits zero values.
             ...values.flatMap(({ path, value }) => [
               { path: `spec.${path}`, value },
               ...(value === 0 ? [{ path: `spec.${path}`, value: null }] : []),
             ]),
-            ...(wanted.autolock === null ? [] : [{ path: 'unlockKey', value: anyValue }]),
+            ...(desired.autolock === null ? [] : [{ path: 'unlockKey', value: anyValue }]),
           ]),
         );
         await run.step('observe', id, async () => {
           await untilSeen(
             run,
-            async () => hasSettings((await deps.read.fresh(id)).swarm.spec, wanted),
+            async () => hasSettings((await deps.read.fresh(id)).swarm.spec, desired),
             () =>
               new Failure(
-                answer ? 'NOT_OBSERVED' : 'OUTCOME_UNKNOWN',
+                result ? 'NOT_OBSERVED' : 'OUTCOME_UNKNOWN',
                 'the settings did not appear in the swarm in time',
                 'check the settings; someone else may have changed them',
               ),
           );
           run.changed(
             id,
-            answer?.changes ??
+            result?.changes ??
               values.map(({ path, value }) => ({ path: `spec.${path}`, old: null, new: value })),
           );
-          const locks = answer?.changes.some(
-            ({ path, new: now }) => path.endsWith('.AutoLockManagers') && now === true,
+          const enabledAutolock = result?.changes.some(
+            ({ path, new: value }) => path.endsWith('.AutoLockManagers') && value === true,
           );
-          if (locks) await noteUnlockKey(deps.clusters, id, 'rotatedAt', deps.clock.now(), run.operation.id);
+          if (enabledAutolock)
+            await recordUnlockKeyTime(deps.clusters, id, 'rotatedAt', deps.clock.now(), run.operation.id);
         });
       }),
   });

@@ -1,48 +1,52 @@
-// Writing the swarm's own spec: the command UpdateSwarm.
+// Updates the swarm's spec through the UpdateSwarm command.
 
 import type { CommandBody } from '../../../../protocol/commands.ts';
 import type { ResultOf } from '../../../../protocol/results.ts';
 import type { Expectation } from '../../../hosts/agents/commands.ts';
 import type { Run } from '../../../operations/action.ts';
 import type { Change } from '../../../platform/events/event.ts';
-import { clusterNow } from '../find.ts';
+import { getWritableCluster } from '../find.ts';
 import { changeThroughManager } from '../managers/change-through-manager.ts';
 import type { ManagerDeps, ObjectDeps } from '../managers/query-manager.ts';
 import type { FreshRead, ReadCluster } from '../observe/read.ts';
 
 export type SpecDeps = ObjectDeps & { read: ReadCluster };
 
-type Body = Extract<CommandBody, { kind: 'UpdateSwarm' }>;
+type UpdateSwarmBody = Extract<CommandBody, { kind: 'UpdateSwarm' }>;
 
-/** What was changed, by path (`spec.CAConfig.NodeCertExpiry`), in Docker's units. */
-export type SpecAnswer = Omit<ResultOf<'UpdateSwarm'>, 'changes'> & { changes: Change[] };
+/** `changes` lists what changed by path (`spec.CAConfig.NodeCertExpiry`), in Docker's units. */
+export type SpecUpdateResult = Omit<ResultOf<'UpdateSwarm'>, 'changes'> & { changes: Change[] };
 
-/** As it is now, to judge a change of it. @throws Failure of `clusterNow`, and what a read throws. */
-export const readToChange = async (
+/**
+ * Reads the cluster's current state in order to validate a change.
+ * @throws Failure from `getWritableCluster` or from the read.
+ */
+export const readWritableCluster = async (
   { clusters, read }: Pick<SpecDeps, 'clusters' | 'read'>,
   id: string,
 ): Promise<FreshRead> => {
-  clusterNow({ clusters }, id);
+  getWritableCluster({ clusters }, id);
   return read.fresh(id);
 };
 
 /**
- * Sends it. @returns null: whether it took effect is not known, observation must tell.
- * @param expectations without their cluster: what the watcher will see of it.
- * @throws Failure as `changeThroughManager`
+ * Sends the update.
+ * @returns null if the outcome is unknown and must be determined by observation.
+ * @param expectations the changes that the watcher will observe, without the cluster id.
+ * @throws Failure from `changeThroughManager`
  */
-export const sendSpec = async (
+export const updateSwarmSpec = async (
   deps: ManagerDeps,
   run: Run,
   clusterId: string,
-  wanted: Partial<Omit<Body, 'kind'>>,
+  update: Partial<Omit<UpdateSwarmBody, 'kind'>>,
   expectations: readonly Omit<Expectation, 'clusterId' | 'subjectId'>[],
-): Promise<SpecAnswer | null> => {
+): Promise<SpecUpdateResult | null> => {
   const { outcome, result } = await changeThroughManager(deps, run, clusterId, {
     step: 'update',
-    // Earlier agents would leave it out.
-    needs: wanted.externalCas ? ['ReplaceService'] : [],
-    body: { kind: 'UpdateSwarm', rotateUnlockKey: false, ...wanted },
+    // Older agents would ignore `externalCas`.
+    needs: update.externalCas ? ['ReplaceService'] : [],
+    body: { kind: 'UpdateSwarm', rotateUnlockKey: false, ...update },
     expectations: expectations.map((expected) => ({ ...expected, clusterId, subjectId: clusterId })),
   });
   if (outcome !== 'DONE') return null;

@@ -1,13 +1,13 @@
 // Two observations of a cluster, compared: what becomes events, and what of it counts as somebody's change.
 import { changesOf } from '../../../platform/changes.ts';
 import type { Change } from '../../../platform/events/event.ts';
-import type { Cluster, SeenNode } from '../cluster.ts';
+import type { Cluster, ObservedNode } from '../cluster.ts';
 import type { NodeObservation, Observation } from '../observe/observation.ts';
 
 export type NodeDifference =
-  | { kind: 'ADDED'; before: null; after: SeenNode; changes: Change[] }
-  | { kind: 'UPDATED'; before: SeenNode; after: SeenNode; changes: Change[] }
-  | { kind: 'REMOVED'; before: SeenNode; after: SeenNode; changes: Change[] };
+  | { kind: 'ADDED'; before: null; after: ObservedNode; changes: Change[] }
+  | { kind: 'UPDATED'; before: ObservedNode; after: ObservedNode; changes: Change[] }
+  | { kind: 'REMOVED'; before: ObservedNode; after: ObservedNode; changes: Change[] };
 
 /** Moves with each write and says nothing of its own. */
 const told = ({
@@ -18,10 +18,13 @@ const told = ({
   downSince: _____,
   hostId: ______,
   ...node
-}: SeenNode) => node;
+}: ObservedNode) => node;
 
 /** It has not been written since it became Down, when it is first seen so: then its last write is the latest that it can be. */
-const downSince = (before: SeenNode | undefined, { status, updatedAt }: NodeObservation): string | null =>
+const downSince = (
+  before: ObservedNode | undefined,
+  { status, updatedAt }: NodeObservation,
+): string | null =>
   status.state !== 'DOWN' ? null : ((before?.status.state === 'DOWN' ? before.downSince : null) ?? updatedAt);
 
 /** What a person sets: never status, leader, reachability or what the engine says of itself. */
@@ -33,7 +36,7 @@ export const isSetByPeople = ({ path }: Change): boolean =>
  * counts, the place in the raft group, is of the newest read.
  * @param isOld the node was read after this read had begun.
  */
-const newer = (before: SeenNode | undefined, seen: NodeObservation, isOld = false): SeenNode => {
+const newer = (before: ObservedNode | undefined, seen: NodeObservation, isOld = false): ObservedNode => {
   if (before && before.version > seen.version)
     return isOld ? before : { ...before, managerStatus: seen.managerStatus, observedRole: seen.observedRole };
   return {
@@ -44,14 +47,14 @@ const newer = (before: SeenNode | undefined, seen: NodeObservation, isOld = fals
   };
 };
 
-const differenceOf = (old: SeenNode | undefined, after: SeenNode): NodeDifference[] => {
+const differenceOf = (old: ObservedNode | undefined, after: ObservedNode): NodeDifference[] => {
   if (!old) return [{ kind: 'ADDED', before: null, after, changes: [] }];
   const changes = changesOf(told(old), told(after));
   return changes.length > 0 ? [{ kind: 'UPDATED', before: old, after, changes }] : [];
 };
 
 /** By a node as it is known: the newest observation of it that had no news. Agents send again only what changed. */
-const withoutNews = new WeakMap<SeenNode, NodeObservation>();
+const withoutNews = new WeakMap<ObservedNode, NodeObservation>();
 
 /**
  * All nodes of a cluster: who is missing has been removed.
@@ -62,7 +65,7 @@ export const compareNodes = (
   seen: readonly NodeObservation[],
   isOld: (nodeId: string) => boolean,
 ) => {
-  const nodes = new Map<string, SeenNode>();
+  const nodes = new Map<string, ObservedNode>();
   const differences: NodeDifference[] = [];
   for (const node of seen) {
     const old = before.get(node.id);

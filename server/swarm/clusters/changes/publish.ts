@@ -3,7 +3,7 @@ import { LRUCache } from 'lru-cache';
 import { external, system } from '../../../audit/actor.ts';
 import type { Transaction } from '../../../platform/database/database.ts';
 import type { Change, Emit } from '../../../platform/events/event.ts';
-import { type CaRotation, type Cluster, isFormerManager, type SeenNode } from '../cluster.ts';
+import { type CaRotation, type Cluster, isFormerManager, type ObservedNode } from '../cluster.ts';
 import type { ClusterDeps } from '../deps.ts';
 import type { NodeObservation, Observation } from '../observe/observation.ts';
 import { type Explanation, explain } from './attribution.ts';
@@ -49,7 +49,7 @@ const describeMs = 5_000;
 const maxUndescribed = 1_000;
 
 /** What events tell of a node: all that was seen but its certificate's root, which is the cluster's. */
-export const nodeScalars = (node: SeenNode): unknown => {
+export const nodeScalars = (node: ObservedNode): unknown => {
   const { tlsInfo: _, unexplained: __, hostId: ___, ...told } = node;
   return told;
 };
@@ -63,7 +63,7 @@ export const createPublish = ({
   const hostOf = (nodeId: string): string | null => hosts.ofMember(nodeId)?.id ?? null;
 
   /** Who was not known when its node was read first: the agent reports it a moment later. */
-  const isNewlyMatched = ({ id, hostId }: SeenNode): boolean => {
+  const isNewlyMatched = ({ id, hostId }: ObservedNode): boolean => {
     const now = hostOf(id);
     return now !== null && now !== hostId;
   };
@@ -101,7 +101,7 @@ export const createPublish = ({
       known.swarm.version === observation.swarm.version &&
       ![...known.nodes.values()].some((node) => node.unexplained || isNewlyMatched(node));
     if (quiet) {
-      clusters.note(clusterId, { observedAt: began, watchedThrough: hostId });
+      clusters.setLastRead(clusterId, { observedAt: began, watchedThrough: hostId });
       return;
     }
     await clusters.change(clusterId, (before, tx, emit) =>
@@ -321,5 +321,5 @@ export const createPublish = ({
 const added: Change = { path: 'node', old: null, new: 'added' };
 const removed: Change = { path: 'node', old: 'present', new: null };
 
-const differs = (a: SeenNode, b: SeenNode | undefined): boolean =>
+const differs = (a: ObservedNode, b: ObservedNode | undefined): boolean =>
   a !== b && JSON.stringify(a) !== JSON.stringify(b);

@@ -1,7 +1,7 @@
 // What an operator should do about a cluster's managers: which are up, how many must come back, and the next step for each.
 import { bareAddress, candidateAddresses } from '../../../hosts/addresses.ts';
 import type { Hosts } from '../../../hosts/registry.ts';
-import { type Cluster, quorumOfCluster, type Split, stateOf } from '../cluster.ts';
+import { type Cluster, getClusterQuorum, getClusterState, type Split } from '../cluster.ts';
 import { isAutolocked } from '../settings.ts';
 import { howToUnlock } from './locked-managers.ts';
 import {
@@ -212,7 +212,7 @@ const ofSplit = ({ sides }: Split, cluster: Cluster, hosts: Hosts): Advice => {
 export const adviceFor = (cluster: Cluster, hosts: Hosts): Advice | null => {
   const managers = managersSeen(cluster, hosts);
   const lostQuorum = (): Advice => ofLostQuorum(managers, isAutolocked(cluster.swarm?.spec));
-  switch (stateOf(cluster)) {
+  switch (getClusterState(cluster)) {
     case 'DISSOLVED':
       return null;
     case 'SPLIT':
@@ -233,7 +233,7 @@ export const adviceFor = (cluster: Cluster, hosts: Hosts): Advice | null => {
       if (former.length > 0) return ofFormer(former);
       // A leader continues for up to half a minute without a majority, but can change nothing.
       if (hasNoMajority(managers)) return lostQuorum();
-      const cause = adviceOf(quorumOfCluster(cluster));
+      const cause = adviceOf(getClusterQuorum(cluster));
       return ofMissing(managers) ?? (cause === null ? null : { cause });
     }
   }
@@ -244,7 +244,7 @@ export const adviceFor = (cluster: Cluster, hosts: Hosts): Advice | null => {
  * than are needed reach each other.
  */
 export const quorumSeen = (cluster: Cluster, hosts: Hosts): Quorum => {
-  const quorum = quorumOfCluster(cluster);
+  const quorum = getClusterQuorum(cluster);
   if (cluster.trouble?.code !== 'NO_LEADER') return quorum;
   const up = inState(managersSeen(cluster, hosts), 'UP').length;
   return quorumOf(quorum.managers, Math.min(up, quorum.needed - 1));

@@ -1,7 +1,7 @@
 // What agents tell of each manager that a cluster lists: who could take part in an election, and who could be brought back.
 import type { Host } from '../../../hosts/host.ts';
 import type { Hosts } from '../../../hosts/registry.ts';
-import { type Cluster, isFormerManager, type SeenNode } from '../cluster.ts';
+import { type Cluster, isFormerManager, type ObservedNode } from '../cluster.ts';
 import { quorumOf } from './quorum.ts';
 
 /**
@@ -12,9 +12,9 @@ import { quorumOf } from './quorum.ts';
 export type ManagerState = 'UP' | 'ENGINE_DOWN' | 'LOCKED' | 'AGENT_AWAY' | 'GONE' | 'NOT_MANAGER';
 
 /** `name`: the host's, or the node's where it has no agent. */
-export type ManagerSeen = { node: SeenNode; host: Host | null; name: string; state: ManagerState };
+export type ManagerSeen = { node: ObservedNode; host: Host | null; name: string; state: ManagerState };
 
-const stateOf = (node: SeenNode, host: Host | null): ManagerState => {
+const stateOf = (node: ObservedNode, host: Host | null): ManagerState => {
   if (host?.status !== 'CONNECTED' || !host.report) return 'AGENT_AWAY';
   const { swarm } = host.report;
   if (!swarm) return 'ENGINE_DOWN';
@@ -23,7 +23,7 @@ const stateOf = (node: SeenNode, host: Host | null): ManagerState => {
   return swarm.controlAvailable ? 'UP' : 'NOT_MANAGER';
 };
 
-const seen = (nodes: readonly SeenNode[], hosts: Hosts): ManagerSeen[] =>
+const seen = (nodes: readonly ObservedNode[], hosts: Hosts): ManagerSeen[] =>
   nodes
     .map((node) => {
       const host = hosts.ofMember(node.id);

@@ -1,7 +1,7 @@
 // Why a cluster cannot be read, kept with it: told by reads that fail, and by managers that report to have no leader.
 
 import { Failure } from '../../../platform/failure.ts';
-import { type Cluster, troubleAfter } from '../cluster.ts';
+import { type Cluster, nextReadError } from '../cluster.ts';
 import type { ClusterDeps } from '../deps.ts';
 import { howToUnlock } from './locked-managers.ts';
 
@@ -13,7 +13,7 @@ export const createNoteTrouble =
   (clusterId, failure) =>
     clusters
       .change(clusterId, ({ trouble: before }) => {
-        const trouble = troubleAfter(before, failure, clock.now());
+        const trouble = nextReadError(before, failure, clock.now());
         return before?.code === trouble.code && before.quorumLost === trouble.quorumLost ? null : { trouble };
       })
       .catch((error: unknown) =>

@@ -2,7 +2,7 @@
 // Told by asking every engine that claims to manage the cluster, and comparing what they say at the same time.
 
 import type { Host } from '../../../hosts/host.ts';
-import type { Cluster, Side } from '../cluster.ts';
+import type { Cluster, SplitSide } from '../cluster.ts';
 import type { ClusterDeps } from '../deps.ts';
 import type { ReadCluster } from '../observe/read.ts';
 import type { ListCluster } from '../observe/read-from-host.ts';
@@ -23,7 +23,7 @@ const standsTimes = 3;
 const answerMs = 8_000;
 
 /** Those that say the same; two hosts that claim to be one node never do. */
-export const sidesOf = (views: readonly View[]): Side[] => {
+export const sidesOf = (views: readonly View[]): SplitSide[] => {
   const sides = new Map<string, View[]>();
   for (const view of [...views].sort((a, b) => (a.hostId < b.hostId ? -1 : 1))) {
     const said = `${view.leader} ${view.managers.join(',')}`;
@@ -92,7 +92,7 @@ export const createWatchSplit = ({
   };
 
   /** The side that is left is the cluster from now on, whatever was seen of the other. */
-  const heal = async (cluster: Cluster, side: Side): Promise<void> => {
+  const heal = async (cluster: Cluster, side: SplitSide): Promise<void> => {
     await clusters.change(cluster.id, ({ nodes }) => ({
       split: null,
       formerManagers: [],
@@ -102,7 +102,7 @@ export const createWatchSplit = ({
     if (host) await read.through(cluster.id, host);
   };
 
-  const judge = async (cluster: Cluster, sides: readonly Side[]): Promise<void> => {
+  const judge = async (cluster: Cluster, sides: readonly SplitSide[]): Promise<void> => {
     if (cluster.split) {
       const [only] = sides;
       const others = cluster.split.sides.flatMap((side) => side.hosts);

@@ -6,7 +6,7 @@ import type { Run } from '../../../operations/action.ts';
 import type { ConcurrencyLimit } from '../../../platform/concurrency-limit.ts';
 import { Failure } from '../../../platform/failure.ts';
 import { expectObjects } from '../changes/object-expectations.ts';
-import { knownCluster } from '../find.ts';
+import { requireCluster } from '../find.ts';
 import type { ManagerDeps } from './query-manager.ts';
 import { suitableManagers } from './suitable-managers.ts';
 
@@ -61,7 +61,7 @@ const sendUntilAccepted = async <Name extends CommandName>(
   let sent = 0;
   for (let tried = 0; ; tried += 1) {
     const hostId = (): string => {
-      const able = suitableManagers(managers, knownCluster(clusters, clusterId), [body.kind, ...needs]);
+      const able = suitableManagers(managers, requireCluster(clusters, clusterId), [body.kind, ...needs]);
       const free = able.filter((host) => !managers.isAvoided(host));
       const hosts = free.length > 0 ? free : able;
       return (hosts[tried % hosts.length] as Host).id;

@@ -7,7 +7,7 @@ import type { ScopeOf } from '../../../hosts/actions.ts';
 import type { Host } from '../../../hosts/host.ts';
 import { Failure } from '../../../platform/failure.ts';
 import type { ClusterDeps } from '../deps.ts';
-import { knownCluster } from '../find.ts';
+import { requireCluster } from '../find.ts';
 import { explainLeaderless } from '../health/read-errors.ts';
 import type { VisibilityDeps } from '../object-rules/visible-names.ts';
 import { suitableManagers } from './suitable-managers.ts';
@@ -62,11 +62,11 @@ export const askEach = async <T>(
   command: CommandName,
   ask: (host: Host) => Promise<T>,
 ): Promise<T> => {
-  const reconnecting = managers.whenReconnected(knownCluster(clusters, clusterId));
+  const reconnecting = managers.whenReconnected(requireCluster(clusters, clusterId));
   if (reconnecting) await reconnecting;
-  const hosts = suitableManagers(managers, knownCluster(clusters, clusterId), [command]);
+  const hosts = suitableManagers(managers, requireCluster(clusters, clusterId), [command]);
   return firstAnswer(hosts, ask).catch((error: unknown) => {
-    throw explainLeaderless(knownCluster(clusters, clusterId), error);
+    throw explainLeaderless(requireCluster(clusters, clusterId), error);
   });
 };
 

@@ -5,7 +5,7 @@ import type { CommandName } from '../../../../protocol/commands.ts';
 import { allowHint } from '../../../hosts/agents/allow-hint.ts';
 import type { Host } from '../../../hosts/host.ts';
 import { Failure } from '../../../platform/failure.ts';
-import { type Cluster, leaderOf } from '../cluster.ts';
+import { type Cluster, findLeader } from '../cluster.ts';
 import type { Managers } from './managers.ts';
 
 /** The numbers of a version: `20.10.24+dfsg1` is 20, 10, 24. */
@@ -34,7 +34,7 @@ const dropsUnknownFields: ReadonlySet<string> = new Set<CommandName>([
 
 /** Those of the leader's engine version. @throws Failure NO_SUITABLE_MANAGER */
 const ofLeadersVersion = (cluster: Cluster, connected: readonly Host[]): readonly Host[] => {
-  const leader = leaderOf(cluster)?.engineVersion;
+  const leader = findLeader(cluster)?.engineVersion;
   if (leader === undefined) return connected;
   const versionOf = ({ report }: Host): string =>
     cluster.nodes.get(report?.swarm?.nodeId ?? '')?.engineVersion ?? report?.engine?.version ?? '';

@@ -17,7 +17,7 @@ export const membershipOf = (host: Host, clusters: Clusters): Membership => {
   if (!swarm || swarm.localState === 'LOCKED') return 'UNKNOWN';
   if (swarm.localState === 'INACTIVE') return 'NONE';
   if (!swarm.nodeId) return 'UNKNOWN';
-  if (clusters.ofNode(swarm.nodeId)) return 'MEMBER';
+  if (clusters.findByNode(swarm.nodeId)) return 'MEMBER';
   const own = host.membership && clusters.find(host.membership.clusterId);
   const isRead = own && (own.dissolvedAt !== null || (own.trouble === null && own.observedAt !== null));
   return isRead && host.membership?.nodeId === swarm.nodeId ? 'ORPHANED' : 'UNKNOWN';
@@ -54,7 +54,7 @@ export const followMemberships = ({
   const follow = (host: Host): void => {
     const swarm = host.report?.swarm;
     if (!swarm) return;
-    const cluster = swarm.nodeId ? clusters.ofNode(swarm.nodeId) : null;
+    const cluster = swarm.nodeId ? clusters.findByNode(swarm.nodeId) : null;
     if (cluster && swarm.nodeId) store(host, { nodeId: swarm.nodeId, clusterId: cluster.id });
   };
   hosts.onChange(follow);

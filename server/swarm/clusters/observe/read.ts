@@ -6,7 +6,7 @@ import { createShareReads } from '../../../platform/shared-reads.ts';
 import type { Publish } from '../changes/publish.ts';
 import type { Cluster } from '../cluster.ts';
 import type { ClusterDeps } from '../deps.ts';
-import { knownCluster } from '../find.ts';
+import { requireCluster } from '../find.ts';
 import type { NoteTrouble } from '../health/read-errors.ts';
 import { askEach } from '../managers/query-manager.ts';
 import { type NodeObservation, nodeObservation, type Observation } from './observation.ts';
@@ -80,7 +80,7 @@ export const createReadCluster = ({
   };
 
   const readOnce = async (clusterId: string): Promise<FreshRead> => {
-    const cluster = knownCluster(clusters, clusterId);
+    const cluster = requireCluster(clusters, clusterId);
     const began = clock.now();
     return told(clusterId, began, await readThroughAny(cluster));
   };
@@ -103,7 +103,7 @@ export const createReadCluster = ({
     fresh,
     /** The same through one host and no other, for a cluster that was begun anew there. */
     through: async (clusterId: string, host: Host): Promise<FreshRead> => {
-      const cluster = knownCluster(clusters, clusterId);
+      const cluster = requireCluster(clusters, clusterId);
       const began = clock.now();
       return told(clusterId, began, await readThrough(cluster, host));
     },

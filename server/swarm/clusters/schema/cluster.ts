@@ -1,10 +1,10 @@
 // A cluster and its counts.
 import { builder } from '../../../graphql/builder.ts';
 import { ofProjection } from '../../../graphql/projection.ts';
-import { type Cluster, stateOf } from '../cluster.ts';
+import { type Cluster, getClusterState } from '../cluster.ts';
 import { adviceFor, formatAdvice, quorumSeen } from '../health/advice.ts';
 import { remindersOf } from '../health/reminders.ts';
-import { settingsOf } from '../settings.ts';
+import { parseSwarmSettings } from '../settings.ts';
 import { ClusterStateEnum } from './enums.ts';
 import { JoinTokenRef } from './join-token.ts';
 import { QuorumRef } from './quorum.ts';
@@ -55,7 +55,7 @@ export const ClusterRef = builder.objectRef<Cluster>('Cluster').implement({
     name: t.exposeString('name', { description: 'Unique name in Skep. Docker’s swarms have no names.' }),
     state: t.field({
       type: ClusterStateEnum,
-      resolve: (cluster) => stateOf(cluster),
+      resolve: (cluster) => getClusterState(cluster),
     }),
     createdAt: t.expose('createdAt', { type: 'DateTime', description: 'When Skep first saw the cluster.' }),
     adoptedAt: t.expose('adoptedAt', {
@@ -90,7 +90,7 @@ export const ClusterRef = builder.objectRef<Cluster>('Cluster').implement({
       type: SettingsRef,
       nullable: true,
       description: 'The settings that updateCluster changes. Null if never read.',
-      resolve: ({ swarm }) => swarm && settingsOf(swarm.spec),
+      resolve: ({ swarm }) => swarm && parseSwarmSettings(swarm.spec),
     }),
     unlockKey: t.field({ type: UnlockKeyRef, resolve: (cluster) => cluster }),
     reminders: t.field({

@@ -1,6 +1,6 @@
 // What is known of a join token.
 import { builder } from '../../../graphql/builder.ts';
-import { type Cluster, fingerprintOf, type TokenRole } from '../cluster.ts';
+import { type Cluster, type TokenRole, toFingerprint } from '../cluster.ts';
 import { NodeRoleEnum } from './enums.ts';
 
 export const JoinTokenRef = builder.objectRef<{ cluster: Cluster; role: TokenRole }>('JoinToken').implement({
@@ -10,7 +10,7 @@ export const JoinTokenRef = builder.objectRef<{ cluster: Cluster; role: TokenRol
     fingerprint: t.string({
       nullable: true,
       description: 'Identifies the token without revealing it.',
-      resolve: ({ cluster, role }) => cluster.swarm && fingerprintOf(cluster.swarm.tokens[role]),
+      resolve: ({ cluster, role }) => cluster.swarm && toFingerprint(cluster.swarm.tokens[role]),
     }),
     rotatedAt: t.field({
       type: 'DateTime',

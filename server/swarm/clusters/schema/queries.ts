@@ -4,13 +4,13 @@ import { builder, guarded } from '../../../graphql/builder.ts';
 import type { Context } from '../../../graphql/context.ts';
 import { dependsOn } from '../../../graphql/projection.ts';
 import type { Cluster } from '../cluster.ts';
-import { clustersInScope } from '../find.ts';
+import { listClustersInScope } from '../find.ts';
 import { ClusterRef } from './cluster.ts';
 
 export const visible = (id: string | null, { clusters, scopeOf, requester }: Context): Cluster | null =>
   id === null
     ? null
-    : (clustersInScope(clusters, scopeOf(requester)).find((cluster) => cluster.id === id) ?? null);
+    : (listClustersInScope(clusters, scopeOf(requester)).find((cluster) => cluster.id === id) ?? null);
 
 builder.queryFields((t) => ({
   clusters: t.field({
@@ -18,7 +18,7 @@ builder.queryFields((t) => ({
     ...dependsOn('clusters'),
     ...guarded('cluster:read', 'All clusters that you can see, sorted by name.'),
     resolve: (_, __, { clusters, scopeOf, requester }) =>
-      [...clustersInScope(clusters, scopeOf(requester))].sort((a, b) => (a.name < b.name ? -1 : 1)),
+      [...listClustersInScope(clusters, scopeOf(requester))].sort((a, b) => (a.name < b.name ? -1 : 1)),
   }),
   cluster: t.field({
     type: ClusterRef,

@@ -1,9 +1,9 @@
 // What of a cluster's spec can be set.
 import { builder } from '../../../graphql/builder.ts';
 import { ofProjection } from '../../../graphql/projection.ts';
-import type { Settings } from '../settings.ts';
+import type { SwarmSettings } from '../settings.ts';
 
-export const SettingsRef = builder.objectRef<Settings>('ClusterSettings').implement({
+export const SettingsRef = builder.objectRef<SwarmSettings>('ClusterSettings').implement({
   ...ofProjection({
     itself: [
       'autolock',

@@ -1,6 +1,6 @@
 // What is known of the unlock key.
 import { builder } from '../../../graphql/builder.ts';
-import { type Cluster, fingerprintOf } from '../cluster.ts';
+import { type Cluster, toFingerprint } from '../cluster.ts';
 
 export const UnlockKeyRef = builder.objectRef<Cluster>('UnlockKey').implement({
   description: 'When the unlock key was changed and revealed. To get the key, use revealUnlockKey.',
@@ -8,7 +8,7 @@ export const UnlockKeyRef = builder.objectRef<Cluster>('UnlockKey').implement({
     fingerprint: t.string({
       nullable: true,
       description: 'Identifies the key without revealing it. Null if autolock is off.',
-      resolve: ({ swarm }) => (swarm?.unlockKeyDigest ? fingerprintOf(swarm.unlockKeyDigest) : null),
+      resolve: ({ swarm }) => (swarm?.unlockKeyDigest ? toFingerprint(swarm.unlockKeyDigest) : null),
     }),
     rotatedAt: t.field({
       type: 'DateTime',

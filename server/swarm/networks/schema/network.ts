@@ -6,7 +6,7 @@ import { counted } from '../../../graphql/pagination.ts';
 import { clusterOf } from '../../../hosts/host.ts';
 import { featureOf } from '../../../hosts/kernel.ts';
 import { HostRef } from '../../../hosts/schema/host.ts';
-import { knownCluster } from '../../clusters/find.ts';
+import { requireCluster } from '../../clusters/find.ts';
 import { ClusterRef } from '../../clusters/schema/cluster.ts';
 import { LabelRef, labelsOf } from '../../nodes/schema/node.ts';
 import { type Discovery, type discoveryKinds, discoveryOf } from '../discovery.ts';
@@ -91,7 +91,7 @@ export const NetworkRef = builder.objectRef<NetworkView>('Network').implement({
     name: t.exposeString('name'),
     cluster: t.field({
       type: ClusterRef,
-      resolve: ({ clusterId }, _, { clusters }) => knownCluster(clusters, clusterId),
+      resolve: ({ clusterId }, _, { clusters }) => requireCluster(clusters, clusterId),
     }),
     driver: t.string({
       nullable: true,

@@ -6,7 +6,7 @@ import type { Context } from '../../../graphql/context.ts';
 import { pageOfSorted } from '../../../graphql/pagination.ts';
 import { byName, sortedBy } from '../../../platform/order.ts';
 import { seenByStack } from '../../clusters/object-rules/stack-scope.ts';
-import { clustersAsked } from '../../clusters/query-scope.ts';
+import { listQueriedClusters } from '../../clusters/query-scope.ts';
 import { readNetworks } from '../network.ts';
 import { NetworkConnection, NetworkRef, type NetworkView } from './network.ts';
 
@@ -32,7 +32,7 @@ const whichCluster = 'Default: all clusters that you can see. If one cannot be r
 
 const readAll = async (context: Context, cluster: string | null | undefined): Promise<NetworkView[]> => {
   const all = await Promise.all(
-    clustersAsked(context, cluster).map(async ({ id: clusterId }) => {
+    listQueriedClusters(context, cluster).map(async ({ id: clusterId }) => {
       const { networks, services } = await readNetworks(context, clusterId);
       return networks.map((network) => ({ ...network, clusterId, services }));
     }),

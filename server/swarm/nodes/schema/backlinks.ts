@@ -5,7 +5,7 @@ import type { Context } from '../../../graphql/context.ts';
 import { dependsOn } from '../../../graphql/projection.ts';
 import { HostRef } from '../../../hosts/schema/host.ts';
 import { OperationTargetRef } from '../../../operations/schema/operation.ts';
-import { clustersInScope } from '../../clusters/find.ts';
+import { listClustersInScope } from '../../clusters/find.ts';
 import { ClusterRef } from '../../clusters/schema/cluster.ts';
 import { type NodeView, nodeView } from '../node.ts';
 import { NodeFilterInput } from './filter.ts';
@@ -29,7 +29,7 @@ builder.objectField(ClusterRef, 'nodes', (t) =>
 /** The node as it is now, wherever the viewer may see it. */
 const current = (id: string | null, { clusters, scopeOf, requester }: Context): NodeView | null => {
   if (id === null) return null;
-  for (const cluster of clustersInScope(clusters, scopeOf(requester))) {
+  for (const cluster of listClustersInScope(clusters, scopeOf(requester))) {
     const node = cluster.nodes.get(id);
     if (node) return nodeView(cluster, node);
   }

@@ -9,14 +9,14 @@ import {
   changeSubscription,
 } from '../../../operations/schema/events.ts';
 import { pastEvents } from '../../../platform/events/past-events.ts';
-import type { SeenNode } from '../../clusters/cluster.ts';
+import type { ObservedNode } from '../../clusters/cluster.ts';
 import { type Filtered, nodeMatches } from '../list.ts';
 import type { NodeView } from '../node.ts';
 import { NodeFilterInput } from './filter.ts';
 import { NodeRef } from './node.ts';
 
 const NodeEvent = builder
-  .objectRef<ChangeEvent & { clusterId: string | null; of: SeenNode & Filtered }>('NodeEvent')
+  .objectRef<ChangeEvent & { clusterId: string | null; of: ObservedNode & Filtered }>('NodeEvent')
   .implement({
     interfaces: [ChangeEventRef],
     fields: (t) => ({
@@ -46,7 +46,7 @@ builder.objectField(NodeRef, 'events', (t) =>
         })
       )
         .filter((event) => event.clusterId === clusterId)
-        .map((event) => changeEvent<SeenNode & Filtered>(event, context)),
+        .map((event) => changeEvent<ObservedNode & Filtered>(event, context)),
   }),
 );
 

@@ -5,7 +5,7 @@ import { builder, guarded } from '../../../graphql/builder.ts';
 import { counted, followed } from '../../../graphql/pagination.ts';
 import { ofProjection } from '../../../graphql/projection.ts';
 import { HostRef, visibleHost } from '../../../hosts/schema/host.ts';
-import { knownCluster } from '../../clusters/find.ts';
+import { requireCluster } from '../../clusters/find.ts';
 import { ClusterRef } from '../../clusters/schema/cluster.ts';
 import { NodeRoleEnum } from '../../clusters/schema/enums.ts';
 import type { NodeView } from '../node.ts';
@@ -97,7 +97,7 @@ export const NodeRef = builder.objectRef<NodeView>('Node').implement({
     hostname: t.exposeString('hostname', { description: 'Two nodes can have the same hostname.' }),
     cluster: t.field({
       type: ClusterRef,
-      resolve: ({ clusterId }, _, { clusters }) => knownCluster(clusters, clusterId),
+      resolve: ({ clusterId }, _, { clusters }) => requireCluster(clusters, clusterId),
     }),
     host: t.field({
       type: HostRef,

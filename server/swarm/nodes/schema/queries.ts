@@ -6,7 +6,7 @@ import { type PageArgs, pageOfSorted } from '../../../graphql/pagination.ts';
 import { dependsOn } from '../../../graphql/projection.ts';
 import { Failure } from '../../../platform/failure.ts';
 import type { Cluster } from '../../clusters/cluster.ts';
-import { clustersInScope } from '../../clusters/find.ts';
+import { listClustersInScope } from '../../clusters/find.ts';
 import { type NodeFilter, type NodeOrderField, nodeMatches } from '../list.ts';
 import { nodeView } from '../node.ts';
 import { NodeFilterInput, NodeOrderInput } from './filter.ts';
@@ -45,7 +45,7 @@ builder.queryFields((t) => ({
       ...pageArgs(t.arg),
     },
     resolve: (_, args, context) =>
-      pageOfNodes(context, clustersInScope(context.clusters, context.scopeOf(context.requester)), args),
+      pageOfNodes(context, listClustersInScope(context.clusters, context.scopeOf(context.requester)), args),
   }),
   node: t.field({
     type: NodeRef,

@@ -1,8 +1,8 @@
 // Registry credentials in the API: what a caller sends with an image, and what is saved for a cluster.
 import { builder, guarded } from '../../../graphql/builder.ts';
 import { type InputFields, operationMutation } from '../../../operations/schema/operation-mutation.ts';
-import { knownCluster } from '../../clusters/find.ts';
-import { clustersAsked } from '../../clusters/query-scope.ts';
+import { requireCluster } from '../../clusters/find.ts';
+import { listQueriedClusters } from '../../clusters/query-scope.ts';
 import { ClusterRef } from '../../clusters/schema/cluster.ts';
 import type { SavedCredentials } from '../saved.ts';
 
@@ -33,7 +33,7 @@ const RegistryCredentialsRef = builder.objectRef<SavedCredentials>('RegistryCred
     cluster: t.field({
       type: ClusterRef,
       resolve: ({ clusterId }, _, { clusters }) => {
-        const cluster = knownCluster(clusters, clusterId);
+        const cluster = requireCluster(clusters, clusterId);
         return cluster;
       },
     }),
@@ -52,7 +52,7 @@ builder.queryFields((t) => ({
     ),
     args: { cluster: t.arg.id({ description: 'Default: all clusters that you can see.' }) },
     resolve: (_, { cluster }, context) =>
-      clustersAsked(context, cluster).flatMap(({ id }) => context.registries.list(id)),
+      listQueriedClusters(context, cluster).flatMap(({ id }) => context.registries.list(id)),
   }),
 }));
 

@@ -5,7 +5,7 @@ import type { Context } from '../../../graphql/context.ts';
 import { type PageArgs, pageOfSorted } from '../../../graphql/pagination.ts';
 import { sortedBy } from '../../../platform/order.ts';
 import { seenByStack } from '../../clusters/object-rules/stack-scope.ts';
-import { clustersAsked } from '../../clusters/query-scope.ts';
+import { listQueriedClusters } from '../../clusters/query-scope.ts';
 import { type KeptKind, readKept } from '../secret-or-config.ts';
 import { ConfigConnection, type KeptView, SecretConnection } from './secret-or-config.ts';
 
@@ -14,7 +14,7 @@ type Args = PageArgs & { cluster?: string | null | undefined; text?: string | nu
 const pageOfKept = async (context: Context, kind: KeptKind, { cluster, text, ...page }: Args) => {
   const order = { keyOf: ({ kept }: KeptView) => kept.name, descending: false };
   const all = await Promise.all(
-    clustersAsked(context, cluster).map(async ({ id: clusterId }) => {
+    listQueriedClusters(context, cluster).map(async ({ id: clusterId }) => {
       const { kept, services } = await readKept(context, kind, clusterId);
       return kept.map((each) => ({ id: each.id, clusterId, kept: each, services }));
     }),

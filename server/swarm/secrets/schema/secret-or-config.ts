@@ -3,7 +3,7 @@
 import type { UsingService } from '../../../../protocol/results/secrets.ts';
 import { builder } from '../../../graphql/builder.ts';
 import { counted } from '../../../graphql/pagination.ts';
-import { knownCluster } from '../../clusters/find.ts';
+import { requireCluster } from '../../clusters/find.ts';
 import { ClusterRef } from '../../clusters/schema/cluster.ts';
 import { LabelRef, labelsOf } from '../../nodes/schema/node.ts';
 import { type Kept, rotationLabel, usersOf } from '../secret-or-config.ts';
@@ -32,7 +32,7 @@ const typeOf = (name: 'Secret' | 'Config', description: string) =>
       name: t.string({ resolve: ({ kept }) => kept.name }),
       cluster: t.field({
         type: ClusterRef,
-        resolve: ({ clusterId }, _, { clusters }) => knownCluster(clusters, clusterId),
+        resolve: ({ clusterId }, _, { clusters }) => requireCluster(clusters, clusterId),
       }),
       labels: t.field({ type: [LabelRef], resolve: ({ kept }) => labelsOf(kept.labels) }),
       rotationOf: t.string({

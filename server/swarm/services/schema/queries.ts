@@ -5,7 +5,7 @@ import type { Context } from '../../../graphql/context.ts';
 import { pageOfSorted } from '../../../graphql/pagination.ts';
 import { dependsOn } from '../../../graphql/projection.ts';
 import { byName, sortedBy } from '../../../platform/order.ts';
-import { clustersInScope } from '../../clusters/find.ts';
+import { listClustersInScope } from '../../clusters/find.ts';
 import { isInStacks } from '../../clusters/object-rules/stack-scope.ts';
 import { ServiceModeEnum } from './enums.ts';
 import { ServiceConnection, ServiceRef, type ServiceView } from './swarm-service.ts';
@@ -61,7 +61,7 @@ const sees = ({ holders, requester }: Context, service: Pick<ServiceView, 'label
 
 /** The id of a cluster that the caller sees. */
 const visible = ({ clusters, scopeOf, requester }: Context, id: string): string | null =>
-  clustersInScope(clusters, scopeOf(requester)).find((cluster) => cluster.id === id)?.id ?? null;
+  listClustersInScope(clusters, scopeOf(requester)).find((cluster) => cluster.id === id)?.id ?? null;
 
 builder.queryFields((t) => ({
   services: t.field({

@@ -1,7 +1,7 @@
 // Why a task does not run.
 import { builder } from '../../../graphql/builder.ts';
 import { NextStepRef } from '../../../operations/schema/next-step.ts';
-import { clustersInScope } from '../../clusters/find.ts';
+import { listClustersInScope } from '../../clusters/find.ts';
 import type { ExcludedNode } from '../../nodes/explain-placement.ts';
 import { placementRules, type Refusal } from '../../nodes/placement.ts';
 import { TaskRef } from '../../nodes/schema/task.ts';
@@ -43,11 +43,11 @@ builder.objectField(TaskRef, 'cause', (t) =>
     type: TaskCauseRef,
     nullable: true,
     description: 'Why the task does not run. Null if it runs or ended as it should.',
-    resolve: (task, _, { clusters, scopeOf, requester, state, whyTask, holders }) => {
-      const cluster = clustersInScope(clusters, scopeOf(requester)).find(
+    resolve: (task, _, { clusters, scopeOf, requester, state, explainTask, holders }) => {
+      const cluster = listClustersInScope(clusters, scopeOf(requester)).find(
         ({ id }) => task.serviceId !== null && state.tasks(id, task.serviceId).length > 0,
       );
-      return cluster ? whyTask.of(cluster.id, task, holders.stacksOf(requester.actor)) : null;
+      return cluster ? explainTask.of(cluster.id, task, holders.stacksOf(requester.actor)) : null;
     },
   }),
 );

@@ -7,7 +7,7 @@ import { factsOfServices } from '../../../../server/features/problems/of-service
 import type { Fact } from '../../../../server/features/problems/problem.ts';
 import type { Host } from '../../../../server/hosts/host.ts';
 import type { Hosts } from '../../../../server/hosts/registry.ts';
-import type { Cluster, SeenNode } from '../../../../server/swarm/clusters/cluster.ts';
+import type { Cluster, ObservedNode } from '../../../../server/swarm/clusters/cluster.ts';
 import type { Task } from '../../../../server/swarm/nodes/tasks.ts';
 import type { Service } from '../../../../server/swarm/services/swarm-service.ts';
 import type { WhyTask } from '../../../../server/swarm/services/why-task.ts';
@@ -177,8 +177,14 @@ it('a task that failed is a problem at once, one that begins has time', async ()
 });
 
 const node = (id: string, state: string, hostId: string | null = null) =>
-  ({ id, hostname: id, status: { state }, downSince: state === 'DOWN' ? ago(60) : null, hostId }) as SeenNode;
-const cluster = (...nodes: SeenNode[]) =>
+  ({
+    id,
+    hostname: id,
+    status: { state },
+    downSince: state === 'DOWN' ? ago(60) : null,
+    hostId,
+  }) as ObservedNode;
+const cluster = (...nodes: ObservedNode[]) =>
   ({ id: 'c', nodes: new Map(nodes.map((one) => [one.id, one])) }) as unknown as Cluster;
 const noHosts = { ofMember: () => null };
 
@@ -216,14 +222,14 @@ it('nodes that are down though their engine runs: the network, or the engine lef
   expect(next('INACTIVE')).toEqual(['its engine left the swarm', 'skep node rm a']);
   const addresses = [{ address: '10.0.0.33', interface: 'eth0' }];
   const host = { name: 'w', status: 'CONNECTED', report: { addresses, swarm: { localState: 'ACTIVE' } } };
-  const manager = { ...node('a', 'DOWN'), managerStatus: { address: '10.0.0.3:2377' } } as SeenNode;
+  const manager = { ...node('a', 'DOWN'), managerStatus: { address: '10.0.0.3:2377' } } as ObservedNode;
   const [moved] = factsOfNode(cluster(), manager, { ofMember: () => host as unknown as Host }, 30_000);
   expect(moved?.cause).toBe('the other managers expect it at 10.0.0.3, but its address is now 10.0.0.33');
   expect(moved?.next.command).toBe('skep decommission a && skep swarm join --host w --role manager');
 });
 
 it('nodes: down, unknown, and left behind by a host that joined again', () => {
-  const facts = (of: SeenNode, ...others: SeenNode[]) =>
+  const facts = (of: ObservedNode, ...others: ObservedNode[]) =>
     shown(factsOfNode(cluster(of, ...others), of, noHosts, 30_000));
   expect(facts(node('a', 'READY'))).toEqual([]);
   expect(facts(node('a', 'DOWN'))).toEqual([['NODE_DOWN', 'ERROR', 'a is down']]);
@@ -242,12 +248,12 @@ it('nodes: down, unknown, and left behind by a host that joined again', () => {
 });
 
 it('clusters: most managers are lost long before they say that they have no leader', () => {
-  const manager = (id: string, reachability: string): SeenNode =>
+  const manager = (id: string, reachability: string): ObservedNode =>
     ({
       ...node(id, 'READY'),
       role: 'MANAGER',
       managerStatus: { reachability, leader: id === 'a' },
-    }) as SeenNode;
+    }) as ObservedNode;
   const facts = (others: string, trouble: object | null) => {
     const lost = {
       ...cluster(manager('a', 'REACHABLE'), manager('b', others), manager('c', 'UNREACHABLE')),

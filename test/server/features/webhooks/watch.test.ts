@@ -6,7 +6,7 @@ import { createWatchAlarms } from '../../../../server/features/webhooks/watch.ts
 import type { Topic } from '../../../../server/platform/events/event.ts';
 import { createEvents } from '../../../../server/platform/events/events.ts';
 import { createLog } from '../../../../server/platform/log.ts';
-import type { Cluster, SeenNode } from '../../../../server/swarm/clusters/cluster.ts';
+import type { Cluster, ObservedNode } from '../../../../server/swarm/clusters/cluster.ts';
 import { createClock } from '../../../../shared/clock.ts';
 import { until } from '../../../support/until.ts';
 import { temporaryDatabase } from '../../platform/temporary-database.ts';
@@ -21,7 +21,7 @@ const node = (id: string, state: string, reachability: string | null) =>
     role: reachability === null ? 'WORKER' : 'MANAGER',
     status: { state },
     managerStatus: reachability === null ? null : { reachability, leader: id === 'm1' },
-  }) as unknown as SeenNode;
+  }) as unknown as ObservedNode;
 
 /** Three managers, of which one is away, and a worker that is Down. */
 const cluster = {
@@ -213,7 +213,7 @@ it('writes what comes all at once in many transactions, and all of it once', asy
   const all = async (status: string, to: string): Promise<void> => {
     for (const id of names) {
       hosts.set(id, { id, name: id, status, lastSeenAt: null, report: null, membership: null });
-      (cluster.nodes as Map<string, SeenNode>).set(id, node(id, to, null));
+      (cluster.nodes as Map<string, ObservedNode>).set(id, node(id, to, null));
     }
     list(
       ...(to === 'DOWN'

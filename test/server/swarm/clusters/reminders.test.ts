@@ -4,7 +4,7 @@ import { createCertificateAuthority } from '../../../../lab/simulated/certificat
 import { factsOfCluster } from '../../../../server/features/problems/of-clusters.ts';
 import { idOf } from '../../../../server/features/problems/problem.ts';
 import type { Hosts } from '../../../../server/hosts/registry.ts';
-import type { Cluster, SeenNode } from '../../../../server/swarm/clusters/cluster.ts';
+import type { Cluster, ObservedNode } from '../../../../server/swarm/clusters/cluster.ts';
 import { remindersOf } from '../../../../server/swarm/clusters/health/reminders.ts';
 
 const start = new Date('2026-01-15T00:00:00Z');
@@ -16,7 +16,7 @@ const later = ({ months = 0, days = 0, years = 0 }): Date => {
 const noHosts = { ofMember: () => null } as unknown as Hosts;
 const { trustRoot, issuerPublicKey } = createCertificateAuthority();
 
-const node = (id: string, more: Partial<SeenNode> = {}): [string, SeenNode] => [
+const node = (id: string, more: Partial<ObservedNode> = {}): [string, ObservedNode] => [
   id,
   {
     id,
