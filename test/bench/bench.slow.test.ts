@@ -79,7 +79,7 @@ describe('npm run bench', () => {
     });
   });
 
-  it('--short runs and writes nothing', { timeout: 120_000 }, () => {
+  it('--short runs and writes nothing', () => {
     const before = resultsText();
     const { status, stdout, stderr } = bench('--short', '--only', 'agentUsageCpu');
     expect({ status, stderr }).toEqual({ status: 0, stderr: '' });

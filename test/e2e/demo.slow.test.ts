@@ -223,9 +223,7 @@ describe(`npm run demo on ${enginesNote}`, () => {
 describe('npm run demo on simulated engines, which SKEP_ENGINES=simulated asks for', () => {
   const simulated = { SKEP_ENGINES: 'simulated' };
 
-  it('plays with as many hosts as it is told, on another port where 4000 is taken', {
-    timeout: 120_000,
-  }, async () => {
+  it('plays with as many hosts as it is told, on another port where 4000 is taken', async () => {
     const demo = start(['--hosts', '5'], simulated);
     await demo.ready();
     expect(demo.output()).toContain(
@@ -260,7 +258,7 @@ describe('npm run demo on simulated engines, which SKEP_ENGINES=simulated asks f
     expect(leftOnDisk(traces)).toEqual([]);
   });
 
-  it('ends in good order when told so while it starts', { timeout: 60_000 }, async () => {
+  it('ends in good order when told so while it starts', async () => {
     const demo = start(['--idle'], simulated);
     await until(
       () => demo.output().includes('server and agents: starting'),
@@ -272,7 +270,7 @@ describe('npm run demo on simulated engines, which SKEP_ENGINES=simulated asks f
     expect(existsSync(join(data, 'demo.json'))).toBe(false);
   });
 
-  it('keeps the history when told so', { timeout: 120_000 }, async () => {
+  it('keeps the history when told so', async () => {
     const first = start(['--idle', '--hosts', '1'], simulated);
     await first.ready();
     const { adminKey } = first.json();

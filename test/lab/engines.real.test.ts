@@ -62,7 +62,7 @@ const nothing = { namespaces: [], processes: [], mounts: [], folders: [] };
 
 const title = `real engines${reason ? ` (skipped: ${reason})` : ''}`;
 
-describe.skipIf(reason !== null && !isCI)(title, { timeout: 60_000 }, () => {
+describe.skipIf(reason !== null && !isCI)(title, () => {
   const dir = labFolder();
   const prefix = ownPrefix('te');
   let lab: Lab;
@@ -74,7 +74,7 @@ describe.skipIf(reason !== null && !isCI)(title, { timeout: 60_000 }, () => {
     // The first run on a machine fetches and unpacks the engine.
   }, 600_000);
 
-  afterAll(() => lab.down(), 60_000);
+  afterAll(() => lab.down());
 
   it('answers on three sockets, each engine with an id of its own', async () => {
     const answers = await Promise.all(hosts.map((host) => callEngine(host.socketPath, { path: '/_ping' })));

@@ -159,5 +159,5 @@ describe.skipIf(whyNoBrowser)(`what the console cannot know (SIMULATED engines${
       .first()
       .click();
     await page.getByRole('row').getByText('Not connected').first().waitFor();
-  }, 120_000);
+  });
 });

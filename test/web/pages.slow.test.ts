@@ -203,7 +203,7 @@ describe.skipIf(whyNoBrowser)(`pages of the console (SIMULATED engines)${whyNoBr
     expect(faults).toEqual([]);
   });
 
-  it('a viewer sees all pages', { timeout: 120_000 }, async () => {
+  it('a viewer sees all pages', async () => {
     const { page, faults } = await visit(browser);
     await signIn(page, consoleOf(system), viewerKey);
     const found: Record<string, unknown> = {};

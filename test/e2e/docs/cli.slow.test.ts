@@ -75,7 +75,7 @@ describe(`commands of the manual, on ${enginesNote}`, () => {
     for (const [word] of proofs) expect(boxes.filter(([, code]) => code.includes(word))).not.toEqual([]);
   });
 
-  it.each(boxes)('%s runs', { timeout: 180_000 }, async (_, code) => {
+  it.each(boxes)('%s runs', async (_, code) => {
     const shell = spawn('bash', ['-e', '-s'], { cwd: folder, env, detached: true });
     running.push(shell);
     let told = '';

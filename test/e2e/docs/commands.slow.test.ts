@@ -78,7 +78,7 @@ describe(`commands of the pages, on ${enginesNote}`, () => {
   };
   const asAdmin = () => ({ SKEP_SERVER: system.server.url, SKEP_KEY: system.server.adminKey });
 
-  it('README: what an operator types', { timeout: 120_000 }, async () => {
+  it('README: what an operator types', async () => {
     const [box = ''] = boxesBelow('README.md', '## Use it');
     writeFileSync(join(folder, 'shop.yml'), 'services: {api: {image: bb:1}}\n');
     await Promise.all(system.members.map(({ host }) => host.importImage?.()));
@@ -95,7 +95,7 @@ describe(`commands of the pages, on ${enginesNote}`, () => {
     expect(told).toContain('Nothing was changed');
   });
 
-  it('docs/cli.md: the command line out of a checkout', { timeout: 120_000 }, async () => {
+  it('docs/cli.md: the command line out of a checkout', async () => {
     const [box = ''] = boxesBelow('docs/cli.md', '## Install');
     // The build itself would take its files away from the tests beside this one.
     expect(box).toContain('npm run build\n');
@@ -106,7 +106,7 @@ describe(`commands of the pages, on ${enginesNote}`, () => {
     );
   });
 
-  it('docs/api.md: the client in a project of one’s own', { timeout: 120_000 }, async () => {
+  it('docs/api.md: the client in a project of one’s own', async () => {
     const [box = ''] = boxesBelow('docs/api.md', '## TypeScript client');
     expect(box).toContain('npm run build\n');
     mkdirSync(join(folder, 'my-project'));
@@ -116,7 +116,7 @@ describe(`commands of the pages, on ${enginesNote}`, () => {
     expect(await typed(`cd skep\n${box.replace('npm run build\n', '')}\n${check}`)).toContain('function');
   });
 
-  it('docs/operating.md: the history is taken elsewhere and verified', { timeout: 120_000 }, async () => {
+  it('docs/operating.md: the history is taken elsewhere and verified', async () => {
     const [box = ''] = boxesBelow('docs/operating.md', '## History');
     const data = join(system.dir, 'data');
     const newest = async () => (await system.ask('{ verifyAudit { head { seq } } }')).verifyAudit.head.seq;
@@ -139,7 +139,7 @@ describe(`commands of the pages, on ${enginesNote}`, () => {
     expect(told).toContain('OK: nothing was changed');
   });
 
-  it('docs/architecture.md: a failpoint', { timeout: 120_000 }, async () => {
+  it('docs/architecture.md: a failpoint', async () => {
     const [box = ''] = boxesBelow('docs/architecture.md', '## Test with faults');
     const data = mkdtempSync(join(folder, 'faults-'));
     const port = String(await freePort());

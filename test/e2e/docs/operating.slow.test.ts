@@ -105,7 +105,7 @@ const generationNow = (): string =>
 const isWhole = async (): Promise<void> =>
   expect((await ask('{ verifyAudit { ok } }')).verifyAudit).toEqual({ ok: true });
 
-it('upgrade, and going back', { timeout: 60_000 }, async () => {
+it('upgrade, and going back', async () => {
   unpackRelease(newestRelease, data());
   const { version } = JSON.parse(readFileSync(join(checkout, 'package.json'), 'utf8'));
   const old = program;
@@ -120,7 +120,7 @@ it('upgrade, and going back', { timeout: 60_000 }, async () => {
   await isWhole();
 });
 
-it('a lost key or a damaged database: says what to do', { timeout: 60_000 }, async () => {
+it('a lost key or a damaged database: says what to do', async () => {
   unpackRelease(newestRelease, data());
   await types('rm /var/lib/skep/server-key.pem', 'systemctl start skep-server', 'systemctl stop skep-server');
   expect(readFileSync(join(dir, 'log'), 'utf8')).toContain('put the old file back from a backup');
@@ -141,7 +141,7 @@ it('a lost key or a damaged database: says what to do', { timeout: 60_000 }, asy
   });
 });
 
-it('backup, restore and moving', { timeout: 120_000 }, async () => {
+it('backup, restore and moving', async () => {
   unpackRelease(newestRelease, data());
   await types('systemctl start skep-server');
   const told = await types(...snippets('## Backup'));

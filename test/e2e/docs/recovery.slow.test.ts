@@ -19,7 +19,7 @@ describe('recovery as documented, on SIMULATED engines', () => {
   });
   afterAll(() => system?.stop());
 
-  it('is refused until a majority is gone for good', { timeout: 150_000 }, async () => {
+  it('is refused until a majority is gone for good', async () => {
     const [box = ''] = boxesBelow('docs/swarm.md', '## Recover a cluster without a majority');
     const [advice = '', recover = ''] = box.replaceAll('production', 'test').split('\n');
     const refused = async (code: string) => {

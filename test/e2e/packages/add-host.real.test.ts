@@ -81,11 +81,9 @@ describe.skipIf(whyNoSystemd() !== null)('one line a host, on real engines 20.10
     await lab?.down();
     machine?.remove();
     rmSync(folder, { recursive: true, force: true });
-  }, 120_000);
+  });
 
-  it('an agent of the last release under systemd becomes this one, and stays the same host', {
-    timeout: 180_000,
-  }, async () => {
+  it('an agent of the last release under systemd becomes this one, and stays the same host', async () => {
     const secret = type('skep host enrol booted');
     programOfRelease(newestRelease, 'agent.cjs', machine.folder);
     await machine.type(`
@@ -126,9 +124,7 @@ END
     await isConnected('booted');
   });
 
-  it('a host without systemd and without Node runs it in a container, which starts again', {
-    timeout: 180_000,
-  }, async () => {
+  it('a host without systemd and without Node runs it in a container, which starts again', async () => {
     const line = type(`${addMany.trim()} plain`);
     const used = line.replace(/skep_enr_\w+/, 'skep_enr_000000000000');
     // Twenty slow readers take all the downloads of Node that the server allows at a time.
@@ -163,9 +159,7 @@ END
     expect((await server.ask('{ hosts { totalCount } }')).hosts.totalCount).toBe(2);
   });
 
-  it('both tell how full their hosts are, and the one in a container tells of tasks too', {
-    timeout: 120_000,
-  }, async () => {
+  it('both tell how full their hosts are, and the one in a container tells of tasks too', async () => {
     const usageOf = async (name: string): Promise<Record<string, number | null>> => {
       const { hosts: page } = await server.ask(
         '{ hosts { edges { node { name usage { cpuPercent memoryUsedBytes receivedBytesPerSecond diskUsedBytes } } } } }',
@@ -197,9 +191,7 @@ END
     );
   });
 
-  it('an agent of the last release in a container becomes this one, and stays the same host', {
-    timeout: 180_000,
-  }, async () => {
+  it('an agent of the last release in a container becomes this one, and stays the same host', async () => {
     const old = join(folder, 'old');
     mkdirSync(old);
     programOfRelease(newestRelease, 'agent.cjs', old);
@@ -260,7 +252,7 @@ END
     );
   });
 
-  it('is uninstalled as the manual says', { timeout: 60_000 }, async () => {
+  it('is uninstalled as the manual says', async () => {
     await machine.type(uninstall);
     expect(await machine.type('ls /var/lib /var/lib/private /etc/skep')).not.toMatch(/skep-agent|agent.env/);
     const here = uninstallContainer

@@ -60,18 +60,18 @@ describe.skipIf(whyNoRealEngines() !== null)('the boxes about containers, on a r
     await server?.close();
     await lab?.down();
     images?.remove();
-  }, 120_000);
+  });
 
   it('builds both images, of the packages', async () => {
     const checkout = await images.bring(host);
     const told = await type(linesOf(`${startServer}${startAgent}`, isBuild), checkout);
     for (const name of ['skep-server', 'skep-agent'])
       expect(told).toContain(`Successfully tagged ${name}:latest`);
-  }, 120_000);
+  });
 
   it('starts a server that shows its first key', async () => {
     await call(firstKeyIn(await type(withoutBuild(startServer))));
-  }, 60_000);
+  });
 
   it('backs it up and restores it', async () => {
     await type('mkdir -p /backup');
@@ -86,13 +86,13 @@ describe.skipIf(whyNoRealEngines() !== null)('the boxes about containers, on a r
     expect(await enrolled()).toEqual(['kept']);
     expect((await called().ask('{ verifyAudit { ok } }')).verifyAudit).toEqual({ ok: true });
     expect(await readAudit(called().ask, { action: 'restored' })).toHaveLength(1);
-  }, 90_000);
+  });
 
   it('starts an agent that reports its engine', async () => {
     const { payload } = await called().perform('createEnrolment', { name: 'first' });
     await type(withoutBuild(startAgent).replace('skep_enr_…', payload.secret));
     await called().hostWithEngine('first');
-  }, 90_000);
+  });
 
   it('starts a server as a service, which is healthy and shows its first key', async () => {
     // A machine that has none yet.
@@ -101,5 +101,5 @@ describe.skipIf(whyNoRealEngines() !== null)('the boxes about containers, on a r
     const { ask } = await call(firstKeyIn(await type(startService)));
     expect(await ask('{ enrolments { id } }')).toEqual({ enrolments: [] });
     expect(await docker(host, 'ps', '--format', '{{.Status}}')).toMatch(/^Up [^\n]* \(healthy\)\n$/);
-  }, 90_000);
+  });
 });

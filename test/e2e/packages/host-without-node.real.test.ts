@@ -77,7 +77,7 @@ describe.skipIf(whyNoSystemd() !== null)('the host line with systemd and without
     await lab?.down();
     machine?.remove();
     rmSync(folder, { recursive: true, force: true });
-  }, 120_000);
+  });
 
   it('downloads Node, and ends when the server sees the agent connected', async ({ annotate }) => {
     const system = await machine.type(

@@ -34,43 +34,39 @@ describe('what was built', () => {
     await system?.stop();
   });
 
-  it.each([oldest, '24'])(
-    'runs an agent alone in its folder by Node %s',
-    { timeout: 120_000 },
-    async (version) => {
-      const node = await fetchNode(version);
-      const folder = mkdtempSync(join(system.dir, `alone-${version}-`));
-      copyFileSync(join(dist, 'agent.cjs'), join(folder, 'agent.cjs'));
-      const host = await system.machines.addHost();
-      const { createEnrolment } = await system.ask(
-        'mutation($name: String) { createEnrolment(input: { name: $name }) { secret } }',
-        { name: host.hostname },
+  it.each([oldest, '24'])('runs an agent alone in its folder by Node %s', async (version) => {
+    const node = await fetchNode(version);
+    const folder = mkdtempSync(join(system.dir, `alone-${version}-`));
+    copyFileSync(join(dist, 'agent.cjs'), join(folder, 'agent.cjs'));
+    const host = await system.machines.addHost();
+    const { createEnrolment } = await system.ask(
+      'mutation($name: String) { createEnrolment(input: { name: $name }) { secret } }',
+      { name: host.hostname },
+    );
+    children.push(
+      spawn(node, [join(folder, 'agent.cjs')], {
+        cwd: folder,
+        stdio: 'ignore',
+        env: {
+          SKEP_AGENT_SERVER: system.server.agentUrl,
+          SKEP_AGENT_STATE: join(folder, 'state'),
+          SKEP_AGENT_DOCKER_SOCKET: host.socketPath,
+          SKEP_AGENT_ENROLMENT: createEnrolment.secret,
+          SKEP_AGENT_ADDRESSES: host.address,
+          SKEP_AGENT_INTERFACES: 'none',
+        },
+      }),
+    );
+    await until(async () => {
+      const { hosts } = await system.ask('{ hosts { edges { node { name engine { id } } } } }');
+      return hosts.edges.some(
+        ({ node: { name, engine } }: { node: { name: string; engine: unknown } }) =>
+          name === host.hostname && engine !== null,
       );
-      children.push(
-        spawn(node, [join(folder, 'agent.cjs')], {
-          cwd: folder,
-          stdio: 'ignore',
-          env: {
-            SKEP_AGENT_SERVER: system.server.agentUrl,
-            SKEP_AGENT_STATE: join(folder, 'state'),
-            SKEP_AGENT_DOCKER_SOCKET: host.socketPath,
-            SKEP_AGENT_ENROLMENT: createEnrolment.secret,
-            SKEP_AGENT_ADDRESSES: host.address,
-            SKEP_AGENT_INTERFACES: 'none',
-          },
-        }),
-      );
-      await until(async () => {
-        const { hosts } = await system.ask('{ hosts { edges { node { name engine { id } } } } }');
-        return hosts.edges.some(
-          ({ node: { name, engine } }: { node: { name: string; engine: unknown } }) =>
-            name === host.hostname && engine !== null,
-        );
-      }, `the agent on Node ${version} has reported`);
-    },
-  );
+    }, `the agent on Node ${version} has reported`);
+  });
 
-  it.each([oldest, '24'])('runs the server by Node %s', { timeout: 120_000 }, async (version) => {
+  it.each([oldest, '24'])('runs the server by Node %s', async (version) => {
     const child = spawn(await fetchNode(version), [join(dist, 'server.cjs')], {
       stdio: ['ignore', 'pipe', 'pipe'],
       env: { SKEP_DATA_DIR: join(system.dir, `data-${version}`), SKEP_PORT: '0' },

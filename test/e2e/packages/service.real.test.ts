@@ -105,7 +105,7 @@ describe.skipIf(whyNoRealEngines() !== null)('Skep on its own swarm, on real eng
     await server?.close();
     await lab?.down();
     images?.remove();
-  }, 120_000);
+  });
 
   /** On a busy machine engines answer late, and a swarm of two managers has no leader meanwhile. */
   const isWhole = (): Promise<unknown> =>
@@ -134,14 +134,14 @@ describe.skipIf(whyNoRealEngines() !== null)('Skep on its own swarm, on real eng
       'the health check has passed',
       60_000,
     );
-  }, 90_000);
+  });
 
   it('is backed up where it runs, by its name', async () => {
     const run = async (...args: string[]): Promise<string> =>
       docker(host(home), 'exec', await serverContainer(), 'skep-server', 'backup', ...args);
     expect(await run('--to', '/tmp/skep.tar.gz')).toContain('is saved and verified');
     expect(await run('--verify', '/tmp/skep.tar.gz')).toContain('is a valid backup');
-  }, 60_000);
+  });
 
   it('adopts the swarm that it runs on, and brings a third host in as a manager', async () => {
     cluster = await until(
@@ -159,7 +159,7 @@ describe.skipIf(whyNoRealEngines() !== null)('Skep on its own swarm, on real eng
       waitSeconds: 120,
     });
     expect(joined).toMatchObject({ state: 'SUCCEEDED', failure: null, guards: [] });
-  }, 180_000);
+  });
 
   it('refuses to drain the node that it runs on, which it finds by the boot id from inside its container', async () => {
     const drain = { cluster, nodes: [await nodeId(home)] };
@@ -167,7 +167,7 @@ describe.skipIf(whyNoRealEngines() !== null)('Skep on its own swarm, on real eng
       state: 'REFUSED',
       failure: { code: 'HOSTS_SKEP' },
     });
-  }, 60_000);
+  });
 
   /** How each ended: its state, or why it did not succeed. */
   const endings = (operations: readonly Record<string, any>[]): string[] =>

@@ -71,16 +71,16 @@ describe.skipIf(whyNoSystemd() !== null)(
     afterAll(async () => {
       await lab?.down();
       machine?.remove();
-    }, 120_000);
+    });
 
-    it('npm puts the three programs where the units find them', { timeout: 120_000 }, async () => {
+    it('npm puts the three programs where the units find them', async () => {
       await machine.type(`${install}${installAgent}`, { network: 'outside', env });
       await machine.type(`
       skep-server --version && skep-agent --version && skep --version
     `);
     });
 
-    it('the server starts as nobody special, and its first key is kept', { timeout: 120_000 }, async () => {
+    it('the server starts as nobody special, and its first key is kept', async () => {
       const key = firstKeyIn(await type(server));
       writeFileSync(join(machine.folder, 'admin.key'), key, { mode: 0o600 });
       await type(connect);
@@ -93,7 +93,7 @@ describe.skipIf(whyNoSystemd() !== null)(
       expect(await type('stat --format %a /var/lib/private/skep/skep.db')).toBe('600\n');
     });
 
-    it('the server also runs under the stricter unit of earlier versions', { timeout: 60_000 }, async () => {
+    it('the server also runs under the stricter unit of earlier versions', async () => {
       await type(`
         mkdir -p /run/systemd/system/skep-server.service.d
         printf '[Service]\\nRestrictAddressFamilies=\\nRestrictAddressFamilies=AF_INET AF_INET6 AF_UNIX\\n' \\
@@ -104,9 +104,7 @@ describe.skipIf(whyNoSystemd() !== null)(
       await type('rm -r /run/systemd/system/skep-server.service.d; systemctl daemon-reload');
     });
 
-    it('the agent starts as nobody special, enrols itself and reports the engine', {
-      timeout: 120_000,
-    }, async () => {
+    it('the agent starts as nobody special, enrols itself and reports the engine', async () => {
       const told = await type("skep host enrol booted --reason 'the first host'");
       const [secret = ''] = /skep_enr_\S+/.exec(told) ?? [];
       await type(agent.replace(installAgent, '').replace(/skep_enr_.*/, secret));
@@ -119,7 +117,7 @@ describe.skipIf(whyNoSystemd() !== null)(
       await isConnected();
     });
 
-    it('a swarm is formed from within the sandbox of the unit', { timeout: 120_000 }, async () => {
+    it('a swarm is formed from within the sandbox of the unit', async () => {
       await type(`skep swarm init --advertise-addr ${host.address} --name first --reason 'the first swarm'`);
       expect(await type('skep node ls')).toContain('Leader');
       expect(await host.exec(['docker', '--host', 'unix:///run/skep/docker.sock', 'node', 'ls'])).toContain(
@@ -127,7 +125,7 @@ describe.skipIf(whyNoSystemd() !== null)(
       );
     });
 
-    it('both are started again when they are killed', { timeout: 120_000 }, async () => {
+    it('both are started again when they are killed', async () => {
       for (const unit of ['skep-server', 'skep-agent']) {
         const before = await show(unit, 'MainPID');
         await type(`systemctl kill --signal KILL ${unit}`);
@@ -143,7 +141,7 @@ describe.skipIf(whyNoSystemd() !== null)(
       expect(await audit()).toContain('after the kills');
     });
 
-    it('reload reads the certificate anew, stop ends it well', { timeout: 60_000 }, async () => {
+    it('reload reads the certificate anew, stop ends it well', async () => {
       const before = await show('skep-server', 'MainPID');
       await type('systemctl reload skep-server');
       expect(await show('skep-server', 'MainPID')).toBe(before);
@@ -154,9 +152,7 @@ describe.skipIf(whyNoSystemd() !== null)(
       await type('systemctl start skep-server');
     });
 
-    it('upgrade, backup, restore and moving, by root, leave the unit what it needs', {
-      timeout: 180_000,
-    }, async () => {
+    it('upgrade, backup, restore and moving, by root, leave the unit what it needs', async () => {
       await isConnected();
       const answers = async (): Promise<void> => {
         await until(() => type('skep node ls'), 'the server answers', 60_000);

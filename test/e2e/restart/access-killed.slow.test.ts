@@ -6,7 +6,7 @@ import { killedAt } from '../../support/killed.ts';
 import { createPerform, type Performed } from '../../support/perform.ts';
 import { type System, startSystem } from '../../support/system.ts';
 
-describe('a server that is killed after a change of its own data', { timeout: 120_000 }, () => {
+describe('a server that is killed after a change of its own data', () => {
   const env: NodeJS.ProcessEnv = {};
   let system: System;
 

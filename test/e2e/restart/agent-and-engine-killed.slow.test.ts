@@ -81,9 +81,7 @@ describe(`agents and engines that are killed, on ${enginesNote}`, () => {
     }
   });
 
-  it('lets a subscriber go on by its cursor, also across servers that are killed', {
-    timeout: 200_000,
-  }, async () => {
+  it('lets a subscriber go on by its cursor, also across servers that are killed', async () => {
     const query =
       'subscription($after: String) { nodeChanged(after: $after) { cursor node { id } changes { path old new } } }';
     // What is judged while an engine is still told to be away is refused, and nothing comes of it.

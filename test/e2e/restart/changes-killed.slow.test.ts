@@ -9,7 +9,7 @@ import { createPerform } from '../../support/perform.ts';
 import { createService } from '../../support/services.ts';
 import { type System, startSystem } from '../../support/system.ts';
 
-describe(`a server that is killed after a change, on ${enginesNote}`, { timeout: 120_000 }, () => {
+describe(`a server that is killed after a change, on ${enginesNote}`, () => {
   const env: NodeJS.ProcessEnv = {};
   let system: System;
   let cluster: string;
@@ -24,7 +24,7 @@ describe(`a server that is killed after a change, on ${enginesNote}`, { timeout:
     const { hostname } = at(system.members, 1).host;
     node = (await listNodes(host)).find(({ Description }) => Description.Hostname === hostname)?.ID ?? '';
     service = await createService(host, { name: 'web' });
-  }, 120_000);
+  });
   afterAll(() => system?.stop());
 
   const cases = [

@@ -39,7 +39,7 @@ describe('enrolment, on SIMULATED engines', () => {
     ['the agent', 'link.beforeEnrol'],
     ['the agent', 'link.enrolled'],
     ['the agent', 'link.identityKept'],
-  ])('outlives that %s is killed at %s', { timeout: 120_000 }, async (who, point) => {
+  ])('outlives that %s is killed at %s', async (who, point) => {
     const host = await system.machines.addHost();
     if (who === 'the server') {
       env.SKEP_FAILPOINTS = `${point}=kill`;

@@ -51,7 +51,7 @@ describe('answers that are lost, on SIMULATED engines (which lose them when told
     expect(await labelOf()).toBe('taken');
   });
 
-  it('resolves by observation what an agent did before it was killed', { timeout: 90_000 }, async () => {
+  it('resolves by observation what an agent did before it was killed', async () => {
     const { agent } = at(system.members, 0);
     const known = (await system.ask('{ hosts { edges { node { id name } } } }')).hosts;
     fault({ kind: 'hang', when: 'after' });
@@ -66,9 +66,7 @@ describe('answers that are lost, on SIMULATED engines (which lose them when told
     expect((await system.ask('{ hosts { edges { node { id name } } } }')).hosts).toEqual(known);
   });
 
-  it('never says SUCCEEDED, nor tries again, when nothing was taken and nobody knows', {
-    timeout: 90_000,
-  }, async () => {
+  it('never says SUCCEEDED, nor tries again, when nothing was taken and nobody knows', async () => {
     const { agent } = at(system.members, 0);
     // On two nodes, so that both can be waited for at once.
     fault({ kind: 'die', when: 'before' });
@@ -91,9 +89,7 @@ describe('answers that are lost, on SIMULATED engines (which lose them when told
     expect(begunTwice(system.members)).toEqual([]);
   });
 
-  it('brings the result of a command after a restart of the server meanwhile', {
-    timeout: 90_000,
-  }, async () => {
+  it('brings the result of a command after a restart of the server meanwhile', async () => {
     fault({ kind: 'hold', when: 'after' });
     const operation = await label('slow');
     await until(async () => (await labelOf()) === 'slow', 'the engine has taken the change');
@@ -106,9 +102,6 @@ describe('answers that are lost, on SIMULATED engines (which lose them when told
 
   it.skipIf(postgresLacks('a file that another program can lock'))(
     'goes on observing when another program held the database’s lock meanwhile',
-    {
-      timeout: 60_000,
-    },
     async () => {
       const db = openSqlite(join(system.dir, 'data', 'skep.db'), { timeoutMs: 5_000 });
       try {

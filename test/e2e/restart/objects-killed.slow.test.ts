@@ -8,7 +8,7 @@ import { faultsOfHistory } from '../../support/history.ts';
 import { killedAt } from '../../support/killed.ts';
 import { type System, startSystem } from '../../support/system.ts';
 
-describe(`a server that is killed while it makes something, on ${enginesNote}`, { timeout: 120_000 }, () => {
+describe(`a server that is killed while it makes something, on ${enginesNote}`, () => {
   const env: NodeJS.ProcessEnv = {};
   let system: System;
   let cluster: string;

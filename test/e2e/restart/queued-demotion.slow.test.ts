@@ -52,4 +52,4 @@ it('a queued demotion of the manager that is the last one by its turn is refused
     state: 'REFUSED',
     failure: { code: 'LAST_MANAGER' },
   });
-}, 120_000);
+});

@@ -51,4 +51,4 @@ it('a change that was under way goes on when a drain that came after it has ende
   delete env.SKEP_FAILPOINTS;
   await system.server.start();
   expect(await ended(system.ask, id)).toMatchObject({ state: 'SUCCEEDED', failure: null });
-}, 180_000);
+});

@@ -92,9 +92,7 @@ describe.skipIf(postgresLacks('a file to copy and to put back'))(
     let first: string;
     let second: string;
 
-    it('begins a new generation when the database is older than the folder knows', {
-      timeout: 180_000,
-    }, async () => {
+    it('begins a new generation when the database is older than the folder knows', async () => {
       first = await generation();
       await label('kept', 'yes');
       // Open in the backup: its manager's agent does not answer while the copy is made.
@@ -160,7 +158,7 @@ describe.skipIf(postgresLacks('a file to copy and to put back'))(
       expect((await system.ask('{ verifyAudit { ok } }')).verifyAudit).toEqual({ ok: true });
     });
 
-    it('is not begun by an ordinary start', { timeout: 60_000 }, async () => {
+    it('is not begun by an ordinary start', async () => {
       await system.server.stop();
       await system.server.start();
       expect(await generation()).toBe(second);
@@ -170,9 +168,7 @@ describe.skipIf(postgresLacks('a file to copy and to put back'))(
       expect(await readAudit(system.ask, { action: 'restored' })).toHaveLength(1);
     });
 
-    it('with an old copy of the whole folder, agents of the later generation refuse to go back, until told', {
-      timeout: 120_000,
-    }, async () => {
+    it('with an old copy of the whole folder, agents of the later generation refuse to go back, until told', async () => {
       await connected(system.ask);
       await witnessed();
       const later = await backUp();
@@ -217,7 +213,7 @@ describe.skipIf(postgresLacks('a file to copy and to put back'))(
       expect(await generation()).toBe(third);
     });
 
-    it('is found out by the agents when the whole folder was copied back', { timeout: 120_000 }, async () => {
+    it('is found out by the agents when the whole folder was copied back', async () => {
       await connected(system.ask);
       await witnessed();
       const before = await generation();
@@ -241,7 +237,7 @@ describe.skipIf(postgresLacks('a file to copy and to put back'))(
       expect(await label('fifth', 'yes')).toMatchObject({ state: 'SUCCEEDED' });
     });
 
-    it('a database without the file beside it was moved or restored', { timeout: 60_000 }, async () => {
+    it('a database without the file beside it was moved or restored', async () => {
       const before = await generation();
       await system.server.stop();
       rmSync(data('generation.json'));

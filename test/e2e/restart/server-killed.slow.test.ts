@@ -51,9 +51,7 @@ describe(`a server that is killed, on ${enginesNote}`, () => {
     return { afterMs, ...operation };
   };
 
-  it('ends each label change and sets each label once, whenever the kill comes', {
-    timeout: 180_000,
-  }, async () => {
+  it('ends each label change and sets each label once, whenever the kill comes', async () => {
     const ids = (await nodes()).map(({ ID }) => ID);
     for (const round of repetitions([0, 1, 2], [3, 4, 5])) {
       const value = `round ${round}`;
@@ -89,7 +87,7 @@ describe(`a server that is killed, on ${enginesNote}`, () => {
     }
   });
 
-  it('ends a leave and a join', { timeout: 200_000 }, async () => {
+  it('ends a leave and a join', async () => {
     const { hostId, host } = at(system.members, 2);
     for (const withinMs of [800, 14_000]) {
       const left = await interrupt('leaveSwarm', { hosts: [hostId] }, random.below(withinMs));

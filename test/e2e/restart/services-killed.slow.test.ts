@@ -32,7 +32,7 @@ const placesOfRotation = repetitions(
   ],
 );
 
-describe(`a server that is killed while it changes services, on ${enginesNote}`, { timeout: 180_000 }, () => {
+describe(`a server that is killed while it changes services, on ${enginesNote}`, () => {
   const env: NodeJS.ProcessEnv = {};
   let system: System;
   let cluster: string;

@@ -9,9 +9,7 @@ import { freePort, startServer } from '../../../lab/processes.ts';
 import { startRelay } from '../../support/relay.ts';
 import { until } from '../../support/until.ts';
 
-it('a server whose PostgreSQL is silent refuses changes, ends, and goes on later', {
-  timeout: 120_000,
-}, async () => {
+it('a server whose PostgreSQL is silent refuses changes, ends, and goes on later', async () => {
   const dir = mkdtempSync(join(tmpdir(), 'skep-'));
   const postgres = await startPostgres();
   const database = await postgres.createDatabase('skep');

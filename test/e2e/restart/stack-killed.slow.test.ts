@@ -7,7 +7,7 @@ import { createPerform } from '../../support/perform.ts';
 import { obedient } from '../../support/services.ts';
 import { type System, startSystem } from '../../support/system.ts';
 
-describe('a server that is killed while it deploys a stack', { timeout: 120_000 }, () => {
+describe('a server that is killed while it deploys a stack', () => {
   const env: NodeJS.ProcessEnv = {};
   let system: System;
   let cluster: string;

@@ -52,7 +52,6 @@ it.each(['SIGTERM', 'SIGINT'] as const)('ends well by %s before it listens', asy
 
 it.skipIf(postgresLacks('a copy of the file that shows when they begin'))(
   'finishes its migrations first',
-  { timeout: 60_000 },
   async () => {
     const entry = laterRelease(dir, 'CREATE TABLE later (id TEXT);');
     server = await startServer({ dir, entry });
@@ -82,7 +81,7 @@ it.skipIf(postgresLacks('a copy of the file that shows when they begin'))(
 );
 
 // systemd kills it after 30 seconds.
-it('does not wait for an agent that is frozen', { timeout: 60_000 }, async () => {
+it('does not wait for an agent that is frozen', async () => {
   const system = await startSystem({ engines, hosts: 1, processes: 'all' });
   const agent = system.members[0]?.agent.pid() ?? 0;
   try {

@@ -176,25 +176,19 @@ describe('a second server', () => {
     }
   });
 
-  it.runIf(all)(
-    'takes over from one that is frozen, which ends when it wakes up',
-    { timeout: 120_000 },
-    async () => {
-      await confirmsMore('changes are confirmed');
-      const frozen = active;
-      process.kill(frozen.pid(), 'SIGSTOP');
-      try {
-        await takenOver(performance.now());
-      } finally {
-        process.kill(frozen.pid(), 'SIGCONT');
-      }
-      expect(await frozen.whenEnded()).toEqual({ code: 1, signal: null });
-    },
-  );
+  it.runIf(all)('takes over from one that is frozen, which ends when it wakes up', async () => {
+    await confirmsMore('changes are confirmed');
+    const frozen = active;
+    process.kill(frozen.pid(), 'SIGSTOP');
+    try {
+      await takenOver(performance.now());
+    } finally {
+      process.kill(frozen.pid(), 'SIGCONT');
+    }
+    expect(await frozen.whenEnded()).toEqual({ code: 1, signal: null });
+  });
 
-  it('has all that was confirmed, did nothing twice, and its subscribers missed nothing', {
-    timeout: 120_000,
-  }, async () => {
+  it('has all that was confirmed, did nothing twice, and its subscribers missed nothing', async () => {
     isOver = true;
     await Promise.all(working);
     const ask = createAsk(() => active.url, system.server.adminKey);

@@ -63,9 +63,7 @@ describeContract('roles', (lab) => {
     });
   });
 
-  test('does not demote a healthy manager while that would lose the quorum', {
-    timeout: 180_000,
-  }, async () => {
+  test('does not demote a healthy manager while that would lose the quorum', async () => {
     const [first, second, third] = [lab.member(1), lab.member(2), lab.member(3)];
     await promote(first, third);
     const dead = await idOf(third);

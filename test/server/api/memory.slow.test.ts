@@ -129,7 +129,7 @@ describe('an agent that has proved who it is', () => {
     agent.socket.terminate();
   });
 
-  it('cannot bring up clusters without end', { timeout: 60_000 }, async () => {
+  it('cannot bring up clusters without end', async () => {
     const agent = await attached();
     const report = (n: number) =>
       agent.ask(

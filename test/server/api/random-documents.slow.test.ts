@@ -44,7 +44,7 @@ const check = (query: string, errors: readonly any[], text: string): void => {
   }
 };
 
-it(`over HTTP (seed ${seed})`, { timeout: 120_000 }, async () => {
+it(`over HTTP (seed ${seed})`, async () => {
   let answered = 0;
   await fc.assert(
     fc.asyncProperty(fc.gen(), async (g) => {
@@ -61,7 +61,7 @@ it(`over HTTP (seed ${seed})`, { timeout: 120_000 }, async () => {
   expect(answered).toBeGreaterThan(runs / 4);
 });
 
-it(`over one WebSocket, which stays open (seed ${seed})`, { timeout: 120_000 }, async () => {
+it(`over one WebSocket, which stays open (seed ${seed})`, async () => {
   const socket = openSocket(server);
   let closed: unknown = null;
   void socket.closed.then((end) => {

@@ -45,9 +45,7 @@ describe('a request that does not come', () => {
     rmSync(dir, { recursive: true, force: true });
   });
 
-  it('is ended within its time, a hundred of them at once, while others are answered', {
-    timeout: 120_000,
-  }, async () => {
+  it('is ended within its time, a hundred of them at once, while others are answered', async () => {
     const head = `POST /graphql HTTP/1.1\r\nHost: skep\r\nAuthorization: Bearer ${server.adminKey}\r\nContent-Type: application/json\r\n`;
     const slow = [
       ...Array.from({ length: 40 }, () =>
@@ -130,9 +128,7 @@ describe('an answer that nobody reads', () => {
       return localPort === Number(new URL(server.url).port) && ports.includes(remotePort ?? 0);
     }).length;
 
-  it('is cut off with its connection, over a WebSocket and SSE; who reads hears all', {
-    timeout: 90_000,
-  }, async () => {
+  it('is cut off with its connection, over a WebSocket and SSE; who reads hears all', async () => {
     const ask = createAsk(() => server.url, server.adminKey);
     const { eventCursor: after } = await ask('{ eventCursor }');
     const sockets = Array.from({ length: 5 }, () => neverReads(after));

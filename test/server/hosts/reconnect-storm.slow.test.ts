@@ -31,7 +31,7 @@ beforeAll(async () => {
   await server.start();
   ask = createAsk(() => server.url, server.adminKey);
   beforeAnyCursor = (await ask('{ eventCursor }')).eventCursor;
-}, 60_000);
+});
 
 afterAll(async () => {
   for (const link of links) link.cut();

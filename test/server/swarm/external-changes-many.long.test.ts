@@ -145,7 +145,7 @@ describe(`${run.ours} changes by Skep and ${run.theirs} without it, on ${engines
       30_000,
     );
 
-  it('writes each change of somebody else, among ours, and none of ours', { timeout: 200_000 }, async () => {
+  it('writes each change of somebody else, among ours, and none of ours', async () => {
     const head = await auditHead(system.ask);
     const { host } = at(system.members, 0);
     let paused = false;

@@ -44,9 +44,7 @@ describe('streams of a server without engines', () => {
       });
     });
 
-  it('refuse a cursor that is too old, or of another server, over both transports', {
-    timeout: 180_000,
-  }, async () => {
+  it('refuse a cursor that is too old, or of another server, over both transports', async () => {
     const old = await now();
     const quiet = transports.map(({ listen }) => listen({ server }, nodeChanged, { after: old }));
     await act(700);
@@ -81,7 +79,7 @@ describe('streams of a server without engines', () => {
     }
   });
 
-  it('are not held up by subscribers that never read', { timeout: 120_000 }, async () => {
+  it('are not held up by subscribers that never read', async () => {
     const cursor = await now();
     const sockets = Array.from({ length: 5 }, () => {
       const socket = new WebSocket(server.socketUrl, 'graphql-transport-ws');

@@ -237,7 +237,7 @@ describeFile('what is no good backup', () => {
     expect(contentOf(to).filter((name) => !name.startsWith('skep.db.lock'))).toEqual([]);
   };
 
-  it('is cut off, flipped, or something else', { timeout: 120_000 }, async () => {
+  it('is cut off, flipped, or something else', async () => {
     const { size } = statSync(good);
     for (const length of repetitions([0, size - 1], [10, Math.floor(size / 2)]))
       await isRefused(
@@ -425,7 +425,6 @@ describeFile('skep-server restore', () => {
 
   it.each(['restore.whole', 'restore.oldMoved'])(
     'killed at %s is finished by the next, and no server starts in between',
-    { timeout: 60_000 },
     async (point) => {
       writeFileSync(join(folder, 'mine'), 'kept');
       const killed = await runServerCommand(['restore', '--from', good, '--to', folder, '--force'], {

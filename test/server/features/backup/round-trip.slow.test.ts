@@ -47,7 +47,7 @@ describe.skipIf(postgresLacks('the file that a backup copies'))(
     const generationOf = (text: string): string =>
       Buffer.from(text, 'base64url').toString().split(':')[0] ?? '';
 
-    it('brings back a server that was at work', { timeout: 180_000 }, async () => {
+    it('brings back a server that was at work', async () => {
       await label('kept');
       const { sealAudit } = await system.ask(
         'mutation($before: DateTime!) { sealAudit(input: { before: $before, reason: "test", waitSeconds: 60 }) { state } }',
@@ -125,7 +125,7 @@ describe.skipIf(postgresLacks('the file that a backup copies'))(
       expect(await label('new')).toMatchObject({ state: 'SUCCEEDED' });
     });
 
-    it('brings the same back over what came of it, and agents follow', { timeout: 120_000 }, async () => {
+    it('brings the same back over what came of it, and agents follow', async () => {
       const second = generationOf(await cursor());
       await until(async () => {
         const { hosts } = await system.ask(

@@ -13,7 +13,7 @@ import { subscribeByHand } from './slow-reader.ts';
 
 const sleeps = 'sleep 100000 & wait';
 
-describe.skipIf(engines.kind !== 'real')(`tasks (${enginesNote})`, { timeout: 120_000 }, () => {
+describe.skipIf(engines.kind !== 'real')(`tasks (${enginesNote})`, () => {
   let system: System;
   let skep: Skep;
   let cluster: string;
@@ -39,7 +39,7 @@ describe.skipIf(engines.kind !== 'real')(`tasks (${enginesNote})`, { timeout: 12
     await make('bytes', `printf "\\377\\000\\033]0;owned\\007 end\\n"; ${sleeps}`);
     await make('silent', `echo here; ${sleeps}`, { template: { LogDriver: { Name: 'none' } } });
     await make('pair', `echo here; while true; do sleep 1; echo tick; done`, { replicas: 2 });
-  }, 180_000);
+  });
   afterAll(() => system?.stop());
 
   const ending = (service: string, last: string) =>

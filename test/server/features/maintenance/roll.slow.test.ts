@@ -403,9 +403,7 @@ describe('rollMaintenance, on SIMULATED engines', () => {
     }
   });
 
-  it('RESTART: it goes on when the engine was seen to go away and come back, and not before', {
-    timeout: 180_000,
-  }, async () => {
+  it('RESTART: it goes on when the engine was seen to go away and come back, and not before', async () => {
     const { id } = await roll({ nodes: [at(ids, 3)], proceed: 'RESTART' });
     await waits(id, [at(ids, 3)]);
     const { host, hostId } = at(system.members, 3);
@@ -494,5 +492,5 @@ describe('rollMaintenance, on SIMULATED engines', () => {
     expect(end).toMatchObject({ state: 'SUCCEEDED', progress: { done: 4, total: 4 } });
     expect(await availabilities()).toEqual(['active', 'active', 'active', 'pause', 'active']);
     expect(await faultsOfHistory(system.ask)).toEqual([]);
-  }, 120_000);
+  });
 });

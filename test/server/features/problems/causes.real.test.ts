@@ -6,7 +6,7 @@ import { createService, stubborn } from '../../../support/services.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
 
-describe.runIf(whyNoRealEngines() === null)('failures, on a real engine', { timeout: 60_000 }, () => {
+describe.runIf(whyNoRealEngines() === null)('failures, on a real engine', () => {
   let system: System;
   let cluster: string;
 
@@ -15,7 +15,7 @@ describe.runIf(whyNoRealEngines() === null)('failures, on a real engine', { time
     system = await startSystem({ engines: { kind: 'real', version }, hosts: 1 });
     await system.members[0]?.host.importImage?.();
     cluster = await system.formSwarm();
-  }, 120_000);
+  });
   afterAll(() => system?.stop());
 
   const once = { RestartPolicy: { Condition: 'none' } };

@@ -34,7 +34,7 @@ const saidByEngine = (error: string): object =>
     }),
   );
 
-describe.runIf(whyNoRealEngines() === null)('placement, on real engines', { timeout: 120_000 }, () => {
+describe.runIf(whyNoRealEngines() === null)('placement, on real engines', () => {
   const random = createRandom();
   let system: System;
   let cluster: string;
@@ -44,7 +44,7 @@ describe.runIf(whyNoRealEngines() === null)('placement, on real engines', { time
     system = await startSystem({ engines: { kind: 'real', version }, hosts: 3 });
     for (const { host } of system.members) await host.importImage?.();
     cluster = await system.formSwarm();
-  }, 120_000);
+  });
   afterAll(() => system?.stop());
 
   it(`explains each waiting task of ${count} random services as the engine does, seed ${random.seed}`, async () => {

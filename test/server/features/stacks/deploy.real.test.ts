@@ -16,10 +16,10 @@ beforeAll(async () => {
   });
   cluster = await system.formSwarm();
   await at(system.members, 0).host.importImage?.();
-}, 120_000);
+});
 afterAll(() => system?.stop());
 
-it('gets networks that the swarm has', { timeout: 120_000 }, async () => {
+it('gets networks that the swarm has', async () => {
   const perform = createPerform(system.server.url, system.server.adminKey);
   const { host } = at(system.members, 0);
   const content =
@@ -36,7 +36,7 @@ it('gets networks that the swarm has', { timeout: 120_000 }, async () => {
   expect(Spec.TaskTemplate.Networks[0].Target).toBe(Id);
 });
 
-it('stay as they are when a service is in the network of its host', { timeout: 120_000 }, async () => {
+it('stay as they are when a service is in the network of its host', async () => {
   const perform = createPerform(system.server.url, system.server.adminKey);
   const deploy = (network: string) => {
     const content = `services: {web: {image: "bb:1", command: sleep 1000, stop_grace_period: 1s}}\nnetworks: {default: {external: true, name: ${network}}}`;

@@ -19,7 +19,7 @@ const content = randomBytes(1_000_000);
 const stackFile = (configs: number): string =>
   `services: {web: {image: bb:1, configs: [c0], deploy: {replicas: 0}}}\nconfigs:\n${Array.from({ length: configs }, (_, n) => `  c${n}: {file: c${n}}`).join('\n')}`;
 
-describe('a large stack', { timeout: 180_000 }, () => {
+describe('a large stack', () => {
   let system: System;
   let perform: Perform;
   let cluster: string;

@@ -155,8 +155,7 @@ describe('a server that does not', () => {
     expect(receiver.connections()).toBe(0);
   });
 
-  // Two programs compile the whole server.
-  it('loads nothing of OpenTelemetry’s SDK', { timeout: 180_000 }, async () => {
+  it('loads nothing of OpenTelemetry’s SDK', async () => {
     await start({});
     const run = async (env: NodeJS.ProcessEnv): Promise<string[]> => {
       const { stdout } = await promisify(execFile)(

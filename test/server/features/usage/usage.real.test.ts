@@ -81,7 +81,7 @@ describe.skipIf(engines.kind !== 'real')(`usage on ${enginesNote}`, () => {
     expect(own.cpuPercent).toBeGreaterThan(0);
     expect(own.cpuPercent).toBeLessThanOrEqual(100);
     expect(own.receivedBytesPerSecond).not.toBeNull();
-  }, 120_000);
+  });
 
   it('prunes what nothing needs, and neither the images of services nor volumes', async () => {
     const { host } = at(system.members, 0);
@@ -107,5 +107,5 @@ describe.skipIf(engines.kind !== 'real')(`usage on ${enginesNote}`, () => {
     expect((await names()).toSorted()).toEqual(['bb:1', 'kept:1']);
     const { Volumes } = await callDocker<{ Volumes: { Name: string }[] }>(host, 'GET', '/volumes');
     expect(Volumes.map(({ Name }) => Name)).toEqual(['data']);
-  }, 120_000);
+  });
 });

@@ -55,7 +55,7 @@ describe('alarms, on SIMULATED engines', () => {
     await system?.stop();
   });
 
-  it('an agent that is stopped, and started again', { timeout: 60_000 }, async () => {
+  it('an agent that is stopped, and started again', async () => {
     const { agent, hostId } = at(system.members, 3);
     await agent.stop();
     const silent = await receiver.of('agent.silent', (data) => data.host.id === hostId);
@@ -98,7 +98,7 @@ describe('alarms, on SIMULATED engines', () => {
     expect((await ofCluster.of('operation.failed')).body.data).toEqual(told.body.data);
   });
 
-  it('a cluster that differs from its document, and does no longer', { timeout: 60_000 }, async () => {
+  it('a cluster that differs from its document, and does no longer', async () => {
     const id = await nodeOf(3);
     const applied = await perform('applyFleet', {
       document: JSON.stringify({
@@ -128,7 +128,7 @@ describe('alarms, on SIMULATED engines', () => {
     areOne(drift, await receiver.of('fleet.in_sync'));
   });
 
-  it('a token that nobody has rotated for half a year, and that is', { timeout: 60_000 }, async () => {
+  it('a token that nobody has rotated for half a year, and that is', async () => {
     // What is on its way when the server stops is sent again, with the same id.
     const open = `SELECT "id" FROM "WebhookDelivery" WHERE "state" = 'PENDING'`;
     await until(
@@ -155,9 +155,7 @@ describe('alarms, on SIMULATED engines', () => {
     areOne(overdue, await receiver.of('token.rotated'));
   });
 
-  it('an act that could not be put on record: told while the database takes nothing', {
-    timeout: 60_000,
-  }, async () => {
+  it('an act that could not be put on record: told while the database takes nothing', async () => {
     const recordAgain = await refuseRecords(system.dir);
     let posted: Received;
     try {
@@ -174,7 +172,7 @@ describe('alarms, on SIMULATED engines', () => {
     expect(ofCluster.received.filter(({ body }) => body.type.startsWith('audit.'))).toEqual([]);
   });
 
-  it('a node that is Down, and is removed before it is back', { timeout: 90_000 }, async () => {
+  it('a node that is Down, and is removed before it is back', async () => {
     await host(3).kill9();
     const down = await receiver.of('node.down', (data) => data.node.hostname === host(3).hostname);
     const removed = await perform('removeNodes', { cluster, nodes: [down.body.data.node.id] });
@@ -184,9 +182,7 @@ describe('alarms, on SIMULATED engines', () => {
     expect(withdrawn.body.data).toMatchObject({ reason: 'NODE_REMOVED', node: down.body.data.node });
   });
 
-  it('a cluster that tolerates no failure any more, then loses its quorum, and has both again', {
-    timeout: 180_000,
-  }, async () => {
+  it('a cluster that tolerates no failure any more, then loses its quorum, and has both again', async () => {
     await host(1).kill9();
     const risk = await receiver.of('quorum.at_risk');
     expect(risk.body.data).toMatchObject({
@@ -207,7 +203,7 @@ describe('alarms, on SIMULATED engines', () => {
     await clusterIs(system.ask, cluster, 'HEALTHY');
   });
 
-  it('two swarms with one id, until one is left', { timeout: 180_000 }, async () => {
+  it('two swarms with one id, until one is left', async () => {
     await host(0).cut();
     await until(
       async () => /does not have a leader/.test((await engineOf(host(0)).get('/info')).Swarm.Error),

@@ -75,9 +75,8 @@ describe('servers killed with an alarm under way, on SIMULATED engines', () => {
     expect(webhooks[0].deliveries.edges.map(({ node }: any) => node.id)).toEqual([up.id, down.id]);
   };
 
-  it('an alarm of which the event alone is known yet comes all the same', { timeout: 120_000 }, () =>
-    killedAt('webhook.eventsRead'),
-  );
+  it('an alarm of which the event alone is known yet comes all the same', () =>
+    killedAt('webhook.eventsRead'));
 
   it.each(
     repetitions(
@@ -85,5 +84,5 @@ describe('servers killed with an alarm under way, on SIMULATED engines', () => {
       ['webhook.beforeAlarm', 'webhook.answered'],
       ['webhook.alarmWritten', 'webhook.beforeSend'],
     ),
-  )('one that is killed at %s tells it by the same id', { timeout: 120_000 }, killedAt);
+  )('one that is killed at %s tells it by the same id', killedAt);
 });

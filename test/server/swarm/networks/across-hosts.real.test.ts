@@ -16,7 +16,7 @@ const isReal = engines.kind === 'real';
 const hasIpvs = kernelHas('IP_VS') === true;
 const hasEsp = kernelHas('INET_ESP') === true;
 
-describe.skipIf(!isReal)(`over an overlay (${enginesNote})`, { timeout: 120_000 }, () => {
+describe.skipIf(!isReal)(`over an overlay (${enginesNote})`, () => {
   let system: System;
   let perform: Perform;
   let cluster: string;
@@ -90,7 +90,7 @@ describe.skipIf(!isReal)(`over an overlay (${enginesNote})`, { timeout: 120_000 
     await serve('near', near, 'plain', 'dnsrr');
     await serve('far', far, 'plain', 'dnsrr', ['there']);
     await serve('farvip', far, 'plain', 'vip');
-  }, 180_000);
+  });
   afterAll(async () => {
     if (near) await removeServices(near);
     await system?.stop();

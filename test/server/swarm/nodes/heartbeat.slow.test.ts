@@ -23,12 +23,10 @@ beforeAll(async () => {
   });
   perform = createPerform(system.server.url, system.server.adminKey);
   cluster = await system.formSwarm();
-}, 60_000);
+});
 afterAll(() => system?.stop());
 
-it('a drain says that its node is down, and a second one that another change runs first', {
-  timeout: 60_000,
-}, async () => {
+it('a drain says that its node is down, and a second one that another change runs first', async () => {
   const [manager, { host }] = [at(system.members, 0).host, at(system.members, 1)];
   const { nodes } = await system.ask('{ nodes { edges { node { id hostname } } } }');
   const { node } = nodes.edges.find(({ node }: any) => node.hostname === host.hostname);
@@ -59,7 +57,7 @@ it('a drain says that its node is down, and a second one that another change run
   await perform('setNodeAvailability', { cluster, nodes: [node.id], availability: 'ACTIVE' });
 });
 
-it('a leave waits as long as the managers need to see the node Down', { timeout: 120_000 }, async () => {
+it('a leave waits as long as the managers need to see the node Down', async () => {
   const settings = { cluster, heartbeatPeriodSeconds: 150 };
   expect(await perform('updateCluster', settings)).toMatchObject({ state: 'SUCCEEDED' });
   const { id } = await begin(system.ask, 'leaveSwarm', { hosts: [at(system.members, 1).hostId] });

@@ -31,7 +31,7 @@ describe('a promotion without the manager that its host joined by, on SIMULATED 
   });
   afterAll(() => system?.stop());
 
-  it('is refused before the node is Down, and a demotion warns of it', { timeout: 120_000 }, async () => {
+  it('is refused before the node is Down, and a demotion warns of it', async () => {
     const { address } = at(system.members, 0).host;
     at(system.machines.world?.engines() ?? [], 1).knowOneWayIn(address);
     const first = await act('demoteNodes', 0);
@@ -57,9 +57,7 @@ describe('a promotion without the manager that its host joined by, on SIMULATED 
     expect(dry).toMatchObject({ state: 'SUCCEEDED', guards: [] });
   });
 
-  it('overridden, ends as PROMOTION_STUCK, which names the way out, and the way out leads out', {
-    timeout: 120_000,
-  }, async () => {
+  it('overridden, ends as PROMOTION_STUCK, which names the way out, and the way out leads out', async () => {
     const { address } = at(system.members, 0).host;
     const stuck = await act('promoteNodes', 1, 'JOIN_ADDRESS_GONE');
     expect(stuck).toMatchObject({ state: 'FAILED', failure: { code: 'PROMOTION_STUCK' } });
@@ -79,7 +77,7 @@ describe('a promotion without the manager that its host joined by, on SIMULATED 
     expect(await act('promoteNodes', 1)).toMatchObject({ state: 'SUCCEEDED' });
   });
 
-  it('waits until a demotion has settled before it promotes again', { timeout: 60_000 }, async () => {
+  it('waits until a demotion has settled before it promotes again', async () => {
     expect(await act('demoteNodes', 1)).toMatchObject({ state: 'SUCCEEDED' });
     const done = await act('promoteNodes', 1);
     expect(done).toMatchObject({ state: 'SUCCEEDED' });

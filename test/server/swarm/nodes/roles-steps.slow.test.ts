@@ -95,7 +95,7 @@ describe('steps of role changes, on SIMULATED engines', () => {
     });
     expect((await nodeOf(0, second))?.ManagerStatus).toBeDefined();
     expect(step(done, 'observe').detail).toMatch(/^3 of 4 managers are reachable, .+ is the leader$/);
-  }, 90_000);
+  });
 
   it('a plural leave is judged again before each host', async () => {
     // Of three that are reachable and one that is dead none may go: it is brought back, and by hand another goes.
@@ -122,7 +122,7 @@ describe('steps of role changes, on SIMULATED engines', () => {
       { state: 'FAILED', failure: { code: 'NO_FAULT_TOLERANCE' } },
     ]);
     expect((await nodeOf(0, second))?.ManagerStatus?.Reachability).toBe('reachable');
-  }, 90_000);
+  });
 
   it('the watcher is elsewhere before a demotion is sent, which goes elsewhere too, and it comes back', async () => {
     // Managers by now: 0, which leads, the second and 3.
@@ -149,7 +149,7 @@ describe('steps of role changes, on SIMULATED engines', () => {
         state: 'SUCCEEDED',
       });
     await until(async () => (await watcher()) === name(0), 'it is read again');
-  }, 120_000);
+  });
 
   it('the last manager with an agent is not demoted, nor leaves', async () => {
     expect(await promote(second)).toMatchObject({ state: 'SUCCEEDED' });
@@ -175,7 +175,7 @@ describe('steps of role changes, on SIMULATED engines', () => {
         'NO_OTHER_AGENT',
       'it is back',
     );
-  }, 60_000);
+  });
 
   it('a demotion that is put off for longer than anybody waits ends as DEMOTION_PUT_OFF, and can be taken back', async () => {
     expect(await promote(3)).toMatchObject({ state: 'SUCCEEDED' });
@@ -190,7 +190,7 @@ describe('steps of role changes, on SIMULATED engines', () => {
     simulated(3).putOffDemotions(0);
     expect(await promote(3)).toMatchObject({ state: 'SUCCEEDED' });
     expect(await reachability(0, 3)).toBe('reachable');
-  }, 120_000);
+  });
 });
 
 describe('the first write with two managers, on SIMULATED engines at the pace of real ones', () => {
@@ -231,7 +231,7 @@ describe('the first write with two managers, on SIMULATED engines at the pace of
       Math.ceil((Date.parse(slow.endedAt) - Date.parse(slow.startedAt)) / 1_000),
     );
     expect(await ended(system.ask, promotion.id)).toMatchObject({ state: 'SUCCEEDED' });
-  }, 60_000);
+  });
 
   it('a node that its host has left is not counted as active until it is Down', async () => {
     const { clusters } = await system.ask('{ clusters { id } }');
@@ -260,5 +260,5 @@ describe('the first write with two managers, on SIMULATED engines at the pace of
       expect(listed?.Status.State).toBe('ready');
       expect(last).toMatchObject({ state: 'REFUSED', failure: { code: 'LAST_ACTIVE_NODE' } });
     });
-  }, 60_000);
+  });
 });

@@ -33,7 +33,7 @@ describe(`a private registry on ${enginesNote}${missing === null ? '' : ` (${mis
     engine = engineOf(at(system.members, 0).host);
     cluster = await system.formSwarm();
     digest = await registry.push('team/app', '1', 'one');
-  }, 120_000);
+  });
   afterAll(async () => {
     registry?.stop();
     await system?.stop();

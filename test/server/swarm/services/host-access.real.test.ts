@@ -49,7 +49,7 @@ describe.skipIf(whyNoRealEngines() !== null)(`generated specs on a real engine, 
     return (await admin('createApiKey', { name: 'operator', role })).payload.key;
   };
 
-  it.each(['OPERATOR', 'ADMIN'])('stores no host access for an %s', { timeout: 120_000 }, async (role) => {
+  it.each(['OPERATOR', 'ADMIN'])('stores no host access for an %s', async (role) => {
     const random = createRandom(seed + role.length);
     const perform = createPerform(system.server.url, await keyOf(role));
     const submit = (mutation: string, input: object): Promise<string> =>
