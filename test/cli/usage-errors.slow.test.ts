@@ -206,6 +206,12 @@ describe('mistakes, on SIMULATED engines', () => {
     expect(await type('service inspect --pretty silent')).toContain(' Monitoring Period: 5s\n');
   });
 
+  it('accepts the unit µs in a duration', async () => {
+    await type('service create --detach --name micro --update-delay 5µs bb:1 sleep 1000');
+    const [{ Spec }] = JSON.parse(await type('service inspect micro'));
+    expect(Spec.UpdateConfig.Delay).toBe(5_000);
+  });
+
   it('says what an update cannot remove, because it is not there', async () => {
     await type('service create --name open --env A=1 --label a=1 -p 8081:81 busybox sleep 1d');
     const { code, err } = await one(
