@@ -1,7 +1,10 @@
 import react from '@vitejs/plugin-react';
 import { defineConfig } from 'vite';
 
-/** `npx vite web` shows changes at once, beside a server on port 4000. */
+/**
+ * Builds the console. `npx vite web` serves it with hot reloading and proxies requests to a server on port
+ * 4000.
+ */
 export default defineConfig({
   root: import.meta.dirname,
   plugins: [react()],

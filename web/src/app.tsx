@@ -1,5 +1,5 @@
-// From nothing to signed in: a ticket in the address, a session that is there already, or the sign-in page, perhaps with
-// why a sign-in elsewhere failed.
+// The root component. It signs in with a ticket from the URL or uses an existing session. Otherwise it shows
+// the sign-in page, with the error of a failed external sign-in if there was one.
 import { lazy, Suspense, useCallback, useEffect, useState } from 'react';
 import { EventCursorDocument, ViewerDocument } from '../generated/documents.ts';
 import { Console } from './console.tsx';
@@ -12,57 +12,57 @@ import { Errors, Loading } from './ui/notice.tsx';
 
 const SignIn = lazy(() => import('./session/sign-in.tsx'));
 
-type State =
-  | { at: 'start' }
-  | { at: 'sign-in'; refusal: Refusal | null }
-  | { at: 'unreachable'; error: RequestError }
-  | { at: 'console'; viewer: Viewer; after: string };
+type AppState =
+  | { status: 'start' }
+  | { status: 'sign-in'; refusal: Refusal | null }
+  | { status: 'unreachable'; error: RequestError }
+  | { status: 'console'; viewer: Viewer; after: string };
 
-// Once, when the page is loaded: React may run an effect twice, and a ticket works once.
+// This runs once at page load, because React may run an effect twice and a ticket is single-use.
 const ticket = takeTicket();
-const refused = takeRefusal();
+const redirectRefusal = takeRefusal();
 let firstSignIn: Promise<Refusal | null> | null =
-  ticket === null ? refused && Promise.resolve(refused) : signIn({ ticket });
+  ticket === null ? redirectRefusal && Promise.resolve(redirectRefusal) : signIn({ ticket });
 
 export const App = () => {
-  const [state, setState] = useState<State>({ at: 'start' });
-  const look = useCallback(async (refusal: Refusal | null = null): Promise<void> => {
+  const [state, setState] = useState<AppState>({ status: 'start' });
+  const loadViewer = useCallback(async (refusal: Refusal | null = null): Promise<void> => {
     try {
       const [{ viewer }, { eventCursor: after }] = await Promise.all([
         ask(ViewerDocument, {}),
         ask(EventCursorDocument, {}),
       ]);
       claimBrowserStorage(viewer.id);
-      setState({ at: 'console', viewer, after });
+      setState({ status: 'console', viewer, after });
     } catch (error) {
       if (!(error instanceof RequestError)) throw error;
-      const isUnknown = error.errors.some(({ code }) => code === 'UNAUTHENTICATED');
-      if (isUnknown) clearBrowserStorage();
-      setState(isUnknown ? { at: 'sign-in', refusal } : { at: 'unreachable', error });
+      const isUnauthenticated = error.errors.some(({ code }) => code === 'UNAUTHENTICATED');
+      if (isUnauthenticated) clearBrowserStorage();
+      setState(isUnauthenticated ? { status: 'sign-in', refusal } : { status: 'unreachable', error });
     }
   }, []);
   useEffect(() => {
-    const outcome = firstSignIn;
+    const pendingSignIn = firstSignIn;
     firstSignIn = null;
-    void (async () => look(outcome ? await outcome : null))();
-  }, [look]);
-  const toSignIn = useCallback((refusal: Refusal | null) => {
+    void (async () => loadViewer(pendingSignIn ? await pendingSignIn : null))();
+  }, [loadViewer]);
+  const showSignIn = useCallback((refusal: Refusal | null) => {
     clearBrowserStorage();
-    setState({ at: 'sign-in', refusal });
+    setState({ status: 'sign-in', refusal });
   }, []);
 
-  if (state.at === 'start') return <Loading what="Skep" />;
-  if (state.at === 'sign-in')
+  if (state.status === 'start') return <Loading what="Skep" />;
+  if (state.status === 'sign-in')
     return (
       <Suspense>
-        <SignIn refusal={state.refusal} onDone={() => void look()} />
+        <SignIn refusal={state.refusal} onDone={() => void loadViewer()} />
       </Suspense>
     );
-  if (state.at === 'unreachable')
+  if (state.status === 'unreachable')
     return (
       <main>
-        <Errors errors={state.error.errors} onRetry={() => void look()} />
+        <Errors errors={state.error.errors} onRetry={() => void loadViewer()} />
       </main>
     );
-  return <Console key={state.viewer.id} viewer={state.viewer} after={state.after} onEnd={toSignIn} />;
+  return <Console key={state.viewer.id} viewer={state.viewer} after={state.after} onEnd={showSignIn} />;
 };

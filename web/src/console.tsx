@@ -1,4 +1,4 @@
-// Signed in: the connection that says what changes, and the pages.
+// The console for a signed-in user: opens the socket for live updates and renders the pages.
 import type { Client as Socket } from 'graphql-ws';
 import { useEffect, useMemo } from 'react';
 import { Frame } from './frame/frame.tsx';
@@ -14,13 +14,13 @@ import { type Viewer, ViewerProvider } from './session/viewer.tsx';
 import { DialogProvider } from './ui/dialog.tsx';
 import { Message } from './ui/message.tsx';
 
-const ended: Refusal = {
+const sessionEnded: Refusal = {
   code: 'SESSION_ENDED',
   message: 'Your session has ended. Sign in again to return to this page.',
   hint: null,
 };
 
-/** @param after the position in the event stream from before any page was read */
+/** @param after the event cursor, read before any page loaded its data. */
 export const Console = ({
   viewer,
   after,
@@ -32,25 +32,25 @@ export const Console = ({
 }) => {
   const { shared, start } = useMemo(() => {
     const store = createStore();
-    let open: Socket | null = null;
+    let currentSocket: Socket | null = null;
     const start = () => {
-      const link = (state: 'live' | 'reconnecting') =>
+      const setConnectionState = (state: 'live' | 'reconnecting') =>
         store.change((live) =>
           live.link.state === state ? live : { ...live, link: { state, since: Date.now() } },
         );
       const socket = createSocket({
-        onOpen: () => link('live'),
-        onCut: () => link('reconnecting'),
-        onEnded: () => onEnd(ended),
+        onOpen: () => setConnectionState('live'),
+        onCut: () => setConnectionState('reconnecting'),
+        onEnded: () => onEnd(sessionEnded),
       });
-      open = socket;
-      const end = followChanges({ store, ask, socket, after });
+      currentSocket = socket;
+      const stopFollowing = followChanges({ store, ask, socket, after });
       return () => {
-        end();
+        stopFollowing();
         void socket.dispose();
       };
     };
-    return { start, shared: { store, reads: createReads(), ask, socket: () => open } };
+    return { start, shared: { store, reads: createReads(), ask, socket: () => currentSocket } };
   }, [after, onEnd]);
   useEffect(start, [start]);
   return (

@@ -1,4 +1,4 @@
-// Which page is at which address. Each is loaded when it is first opened.
+// Maps URLs to pages. Each page is loaded lazily.
 import { lazy, Suspense } from 'react';
 import { Redirect, Route, Switch, useLocation, useSearch } from 'wouter';
 import { Loading } from './ui/notice.tsx';
@@ -10,7 +10,7 @@ const Node = lazy(() => import('./nodes/node.tsx'));
 const Services = lazy(() => import('./services/services.tsx'));
 const Hosts = lazy(() => import('./hosts/hosts.tsx'));
 const Activity = lazy(() => import('./activity/activity.tsx'));
-const OneActivity = lazy(() => import('./activity/one.tsx'));
+const ActivityDetail = lazy(() => import('./activity/one.tsx'));
 const AddHost = lazy(() => import('./hosts/add-host.tsx'));
 const Host = lazy(() => import('./hosts/host.tsx'));
 const Service = lazy(() => import('./services/service.tsx'));
@@ -21,7 +21,7 @@ const DeployStack = lazy(() => import('./stacks/deploy.tsx'));
 const Networks = lazy(() => import('./networks/networks.tsx'));
 const Network = lazy(() => import('./networks/network.tsx'));
 const Secrets = lazy(() => import('./secrets/secrets.tsx'));
-const People = lazy(() => import('./settings/people.tsx'));
+const Users = lazy(() => import('./settings/people.tsx'));
 const Keys = lazy(() => import('./settings/keys.tsx'));
 const Webhooks = lazy(() => import('./settings/webhooks.tsx'));
 const Registries = lazy(() => import('./settings/registries.tsx'));
@@ -29,20 +29,20 @@ const Readiness = lazy(() => import('./readiness/readiness.tsx'));
 const Fleet = lazy(() => import('./fleet/fleet.tsx'));
 const Maintenance = lazy(() => import('./maintenance/maintenance.tsx'));
 
-/** Pages that have another address since version 0.2. */
-const moved: Readonly<Record<string, string>> = {
+/** Pages that moved in version 0.2, from the old first path segment to the new one. */
+const movedPaths: Readonly<Record<string, string>> = {
   operations: 'activity',
   audit: 'activity',
   access: 'settings',
 };
 
-const Moved = () => {
+const FallbackRoute = () => {
   const [path] = useLocation();
   const search = useSearch();
-  const [, first = '', ...rest] = path.split('/');
-  const now = Object.hasOwn(moved, first) ? moved[first] : undefined;
-  if (now !== undefined)
-    return <Redirect to={`/${[now, ...rest].join('/')}${search && `?${search}`}`} replace />;
+  const [, firstSegment = '', ...rest] = path.split('/');
+  const newSegment = Object.hasOwn(movedPaths, firstSegment) ? movedPaths[firstSegment] : undefined;
+  if (newSegment !== undefined)
+    return <Redirect to={`/${[newSegment, ...rest].join('/')}${search && `?${search}`}`} replace />;
   return (
     <Page title="Page not found">
       <p>The item may have been removed.</p>
@@ -78,7 +78,7 @@ export const Routes = () => (
         {({ cluster, id }) => <Network key={`${cluster} ${id}`} cluster={cluster} id={id} />}
       </Route>
       <Route path="/secrets" component={Secrets} />
-      <Route path="/settings" component={People} />
+      <Route path="/settings" component={Users} />
       <Route path="/settings/keys" component={Keys} />
       <Route path="/settings/webhooks" component={Webhooks} />
       <Route path="/settings/registries" component={Registries} />
@@ -86,8 +86,8 @@ export const Routes = () => (
       <Route path="/fleet" component={Fleet} />
       <Route path="/maintenance" component={Maintenance} />
       <Route path="/activity" component={Activity} />
-      <Route path="/activity/:id">{({ id }) => <OneActivity id={id} />}</Route>
-      <Route component={Moved} />
+      <Route path="/activity/:id">{({ id }) => <ActivityDetail id={id} />}</Route>
+      <Route component={FallbackRoute} />
     </Switch>
   </Suspense>
 );

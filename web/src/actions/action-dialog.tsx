@@ -1,4 +1,5 @@
-// The dialog before every action: what it does, what it costs, a safer way, and the reason. Then a message follows it.
+// The confirmation dialog for every action. It shows what the action does, its impact and a safer
+// alternative, and has a field for the reason. After submitting, a message shows the operation's progress.
 import { type ReactNode, useEffect, useRef, useState } from 'react';
 import type { Guard } from '../../generated/documents.ts';
 import type { LiveOperation } from '../live/store.ts';
@@ -10,105 +11,107 @@ import { ReasonField, TextField } from '../ui/field.tsx';
 import { showMessage } from '../ui/message.tsx';
 import { Errors } from '../ui/notice.tsx';
 import { type Action, isOverridable } from './action.ts';
-import { Cost } from './cost.tsx';
+import { DryRunResult } from './cost.tsx';
 import { OperationMessage } from './operation-message.tsx';
 
-/** Milliseconds after the last key until the dry run is sent. */
-const restMs = 250;
+/** The debounce delay between the last keystroke and the dry run. */
+const dryRunDelayMs = 250;
 
-/** For one submission: if the connection breaks and it is sent again, it is done once. */
-const newKey = (): string =>
+/** Identifies one submission, so that it executes only once if it is resent after a connection failure. */
+const createIdempotencyKey = (): string =>
   Array.from(crypto.getRandomValues(new Uint8Array(16)), (byte) => byte.toString(16).padStart(2, '0')).join(
     '',
   );
 
-const errorsOf = (error: unknown): readonly ApiError[] => {
+const toApiErrors = (error: unknown): readonly ApiError[] => {
   if (error instanceof RequestError) return error.errors;
   throw error;
 };
 
-/** A safer way to the same goal. */
-export type Better = { title: string; text: string; button: string; onChoose: () => void };
+/** A safer alternative that achieves the same goal. */
+export type SaferAlternative = { title: string; text: string; button: string; onChoose: () => void };
 
 export const ActionDialog = ({
   action,
   children,
   aside,
   isComplete = true,
-  betterOf,
+  getAlternative,
   onStart,
   onClose,
 }: {
   action: Action;
-  /** What it asks beside the reason. */
+  /** Form fields in addition to the reason. */
   children?: ReactNode;
-  /** Of a long form: what it changes. It stands beside it, above the cost and the reason. */
+  /**
+   * For long forms, a summary of the changes. It is shown next to the form, above the impact and the reason.
+   */
   aside?: ReactNode;
-  /** Whether `children` have what they ask for. */
+  /** Whether the fields in `children` are filled in. */
   isComplete?: boolean;
-  /** From the answer of the dry run. */
-  betterOf?: (verdict: LiveOperation) => Better | null;
-  /** It was started; the dialog closes. */
+  /** Derives a safer alternative from the dry run's result. */
+  getAlternative?: (verdict: LiveOperation) => SaferAlternative | null;
+  /** Called after the operation has started and the dialog has closed. */
   onStart?: (operation: LiveOperation) => void;
   onClose: () => void;
 }) => {
   const [reason, setReason] = useState('');
-  const [typed, setTyped] = useState('');
+  const [confirmation, setConfirmation] = useState('');
   const [overridden, setOverridden] = useState<Guard[]>([]);
-  /** The newest answer of a dry run, and of which input it is. */
-  const [checked, setChecked] = useState<{ key: string; verdict: LiveOperation } | null>(null);
+  /** The latest dry run result, with the key of the input that produced it. */
+  const [lastDryRun, setLastDryRun] = useState<{ key: string; verdict: LiveOperation } | null>(null);
   const [errors, setErrors] = useState<readonly ApiError[]>([]);
   const [isBusy, setBusy] = useState(false);
-  /** Why it was not started. */
-  const [refusal, setRefusal] = useState<string | null>(null);
-  const submission = useRef(newKey());
-  const latest = useRef(action);
-  latest.current = action;
-  const forbidden = usePermission()(action.permission);
+  /** Why the form could not be submitted. */
+  const [submitError, setSubmitError] = useState<string | null>(null);
+  const idempotencyKey = useRef(createIdempotencyKey());
+  const latestAction = useRef(action);
+  latestAction.current = action;
+  const permissionError = usePermission()(action.permission);
 
-  // biome-ignore lint/correctness/useExhaustiveDependencies: the key says when it is another action
+  // biome-ignore lint/correctness/useExhaustiveDependencies: the action is identified by its key
   useEffect(() => {
     setErrors([]);
-    submission.current = newKey();
-    if (forbidden !== null || !isComplete) return setChecked(null);
-    let isOld = false;
+    idempotencyKey.current = createIdempotencyKey();
+    if (permissionError !== null || !isComplete) return setLastDryRun(null);
+    let isStale = false;
     const timer = setTimeout(async () => {
       try {
-        const { key } = latest.current;
-        const verdict = await latest.current.run({ dryRun: true });
-        if (!isOld) setChecked({ key, verdict });
+        const { key } = latestAction.current;
+        const verdict = await latestAction.current.run({ dryRun: true });
+        if (!isStale) setLastDryRun({ key, verdict });
       } catch (error) {
-        if (isOld) return;
-        setChecked(null);
-        setErrors(errorsOf(error));
+        if (isStale) return;
+        setLastDryRun(null);
+        setErrors(toApiErrors(error));
       }
-    }, restMs);
+    }, dryRunDelayMs);
     return () => {
-      isOld = true;
+      isStale = true;
       clearTimeout(timer);
     };
-  }, [action.key, isComplete, forbidden]);
+  }, [action.key, isComplete, permissionError]);
 
-  // An older answer stays in sight until the new one is here, but allows nothing.
-  const shown = checked?.verdict ?? null;
-  const verdict = checked?.key === action.key ? checked.verdict : null;
-  const isChecking = forbidden === null && isComplete && verdict === null && errors.length === 0;
-  const whyNot = (): string | null => {
-    if (forbidden !== null) return forbidden;
+  // A stale result stays visible until the new one arrives, but does not allow submitting.
+  const displayedDryRun = lastDryRun?.verdict ?? null;
+  const verdict = lastDryRun?.key === action.key ? lastDryRun.verdict : null;
+  const isChecking = permissionError === null && isComplete && verdict === null && errors.length === 0;
+  const findSubmitError = (): string | null => {
+    if (permissionError !== null) return permissionError;
     if (!isComplete) return 'Fill in the fields above first.';
     if (verdict === null) return 'Skep could not check what this does.';
     const isAllowed = verdict.state === 'SUCCEEDED';
     if (!isAllowed && !isOverridable(verdict)) return 'This is not possible now.';
     if (!isAllowed && !verdict.guards.every(({ guard }) => overridden.includes(guard)))
       return 'Confirm the warnings first.';
-    return action.confirm && typed !== action.confirm ? `Type ${action.confirm} to confirm.` : null;
+    return action.confirm && confirmation !== action.confirm ? `Type ${action.confirm} to confirm.` : null;
   };
 
-  const better = shown && betterOf?.(shown);
+  const alternative = displayedDryRun && getAlternative?.(displayedDryRun);
   const submit = async (): Promise<void> => {
-    const refusal = whyNot();
-    setRefusal(refusal);
-    if (refusal !== null || isBusy || isChecking) return;
+    const submitError = findSubmitError();
+    setSubmitError(submitError);
+    if (submitError !== null || isBusy || isChecking) return;
     setBusy(true);
     setErrors([]);
     try {
@@ -117,35 +120,42 @@ export const ActionDialog = ({
         reason: reason.trim(),
         override,
         waitSeconds: 0,
-        idempotencyKey: submission.current,
+        idempotencyKey: idempotencyKey.current,
       });
       showMessage(<OperationMessage key={started.id} operation={started} />, null);
       onClose();
       onStart?.(started);
     } catch (error) {
-      setErrors(errorsOf(error));
+      setErrors(toApiErrors(error));
       setBusy(false);
     }
   };
 
-  const rest = (
+  const confirmationFields = (
     <>
-      {forbidden && <div className="warning">{forbidden}.</div>}
-      {shown && <Cost verdict={shown} overridden={overridden} onOverride={setOverridden} />}
-      {better && (
+      {permissionError && <div className="warning">{permissionError}.</div>}
+      {displayedDryRun && (
+        <DryRunResult dryRun={displayedDryRun} overridden={overridden} onOverride={setOverridden} />
+      )}
+      {alternative && (
         <div className="better">
           <span>
-            <b>{better.title}</b>
+            <b>{alternative.title}</b>
             <br />
-            <span className="quiet">{better.text}</span>
+            <span className="quiet">{alternative.text}</span>
           </span>
-          <Button onClick={better.onChoose}>{better.button}</Button>
+          <Button onClick={alternative.onChoose}>{alternative.button}</Button>
         </div>
       )}
       <Errors errors={errors} />
       <ReasonField value={reason} onChange={setReason} />
       {action.confirm && (
-        <TextField label={`Type ${action.confirm} to confirm`} value={typed} onChange={setTyped} required />
+        <TextField
+          label={`Type ${action.confirm} to confirm`}
+          value={confirmation}
+          onChange={setConfirmation}
+          required
+        />
       )}
     </>
   );
@@ -159,14 +169,14 @@ export const ActionDialog = ({
         aside && (
           <>
             {aside}
-            {rest}
+            {confirmationFields}
           </>
         )
       }
       foot={
         <>
           <span className="start error" role="alert">
-            {refusal}
+            {submitError}
           </span>
           <Button onClick={onClose}>Cancel</Button>
           <Button
@@ -181,7 +191,7 @@ export const ActionDialog = ({
       }
     >
       {children}
-      {!aside && rest}
+      {!aside && confirmationFields}
     </Dialog>
   );
 };

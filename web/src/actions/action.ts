@@ -1,4 +1,4 @@
-// What the console can do, as values: one dialog asks for all of them.
+// Describes the console's actions as values, so that one dialog can confirm any of them.
 
 import type { TypedDocument } from '../../../client/document.ts';
 import type { Guard } from '../../generated/documents.ts';
@@ -16,36 +16,38 @@ export type ActionArguments = {
 
 export type ActionMutation<Input> = TypedDocument<{ act: LiveOperation }, { input: Input & ActionArguments }>;
 
-/** One act, ready to be asked for: its input is complete but for what the dialog asks. */
+/**
+ * An action that is ready to run. Its input is complete except for the arguments that the dialog collects.
+ */
 export type Action = {
-  /** Of the menu and the dialog: `Drain`. */
+  /** The label in the menu and the dialog, such as `Drain`. */
   title: string;
-  /** Upon what: `worker-1`, `3 nodes`. */
+  /** What the action applies to, such as `worker-1` or `3 nodes`. */
   subject: string;
-  /** What it means, in a sentence. */
+  /** A one-sentence description of the action's effect. */
   meaning: string;
-  /** Null: only the server knows. */
+  /** The required permission, or null if only the server can determine it. */
   permission: string | null;
-  /** Other text: another act, whose dry run is asked for anew. */
+  /** Identifies the input. The dialog repeats the dry run when the key changes. */
   key: string;
-  /** Runs the mutation with the dialog's arguments; with dryRun nothing is done. */
-  run: (asked: ActionArguments) => Promise<LiveOperation>;
-  /** To be typed before it is done: the hostname of what is destroyed. */
+  /** Runs the mutation with the dialog's arguments. With `dryRun`, nothing is changed. */
+  run: (args: ActionArguments) => Promise<LiveOperation>;
+  /** Text that the user must type to confirm, such as the hostname of the node to destroy. */
   confirm?: string | null;
 };
 
-/** Refused by guards, which an operator may override with a reason, and by nothing else. */
+/** Whether only guards refused the operation. An operator can override them with a reason. */
 export const isOverridable = ({ state, guards }: LiveOperation): boolean =>
   state === 'REFUSED' && guards.length > 0;
 
-/** An act upon one mutation's input. */
+/** Creates an action from a mutation and its input. */
 export const createAction = <Input extends object>(
   ask: Ask,
   document: ActionMutation<Input>,
   input: Input,
-  about: Pick<Action, 'title' | 'subject' | 'meaning' | 'permission' | 'confirm'>,
+  details: Pick<Action, 'title' | 'subject' | 'meaning' | 'permission' | 'confirm'>,
 ): Action => ({
-  ...about,
+  ...details,
   key: JSON.stringify(input),
-  run: async (asked) => (await ask(document, { input: { ...input, ...asked } })).act,
+  run: async (args) => (await ask(document, { input: { ...input, ...args } })).act,
 });

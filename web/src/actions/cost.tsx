@@ -1,4 +1,5 @@
-// What an action costs, from the answer of its dry run: numbers, then names, warnings, and checks that can be overridden.
+// Shows the result of an action's dry run: impact figures, affected services, warnings, and guards that can
+// be overridden.
 import type { Guard } from '../../generated/documents.ts';
 import type { LiveOperation } from '../live/store.ts';
 import { Check } from '../ui/field.tsx';
@@ -7,17 +8,20 @@ import { names, plural } from '../ui/words.ts';
 type Impact = NonNullable<LiveOperation['impact']>;
 type Figure = { value: string | number; text: string; isBad?: boolean };
 
-const change = (before: number | null, after: number | null): string =>
+const formatChange = (before: number | null, after: number | null): string =>
   before === after ? String(after) : `${Math.max(0, before ?? 0)} → ${Math.max(0, after ?? 0)}`;
 
-/** At most three, the most telling first. */
-const figuresOf = (impact: Impact): Figure[] => {
+/** Returns at most three figures, the most important first. */
+const getFigures = (impact: Impact): Figure[] => {
   const { managersBefore, managersAfter, toleratesBefore, toleratesAfter } = impact;
   const { tasksMoving, servicesWithGap, unplaceable } = impact;
   const figures: (Figure | false)[] = [
-    managersBefore !== managersAfter && { value: change(managersBefore, managersAfter), text: 'managers' },
+    managersBefore !== managersAfter && {
+      value: formatChange(managersBefore, managersAfter),
+      text: 'managers',
+    },
     toleratesBefore !== toleratesAfter && {
-      value: change(toleratesBefore, toleratesAfter),
+      value: formatChange(toleratesBefore, toleratesAfter),
       text: 'can fail without harm',
       isBad: (toleratesAfter ?? 1) <= 0,
     },
@@ -35,7 +39,7 @@ const figuresOf = (impact: Impact): Figure[] => {
   return figures.filter((figure) => figure !== false).slice(0, 3);
 };
 
-const Details = ({ impact }: { impact: Impact }) => {
+const ImpactDetails = ({ impact }: { impact: Impact }) => {
   const { servicesWithGap, unplaceable, standaloneContainers } = impact;
   const lines = [
     servicesWithGap?.length &&
@@ -51,20 +55,20 @@ const Details = ({ impact }: { impact: Impact }) => {
   ));
 };
 
-export const Cost = ({
-  verdict,
+export const DryRunResult = ({
+  dryRun,
   overridden,
   onOverride,
 }: {
-  /** Of the dry run. */
-  verdict: LiveOperation;
+  /** The operation that the dry run returned. */
+  dryRun: LiveOperation;
   overridden: readonly Guard[];
   onOverride: (guards: Guard[]) => void;
 }) => {
-  const { impact, warnings, guards, state, failure, targets } = verdict;
-  const figures = impact ? figuresOf(impact) : [];
-  const reasons = targets.flatMap(({ name, failure: own }) =>
-    own && own.message !== failure?.message ? [`${name}: ${own.message}`] : [],
+  const { impact, warnings, guards, state, failure, targets } = dryRun;
+  const figures = impact ? getFigures(impact) : [];
+  const targetErrors = targets.flatMap(({ name, failure: targetFailure }) =>
+    targetFailure && targetFailure.message !== failure?.message ? [`${name}: ${targetFailure.message}`] : [],
   );
   return (
     <>
@@ -78,7 +82,7 @@ export const Cost = ({
           ))}
         </div>
       )}
-      {impact && <Details impact={impact} />}
+      {impact && <ImpactDetails impact={impact} />}
       {warnings.map(({ code, message, target }) => (
         <div key={`${code} ${target}`} className="warning" data-code={code}>
           {message}
@@ -92,7 +96,7 @@ export const Cost = ({
             text="The history will show that you overrode this warning."
             isOn={overridden.includes(guard)}
             onChange={(isOn) =>
-              onOverride(isOn ? [...overridden, guard] : overridden.filter((each) => each !== guard))
+              onOverride(isOn ? [...overridden, guard] : overridden.filter((other) => other !== guard))
             }
           />
         </div>
@@ -100,7 +104,7 @@ export const Cost = ({
       {state !== 'SUCCEEDED' && guards.length === 0 && (
         <div className="warning bad" role="alert" data-code={failure?.code}>
           <b>{failure?.message ?? 'This is not possible now.'}</b>
-          {[failure?.hint, ...reasons].map((line) => line && <p key={line}>{line}</p>)}
+          {[failure?.hint, ...targetErrors].map((line) => line && <p key={line}>{line}</p>)}
         </div>
       )}
     </>

@@ -1,4 +1,4 @@
-// A dialog whose answer is shown once and never again, such as a new key.
+// A dialog whose result is displayed only once, such as a new API key.
 import { type ReactNode, useState } from 'react';
 import { type ApiError, RequestError } from '../live/transport.ts';
 import { usePermission } from '../session/viewer.tsx';
@@ -7,43 +7,43 @@ import { Dialog } from '../ui/dialog.tsx';
 import { ReasonField } from '../ui/field.tsx';
 import { Errors } from '../ui/notice.tsx';
 
-/** @param run what is to be shown, or why it failed */
-export const OnceDialog = <Shown,>({
+/** @param run performs the action and returns the value to display, or the failure. */
+export const OneTimeResultDialog = <Result,>({
   title,
   text,
-  submit,
+  submitLabel,
   permission,
-  isReasonNeeded = false,
+  isReasonRequired = false,
   run,
   children,
-  show,
+  renderResult,
   onClose,
 }: {
   title: string;
   text: string;
-  /** Of the button. */
-  submit: string;
+  /** The label of the submit button. */
+  submitLabel: string;
   permission: string;
-  isReasonNeeded?: boolean;
-  run: (reason: string | null) => Promise<{ shown: Shown | null; failure: ApiError | null }>;
-  /** Fields. What must be filled in has `required`. */
+  isReasonRequired?: boolean;
+  run: (reason: string | null) => Promise<{ shown: Result | null; failure: ApiError | null }>;
+  /** The form fields. Mandatory ones must have the `required` attribute. */
   children?: ReactNode;
-  show: (shown: Shown) => ReactNode;
+  renderResult: (shown: Result) => ReactNode;
   onClose: () => void;
 }) => {
   const [reason, setReason] = useState('');
-  const [shown, setShown] = useState<Shown | null>(null);
+  const [shown, setShown] = useState<Result | null>(null);
   const [errors, setErrors] = useState<readonly ApiError[]>([]);
   const [isBusy, setBusy] = useState(false);
-  const whyNot = usePermission()(permission);
+  const permissionError = usePermission()(permission);
   const start = async (): Promise<void> => {
-    if (isBusy || whyNot !== null) return;
+    if (isBusy || permissionError !== null) return;
     setBusy(true);
     setErrors([]);
     try {
-      const answer = await run(reason.trim() || null);
-      setErrors(answer.failure ? [answer.failure] : []);
-      setShown(answer.shown);
+      const response = await run(reason.trim() || null);
+      setErrors(response.failure ? [response.failure] : []);
+      setShown(response.shown);
     } catch (error) {
       if (!(error instanceof RequestError)) throw error;
       setErrors(error.errors);
@@ -63,7 +63,7 @@ export const OnceDialog = <Shown,>({
           </Button>
         }
       >
-        {show(shown)}
+        {renderResult(shown)}
       </Dialog>
     );
   return (
@@ -75,16 +75,16 @@ export const OnceDialog = <Shown,>({
       foot={
         <>
           <Button onClick={onClose}>Cancel</Button>
-          <Button type="submit" look="main" isBusy={isBusy} whyNot={whyNot}>
-            {submit}
+          <Button type="submit" look="main" isBusy={isBusy} whyNot={permissionError}>
+            {submitLabel}
           </Button>
         </>
       }
     >
-      {whyNot && <div className="warning">{whyNot}.</div>}
+      {permissionError && <div className="warning">{permissionError}.</div>}
       {children}
       <Errors errors={errors} />
-      <ReasonField value={reason} onChange={setReason} isNeeded={isReasonNeeded} />
+      <ReasonField value={reason} onChange={setReason} isNeeded={isReasonRequired} />
     </Dialog>
   );
 };

@@ -1,4 +1,4 @@
-// The message that follows an action until it has ended.
+// A message that shows an operation's progress and then its outcome.
 import { useEffect } from 'react';
 import { Link } from 'wouter';
 import { isFinal } from '../../../shared/operation-states.ts';
@@ -8,22 +8,22 @@ import { useLiveQuery } from '../live/live.tsx';
 import type { LiveOperation } from '../live/store.ts';
 import { showMessage } from '../ui/message.tsx';
 
-/** Success needs no answer. */
-const shownMs = 6_000;
+/** A success message closes by itself after this time, because it needs no response. */
+const successDisplayMs = 6_000;
 
 export const OperationMessage = ({ operation: started }: { operation: LiveOperation }) => {
   const { data } = useLiveQuery(OperationProgressDocument, { id: started.id }, { topics: ['operation'] });
   const { id, action, state, targets, progress, failure } = data?.operation ?? started;
-  const isEnded = isFinal(state);
+  const hasEnded = isFinal(state);
   useEffect(() => {
     if (state !== 'SUCCEEDED') return;
-    const timer = setTimeout(() => showMessage(null), shownMs);
+    const timer = setTimeout(() => showMessage(null), successDisplayMs);
     return () => clearTimeout(timer);
   }, [state]);
   const text =
     state === 'SUCCEEDED'
       ? `${capital(actionText(action, targets, 'done'))}.`
-      : isEnded
+      : hasEnded
         ? `Could not ${actionText(action, targets, 'base')}: ${failure?.message ?? 'it was cancelled'}.`
         : `${capital(actionText(action, targets, 'doing'))}${
             progress ? `: ${progress.done} of ${progress.total} ${progress.unit}` : ' …'

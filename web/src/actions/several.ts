@@ -1,34 +1,37 @@
-// One action on several things, where the server takes one at a time.
+// Combines actions on several targets into one, for mutations that accept only one target.
 import type { Action } from './action.ts';
 
-/** Of one alone nothing changes. Otherwise it waits for all, and answers with the first that failed. */
-export const several = (
+/**
+ * A single action is returned unchanged. Otherwise the combined action waits for all operations and returns
+ * the first unsuccessful one, or else the first, with the guards, warnings and targets of all.
+ */
+export const combineActions = (
   actions: readonly Action[],
-  about: Pick<Action, 'title' | 'subject' | 'meaning' | 'permission' | 'confirm'>,
+  details: Pick<Action, 'title' | 'subject' | 'meaning' | 'permission' | 'confirm'>,
 ): Action => {
   const [only] = actions;
   if (only && actions.length === 1) return only;
   return {
-    ...about,
+    ...details,
     key: actions.map(({ key }) => key).join(' '),
-    run: async (asked) => {
-      const answers = await Promise.all(
+    run: async (args) => {
+      const results = await Promise.all(
         actions.map((action, index) =>
           action.run(
-            asked.dryRun
-              ? asked
-              : { ...asked, waitSeconds: 45, idempotencyKey: `${asked.idempotencyKey}-${index}` },
+            args.dryRun
+              ? args
+              : { ...args, waitSeconds: 45, idempotencyKey: `${args.idempotencyKey}-${index}` },
           ),
         ),
       );
-      const worst = answers.find(({ state }) => state !== 'SUCCEEDED') ?? answers[0];
-      if (!worst) throw new Error('nothing to do');
-      const guards = new Map(answers.flatMap((answer) => answer.guards).map((each) => [each.guard, each]));
+      const representative = results.find(({ state }) => state !== 'SUCCEEDED') ?? results[0];
+      if (!representative) throw new Error('nothing to do');
+      const guards = new Map(results.flatMap((result) => result.guards).map((guard) => [guard.guard, guard]));
       return {
-        ...worst,
+        ...representative,
         guards: [...guards.values()],
-        warnings: answers.flatMap(({ warnings }) => warnings),
-        targets: answers.flatMap(({ targets }) => targets),
+        warnings: results.flatMap(({ warnings }) => warnings),
+        targets: results.flatMap(({ targets }) => targets),
       };
     },
   };

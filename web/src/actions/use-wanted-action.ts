@@ -1,18 +1,19 @@
-// An action that the address names, as the search does for `drain w-12`: opened once, when what it is about is known.
+// Starts the action named in the URL, such as the one that a search for `drain w-12` links to. It starts
+// once, after its target has loaded.
 import { useEffect } from 'react';
 import { useAddressPart } from '../ui/use-address-part.ts';
 
-const part = 'do';
+const paramName = 'do';
 
-export const useWantedAction = <Name extends string>(
+export const useActionFromUrl = <Name extends string>(
   actions: Readonly<Record<Name, unknown>>,
-  { isKnown, start }: { isKnown: boolean; start: (name: Name) => void },
+  { isTargetLoaded, start }: { isTargetLoaded: boolean; start: (name: Name) => void },
 ): void => {
-  const [wanted, setWanted] = useAddressPart(part);
-  // biome-ignore lint/correctness/useExhaustiveDependencies: once, when both are known
+  const [requested, setRequested] = useAddressPart(paramName);
+  // biome-ignore lint/correctness/useExhaustiveDependencies: this must run once, when the target and the action name are both available
   useEffect(() => {
-    if (!isKnown || !Object.hasOwn(actions, wanted)) return;
-    setWanted(null);
-    start(wanted as Name);
-  }, [isKnown, wanted]);
+    if (!isTargetLoaded || !Object.hasOwn(actions, requested)) return;
+    setRequested(null);
+    start(requested as Name);
+  }, [isTargetLoaded, requested]);
 };

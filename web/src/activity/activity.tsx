@@ -1,4 +1,4 @@
-// What is in progress, and everything that was done: by whom, and why.
+// The Activity page: operations in progress, and the audit log with the actor and reason of each change.
 import '../style/activity.css';
 import { Fragment, useEffect } from 'react';
 import { useSearchParams } from 'wouter';
@@ -13,56 +13,59 @@ import { Menu } from '../ui/menu.tsx';
 import { Empty, Errors, Loading } from '../ui/notice.tsx';
 import { Page } from '../ui/page.tsx';
 import { useAddressPart } from '../ui/use-address-part.ts';
-import { HistoryRow, RunningHistoryRow } from './history-row.tsx';
-import { doneText } from './rows.tsx';
+import { ActiveOperationRow, AuditRecordRow } from './history-row.tsx';
+import { describeRecord } from './rows.tsx';
 import { type HistoryRecord, useHistory } from './use-history.ts';
 import { VerifyDialog } from './verify-dialog.tsx';
 
-type Group = {
+type RecordGroup = {
   id: string;
   title: string;
   phases?: readonly AuditPhase[];
-  has?: (record: HistoryRecord) => boolean;
+  includes?: (record: HistoryRecord) => boolean;
 };
 
-/** Signing in changes nothing: it is in the group Access. */
+/** Signing in and out changes nothing, so those records appear in the Access group. */
 const isChange = ({ action }: { action: string }): boolean => !/^sign(In|Out)$/.test(action);
 
-const everything: Group = { id: '', title: 'All', has: isChange };
-const groups: readonly Group[] = [
-  everything,
-  { id: 'people', title: 'People', has: ({ actor }) => actor.kind === 'PERSON' },
-  { id: 'keys', title: 'API keys', has: ({ actor }) => actor.kind === 'API_KEY' },
-  { id: 'outside', title: 'Outside Skep', has: ({ actor }) => actor.kind === 'EXTERNAL' },
-  { id: 'failed', title: 'Failed', has: ({ outcome }) => outcome !== null && outcome !== 'SUCCEEDED' },
+const defaultGroup: RecordGroup = { id: '', title: 'All', includes: isChange };
+const groups: readonly RecordGroup[] = [
+  defaultGroup,
+  { id: 'people', title: 'People', includes: ({ actor }) => actor.kind === 'PERSON' },
+  { id: 'keys', title: 'API keys', includes: ({ actor }) => actor.kind === 'API_KEY' },
+  { id: 'outside', title: 'Outside Skep', includes: ({ actor }) => actor.kind === 'EXTERNAL' },
+  { id: 'failed', title: 'Failed', includes: ({ outcome }) => outcome !== null && outcome !== 'SUCCEEDED' },
   {
     id: 'access',
     title: 'Access',
     phases: ['ACCESS', 'SECRET_READ', 'AUDIT_EXPORT', 'DENIED', 'OBSERVED'],
-    has: (record) => record.phase !== 'OBSERVED' || !isChange(record),
+    includes: (record) => record.phase !== 'OBSERVED' || !isChange(record),
   },
 ];
 
-/** Also in the address, from links: `?target=…`. */
-const exact = ['target', 'actor', 'operation', 'action', 'outcome', 'cluster', 'from', 'to'] as const;
+/** Exact-match filters that links can set in the URL, such as `?target=…`. */
+const filterParams = ['target', 'actor', 'operation', 'action', 'outcome', 'cluster', 'from', 'to'] as const;
 
-const wantedFilter = (search: URLSearchParams, { phases }: Group): AuditFilter => {
-  const own = search.get('phase')?.split(',') as AuditPhase[] | undefined;
-  const given = exact.flatMap((name) => (search.get(name) ? [[name, search.get(name)]] : []));
-  return { ...Object.fromEntries(given), phase: own ?? [...(phases ?? ['OUTCOME', 'OBSERVED'])] };
+const toAuditFilter = (search: URLSearchParams, { phases }: RecordGroup): AuditFilter => {
+  const requestedPhases = search.get('phase')?.split(',') as AuditPhase[] | undefined;
+  const entries = filterParams.flatMap((name) => (search.get(name) ? [[name, search.get(name)]] : []));
+  return {
+    ...Object.fromEntries(entries),
+    phase: requestedPhases ?? [...(phases ?? ['OUTCOME', 'OBSERVED'])],
+  };
 };
 
-const textOf = (record: HistoryRecord): string =>
+const getSearchText = (record: HistoryRecord): string =>
   [
-    ...[record.actor.name, doneText(record), record.reason, record.action],
+    ...[record.actor.name, describeRecord(record), record.reason, record.action],
     ...record.targets.map(({ name }) => name),
   ].join(' ');
 
-/** It reads on by itself until so many rows are shown, or so many records are read. */
-const enoughHits = 20;
-const maxRead = 1_000;
+/** More records load automatically until this many rows are visible or `maxAutoLoadedRecords` is reached. */
+const minVisibleRows = 20;
+const maxAutoLoadedRecords = 1_000;
 
-const dayText = (at: string): string => {
+const formatDay = (at: string): string => {
   const date = new Date(at);
   const today = new Date();
   const text = date.toLocaleDateString('en-GB', { weekday: 'long', day: 'numeric', month: 'long' });
@@ -72,32 +75,33 @@ const dayText = (at: string): string => {
 export default () => {
   const [search, setSearch] = useSearchParams();
   const [text, setText] = useAddressPart('text');
-  const [chosen, choose] = useAddressPart('show');
-  const permission = usePermission();
+  const [groupId, setGroupId] = useAddressPart('show');
+  const checkPermission = usePermission();
   const openDialog = useDialog();
-  const group = groups.find(({ id }) => id === chosen) ?? everything;
-  const { records, end, errors, isReading, more, reload } = useHistory(wantedFilter(search, group));
+  const group = groups.find(({ id }) => id === groupId) ?? defaultGroup;
+  const { records, end, errors, isReading, more, reload } = useHistory(toAuditFilter(search, group));
   const running = useLiveQuery(
     RunningDocument,
     { cluster: search.get('cluster') },
     { topics: ['operation'] },
   );
-  const isSearching = text.trim() !== '' || group !== everything;
-  const shown = records.filter(
-    (record) => (group.has?.(record) ?? true) && (text.trim() === '' || matches(textOf(record), text)),
+  const isSearching = text.trim() !== '' || group !== defaultGroup;
+  const visibleRecords = records.filter(
+    (record) =>
+      (group.includes?.(record) ?? true) && (text.trim() === '' || matches(getSearchText(record), text)),
   );
   useEffect(() => {
-    if (!isReading && shown.length < enoughHits && records.length < maxRead) more();
-  }, [isReading, shown.length, records.length, more]);
-  const open = isSearching || search.has('target') ? [] : (running.data?.operations.edges ?? []);
-  const links = exact.filter((name) => name !== 'cluster' && search.has(name));
+    if (!isReading && visibleRecords.length < minVisibleRows && records.length < maxAutoLoadedRecords) more();
+  }, [isReading, visibleRecords.length, records.length, more]);
+  const activeOperations = isSearching || search.has('target') ? [] : (running.data?.operations.edges ?? []);
+  const activeFilters = filterParams.filter((name) => name !== 'cluster' && search.has(name));
   const oldest = records.at(-1);
-  const exportHref = (format: string): string => {
-    const wanted = new URLSearchParams(
-      exact.flatMap((name) => (search.get(name) ? [[name, search.get(name) ?? '']] : [])),
+  const getExportUrl = (format: string): string => {
+    const params = new URLSearchParams(
+      filterParams.flatMap((name) => (search.get(name) ? [[name, search.get(name) ?? '']] : [])),
     );
-    wanted.set('format', format);
-    return `/audit/export?${wanted}`;
+    params.set('format', format);
+    return `/audit/export?${params}`;
   };
   return (
     <Page
@@ -112,14 +116,14 @@ export default () => {
               title: format.toUpperCase(),
               text:
                 format === 'csv' ? 'For a spreadsheet' : 'One record per line, to verify without this server',
-              whyNot: permission('audit:export'),
-              onChoose: () => location.assign(exportHref(format)),
+              whyNot: checkPermission('audit:export'),
+              onChoose: () => location.assign(getExportUrl(format)),
             })),
             null,
             {
               title: 'Verify',
               text: 'Check that nothing was changed or removed',
-              whyNot: permission('audit:read'),
+              whyNot: checkPermission('audit:read'),
               onChoose: () => openDialog((close) => <VerifyDialog onClose={close} />),
             },
           ]}
@@ -141,33 +145,33 @@ export default () => {
           label="Show"
           value={group.id}
           choices={groups.map(({ id, title }) => [id, title] as const)}
-          onChange={(id) => choose(id || null)}
+          onChange={(id) => setGroupId(id || null)}
         />
-        {links.length > 0 && (
+        {activeFilters.length > 0 && (
           <Button look="bare" icon="close" onClick={() => setSearch({})}>
-            Only one {links[0]}
+            Only one {activeFilters[0]}
           </Button>
         )}
       </search>
       <Errors errors={errors} onRetry={reload} />
       <div className="history">
-        {open.length > 0 && <h2>Now</h2>}
-        {open.map(({ node }) => (
-          <RunningHistoryRow key={node.id} running={node} />
+        {activeOperations.length > 0 && <h2>Now</h2>}
+        {activeOperations.map(({ node }) => (
+          <ActiveOperationRow key={node.id} running={node} />
         ))}
-        {shown.map((record, index) => {
-          const day = dayText(record.at);
-          const before = shown[index - 1];
+        {visibleRecords.map((record, index) => {
+          const day = formatDay(record.at);
+          const previous = visibleRecords[index - 1];
           return (
             <Fragment key={record.seq}>
-              {(!before || dayText(before.at) !== day) && <h2>{day}</h2>}
-              <HistoryRow record={record} />
+              {(!previous || formatDay(previous.at) !== day) && <h2>{day}</h2>}
+              <AuditRecordRow record={record} />
             </Fragment>
           );
         })}
       </div>
       {isReading && records.length === 0 && <Loading what="the history" />}
-      {!isReading && shown.length === 0 && errors.length === 0 && (
+      {!isReading && visibleRecords.length === 0 && errors.length === 0 && (
         <Empty title={isSearching ? 'Nothing matches' : 'Nothing was done yet'} />
       )}
       {end !== null && (
@@ -177,7 +181,7 @@ export default () => {
           </Button>{' '}
           {isSearching && oldest && (
             <span className="quiet">
-              Searched {records.length} records, back to {dayText(oldest.at)}.
+              Searched {records.length} records, back to {formatDay(oldest.at)}.
             </span>
           )}
         </p>

@@ -1,7 +1,7 @@
-// What changed: before and after, side by side.
+// Shows the values before and after a change, side by side.
 import '../style/activity.css';
 import '../style/editor.css';
-import { type Done, partsOf } from './sentence.ts';
+import { type CompletedAction, toFieldChanges } from './sentence.ts';
 
 const isEmpty = (value: unknown): boolean =>
   value === null ||
@@ -10,37 +10,39 @@ const isEmpty = (value: unknown): boolean =>
   (Array.isArray(value) && value.length === 0) ||
   (typeof value === 'object' && Object.keys(value).length === 0);
 
-/** Docker’s lists of `{ key, value }` read better as `key=value`. */
-const shown = (value: unknown): string => {
+/** Docker’s lists of `{ key, value }` are formatted as `key=value` for readability. */
+const formatValue = (value: unknown): string => {
   if (typeof value === 'string') return value;
   if (Array.isArray(value))
     return value
       .map((item: unknown) => {
-        const { key, value: of } = (item ?? {}) as { key?: unknown; value?: unknown };
-        return typeof key === 'string' && typeof of === 'string' ? `${key}=${of}` : shown(item);
+        const { key, value: entryValue } = (item ?? {}) as { key?: unknown; value?: unknown };
+        return typeof key === 'string' && typeof entryValue === 'string'
+          ? `${key}=${entryValue}`
+          : formatValue(item);
       })
       .join(', ');
   return JSON.stringify(value);
 };
 
-/** `restartPolicy: …`; a label as `zone=a`. */
-const lineOf = (field: string, value: unknown): string =>
+/** Formats a field as `restart policy: …` and a label as `zone=a`. */
+const formatField = (field: string, value: unknown): string =>
   field.startsWith('labels.')
-    ? `${field.slice('labels.'.length)}=${shown(value)}`
-    : `${field.replace(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`)}: ${shown(value)}`;
+    ? `${field.slice('labels.'.length)}=${formatValue(value)}`
+    : `${field.replace(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`)}: ${formatValue(value)}`;
 
-export const BeforeAfter = ({ done }: { done: Done }) => {
-  const isOne =
+export const BeforeAfter = ({ done }: { done: CompletedAction }) => {
+  const isSingleTarget =
     new Set(done.changes.map(({ path }) => path.split('.')[0])).size <= 1 || done.targets.length === 1;
-  const parts = partsOf(done);
-  const lines = (side: 'old' | 'new'): readonly string[] =>
-    parts
-      .filter((part) => !isEmpty(part[side]))
+  const fieldChanges = toFieldChanges(done);
+  const formatLines = (side: 'old' | 'new'): readonly string[] =>
+    fieldChanges
+      .filter((change) => !isEmpty(change[side]))
       .map(({ target, field, ...values }) => {
-        const name = isOne || !target ? '' : `${target.name}: `;
-        return name + lineOf(field, values[side]);
+        const name = isSingleTarget || !target ? '' : `${target.name}: `;
+        return name + formatField(field, values[side]);
       });
-  const [before, after] = [lines('old'), lines('new')];
+  const [before, after] = [formatLines('old'), formatLines('new')];
   if (before.length + after.length === 0) return null;
   const side = (title: string, texts: readonly string[]) => (
     <div>

@@ -1,4 +1,4 @@
-// One action in the history. It opens to show what changed, and can be undone from there.
+// A row on the Activity page. It expands to show what changed and offers to undo it.
 import { type ReactNode, useState } from 'react';
 import type { RunningOperationPartsFragment } from '../../generated/documents.ts';
 import { LinkButton } from '../ui/button.tsx';
@@ -6,25 +6,25 @@ import { State, type StateName } from '../ui/state.tsx';
 import { When } from '../ui/time.tsx';
 import { duration } from '../ui/words.ts';
 import { BeforeAfter } from './before-after.tsx';
-import { doneText } from './rows.tsx';
-import { actorName } from './sentence.ts';
+import { describeRecord } from './rows.tsx';
+import { formatActor } from './sentence.ts';
 import { mayUndo, UndoButton } from './undo.tsx';
 import type { HistoryRecord } from './use-history.ts';
 import { actionText, capital } from './verbs.ts';
 
-const Row = ({
+const ExpandableRow = ({
   at,
-  what,
+  summary,
   reason,
-  who,
+  actorLabel,
   state,
   id,
   children,
 }: {
   at: string;
-  what: string;
+  summary: string;
   reason: string | null;
-  who: string;
+  actorLabel: string;
   state: ReactNode;
   id: string;
   children: ReactNode;
@@ -37,10 +37,10 @@ const Row = ({
           <When at={at} />
         </span>
         <span className="what">
-          <b>{what}</b>
+          <b>{summary}</b>
           {reason && <span className="because">“{reason}”</span>}
         </span>
-        <span className="who quiet">{who}</span>
+        <span className="who quiet">{actorLabel}</span>
         {state}
       </summary>
       {isOpen && <div>{children}</div>}
@@ -48,32 +48,32 @@ const Row = ({
   );
 };
 
-const outcomes: Readonly<Record<string, readonly [StateName, string]>> = {
+const outcomeStates: Readonly<Record<string, readonly [StateName, string]>> = {
   FAILED: ['bad', 'Failed'],
   REFUSED: ['off', 'Refused'],
   CANCELLED: ['off', 'Cancelled'],
   UNRESOLVED: ['warn', 'Unknown'],
 };
 
-const StateOf = ({ record: { phase, outcome } }: { record: HistoryRecord }) => {
-  const [is, text] = outcomes[outcome ?? ''] ?? [];
+const RecordState = ({ record: { phase, outcome } }: { record: HistoryRecord }) => {
+  const [is, text] = outcomeStates[outcome ?? ''] ?? [];
   if (is) return <State is={is}>{text}</State>;
   if (phase === 'DENIED') return <State is="off">Denied</State>;
   return <span className="quiet">{phase === 'OBSERVED' ? 'Seen' : 'Done'}</span>;
 };
 
-export const HistoryRow = ({ record }: { record: HistoryRecord }) => {
+export const AuditRecordRow = ({ record }: { record: HistoryRecord }) => {
   const { seq, at, reason, actor, outcome, failure, operationId, durationMs } = record;
-  const what = capital(doneText({ ...record, failure: null }));
-  const isDone = outcome === 'SUCCEEDED' || outcome === 'FAILED';
+  const summary = capital(describeRecord({ ...record, failure: null }));
+  const hasExecuted = outcome === 'SUCCEEDED' || outcome === 'FAILED';
   return (
-    <Row
+    <ExpandableRow
       id={String(seq)}
       at={at}
-      what={what}
+      summary={summary}
       reason={reason}
-      who={actorName(actor)}
-      state={<StateOf record={record} />}
+      actorLabel={formatActor(actor)}
+      state={<RecordState record={record} />}
     >
       {failure && (
         <p>
@@ -82,10 +82,10 @@ export const HistoryRow = ({ record }: { record: HistoryRecord }) => {
       )}
       <BeforeAfter done={record} />
       <div className="acts">
-        {isDone && operationId && mayUndo(record) && (
+        {hasExecuted && operationId && mayUndo(record) && (
           <UndoButton
             id={operationId}
-            what={`This undoes what ${actorName(actor)} did: ${doneText(record)}.`}
+            what={`This undoes what ${formatActor(actor)} did: ${describeRecord(record)}.`}
           />
         )}
         <LinkButton look="bare" href={operationId ? `/activity/${operationId}` : `/activity/${seq}`}>
@@ -93,24 +93,24 @@ export const HistoryRow = ({ record }: { record: HistoryRecord }) => {
         </LinkButton>
         {durationMs !== null && <span className="small quiet">Took {duration(durationMs)}</span>}
       </div>
-    </Row>
+    </ExpandableRow>
   );
 };
 
-export const RunningHistoryRow = ({ running }: { running: RunningOperationPartsFragment }) => {
+export const ActiveOperationRow = ({ running }: { running: RunningOperationPartsFragment }) => {
   const { id, action, startedAt, actor, targets, progress, reason } = running;
   return (
-    <Row
+    <ExpandableRow
       id={id}
       at={startedAt}
-      what={capital(actionText(action, targets, 'doing'))}
+      summary={capital(actionText(action, targets, 'doing'))}
       reason={reason}
-      who={actorName(actor)}
+      actorLabel={formatActor(actor)}
       state={<State is="busy">{progress ? `${progress.done} of ${progress.total}` : 'In progress'}</State>}
     >
       <div className="acts">
         <LinkButton href={`/activity/${id}`}>See how far it is</LinkButton>
       </div>
-    </Row>
+    </ExpandableRow>
   );
 };

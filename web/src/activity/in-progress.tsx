@@ -1,34 +1,37 @@
-// What is done to a thing right now, how far it is, and how to stop it.
+// Shows the operation that is running on a resource, with its progress and a button to stop it.
 import { RunningDocument, type RunningOperationPartsFragment } from '../../generated/documents.ts';
 import { useLiveQuery } from '../live/live.tsx';
 import { LinkButton } from '../ui/button.tsx';
 import { Strip } from '../ui/notice.tsx';
 import { Progress } from '../ui/progress.tsx';
-import { actorName } from './sentence.ts';
+import { formatActor } from './sentence.ts';
 import { StopButton } from './stop.tsx';
 import { actionText, capital } from './verbs.ts';
 
 type Target = RunningOperationPartsFragment['targets'][number];
 
-/** @param isMeant whether it is what the page shows @returns null: nothing is done to it; undefined: not known yet */
-export const useRunning = (
+/**
+ * @param matchesTarget selects the resource that the page shows.
+ * @returns the operation, null if there is none, or undefined while loading.
+ */
+export const useActiveOperation = (
   cluster: string,
-  isMeant: (target: Target) => boolean,
+  matchesTarget: (target: Target) => boolean,
 ): RunningOperationPartsFragment | null | undefined => {
   const { data, loading } = useLiveQuery(RunningDocument, { cluster }, { topics: ['operation'] });
-  const found = data?.operations.edges.find(({ node }) => node.targets.some(isMeant));
+  const found = data?.operations.edges.find(({ node }) => node.targets.some(matchesTarget));
   return found?.node ?? (loading ? undefined : null);
 };
 
-export const startedBy = ({ actor, reason }: RunningOperationPartsFragment): string =>
-  `Started by ${actorName(actor)}${reason ? `: “${reason}”` : '.'}`;
+export const formatStartedBy = ({ actor, reason }: RunningOperationPartsFragment): string =>
+  `Started by ${formatActor(actor)}${reason ? `: “${reason}”` : '.'}`;
 
-export const InProgress = ({ operation }: { operation: RunningOperationPartsFragment }) => {
+export const ActiveOperationBanner = ({ operation }: { operation: RunningOperationPartsFragment }) => {
   const { id, action, targets, progress } = operation;
-  const what = capital(actionText(action, targets, 'doing'));
+  const summary = capital(actionText(action, targets, 'doing'));
   return (
     <Strip
-      title={progress ? `${what}: ${progress.done} of ${progress.total} ${progress.unit}` : what}
+      title={progress ? `${summary}: ${progress.done} of ${progress.total} ${progress.unit}` : summary}
       actions={
         <>
           <LinkButton href={`/activity/${id}`}>Details</LinkButton>
@@ -37,7 +40,7 @@ export const InProgress = ({ operation }: { operation: RunningOperationPartsFrag
       }
       below={<Progress progress={progress} isOpen />}
     >
-      {startedBy(operation)}
+      {formatStartedBy(operation)}
     </Strip>
   );
 };

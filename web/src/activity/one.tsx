@@ -1,4 +1,4 @@
-// `/activity/41`: a record of the history. `/activity/01a2…`: an operation.
+// Shows an audit record for a sequence number (`/activity/41`) or an operation for an id (`/activity/01a2…`).
 import { OperationPage } from './operation.tsx';
 import { RecordPage } from './record.tsx';
 

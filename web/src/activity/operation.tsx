@@ -1,4 +1,4 @@
-// One operation: how far it is, what it changed, and how to stop or undo it.
+// The page of an operation: its progress, its changes, and buttons to stop or undo it.
 import { Link } from 'wouter';
 import { isFinal } from '../../../shared/operation-states.ts';
 import {
@@ -16,14 +16,14 @@ import { When } from '../ui/time.tsx';
 import { duration, stepWords, targetWords, words } from '../ui/words.ts';
 import { BeforeAfter } from './before-after.tsx';
 import { ChangeRow } from './rows.tsx';
-import { actorName, sentence } from './sentence.ts';
+import { describeChanges, formatActor } from './sentence.ts';
 import { StopButton } from './stop.tsx';
 import { mayUndo, UndoButton } from './undo.tsx';
 import { actionText, capital } from './verbs.ts';
 
 type Operation = NonNullable<OperationPageQuery['operation']>;
 
-const states: Readonly<Record<string, StateName>> = {
+const stateNames: Readonly<Record<string, StateName>> = {
   SUCCEEDED: 'ok',
   DONE: 'ok',
   FAILED: 'bad',
@@ -32,9 +32,9 @@ const states: Readonly<Record<string, StateName>> = {
   CANCELLED: 'off',
   SKIPPED: 'off',
 };
-const stateOf = (state: string): StateName => states[state] ?? 'busy';
+const toStateName = (state: string): StateName => stateNames[state] ?? 'busy';
 
-export const titleOf = ({
+export const formatOperationTitle = ({
   action,
   state,
   targets,
@@ -45,7 +45,9 @@ export const titleOf = ({
     : capital(actionText(action, targets, 'doing'));
 };
 
-/** Parts of a fleet document are operations of their own. */
+/**
+ * Links to the step's child operation, if any. Each part of a fleet document runs as a separate operation.
+ */
 const StepDetail = ({ detail, childOperationId }: { detail: string; childOperationId: string | null }) =>
   childOperationId ? (
     <>
@@ -58,7 +60,7 @@ const StepDetail = ({ detail, childOperationId }: { detail: string; childOperati
 
 const Steps = ({ operation: { action, steps, targets } }: { operation: Operation }) => {
   if (steps.length === 0) return null;
-  const nameOf = (id: string | null): string | undefined => {
+  const findTargetName = (id: string | null): string | undefined => {
     const found = targets.find((target) => target.id !== null && target.id === id);
     return found && targetWords(action, found.name).name;
   };
@@ -66,12 +68,12 @@ const Steps = ({ operation: { action, steps, targets } }: { operation: Operation
     <Section title="Steps">
       <ul className="lately">
         {steps.map(({ name, state, detail, childOperationId, target, startedAt, endedAt }) => {
-          const subject = nameOf(target);
+          const subject = findTargetName(target);
           return (
             <ChangeRow
               key={`${name} ${target} ${startedAt}`}
               at={endedAt ?? startedAt}
-              end={<State is={stateOf(state)}>{words(state)}</State>}
+              end={<State is={toStateName(state)}>{words(state)}</State>}
             >
               {capital(stepWords(name))}
               {subject && !name.endsWith(`:${subject}`) && ` ${subject}`}
@@ -86,19 +88,19 @@ const Steps = ({ operation: { action, steps, targets } }: { operation: Operation
   );
 };
 
-const Buttons = ({ operation }: { operation: Operation }) => {
+const OperationButtons = ({ operation }: { operation: Operation }) => {
   const { id, action, targets, state, actor } = operation;
   if (isFinal(state))
     return mayUndo(operation) && (state === 'SUCCEEDED' || state === 'FAILED') ? (
       <UndoButton
         id={id}
-        what={`This undoes what ${actorName(actor)} did: ${actionText(action, targets, 'done')}.`}
+        what={`This undoes what ${formatActor(actor)} did: ${actionText(action, targets, 'done')}.`}
       />
     ) : null;
   return <StopButton operation={operation} />;
 };
 
-const Changed = ({ id }: { id: string }) => {
+const OperationChanges = ({ id }: { id: string }) => {
   const isAllowed = usePermission()('audit:read') === null;
   const { data } = useLiveQuery(OperationRecordsDocument, { id }, { topics: ['audit'], pause: !isAllowed });
   const records = data?.auditLog.edges.map(({ node }) => node) ?? [];
@@ -107,7 +109,7 @@ const Changed = ({ id }: { id: string }) => {
   return (
     <Section
       title="What changed"
-      text={outcome && capital(sentence(outcome))}
+      text={outcome && capital(describeChanges(outcome))}
       end={records.map(({ seq }) => (
         <span key={seq}>
           {' '}
@@ -141,21 +143,21 @@ export const OperationPage = ({ id }: { id: string }) => {
     );
   const { state, actor, startedAt, endedAt, reason, progress, failure, guards, warnings, overrides } =
     operation;
-  const tookMs = endedAt === null ? null : Date.parse(endedAt) - Date.parse(startedAt);
+  const durationMs = endedAt === null ? null : Date.parse(endedAt) - Date.parse(startedAt);
   return (
     <Page
-      title={titleOf(operation)}
+      title={formatOperationTitle(operation)}
       path={path}
       text={
         <>
-          <State is={stateOf(state)}>{capital(words(state))}</State>
-          {progress && `, ${progress.done} of ${progress.total} ${progress.unit}`}. By {actorName(actor)},{' '}
+          <State is={toStateName(state)}>{capital(words(state))}</State>
+          {progress && `, ${progress.done} of ${progress.total} ${progress.unit}`}. By {formatActor(actor)},{' '}
           <When at={startedAt} />
-          {tookMs !== null && `, took ${duration(tookMs)}`}
+          {durationMs !== null && `, took ${duration(durationMs)}`}
           {reason && `: “${reason}”`}
         </>
       }
-      actions={<Buttons operation={operation} />}
+      actions={<OperationButtons operation={operation} />}
     >
       <div data-operation={state}>
         <Progress progress={progress} isOpen={!isFinal(state)} />
@@ -168,7 +170,7 @@ export const OperationPage = ({ id }: { id: string }) => {
         {guards.map(({ guard, message }) => (
           <div key={guard} className="warning" data-code={guard}>
             <b>{message}</b>
-            {overrides.includes(guard) && <p>{actorName(actor)} overrode this warning.</p>}
+            {overrides.includes(guard) && <p>{formatActor(actor)} overrode this warning.</p>}
           </div>
         ))}
         {warnings.map(({ code, message, target }) => (
@@ -180,13 +182,13 @@ export const OperationPage = ({ id }: { id: string }) => {
       {operation.targets.some((target) => target.failure) && (
         <Section title="Failed">
           <ul className="list">
-            {operation.targets.flatMap(({ id: target, name, failure: own }) =>
-              own ? (
+            {operation.targets.flatMap(({ id: target, name, failure: targetFailure }) =>
+              targetFailure ? (
                 <li key={`${target} ${name}`}>
                   <i className="mark bad" aria-hidden="true" />
                   <div>
                     <h3>{name}</h3>
-                    <p>{own.message}</p>
+                    <p>{targetFailure.message}</p>
                   </div>
                 </li>
               ) : (
@@ -196,15 +198,15 @@ export const OperationPage = ({ id }: { id: string }) => {
           </ul>
         </Section>
       )}
-      <Changed id={id} />
+      <OperationChanges id={id} />
       {operation.children.length > 0 && (
         <Section title="Parts">
           <ul className="lately">
             {operation.children.map((child) => (
               <li key={child.id}>
-                <State is={stateOf(child.state)}>{''}</State>
+                <State is={toStateName(child.state)}>{''}</State>
                 <Link href={`/activity/${child.id}`}>
-                  {titleOf({ ...child, targets: child.targets as Operation['targets'] })}
+                  {formatOperationTitle({ ...child, targets: child.targets as Operation['targets'] })}
                 </Link>
               </li>
             ))}

@@ -1,29 +1,29 @@
-// Recent changes as sentences: when, who, what and why. What is in progress comes first.
+// Lists recent changes as sentences with time, actor, action and reason. Operations in progress come first.
 import { Link } from 'wouter';
 import { RecentDocument, RunningDocument } from '../../generated/documents.ts';
 import { useLiveQuery } from '../live/live.tsx';
 import { Section } from '../ui/page.tsx';
-import { DoneRow, RunningRow } from './rows.tsx';
+import { CompletedRow, RunningRow } from './rows.tsx';
 
-const shown = 8;
+const maxRows = 8;
 
-/** Signing in and looking at ports change nothing. */
+/** Signing in or out and preflight checks change nothing. */
 const isChange = ({ action }: { action: string }): boolean => !/^(sign(In|Out)|preflight)$/.test(action);
 
 export const RecentChanges = ({ cluster }: { cluster: string | null }) => {
-  const recent = useLiveQuery(RecentDocument, { cluster, first: 4 * shown }, { topics: ['audit'] });
+  const recent = useLiveQuery(RecentDocument, { cluster, first: 4 * maxRows }, { topics: ['audit'] });
   const running = useLiveQuery(RunningDocument, { cluster }, { topics: ['operation'] });
   const records = recent.data?.auditLog.edges.map(({ node }) => node).filter(isChange) ?? [];
-  const open = running.data?.operations.edges.map(({ node }) => node) ?? [];
-  if (records.length + open.length === 0) return null;
+  const activeOperations = running.data?.operations.edges.map(({ node }) => node) ?? [];
+  if (records.length + activeOperations.length === 0) return null;
   return (
     <Section title="Recent changes" end={<Link href="/activity">All activity</Link>}>
       <ul className="lately">
-        {open.map((operation) => (
+        {activeOperations.map((operation) => (
           <RunningRow key={operation.id} running={operation} />
         ))}
-        {records.slice(0, shown).map((record) => (
-          <DoneRow key={record.seq} record={record} />
+        {records.slice(0, maxRows).map((record) => (
+          <CompletedRow key={record.seq} record={record} />
         ))}
       </ul>
     </Section>

@@ -1,4 +1,4 @@
-// One record of the history, with everything that it says.
+// The page of an audit record, with all of its fields.
 import { Link } from 'wouter';
 import { RecordPageDocument } from '../../generated/documents.ts';
 import { useLiveQuery } from '../live/live.tsx';
@@ -7,8 +7,8 @@ import { Errors, Loading } from '../ui/notice.tsx';
 import { Facts, Page, Section } from '../ui/page.tsx';
 import { moment, words } from '../ui/words.ts';
 import { BeforeAfter } from './before-after.tsx';
-import { doneText } from './rows.tsx';
-import { actorName } from './sentence.ts';
+import { describeRecord } from './rows.tsx';
+import { formatActor } from './sentence.ts';
 
 const path = [{ title: 'Activity', href: '/activity' }];
 
@@ -35,7 +35,7 @@ export const RecordPage = ({ seq }: { seq: number }) => {
     <Page
       title={`Record ${seq}`}
       path={path}
-      text={`${actorName(actor)} ${doneText(record)}${reason ? `: “${reason}”` : ''}`}
+      text={`${formatActor(actor)} ${describeRecord(record)}${reason ? `: “${reason}”` : ''}`}
       actions={
         <>
           {seq > 1 && <LinkButton href={`/activity/${seq - 1}`}>Previous</LinkButton>}

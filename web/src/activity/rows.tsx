@@ -1,10 +1,10 @@
-// Changes as sentences: when, who, what and why.
+// List rows that describe a change as a sentence with time, actor, action and reason.
 import type { ReactNode } from 'react';
 import { Link } from 'wouter';
 import type { AuditRecordPartsFragment, RunningOperationPartsFragment } from '../../generated/documents.ts';
 import { State } from '../ui/state.tsx';
 import { When } from '../ui/time.tsx';
-import { actorName, sentence } from './sentence.ts';
+import { describeChanges, formatActor } from './sentence.ts';
 import { actionText } from './verbs.ts';
 
 export const ChangeRow = ({
@@ -40,25 +40,25 @@ export const RunningRow = ({ running }: { running: RunningOperationPartsFragment
       reason={reason}
       end={<State is="busy">{progress ? `${progress.done} of ${progress.total}` : 'In progress'}</State>}
     >
-      {actorName(actor)} is <Link href={`/activity/${id}`}>{actionText(action, targets, 'doing')}</Link>
+      {formatActor(actor)} is <Link href={`/activity/${id}`}>{actionText(action, targets, 'doing')}</Link>
     </ChangeRow>
   );
 };
 
-const lowered = (text: string): string => text.charAt(0).toLowerCase() + text.slice(1);
+const lowercaseFirst = (text: string): string => text.charAt(0).toLowerCase() + text.slice(1);
 
-/** `drained w-1`, or `tried to drain w-1, but …`. */
-export const doneText = (record: AuditRecordPartsFragment): string => {
+/** Returns text such as `drained w-1` or `tried to drain w-1, but …`. */
+export const describeRecord = (record: AuditRecordPartsFragment): string => {
   const { action, targets, outcome, failure } = record;
-  if (outcome === null || outcome === 'SUCCEEDED') return sentence(record);
-  return `tried to ${actionText(action, targets, 'base')}${failure ? `, but ${lowered(failure.message)}` : ''}`;
+  if (outcome === null || outcome === 'SUCCEEDED') return describeChanges(record);
+  return `tried to ${actionText(action, targets, 'base')}${failure ? `, but ${lowercaseFirst(failure.message)}` : ''}`;
 };
 
-export const DoneRow = ({ record }: { record: AuditRecordPartsFragment }) => {
+export const CompletedRow = ({ record }: { record: AuditRecordPartsFragment }) => {
   const { seq, at, actor, reason, operationId } = record;
   return (
     <ChangeRow at={at} reason={reason} end={<Link href={`/activity/${operationId ?? seq}`}>Details</Link>}>
-      {actorName(actor)} {doneText(record)}
+      {formatActor(actor)} {describeRecord(record)}
     </ChangeRow>
   );
 };

@@ -1,108 +1,124 @@
-// What an action did, in words: `removed the label disk=ssd from w-1 and w-2`, never the name of a field.
+// Describes an action's changes in prose, without field names: `removed the label disk=ssd from w-1 and w-2`.
 import { list, plural } from '../ui/words.ts';
 import { actionText, targetNames } from './verbs.ts';
 
 type Target = { kind: string; id: string | null; name: string };
 export type Change = { path: string; old: unknown; new: unknown };
-export type Done = { action: string; targets: readonly Target[]; changes: readonly Change[] };
+export type CompletedAction = { action: string; targets: readonly Target[]; changes: readonly Change[] };
 
-type Part = { target: Target | undefined; field: string; old: unknown; new: unknown };
+type FieldChange = { target: Target | undefined; field: string; old: unknown; new: unknown };
 
-/** Paths of several targets begin with the id of theirs. */
-export const partsOf = ({ targets, changes }: Pick<Done, 'targets' | 'changes'>): Part[] =>
+/** Assigns each change to its target. With several targets, a change's path starts with the target's id. */
+export const toFieldChanges = ({
+  targets,
+  changes,
+}: Pick<CompletedAction, 'targets' | 'changes'>): FieldChange[] =>
   changes.map(({ path, ...values }) => {
     const target = targets.find(({ id }) => id !== null && path.startsWith(`${id}.`));
-    const own = target ?? (targets.length === 1 ? targets[0] : undefined);
-    return { target: own, field: target ? path.slice((target.id?.length ?? 0) + 1) : path, ...values };
+    const owner = target ?? (targets.length === 1 ? targets[0] : undefined);
+    return { target: owner, field: target ? path.slice((target.id?.length ?? 0) + 1) : path, ...values };
   });
 
-/** Parts that say the same of several targets, together. */
-const grouped = (parts: readonly Part[], textOf: (part: Part) => string | null): Map<string, Target[]> => {
+/** Groups the targets whose changes have the same description. */
+const groupTargetsByText = (
+  fieldChanges: readonly FieldChange[],
+  describe: (change: FieldChange) => string | null,
+): Map<string, Target[]> => {
   const groups = new Map<string, Target[]>();
-  for (const part of parts) {
-    const text = textOf(part);
-    if (text !== null && part.target) groups.set(text, [...(groups.get(text) ?? []), part.target]);
+  for (const change of fieldChanges) {
+    const text = describe(change);
+    if (text !== null && change.target) groups.set(text, [...(groups.get(text) ?? []), change.target]);
   }
   return groups;
 };
 
-const named = (key: string, value: unknown): string => (value === '' ? key : `${key}=${String(value)}`);
-const isNone = (value: unknown): boolean => value === null || value === undefined;
+const formatLabel = (key: string, value: unknown): string => (value === '' ? key : `${key}=${String(value)}`);
+const isNullish = (value: unknown): boolean => value === null || value === undefined;
 
-/** Labels that come to or leave the same things are one fact. */
-const labelFacts = (parts: readonly Part[]): string[] => {
-  const labels = parts.flatMap(({ field, ...part }) =>
-    field.startsWith('labels.') ? [{ ...part, field, key: field.slice('labels.'.length) }] : [],
+/** Labels that were added to or removed from the same targets are combined into one phrase. */
+const describeLabelChanges = (fieldChanges: readonly FieldChange[]): string[] => {
+  const labels = fieldChanges.flatMap(({ field, ...change }) =>
+    field.startsWith('labels.') ? [{ ...change, field, key: field.slice('labels.'.length) }] : [],
   );
-  const same = (which: readonly (typeof labels)[number][], verb: string, pick: (part: Part) => unknown) => {
-    const byLabel = grouped(which, (part) => named(part.field.slice('labels.'.length), pick(part)));
+  const describeGroup = (
+    labelChanges: readonly (typeof labels)[number][],
+    template: string,
+    pick: (change: FieldChange) => unknown,
+  ) => {
+    const byLabel = groupTargetsByText(labelChanges, (change) =>
+      formatLabel(change.field.slice('labels.'.length), pick(change)),
+    );
     const byNames = new Map<string, string[]>();
     for (const [label, targets] of byLabel) {
       const names = targetNames(targets);
       byNames.set(names, [...(byNames.get(names) ?? []), label]);
     }
     return [...byNames].map(
-      ([names, all]) =>
-        verb.replace('{}', () => `${all.length > 1 ? 'labels' : 'label'} ${list(all)}`) + names,
+      ([names, labelTexts]) =>
+        template.replace('{}', () => `${labelTexts.length > 1 ? 'labels' : 'label'} ${list(labelTexts)}`) +
+        names,
     );
   };
   return [
-    ...same(
-      labels.filter(({ old }) => isNone(old)),
+    ...describeGroup(
+      labels.filter(({ old }) => isNullish(old)),
       'added the {} to ',
-      (part) => part.new,
+      (change) => change.new,
     ),
-    ...same(
-      labels.filter((part) => isNone(part.new)),
+    ...describeGroup(
+      labels.filter((change) => isNullish(change.new)),
       'removed the {} from ',
       ({ old }) => old,
     ),
     ...[
-      ...grouped(
-        labels.filter((part) => !isNone(part.old) && !isNone(part.new)),
-        ({ field, old, new: now }) =>
-          `changed the label ${field.slice('labels.'.length)} from ${String(old)} to ${String(now)} on `,
+      ...groupTargetsByText(
+        labels.filter((change) => !isNullish(change.old) && !isNullish(change.new)),
+        ({ field, old, new: newValue }) =>
+          `changed the label ${field.slice('labels.'.length)} from ${String(old)} to ${String(newValue)} on `,
       ),
     ].map(([text, targets]) => text + targetNames(targets)),
   ];
 };
 
-const availabilities: Readonly<Record<string, string>> = {
+const availabilityTemplates: Readonly<Record<string, string>> = {
   ACTIVE: 'activated {}',
   PAUSE: 'paused {}',
   DRAIN: 'drained {}',
 };
 
-/** `registry/shop/web:2.42.0@sha256:…` → `2.42.0`. */
-const tagOf = (image: unknown): string =>
+/** Extracts the tag: `registry/shop/web:2.42.0@sha256:…` gives `2.42.0`. */
+const getImageTag = (image: unknown): string =>
   String(image)
     .replace(/@.*/, '')
     .replace(/^.*\/|^[^:]*:(?=[^/]*$)/g, '');
 
-const valueText = (part: Part): string | null => {
-  const { field, old, new: now } = part;
-  // It was removed, and all of it with it.
-  if (isNone(now)) return null;
-  if (field === 'availability') return availabilities[String(now)] ?? null;
-  if (field === 'role') return now === 'MANAGER' ? 'promoted {} to manager' : 'demoted {} to worker';
-  if (field === 'replicas' && typeof now === 'number' && old !== null)
-    return `scaled {} from ${String(old)} to ${plural(now, 'task')}`;
-  if (field === 'image' && old !== null) return `updated {} to ${tagOf(now)}`;
+const describeValueChange = (change: FieldChange): string | null => {
+  const { field, old, new: newValue } = change;
+  // The target was removed along with all its values.
+  if (isNullish(newValue)) return null;
+  if (field === 'availability') return availabilityTemplates[String(newValue)] ?? null;
+  if (field === 'role') return newValue === 'MANAGER' ? 'promoted {} to manager' : 'demoted {} to worker';
+  if (field === 'replicas' && typeof newValue === 'number' && old !== null)
+    return `scaled {} from ${String(old)} to ${plural(newValue, 'task')}`;
+  if (field === 'image' && old !== null) return `updated {} to ${getImageTag(newValue)}`;
   return null;
 };
 
-/** Without its subject. More than two facts are told by the action’s name. */
-export const sentence = (done: Done): string => {
-  const parts = partsOf(done);
-  const values = [...grouped(parts, valueText)].map(([text, targets]) =>
+/**
+ * Returns a sentence without its subject. With no phrase or more than two, it falls back to the action's
+ * name.
+ */
+export const describeChanges = (completed: CompletedAction): string => {
+  const fieldChanges = toFieldChanges(completed);
+  const values = [...groupTargetsByText(fieldChanges, describeValueChange)].map(([text, targets]) =>
     text.replace('{}', () => targetNames(targets)),
   );
-  const facts = [...values, ...labelFacts(parts)];
-  return facts.length > 0 && facts.length < 3
-    ? facts.join(' and ')
-    : actionText(done.action, done.targets, 'done');
+  const phrases = [...values, ...describeLabelChanges(fieldChanges)];
+  return phrases.length > 0 && phrases.length < 3
+    ? phrases.join(' and ')
+    : actionText(completed.action, completed.targets, 'done');
 };
 
-/** Who did it. Docker does not say who uses other tools. */
-export const actorName = ({ kind, name }: { kind: string; name: string }): string =>
+/** Returns the actor's display name. Docker does not report who made a change through other tools. */
+export const formatActor = ({ kind, name }: { kind: string; name: string }): string =>
   kind === 'EXTERNAL' ? 'Someone outside Skep' : name;

@@ -1,4 +1,4 @@
-// Stops an operation that is in progress.
+// A button that cancels an operation in progress.
 import { CancelOperationDocument, type RunningOperationPartsFragment } from '../../generated/documents.ts';
 import { createAction } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
@@ -13,8 +13,8 @@ export const StopButton = ({
 }: {
   operation: Pick<RunningOperationPartsFragment, 'id' | 'action' | 'targets'>;
 }) => {
-  const open = useDialog();
-  const whyNot = usePermission()('operation:cancel');
+  const openDialog = useDialog();
+  const permissionError = usePermission()('operation:cancel');
   const cancel = createAction(
     useAsk(),
     CancelOperationDocument,
@@ -27,7 +27,10 @@ export const StopButton = ({
     },
   );
   return (
-    <Button whyNot={whyNot} onClick={() => open((close) => <ActionDialog action={cancel} onClose={close} />)}>
+    <Button
+      whyNot={permissionError}
+      onClick={() => openDialog((close) => <ActionDialog action={cancel} onClose={close} />)}
+    >
       Stop
     </Button>
   );

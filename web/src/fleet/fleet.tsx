@@ -10,7 +10,7 @@ import {
 import { createAction } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
 import { ChangeRow } from '../activity/rows.tsx';
-import { actorName } from '../activity/sentence.ts';
+import { formatActor } from '../activity/sentence.ts';
 import { useAsk, useLiveQuery } from '../live/live.tsx';
 import { usePermission } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
@@ -93,7 +93,7 @@ const Cluster = ({
       )}
       {drift.length > 0 && <Differences differences={drift} label={`Differences of ${name}`} />}
       <p className="quiet after">
-        Applied by {actorName(fleet.actor)}, <When at={fleet.appliedAt} />
+        Applied by {formatActor(fleet.actor)}, <When at={fleet.appliedAt} />
         {fleet.checkedAt && (
           <>
             , checked <Span at={fleet.checkedAt} /> ago
@@ -119,7 +119,7 @@ const Past = () => {
             reason={reason}
             end={<Link href={`/activity/${id}`}>{words(state)}</Link>}
           >
-            {actorName(actor)} applied a document to {cluster?.name ?? 'a new cluster'}, in{' '}
+            {formatActor(actor)} applied a document to {cluster?.name ?? 'a new cluster'}, in{' '}
             {plural(children.length, 'step')}
           </ChangeRow>
         ))}

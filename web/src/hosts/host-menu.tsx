@@ -1,7 +1,7 @@
 // The menu of actions on hosts, with their dialogs.
 import { useState } from 'react';
 import { ActionDialog } from '../actions/action-dialog.tsx';
-import { refusalOf } from '../actions/judge.ts';
+import { findActionRefusal } from '../actions/judge.ts';
 import { useSituation } from '../frame/situation.tsx';
 import { useAsk } from '../live/live.tsx';
 import { usePermission } from '../session/viewer.tsx';
@@ -117,7 +117,10 @@ export const useHostMenu = (hosts: readonly HostSeen[]): (MenuItem | null)[] => 
       whyNot:
         permission('host:leave') ??
         (all(({ swarm }) => swarm?.localState === 'INACTIVE') ? 'In no swarm' : null) ??
-        (() => refusalOf(leaveAction(ask, hosts, isOrphaned(hosts) && permission('cluster:force') === null))),
+        (() =>
+          findActionRefusal(
+            leaveAction(ask, hosts, isOrphaned(hosts) && permission('cluster:force') === null),
+          )),
       onChoose: () => open((close) => <LeaveDialog hosts={hosts} onClose={close} />),
     },
     {
@@ -130,7 +133,7 @@ export const useHostMenu = (hosts: readonly HostSeen[]): (MenuItem | null)[] => 
     {
       title: 'Forget',
       isRisky: true,
-      whyNot: permission('host:update') ?? onlyOne ?? (() => refusalOf(forgetAction(ask, host))),
+      whyNot: permission('host:update') ?? onlyOne ?? (() => findActionRefusal(forgetAction(ask, host))),
       onChoose: () => open((close) => <ActionDialog action={forgetAction(ask, host)} onClose={close} />),
     },
   ];

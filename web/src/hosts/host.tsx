@@ -1,7 +1,7 @@
 // One host: its agent, its engine, and whether it is in a swarm.
 import { Link } from 'wouter';
 import { HostHistoryDocument, HostPageDocument } from '../../generated/documents.ts';
-import { DoneRow } from '../activity/rows.tsx';
+import { CompletedRow } from '../activity/rows.tsx';
 import { useSituation } from '../frame/situation.tsx';
 import { useLiveQuery } from '../live/live.tsx';
 import { ProblemsSection } from '../overview/problems.tsx';
@@ -27,7 +27,7 @@ const History = ({ id }: { id: string }) => {
     <Section title="History" end={<Link href={`/activity?target=${id}`}>All</Link>}>
       <ul className="lately">
         {records.map(({ node }) => (
-          <DoneRow key={node.seq} record={node} />
+          <CompletedRow key={node.seq} record={node} />
         ))}
       </ul>
     </Section>

@@ -2,7 +2,7 @@
 import { Link } from 'wouter';
 import { MaintenancesDocument } from '../../generated/documents.ts';
 import { ChangeRow } from '../activity/rows.tsx';
-import { actorName } from '../activity/sentence.ts';
+import { formatActor } from '../activity/sentence.ts';
 import { useCluster } from '../frame/cluster.ts';
 import { useLiveQuery } from '../live/live.tsx';
 import { usePermission } from '../session/viewer.tsx';
@@ -28,7 +28,7 @@ const Past = () => {
             reason={reason}
             end={<Link href={`/activity/${id}`}>{words(state)}</Link>}
           >
-            {actorName(actor)}: {targets.filter((target) => target.state === 'SUCCEEDED').length} of{' '}
+            {formatActor(actor)}: {targets.filter((target) => target.state === 'SUCCEEDED').length} of{' '}
             {targets.length} nodes of {cluster?.name ?? 'a cluster'}
           </ChangeRow>
         ))}

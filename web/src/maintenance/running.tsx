@@ -2,7 +2,7 @@
 import { Link } from 'wouter';
 import type { Action } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
-import { actorName } from '../activity/sentence.ts';
+import { formatActor } from '../activity/sentence.ts';
 import { useAsk } from '../live/live.tsx';
 import { usePermission } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
@@ -97,7 +97,7 @@ export const Running = ({ maintaining }: { maintaining: Maintaining }) => {
     >
       <Progress progress={progress} isOpen />
       <p className="quiet after">
-        By {actorName(actor)}, <When at={startedAt} />
+        By {formatActor(actor)}, <When at={startedAt} />
         {reason && `: “${reason}”`}.{' '}
         {maintenance && `At most ${plural(maintenance.maxUnavailable, 'node')} at the same time.`}{' '}
         {isPaused ? `Paused by ${maintenance?.pausedBy}.` : turn && `The next node waits: ${turn}.`}{' '}

@@ -1,7 +1,7 @@
 // The dialog of an action on nodes: what this action asks beside the reason, and a safer way where there is one.
 import { useState } from 'react';
 import { PromotionCandidatesDocument } from '../../generated/documents.ts';
-import { ActionDialog, type Better } from '../actions/action-dialog.tsx';
+import { ActionDialog, type SaferAlternative } from '../actions/action-dialog.tsx';
 import { useAsk, useLiveQuery } from '../live/live.tsx';
 import type { LiveOperation } from '../live/store.ts';
 import { useDialog } from '../ui/dialog.tsx';
@@ -45,7 +45,7 @@ export const NodeActionDialog = ({
   };
   const instead = (other: NodeActionName, on: readonly NodeSeen[]) => () =>
     open((close) => <NodeActionDialog name={other} nodes={on} onClose={close} />);
-  const betterOf = ({ guards, impact }: LiveOperation): Better | null => {
+  const betterOf = ({ guards, impact }: LiveOperation): SaferAlternative | null => {
     const next = standIn.data?.nodes.edges[0]?.node;
     if (name === 'demote' && next && guards.some(({ guard }) => guard === 'NO_FAULT_TOLERANCE'))
       return {
@@ -66,7 +66,7 @@ export const NodeActionDialog = ({
   return (
     <ActionDialog
       action={nodeAction(name, { ask, nodes, options })}
-      betterOf={betterOf}
+      getAlternative={betterOf}
       isComplete={isValid}
       onStart={() => {
         if (hasDeadline) localStorage.setItem(deadlineSetting, minutes);

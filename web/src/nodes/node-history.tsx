@@ -1,7 +1,7 @@
 // What was done to a node, and when it went down and came back.
 import { Link } from 'wouter';
 import { NodeHistoryDocument, type NodeHistoryQuery } from '../../generated/documents.ts';
-import { ChangeRow, DoneRow } from '../activity/rows.tsx';
+import { ChangeRow, CompletedRow } from '../activity/rows.tsx';
 import { useLiveQuery } from '../live/live.tsx';
 import { Section } from '../ui/page.tsx';
 import { words } from '../ui/words.ts';
@@ -26,7 +26,7 @@ export const NodeHistory = ({ id }: { id: string }) => {
   const { history, events = [] } = data?.node ?? {};
   const done = (history ?? []).filter(({ phase }) => phase === 'OUTCOME' || phase === 'OBSERVED');
   const rows = [
-    ...done.map((record) => ({ at: record.at, row: <DoneRow key={record.seq} record={record} /> })),
+    ...done.map((record) => ({ at: record.at, row: <CompletedRow key={record.seq} record={record} /> })),
     ...events.flatMap((event) => {
       const text = eventText(event);
       const { at, cursor } = event;

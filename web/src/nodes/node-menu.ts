@@ -1,6 +1,6 @@
 // The menu of actions on nodes. The server says what is possible when it opens.
 import { createElement } from 'react';
-import { refusalOf } from '../actions/judge.ts';
+import { findActionRefusal } from '../actions/judge.ts';
 import { useAsk } from '../live/live.tsx';
 import { usePermission } from '../session/viewer.tsx';
 import { useDialog } from '../ui/dialog.tsx';
@@ -37,7 +37,7 @@ export const useNodeMenu = (nodes: readonly NodeSeen[]): (MenuItem | null)[] => 
       whyNot:
         permission(needed) ??
         whyNotOf(name, nodes) ??
-        (() => refusalOf(nodeAction(name, { ask, nodes, options }))),
+        (() => findActionRefusal(nodeAction(name, { ask, nodes, options }))),
       onChoose: () => open((onClose) => createElement(NodeActionDialog, { name, nodes, onClose })),
     };
   });

@@ -2,7 +2,7 @@
 import { useRef } from 'react';
 import { Link } from 'wouter';
 import { NodePageDocument } from '../../generated/documents.ts';
-import { useWantedAction } from '../actions/use-wanted-action.ts';
+import { useActionFromUrl } from '../actions/use-wanted-action.ts';
 import { useSituation } from '../frame/situation.tsx';
 import { useLiveQuery } from '../live/live.tsx';
 import { ProblemsSection } from '../overview/problems.tsx';
@@ -40,8 +40,8 @@ export default ({ id }: { id: string }) => {
   const permission = usePermission();
   const node = data?.node;
   const menu = useNodeMenu(node ? [node] : []);
-  useWantedAction(nodeActions, {
-    isKnown: node != null,
+  useActionFromUrl(nodeActions, {
+    isTargetLoaded: node != null,
     start: (name) => node && open((close) => <NodeActionDialog name={name} nodes={[node]} onClose={close} />),
   });
   if (loading) return <Loading what="the node" />;

@@ -2,7 +2,7 @@
 
 import { Link } from 'wouter';
 import { ActionDialog } from '../actions/action-dialog.tsx';
-import { mutationAction } from '../actions/mutation.ts';
+import { createMutationAction } from '../actions/mutation.ts';
 import { capital } from '../activity/verbs.ts';
 import type { ProblemSeen } from '../frame/situation.tsx';
 import { useAsk } from '../live/live.tsx';
@@ -40,7 +40,7 @@ const NextStep = ({ problem, isFirst }: { problem: ProblemSeen; isFirst: boolean
   const open = useDialog();
   const look = isFirst ? 'main' : undefined;
   const action =
-    mutation && mutationAction(ask, mutation, { title: text, meaning: asSentence(what, problem) });
+    mutation && createMutationAction(ask, mutation, { title: text, meaning: asSentence(what, problem) });
   const href = hrefOfSubject(problem);
   if (action)
     return (

@@ -3,7 +3,7 @@ import { Link, useSearchParams } from 'wouter';
 import { isFinal } from '../../../shared/operation-states.ts';
 import { OperationReadinessDocument, PreflightsDocument } from '../../generated/documents.ts';
 import { ChangeRow } from '../activity/rows.tsx';
-import { actorName } from '../activity/sentence.ts';
+import { formatActor } from '../activity/sentence.ts';
 import { useLiveQuery } from '../live/live.tsx';
 import { usePermission } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
@@ -163,7 +163,7 @@ export default () => {
                   </Link>
                 }
               >
-                {actorName(actor)} checked{' '}
+                {formatActor(actor)} checked{' '}
                 {names(
                   targets.map(({ name }) => name),
                   'host',

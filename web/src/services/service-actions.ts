@@ -7,7 +7,7 @@ import {
   UpdateServiceDocument,
 } from '../../generated/documents.ts';
 import { type Action, createAction } from '../actions/action.ts';
-import { several } from '../actions/several.ts';
+import { combineActions } from '../actions/several.ts';
 import type { Ask } from '../live/transport.ts';
 import { names, plural } from '../ui/words.ts';
 
@@ -69,14 +69,14 @@ export const serviceAction = (
     );
   if (name === 'restart') {
     const all = { ...about, meaning: 'Replaces all tasks, as the update policy says.' };
-    return several(
+    return combineActions(
       inputs.map((input) => createAction(ask, UpdateServiceDocument, { ...input, forceUpdate: true }, all)),
       all,
     );
   }
   if (name === 'rollBack') {
     const all = { ...about, meaning: 'Brings the version before this one back. Docker keeps only one.' };
-    return several(
+    return combineActions(
       inputs.map((input) => createAction(ask, RollbackServiceDocument, input, all)),
       all,
     );
@@ -86,7 +86,7 @@ export const serviceAction = (
     meaning: 'Stops all its tasks. Volumes, networks, secrets and configs stay.',
     confirm: services.length === 1 ? subject : plural(services.length, 'service'),
   };
-  return several(
+  return combineActions(
     inputs.map((input) => createAction(ask, RemoveServiceDocument, input, all)),
     all,
   );

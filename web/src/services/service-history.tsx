@@ -2,7 +2,7 @@
 import '../style/activity.css';
 import { Link } from 'wouter';
 import { RunningDocument, ServiceHistoryDocument } from '../../generated/documents.ts';
-import { HistoryRow, RunningHistoryRow } from '../activity/history-row.tsx';
+import { ActiveOperationRow, AuditRecordRow } from '../activity/history-row.tsx';
 import { useLiveQuery } from '../live/live.tsx';
 import { Errors, Loading } from '../ui/notice.tsx';
 
@@ -25,10 +25,10 @@ export const ServiceHistory = ({ cluster, id }: { cluster: string; id: string })
       <Errors errors={errors} onRetry={reload} />
       <div className="history">
         {open.map((operation) => (
-          <RunningHistoryRow key={operation.id} running={operation} />
+          <ActiveOperationRow key={operation.id} running={operation} />
         ))}
         {records.map((record) => (
-          <HistoryRow key={record.seq} record={record} />
+          <AuditRecordRow key={record.seq} record={record} />
         ))}
       </div>
       {records.length + open.length === 0 && <p className="quiet">Nothing was done to it through Skep.</p>}

@@ -1,6 +1,6 @@
 // The menu of actions on services. What is not possible says why.
 import { createElement } from 'react';
-import { refusalOf } from '../actions/judge.ts';
+import { findActionRefusal } from '../actions/judge.ts';
 import { useAsk } from '../live/live.tsx';
 import { usePermission } from '../session/viewer.tsx';
 import { useDialog } from '../ui/dialog.tsx';
@@ -24,7 +24,7 @@ export const useServiceMenu = (services: readonly ServiceSeen[]): (MenuItem | nu
     whyNot:
       whyNot ??
       whyNotOf(name, services) ??
-      (name === 'scale' ? null : () => refusalOf(serviceAction(name, { ask, services }))),
+      (name === 'scale' ? null : () => findActionRefusal(serviceAction(name, { ask, services }))),
     onChoose: () => open((onClose) => createElement(ServiceActionDialog, { name, services, onClose })),
   });
   const [service] = services;

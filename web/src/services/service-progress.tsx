@@ -1,6 +1,6 @@
 // What changes at a service right now, and how far it is. Also an update that stopped.
 import { ServiceProgressDocument } from '../../generated/documents.ts';
-import { startedBy, useRunning } from '../activity/in-progress.tsx';
+import { formatStartedBy, useActiveOperation } from '../activity/in-progress.tsx';
 import { actionText, capital } from '../activity/verbs.ts';
 import { useLiveQuery } from '../live/live.tsx';
 import { usePermission } from '../session/viewer.tsx';
@@ -49,7 +49,7 @@ export const ServiceProgress = ({
   const title = titles[state];
   const isStopped = state.endsWith('PAUSED');
   const { progress, message } = useDone(service, title === undefined);
-  const operation = useRunning(service.clusterId, ({ id }) => id === service.id);
+  const operation = useActiveOperation(service.clusterId, ({ id }) => id === service.id);
   const whyNot = usePermission()('service:write') ?? whyNotOf('rollBack', [service]);
   if ((!title && !operation) || (isStopped && hasProblems)) return null;
   const shown = title ? progress : (operation?.progress ?? null);
@@ -78,7 +78,7 @@ export const ServiceProgress = ({
       }
       below={<Progress progress={shown} isOpen={!isStopped} />}
     >
-      {isStopped ? message : operation && startedBy(operation)}
+      {isStopped ? message : operation && formatStartedBy(operation)}
     </Strip>
   );
 };

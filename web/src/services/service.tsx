@@ -2,7 +2,7 @@
 import { useRef } from 'react';
 import { Link } from 'wouter';
 import { ServicePageDocument } from '../../generated/documents.ts';
-import { useWantedAction } from '../actions/use-wanted-action.ts';
+import { useActionFromUrl } from '../actions/use-wanted-action.ts';
 import { useSituation } from '../frame/situation.tsx';
 import { useLiveQuery } from '../live/live.tsx';
 import { Logs } from '../logs/logs.tsx';
@@ -40,8 +40,8 @@ const Found = ({ service }: { service: ServiceSeen }) => {
   const open = useDialog();
   const whyNot = usePermission()('service:write');
   const menu = useServiceMenu([service]);
-  useWantedAction(serviceActions, {
-    isKnown: true,
+  useActionFromUrl(serviceActions, {
+    isTargetLoaded: true,
     start: (action) =>
       open((close) => <ServiceActionDialog name={action} services={[service]} onClose={close} />),
   });

@@ -8,7 +8,7 @@ import {
 } from '../../generated/documents.ts';
 import { createAction } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
-import { OnceDialog } from '../actions/once-dialog.tsx';
+import { OneTimeResultDialog } from '../actions/once-dialog.tsx';
 import { useAsk, useLiveQuery } from '../live/live.tsx';
 import { usePermission } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
@@ -39,12 +39,12 @@ const CreateKeyDialog = ({ onClose }: { onClose: () => void }) => {
   const [days, setDays] = useState('90');
   const [grant, setGrant] = useState<Grant>(leastGrant);
   return (
-    <OnceDialog<string>
+    <OneTimeResultDialog<string>
       title="Create an API key"
       text="It can do no more than you can. Give it as little as it needs."
-      submit="Create the key"
+      submitLabel="Create the key"
       permission="key:admin"
-      isReasonNeeded
+      isReasonRequired
       run={async (reason) => {
         // A minute less than the longest that the server allows.
         const expiresAt = new Date(Date.now() + Number(days) * dayMs - 60_000).toISOString();
@@ -52,7 +52,7 @@ const CreateKeyDialog = ({ onClose }: { onClose: () => void }) => {
         const { key, operation } = (await ask(CreateApiKeyDocument, { input })).createApiKey;
         return { shown: key, failure: operation.failure };
       }}
-      show={(key) => (
+      renderResult={(key) => (
         <>
           <div className="warning">
             <b>Copy the key now</b>
@@ -82,7 +82,7 @@ const CreateKeyDialog = ({ onClose }: { onClose: () => void }) => {
           ))}
         </select>
       </Field>
-    </OnceDialog>
+    </OneTimeResultDialog>
   );
 };
 

@@ -1,7 +1,7 @@
 // Setting a password. It goes to the server only.
 import { useState } from 'react';
 import { SetPasswordDocument } from '../../generated/documents.ts';
-import { OnceDialog } from '../actions/once-dialog.tsx';
+import { OneTimeResultDialog } from '../actions/once-dialog.tsx';
 import { useAsk } from '../live/live.tsx';
 import { TextField } from '../ui/field.tsx';
 
@@ -27,17 +27,17 @@ export const PasswordDialog = ({ account, onClose }: { account: string | null; o
   const [current, setCurrent] = useState('');
   const [password, setPassword] = useState('');
   return (
-    <OnceDialog<true>
+    <OneTimeResultDialog<true>
       title={account === null ? 'Change your password' : `Set the password of ${account}`}
       text={account === null ? 'You are signed out everywhere else.' : 'They are signed out everywhere.'}
-      submit="Set the password"
+      submitLabel="Set the password"
       permission="session:create"
       run={async (reason) => {
         const input = { account, password, currentPassword: current || null, reason };
         const { state, failure } = (await ask(SetPasswordDocument, { input })).act;
         return { shown: state === 'SUCCEEDED' ? true : null, failure };
       }}
-      show={() => <p>The new password is valid now.</p>}
+      renderResult={() => <p>The new password is valid now.</p>}
       onClose={onClose}
     >
       {account === null && (
@@ -52,6 +52,6 @@ export const PasswordDialog = ({ account, onClose }: { account: string | null; o
         />
       )}
       <NewPassword value={password} onChange={setPassword} />
-    </OnceDialog>
+    </OneTimeResultDialog>
   );
 };

@@ -12,7 +12,7 @@ import {
 } from '../../generated/documents.ts';
 import { createAction } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
-import { OnceDialog } from '../actions/once-dialog.tsx';
+import { OneTimeResultDialog } from '../actions/once-dialog.tsx';
 import { useAsk, useLiveQuery } from '../live/live.tsx';
 import { usePermission, useViewer } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
@@ -37,23 +37,23 @@ const CreateAccountDialog = ({ onClose }: { onClose: () => void }) => {
   const [password, setPassword] = useState('');
   const [grant, setGrant] = useState<Grant>(leastGrant);
   return (
-    <OnceDialog<string>
+    <OneTimeResultDialog<string>
       title="Add an account"
       text="For somebody who does not sign in with a company account. They can change the password afterwards."
-      submit="Add the account"
+      submitLabel="Add the account"
       permission="key:admin"
       run={async (reason) => {
         const input = { name: name.trim(), password, ...grantInput(grant), reason };
         const { state, failure } = (await ask(CreateAccountDocument, { input })).act;
         return { shown: state === 'SUCCEEDED' ? name : null, failure };
       }}
-      show={(who) => <p>{who} can sign in now, with the name and the password that you chose.</p>}
+      renderResult={(who) => <p>{who} can sign in now, with the name and the password that you chose.</p>}
       onClose={onClose}
     >
       <TextField label="Name" value={name} onChange={setName} maxLength={100} required data-focus />
       <NewPassword value={password} onChange={setPassword} />
       <GrantFields grant={grant} onChange={setGrant} />
-    </OnceDialog>
+    </OneTimeResultDialog>
   );
 };
 

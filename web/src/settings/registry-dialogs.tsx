@@ -5,7 +5,7 @@ import { useState } from 'react';
 import { RemoveRegistryLoginDocument, SaveRegistryLoginDocument } from '../../generated/documents.ts';
 import { type Action, createAction } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
-import { several } from '../actions/several.ts';
+import { combineActions } from '../actions/several.ts';
 import { useSituation } from '../frame/situation.tsx';
 import { useAsk } from '../live/live.tsx';
 import { type Ask, RequestError } from '../live/transport.ts';
@@ -94,7 +94,7 @@ export const SaveDialog = ({ of, onClose }: { of: Registry | null; onClose: () =
     meaning: 'Skep signs in once before it saves them. It never shows the password again.',
     permission: 'registry:write',
   };
-  const action = several(
+  const action = combineActions(
     clusters.map((cluster) => saveAction(ask, { cluster, ...login }, given, about)),
     about,
   );
@@ -157,7 +157,7 @@ export const RemoveDialog = ({ of, onClose }: { of: Registry; onClose: () => voi
     meaning: 'Services keep those that they have, so change the password at the registry too.',
     permission: 'registry:write',
   };
-  const action = several(
+  const action = combineActions(
     clusters.map((cluster) =>
       createAction(ask, RemoveRegistryLoginDocument, { cluster, registry: of.id }, about),
     ),

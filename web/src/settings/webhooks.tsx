@@ -12,7 +12,7 @@ import {
 } from '../../generated/documents.ts';
 import { createAction } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
-import { OnceDialog } from '../actions/once-dialog.tsx';
+import { OneTimeResultDialog } from '../actions/once-dialog.tsx';
 import { useAsk, useLiveQuery } from '../live/live.tsx';
 import { RequestError } from '../live/transport.ts';
 import { usePermission } from '../session/viewer.tsx';
@@ -80,17 +80,17 @@ const CreateDialog = ({ onClose }: { onClose: () => void }) => {
   const [url, setUrl] = useState('');
   const [chosen, setChosen] = useState<readonly AlarmKind[]>(allAlarms);
   return (
-    <OnceDialog<string>
+    <OneTimeResultDialog<string>
       title="Add a webhook"
       text="Skep posts a signed message to this address when something goes wrong, and when it is over."
-      submit="Add the webhook"
+      submitLabel="Add the webhook"
       permission="webhook:write"
       run={async (reason) => {
         const input = { name: name.trim(), url: url.trim(), alarms: [...chosen], reason };
         const { secret, operation } = (await ask(CreateWebhookDocument, { input })).createWebhook;
         return { shown: secret, failure: operation.failure };
       }}
-      show={(secret) => <Secret secret={secret} />}
+      renderResult={(secret) => <Secret secret={secret} />}
       onClose={onClose}
     >
       <TextField label="Name" value={name} onChange={setName} maxLength={100} required data-focus />
@@ -103,7 +103,7 @@ const CreateDialog = ({ onClose }: { onClose: () => void }) => {
         required
       />
       <AlarmFields chosen={chosen} onChange={setChosen} />
-    </OnceDialog>
+    </OneTimeResultDialog>
   );
 };
 
@@ -132,17 +132,17 @@ const EditDialog = ({ webhook, onClose }: { webhook: Webhook; onClose: () => voi
 const RotateDialog = ({ webhook: { id, name }, onClose }: { webhook: Webhook; onClose: () => void }) => {
   const ask = useAsk();
   return (
-    <OnceDialog<string>
+    <OneTimeResultDialog<string>
       title={`Replace the secret of ${name}`}
       text="For a while, messages are signed with both secrets."
-      submit="Replace the secret"
+      submitLabel="Replace the secret"
       permission="webhook:write"
       run={async (reason) => {
         const { secret, operation } = (await ask(RotateWebhookSecretDocument, { input: { id, reason } }))
           .rotateWebhookSecret;
         return { shown: secret, failure: operation.failure };
       }}
-      show={(secret) => <Secret secret={secret} />}
+      renderResult={(secret) => <Secret secret={secret} />}
       onClose={onClose}
     />
   );

@@ -1,7 +1,7 @@
 // What you may do, and settings of this browser.
 import { useState } from 'react';
 import { CreateSignInLinkDocument } from '../../generated/documents.ts';
-import { OnceDialog } from '../actions/once-dialog.tsx';
+import { OneTimeResultDialog } from '../actions/once-dialog.tsx';
 import { useAsk } from '../live/live.tsx';
 import { usePermission, useViewer } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
@@ -17,17 +17,17 @@ import { PasswordDialog } from './password.tsx';
 const LinkDialog = ({ onClose }: { onClose: () => void }) => {
   const ask = useAsk();
   return (
-    <OnceDialog<{ link: string; expiresAt: string }>
+    <OneTimeResultDialog<{ link: string; expiresAt: string }>
       title="Sign in on another device"
       text="Creates a link that signs in as you. It works once, for 5 minutes."
-      submit="Create the link"
+      submitLabel="Create the link"
       permission="session:create"
       run={async (reason) => {
         const { link, expiresAt, operation } = (await ask(CreateSignInLinkDocument, { input: { reason } }))
           .createSignInLink;
         return { shown: link && expiresAt ? { link, expiresAt } : null, failure: operation.failure };
       }}
-      show={({ link, expiresAt }) => (
+      renderResult={({ link, expiresAt }) => (
         <>
           <Paste text={link} label="sign-in link" />
           <p className="small quiet">

@@ -2,8 +2,8 @@
 import { RemoveStackDocument, RollbackStackDocument } from '../../generated/documents.ts';
 import { type Action, createAction } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
-import { refusalOf } from '../actions/judge.ts';
-import { InProgress, useRunning } from '../activity/in-progress.tsx';
+import { findActionRefusal } from '../actions/judge.ts';
+import { ActiveOperationBanner, useActiveOperation } from '../activity/in-progress.tsx';
 import { useAsk } from '../live/live.tsx';
 import { Logs } from '../logs/logs.tsx';
 import { Problems } from '../overview/problems.tsx';
@@ -24,7 +24,7 @@ export default ({ cluster, name }: { cluster: string; name: string }) => {
   const ask = useAsk();
   const open = useDialog();
   const { services = [], errors, loading, reload } = useServices(cluster, name);
-  const running = useRunning(
+  const running = useActiveOperation(
     cluster,
     (target) => target.name.startsWith(`${name}_`) || (target.kind === 'STACK' && target.name === name),
   );
@@ -33,7 +33,7 @@ export default ({ cluster, name }: { cluster: string; name: string }) => {
   if (isMissing && running)
     return (
       <Page title={name} path={path}>
-        <InProgress operation={running} />
+        <ActiveOperationBanner operation={running} />
       </Page>
     );
   if (isMissing)
@@ -77,7 +77,7 @@ export default ({ cluster, name }: { cluster: string; name: string }) => {
                 text: 'To before the last deployment',
                 whyNot: running
                   ? 'Wait until the change in progress ends, or stop it'
-                  : () => refusalOf(rollback),
+                  : () => findActionRefusal(rollback),
                 onChoose: start(rollback),
               },
               null,
@@ -88,7 +88,7 @@ export default ({ cluster, name }: { cluster: string; name: string }) => {
       }
     >
       <Errors errors={errors} onRetry={reload} />
-      {running && <InProgress operation={running} />}
+      {running && <ActiveOperationBanner operation={running} />}
       {mine.length > 0 && (
         <Section title="Problems">
           <Problems problems={mine} />
