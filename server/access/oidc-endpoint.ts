@@ -5,7 +5,7 @@ import type { Clock } from '../../shared/clock.ts';
 import type { Requester } from '../audit/actor.ts';
 import { anonymous, type Denials } from '../audit/denials.ts';
 import { createEndpoint, type Endpoint } from '../platform/endpoint.ts';
-import { Failure, failureInfo } from '../platform/failure.ts';
+import { Failure, toFailureInfo } from '../platform/failure.ts';
 import { uuidv7 } from '../platform/ids.ts';
 import type { Log } from '../platform/log.ts';
 import { createTake, sourceKey } from './attempts.ts';
@@ -180,10 +180,10 @@ export const createOidcEndpoint = ({
         requestId: uuidv7(),
         sourceAddress: sourceOf(request),
       });
-    response.writeHead(303, { location: `/#sign-in=${failureInfo(error).code}` }).end();
+    response.writeHead(303, { location: `/#sign-in=${toFailureInfo(error).code}` }).end();
   };
 
   const answering = (answer: typeof start): Endpoint =>
-    createEndpoint({ what: 'a sign-in', refuse, log }, answer);
+    createEndpoint({ description: 'a sign-in', sendError: refuse, log }, answer);
   return { start: answering(start), callback: answering(callback), end: answering(end) };
 };

@@ -7,7 +7,7 @@ import { createEndpoint, type Endpoint } from '../platform/endpoint.ts';
 import { Failure } from '../platform/failure.ts';
 import { uuidv7 } from '../platform/ids.ts';
 import type { Log } from '../platform/log.ts';
-import { readJson } from '../platform/read-json.ts';
+import { readJsonBody } from '../platform/read-json.ts';
 import type { Accounts } from './accounts.ts';
 import { actorOf, type Holder } from './holders.ts';
 import type { EnterByPassword } from './password-sign-in.ts';
@@ -60,7 +60,7 @@ export const createSessionEndpoint = ({
   };
 
   const signIn = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
-    const given = input.safeParse(await readJson(request, maxBodyBytes));
+    const given = input.safeParse(await readJsonBody(request, maxBodyBytes));
     if (!given.success)
       throw new Failure(
         'BAD_USER_INPUT',
@@ -92,7 +92,7 @@ export const createSessionEndpoint = ({
   };
 
   const methods = ['GET', 'POST', 'DELETE'];
-  return createEndpoint({ what: 'a sign-in or sign-out', methods, log }, async (request, response) => {
+  return createEndpoint({ description: 'a sign-in or sign-out', methods, log }, async (request, response) => {
     // Before anything else: another page must not sign its reader in as somebody, nor out.
     if (!isOwn(request))
       throw new Failure(

@@ -6,7 +6,7 @@ import type { Session as Row } from '../../prisma/generated/client.ts';
 import type { Requester } from '../audit/actor.ts';
 import type { Audited } from '../audit/audited.ts';
 import type { Transaction } from '../platform/database/database.ts';
-import { type Failure, notRecorded } from '../platform/failure.ts';
+import { auditUnavailable, type Failure } from '../platform/failure.ts';
 import { uuidv7 } from '../platform/ids.ts';
 import { createTake } from './attempts.ts';
 import { createEndings } from './endings.ts';
@@ -80,7 +80,7 @@ export const createSessions = async ({
   ];
   const unavailable = (what: string, error: unknown): Failure => {
     log.error({ err: error }, `a ${what} could not be recorded`);
-    return notRecorded(`the ${what}, so it did not happen`);
+    return auditUnavailable(`the ${what}, so it did not happen`);
   };
 
   const signOut = async (session: Session, requester: Requester): Promise<void> => {

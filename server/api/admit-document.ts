@@ -72,7 +72,7 @@ export const createAdmit = (
     const { operation: kind } = operation;
     const [root] = operation.selectionSet.selections;
     const field = root?.kind === Kind.FIELD ? root.name.value : kind;
-    requests.asks(kind, field, requester.requestId);
+    requests.setOperation(kind, field, requester.requestId);
     if (kind === OperationTypeNode.MUTATION) return count(field, requester).then(() => counts.request(kind));
     counts.request(kind);
   };

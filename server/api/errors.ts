@@ -1,7 +1,7 @@
 // What callers see of an error: a code and a message. Defects are hidden and logged.
 import { GraphQLError } from 'graphql';
 import { redactText } from '../../shared/redact.ts';
-import { Failure, failureInfo } from '../platform/failure.ts';
+import { Failure, toFailureInfo } from '../platform/failure.ts';
 import type { Log } from '../platform/log.ts';
 
 type Http = { status: number; headers?: Record<string, string> };
@@ -16,7 +16,7 @@ const httpOf = ({ code, retryAfterSeconds }: Failure): Http | null => {
 
 /** A Failure as a GraphQL error. */
 export const graphqlError = (failure: Failure): GraphQLError => {
-  const { code, message, hint, retryable } = failureInfo(failure);
+  const { code, message, hint, retryable } = toFailureInfo(failure);
   const http = httpOf(failure);
   const { retryAfterSeconds, details } = failure;
   const stackErrors = details.stackErrors?.map((error) => ({

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import * as z from 'zod';
 import { createEndpoint } from '../platform/endpoint.ts';
 import type { Log } from '../platform/log.ts';
-import { readJson } from '../platform/read-json.ts';
+import { readJsonBody } from '../platform/read-json.ts';
 
 const socketOf = (folder: string): string => join(folder, 'control.sock');
 const maxBodyBytes = 4_096;
@@ -25,12 +25,15 @@ export const listenLocally = async (
 ): Promise<() => void> => {
   const path = socketOf(folder);
   const server = createServer(
-    createEndpoint({ what: 'a command of this machine', methods: ['POST'], log }, async (asked, response) => {
-      const run = requests[(asked.url ?? '').slice(1)];
-      const body = await readJson(asked, maxBodyBytes);
-      const result = await run?.(body);
-      response.writeHead(run ? 200 : 404).end(JSON.stringify(result));
-    }),
+    createEndpoint(
+      { description: 'a command of this machine', methods: ['POST'], log },
+      async (asked, response) => {
+        const run = requests[(asked.url ?? '').slice(1)];
+        const body = await readJsonBody(asked, maxBodyBytes);
+        const result = await run?.(body);
+        response.writeHead(run ? 200 : 404).end(JSON.stringify(result));
+      },
+    ),
   );
   rmSync(path, { force: true });
   await new Promise<void>((resolve, reject) => server.once('error', reject).listen(path, resolve)).then(

@@ -4,7 +4,7 @@ import { refuseUpgrade } from '../access/socket-admission.ts';
 import type { Config } from '../config/config.ts';
 import { createFailingScript } from '../hosts/agents/install.ts';
 import type { Waiting } from '../platform/database/postgres/lease.ts';
-import { Failure, failureInfo } from '../platform/failure.ts';
+import { Failure, toFailureInfo } from '../platform/failure.ts';
 import type { Log } from '../platform/log.ts';
 import type { Certificate } from './certificate.ts';
 import { type Answer, type Listening, listen } from './listen.ts';
@@ -39,7 +39,7 @@ export const createStandby = ({
       .end(`${body}\n`);
   };
   const graphql: Answer = (_, response) => {
-    const { message, ...extensions } = failureInfo(
+    const { message, ...extensions } = toFailureInfo(
       new Failure('STANDBY', 'this server is waiting to take over from the active one', hint()),
     );
     send(response, 'application/json', JSON.stringify({ errors: [{ message, extensions }] }));

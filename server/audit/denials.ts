@@ -1,6 +1,6 @@
 // Denials on record: the first ones each by itself, a flood of them as counts, so that nobody can fill the history.
 
-import { type Failure, failureInfo } from '../platform/failure.ts';
+import { type Failure, toFailureInfo } from '../platform/failure.ts';
 import type { Actor } from './actor.ts';
 import type { Audited } from './audited.ts';
 
@@ -78,7 +78,7 @@ export const createDenials = ({
     events.transact(async (tx, emit) => {
       await audit.append(tx, emit, {
         ...denial,
-        failure: failureInfo(denial.failure),
+        failure: toFailureInfo(denial.failure),
         phase: 'DENIED',
         input,
       });

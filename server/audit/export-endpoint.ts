@@ -7,7 +7,7 @@ import { stringify } from 'csv-stringify';
 import * as z from 'zod';
 import { redactText } from '../../shared/redact.ts';
 import { createEndpoint, type Endpoint } from '../platform/endpoint.ts';
-import { Failure, notRecorded } from '../platform/failure.ts';
+import { auditUnavailable, Failure } from '../platform/failure.ts';
 import type { Requester } from './actor.ts';
 import type { Audited } from './audited.ts';
 import { exportLines, recordPages, type Wanted } from './export.ts';
@@ -94,7 +94,7 @@ export const createExportEndpoint = ({
       );
     } catch (error) {
       log.error({ err: error }, 'an export could not be recorded');
-      throw notRecorded('the export, so it sent nothing');
+      throw auditUnavailable('the export, so it sent nothing');
     }
   };
 
@@ -103,7 +103,7 @@ export const createExportEndpoint = ({
       for (const row of rows) yield { ...redactRecord(row), at: row.at.toISOString() };
   }
 
-  return createEndpoint({ what: 'an export', log }, async (request, response) => {
+  return createEndpoint({ description: 'an export', log }, async (request, response) => {
     const { requester, scope, onEnd } = await admit(request);
     const asked = parse(request.url);
     if (running >= maxExports)

@@ -3,7 +3,7 @@ import { resolve } from 'node:path';
 import * as z from 'zod';
 import { type OidcConfig, oidcOf } from '../access/oidc-config.ts';
 import { addressProblem } from '../platform/database/postgres/addresses.ts';
-import { postAddress } from '../platform/post-address.ts';
+import { parseOutboundUrl } from '../platform/post-address.ts';
 import { agentUrlList, findOwnAgentUrl } from './agent-urls.ts';
 import { mistypedSettings, problemOf } from './setting-problems.ts';
 
@@ -42,7 +42,7 @@ const hooksOf = (list: string, context: z.RefinementCtx): ReadonlyMap<string, st
   const hooks = new Map<string, string>();
   for (const each of list.split(',').flatMap((text) => text.trim() || [])) {
     const [name = '', ...rest] = each.split('=');
-    const url = postAddress(rest.join('='));
+    const url = parseOutboundUrl(rest.join('='));
     if (!/^[\w-]{1,50}$/.test(name) || hooks.has(name) || url === null) {
       context.addIssue({
         code: 'custom',

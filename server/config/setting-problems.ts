@@ -1,6 +1,6 @@
 // What is wrong with the server's settings, in words for the person who starts it.
 import type * as z from 'zod';
-import { probablyMeant } from '../platform/similar-names.ts';
+import { suggestName } from '../platform/similar-names.ts';
 
 /** Never repeats the value, which can be secret. */
 export const problemOf = (issue: z.core.$ZodIssue): string => {
@@ -17,6 +17,6 @@ export const mistypedSettings = (env: NodeJS.ProcessEnv, known: readonly string[
   Object.keys(env)
     .filter((name) => name.startsWith('SKEP_') && !known.includes(name))
     .flatMap((name) => {
-      const meant = probablyMeant(name, known);
+      const meant = suggestName(name, known);
       return meant === null ? [] : [`${name} is not a setting and was ignored. Did you mean ${meant}?`];
     });

@@ -1,7 +1,7 @@
 // Pages of Relay connections. A page size outside the limits is an error; it is never changed silently.
 // https://relay.dev/graphql/connections.htm
 import { Failure } from '../platform/failure.ts';
-import { comparing, type Order } from '../platform/order.ts';
+import { createComparator, type Order } from '../platform/order.ts';
 
 type Edge<T> = { readonly cursor: string; readonly node: T };
 
@@ -88,19 +88,19 @@ export type PageArgs = { first?: number | null | undefined; after?: string | nul
  */
 export const pageOfSorted = <T extends { id: string }>(
   sorted: readonly T[],
-  { keyOf, descending }: Order<T>,
+  { getKey, descending }: Order<T>,
   { first, after }: PageArgs,
 ): Page<T> & { totalCount: number } => {
   const size = pageSize('first', first ?? 50, 1_000);
-  const compare = comparing(descending);
+  const compare = createComparator(descending);
   let start = 0;
   if (after != null) {
     const at = decode(after);
     if (!Array.isArray(at) || at.length !== 2) throw otherCursor();
-    start = sorted.findIndex((item) => compare(keyOf(item), item.id, at[0], at[1]) > 0);
+    start = sorted.findIndex((item) => compare(getKey(item), item.id, at[0], at[1]) > 0);
     if (start === -1) start = sorted.length;
   }
-  const page = pageOf(sorted.slice(start, start + size), (item) => encode([keyOf(item), item.id]), {
+  const page = pageOf(sorted.slice(start, start + size), (item) => encode([getKey(item), item.id]), {
     next: start + size < sorted.length,
     previous: start > 0,
   });

@@ -54,7 +54,7 @@ export const createHostIndex = (known: readonly Host[]) => {
     list: (): readonly Host[] => [...hosts.values()],
     /** All, by name. */
     sorted: (): readonly Host[] => {
-      order ??= sortedBy([...hosts.values()], { keyOf: ({ name }) => name, descending: false }).map(
+      order ??= sortedBy([...hosts.values()], { getKey: ({ name }) => name, descending: false }).map(
         ({ id }) => id,
       );
       return order.flatMap((id) => hosts.get(id) ?? []);

@@ -5,11 +5,11 @@ import type { Host as Row } from '../../prisma/generated/client.ts';
 import { type Report, report } from '../../protocol/report.ts';
 import { hints } from '../../shared/hints.ts';
 import { sh } from '../../shared/shell-word.ts';
-import { changesOf } from '../platform/changes.ts';
+import { diffValues } from '../platform/changes.ts';
 import type { Transaction } from '../platform/database/database.ts';
 import type { Emit } from '../platform/events/event.ts';
 import { Failure, nameTaken } from '../platform/failure.ts';
-import { createGather } from '../platform/gather.ts';
+import { createBatcher } from '../platform/gather.ts';
 import type { Platform } from '../platform/platform.ts';
 import { type Host, hostScalars, type Quarantine } from './host.ts';
 import { createHostIndex } from './host-index.ts';
@@ -93,7 +93,7 @@ export const createHosts = async ({ db, events, clock, log }: Platform) => {
   ) => {
     const after = hostScalars(host);
     const old = before && hostScalars(before);
-    const changes = kind === 'UPDATED' ? changesOf(old, after) : [];
+    const changes = kind === 'UPDATED' ? diffValues(old, after) : [];
     if (kind === 'UPDATED' && changes.length === 0) return Promise.resolve();
     return emit({
       topic: 'HOST',
@@ -146,7 +146,7 @@ export const createHosts = async ({ db, events, clock, log }: Platform) => {
    * Changes that agents cause as they come and go, in one transaction for all that wait: a thousand that come back at
    * once would wait for a thousand commits. Inside the write queue, so that two changes at once cannot undo each other.
    */
-  const changeTogether = createGather<Asked, Done>(
+  const changeTogether = createBatcher<Asked, Done>(
     maxTogether,
     (take) =>
       events.transact(

@@ -1,5 +1,5 @@
 // How an operation ends.
-import { Failure, failureInfo } from '../platform/failure.ts';
+import { Failure, toFailureInfo } from '../platform/failure.ts';
 import type { Operation } from './operation.ts';
 
 export type Ending = Pick<Operation, 'state' | 'failure'>;
@@ -13,7 +13,7 @@ export const endingOf = ({ targets }: Operation, cancelled: boolean): Ending => 
     return {
       state: 'FAILED',
       failure: {
-        ...failureInfo(
+        ...toFailureInfo(
           new Failure(
             'PARTIAL',
             `${failed.length} of ${targets.length} targets failed: ${first?.message ?? ''}`,

@@ -6,9 +6,9 @@ import type { Requester } from '../audit/actor.ts';
 import type { Audited } from '../audit/audited.ts';
 import type { Denials } from '../audit/denials.ts';
 import { failpoint } from '../platform/failpoints.ts';
-import { Failure, failureInfo, needsPermission, notRecorded } from '../platform/failure.ts';
+import { auditUnavailable, Failure, needsPermission, toFailureInfo } from '../platform/failure.ts';
 import { uuidv7 } from '../platform/ids.ts';
-import { noTrace, type Trace } from '../platform/trace.ts';
+import { noopTrace, type Trace } from '../platform/trace.ts';
 import type { AnyAction, Authorize } from './action.ts';
 import { type ChangesSeen, createAddSeen } from './add-seen.ts';
 import { type CommonInput, inputHash, parseInput, withoutSecrets } from './input.ts';
@@ -45,7 +45,7 @@ export const createOperations = ({
   changesSeen = async () => [],
   inputHashKey = null,
   waitForAgents = async () => undefined,
-  trace = noTrace,
+  trace = noopTrace,
   clock,
   log,
   ...parts
@@ -117,7 +117,7 @@ export const createOperations = ({
 
   const refusedWith = (failure: Failure): Partial<Operation> => ({
     state: 'REFUSED',
-    failure: failureInfo(failure),
+    failure: toFailureInfo(failure),
     endedAt: clock.now(),
   });
 
@@ -186,10 +186,10 @@ export const createOperations = ({
     // As it is now: it may go on while this is written.
     await store.open(structuredClone(operation)).catch(async (error: unknown) => {
       // The same request came twice at once, and the other one is on record: writing works.
-      if (await earlier(operation).catch(() => null)) throw notRecorded('the change twice');
+      if (await earlier(operation).catch(() => null)) throw auditUnavailable('the change twice');
       log.error({ err: error, operation: operation.id }, 'an intent could not be recorded');
       recorded(false);
-      throw notRecorded('the change, so it did nothing');
+      throw auditUnavailable('the change, so it did nothing');
     });
     recorded(true);
   };
@@ -239,7 +239,7 @@ export const createOperations = ({
 
   /** Days may have passed, and another server may have ended it: neither going on nor a verdict would be honest. */
   const leave = async (operation: Operation): Promise<void> => {
-    const failure = failureInfo(
+    const failure = toFailureInfo(
       new Failure(
         'RESTORED',
         'the server was restored from a backup during this operation; its result is unknown, and nothing was sent again',

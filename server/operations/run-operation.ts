@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Clock } from '../../shared/clock.ts';
 import { hasRedactedValues } from '../../shared/redact.ts';
 import { failpoint } from '../platform/failpoints.ts';
-import { Failure, failureInfo, optionsLost } from '../platform/failure.ts';
+import { Failure, optionsLost, toFailureInfo } from '../platform/failure.ts';
 import type { Log } from '../platform/log.ts';
 import type { Attributes, Trace } from '../platform/trace.ts';
 import type { AnyAction, Authorize, Run } from './action.ts';
@@ -144,7 +144,7 @@ export const createOperationRunner = ({
       const refusal = await refusalOf(action, operation);
       // It was cancelled while it was being judged, which takes as long as a manager's engine does.
       leaveQueue.signal.throwIfAborted();
-      if (refusal) return { secret: null, ending: { state: 'REFUSED', failure: failureInfo(refusal) } };
+      if (refusal) return { secret: null, ending: { state: 'REFUSED', failure: toFailureInfo(refusal) } };
       operation.state = 'RUNNING';
       // What was judged is on record before the first command is sent: a restart goes on with it.
       const { plan, targets } = live.durable;
@@ -181,7 +181,7 @@ export const createOperationRunner = ({
   const failWith = (operation: Operation, error: unknown, resumed: boolean): Ending => {
     if (!(error instanceof Failure))
       log.error({ err: error, operation: operation.id }, 'an operation failed unexpectedly');
-    const failure = failureInfo(honest(error, { resumed, steps: operation.steps }));
+    const failure = toFailureInfo(honest(error, { resumed, steps: operation.steps }));
     if (operation.state === 'QUEUED')
       return { state: failure.code === 'CANCELLED' ? 'CANCELLED' : 'REFUSED', failure };
     for (const target of operation.targets) {

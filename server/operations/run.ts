@@ -1,6 +1,6 @@
 // An operation while it is carried out: its targets, steps and what is saved of them.
 import type { Clock } from '../../shared/clock.ts';
-import { Failure, failureInfo } from '../platform/failure.ts';
+import { Failure, toFailureInfo } from '../platform/failure.ts';
 import type { Log } from '../platform/log.ts';
 import type { Attributes, Trace } from '../platform/trace.ts';
 import type { Run, Tell } from './action.ts';
@@ -105,7 +105,7 @@ export const createRun = ({
       if (error instanceof Stopped) throw error;
       if (!(error instanceof Failure))
         log.error({ err: error, operation: operation.id }, 'a target failed unexpectedly');
-      target.failure = failureInfo(honest(error, { resumed, steps: operation.steps }));
+      target.failure = toFailureInfo(honest(error, { resumed, steps: operation.steps }));
       target.state = target.failure.code === 'OUTCOME_UNKNOWN' ? 'UNKNOWN' : 'FAILED';
     }
     save();

@@ -1,6 +1,6 @@
 // Waiting for a state of the world: asked again and again, since no engine tells when it is reached.
 import type { Clock } from '../../shared/clock.ts';
-import { type Failure, failureIsNull } from '../platform/failure.ts';
+import { type Failure, ignoreFailure } from '../platform/failure.ts';
 import type { Run } from './action.ts';
 
 /** When the time is over that callers give in seconds. Agents and engines have ten real ones (`Clock.patienceMs`). */
@@ -50,7 +50,7 @@ export const untilSeen = async <T>(
     run,
     async () => {
       began = run.clock.now();
-      return (await look().catch(failureIsNull)) || null;
+      return (await look().catch(ignoreFailure)) || null;
     },
     { timeoutMs, intervalMs },
   );

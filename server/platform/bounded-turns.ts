@@ -1,71 +1,78 @@
-// Work for many peers, a few milliseconds of it for each turn of the event loop: what all of them want at once holds up
-// nobody else.
+// A task queue that uses only a few milliseconds of each event loop iteration, so that a burst from many
+// peers blocks no other work.
 import { setImmediate } from 'node:timers/promises';
 
-const maxHeldMs = 25;
+const maxAcceptDelayMs = 25;
 
-/** @param mostMs of one turn, with what its pieces bring about in microtasks. @param onError hears of a piece that threw. */
-export const createBoundedTurns = (maxMs: number, onError: (error: unknown) => void) => {
+/**
+ * @param maxMs the time budget per iteration, including the microtasks that the tasks trigger.
+ * @param onError is called when a task throws.
+ */
+export const createTimeSlicedQueue = (maxMs: number, onError: (error: unknown) => void) => {
   let waiting: (() => void)[] = [];
-  let endsAtMs = 0;
-  let isCounting = false;
+  let sliceEndMs = 0;
+  let isSliceOpen = false;
   let isDraining = false;
-  let areComing = false;
+  let hasNewConnections = false;
 
-  const run = (piece: () => void): void => {
+  const run = (task: () => void): void => {
     try {
-      piece();
+      task();
     } catch (error) {
       onError(error);
     }
   };
 
-  /** A turn has its time from its first piece on. */
-  const count = async (): Promise<void> => {
-    isCounting = true;
-    endsAtMs = performance.now() + maxMs;
+  /** The time budget starts with the first task of an iteration. */
+  const startSlice = async (): Promise<void> => {
+    isSliceOpen = true;
+    sliceEndMs = performance.now() + maxMs;
     await setImmediate();
-    isCounting = false;
+    isSliceOpen = false;
   };
 
-  const nextTurn = async (): Promise<void> => {
-    const heldUntilMs = performance.now() + maxHeldMs;
+  const waitForNextSlice = async (): Promise<void> => {
+    const deadlineMs = performance.now() + maxAcceptDelayMs;
     do {
-      areComing = false;
+      hasNewConnections = false;
       await setImmediate();
-    } while (areComing && performance.now() < heldUntilMs);
-    endsAtMs = performance.now() + maxMs;
+    } while (hasNewConnections && performance.now() < deadlineMs);
+    sliceEndMs = performance.now() + maxMs;
   };
 
   const drain = async (): Promise<void> => {
     isDraining = true;
     while (waiting.length > 0) {
-      const taken = waiting;
+      const batch = waiting;
       waiting = [];
-      for (const piece of taken) {
-        // Others of this turn come first, and what the last piece brought about.
+      for (const task of batch) {
+        // Yield to pending microtasks first, including those that the previous task triggered.
         await null;
-        if (areComing || performance.now() >= endsAtMs) await nextTurn();
-        run(piece);
+        if (hasNewConnections || performance.now() >= sliceEndMs) await waitForNextSlice();
+        run(task);
       }
     }
     isDraining = false;
   };
 
   return {
-    /** Runs it now while this turn has time left and nothing waits; pieces run in the order in which they were added. */
-    add: (piece: () => void) => {
-      if (!isCounting) void count();
-      if (!isDraining && !areComing && performance.now() < endsAtMs) return run(piece);
-      waiting.push(piece);
+    /**
+     * Runs the task at once if there is budget left and the queue is empty. Tasks run in the order in which
+     * they were added.
+     */
+    add: (task: () => void) => {
+      if (!isSliceOpen) void startSlice();
+      if (!isDraining && !hasNewConnections && performance.now() < sliceEndMs) return run(task);
+      waiting.push(task);
       if (!isDraining) void drain();
     },
     /**
-     * Somebody has come in by a new connection: more may stand behind him, and libuv lets in one for each turn of the
-     * loop (https://github.com/libuv/libuv/pull/3696). Pieces wait for a turn in which nobody comes, or `mostHeldMs`.
+     * Reports an accepted connection. More may be pending, and libuv accepts only one per event loop
+     * iteration (https://github.com/libuv/libuv/pull/3696). Tasks therefore wait for an iteration without a
+     * new connection, or at most `maxAcceptDelayMs`.
      */
-    somebodyCame: (): void => {
-      areComing = true;
+    notifyNewConnection: (): void => {
+      hasNewConnections = true;
     },
   };
 };

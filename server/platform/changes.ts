@@ -1,30 +1,30 @@
-// The difference of two things, value by value.
+// Computes the differences between two values, property by property.
 
 import { isDeepStrictEqual } from 'node:util';
 import { isObject } from '../../shared/json.ts';
 import type { Change } from './events/event.ts';
 
-const parts = (value: unknown): [string, unknown][] | null =>
+const toEntries = (value: unknown): [string, unknown][] | null =>
   isObject(value) ? Object.entries(value) : null;
 
 /**
- * Each value that differs, by path: `role`, `labels.zone`, `status.state`. Lists are values. A part of a map that
- * is not there is null. An absent side (null) makes every value of the other one a change.
+ * Returns each value that differs, by path: `role`, `labels.zone`, `status.state`. Arrays are compared as a
+ * whole. A missing key counts as null. If one side is null, every value of the other side is a change.
  */
-export const changesOf = (before: unknown, after: unknown, path = ''): Change[] => {
+export const diffValues = (before: unknown, after: unknown, path = ''): Change[] => {
   if (isDeepStrictEqual(before, after)) return [];
-  const old = parts(before ?? {});
-  const now = parts(after ?? {});
-  if (old === null || now === null) return [{ path, old: before ?? null, new: after ?? null }];
-  const olds = new Map(old);
-  const news = new Map(now);
+  const oldEntries = toEntries(before ?? {});
+  const newEntries = toEntries(after ?? {});
+  if (oldEntries === null || newEntries === null) return [{ path, old: before ?? null, new: after ?? null }];
+  const oldValues = new Map(oldEntries);
+  const newValues = new Map(newEntries);
   if (
     path !== '' &&
-    (before === null || after === null || olds.size === 0 || news.size === 0) &&
-    olds.size + news.size === 0
+    (before === null || after === null || oldValues.size === 0 || newValues.size === 0) &&
+    oldValues.size + newValues.size === 0
   )
     return [{ path, old: before ?? null, new: after ?? null }];
-  return [...new Set([...olds.keys(), ...news.keys()])].flatMap((key) =>
-    changesOf(olds.get(key) ?? null, news.get(key) ?? null, path === '' ? key : `${path}.${key}`),
+  return [...new Set([...oldValues.keys(), ...newValues.keys()])].flatMap((key) =>
+    diffValues(oldValues.get(key) ?? null, newValues.get(key) ?? null, path === '' ? key : `${path}.${key}`),
   );
 };

@@ -1,4 +1,4 @@
-// Runs only so many tasks at a time. The others wait in the order in which they came.
+// Limits how many tasks run at a time. The others wait in FIFO order.
 
 export type ConcurrencyLimit = <Result>(task: () => Promise<Result>) => Promise<Result>;
 
@@ -11,7 +11,7 @@ export const createConcurrencyLimit = (maxRunning: number): ConcurrencyLimit => 
     try {
       return await task();
     } finally {
-      // The place goes directly to the next task, so that a newcomer cannot take it.
+      // The slot passes directly to the next task, so that a new task cannot take it.
       const next = waiting.shift();
       if (next) next();
       else running -= 1;

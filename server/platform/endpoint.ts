@@ -1,22 +1,23 @@
-// What is asked for beside GraphQL: which methods, which headers, and refusals in the form that GraphQL tells errors in.
+// An HTTP endpoint other than GraphQL. It checks the method, sets common headers, and reports errors in
+// GraphQL's format.
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { Failure, failureInfo } from './failure.ts';
+import { Failure, toFailureInfo } from './failure.ts';
 import type { Log } from './log.ts';
 
 export type Endpoint = (request: IncomingMessage, response: ServerResponse) => void;
 
-const statuses: Partial<Record<string, number>> = {
+const statusByCode: Partial<Record<string, number>> = {
   UNAUTHENTICATED: 401,
   FORBIDDEN: 403,
   BAD_USER_INPUT: 400,
   RATE_LIMITED: 429,
 };
 
-const answerFailure = (response: ServerResponse, error: unknown): void => {
-  const { code, message, hint, retryable } = failureInfo(error);
+const sendFailure = (response: ServerResponse, error: unknown): void => {
+  const { code, message, hint, retryable } = toFailureInfo(error);
   const retryAfter = error instanceof Failure ? error.retryAfterSeconds : null;
   response
-    .writeHead(statuses[code] ?? 500, {
+    .writeHead(statusByCode[code] ?? 500, {
       'content-type': 'application/json',
       ...(retryAfter === null ? {} : { 'retry-after': String(retryAfter) }),
     })
@@ -24,24 +25,24 @@ const answerFailure = (response: ServerResponse, error: unknown): void => {
 };
 
 /**
- * @param what is answered, in words, for the log.
- * @param methods that it takes. Default: GET.
- * @param refuse says in another way that it failed, when nothing was sent yet.
+ * @param description names the endpoint in the log.
+ * @param methods the allowed methods. Default: GET.
+ * @param sendError replaces the default error response. It is only called if no headers were sent yet.
  */
 export const createEndpoint =
   (
     {
-      what,
+      description,
       methods = ['GET'],
-      refuse = (_, response, error) => answerFailure(response, error),
+      sendError = (_, response, error) => sendFailure(response, error),
       log,
     }: {
-      what: string;
+      description: string;
       methods?: readonly string[];
-      refuse?: (request: IncomingMessage, response: ServerResponse, error: unknown) => void;
+      sendError?: (request: IncomingMessage, response: ServerResponse, error: unknown) => void;
       log: Log;
     },
-    answer: (request: IncomingMessage, response: ServerResponse) => Promise<void>,
+    handle: (request: IncomingMessage, response: ServerResponse) => Promise<void>,
   ): Endpoint =>
   (request, response) => {
     response
@@ -52,13 +53,13 @@ export const createEndpoint =
       response.writeHead(405, { allow: methods.join(', ') }).end();
       return;
     }
-    answer(request, response).catch((error: unknown) => {
+    handle(request, response).catch((error: unknown) => {
       if (response.headersSent) {
-        log.info({ err: error }, `${what} ended early`);
+        log.info({ err: error }, `${description} ended early`);
         response.destroy();
         return;
       }
-      if (!(error instanceof Failure)) log.error({ err: error }, `${what} failed unexpectedly`);
-      refuse(request, response, error);
+      if (!(error instanceof Failure)) log.error({ err: error }, `${description} failed unexpectedly`);
+      sendError(request, response, error);
     });
   };

@@ -1,7 +1,10 @@
 // The server's failpoints, which SKEP_FAILPOINTS arms for tests.
 import { createFailpoints } from '../../shared/failpoints.ts';
 
-/** All of a server that runs, in the order in which a change passes them. A test holds that each stands in the code once. */
+/**
+ * The failpoints of a running server, in the order in which a change passes them. A test checks that each
+ * appears in the code exactly once.
+ */
 export const failpointNames = [
   'migration.before',
   'migration.beforeCommit',
@@ -41,7 +44,7 @@ export const failpointNames = [
   'seal.someDeleted',
 ] as const;
 
-/** Of the sub-commands, which have a process of their own. */
+/** The failpoints of the subcommands, which run in their own process. */
 export const commandFailpointNames = [
   'backup.staged',
   'backup.packed',

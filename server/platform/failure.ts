@@ -1,9 +1,10 @@
-// The one error of the server: a code decides what a caller sees, what goes on record and whether a retry can help.
+// The server's error type. Its code determines what the caller sees, what is recorded and whether a retry can
+// help.
 import { redactText } from '../../shared/redact.ts';
 
 /**
- * Every code that an operation's `failure.code` or an error's `extensions.code` can have, with what it means.
- * Guards' names are codes too: an operation refused by guards has the first one's name.
+ * Every value of an operation's `failure.code` or an error's `extensions.code`, with its meaning. Guard names
+ * are codes too: an operation that guards refuse gets the name of the first guard.
  */
 export const failureCodes = {
   // Requests
@@ -126,8 +127,8 @@ export const failureCodes = {
 
 export type FailureCode = keyof typeof failureCodes;
 
-/** Whether the same call may succeed a little later without anybody changing anything. */
-const retryable: ReadonlySet<FailureCode> = new Set<FailureCode>([
+/** The codes for which the same call may succeed a little later without any intervention. */
+const retryableCodes: ReadonlySet<FailureCode> = new Set<FailureCode>([
   'PROVIDER_UNREACHABLE',
   'RATE_LIMITED',
   'STANDBY',
@@ -146,26 +147,29 @@ const retryable: ReadonlySet<FailureCode> = new Set<FailureCode>([
   'AUDIT_UNAVAILABLE',
 ]);
 
-/** What is told of a failure: on record, in answers, in events. */
+/** A failure as it appears in audit records, responses and events. */
 export type FailureInfo = { code: FailureCode; message: string; hint: string | null; retryable: boolean };
 
 /** Facts of a failure that other code needs, so that it does not have to read them from the message. They are not stored. */
 export type FailureDetails = {
   /** The name of the service that has the same port or name, if the caller may see it. */
   conflictingService?: string;
-  /** What is wrong in stack files, one for each line of the message. */
+  /** The errors in stack files, one for each line of the message. */
   stackErrors?: readonly { file: string; line: number; path: string; message: string }[];
 };
 
-/** Cannot be done. Expected: everything that is not a Failure is a defect and is masked. */
+/** An expected error. Any error that is not a Failure is a bug and is masked. */
 export class Failure extends Error {
   readonly code: FailureCode;
   readonly hint: string | null;
-  /** RATE_LIMITED: when to try again. */
+  /** For RATE_LIMITED: how long to wait before retrying. */
   readonly retryAfterSeconds: number | null;
   readonly details: FailureDetails;
 
-  /** @param message what is wrong, and which; never a secret. @param hint what to do. */
+  /**
+   * @param message what is wrong, and with which object. It must not contain a secret.
+   * @param hint what to do about it.
+   */
   constructor(
     code: FailureCode,
     message: string,
@@ -181,49 +185,53 @@ export class Failure extends Error {
   }
 }
 
-/** @param what is not on record, and what that means: `the export, so it sent nothing`. */
-export const notRecorded = (what: string): Failure =>
+/** @param subject what could not be recorded, and the consequence: `the export, so it sent nothing`. */
+export const auditUnavailable = (subject: string): Failure =>
   new Failure(
     'AUDIT_UNAVAILABLE',
-    `the server could not record ${what}`,
+    `the server could not record ${subject}`,
     'check the server’s disk, then try again',
   );
 
-/** @param why what of a command is lost since the server was restarted. */
-export const interrupted = (why: string): Failure => new Failure('INTERRUPTED', why, 'run the command again');
+/** @param message explains what was lost because the server stopped or restarted. */
+export const interrupted = (message: string): Failure =>
+  new Failure('INTERRUPTED', message, 'run the command again');
 
 export const optionsLost = (): Failure =>
   interrupted('the server restarted before it made this change, and does not store values of driver options');
 
 export const isFailureCode = (code: string): code is FailureCode => code in failureCodes;
 
-/** @param what it is that only one may be called so. */
-export const nameTaken = (name: string | null | undefined, what: string): Failure =>
-  new Failure('NAME_TAKEN', `the name ${name} is taken by another ${what}`, 'choose another name');
+/** @param subject the kind of object whose names must be unique. */
+export const nameTaken = (name: string | null | undefined, subject: string): Failure =>
+  new Failure('NAME_TAKEN', `the name ${name} is taken by another ${subject}`, 'choose another name');
 
-/** @param what needs it: the beginning of the sentence. */
-export const needsPermission = (what: string, permission: string): Failure =>
-  new Failure('FORBIDDEN', `${what} requires the permission ${permission}`, 'ask an admin');
+/** @param subject what requires the permission. It starts the message. */
+export const needsPermission = (subject: string, permission: string): Failure =>
+  new Failure('FORBIDDEN', `${subject} requires the permission ${permission}`, 'ask an admin');
 
-/** For `catch`, where a Failure is an answer as well: a defect stays one. */
-export const failureIsAnswer = (error: unknown): Failure => {
+/** A `catch` handler that returns a Failure as a value and rethrows any other error. */
+export const catchFailure = (error: unknown): Failure => {
   if (error instanceof Failure) return error;
   throw error;
 };
 
-/** For `catch`, where a look that fails now is made again: a Failure is null, a defect stays one. */
-export const failureIsNull = (error: unknown): null => {
+/**
+ * A `catch` handler for reads that are retried later. It returns null for a Failure and rethrows any other
+ * error.
+ */
+export const ignoreFailure = (error: unknown): null => {
   if (error instanceof Failure) return null;
   throw error;
 };
 
-/** The told form. A defect is INTERNAL without its message. */
-export const failureInfo = (error: unknown): FailureInfo =>
+/** Converts an error to its reported form. An unexpected error becomes INTERNAL and loses its message. */
+export const toFailureInfo = (error: unknown): FailureInfo =>
   error instanceof Failure
     ? {
         code: error.code,
         message: redactText(error.message),
         hint: error.hint,
-        retryable: retryable.has(error.code),
+        retryable: retryableCodes.has(error.code),
       }
     : { code: 'INTERNAL', message: 'a defect of Skep', hint: 'the log has it', retryable: false };

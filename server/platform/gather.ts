@@ -1,60 +1,67 @@
-// Gathers what many ask for one by one into one run for all of them.
+// Collects individual requests and processes them in batches.
 import { setTimeout as delay } from 'node:timers/promises';
 
-type Waiting<Ask, Answer> = { ask: Ask; resolve(answer: Answer): void; reject(error: unknown): void };
+type PendingRequest<Input, Result> = {
+  input: Input;
+  resolve(result: Result): void;
+  reject(error: unknown): void;
+};
 
 /**
- * @param apartMs from the end of one run to the begin of the next, so that more are gathered while many ask; whoever
- * asks later than that waits for nothing.
- * @param most of one run; it is not a limit of how many may wait, which is for who asks to bound.
- * @param run calls `take` once, when it has its turn, for those that wait by then, and answers each of them: an Error is
- * that one's refusal. When it rejects, all that it took are refused.
+ * @param minIntervalMs the pause between the end of one batch and the start of the next, so that batches grow
+ * under load. A request that arrives after the pause does not wait.
+ * @param maxBatchSize limits one batch. It does not limit how many requests may wait; callers must bound
+ * that.
+ * @param run calls `take` once, when it is ready, to get the requests that are waiting by then. It returns
+ * one result for each, and an Error rejects that request only. If `run` rejects, all requests that it took
+ * are rejected.
  */
-export const createGather = <Ask, Answer>(
-  most: number,
-  run: (take: () => readonly Ask[]) => Promise<readonly (Answer | Error)[]>,
-  apartMs = 0,
-): ((ask: Ask) => Promise<Answer>) => {
-  let waiting: Waiting<Ask, Answer>[] = [];
-  let isDue = false;
+export const createBatcher = <Input, Result>(
+  maxBatchSize: number,
+  run: (take: () => readonly Input[]) => Promise<readonly (Result | Error)[]>,
+  minIntervalMs = 0,
+): ((input: Input) => Promise<Result>) => {
+  let waiting: PendingRequest<Input, Result>[] = [];
+  let isScheduled = false;
   let endedMs = Number.NEGATIVE_INFINITY;
 
-  const go = async (): Promise<void> => {
-    isDue = true;
-    const waitMs = endedMs + apartMs - performance.now();
-    if (waitMs > 0 && waiting.length < most) await delay(waitMs);
-    let taken: Waiting<Ask, Answer>[] | null = null;
-    const take = (): readonly Ask[] => {
-      taken = waiting.splice(0, most);
-      isDue = false;
-      return taken.map(({ ask }) => ask);
+  const runBatch = async (): Promise<void> => {
+    isScheduled = true;
+    const waitMs = endedMs + minIntervalMs - performance.now();
+    if (waitMs > 0 && waiting.length < maxBatchSize) await delay(waitMs);
+    let taken: PendingRequest<Input, Result>[] | null = null;
+    const take = (): readonly Input[] => {
+      taken = waiting.splice(0, maxBatchSize);
+      isScheduled = false;
+      return taken.map(({ input }) => input);
     };
-    const all = (): Waiting<Ask, Answer>[] => {
+    const claimBatch = (): PendingRequest<Input, Result>[] => {
       if (taken) return taken;
-      // It never had its turn: nobody else would take them.
-      isDue = false;
-      const left = waiting;
+      // `run` never called `take`, and no other batch would pick these requests up.
+      isScheduled = false;
+      const remaining = waiting;
       waiting = [];
-      return left;
+      return remaining;
     };
     try {
-      const answers = await run(take);
-      for (const [index, { resolve, reject }] of all().entries()) {
-        const answer = answers[index];
-        if (answer instanceof Error) reject(answer);
-        else resolve(answer as Answer);
+      const results = await run(take);
+      for (const [index, { resolve, reject }] of claimBatch().entries()) {
+        const result = results[index];
+        if (result instanceof Error) reject(result);
+        else resolve(result as Result);
       }
     } catch (error) {
-      for (const { reject } of all()) reject(error);
+      for (const { reject } of claimBatch()) reject(error);
     }
     endedMs = performance.now();
-    // Not in `take`: what it leaves must not begin inside of what it was called by, such as a write.
-    if (waiting.length > 0 && !isDue) void go();
+    // The next batch starts here rather than in `take`, because it must not start inside the caller of
+    // `take`, such as a write.
+    if (waiting.length > 0 && !isScheduled) void runBatch();
   };
 
-  return (ask) =>
+  return (input) =>
     new Promise((resolve, reject) => {
-      waiting.push({ ask, resolve, reject });
-      if (!isDue) void go();
+      waiting.push({ input, resolve, reject });
+      if (!isScheduled) void runBatch();
     });
 };

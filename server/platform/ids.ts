@@ -1,8 +1,8 @@
-// Ids of our own rows: unique without a round trip, and sorted by the time they were made.
+// Generates row ids that are unique without a database round trip and sort by creation time.
 import { v7 } from 'uuid';
 
 /**
- * A UUID version 7 (RFC 9562, 5.7): 48 bits of Unix milliseconds, then a counter and random bits. Ids made in one
- * process sort, as text, in the order they were made.
+ * Returns a UUID version 7 (RFC 9562, 5.7): 48 bits of Unix milliseconds, then a counter and random bits.
+ * Within one process, the ids sort as text in creation order.
  */
 export const uuidv7 = (): string => v7();

@@ -1,41 +1,44 @@
-// Pings, so that a socket whose peer is gone is found out: one timer for all of them, a few sockets at each of its ticks.
+// Pings WebSockets to detect dead peers. One timer serves all sockets and pings one bucket of them per tick.
 import type { WebSocket } from 'ws';
 
-const ticks = 40;
+const bucketCount = 40;
 
-/** Terminates a socket that has not answered a ping when the next is due. @param everyMs between two pings of one. */
-export const createKeepAlive = (everyMs: number) => {
-  const turns = Array.from({ length: ticks }, () => new Set<WebSocket>());
-  const leave = turns.map(
-    (turn) =>
+/**
+ * Terminates a socket that has not responded to a ping by the time the next is due.
+ * @param intervalMs the time between two pings of a socket.
+ */
+export const createKeepAlive = (intervalMs: number) => {
+  const buckets = Array.from({ length: bucketCount }, () => new Set<WebSocket>());
+  const closeListeners = buckets.map(
+    (bucket) =>
       function closed(this: WebSocket): void {
-        turn.delete(this);
+        bucket.delete(this);
       },
   );
-  const unanswered = new WeakSet<WebSocket>();
-  let next = 0;
-  let newest = 0;
-  function answered(this: WebSocket): void {
-    unanswered.delete(this);
+  const awaitingPong = new WeakSet<WebSocket>();
+  let nextBucket = 0;
+  let lastAssignedBucket = 0;
+  function onPong(this: WebSocket): void {
+    awaitingPong.delete(this);
   }
   const tick = (): void => {
-    for (const socket of turns[next] ?? []) {
-      if (unanswered.has(socket)) socket.terminate();
+    for (const socket of buckets[nextBucket] ?? []) {
+      if (awaitingPong.has(socket)) socket.terminate();
       else if (socket.readyState === socket.OPEN) {
-        unanswered.add(socket);
+        awaitingPong.add(socket);
         socket.ping();
       }
     }
-    next = (next + 1) % ticks;
+    nextBucket = (nextBucket + 1) % bucketCount;
   };
-  const timer = setInterval(tick, everyMs / ticks).unref();
+  const timer = setInterval(tick, intervalMs / bucketCount).unref();
   return {
-    /** Until it closes. */
+    /** Pings the socket until it closes. */
     watch: (socket: WebSocket): void => {
-      // One after the other: those that came at once must not be pinged at once for ever.
-      newest = (newest + 1) % ticks;
-      turns[newest]?.add(socket);
-      socket.on('pong', answered).on('close', leave[newest] ?? answered);
+      // Assign buckets round-robin, so that sockets that connected together are not always pinged together.
+      lastAssignedBucket = (lastAssignedBucket + 1) % bucketCount;
+      buckets[lastAssignedBucket]?.add(socket);
+      socket.on('pong', onPong).on('close', closeListeners[lastAssignedBucket] ?? onPong);
     },
     stop: (): void => clearInterval(timer),
   };

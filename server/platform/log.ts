@@ -1,21 +1,22 @@
-// The server's log: JSON lines by pino, with secrets taken out on the way to their destination.
+// The server's log: JSON lines written by pino, with secrets redacted before they reach the destination.
 import { pino } from 'pino';
 import { redactLogLine } from '../../shared/redact.ts';
 
 /** A pino logger. Levels are pino's: trace, debug, info, warn, error, fatal. */
 export type Log = pino.Logger;
 
-/** What {@link createLog} takes. */
 export type LogOptions = {
   /** The lowest level that is written; `silent` for none. */
   readonly level: pino.LevelWithSilent;
-  /** One readable line instead of JSON, for a terminal. Default false. */
+  /** Writes readable lines instead of JSON, for a terminal. Default: false. */
   readonly pretty?: boolean;
-  /** Where lines go, each with its line end. Default: standard output. */
+  /** Receives each line, including its line ending. Default: standard output. */
   readonly destination?: pino.DestinationStream;
 };
 
-/** Makes the log. Every line is redacted as a whole, whichever field, message or stack it came from. */
+/**
+ * Creates the logger. Each line is redacted as a whole, which covers all fields, the message and the stack.
+ */
 export const createLog = ({ level, pretty = false, destination = pino.destination(1) }: LogOptions): Log =>
   pino(
     {
@@ -24,10 +25,10 @@ export const createLog = ({ level, pretty = false, destination = pino.destinatio
       timestamp: pino.stdTimeFunctions.isoTime,
       formatters: { level: (label) => ({ level: label }) },
     },
-    { write: (line) => destination.write(pretty ? readable(redactLogLine(line)) : redactLogLine(line)) },
+    { write: (line) => destination.write(pretty ? formatPretty(redactLogLine(line)) : redactLogLine(line)) },
   );
 
-const readable = (line: string): string => {
+const formatPretty = (line: string): string => {
   const { time, level, msg, err, ...rest }: Record<string, unknown> = JSON.parse(line);
   const stack = typeof err === 'object' && err !== null && 'stack' in err ? `\n${err.stack}` : '';
   const details = Object.entries(rest).map(([key, value]) => ` ${key}=${JSON.stringify(value)}`);

@@ -3,5 +3,5 @@ import type { Database } from './database/database.ts';
 import type { Events } from './events/events.ts';
 import type { Log } from './log.ts';
 
-/** What nearly every part of the server is made with. */
+/** The dependencies that nearly every part of the server needs. */
 export type Platform = { db: Database; events: Events; clock: Clock; log: Log };

@@ -1,7 +1,11 @@
-// The rule for addresses that this server posts to: HTTPS anywhere, plain HTTP to this machine only, no user in it.
+// Validates the URLs that this server posts to: HTTPS to any host, plain HTTP only to this machine, and no
+// credentials in the URL.
 
-/** Such an address; null: it is none. It may hold a secret: whoever refuses it names it nowhere. */
-export const postAddress = (text: string): URL | null => {
+/**
+ * Returns null if the URL is invalid or not allowed. It may contain a secret, so callers must not repeat it
+ * in an error.
+ */
+export const parseOutboundUrl = (text: string): URL | null => {
   const url = URL.parse(text);
   const isSafe =
     url !== null &&

@@ -37,7 +37,7 @@ export const fetchWithProxy = async (address: string, options: FetchOptions): Pr
       agent: createTunnelAgent(url, proxy, signal),
       signal,
     });
-    // After the response has begun, its body reports an error of the connection.
+    // Once the response has started, its body reports connection errors.
     request.on('error', () => undefined).end(body.length > 0 ? body : undefined);
     const [message] = await once(request, 'response');
     return toResponse(message);

@@ -1,31 +1,34 @@
-// The bytes of a request's body, of a bounded size.
+// Reads a request body up to a size limit.
 import type { IncomingMessage } from 'node:http';
 
-/** How long the rest of what is too large is read and dropped: who is answered while it sends loses the answer. */
+/**
+ * How long the rest of an oversized body is read and discarded. A client that is still sending would lose the
+ * response.
+ */
 const drainMs = 1_000;
 
-/** Rejects with what the caller makes of a body that has more than `most` bytes, or that ends before its end. */
+/** Rejects with `tooLarge()` if the body exceeds `maxBytes`, and with `endedEarly()` if it is cut off. */
 export const readBytes = (
   request: IncomingMessage,
-  most: number,
+  maxBytes: number,
   { tooLarge, endedEarly }: { tooLarge: () => Error; endedEarly: () => Error },
 ): Promise<Buffer> =>
   new Promise((resolve, reject) => {
     const chunks: Buffer[] = [];
     let bytes = 0;
-    /** Also told after the end of each request: an error that nobody hears of is not made. */
-    const endEarly = (): void => {
+    /** `close` also fires after every complete request. The error is only created when it is needed. */
+    const onClose = (): void => {
       if (!request.readableEnded) reject(endedEarly());
     };
     const onData = (chunk: Buffer): void => {
       bytes += chunk.length;
-      if (bytes <= most) return void chunks.push(chunk);
+      if (bytes <= maxBytes) return void chunks.push(chunk);
       request.off('data', onData).resume();
       setTimeout(() => reject(tooLarge()), drainMs).unref();
     };
     request
       .on('data', onData)
-      .once('end', () => (bytes > most ? reject(tooLarge()) : resolve(Buffer.concat(chunks))))
-      .once('error', endEarly)
-      .once('close', endEarly);
+      .once('end', () => (bytes > maxBytes ? reject(tooLarge()) : resolve(Buffer.concat(chunks))))
+      .once('error', onClose)
+      .once('close', onClose);
   });

@@ -1,39 +1,40 @@
-// Many callers ask for the same thing at once: a few reads answer them all, each begun after its callers had asked.
+// Coalesces concurrent reads of the same key. Every caller gets the result of a read that started after its
+// call.
 import { AsyncResource } from 'node:async_hooks';
 
-type Line = { running: number; next: { answer: Promise<unknown>; begin(): void } | null };
+type KeyState = { running: number; next: { result: Promise<unknown>; start(): void } | null };
 
-/** Runs the read of this key, or answers with the next one of it that begins. */
-export type ShareReads = <T>(key: string, read: () => Promise<T>) => Promise<T>;
+/** Runs the read, or returns the result of the next read of this key that starts. */
+export type ReadCoalescer = <T>(key: string, read: () => Promise<T>) => Promise<T>;
 
-/** @param most of one key that run at the same time; whoever asks meanwhile shares the one after them. */
-export const createShareReads = (most: number): ShareReads => {
-  const lines = new Map<string, Line>();
+/** @param maxConcurrent limits the concurrent reads of one key. Further callers share the next read. */
+export const createReadCoalescer = (maxConcurrent: number): ReadCoalescer => {
+  const states = new Map<string, KeyState>();
   return <T>(key: string, read: () => Promise<T>): Promise<T> => {
-    const line = lines.get(key) ?? { running: 0, next: null };
-    lines.set(key, line);
-    if (line.next) return line.next.answer as Promise<T>;
-    const ended = (): void => {
-      line.running -= 1;
-      if (line.next) line.next.begin();
-      else if (line.running === 0) lines.delete(key);
+    const state = states.get(key) ?? { running: 0, next: null };
+    states.set(key, state);
+    if (state.next) return state.next.result as Promise<T>;
+    const onSettled = (): void => {
+      state.running -= 1;
+      if (state.next) state.next.start();
+      else if (state.running === 0) states.delete(key);
     };
     const run = (): Promise<T> => {
-      line.running += 1;
-      const answer = read();
-      answer.then(ended, ended);
-      return answer;
+      state.running += 1;
+      const result = read();
+      result.then(onSettled, onSettled);
+      return result;
     };
-    if (line.running < most) return run();
-    let begin = (): void => undefined;
-    const answer = new Promise<T>((resolve) => {
-      // In the trace it belongs to who asked for it, not to the read before it.
-      begin = AsyncResource.bind(() => {
-        line.next = null;
+    if (state.running < maxConcurrent) return run();
+    let start = (): void => undefined;
+    const result = new Promise<T>((resolve) => {
+      // In traces, the read belongs to the caller that requested it, not to the previous read.
+      start = AsyncResource.bind(() => {
+        state.next = null;
         resolve(run());
       });
     });
-    line.next = { answer, begin };
-    return answer;
+    state.next = { result, start };
+    return result;
   };
 };

@@ -9,7 +9,10 @@ export const yieldToEventLoop = async (): Promise<void> => {
   await setImmediate();
 };
 
-/** As `map`, one item after the other. Awaiting alone would not do: promises settle without a turn of the event loop. */
+/**
+ * Like `map`, but sequential. Awaiting alone is not enough, because promises settle without yielding to the
+ * event loop.
+ */
 export const mapInSlices = async <Item, Result>(
   items: Iterable<Item>,
   transform: (item: Item) => Result | Promise<Result>,
@@ -26,7 +29,7 @@ export const mapInSlices = async <Item, Result>(
   return results;
 };
 
-/** As `Promise.all` of a `map`: all run side by side, but they are started in slices. */
+/** Like `Promise.all` over a `map`: the tasks run concurrently, but are started in slices. */
 export const startInSlices = async <Item>(
   items: Iterable<Item>,
   run: (item: Item) => Promise<void>,
@@ -34,7 +37,7 @@ export const startInSlices = async <Item>(
   const started: Promise<void>[] = [];
   await mapInSlices(items, (item) => {
     const running = run(item);
-    // One can fail before the last has started. `Promise.all` reports that afterwards.
+    // A task can fail before the last one has started. `Promise.all` reports that afterwards.
     running.catch(() => undefined);
     started.push(running);
   });

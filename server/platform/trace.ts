@@ -1,32 +1,35 @@
-// Where the time of a request went, for those who trace: what parts of the server are given, which know no exporter.
+// The tracing interfaces that the rest of the server uses. They are independent of any exporter.
 
-/** Never what a caller wrote: ids, kinds, codes, counts. */
+/** Attributes hold ids, kinds, codes and counts, never caller input. */
 export type Attributes = Readonly<Record<string, string | number | boolean>>;
 
 export type Span = {
   set(attributes: Attributes): void;
-  /** It did not succeed. @param code a stable one, never a sentence. */
+  /**
+   * Marks the span as failed.
+   * @param code a stable code, never a message.
+   */
   fail(code: string): void;
 };
 
-/** Does the work within a span: below the one that it is called in, or as the beginning of a trace. */
+/** Runs the work in a span, which is a child of the current span or the root of a new trace. */
 export type Trace = <T>(name: string, attributes: Attributes, work: (span: Span) => Promise<T>) => Promise<T>;
 
-const noSpan: Span = { set: () => undefined, fail: () => undefined };
+const noopSpan: Span = { set: () => undefined, fail: () => undefined };
 
-/** Nobody traces. */
-export const noTrace: Trace = (_, __, work) => work(noSpan);
+/** Used when tracing is off. */
+export const noopTrace: Trace = (_, __, work) => work(noopSpan);
 
-/** Of a request. https://www.w3.org/TR/trace-context/ */
+/** The headers of a request. https://www.w3.org/TR/trace-context/ */
 export type TraceHeaders = Readonly<Partial<Record<string, string | string[]>>>;
 
-/** A caller's request: it begins before it is known what is asked for, and is named by that. */
+/** Traces an API request. The span starts before the operation is known, and is named after it later. */
 export type RequestTrace = {
-  /** @param headers of the request; the trace goes on that they name. */
+  /** @param headers the request headers. If they name a trace, the span continues it. */
   during<T>(headers: TraceHeaders, work: () => Promise<T>): Promise<T>;
   /**
-   * What the request within which it is called asks for, now that it is let in; one that never is is no span. Nor is a
-   * subscription, which may last for days.
+   * Names the operation of the current request once it is admitted. A request that is never admitted produces
+   * no span, and neither does a subscription, which may last for days.
    */
-  asks(kind: string, field: string, requestId: string): void;
+  setOperation(kind: string, field: string, requestId: string): void;
 };

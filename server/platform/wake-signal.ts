@@ -1,51 +1,58 @@
-// A wake signal: tells all who wait that there may be something new. It carries nothing, so nothing can pile up in it.
+// A wake signal notifies all waiters that there may be new work. It carries no data, so nothing can pile up
+// in it.
 import { type Clock, createClock } from '../../shared/clock.ts';
 
-/** For one who looks, and then waits for a reason to look again: one that comes during a look counts, too. */
-export const createLookAgain = (clock: Clock) => {
+/**
+ * A wake signal for polling loops. It remembers a wake-up that arrives during a poll, so the next `wait`
+ * returns at once.
+ */
+export const createLatchedWakeSignal = (clock: Clock) => {
   const signal = createWakeSignal(clock);
-  let isWanted = false;
+  let isPending = false;
   return {
     wake: (): void => {
-      isWanted = true;
+      isPending = true;
       signal.wake();
     },
     wait: async (timeoutMs: number, stopping: AbortSignal): Promise<void> => {
-      if (!isWanted) await signal.wait(timeoutMs, stopping);
-      isWanted = false;
+      if (!isPending) await signal.wait(timeoutMs, stopping);
+      isPending = false;
     },
   };
 };
 
 export type WakeSignal = ReturnType<typeof createWakeSignal>;
 
-const realTime = createClock();
+const systemClock = createClock();
 
-/** @param clock by which it is waited. @default real time */
-export const createWakeSignal = (clock: Pick<Clock, 'after'> = realTime) => {
+/**
+ * @param clock measures the timeouts.
+ * @default real time
+ */
+export const createWakeSignal = (clock: Pick<Clock, 'after'> = systemClock) => {
   const waiting = new Set<() => void>();
   return {
     wake: (): void => {
-      for (const each of [...waiting]) each();
+      for (const wakeWaiter of [...waiting]) wakeWaiter();
     },
     /** Resolves at the next `wake`, after `timeoutMs`, or when the signal is aborted; never rejects. */
     wait: (timeoutMs: number, signal?: AbortSignal): Promise<'woken' | 'silent'> =>
       new Promise((resolve) => {
-        const end = (how: 'woken' | 'silent'): void => {
+        const end = (result: 'woken' | 'silent'): void => {
           cancel();
-          signal?.removeEventListener('abort', silent);
-          waiting.delete(woken);
-          resolve(how);
+          signal?.removeEventListener('abort', onTimeout);
+          waiting.delete(onWake);
+          resolve(result);
         };
-        const woken = (): void => end('woken');
-        const silent = (): void => end('silent');
-        const cancel = clock.after(timeoutMs, silent);
+        const onWake = (): void => end('woken');
+        const onTimeout = (): void => end('silent');
+        const cancel = clock.after(timeoutMs, onTimeout);
         if (signal?.aborted) {
-          silent();
+          onTimeout();
           return;
         }
-        signal?.addEventListener('abort', silent, { once: true });
-        waiting.add(woken);
+        signal?.addEventListener('abort', onTimeout, { once: true });
+        waiting.add(onWake);
       }),
   };
 };

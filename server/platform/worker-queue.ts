@@ -3,12 +3,12 @@ import type { Worker, WorkerOptions } from 'node:worker_threads';
 import { Failure, interrupted } from './failure.ts';
 
 export type WorkerLimits = {
-  /** For one request, without its time in the queue. */
+  /** The limit for one request, excluding its time in the queue. */
   timeoutMs: number;
-  /** Of the thread's heap. */
+  /** The limit for the thread's heap. */
   memoryMb: number;
   maxQueued: number;
-  /** Of all waiting requests together, in the unit of their `size`. */
+  /** The limit for all waiting requests together, in the unit of their `size`. */
   maxQueuedSize: number;
   /** The thread ends after this long without a request, which frees its memory. */
   idleMs: number;
@@ -22,7 +22,10 @@ export class WorkerLimitError extends Error {
   }
 }
 
-/** @param startWorker starts a thread that answers each message with one message. A thread that fails is replaced. */
+/**
+ * @param startWorker starts a thread that replies to each message with one message. A thread that fails is
+ * replaced.
+ */
 export const createWorkerQueue = <Request, Response>(
   startWorker: (options: WorkerOptions) => Worker,
   limits: WorkerLimits,

@@ -1,7 +1,7 @@
 // Every command and flag of docker for a swarm, typed after `skep`: the engine stores the same, and the same is printed.
 import { writeSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { changesOf } from '../../server/platform/changes.ts';
+import { diffValues } from '../../server/platform/changes.ts';
 import { at } from '../support/at.ts';
 import { engineOf } from '../support/engine-api.ts';
 import { startSystem } from '../support/system.ts';
@@ -61,7 +61,7 @@ describe('commands and flags of docker, on SIMULATED engines', () => {
     const isSame = async (): Promise<boolean> => {
       const found = await world.stored('services');
       different = cases.flatMap(({ flag }, index) => {
-        const changes = changesOf(expected[flag] ?? null, found.get(`skep-${index}`) ?? null);
+        const changes = diffValues(expected[flag] ?? null, found.get(`skep-${index}`) ?? null);
         const why = failures.get(flag) ?? (changes.length > 0 ? JSON.stringify(changes) : null);
         if (why === null) same.add(flag);
         return why === null || exceptions[flag] ? [] : [`${flag}: ${why}`];
@@ -152,7 +152,7 @@ describe('commands and flags of docker, on SIMULATED engines', () => {
       if (process.env.ONLY && !new RegExp(process.env.ONLY).test(flag)) continue;
       if (isRecording) expected[flag] = await resultOf('docker', flag, index);
       const result = await resultOf('skep', flag, index);
-      const changes = changesOf(expected[flag] ?? null, result ?? null);
+      const changes = diffValues(expected[flag] ?? null, result ?? null);
       const [command = '', first = '', ...more] = flag.split(/ (?=--)|\|/);
       const flags = [first, ...more].map((name) => `${command} ${name}`.trim());
       if (changes.length === 0) for (const one of flags) same.add(one);

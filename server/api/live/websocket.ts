@@ -10,7 +10,7 @@ import type { Requester } from '../../audit/actor.ts';
 import { onAccessEnd } from '../../graphql/access-end.ts';
 import { Failure } from '../../platform/failure.ts';
 import { createKeepAlive } from '../../platform/keep-alive.ts';
-import { textFrame } from '../../platform/text-frame.ts';
+import { encodeTextFrame } from '../../platform/text-frame.ts';
 import type { Credentials } from '../authenticate.ts';
 import { createMaskError, withoutHttp } from '../errors.ts';
 import { readParams } from '../request-body.ts';
@@ -137,7 +137,7 @@ export const createSocketEndpoint = ({
           contextValue: { ...parts, ...asker },
           send: (payload) => {
             if (stream.writableNeedDrain || socket.readyState !== socket.OPEN) return false;
-            stream.write(textFrame(`${head}${payload}}`));
+            stream.write(encodeTextFrame(`${head}${payload}}`));
             return true;
           },
         };
@@ -174,7 +174,7 @@ export const createSocketEndpoint = ({
         // Ends when the client's connection has taken it, so a slow client only holds up itself.
         send: async (text) => {
           if (socket.readyState === socket.OPEN)
-            await new Promise<void>((resolve) => stream.write(textFrame(text), () => resolve()));
+            await new Promise<void>((resolve) => stream.write(encodeTextFrame(text), () => resolve()));
         },
         close,
         onMessage: (take) =>

@@ -4,7 +4,7 @@ import type { Authorize, Run } from '../../operations/action.ts';
 import type { Target } from '../../operations/operation.ts';
 import type { Operations } from '../../operations/operations.ts';
 import { waitFor } from '../../operations/wait.ts';
-import { Failure, failureInfo } from '../../platform/failure.ts';
+import { Failure, toFailureInfo } from '../../platform/failure.ts';
 import type { ClusterDeps } from '../../swarm/clusters/deps.ts';
 import type { ChangeNode } from '../../swarm/nodes/change.ts';
 import { awaitChild, type Begun, beginChild, earlierChild, failureOfChild, requesterOf } from './child.ts';
@@ -51,7 +51,7 @@ export const planNow = async ({ planFleet }: Deps, run: Run, applied: ApplyPlan)
     run,
     () =>
       planFleet.plan(parsed, requesterOf(run.operation), filesOf.get(applied)).catch((error: unknown) => {
-        if (!(error instanceof Failure) || !failureInfo(error).retryable) throw error;
+        if (!(error instanceof Failure) || !toFailureInfo(error).retryable) throw error;
         why = error;
         return null;
       }),
@@ -124,7 +124,7 @@ export const carryStep = async (
     if (!failure) return;
     if (run.cancel.aborted && ended.state === 'CANCELLED') {
       target.state = 'SKIPPED';
-      target.failure = { ...failureInfo(failure), code: 'CANCELLED' };
+      target.failure = { ...toFailureInfo(failure), code: 'CANCELLED' };
       return;
     }
     throw failure;

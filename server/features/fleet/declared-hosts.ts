@@ -2,7 +2,7 @@
 import { hints } from '../../../shared/hints.ts';
 import type { Host } from '../../hosts/host.ts';
 import { Failure } from '../../platform/failure.ts';
-import { isSameMachine, probablyMeant } from '../../platform/similar-names.ts';
+import { isSameMachine, suggestName } from '../../platform/similar-names.ts';
 import type { FleetDocument, NodeEntry } from './document.ts';
 
 export type DeclaredHost = { host: Host; entry: NodeEntry };
@@ -63,7 +63,7 @@ const namedHost = (hosts: readonly Host[], { host: ref, line }: NodeEntry): Host
   if (found) return found;
   const alike = hosts.filter(({ name }) => isSameMachine(name, ref ?? ''));
   if (alike[0] && alike.length === 1) return alike[0];
-  const meant = probablyMeant(
+  const meant = suggestName(
     ref ?? '',
     hosts.map(({ name }) => name),
   );

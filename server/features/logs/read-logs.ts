@@ -1,7 +1,7 @@
 // Logs of many tasks as one: read where each ran, merged by time, and followed to the tasks that take their places.
 import { leastWindow } from '../../../protocol/channel.ts';
 import type { LogPosition } from '../../../protocol/streams.ts';
-import { Failure, failureInfo } from '../../platform/failure.ts';
+import { Failure, toFailureInfo } from '../../platform/failure.ts';
 import { type LogCursor, writeCursor } from './cursor.ts';
 import { createFindTasks, type PlacedTask, type Selection, type TaskDeps } from './find-tasks.ts';
 import { createMerge, type Entry } from './merge.ts';
@@ -78,7 +78,7 @@ export const createReadLogs = (deps: TaskDeps & TaskLogDeps): ReadLogs => {
           try {
             add(findTasks.known(clusterId, selection));
           } catch (error) {
-            const { code, message } = failureInfo(error);
+            const { code, message } = toFailureInfo(error);
             tell({ code, message: `new tasks are not shown: ${message}`, node: '', taskId: null });
           }
         });

@@ -5,7 +5,7 @@ import { hints } from '../../../shared/hints.ts';
 import { offline, whySilent } from '../../hosts/host.ts';
 import type { Run } from '../../operations/action.ts';
 import { deadlineOf, waitFor } from '../../operations/wait.ts';
-import { Failure, failureIsAnswer } from '../../platform/failure.ts';
+import { catchFailure, Failure } from '../../platform/failure.ts';
 import { isReachable } from '../../swarm/clusters/health/quorum.ts';
 import type { MaintenanceDeps } from './parts.ts';
 import type { Plan, Work } from './plan.ts';
@@ -41,7 +41,7 @@ const whyHostAway = async (
 const look = async (deps: MaintenanceDeps, { clusterId }: Plan, nodeId: string): Promise<string | Date> => {
   const away = await whyHostAway(deps, nodeId);
   if (away !== null) return away;
-  const state = await deps.read.fresh(clusterId).catch(failureIsAnswer);
+  const state = await deps.read.fresh(clusterId).catch(catchFailure);
   if (state instanceof Failure) return state.message;
   const node = state.nodes.find(({ id }) => id === nodeId);
   if (!node)

@@ -22,7 +22,7 @@ export const createMetricsEndpoint = ({
   log: Log;
 }): Endpoint => {
   let running = 0;
-  return createEndpoint({ what: 'a scrape', log }, async (request, response) => {
+  return createEndpoint({ description: 'a scrape', log }, async (request, response) => {
     if (scrape === null) {
       response.writeHead(404, { 'content-type': 'text/plain' }).end('metrics are off: SKEP_METRICS\n');
       return;

@@ -1,10 +1,10 @@
 // Keeps the list of what is wrong: looks again when something it rests on changed, and when a problem has lasted long enough.
 
 import type { RejectedAgents } from '../../hosts/agents/rejected-agents.ts';
-import { changesOf } from '../../platform/changes.ts';
+import { diffValues } from '../../platform/changes.ts';
 import type { Database } from '../../platform/database/database.ts';
 import type { Platform } from '../../platform/platform.ts';
-import { createLookAgain } from '../../platform/wake-signal.ts';
+import { createLatchedWakeSignal } from '../../platform/wake-signal.ts';
 import type { ClusterDeps } from '../../swarm/clusters/deps.ts';
 import type { SwarmState } from '../../swarm/services/state.ts';
 import type { WhyTask } from '../../swarm/services/why-task.ts';
@@ -71,7 +71,7 @@ export const createProblems = async ({
   const { clusters, hosts, state, whyTask, usage, declarations, rejectedAgents } = sources;
   /** Agents can connect from then on. */
   let startedAt = clock.now();
-  const { wake, wait } = createLookAgain(clock);
+  const { wake, wait } = createLatchedWakeSignal(clock);
   const stopping = new AbortController();
   /** As the events tell it. */
   let told: ReadonlyMap<string, Problem> = await toldBefore(db);
@@ -174,7 +174,7 @@ export const createProblems = async ({
     const ids = new Set([...before.keys(), ...now.keys()]);
     const changed = [...ids].flatMap((id) => {
       const [old, problem] = [before.get(id) ?? null, now.get(id) ?? null];
-      const changes = changesOf(
+      const changes = diffValues(
         old && JSON.parse(JSON.stringify(old)),
         problem && JSON.parse(JSON.stringify(problem)),
       );

@@ -17,7 +17,7 @@ import { readShellOutput, type ServerChannel, type ShellInput } from '../../../p
 import { parseJson } from '../../../shared/json.ts';
 import { createSocketAdmission, refuseUpgrade } from '../../access/socket-admission.ts';
 import type { Requester } from '../../audit/actor.ts';
-import { Failure, failureInfo } from '../../platform/failure.ts';
+import { Failure, toFailureInfo } from '../../platform/failure.ts';
 import type { Log } from '../../platform/log.ts';
 import type { OpenShell } from './open-shell.ts';
 import { type ShellRequest, shellRequest, terminalSize } from './shell-request.ts';
@@ -159,7 +159,7 @@ export const createShellEndpoint = ({
     serve(socket, request)
       .catch((error: unknown) => {
         if (!(error instanceof Failure)) log.error({ err: error }, 'a shell failed unexpectedly');
-        const { code, message, hint } = failureInfo(error);
+        const { code, message, hint } = toFailureInfo(error);
         return send(socket, JSON.stringify({ error: { code, message, hint } }));
       })
       .finally(() => {

@@ -10,7 +10,7 @@ import type { Run } from '../../operations/action.ts';
 import type { Operation, Target } from '../../operations/operation.ts';
 import { skipRest } from '../../operations/skip-rest.ts';
 import { deadlineOf } from '../../operations/wait.ts';
-import { Failure, failureIsNull } from '../../platform/failure.ts';
+import { Failure, ignoreFailure } from '../../platform/failure.ts';
 import { startInSlices } from '../../platform/time-slices.ts';
 import { requiredAllowances } from '../../swarm/clusters/object-rules/host-access.ts';
 import { converge } from '../../swarm/services/converge.ts';
@@ -210,7 +210,7 @@ export const tasksTold = (run: Run): Told =>
 const removeOldVersions = async ({ parts, run, plan, present }: Context, given: Given): Promise<void> => {
   const settled = given.judged?.stack ?? given.stack;
   if (unusedVersions(given.stack, settled, present, []).length === 0) return;
-  const services = await parts.services.all(plan.clusterId).catch(failureIsNull);
+  const services = await parts.services.all(plan.clusterId).catch(ignoreFailure);
   const old = services ? unusedVersions(given.stack, settled, present, services) : [];
   for (const each of old.filter(({ kind }) => given.mayWrite[kind]))
     await removeOne(parts, run, plan.clusterId, each).catch((error: unknown) => {

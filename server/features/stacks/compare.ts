@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { isObject, type Json, valueAt } from '../../../shared/json.ts';
 import { redactFields } from '../../../shared/redact.ts';
 import { imageLabel } from '../../../stack-file/converting.ts';
-import { changesOf } from '../../platform/changes.ts';
+import { diffValues } from '../../platform/changes.ts';
 import type { Change } from '../../platform/events/event.ts';
 import { asEngineShows } from './engine-defaults.ts';
 import type { PresentService } from './present.ts';
@@ -58,7 +58,7 @@ export const differenceOf = (
 ): Difference => {
   const [before, after] = [asEngineShows(present.spec, networkName), asEngineShows(wanted, networkName)];
   // The paths are shortened, so the redaction is told which part of a spec they start in.
-  const changes = changesOf(readable(before), readable(after)).map((change) => ({
+  const changes = diffValues(readable(before), readable(after)).map((change) => ({
     ...redactFields({ ...change, path: `ContainerSpec.${change.path}` }),
     path: change.path,
   }));

@@ -4,7 +4,7 @@ import { isObject } from '../../../shared/json.ts';
 import { hiddenValue } from '../../../shared/redact.ts';
 import type { Made } from '../../../stack-file/stack.ts';
 import type { Target } from '../../operations/operation.ts';
-import { Failure, failureInfo, failureIsNull } from '../../platform/failure.ts';
+import { Failure, ignoreFailure, toFailureInfo } from '../../platform/failure.ts';
 import { mapInSlices } from '../../platform/time-slices.ts';
 import { shown } from '../../swarm/services/differences.ts';
 import { byName } from './by-name.ts';
@@ -36,7 +36,7 @@ export const findOthersChanges = async ({
   written,
 }: Context): Promise<void> => {
   if (written.size === 0 || (plan.detach && [...written.values()].every(Boolean))) return;
-  const services = await readServicesOf(parts, plan.clusterId, plan.stack).catch(failureIsNull);
+  const services = await readServicesOf(parts, plan.clusterId, plan.stack).catch(ignoreFailure);
   if (services === null) return;
   const { targets } = run.operation;
   const made = new Map(targets.map(({ id, name }) => [id, name]));
@@ -55,7 +55,7 @@ export const findOthersChanges = async ({
     if (!now) {
       const { code, message, hint } = goneMeanwhile(target.name);
       target.state = 'FAILED';
-      target.failure = failureInfo(new Failure(code, atPlace(place, message), hint));
+      target.failure = toFailureInfo(new Failure(code, atPlace(place, message), hint));
       return;
     }
     const before = earlier.get(now.id) ?? null;

@@ -3,7 +3,7 @@
 import type { Made } from '../../../stack-file/stack.ts';
 import type { Target } from '../../operations/operation.ts';
 import { waitFor } from '../../operations/wait.ts';
-import { Failure, failureIsNull } from '../../platform/failure.ts';
+import { Failure, ignoreFailure } from '../../platform/failure.ts';
 import { readNetworks } from '../../swarm/networks/network.ts';
 import type { Context } from './deployment.ts';
 import { send } from './send.ts';
@@ -35,7 +35,7 @@ const renew = async (context: Context, id: string, network: Made): Promise<void>
   await run.step('wait', id, async (tell) => {
     tell(`${network.name} was removed, and its last tasks still end`);
     const isGone = async (): Promise<true | null> => {
-      const now = await readNetworks(parts, plan.clusterId, true).catch(failureIsNull);
+      const now = await readNetworks(parts, plan.clusterId, true).catch(ignoreFailure);
       return now && !now.networks.some((one) => one.id === id) ? true : null;
     };
     await waitFor(run, isGone, { timeoutMs: endingMs, intervalMs: 500 });

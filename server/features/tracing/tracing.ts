@@ -4,7 +4,7 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import type { OnSent } from '../../hosts/agents/commands.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { Log } from '../../platform/log.ts';
-import { noTrace, type RequestTrace, type Trace } from '../../platform/trace.ts';
+import { noopTrace, type RequestTrace, type Trace } from '../../platform/trace.ts';
 import type { Begun, OpenSpan } from './otlp.ts';
 import { placeCalls } from './place-calls.ts';
 
@@ -19,8 +19,8 @@ export type Tracing = {
 
 export const noTracing: Tracing = {
   isOn: false,
-  trace: noTrace,
-  requests: { during: (_, work) => work(), asks: () => undefined },
+  trace: noopTrace,
+  requests: { during: (_, work) => work(), setOperation: () => undefined },
   sent: () => ({ trace: false, ended: () => undefined }),
   stop: async () => undefined,
 };
@@ -105,7 +105,7 @@ export const createTracing = async ({
           },
           work,
         ),
-      asks: (kind, field, requestId) => {
+      setOperation: (kind, field, requestId) => {
         const found = current();
         if (!found) return;
         found.isDropped = kind === 'subscription';

@@ -2,7 +2,7 @@
 // environment, or part by part as recorded, where Docker has another one by now.
 import { sensitiveValues } from '../../../shared/redact.ts';
 import type { Operation } from '../../operations/operation.ts';
-import { changesOf } from '../../platform/changes.ts';
+import { diffValues } from '../../platform/changes.ts';
 import type { Change } from '../../platform/events/event.ts';
 import type { ReadServices } from '../../swarm/services/read.ts';
 import { type Service, setByPeople } from '../../swarm/services/swarm-service.ts';
@@ -42,7 +42,7 @@ const same = (one: readonly Change[], other: readonly Change[]): boolean => {
 const isPreviousSpec = (service: Service, changes: readonly Change[]): boolean =>
   service.previous !== null &&
   same(
-    changesOf(setByPeople(service.previous), setByPeople(service)),
+    diffValues(setByPeople(service.previous), setByPeople(service)),
     // In Docker's words: what a service has beside the parts that are read here.
     changes.filter(({ path }) => !/^[A-Z]/.test(path)),
   );

@@ -87,7 +87,7 @@ const checkName = ({ webhooks }: WebhookDeps, name: string | null, id: string): 
 
 /** Addresses and secrets are sealed in plans, which stand in the database. @throws Failure INTERRUPTED */
 const unseal = ({ seal }: WebhookDeps, sealed: string, id: string): string => {
-  const text = seal.open(sealed, `plan ${id}`);
+  const text = seal.decrypt(sealed, `plan ${id}`);
   if (text !== null) return text;
   throw interrupted('the server’s key has changed since');
 };
@@ -109,7 +109,7 @@ export const createWebhookAction = (deps: WebhookDeps) =>
       checkAddress(deps, url, requester);
       checkClusters(deps, input.clusters, requester);
       const id = uuidv7();
-      const plan = { ...input, id, host: hostOf(url), sealed: deps.seal.close(url, `plan ${id}`) };
+      const plan = { ...input, id, host: hostOf(url), sealed: deps.seal.encrypt(url, `plan ${id}`) };
       return {
         clusterId: deps.scopeOf(requester) === null ? null : (input.clusters?.[0] ?? null),
         plan,
@@ -189,7 +189,7 @@ export const updateWebhookAction = (deps: WebhookDeps) =>
         plan: {
           ...input,
           host: url === null ? null : hostOf(url),
-          sealed: url === null ? null : deps.seal.close(url, `plan ${input.id}`),
+          sealed: url === null ? null : deps.seal.encrypt(url, `plan ${input.id}`),
           /** As judged: a restart finds the new one. */
           hostBefore: webhook.host,
         },
@@ -241,7 +241,7 @@ export const rotateWebhookSecretAction = (deps: WebhookDeps) =>
     resolve: async (input, requester) => ({
       ...placed(findWebhook(deps, input.id, requester), deps.scopeOf(requester)),
       // In the plan, so that a server that goes on does not take away the one before by making another.
-      plan: { ...input, sealed: deps.seal.close(newSecret(), `plan ${input.id}`) },
+      plan: { ...input, sealed: deps.seal.encrypt(newSecret(), `plan ${input.id}`) },
     }),
     execute: (run, { id, overlapHours, sealed }) =>
       answerOfOne<Shown>(run, async () => {

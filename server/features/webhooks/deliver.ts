@@ -6,7 +6,7 @@ import type { Audited } from '../../audit/audited.ts';
 import type { Transaction } from '../../platform/database/database.ts';
 import type { Emit } from '../../platform/events/event.ts';
 import { failpoint } from '../../platform/failpoints.ts';
-import { createLookAgain } from '../../platform/wake-signal.ts';
+import { createLatchedWakeSignal } from '../../platform/wake-signal.ts';
 import { type Deliveries, isSeen, newId } from './deliveries.ts';
 import { type Attempt, type Delivery, isTaken, nextAttempt } from './delivery.ts';
 import type { Message } from './message.ts';
@@ -54,7 +54,7 @@ export const createDeliver = ({
   disableAfterMs: number;
   random?: () => number;
 }) => {
-  const { wake, wait } = createLookAgain(clock);
+  const { wake, wait } = createLatchedWakeSignal(clock);
   const stopping = new AbortController();
   const onTheWay = new Map<string, Promise<void>>();
   /** Deliveries that are on their way, with their webhooks. */

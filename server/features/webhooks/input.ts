@@ -1,6 +1,6 @@
 // What the inputs of webhooks have in common.
 import * as z from 'zod';
-import { postAddress } from '../../platform/post-address.ts';
+import { parseOutboundUrl } from '../../platform/post-address.ts';
 import { type AlarmKind, alarmKinds } from './alarms.ts';
 import { isLinkLocal } from './post.ts';
 
@@ -12,12 +12,13 @@ export const addressInput = (linkLocalAllowed: boolean) =>
     .string()
     .max(2_000)
     .refine(
-      (text) => postAddress(text) !== null,
+      (text) => parseOutboundUrl(text) !== null,
       'must be https://…, or http://… to this machine (127.0.0.1, [::1], localhost), without a user name',
     )
     .refine(
       (text) =>
-        linkLocalAllowed || !isLinkLocal((postAddress(text)?.hostname ?? '').replace(/^\[(.*)\]$/, '$1')),
+        linkLocalAllowed ||
+        !isLinkLocal((parseOutboundUrl(text)?.hostname ?? '').replace(/^\[(.*)\]$/, '$1')),
       'is a link-local address; to allow these, set SKEP_WEBHOOK_LINK_LOCAL on the server',
     );
 

@@ -6,7 +6,7 @@ import type { StoredEvent } from '../../platform/events/event.ts';
 import { failpoint } from '../../platform/failpoints.ts';
 import { uuidv7 } from '../../platform/ids.ts';
 import type { Platform } from '../../platform/platform.ts';
-import { createLookAgain } from '../../platform/wake-signal.ts';
+import { createLatchedWakeSignal } from '../../platform/wake-signal.ts';
 import { isAlarmKind } from './alarms.ts';
 import {
   applySteps,
@@ -61,7 +61,7 @@ export const createWatchAlarms = async ({
 }) => {
   const { reader } = events;
   const { hosts, clusters } = world;
-  const { wake, wait } = createLookAgain(clock);
+  const { wake, wait } = createLatchedWakeSignal(clock);
   const stopping = new AbortController();
   /** Or when the clock was set back to, if it was: a grace that began later than now would not end. */
   let startedAt = clock.now();

@@ -35,9 +35,9 @@ export const webhookOf = (
   seal: Seal,
 ): Webhook => ({
   ...row,
-  url: seal.open(urlSealed, `url ${row.id}`),
+  url: seal.decrypt(urlSealed, `url ${row.id}`),
   secrets: sealedSecrets.parse(JSON.parse(secretsJson)).flatMap(({ sealed, until }) => {
-    const text = seal.open(sealed, `secret ${row.id}`);
+    const text = seal.decrypt(sealed, `secret ${row.id}`);
     return text === null ? [] : [{ text, until }];
   }),
   // One that a later version knew is not told by this one.
@@ -53,10 +53,10 @@ export const columnsOf = (
   seal: Seal,
 ): Partial<Row> => ({
   ...same,
-  ...(typeof url === 'string' && { urlSealed: seal.close(url, `url ${id}`) }),
+  ...(typeof url === 'string' && { urlSealed: seal.encrypt(url, `url ${id}`) }),
   ...(secrets && {
     secretsJson: JSON.stringify(
-      secrets.map(({ text, until }) => ({ sealed: seal.close(text, `secret ${id}`), until })),
+      secrets.map(({ text, until }) => ({ sealed: seal.encrypt(text, `secret ${id}`), until })),
     ),
   }),
   ...(alarms && { alarmsJson: JSON.stringify(alarms) }),

@@ -20,7 +20,7 @@ import { refuseUnrecorded } from '../../platform/database/database-error.ts';
 import { failpoint } from '../../platform/failpoints.ts';
 import { Failure, isFailureCode, optionsLost } from '../../platform/failure.ts';
 import { uuidv7 } from '../../platform/ids.ts';
-import { createShareReads } from '../../platform/shared-reads.ts';
+import { createReadCoalescer } from '../../platform/shared-reads.ts';
 import type { Envelope, Links } from './agent-connections.ts';
 
 /** How a command ended, before its result is parsed. */
@@ -139,7 +139,7 @@ export const createCommands = ({
   /** Effects without a result: sent again when the agent comes back. */
   const effects = new Map<string, Pending>();
   const reads = new Map<string, Pending>();
-  const share = createShareReads(maxSameReads);
+  const share = createReadCoalescer(maxSameReads);
 
   links.onOpen((link) => {
     for (const { hostId, envelope } of effects.values()) if (hostId === link.hostId) link.push(envelope);

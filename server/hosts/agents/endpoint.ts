@@ -6,8 +6,8 @@ import type { CommandBody } from '../../../protocol/commands.ts';
 import { protocolName } from '../../../protocol/messages.ts';
 import { heartbeatSeconds } from '../../../protocol/timing.ts';
 import { refuseUpgrade } from '../../access/socket-admission.ts';
-import { createBoundedTurns } from '../../platform/bounded-turns.ts';
-import { Failure, failureInfo } from '../../platform/failure.ts';
+import { createTimeSlicedQueue } from '../../platform/bounded-turns.ts';
+import { Failure, toFailureInfo } from '../../platform/failure.ts';
 import { createKeepAlive } from '../../platform/keep-alive.ts';
 import { agentLimits, createAgentAdmission } from './admission.ts';
 import { type ConverseDeps, createConverse } from './conversation.ts';
@@ -35,7 +35,7 @@ export const createAgentEndpoint = ({
   const admission = createAgentAdmission();
   const converse = createConverse({ ...parts, admission });
   const keepAlive = createKeepAlive(heartbeatSeconds * 1_000);
-  const turns = createBoundedTurns(maxTurnMs, (error) =>
+  const turns = createTimeSlicedQueue(maxTurnMs, (error) =>
     log.error({ err: error }, 'a message of an agent was not taken'),
   );
   const sockets = new WebSocketServer({
@@ -53,7 +53,7 @@ export const createAgentEndpoint = ({
       error instanceof Error && 'code' in error && (error.code === 'EPIPE' || error.code === 'ECONNRESET');
     if (!(error instanceof Failure || isGone))
       log.error({ err: error }, 'an agent’s request failed unexpectedly');
-    const { code, message } = failureInfo(error);
+    const { code, message } = toFailureInfo(error);
     return { code, message };
   };
   const speakToOlder = createSpeakToOlder(mask, forOlderAgents);
@@ -113,7 +113,7 @@ export const createAgentEndpoint = ({
       const source = sourceOf(request);
       // Nobody else listens until its turn comes.
       socket.on('error', ignored);
-      turns.somebodyCame();
+      turns.notifyNewConnection();
       turns.add(() => {
         socket.off('error', ignored);
         if (socket.destroyed) return;

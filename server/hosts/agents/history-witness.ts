@@ -8,7 +8,7 @@ import type { Audited } from '../../audit/audited.ts';
 import { type ComparedHead, compareHeads } from '../../audit/compare-heads.ts';
 import type { Heads } from '../../audit/heads.ts';
 import type { Testimony } from '../../audit/verify.ts';
-import { createGather } from '../../platform/gather.ts';
+import { createBatcher } from '../../platform/gather.ts';
 import { uuidv7 } from '../../platform/ids.ts';
 import { createWakeSignal, type WakeSignal } from '../../platform/wake-signal.ts';
 import type { Hosts } from '../registry.ts';
@@ -65,7 +65,7 @@ export const createWitnesses = async ({
   const isOurs = createIsOurHead(identity);
 
   /** Many agents say at once what they keep, and mostly the same: one comparison for all of one turn of the loop. */
-  const compareTogether = createGather<readonly SignedHead[], readonly ComparedHead[]>(
+  const compareTogether = createBatcher<readonly SignedHead[], readonly ComparedHead[]>(
     maxTogether,
     async (take) => {
       await setImmediate();

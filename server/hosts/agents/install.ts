@@ -124,7 +124,7 @@ export const createAgentInstall = ({
   };
 
   const answer = (send: (response: ServerResponse) => Promise<void>): Endpoint =>
-    createEndpoint({ what: 'the download of an agent', log }, (_, response) => {
+    createEndpoint({ description: 'the download of an agent', log }, (_, response) => {
       response.setHeader('content-type', 'application/octet-stream');
       response.setTimeout(idleMs, () => response.destroy());
       return send(response);

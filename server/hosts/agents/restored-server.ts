@@ -9,7 +9,7 @@ import { hashesOf } from '../../audit/compare-heads.ts';
 import type { Heads } from '../../audit/heads.ts';
 import type { Generation } from '../../platform/database/generation.ts';
 import { Failure } from '../../platform/failure.ts';
-import { createGather } from '../../platform/gather.ts';
+import { createBatcher } from '../../platform/gather.ts';
 import type { Host } from '../host.ts';
 import type { Hosts } from '../registry.ts';
 import { createIsOurHead } from './our-heads.ts';
@@ -54,7 +54,7 @@ export const createBranches = ({
   const isOurs = createIsOurHead(identity);
 
   /** Asked by each agent that attaches: one query for all of one turn of the loop. Null: there is no such record. */
-  const hashAt = createGather<number, string | null>(maxHashes, async (take) => {
+  const hashAt = createBatcher<number, string | null>(maxHashes, async (take) => {
     await setImmediate();
     const asked = take();
     const hashes = await hashesOf(db.sql, asked);

@@ -1,6 +1,6 @@
 // Where the subnets of a swarm's networks come from, and whether hosts are in them. swarmkit takes them in order, the ingress
 // network's first, and does not look at the networks that the hosts themselves are in (moby#24220, #50011).
-import { overlap, sameSubnet } from '../../platform/subnet.ts';
+import { normalizeSubnet, subnetsOverlap } from '../../platform/subnet.ts';
 import { candidateAddresses } from '../addresses.ts';
 import type { Host } from '../host.ts';
 import { type Finding, warns } from './readiness.ts';
@@ -19,12 +19,12 @@ const otherPools = ['172.30.0.0/16', '192.168.128.0/17', '10.200.0.0/16', '100.6
 const subnetsOf = ({ report }: Host): string[] =>
   (report ? candidateAddresses(report) : [])
     .filter(({ prefixLength }) => prefixLength > 0 && prefixLength < 32)
-    .map(({ address, prefixLength }) => sameSubnet(`${address}/${prefixLength}`));
+    .map(({ address, prefixLength }) => normalizeSubnet(`${address}/${prefixLength}`));
 
 /** Hosts that are in one of these subnets, as text; null: none is. */
 export const hostsWithin = (hosts: readonly Host[], subnet: string): string | null => {
   const within = hosts.flatMap((host) => {
-    const own = subnetsOf(host).find((each) => overlap(each, subnet));
+    const own = subnetsOf(host).find((each) => subnetsOverlap(each, subnet));
     return own ? [`${host.name} (${own})`] : [];
   });
   return within.length === 0 ? null : within.slice(0, 8).join(', ');

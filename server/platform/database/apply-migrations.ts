@@ -1,4 +1,5 @@
-// Brings a database file to the newest schema when the server starts: all migrations that it lacks, or none.
+// Migrates a database file to the latest schema at server start. Either all pending migrations are applied or
+// none.
 import { closeSync, openSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { makeFolder } from '../../../shared/make-folder.ts';
@@ -11,9 +12,11 @@ import { pendingMigrations, readHistory, recordMigration } from './migration-his
 import { openSqlite, type Sqlite } from './open-sqlite.ts';
 import { setPragmas } from './sqlite-connection.ts';
 
-/** What {@link applyMigrations} takes. */
 export type ApplyMigrationsOptions = {
-  /** Path of the SQLite file; it and its folder are made, readable by the owner only, when they do not exist. */
+  /**
+   * The path of the SQLite file. If the file or its folder is missing, it is created with owner-only
+   * permissions.
+   */
   readonly file: string;
   /** Path of the folder with `<UTC stamp>_<name>/migration.sql`. */
   readonly folder: string;
@@ -21,19 +24,20 @@ export type ApplyMigrationsOptions = {
   readonly onUpdate?: (backup: string) => void;
 };
 
-/** What {@link applyMigrations} did: names of migrations, and the path of the copy made before (null: none needed). */
+/** The names of the applied migrations, and the path of the backup, which is null if none was needed. */
 export type MigrationReport = { readonly applied: readonly string[]; readonly backup: string | null };
 
 /**
- * Applies what the database lacks. Before it touches one that holds data it copies it to
- * `<file>.before-<first migration>`, kept there. All that it lacks and their rows in `_prisma_migrations` are one
- * transaction, checked for integrity and foreign keys before it commits: after a crash, or when one fails, the version of
- * before starts on the database, and the newest copy is the one that it would go back to.
+ * Applies the pending migrations. A database that holds data is first copied to `<file>.before-<first
+ * migration>`, and the copy is retained. The migrations and their rows in `_prisma_migrations` form one
+ * transaction, which is checked for integrity and foreign keys before it commits. After a crash or a failed
+ * migration, the previous version can therefore still start on the database, and the newest copy is the one
+ * to downgrade to.
+ * `prisma migrate deploy` is not used: it runs the statements of a migration one by one, keeps the first ones
+ * when a later one fails, and needs an engine binary from the Internet.
  *
- * `prisma migrate deploy` is not used: it runs the statements of a migration one by one, keeps the first ones when a
- * later one fails, and needs an engine binary from the Internet.
- *
- * @throws {DatabaseError} `MIGRATION_*`, `DATABASE_IN_USE`, `DATABASE_UNUSABLE` or `CORRUPT`; the message names the backup.
+ * @throws {DatabaseError} `MIGRATION_*`, `DATABASE_IN_USE`, `DATABASE_UNUSABLE` or `CORRUPT`. The message
+ * names the backup.
  */
 export const applyMigrations = async ({
   file,
@@ -44,9 +48,9 @@ export const applyMigrations = async ({
   makeFolder(dirname(file));
   const lock = lockFile(file);
   try {
-    const db = open(file);
+    const db = openDatabase(file);
     try {
-      return applyTo(db, migrations, onUpdate);
+      return applyPending(db, migrations, onUpdate);
     } finally {
       db.close();
     }
@@ -55,14 +59,14 @@ export const applyMigrations = async ({
   }
 };
 
-const open = (file: string) => {
+const openDatabase = (file: string) => {
   closeSync(openSync(file, 'a', 0o600));
   const db = openSqlite(file);
   setPragmas(db);
   return db;
 };
 
-const applyTo = (
+const applyPending = (
   db: Sqlite,
   migrations: readonly Migration[],
   onUpdate: (backup: string) => void,
@@ -78,21 +82,22 @@ const applyTo = (
     backUpDatabase(db, backup);
   }
 
-  // A rebuilt table is dropped and renamed, which must not cascade; cannot be set inside a transaction.
+  // Rebuilding a table drops and renames it, which must not cascade. This pragma cannot be set inside a
+  // transaction.
   db.pragma('foreign_keys = OFF');
   let current = first;
   try {
     db.exec('BEGIN IMMEDIATE');
     for (current of pending) {
       failpoint('migration.before');
-      applyOne(db, current);
+      applyMigration(db, current);
     }
-    // Once for all: it reads the whole database.
+    // The check reads the entire database, so it runs once for all migrations.
     checkIntegrity(db);
     failpoint('migration.beforeCommit');
     db.exec('COMMIT');
   } catch (cause) {
-    throw failed(current, cause, backup);
+    throw migrationFailed(current, cause, backup);
   } finally {
     if (db.inTransaction) db.exec('ROLLBACK');
   }
@@ -100,14 +105,14 @@ const applyTo = (
   return { applied: pending.map(({ name }) => name), backup };
 };
 
-const applyOne = (db: Sqlite, migration: Migration) => {
+const applyMigration = (db: Sqlite, migration: Migration) => {
   const startedAt = new Date();
   db.exec(migration.sql);
   if (!db.inTransaction) throw new Error('a migration must not end its transaction');
   recordMigration(db, migration, startedAt);
 };
 
-const failed = ({ name }: Migration, cause: unknown, backup: string | null) =>
+const migrationFailed = ({ name }: Migration, cause: unknown, backup: string | null) =>
   new DatabaseError(
     'MIGRATION_FAILED',
     `The migration ${name} failed and was undone: ${cause instanceof Error ? cause.message : cause}. ` +

@@ -1,6 +1,6 @@
 // The one error type of the database platform: what went wrong, with a code that callers can act on.
 
-import { notRecorded } from '../failure.ts';
+import { auditUnavailable } from '../failure.ts';
 
 /**
  * - `DISK_FULL`, `LOCKED`, `IO`, `READ_ONLY`, `CORRUPT`: the database could not write; nothing of the write was kept.
@@ -55,7 +55,7 @@ export class DatabaseError extends Error {
 export const refuseUnrecorded =
   (what: string) =>
   (error: unknown): never => {
-    throw error instanceof DatabaseError ? notRecorded(`${what}: ${error.code}`) : error;
+    throw error instanceof DatabaseError ? auditUnavailable(`${what}: ${error.code}`) : error;
   };
 
 /**

@@ -5,7 +5,7 @@ import type { Cluster as Row } from '../../../prisma/generated/client.ts';
 import { hints } from '../../../shared/hints.ts';
 import { external } from '../../audit/actor.ts';
 import type { Audited } from '../../audit/audited.ts';
-import { changesOf } from '../../platform/changes.ts';
+import { diffValues } from '../../platform/changes.ts';
 import type { Transaction } from '../../platform/database/database.ts';
 import type { Change, Emit } from '../../platform/events/event.ts';
 import { Failure } from '../../platform/failure.ts';
@@ -124,7 +124,7 @@ export const createClusters = async ({ db, events, audit, clock }: Omit<Audited,
   ) => {
     const after = toClusterScalars(cluster);
     const before = old && toClusterScalars(old);
-    const changes: Change[] = kind === 'UPDATED' ? changesOf(before, after) : [];
+    const changes: Change[] = kind === 'UPDATED' ? diffValues(before, after) : [];
     if (kind === 'UPDATED' && changes.length === 0) return Promise.resolve();
     return emit({
       topic: 'CLUSTER',

@@ -4,7 +4,7 @@ import * as z from 'zod';
 import { clusterOf, type Host } from '../../hosts/host.ts';
 import { defineAction, type Run, type ValidationResult } from '../../operations/action.ts';
 import type { Guard, Warning } from '../../operations/operation.ts';
-import { Failure, failureIsNull } from '../../platform/failure.ts';
+import { Failure, ignoreFailure } from '../../platform/failure.ts';
 import { nodeScalars } from '../clusters/changes/publish.ts';
 import type { Cluster } from '../clusters/cluster.ts';
 import { checkConfirmed, checkWritable, findCluster, requireCluster } from '../clusters/find.ts';
@@ -60,7 +60,7 @@ export const dissolveClusterAction = (deps: MembershipDeps) => {
     checkWritable(known);
     checkConfirmed(known, confirm);
     // A cluster that nobody can read any more is dissolved all the same, by what was seen last.
-    await read.fresh(id).catch(failureIsNull);
+    await read.fresh(id).catch(ignoreFailure);
     const cluster = clusters.find(id) ?? known;
     const away = members.find(({ hostId }) => links.of(hostId) === null);
     if (away)

@@ -19,7 +19,7 @@ import {
 import { optional } from '../../operations/input.ts';
 import type { Guard, Warning } from '../../operations/operation.ts';
 import { untilSeen } from '../../operations/wait.ts';
-import { Failure, failureIsNull } from '../../platform/failure.ts';
+import { Failure, ignoreFailure } from '../../platform/failure.ts';
 import {
   checkAddressIsLocal,
   defaultListenAddr,
@@ -198,7 +198,7 @@ export const joinHostsAction = (deps: MembershipDeps) => {
     return untilSeen(
       run,
       async () => {
-        await read.fresh(plan.cluster).catch(failureIsNull);
+        await read.fresh(plan.cluster).catch(ignoreFailure);
         return memberId(findHost(hosts, hostId, null), clusters, plan.cluster);
       },
       () =>

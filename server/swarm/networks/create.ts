@@ -13,9 +13,15 @@ import { type Authorize, defineAction, type Run } from '../../operations/action.
 import { optional } from '../../operations/input.ts';
 import type { Warning } from '../../operations/operation.ts';
 import { untilSeen } from '../../operations/wait.ts';
-import { changesOf } from '../../platform/changes.ts';
+import { diffValues } from '../../platform/changes.ts';
 import { Failure, nameTaken } from '../../platform/failure.ts';
-import { isCidr, isWithin, overlap, sameAddress, sameSubnet } from '../../platform/subnet.ts';
+import {
+  isCidr,
+  normalizeAddress,
+  normalizeSubnet,
+  subnetContains,
+  subnetsOverlap,
+} from '../../platform/subnet.ts';
 import { findCluster, getWritableCluster } from '../clusters/find.ts';
 import { changeThroughManager } from '../clusters/managers/change-through-manager.ts';
 import { canAskManager, type ObjectDeps } from '../clusters/managers/query-manager.ts';
@@ -33,16 +39,16 @@ const cidr = z
   .trim()
   .refine(isCidr, 'must be a subnet as a CIDR, such as 10.20.0.0/24')
   // What the engine answers is compared with it.
-  .transform(sameSubnet);
-const address = z.union([z.ipv4(), z.ipv6()], 'must be an IP address').transform(sameAddress);
+  .transform(normalizeSubnet);
+const address = z.union([z.ipv4(), z.ipv6()], 'must be an IP address').transform(normalizeAddress);
 
 const subnetInput = z
   .object({ subnet: cidr, gateway: optional(address), ipRange: optional(cidr) })
-  .refine(({ subnet, gateway }) => gateway === null || isWithin(subnet, gateway), {
+  .refine(({ subnet, gateway }) => gateway === null || subnetContains(subnet, gateway), {
     message: 'is not in the subnet',
     path: ['gateway'],
   })
-  .refine(({ subnet, ipRange }) => ipRange === null || isWithin(subnet, ipRange), {
+  .refine(({ subnet, ipRange }) => ipRange === null || subnetContains(subnet, ipRange), {
     message: 'is not in the subnet',
     path: ['ipRange'],
   });
@@ -64,7 +70,8 @@ export const createNetworkParts = z.object({
       .array(subnetInput)
       .max(20)
       .refine(
-        (all) => !all.some((one, at) => all.slice(at + 1).some((other) => overlap(one.subnet, other.subnet))),
+        (all) =>
+          !all.some((one, at) => all.slice(at + 1).some((other) => subnetsOverlap(one.subnet, other.subnet))),
         {
           message: 'overlap each other',
         },
@@ -96,7 +103,7 @@ const checkFree = ({ name, subnets, spec }: Plan, networks: readonly Network[]):
     throw nameTaken(name, 'network');
   for (const { subnet } of subnets)
     for (const network of networks) {
-      const taken = network.subnets.find((other) => overlap(other.subnet, subnet));
+      const taken = network.subnets.find((other) => subnetsOverlap(other.subnet, subnet));
       if (taken)
         throw new Failure(
           'SUBNET_TAKEN',
@@ -196,7 +203,7 @@ export const createNetworkAction = (deps: NetworkDeps) => {
               `run: skep network rm ${plan.name}. Then choose another subnet or none`,
             ),
     );
-    run.changed(seen.id, changesOf(null, { network: seen }));
+    run.changed(seen.id, diffValues(null, { network: seen }));
     return seen;
   };
 

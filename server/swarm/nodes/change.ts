@@ -4,8 +4,8 @@ import type { Clock } from '../../../shared/clock.ts';
 import { hints } from '../../../shared/hints.ts';
 import type { Run } from '../../operations/action.ts';
 import { waitFor } from '../../operations/wait.ts';
-import { changesOf } from '../../platform/changes.ts';
-import { Failure, failureIsNull } from '../../platform/failure.ts';
+import { diffValues } from '../../platform/changes.ts';
+import { Failure, ignoreFailure } from '../../platform/failure.ts';
 import { getWritableCluster, requireCluster } from '../clusters/find.ts';
 import type { UnlessLeaderless } from '../clusters/health/leaderless.ts';
 import { changeThroughManager, type ManagerChange } from '../clusters/managers/change-through-manager.ts';
@@ -126,7 +126,7 @@ export const createChangeNode = ({
       const before = requireCluster(parts.clusters, clusterId).nodes.get(nodeId);
       const observed = (after: NodeObservation | undefined, at: Date): void => {
         run.observed(at);
-        if (before && after) run.changed(nodeId, changesOf(setByPeople(before), setByPeople(after)));
+        if (before && after) run.changed(nodeId, diffValues(setByPeople(before), setByPeople(after)));
       };
       let shown: SeenAlone | null = null;
       const unknown = await run.step('update', nodeId, async (tell) => {
@@ -153,7 +153,7 @@ export const createChangeNode = ({
         const state = await waitFor(
           run,
           async () => {
-            const fresh = await read.fresh(clusterId).catch(failureIsNull);
+            const fresh = await read.fresh(clusterId).catch(ignoreFailure);
             const node = fresh?.nodes.find(({ id }) => id === nodeId);
             missing = fresh !== null && !node;
             if (fresh && node && seen(node, fresh)) return fresh;

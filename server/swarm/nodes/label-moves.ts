@@ -1,7 +1,7 @@
 // Which tasks a change of labels moves: those of services that are constrained by one of them and no longer fit.
 
 import type { Warning } from '../../operations/operation.ts';
-import { Failure, failureIsAnswer } from '../../platform/failure.ts';
+import { catchFailure, Failure } from '../../platform/failure.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
 import { fits } from './placement.ts';
 import type { ReadWorkload, Workload } from './workload.ts';
@@ -58,7 +58,7 @@ export const nothingRuns: Workload = { services: [], tasks: [] };
 
 /** The workload, or why it cannot be read. Begun beside the read of the nodes, which it is not to make slower. */
 export const workloadNow = (workload: ReadWorkload, clusterId: string): Promise<Workload | Failure> =>
-  workload.ofCluster(clusterId).catch(failureIsAnswer);
+  workload.ofCluster(clusterId).catch(catchFailure);
 
 /**
  * TASKS_MOVE for each node whose tasks do. Where the workload cannot be read, WORKLOAD_UNKNOWN, for a label can be set

@@ -1,7 +1,7 @@
 // Why a task was killed: the managers do not know of its memory and its health checks, the engine that ran it does.
 import { redactText } from '../../../shared/redact.ts';
 import type { HostDeps } from '../../hosts/parts.ts';
-import { failureIsNull } from '../../platform/failure.ts';
+import { ignoreFailure } from '../../platform/failure.ts';
 import type { Task } from './tasks.ts';
 
 /** The tasks, with the reason of the engine behind their errors: lack of memory, or what the health check said. Never rejects. */
@@ -44,7 +44,7 @@ export const createExplainKills = ({
     if (!host || !links.of(host.id)) return;
     const said = await commands
       .read(host.id, { kind: 'ReadContainers', endedTasks: tasks }, askMs)
-      .catch(failureIsNull);
+      .catch(ignoreFailure);
     if (said === null) return;
     const { outOfMemory = [], health = [] } = said;
     for (const id of tasks) {

@@ -1,7 +1,7 @@
 // What a drain will do to what runs: counted on state read afresh, before anything is done.
 
 import type { Impact, Warning } from '../../operations/operation.ts';
-import { Failure, failureIsAnswer } from '../../platform/failure.ts';
+import { catchFailure, Failure } from '../../platform/failure.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
 import { isGlobal, roomFor, roomsOf } from './placement.ts';
 import { noImpact } from './role-rules.ts';
@@ -117,7 +117,7 @@ export const previewDrain = async (
   targets: readonly NodeObservation[],
 ): Promise<{ impact: Impact; warnings: Warning[] }> => {
   const [read, stays] = await Promise.all([
-    workload.ofCluster(clusterId).catch(failureIsAnswer),
+    workload.ofCluster(clusterId).catch(catchFailure),
     Promise.all(targets.map(async (node) => ({ node, found: await workload.standalone(node.id) }))),
   ]);
   const known = stays.flatMap(({ found }) => (found === null ? [] : [found.standalone]));

@@ -3,7 +3,7 @@ import { hints } from '../../../shared/hints.ts';
 import type { Requester } from '../../audit/actor.ts';
 import type { Hosts } from '../../hosts/registry.ts';
 import { Failure } from '../../platform/failure.ts';
-import { isSameMachine, probablyMeant } from '../../platform/similar-names.ts';
+import { isSameMachine, suggestName } from '../../platform/similar-names.ts';
 import type { Cluster, ObservedNode } from '../clusters/cluster.ts';
 import type { ClusterDeps } from '../clusters/deps.ts';
 import { findCluster, listClustersInScope } from '../clusters/find.ts';
@@ -71,7 +71,7 @@ export const createFindNodes = ({
           'use the full id',
         );
     }
-    const meant = probablyMeant(
+    const meant = suggestName(
       ref,
       everywhere.flatMap(({ node }) => namesOf(node)),
     );

@@ -2,7 +2,7 @@
 import type { WorkloadService } from '../../../protocol/results/workload.ts';
 import type { ResultOf } from '../../../protocol/results.ts';
 import type { HostDeps } from '../../hosts/parts.ts';
-import { failureIsNull } from '../../platform/failure.ts';
+import { ignoreFailure } from '../../platform/failure.ts';
 import { askManager, type ManagerDeps } from '../clusters/managers/query-manager.ts';
 import type { ExplainKills } from './out-of-memory.ts';
 import { parseTasks, type Task } from './tasks.ts';
@@ -46,7 +46,7 @@ export const createReadWorkload = ({
       return parts.commands
         .read(host.id, { kind: 'ReadContainers' }, containersMs)
         .then(({ running, standalone, names }) => ({ running, standalone, names }))
-        .catch(failureIsNull);
+        .catch(ignoreFailure);
     },
   };
 };

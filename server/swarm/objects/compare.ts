@@ -1,7 +1,7 @@
 // Two reads of the objects of a kind, compared: what is told, and what of it people set.
 
 import { redactedValue } from '../../../shared/redact.ts';
-import { changesOf } from '../../platform/changes.ts';
+import { diffValues } from '../../platform/changes.ts';
 import type { Change } from '../../platform/events/event.ts';
 import { mapInSlices } from '../../platform/time-slices.ts';
 import { isSetPart } from '../services/swarm-service.ts';
@@ -44,7 +44,7 @@ const withoutDigests = (changes: Change[]): Change[] =>
   });
 
 const differing = (before: Told | null, after: Told): Change[] =>
-  withoutDigests(changesOf(before, after).filter((change) => !saysNothing.has(partOf(change))));
+  withoutDigests(diffValues(before, after).filter((change) => !saysNothing.has(partOf(change))));
 
 /**
  * A read through a manager that lags takes nothing back: the higher version stands.

@@ -37,7 +37,7 @@ export const createRegistries = async ({
     const { clusterId, registry } = row;
     const key = keyOf(clusterId, registry);
     if (!clusters.find(clusterId)) forget(clusterId);
-    else if (seal.open(row.passwordSealed, key) !== null) rows.set(key, row);
+    else if (seal.decrypt(row.passwordSealed, key) !== null) rows.set(key, row);
     else
       log.error(
         { clusterId, registry },
@@ -55,7 +55,7 @@ export const createRegistries = async ({
         .sort((a, b) => (a.registry < b.registry ? -1 : 1)),
     save: async ({ clusterId, registry, ...told }: SavedCredentials, password: string): Promise<void> => {
       const key = keyOf(clusterId, registry);
-      const row = { clusterId, registry, ...told, passwordSealed: seal.close(password, key) };
+      const row = { clusterId, registry, ...told, passwordSealed: seal.encrypt(password, key) };
       await db.write(async (tx) => {
         await tx.registryCredentials.deleteMany({ where: { clusterId, registry } });
         await tx.registryCredentials.create({ data: row });
@@ -68,7 +68,7 @@ export const createRegistries = async ({
       const registry = registryOf(image);
       const key = keyOf(clusterId, registry);
       const row = rows.get(key);
-      const password = row && seal.open(row.passwordSealed, key);
+      const password = row && seal.decrypt(row.passwordSealed, key);
       return row && password != null ? loginHeader(registry, { username: row.username, password }) : null;
     },
   };

@@ -5,7 +5,7 @@ import { type CommandResult, failureOf } from '../../hosts/agents/commands.ts';
 import type { Run } from '../../operations/action.ts';
 import type { Target } from '../../operations/operation.ts';
 import { deadlineOf } from '../../operations/wait.ts';
-import { changesOf } from '../../platform/changes.ts';
+import { diffValues } from '../../platform/changes.ts';
 import type { Change as SeenChange } from '../../platform/events/event.ts';
 import { Failure } from '../../platform/failure.ts';
 import { expectObjects } from '../clusters/changes/object-expectations.ts';
@@ -126,7 +126,7 @@ export const changeService = async (
     run.changed(serviceId, [
       ...(run.resumed && !unchanged
         ? changesBefore(seen.service, body)
-        : changesOf(setByPeople(before.service), setByPeople(seen.service))),
+        : diffValues(setByPeople(before.service), setByPeople(seen.service))),
       ...(body.kind === 'UpdateService' && body.before ? otherChanges(body.before, body.change) : []),
     ]);
 };
@@ -135,7 +135,7 @@ export const changeService = async (
 const changesBefore = (service: Service, body: Change['body']): SeenChange[] => {
   const own = body.kind === 'UpdateService' ? new Set<string>(optionsIn(body.change)) : null;
   if (service.previous === null) return [];
-  const changes = changesOf(setByPeople(service.previous), setByPeople(service));
+  const changes = diffValues(setByPeople(service.previous), setByPeople(service));
   return changes.filter(({ path }) => own?.has(path.split('.')[0] ?? path) ?? true);
 };
 

@@ -5,7 +5,7 @@ import type { Run, Tell } from '../../operations/action.ts';
 import type { Target } from '../../operations/operation.ts';
 import { skipTarget } from '../../operations/skip-rest.ts';
 import { waitFor } from '../../operations/wait.ts';
-import { Failure, failureIsAnswer } from '../../platform/failure.ts';
+import { catchFailure, Failure } from '../../platform/failure.ts';
 import { hasNotEnded, type Task } from '../nodes/tasks.ts';
 import type { ReadServices, ServiceRead } from './read.ts';
 import { findsNoPlace, keepsFailing, lacksImage, reasonsOf, standingOf } from './standing.ts';
@@ -102,7 +102,7 @@ export const converge = async (
   let most = { running: 0, at: run.clock.now() };
   const look = async (): Promise<ServiceRead | 'cancelled' | 'gone' | null> => {
     if (run.cancel.aborted) return 'cancelled';
-    const seen = await read.one(clusterId, serviceId).catch(failureIsAnswer);
+    const seen = await read.one(clusterId, serviceId).catch(catchFailure);
     if (seen instanceof Failure) return null;
     if (seen === null) return 'gone';
     last = seen;

@@ -8,7 +8,7 @@ import { failureOf } from '../../hosts/agents/commands.ts';
 import { defineAction, type Run } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import { deadlineOf, waitFor } from '../../operations/wait.ts';
-import { changesOf } from '../../platform/changes.ts';
+import { diffValues } from '../../platform/changes.ts';
 import { interrupted } from '../../platform/failure.ts';
 import { findWritableCluster, getWritableCluster } from '../clusters/find.ts';
 import { changeThroughManager } from '../clusters/managers/change-through-manager.ts';
@@ -234,7 +234,7 @@ export const createServiceAction = (deps: ServicesDeps) => {
             (done, total) => run.progress({ done, total, unit: 'tasks' }),
           ),
         );
-        if (seen) run.changed(serviceId, changesOf(null, setByPeople(seen.service)));
+        if (seen) run.changed(serviceId, diffValues(null, setByPeople(seen.service)));
       }),
   });
 };

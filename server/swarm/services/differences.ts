@@ -2,7 +2,7 @@
 
 import type { Network } from '../../../protocol/results/networks.ts';
 import type { Warning } from '../../operations/operation.ts';
-import { changesOf } from '../../platform/changes.ts';
+import { diffValues } from '../../platform/changes.ts';
 import type { Given } from './options.ts';
 import { envName, type Service, type SettableParts, setByPeople } from './swarm-service.ts';
 
@@ -101,7 +101,7 @@ export const changedByRollback = (service: Service, networks: readonly Network[]
   });
   const hasOtherValues =
     ofLists.every(({ part }) => part !== 'env') && service.env.join('\0') !== previous.env.join('\0');
-  const ofValues = changesOf(setByPeople(service), setByPeople(previous))
+  const ofValues = diffValues(setByPeople(service), setByPeople(previous))
     .filter(({ path }) => !parts.includes(path as keyof typeof now))
     .map(({ path, old, new: next }) => `${path} ${shown(old)} → ${shown(next)}`);
   const changes = [

@@ -4,7 +4,7 @@ import type { Run } from '../../operations/action.ts';
 import type { Target } from '../../operations/operation.ts';
 import { skipRest } from '../../operations/skip-rest.ts';
 import { deadlineOf } from '../../operations/wait.ts';
-import { Failure, failureIsNull } from '../../platform/failure.ts';
+import { Failure, ignoreFailure } from '../../platform/failure.ts';
 import type { ObjectDeps } from '../clusters/managers/query-manager.ts';
 import { listServiceNames } from '../clusters/object-rules/visible-names.ts';
 import { makeKept } from '../secrets/make.ts';
@@ -43,7 +43,7 @@ const whoUsesWhich = async (
   { clusterId, old, name }: RotationPlan,
   { operation }: Run,
 ): Promise<string> => {
-  const read = await readKept(deps, kind, clusterId).catch(failureIsNull);
+  const read = await readKept(deps, kind, clusterId).catch(ignoreFailure);
   if (!read) return '';
   const made = read.kept.find((each) => each.name === name);
   const told = [old, ...(made ? [made] : [])].map((each) => {

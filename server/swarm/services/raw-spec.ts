@@ -5,7 +5,7 @@ import { redactFields, sensitiveValues } from '../../../shared/redact.ts';
 import { networksOf } from '../../../shared/spec-policy/classify.ts';
 import { serviceFields } from '../../../shared/spec-policy/fields.ts';
 import { optional } from '../../operations/input.ts';
-import { changesOf } from '../../platform/changes.ts';
+import { diffValues } from '../../platform/changes.ts';
 import type { Change } from '../../platform/events/event.ts';
 import { Failure } from '../../platform/failure.ts';
 import { normalizedInput } from '../clusters/object-rules/spec-input.ts';
@@ -76,4 +76,6 @@ const changesSensitiveValues = ({ path, old, new: next }: Change): boolean =>
 
 /** What an edit changes beside the parts that have a field. The fields for mounts and networks leave out driver options. */
 export const otherChanges = (from: Json, spec: Json): Change[] =>
-  redactFields(changesOf(from, spec).filter((change) => !hasField(change) || changesSensitiveValues(change)));
+  redactFields(
+    diffValues(from, spec).filter((change) => !hasField(change) || changesSensitiveValues(change)),
+  );

@@ -5,7 +5,7 @@ import { defineAction, type Run } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import type { Target } from '../../operations/operation.ts';
 import { skipRest } from '../../operations/skip-rest.ts';
-import { Failure, failureIsNull, needsPermission } from '../../platform/failure.ts';
+import { Failure, ignoreFailure, needsPermission } from '../../platform/failure.ts';
 import { findCluster } from '../clusters/find.ts';
 import { changeThroughManager } from '../clusters/managers/change-through-manager.ts';
 import { askManager, type ManagerDeps } from '../clusters/managers/query-manager.ts';
@@ -84,7 +84,7 @@ const servicesOf = async (deps: RegistryDeps, { clusterId, registry }: Plan): Pr
   });
 
 const warnOfOld = async (deps: RegistryDeps, run: Run, plan: Plan, more: string): Promise<void> => {
-  const services = (await servicesOf(deps, plan).catch(failureIsNull)) ?? [];
+  const services = (await servicesOf(deps, plan).catch(ignoreFailure)) ?? [];
   if (services.length === 0) return;
   const names = services.map(({ name }) => name).join(', ');
   const message = `these services keep the credentials that they have ${more}: ${names}`;

@@ -5,8 +5,8 @@ import { failureOf } from '../../hosts/agents/commands.ts';
 import { defineAction } from '../../operations/action.ts';
 import { skipTarget } from '../../operations/skip-rest.ts';
 import { deadlineOf, waitFor } from '../../operations/wait.ts';
-import { changesOf } from '../../platform/changes.ts';
-import { Failure, failureIsNull } from '../../platform/failure.ts';
+import { diffValues } from '../../platform/changes.ts';
+import { Failure, ignoreFailure } from '../../platform/failure.ts';
 import { getWritableCluster } from '../clusters/find.ts';
 import { changeThroughManager } from '../clusters/managers/change-through-manager.ts';
 import { suitableManagers } from '../clusters/managers/suitable-managers.ts';
@@ -62,7 +62,7 @@ export const removeServiceAction = (deps: RemoveDeps) =>
             async () => {
               if (run.cancel.aborted) return 'cancelled';
               const began = deps.clock.now();
-              const left = await remaining(deps, clusterId, serviceId, nodeIds).catch(failureIsNull);
+              const left = await remaining(deps, clusterId, serviceId, nodeIds).catch(ignoreFailure);
               if (left === null) return null;
               run.progress({ done: Math.max(0, total - left), total, unit: 'tasks' });
               tell(`${left} of its tasks have not ended`);
@@ -81,7 +81,7 @@ export const removeServiceAction = (deps: RemoveDeps) =>
           );
         run.unknown(false);
         run.observed(gone);
-        if (before) run.changed(serviceId, changesOf(setByPeople(before.service), null));
+        if (before) run.changed(serviceId, diffValues(setByPeople(before.service), null));
       }),
   });
 

@@ -1,7 +1,7 @@
 // What the managers would refuse of a service, said before it is sent, in dry runs too. The rules are those of swarmkit
 // manager/controlapi/service.go.
 
-import { Failure, failureIsNull } from '../../platform/failure.ts';
+import { Failure, ignoreFailure } from '../../platform/failure.ts';
 import type { ManagerDeps } from '../clusters/managers/query-manager.ts';
 import { isInStacks } from '../clusters/object-rules/stack-scope.ts';
 import { hiddenServiceName } from '../clusters/object-rules/visible-names.ts';
@@ -78,7 +78,7 @@ const whyNoNetworks = async (deps: ManagerDeps, { clusterId, given: { networks }
   const own = networks?.filter((ref) => !predefined.includes(ref) && !before?.networks.includes(ref)) ?? [];
   if (own.length === 0) return null;
   // What cannot be read here may be there: the managers decide.
-  const read = await readNetworks(deps, clusterId).catch(failureIsNull);
+  const read = await readNetworks(deps, clusterId).catch(ignoreFailure);
   const missing =
     read && own.find((ref) => !read.networks.some(({ id, name }) => ref === id || ref === name));
   return missing ? `the cluster has no network ${missing}; see: skep network ls` : null;
@@ -90,7 +90,7 @@ const whyNoFiles = async (deps: ManagerDeps, { clusterId, given: wanted }: Wante
   if (!files || files.length === 0) return null;
   const same = findDuplicate(files.map(({ ref, fileName }) => fileName ?? ref));
   if (same !== undefined) return `two ${all} have the same file: ${same}`;
-  const read = await readKept(deps, kind, clusterId).catch(failureIsNull);
+  const read = await readKept(deps, kind, clusterId).catch(ignoreFailure);
   const missing =
     read && files.find(({ ref }) => !read.kept.some(({ id, name }) => ref === id || ref === name));
   return missing ? `the cluster has no ${one} ${missing.ref}; see: skep ${one} ls` : null;

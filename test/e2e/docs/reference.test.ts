@@ -2,7 +2,7 @@
 import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
 import { guardNames } from '../../../server/operations/operation.ts';
-import { Failure, failureCodes, failureInfo, isFailureCode } from '../../../server/platform/failure.ts';
+import { Failure, failureCodes, isFailureCode, toFailureInfo } from '../../../server/platform/failure.ts';
 import { readSettings } from '../../support/settings.ts';
 
 const settingsIn = (path: string): string =>
@@ -16,7 +16,7 @@ const settingsIn = (path: string): string =>
 const guards: readonly string[] = guardNames;
 const noteOn = (code: string): string => {
   if (guards.includes(code)) return 'guard';
-  return isFailureCode(code) && failureInfo(new Failure(code, '')).retryable ? 'retry' : '';
+  return isFailureCode(code) && toFailureInfo(new Failure(code, '')).retryable ? 'retry' : '';
 };
 const codes = Object.entries(failureCodes)
   .sort(([one], [other]) => (one < other ? -1 : 1))

@@ -1,6 +1,6 @@
 // Subnets as people write them, and as engines answer them.
 import { expect, it } from 'vitest';
-import { isCidr, sameSubnet } from '../../../server/platform/subnet.ts';
+import { isCidr, normalizeSubnet } from '../../../server/platform/subnet.ts';
 
 it.each([
   ['10.20.0.0/24', '10.20.0.0/24'],
@@ -13,6 +13,6 @@ it.each([
   ['2001:db8::1/127', '2001:db8::/127'],
   ['::ffff:1.2.3.4/112', '::ffff:1.2.0.0/112'],
   ['::/0', '::/0'],
-])('%s is %s', (written, answered) => expect(sameSubnet(written)).toBe(answered));
+])('%s is %s', (written, answered) => expect(normalizeSubnet(written)).toBe(answered));
 
 it('an address with a zone is none of a subnet', () => expect(isCidr('fe80::1%eth0/64')).toBe(false));

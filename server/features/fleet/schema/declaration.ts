@@ -3,7 +3,7 @@
 import { ActorRef, FailureRef } from '../../../audit/schema/record.ts';
 import { builder, guarded } from '../../../graphql/builder.ts';
 import { OperationRef } from '../../../operations/schema/operation.ts';
-import { failureInfo } from '../../../platform/failure.ts';
+import { toFailureInfo } from '../../../platform/failure.ts';
 import { ClusterRef } from '../../../swarm/clusters/schema/cluster.ts';
 import type { Watched } from '../declarations.ts';
 import { FleetDifferenceRef } from './fleet-plan.ts';
@@ -41,7 +41,7 @@ const FleetDeclarationRef = builder.objectRef<Watched>('FleetDeclaration').imple
       type: FailureRef,
       nullable: true,
       description: 'Why the last check failed. `drift` is then from the check before.',
-      resolve: ({ failure }) => failure && failureInfo(failure),
+      resolve: ({ failure }) => failure && toFailureInfo(failure),
     }),
   }),
 });

@@ -7,7 +7,7 @@ import { defineAction, type Run } from '../../../operations/action.ts';
 import { optional } from '../../../operations/input.ts';
 import type { Warning } from '../../../operations/operation.ts';
 import { deadlineOf, waitFor } from '../../../operations/wait.ts';
-import { Failure, failureIsNull } from '../../../platform/failure.ts';
+import { Failure, ignoreFailure } from '../../../platform/failure.ts';
 import { anyValue } from '../changes/attribution.ts';
 import { rotationsOf, withoutNewCertificate } from '../changes/ca-rotation.ts';
 import type { CaRotation } from '../cluster.ts';
@@ -135,7 +135,7 @@ export const rotateCaAction = (deps: SpecDeps) =>
             run,
             async () => {
               if (run.cancel.aborted) return 'cancelled' as const;
-              const state = await deps.read.fresh(id).catch(failureIsNull);
+              const state = await deps.read.fresh(id).catch(ignoreFailure);
               if (!state || rotationsOf(state.swarm.spec) < forceRotate) return null;
               run.unknown(false);
               hasStarted = true;

@@ -1,5 +1,5 @@
 // Two observations of a cluster, compared: what becomes events, and what of it counts as somebody's change.
-import { changesOf } from '../../../platform/changes.ts';
+import { diffValues } from '../../../platform/changes.ts';
 import type { Change } from '../../../platform/events/event.ts';
 import type { Cluster, ObservedNode } from '../cluster.ts';
 import type { NodeObservation, Observation } from '../observe/observation.ts';
@@ -49,7 +49,7 @@ const newer = (before: ObservedNode | undefined, seen: NodeObservation, isOld = 
 
 const differenceOf = (old: ObservedNode | undefined, after: ObservedNode): NodeDifference[] => {
   if (!old) return [{ kind: 'ADDED', before: null, after, changes: [] }];
-  const changes = changesOf(told(old), told(after));
+  const changes = diffValues(told(old), told(after));
   return changes.length > 0 ? [{ kind: 'UPDATED', before: old, after, changes }] : [];
 };
 
@@ -119,5 +119,5 @@ export const compareSwarm = (before: Cluster['swarm'], { swarm }: Observation): 
     unlockKey: keyIsTold ? unlockKeyDigest : null,
     caDigest,
   });
-  return changesOf(part(before), part(swarm));
+  return diffValues(part(before), part(swarm));
 };

@@ -1,7 +1,7 @@
 // The read that changes of managers are judged on: it knows the leader, and no other manager contradicts it.
 import type { Host } from '../../../hosts/host.ts';
 import { waitFor } from '../../../operations/wait.ts';
-import { Failure, failureIsNull } from '../../../platform/failure.ts';
+import { Failure, ignoreFailure } from '../../../platform/failure.ts';
 import type { ClusterDeps } from '../deps.ts';
 import type { NodeObservation } from './observation.ts';
 import type { FreshRead, ReadCluster } from './read.ts';
@@ -38,7 +38,7 @@ export const createReadAgreed = ({
   read: ReadCluster;
 }): ReadAgreed => {
   const asked = async (host: Host, clusterId: string): Promise<readonly NodeObservation[] | null> => {
-    const seen = await listCluster(host.id, secondMs).catch(failureIsNull);
+    const seen = await listCluster(host.id, secondMs).catch(ignoreFailure);
     return seen?.swarm.id === clusterId ? seen.nodes : null;
   };
 

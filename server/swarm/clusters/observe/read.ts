@@ -2,7 +2,7 @@
 import type { Host } from '../../../hosts/host.ts';
 import { DatabaseError } from '../../../platform/database/database-error.ts';
 import { Failure } from '../../../platform/failure.ts';
-import { createShareReads } from '../../../platform/shared-reads.ts';
+import { createReadCoalescer } from '../../../platform/shared-reads.ts';
 import type { Publish } from '../changes/publish.ts';
 import type { Cluster } from '../cluster.ts';
 import type { ClusterDeps } from '../deps.ts';
@@ -39,7 +39,7 @@ export const createReadCluster = ({
   publish: Publish;
   noteTrouble: NoteTrouble;
 }) => {
-  const share = createShareReads(1);
+  const share = createReadCoalescer(1);
   let paused = false;
 
   const readThrough = async (cluster: Cluster, host: Host): Promise<Answered> => {

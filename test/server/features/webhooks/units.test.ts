@@ -43,18 +43,18 @@ it.each(['', '5,', '5;6', '-1', '1.5', '604801', Array(21).fill('1').join()])(
 
 it('opens what it sealed, for the same thing, by the same key, and unchanged; nothing else', () => {
   const seal = createSeal(randomBytes(32));
-  const sealed = seal.close('whsec_x', 'secret 1');
+  const sealed = seal.encrypt('whsec_x', 'secret 1');
   expect(sealed).not.toContain('whsec');
-  expect(seal.close('whsec_x', 'secret 1')).not.toBe(sealed);
-  expect(seal.open(sealed, 'secret 1')).toBe('whsec_x');
-  expect(seal.open(sealed, 'secret 2')).toBeNull();
-  expect(createSeal(randomBytes(32)).open(sealed, 'secret 1')).toBeNull();
-  expect(seal.open('', 'secret 1')).toBeNull();
+  expect(seal.encrypt('whsec_x', 'secret 1')).not.toBe(sealed);
+  expect(seal.decrypt(sealed, 'secret 1')).toBe('whsec_x');
+  expect(seal.decrypt(sealed, 'secret 2')).toBeNull();
+  expect(createSeal(randomBytes(32)).decrypt(sealed, 'secret 1')).toBeNull();
+  expect(seal.decrypt('', 'secret 1')).toBeNull();
   const bytes = Buffer.from(sealed, 'base64');
   for (let at = 0; at < bytes.length; at += 1) {
     const changed = Buffer.from(bytes);
     changed[at] = (changed[at] ?? 0) ^ 1;
-    expect(seal.open(changed.toString('base64'), 'secret 1')).toBeNull();
+    expect(seal.decrypt(changed.toString('base64'), 'secret 1')).toBeNull();
   }
 });
 
