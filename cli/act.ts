@@ -1,19 +1,19 @@
-// A change from asking for it to knowing how it ended.
+// Sends a mutation, waits for its operation to finish and reports the result.
 import { randomUUID } from 'node:crypto';
 import { isFinal } from '../shared/operation-states.ts';
-import { Complaint } from './complaint.ts';
-import { type Ending, endingOf, endingOfError } from './exit-codes.ts';
-import { follow, isAway, pauseForServer } from './follow.ts';
+import { CliError } from './complaint.ts';
+import { type ExitStatus, exitStatusFromError, exitStatusFromOperation } from './exit-codes.ts';
+import { followOperation, isServerUnreachable, waitBeforeRetry } from './follow.ts';
 import type { Guard, OperationFieldsFragment, TypedDocumentString } from './generated/documents.ts';
 import { createProgress } from './progress.ts';
 import { describeDryRun, describeTrouble, printWarnings } from './report.ts';
 import type { Session } from './session.ts';
 
-/** What every act takes. */
-export type ActOptions = {
+/** The options that every action accepts. */
+export type ActionOptions = {
   reason?: string;
   dryRun?: boolean;
-  /** Seconds; false: not at all; undefined: until it has ended. */
+  /** How long to wait, in seconds. False does not wait; undefined waits until the operation finishes. */
   wait?: number | false;
   override?: Guard[];
   idempotencyKey?: string;
@@ -27,235 +27,253 @@ type CommonInput = {
   idempotencyKey?: string | null | undefined;
 };
 
-type Answered = OperationFieldsFragment | { operation: OperationFieldsFragment };
-/** A mutation of one field that gives an operation, or an operation with more beside it. */
-export type ActDocument<Input, Answer extends Answered> = TypedDocumentString<
-  Record<string, Answer>,
+type MutationPayload = OperationFieldsFragment | { operation: OperationFieldsFragment };
+/** A mutation with a single field that returns an operation, or a payload that contains one. */
+export type ActionDocument<Input, Payload extends MutationPayload> = TypedDocumentString<
+  Record<string, Payload>,
   { input: Input }
 >;
 
-export type Done<Answer> = { operation: OperationFieldsFragment; answer: Answer };
+export type ActionResult<Payload> = { operation: OperationFieldsFragment; payload: Payload };
 
-const operationOf = (answer: Answered): OperationFieldsFragment =>
-  'operation' in answer ? answer.operation : answer;
-
-/** Longest wait of one request when nobody says how long: proxies cut longer ones. The rest is waited by events. */
-const requestSeconds = 45;
-const longestRequestSeconds = 120;
-/** After this long the operation is looked for, so that its progress can be shown and a Ctrl-C can name it. */
-const lookAfterMs = 1_000;
+const getOperation = (payload: MutationPayload): OperationFieldsFragment =>
+  'operation' in payload ? payload.operation : payload;
 
 /**
- * Sends one mutation and waits as long as was wanted. Ctrl-C ends the wait and names the operation, which goes on.
- *
- * @param secret the answer holds what is told once: it is not asked for a second time
+ * How long one request waits when --wait is not set, because proxies cut off longer requests. After that, the
+ * CLI waits on events.
  */
-export const perform = async <Input extends CommonInput, Answer extends Answered>(
+const defaultRequestSeconds = 45;
+const maxRequestSeconds = 120;
+/**
+ * After this delay the CLI fetches the operation, so that it can show progress and name the operation on
+ * Ctrl-C.
+ */
+const progressDelayMs = 1_000;
+
+/**
+ * Sends one mutation and waits as long as --wait specifies. Ctrl-C stops the wait and names the operation,
+ * which continues.
+ *
+ * @param secret the response contains a secret that is returned only once, so the request is not repeated to
+ * show progress
+ */
+export const performAction = async <Input extends CommonInput, Payload extends MutationPayload>(
   session: Session,
-  document: ActDocument<Input, Answer>,
-  own: Omit<Input, keyof CommonInput>,
-  options: ActOptions,
+  document: ActionDocument<Input, Payload>,
+  actionInput: Omit<Input, keyof CommonInput>,
+  options: ActionOptions,
   { secret = false } = {},
-): Promise<Done<Answer>> => {
-  const began = Date.now();
+): Promise<ActionResult<Payload>> => {
+  const startedAt = Date.now();
   const limitMs =
     options.wait === false ? 0 : options.wait === undefined ? Number.POSITIVE_INFINITY : options.wait * 1_000;
   const dryRun = options.dryRun === true;
   const idempotencyKey = dryRun ? undefined : (options.idempotencyKey ?? randomUUID());
-  const send = async (waitSeconds: number): Promise<Answer> => {
+  const send = async (waitSeconds: number): Promise<Payload> => {
     const input = {
-      ...own,
+      ...actionInput,
       reason: options.reason,
       dryRun: dryRun || undefined,
       override: options.override,
       idempotencyKey,
       waitSeconds,
     } as unknown as Input;
-    const [answer] = Object.values(await session.ask(document, { input }));
-    if (answer === undefined) throw new Complaint('failed', 'INTERNAL', 'The server returned no operation.');
-    return answer;
+    const [payload] = Object.values(await session.ask(document, { input }));
+    if (payload === undefined) throw new CliError('failed', 'INTERNAL', 'The server returned no operation.');
+    return payload;
   };
-  const sendUntilAnswered = async (first: unknown): Promise<Answer> => {
-    let why = first;
-    while (!session.signal.aborted && Date.now() - began < limitMs) {
-      await pauseForServer(session.signal);
+  const retryUntilReachable = async (firstError: unknown): Promise<Payload> => {
+    let lastError = firstError;
+    while (!session.signal.aborted && Date.now() - startedAt < limitMs) {
+      await waitBeforeRetry(session.signal);
       try {
         return await send(0);
       } catch (error) {
-        if (!isAway(error)) throw error;
-        why = error;
+        if (!isServerUnreachable(error)) throw error;
+        lastError = error;
       }
     }
-    throw why;
+    throw lastError;
   };
-  // The same key stands for the same operation, so asking again only looks at it.
-  const look = async (): Promise<OperationFieldsFragment> => operationOf(await send(0));
+  // The same idempotency key refers to the same operation, so repeating the request only reads it.
+  const fetchOperation = async (): Promise<OperationFieldsFragment> => getOperation(await send(0));
 
   const progress = createProgress(session);
-  let known: OperationFieldsFragment | null = null;
+  let latest: OperationFieldsFragment | null = null;
   const interrupted = new Promise<'interrupted'>((resolve) => {
     if (session.signal.aborted) resolve('interrupted');
     session.signal.addEventListener('abort', () => resolve('interrupted'), { once: true });
   });
-  const ended = new AbortController();
+  const finished = new AbortController();
   const watchProgress = async (): Promise<void> => {
-    known = await look();
-    for await (const seen of follow(session, known.id, { signal: ended.signal })) {
-      known = seen;
-      progress.show(seen);
+    latest = await fetchOperation();
+    for await (const update of followOperation(session, latest.id, { signal: finished.signal })) {
+      latest = update;
+      progress.show(update);
     }
   };
-  const looking =
+  const progressTimer =
     dryRun || secret || limitMs === 0
       ? undefined
-      : setTimeout(() => void watchProgress().catch(() => undefined), lookAfterMs);
+      : setTimeout(() => void watchProgress().catch(() => undefined), progressDelayMs);
   try {
     const first = send(
       limitMs === Number.POSITIVE_INFINITY
-        ? requestSeconds
-        : Math.min(limitMs / 1_000, longestRequestSeconds),
+        ? defaultRequestSeconds
+        : Math.min(limitMs / 1_000, maxRequestSeconds),
     ).catch(async (error: unknown) => {
-      // It was taken on: a server that starts again knows it by its key.
-      if (known === null || !isAway(error)) throw error;
-      return sendUntilAnswered(error);
+      // Retry only if the server accepted the operation: after a restart, it finds the operation by its
+      // idempotency key.
+      if (latest === null || !isServerUnreachable(error)) throw error;
+      return retryUntilReachable(error);
     });
-    const answer = await Promise.race([first, interrupted]);
-    if (answer === 'interrupted') {
+    const payload = await Promise.race([first, interrupted]);
+    if (payload === 'interrupted') {
       first.catch(() => undefined);
-      throw await interruption(known ?? (dryRun ? null : await look().catch(() => null)));
+      throw await createInterruptedError(
+        latest ?? (dryRun ? null : await fetchOperation().catch(() => null)),
+      );
     }
-    known = operationOf(answer);
-    const leftMs = limitMs - (Date.now() - began);
-    if (!isFinal(known.state) && leftMs > 0) {
+    latest = getOperation(payload);
+    const remainingMs = limitMs - (Date.now() - startedAt);
+    if (!isFinal(latest.state) && remainingMs > 0) {
       const deadline = new AbortController();
       const timer =
-        leftMs === Number.POSITIVE_INFINITY ? undefined : setTimeout(() => deadline.abort(), leftMs);
+        remainingMs === Number.POSITIVE_INFINITY
+          ? undefined
+          : setTimeout(() => deadline.abort(), remainingMs);
       try {
-        for await (const seen of follow(session, known.id, {
+        for await (const update of followOperation(session, latest.id, {
           signal: AbortSignal.any([deadline.signal, session.signal]),
-          seen: true,
+          alreadyReceived: true,
         })) {
-          known = seen;
-          progress.show(seen);
+          latest = update;
+          progress.show(update);
         }
       } catch (error) {
         if (!session.signal.aborted) throw error;
       } finally {
         clearTimeout(timer);
       }
-      if (session.signal.aborted && !isFinal(known.state)) throw await interruption(known);
+      if (session.signal.aborted && !isFinal(latest.state)) throw await createInterruptedError(latest);
     }
-    return { operation: withOwnWarnings(known, operationOf(answer)), answer };
+    return { operation: withOriginalWarnings(latest, getOperation(payload)), payload };
   } finally {
-    clearTimeout(looking);
-    ended.abort();
+    clearTimeout(progressTimer);
+    finished.abort();
     progress.end();
   }
 };
 
 /** Only the response to the mutation says which value a warning is about. Later warnings are appended. */
-const withOwnWarnings = (
+const withOriginalWarnings = (
   latest: OperationFieldsFragment,
   response: OperationFieldsFragment,
 ): OperationFieldsFragment => ({
   ...latest,
   warnings: latest.warnings.map((warning, index) => {
-    const own = response.warnings[index];
-    return own?.code === warning.code ? own : warning;
+    const original = response.warnings[index];
+    return original?.code === warning.code ? original : warning;
   }),
 });
 
-const interruption = async (operation: OperationFieldsFragment | null): Promise<Complaint> =>
+const createInterruptedError = async (operation: OperationFieldsFragment | null): Promise<CliError> =>
   operation === null
-    ? new Complaint(
+    ? new CliError(
         'interrupted',
         'INTERRUPTED',
         'Stopped waiting. The change may have started.',
         'List open operations: skep op ls --open',
       )
-    : new Complaint(
+    : new CliError(
         'interrupted',
         'INTERRUPTED',
         `Stopped waiting. Operation ${operation.id} continues (${operation.state}).`,
         `Follow it: skep op wait ${operation.id}; cancel it: skep op cancel ${operation.id}`,
       );
 
-/** Tells how it ended. @param lines what Docker would print; only when it succeeded */
-export const tell = <Answer>(
+/**
+ * Prints the result of an action.
+ * @param lines the output that Docker would print; used only on success
+ */
+export const reportResult = <Payload>(
   session: Session,
-  { operation, answer }: Done<Answer>,
-  lines: (operation: OperationFieldsFragment, answer: Answer) => readonly string[] = () => [],
-): Ending => {
-  const ending = endingOf(operation);
+  { operation, payload }: ActionResult<Payload>,
+  lines: (operation: OperationFieldsFragment, answer: Payload) => readonly string[] = () => [],
+): ExitStatus => {
+  const status = exitStatusFromOperation(operation);
   printWarnings(session, operation);
-  if (session.format === 'json') session.out(JSON.stringify(answer, null, 2));
-  else if (ending === 'succeeded') {
+  if (session.format === 'json') session.out(JSON.stringify(payload, null, 2));
+  else if (status === 'succeeded') {
     if (operation.dryRun) session.out(describeDryRun(operation));
-    else for (const line of lines(operation, answer)) session.out(line);
+    else for (const line of lines(operation, payload)) session.out(line);
   }
-  if (ending !== 'succeeded') session.err(describeTrouble(operation));
-  return ending;
+  if (status !== 'succeeded') session.err(describeTrouble(operation));
+  return status;
 };
 
-/** Asks and tells. */
-export const act = async <Input extends CommonInput, Answer extends Answered>(
+/** Performs an action and prints its result. */
+export const runAction = async <Input extends CommonInput, Payload extends MutationPayload>(
   session: Session,
-  document: ActDocument<Input, Answer>,
-  own: Omit<Input, keyof CommonInput>,
-  options: ActOptions,
-  lines?: (operation: OperationFieldsFragment, answer: Answer) => readonly string[],
-): Promise<Ending> => tell(session, await perform(session, document, own, options), lines);
+  document: ActionDocument<Input, Payload>,
+  actionInput: Omit<Input, keyof CommonInput>,
+  options: ActionOptions,
+  lines?: (operation: OperationFieldsFragment, answer: Payload) => readonly string[],
+): Promise<ExitStatus> =>
+  reportResult(session, await performAction(session, document, actionInput, options), lines);
 
-/** What says that nothing was changed. */
-const unchanged: readonly Ending[] = ['usage', 'refused', 'denied'];
+/** The exit statuses that guarantee that nothing was changed. */
+const unchangedStatuses: readonly ExitStatus[] = ['usage', 'refused', 'denied'];
 
 /**
- * One after the other, until one does not succeed. What went before it is done: from then on nothing ends with an exit
- * code that says that nothing was changed.
+ * Runs actions in order until one does not succeed. Once an action has succeeded, a later failure never
+ * produces an exit code that means "nothing was changed".
  */
-export const inTurn = async (
+export const runInSequence = async (
   session: Session,
-  { dryRun }: ActOptions,
-  acts: readonly (() => Promise<Ending>)[],
-): Promise<Ending> => {
-  for (const [done, next] of acts.entries()) {
-    const isPart = done > 0 && !dryRun;
-    const tellPart = (): void => session.err(`${done} of ${acts.length} changes were made before this one.`);
+  { dryRun }: ActionOptions,
+  actions: readonly (() => Promise<ExitStatus>)[],
+): Promise<ExitStatus> => {
+  for (const [completed, next] of actions.entries()) {
+    const isPartial = completed > 0 && !dryRun;
+    const reportPartial = (): void =>
+      session.err(`${completed} of ${actions.length} changes were made before this one.`);
     try {
-      const ending = await next();
-      if (ending === 'succeeded') continue;
-      if (isPart) tellPart();
-      return isPart && unchanged.includes(ending) ? 'failed' : ending;
+      const status = await next();
+      if (status === 'succeeded') continue;
+      if (isPartial) reportPartial();
+      return isPartial && unchangedStatuses.includes(status) ? 'failed' : status;
     } catch (error) {
-      if (!isPart) throw error;
-      tellPart();
-      throw inPart(error);
+      if (!isPartial) throw error;
+      reportPartial();
+      throw toPartialFailure(error);
     }
   }
   return 'succeeded';
 };
 
-const inPart = (error: unknown): unknown => {
-  const { name, message, code = 'INTERNAL', hint = null, ending } = error as Partial<Complaint>;
-  const ended = name === 'SkepError' ? endingOfError(code) : ending;
-  return ended !== undefined && unchanged.includes(ended)
-    ? new Complaint('failed', code, message ?? '', hint)
+const toPartialFailure = (error: unknown): unknown => {
+  const { name, message, code = 'INTERNAL', hint = null, ending: status } = error as Partial<CliError>;
+  const finished = name === 'SkepError' ? exitStatusFromError(code) : status;
+  return finished !== undefined && unchangedStatuses.includes(finished)
+    ? new CliError('failed', code, message ?? '', hint)
     : error;
 };
 
-/** The same act on each of several, each with an idempotency key of its own, made of the one that was given. */
-export const onEach = (
+/** Runs the same action for each name, each with its own idempotency key derived from the user's key. */
+export const runForEach = (
   session: Session,
   names: readonly string[],
-  options: ActOptions,
-  once: (name: string, options: ActOptions) => Promise<Ending>,
-): Promise<Ending> =>
-  inTurn(
+  options: ActionOptions,
+  run: (name: string, options: ActionOptions) => Promise<ExitStatus>,
+): Promise<ExitStatus> =>
+  runInSequence(
     session,
     options,
     names.map((name) => () => {
       const { idempotencyKey: key } = options;
-      const isOwn = key === undefined || names.length === 1;
-      return once(name, isOwn ? options : { ...options, idempotencyKey: `${key} ${name}` });
+      const canReuseKey = key === undefined || names.length === 1;
+      return run(name, canReuseKey ? options : { ...options, idempotencyKey: `${key} ${name}` });
     }),
   );

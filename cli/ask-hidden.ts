@@ -1,22 +1,22 @@
-// Asks for a secret on the terminal, without showing what is typed.
+// Prompts for a secret on the terminal without echoing the input.
 import { createInterface } from 'node:readline';
 import { Writable } from 'node:stream';
-import { Complaint, misuse } from './complaint.ts';
+import { CliError, usageError } from './complaint.ts';
 
-/** @throws Complaint when nothing is typed, or the input ends or is interrupted before the answer */
-export const askHidden = (question: string): Promise<string> =>
+/** @throws CliError if the line is empty, or if the input ends or is interrupted before a line is entered */
+export const promptSecret = (question: string): Promise<string> =>
   new Promise((resolve, reject) => {
-    const nowhere = new Writable({ write: (_chunk, _encoding, done) => done() });
-    const terminal = createInterface({ input: process.stdin, output: nowhere, terminal: true });
+    const mutedOutput = new Writable({ write: (_chunk, _encoding, done) => done() });
+    const terminal = createInterface({ input: process.stdin, output: mutedOutput, terminal: true });
     process.stderr.write(question);
-    terminal.once('line', (answer) => {
-      if (answer === '') reject(misuse('Nothing entered.'));
-      else resolve(answer);
+    terminal.once('line', (line) => {
+      if (line === '') reject(usageError('Nothing entered.'));
+      else resolve(line);
       terminal.close();
     });
     terminal.once('SIGINT', () => terminal.close());
     terminal.once('close', () => {
       process.stderr.write('\n');
-      reject(new Complaint('interrupted', 'INTERRUPTED', 'Cancelled. Nothing was changed.'));
+      reject(new CliError('interrupted', 'INTERRUPTED', 'Cancelled. Nothing was changed.'));
     });
   });

@@ -1,22 +1,22 @@
-// How each command is made: its words, its examples, the options that all have, and how it ends.
+// Helpers that define commands: their names, examples, common options and exit status.
 import { type Command, Option } from 'commander';
-import type { ActOptions } from './act.ts';
-import { misuse } from './complaint.ts';
-import { type Ending, exitCodes } from './exit-codes.ts';
+import type { ActionOptions } from './act.ts';
+import { usageError } from './complaint.ts';
+import { type ExitStatus, exitCodes } from './exit-codes.ts';
 import { openSession, type Session } from './session.ts';
 import { type Given, resolveSettings } from './settings.ts';
 import { asText, collect, parseDuration, parseWord } from './values.ts';
 
-/** Options of every command that asks a server. */
-type Common = Given & { format?: string; quiet?: boolean };
+/** The options of every command that calls a server. */
+type CommonOptions = Given & { format?: string; quiet?: boolean };
 
-export type Runner<Options> = (
+export type CommandHandler<Options> = (
   session: Session,
   args: string[],
-  options: Options & ActOptions,
-) => Promise<Ending>;
+  options: Options & ActionOptions,
+) => Promise<ExitStatus>;
 
-/** All that --override takes. */
+/** The values that --override accepts. */
 export const guards = [
   'ADDRESS_FAMILY',
   'ADDRESS_NOT_LOCAL',
@@ -34,23 +34,26 @@ export const guards = [
   'UNREACHABLE_MANAGER',
 ] as const;
 
-const parseGuards = (text: string, earlier: string[] | undefined): string[] => [
-  ...(earlier ?? []),
+const parseGuards = (text: string, previous: string[] | undefined): string[] => [
+  ...(previous ?? []),
   ...text.split(',').map(parseWord(...guards)),
 ];
 
-/** @param template where the command takes one: Go's, as in docker */
-const formatOf = (given: string | undefined, template: boolean): Pick<Session, 'format' | 'template'> => {
-  if (given === undefined || given === 'table' || given === 'pretty') return { format: 'table' };
-  if (given === 'json') return { format: 'json' };
-  if (template && /\{\{/.test(given)) return { format: 'table', template: given };
-  throw misuse(
-    `Unknown format '${given}'; use table or json${template ? ", or a template such as '{{.ID}}'" : ''}.`,
-    template ? null : 'Use JSON for other forms: --format json | jq …',
+/** @param supportsTemplate whether the command accepts a Go template, as in the Docker CLI */
+const parseFormat = (
+  format: string | undefined,
+  supportsTemplate: boolean,
+): Pick<Session, 'format' | 'template'> => {
+  if (format === undefined || format === 'table' || format === 'pretty') return { format: 'table' };
+  if (format === 'json') return { format: 'json' };
+  if (supportsTemplate && /\{\{/.test(format)) return { format: 'table', template: format };
+  throw usageError(
+    `Unknown format '${format}'; use table or json${supportsTemplate ? ", or a template such as '{{.ID}}'" : ''}.`,
+    supportsTemplate ? null : 'Use JSON for other forms: --format json | jq …',
   );
 };
 
-/** Of every command that asks a server; they may also stand before the command, as docker takes them. */
+/** Adds the options that select a server. As in the Docker CLI, they may also come before the command. */
 export const addServerOptions = (command: Command): Command =>
   command
     .optionsGroup('Server:')
@@ -60,11 +63,11 @@ export const addServerOptions = (command: Command): Command =>
     .option('--cluster <cluster>', 'cluster name or id; default: the only cluster')
     .option('--on <host>', 'host that self refers to; default: the leader');
 
-/** What was given before the command, unless it is given again behind it. */
-export const givenBefore = (command: Command): Given =>
-  command.parent ? givenBefore(command.parent) : command.opts<Given>();
+/** Returns the options that came before the command. The same options after the command take precedence. */
+export const getRootOptions = (command: Command): Given =>
+  command.parent ? getRootOptions(command.parent) : command.opts<Given>();
 
-const addCommon = (command: Command, template: boolean, short: boolean): void => {
+const addCommonOptions = (command: Command, template: boolean, short: boolean): void => {
   command
     .optionsGroup('Output:')
     .option(
@@ -75,7 +78,7 @@ const addCommon = (command: Command, template: boolean, short: boolean): void =>
   addServerOptions(command);
 };
 
-const addActing = (command: Command): void => {
+const addActionOptions = (command: Command): void => {
   command
     .optionsGroup('Options for changes:')
     .option('--reason <text>', 'reason, saved in the audit log')
@@ -92,65 +95,66 @@ const addActing = (command: Command): void => {
     .option('--idempotency-key <key>', 'key for safe retries: within 24 hours the change is made only once');
 };
 
-/** How the process is to end; set by the command that ran. */
-export type Outcome = {
-  ending: Ending;
-  /** Of a program that ran in a task. */
+/** The exit status of the process, set by the command that ran. */
+export type ExitState = {
+  status: ExitStatus;
+  /** The exit code of a program that ran in a task. */
   code?: number;
 };
 
-export type Setting = { outcome: Outcome; signal: AbortSignal; env: NodeJS.ProcessEnv };
+export type CliRuntime = { exit: ExitState; signal: AbortSignal; env: NodeJS.ProcessEnv };
 
-export type Described = {
-  /** What it does, in a line. */
+export type CommandInfo = {
+  /** A one-line description. */
   summary: string;
-  /** Command lines, without `skep`. */
+  /** Example command lines, without `skep`. */
   examples: readonly string[];
-  /** Takes what every act takes. */
-  acts?: boolean;
+  /** Whether the command accepts the options for changes, such as --reason and --dry-run. */
+  isAction?: boolean;
   aliases?: readonly string[];
   hidden?: boolean;
-  /** --format also takes Go templates; `short`: and -f means it. */
+  /** Whether --format also accepts Go templates. `short` also adds -f as its alias. */
   template?: boolean | 'short';
 };
 
-export const examplesOf = (examples: readonly string[]): string =>
+export const formatExamples = (examples: readonly string[]): string =>
   examples.length === 0 ? '' : `\nExamples:\n${examples.map((line) => `  skep ${line}`).join('\n')}\n`;
 
-/** A group of commands, such as `node`. */
-export const group = (parent: Command, name: string, summary: string): Command =>
+/** Adds a group of commands, such as `node`. */
+export const addGroup = (parent: Command, name: string, summary: string): Command =>
   parent.command(name).summary(summary).description(summary);
 
 /**
- * A command that asks a server. @param words name and arguments, as commander takes them
- * @param options adds its own options, before those that all have
+ * Adds a command that calls a server.
+ * @param nameAndArgs the name and arguments in Commander's syntax
+ * @param addOptions adds the command's own options, which are listed before the common ones
  */
-export const leaf = <Options extends object>(
-  setting: Setting,
+export const addSubcommand = <Options extends object>(
+  runtime: CliRuntime,
   parent: Command,
-  words: string,
-  { summary, examples, acts = false, aliases = [], hidden = false, template = false }: Described,
-  options: (command: Command) => unknown,
-  run: Runner<Options>,
+  nameAndArgs: string,
+  { summary, examples, isAction = false, aliases = [], hidden = false, template = false }: CommandInfo,
+  addOptions: (command: Command) => unknown,
+  run: CommandHandler<Options>,
 ): Command => {
-  const command = parent.command(words, { hidden }).summary(summary).description(summary);
+  const command = parent.command(nameAndArgs, { hidden }).summary(summary).description(summary);
   for (const alias of aliases) command.alias(alias);
   command.optionsGroup('Options:');
-  options(command);
-  if (acts) addActing(command);
-  addCommon(command, template !== false, template === 'short');
-  command.addHelpText('after', examplesOf(examples));
+  addOptions(command);
+  if (isAction) addActionOptions(command);
+  addCommonOptions(command, template !== false, template === 'short');
+  command.addHelpText('after', formatExamples(examples));
   command.action(async () => {
-    const given = { ...givenBefore(command), ...command.opts<Options & ActOptions & Common>() };
-    if (given.override !== undefined && given.reason === undefined)
-      throw misuse('--override requires a reason.', "Add --reason '…'; it is saved in the audit log");
-    const session = openSession(resolveSettings(given, setting.env), {
-      ...formatOf(given.format, template !== false),
-      quiet: given.quiet === true,
-      signal: setting.signal,
+    const flags = { ...getRootOptions(command), ...command.opts<Options & ActionOptions & CommonOptions>() };
+    if (flags.override !== undefined && flags.reason === undefined)
+      throw usageError('--override requires a reason.', "Add --reason '…'; it is saved in the audit log");
+    const session = openSession(resolveSettings(flags, runtime.env), {
+      ...parseFormat(flags.format, template !== false),
+      quiet: flags.quiet === true,
+      signal: runtime.signal,
     });
     try {
-      setting.outcome.ending = await run(session, command.processedArgs.flat() as string[], given);
+      runtime.exit.status = await run(session, command.processedArgs.flat() as string[], flags);
     } finally {
       await session.close();
     }
@@ -158,16 +162,19 @@ export const leaf = <Options extends object>(
   return command;
 };
 
-/** No options of its own. */
-export const plain = (): void => undefined;
+/** For commands that have no options of their own. */
+export const noOptions = (): void => undefined;
 
-export const repeated = (flags: string, text: string): Option =>
-  new Option(flags, text).argParser(collect(asText));
+export const repeatableOption = (flags: string, description: string): Option =>
+  new Option(flags, description).argParser(collect(asText));
 
-export const parsed = <Value>(flags: string, text: string, parse: (text: string) => Value): Option =>
+export const parsedOption = <Value>(flags: string, text: string, parse: (text: string) => Value): Option =>
   new Option(flags, text).argParser(parse);
 
-export const manyParsed = <Value>(flags: string, text: string, parse: (text: string) => Value): Option =>
-  new Option(flags, text).argParser(collect(parse));
+export const repeatableParsedOption = <Value>(
+  flags: string,
+  text: string,
+  parse: (text: string) => Value,
+): Option => new Option(flags, text).argParser(collect(parse));
 
-export const codeOf = (ending: Ending): number => exitCodes[ending].code;
+export const toExitCode = (status: ExitStatus): number => exitCodes[status].code;

@@ -1,50 +1,50 @@
-// The one error of the command line: how it ends, what is wrong, and what to do about it.
-import type { Ending } from './exit-codes.ts';
+// The CLI's error class, with an exit status, a message and a hint.
+import type { ExitStatus } from './exit-codes.ts';
 
-/** Thrown for what the command line itself finds wrong; main.ts prints it. */
-export class Complaint extends Error {
-  readonly ending: Ending;
+/** An error that the CLI itself detects. main.ts prints it. */
+export class CliError extends Error {
+  readonly ending: ExitStatus;
   readonly code: string;
   readonly hint: string | null;
 
-  constructor(ending: Ending, code: string, message: string, hint: string | null = null) {
+  constructor(exitStatus: ExitStatus, code: string, message: string, hint: string | null = null) {
     super(message);
     this.name = 'Complaint';
-    this.ending = ending;
+    this.ending = exitStatus;
     this.code = code;
     this.hint = hint;
   }
 }
 
-/** A command line that cannot be meant so. */
-export const misuse = (message: string, hint: string | null = null): Complaint =>
-  new Complaint('usage', 'BAD_USAGE', message, hint);
+/** Creates the error for an invalid command line. */
+export const usageError = (message: string, hint: string | null = null): CliError =>
+  new CliError('usage', 'BAD_USAGE', message, hint);
 
-export const notFound = (message: string, hint: string | null = null): Complaint =>
-  new Complaint('failed', 'NOT_FOUND', message, hint);
+export const notFoundError = (message: string, hint: string | null = null): CliError =>
+  new CliError('failed', 'NOT_FOUND', message, hint);
 
 /**
- * Shows those that are there, and then says which are not, as docker does.
+ * Prints the items that were found, then reports the missing ones, as the Docker CLI does.
  *
- * @param looked in the place of one that is not there, the complaint about it
- * @throws Complaint when one is missing
+ * @param results contains a CliError in place of each missing item
+ * @throws CliError if an item is missing
  */
-export const showFound = async <Thing>(
-  looked: readonly (Thing | Complaint)[],
-  show: (found: readonly Thing[]) => void | Promise<void>,
+export const showFound = async <Item>(
+  results: readonly (Item | CliError)[],
+  show: (found: readonly Item[]) => void | Promise<void>,
 ): Promise<void> => {
-  const missing = looked.filter((one) => one instanceof Complaint);
-  const found = looked.filter((one): one is Thing => !(one instanceof Complaint));
+  const missing = results.filter((result) => result instanceof CliError);
+  const found = results.filter((result): result is Item => !(result instanceof CliError));
   if (found.length > 0) await show(found);
   const [first] = missing;
-  if (first) throw notFound(missing.map(({ message }) => message).join(' '), first.hint);
+  if (first) throw notFoundError(missing.map(({ message }) => message).join(' '), first.hint);
 };
 
-/** A secret is told once: with the idempotency key of an earlier call it does not come again. */
-export const toldBefore = (operation: string): Complaint =>
-  new Complaint(
+/** A secret is returned only once, so a call that reuses an idempotency key does not receive it again. */
+export const secretAlreadyShownError = (operationId: string): CliError =>
+  new CliError(
     'failed',
     'SHOWN_BEFORE',
-    `The secret of operation ${operation} was already shown.`,
+    `The secret of operation ${operationId} was already shown.`,
     'Run the command again without --idempotency-key, or with a new one',
   );

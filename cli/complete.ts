@@ -1,4 +1,4 @@
-// What may come next on a command line: `skep complete -- words…`, which the shells' scripts ask.
+// Implements `skep complete -- words…`, which the shell completion scripts call.
 import type { RootCommand } from '@bomb.sh/tab';
 import tab from '@bomb.sh/tab/commander';
 import type { Command } from 'commander';
@@ -14,17 +14,17 @@ import { kebab } from './report.ts';
 import { openSession, type Session } from './session.ts';
 import { resolveSettings } from './settings.ts';
 
-/** Somebody waits for the next letter. */
-const patienceMs = 1_500;
+/** The timeout is short because the user is waiting at the prompt. */
+const timeoutMs = 1_500;
 
-const words: Record<string, readonly string[]> = {
+const fixedValues: Record<string, readonly string[]> = {
   availability: ['active', 'pause', 'drain'],
   format: ['table', 'json'],
   override: guards.map(kebab),
 };
 
-/** Names by the argument or option that takes them. */
-const askFor: Record<string, (session: Session) => Promise<string[]>> = {
+/** Fetches names, keyed by the argument or option that accepts them. */
+const nameFetchers: Record<string, (session: Session) => Promise<string[]>> = {
   node: async (session) =>
     (await session.ask(NodeNamesDocument, {})).nodes.edges.map(({ node }) => node.hostname),
   host: async (session) =>
@@ -32,9 +32,9 @@ const askFor: Record<string, (session: Session) => Promise<string[]>> = {
   cluster: async (session) => (await session.ask(ClusterNamesDocument, {})).clusters.map(({ name }) => name),
   webhook: async (session) => (await session.ask(WebhookNamesDocument, {})).webhooks.map(({ name }) => name),
 };
-const kindOfOption: Record<string, string> = { host: 'host', on: 'host', cluster: 'cluster', node: 'node' };
+const kindByOption: Record<string, string> = { host: 'host', on: 'host', cluster: 'cluster', node: 'node' };
 
-const commandOf = (program: Command, line: readonly string[]): Command => {
+const findCommand = (program: Command, line: readonly string[]): Command => {
   let found = program;
   for (const word of line) {
     const next = found.commands.find((child) => child.name() === word || child.aliases().includes(word));
@@ -44,21 +44,21 @@ const commandOf = (program: Command, line: readonly string[]): Command => {
 };
 
 /**
- * What stands on a command line as it is. Shells expand what they are told may come next (bash: `compgen -W`), so that a
- * machine which calls itself `$(…)` would run that where somebody presses Tab.
+ * Whether a name needs no quoting. Shells expand completion candidates (bash: `compgen -W`), so a host that
+ * calls itself `$(…)` could otherwise run a command when the user presses Tab.
  */
-const isWord = (name: string): boolean => /^[\p{L}\p{N}_][\p{L}\p{N}_.@+-]*$/u.test(name);
+const isShellSafe = (name: string): boolean => /^[\p{L}\p{N}_][\p{L}\p{N}_.@+-]*$/u.test(name);
 
-/** Without an answer in time there are no names: a shell is not told of errors. */
-const namesOf = async (kind: string, env: NodeJS.ProcessEnv): Promise<string[]> => {
+/** Returns no names after an error or a timeout, because completion must not print errors. */
+const fetchNames = async (kind: string, env: NodeJS.ProcessEnv): Promise<string[]> => {
   try {
     if (kind === 'context') return Object.keys(readContexts(env).contexts);
-    const signal = AbortSignal.timeout(patienceMs);
+    const signal = AbortSignal.timeout(timeoutMs);
     const session = openSession(resolveSettings({}, env), { format: 'json', quiet: true, signal });
-    const late = new Promise<string[]>((resolve) => {
+    const timedOut = new Promise<string[]>((resolve) => {
       signal.addEventListener('abort', () => resolve([]));
     });
-    return await Promise.race([askFor[kind]?.(session) ?? [], late]);
+    return await Promise.race([nameFetchers[kind]?.(session) ?? [], timedOut]);
   } catch {
     return [];
   }
@@ -70,25 +70,26 @@ export const complete = async (
   line: readonly string[],
   env: NodeJS.ProcessEnv,
 ): Promise<void> => {
-  const command = commandOf(program, line.slice(0, -1));
-  const option = kindOfOption[line.at(-2)?.replace(/^--/, '') ?? ''];
+  const command = findCommand(program, line.slice(0, -1));
+  const option = kindByOption[line.at(-2)?.replace(/^--/, '') ?? ''];
   const isContext = command.parent?.name() === 'context' || line.at(-2) === '--context';
   const kind = isContext ? 'context' : (option ?? command.registeredArguments[0]?.name() ?? '');
-  const found = kind === 'context' || kind in askFor ? (await namesOf(kind, env)).filter(isWord) : [];
+  const names =
+    kind === 'context' || kind in nameFetchers ? (await fetchNames(kind, env)).filter(isShellSafe) : [];
   const root = tab(program);
-  suggest(root, kind, found);
+  addSuggestions(root, kind, names);
   root.parse([...line]);
 };
 
-const suggest = (root: RootCommand, kind: string, found: readonly string[]): void => {
+const addSuggestions = (root: RootCommand, kind: string, names: readonly string[]): void => {
   for (const command of root.commands.values()) {
     for (const argument of command.arguments.values())
       if (argument.name === kind || (kind === 'context' && argument.name === 'name'))
         argument.handler = (add) => {
-          for (const name of found) add(name, '');
+          for (const name of names) add(name, '');
         };
     for (const [name, option] of command.options) {
-      const fixed = words[name] ?? ((kindOfOption[name] ?? name) === kind ? found : undefined);
+      const fixed = fixedValues[name] ?? ((kindByOption[name] ?? name) === kind ? names : undefined);
       if (fixed)
         option.handler = (add) => {
           for (const word of fixed) add(word, '');

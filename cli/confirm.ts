@@ -1,9 +1,9 @@
-// Asks before what cannot be undone.
-import { misuse } from './complaint.ts';
+// Prompts for confirmation before an irreversible change.
+import { usageError } from './complaint.ts';
 
-/** @throws Complaint BAD_USAGE where nobody can be asked */
-export const confirm = async (question: string, otherwise: string, signal: AbortSignal): Promise<boolean> => {
-  if (process.stdin.isTTY !== true) throw misuse('There is no terminal to ask for confirmation.', otherwise);
+/** @throws CliError BAD_USAGE if standard input is not a terminal */
+export const confirm = async (question: string, hint: string, signal: AbortSignal): Promise<boolean> => {
+  if (process.stdin.isTTY !== true) throw usageError('There is no terminal to ask for confirmation.', hint);
   const { createInterface } = await import('node:readline/promises');
   const terminal = createInterface({ input: process.stdin, output: process.stderr });
   try {

@@ -1,6 +1,6 @@
-// How `skep` ends: what a script can tell apart without reading a word.
+// The exit codes of `skep`, which let scripts distinguish results without parsing the output.
 
-/** Each exit code with what it means; `skep help exit-codes` and docs/cli.md show this list. */
+/** Each exit code and its meaning. `skep help exit-codes` and docs/cli.md show this list. */
 export const exitCodes = {
   succeeded: { code: 0, meaning: 'Done and checked.' },
   failed: { code: 1, meaning: 'Failed, cancelled, partly done or not found.' },
@@ -13,10 +13,10 @@ export const exitCodes = {
   interrupted: { code: 130, meaning: 'You pressed Ctrl-C. An operation that began continues.' },
 } as const;
 
-export type Ending = keyof typeof exitCodes;
+export type ExitStatus = keyof typeof exitCodes;
 
-/** Codes of the contract by how they end, as the error of a request or as the failure of what was refused. */
-const byErrorCode: Record<string, Ending> = {
+/** The exit status for each API error code, whether it comes from a request error or a refused operation. */
+const statusByErrorCode: Record<string, ExitStatus> = {
   UNAUTHENTICATED: 'denied',
   FORBIDDEN: 'denied',
   BAD_USER_INPUT: 'usage',
@@ -29,10 +29,10 @@ const byErrorCode: Record<string, Ending> = {
   AUDIT_UNAVAILABLE: 'refused',
 };
 
-export const endingOfError = (code: string): Ending => byErrorCode[code] ?? 'failed';
+export const exitStatusFromError = (code: string): ExitStatus => statusByErrorCode[code] ?? 'failed';
 
-/** @param state of an operation; states that this version does not know count as open. */
-export const endingOfState = (state: string): Ending => {
+/** @param state an operation state. States that this version does not know count as open. */
+export const exitStatusFromState = (state: string): ExitStatus => {
   switch (state) {
     case 'SUCCEEDED':
       return 'succeeded';
@@ -46,8 +46,11 @@ export const endingOfState = (state: string): Ending => {
   }
 };
 
-/** Of an operation: what is refused ends as a request with the same error does. */
-export const endingOf = (operation: { state: string; failure: { code: string } | null }): Ending => {
-  const ending = endingOfState(operation.state);
-  return ending === 'refused' ? (byErrorCode[operation.failure?.code ?? ''] ?? ending) : ending;
+/** A refused operation gets the same exit status as a request that fails with the same error code. */
+export const exitStatusFromOperation = (operation: {
+  state: string;
+  failure: { code: string } | null;
+}): ExitStatus => {
+  const status = exitStatusFromState(operation.state);
+  return status === 'refused' ? (statusByErrorCode[operation.failure?.code ?? ''] ?? status) : status;
 };

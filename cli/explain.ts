@@ -1,14 +1,17 @@
-// Errors in words: what is wrong, and what to do next.
+// Prints errors with a hint on what to do next.
 import { CommanderError } from 'commander';
-import { Complaint } from './complaint.ts';
-import { type Ending, endingOfError } from './exit-codes.ts';
+import { CliError } from './complaint.ts';
+import { type ExitStatus, exitStatusFromError } from './exit-codes.ts';
 import { inOwnWords } from './own-words.ts';
 import { scrub } from './scrub.ts';
 
-export const say = (text: string): void => void process.stderr.write(`${scrub(text)}\n`);
+export const printError = (text: string): void => void process.stderr.write(`${scrub(text)}\n`);
 
-/** What the client throws, known by name: its code is loaded only when a server is asked. */
-type FromClient = Error & {
+/**
+ * An error thrown by the client. It is recognized by name, because the client is loaded only when a server is
+ * called.
+ */
+type ClientError = Error & {
   code?: string;
   hint?: string | null;
   requestId?: string | null;
@@ -16,11 +19,11 @@ type FromClient = Error & {
   url?: string | null;
 };
 
-/** GraphQL's words for what a contract does not have. */
-const isOfAnotherContract = (message: string): boolean =>
+/** Matches GraphQL's messages for a field, argument or type that the server's schema lacks. */
+const isSchemaMismatch = (message: string): boolean =>
   /^Cannot query field |^Unknown (argument|type) |Field "\w+" is not defined by type /.test(message);
 
-/** Node's fetch wraps the error of the connection in one of its own. */
+/** Node's fetch wraps the connection error in an error of its own. */
 const findCause = ({ cause }: Error): NodeJS.ErrnoException | null => {
   if (!(cause instanceof Error)) return null;
   return cause.cause instanceof Error ? cause.cause : cause;
@@ -29,8 +32,8 @@ const findCause = ({ cause }: Error): NodeJS.ErrnoException | null => {
 const formatCause = ({ code, message }: NodeJS.ErrnoException): string =>
   code === 'PIN_MISMATCH' || code === 'PROXY_FAILED' ? `${code}: ${message}` : (code ?? message);
 
-/** What to do about a certificate that is not trusted or a proxy that fails; null: it is something else. */
-const connectionHint = (code: string): string | null => {
+/** Returns a hint for an untrusted certificate or a failing proxy, or null for any other error. */
+const getConnectionHint = (code: string): string | null => {
   if (code === 'PROXY_FAILED')
     return 'Check HTTPS_PROXY or HTTP_PROXY, and that the proxy allows CONNECT to this port. To connect directly, add the server to NO_PROXY';
   if (code === 'PIN_MISMATCH')
@@ -45,63 +48,67 @@ const connectionHint = (code: string): string | null => {
 };
 
 /** A URL with a path is used as it is, because a proxy may serve GraphQL at any path. */
-const subPathHint = ({ status, url }: FromClient): string | null => {
+const getSubPathHint = ({ status, url }: ClientError): string | null => {
   const base = url?.replace(/\/$/, '');
   return !base || !status || status >= 500 || base.endsWith('/graphql')
     ? null
     : `If a proxy serves Skep below this path, use the URL of its API: ${base}/graphql`;
 };
 
-const gatewayHint = ({ status }: FromClient): string | null =>
+const getGatewayHint = ({ status }: ClientError): string | null =>
   status === 502 || status === 503 || status === 504
     ? 'Check that the server is running and that the proxy forwards to its address; the proxy’s log names the cause. A change that was already sent may still be made: skep op ls'
     : null;
 
-/** Says on standard error what is wrong and what to do. @returns how the command ends */
-export const explain = (error: unknown): Ending => {
+/**
+ * Prints an error and a hint to standard error.
+ * @returns the command's exit status
+ */
+export const reportError = (error: unknown): ExitStatus => {
   if (error instanceof CommanderError) {
     if (error.exitCode === 0) return 'succeeded';
     return 'usage';
   }
-  if (error instanceof Complaint) {
-    say(`Error: ${error.code}: ${error.message}`);
-    if (error.hint) say(`Hint: ${error.hint}`);
+  if (error instanceof CliError) {
+    printError(`Error: ${error.code}: ${error.message}`);
+    if (error.hint) printError(`Hint: ${error.hint}`);
     return error.ending;
   }
-  const { name, message, code = 'INTERNAL', hint, requestId } = error as FromClient;
+  const { name, message, code = 'INTERNAL', hint, requestId } = error as ClientError;
   if (name === 'SkepUnreachable') {
     const cause = findCause(error as Error);
-    say(`Error: UNREACHABLE: ${message}${cause ? ` (${formatCause(cause)})` : ''}`);
+    printError(`Error: UNREACHABLE: ${message}${cause ? ` (${formatCause(cause)})` : ''}`);
     const advice =
-      connectionHint(cause?.code ?? '') ??
-      gatewayHint(error as FromClient) ??
-      subPathHint(error as FromClient);
-    if (advice) say(`Hint: ${advice}`);
+      getConnectionHint(cause?.code ?? '') ??
+      getGatewayHint(error as ClientError) ??
+      getSubPathHint(error as ClientError);
+    if (advice) printError(`Hint: ${advice}`);
     else
-      say(
+      printError(
         'Hint: Check that the server is running and that the address is right (http or https): skep context show. A change that was already sent may still be made: skep op ls',
       );
     return 'unreachable';
   }
   if (name === 'SkepError') {
-    say(`Error: ${code}: ${inOwnWords(message)}`);
-    // The contract's own hint is about a header.
+    printError(`Error: ${code}: ${inOwnWords(message)}`);
+    // The API's own hint is about an HTTP header, which does not help a CLI user.
     if (code === 'UNAUTHENTICATED')
-      say(
+      printError(
         'Hint: The key may be wrong, expired or revoked. See where it comes from: skep context show. To get in without a key, run this on the server: skep-server sign-in-link',
       );
-    else if (hint) say(`Hint: ${inOwnWords(hint)}`);
-    // What this command asks is right for the server that it was built with.
-    if (isOfAnotherContract(message)) {
-      say(
+    else if (hint) printError(`Hint: ${inOwnWords(hint)}`);
+    // The CLI's queries are valid for the server version that it was built with, so this server has another
+    // version.
+    if (isSchemaMismatch(message)) {
+      printError(
         'Hint: The server has a different version and does not support this command. Update the server first, or use the skep that came with it',
       );
       return 'failed';
     }
-    if (code === 'INTERNAL' && requestId) say(`Request: ${requestId}`);
-    return endingOfError(code);
+    if (code === 'INTERNAL' && requestId) printError(`Request: ${requestId}`);
+    return exitStatusFromError(code);
   }
   if (name === 'AbortError') return 'interrupted';
-  say(`Error: INTERNAL: ${error instanceof Error ? error.message : String(error)}`);
+  printError(`Error: INTERNAL: ${error instanceof Error ? error.message : String(error)}`);
   return 'failed';
 };

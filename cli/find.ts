@@ -1,5 +1,5 @@
-// Names as people say them, and what the contract wants in their place.
-import { Complaint, misuse, notFound } from './complaint.ts';
+// Resolves the names that users type to the objects and ids that the API expects.
+import { CliError, notFoundError, usageError } from './complaint.ts';
 import {
   ClusterNamesDocument,
   type HostFieldsFragment,
@@ -13,153 +13,171 @@ import type { Session } from './session.ts';
 
 type NamedCluster = { id: string; name: string; state: string };
 
-const listed = (names: readonly string[]): string => names.slice(0, 10).join(', ') || 'none';
+const formatNames = (names: readonly string[]): string => names.slice(0, 10).join(', ') || 'none';
 
-/** The same name but for letter case, or one is the other without its domain. */
-const isSameName = (one: string, other: string): boolean => {
-  const [a, b] = [one.toLowerCase(), other.toLowerCase()];
+/** Compares names ignoring case. A name also matches the same name with a domain. */
+const isSameName = (left: string, right: string): boolean => {
+  const [a, b] = [left.toLowerCase(), right.toLowerCase()];
   return a === b || a.startsWith(`${b}.`) || b.startsWith(`${a}.`);
 };
 
-/** Names are separated by spaces here, as in Docker's command line. */
+/** Rejects comma-separated names: as in the Docker CLI, names are separated by spaces. */
 const checkName = (name: string): void => {
   if (/^[^,\s]+(,[^,\s]+)+,?$/.test(name))
-    throw misuse(
+    throw usageError(
       `'${name}' is read as one name.`,
       `Separate names with spaces: ${name.split(',').join(' ').trim()}`,
     );
 };
 
-/** One of several by full id, exact name, the beginning of an id, or a name in other letter case or without its domain. */
-const pick = <Thing extends { id: string }>(
-  things: readonly Thing[],
+/** Finds one item by full id, exact name, id prefix, or name ignoring case and domain, in that order. */
+const pickByName = <Item extends { id: string }>(
+  items: readonly Item[],
   name: string,
-  namesOf: (thing: Thing) => readonly (string | null)[],
-  what: string,
-  list: string,
-  describe: (thing: Thing) => readonly (string | null | undefined)[] = namesOf,
-): Thing => {
-  const ways: ((thing: Thing) => boolean)[] = [
+  getNames: (item: Item) => readonly (string | null)[],
+  kind: string,
+  listCommand: string,
+  describe: (item: Item) => readonly (string | null | undefined)[] = getNames,
+): Item => {
+  const matchers: ((item: Item) => boolean)[] = [
     ({ id }) => id === name,
-    (thing) => namesOf(thing).includes(name),
+    (item) => getNames(item).includes(name),
     ({ id }) => name.length >= 4 && id.startsWith(name),
-    (thing) => namesOf(thing).some((one) => one !== null && isSameName(one, name)),
+    (item) => getNames(item).some((candidate) => candidate !== null && isSameName(candidate, name)),
   ];
-  const found = ways.map((fits) => things.filter(fits)).find((some) => some.length > 0) ?? [];
+  const found =
+    matchers.map((matches) => items.filter(matches)).find((candidates) => candidates.length > 0) ?? [];
   const [first, second] = found;
   if (!first) {
     checkName(name);
-    throw notFound(`There is no ${what} ${name}.`, `List ${what}s: ${list}`);
+    throw notFoundError(`There is no ${kind} ${name}.`, `List ${kind}s: ${listCommand}`);
   }
   if (second) {
-    const facts = found.map((thing) => `${thing.id} (${describe(thing).filter(Boolean).join(', ')})`);
-    throw misuse(`'${name}' matches several: ${listed(facts)}`, 'Use the full id');
+    const descriptions = found.map((item) => `${item.id} (${describe(item).filter(Boolean).join(', ')})`);
+    throw usageError(`'${name}' matches several: ${formatNames(descriptions)}`, 'Use the full id');
   }
   return first;
 };
 
-/** For people who have hosts or a swarm, but not in Skep. */
+/** The hint for users whose hosts or swarm are not in Skep yet. */
 export const noClusterHint =
   'Create one: skep swarm init --host HOST. For a swarm that exists, add its managers: skep host add';
 
-/** The cluster that was chosen, or the only one. @throws Complaint when that is not clear */
-export const theCluster = async (session: Session, given?: string): Promise<NamedCluster> => {
+/**
+ * Returns the selected cluster, or the only one.
+ * @throws CliError if there is none, or several and none is selected
+ */
+export const resolveCluster = async (session: Session, nameOrId?: string): Promise<NamedCluster> => {
   const { clusters } = await session.ask(ClusterNamesDocument, {});
-  const name = given ?? session.settings.cluster;
-  if (name !== null) return pick(clusters, name, (one) => [one.name], 'cluster', 'skep cluster ls');
-  const live = clusters.filter(({ state }) => state !== 'DISSOLVED');
-  const [only, second] = live;
-  if (!only) throw notFound('There is no cluster.', noClusterHint);
+  const name = nameOrId ?? session.settings.cluster;
+  if (name !== null)
+    return pickByName(clusters, name, (cluster) => [cluster.name], 'cluster', 'skep cluster ls');
+  const active = clusters.filter(({ state }) => state !== 'DISSOLVED');
+  const [only, second] = active;
+  if (!only) throw notFoundError('There is no cluster.', noClusterHint);
   if (second)
-    throw misuse(
-      `There are several clusters: ${listed(live.map((one) => one.name))}`,
+    throw usageError(
+      `There are several clusters: ${formatNames(active.map((cluster) => cluster.name))}`,
       'Choose one with --cluster NAME or SKEP_CLUSTER',
     );
   return only;
 };
 
-/** The cluster that was chosen, or the only one; null: there is none, or which of several is not said. */
-export const theClusterIfAny = async (session: Session): Promise<NamedCluster | null> => {
-  if (session.settings.cluster !== null) return theCluster(session);
+/**
+ * Returns the selected cluster, or the only one. Returns null if there is none, or several and none is
+ * selected.
+ */
+export const resolveClusterOrNull = async (session: Session): Promise<NamedCluster | null> => {
+  if (session.settings.cluster !== null) return resolveCluster(session);
   const { clusters } = await session.ask(ClusterNamesDocument, {});
   const [only, second] = clusters.filter(({ state }) => state !== 'DISSOLVED');
   return only && !second ? only : null;
 };
 
-export const webhookNamed = async (session: Session, name: string): Promise<WebhookFieldsFragment> =>
-  pick(
+export const resolveWebhook = async (session: Session, name: string): Promise<WebhookFieldsFragment> =>
+  pickByName(
     (await session.ask(WebhooksDocument, {})).webhooks,
     name,
-    (one) => [one.name],
+    (webhook) => [webhook.name],
     'webhook',
     'skep webhook ls',
   );
 
-/** For acts on nodes, which find their cluster by themselves when none was chosen. */
-export const chosenCluster = async (session: Session): Promise<string | undefined> =>
-  session.settings.cluster === null ? undefined : (await theCluster(session)).id;
+/** Returns undefined if no cluster is selected, because node actions can find the cluster themselves. */
+export const getSelectedClusterId = async (session: Session): Promise<string | undefined> =>
+  session.settings.cluster === null ? undefined : (await resolveCluster(session)).id;
 
-/** Where others reach it: as its node, or else where its agent comes from. Docker's own bridges are no such address. */
-export const addressOf = ({ swarm, addresses }: HostFieldsFragment): string | null =>
+/**
+ * Returns the host's node address, or else its first address that is not on loopback or one of Docker's own
+ * interfaces.
+ */
+export const getHostAddress = ({ swarm, addresses }: HostFieldsFragment): string | null =>
   swarm?.nodeAddress ??
   addresses.find(
     ({ address, interface: name }) => !/^(docker|br-|veth)/.test(name) && !/^(127\.|::1$)/.test(address),
   )?.address ??
   null;
 
-export const allHosts = (session: Session): Promise<HostFieldsFragment[]> =>
+export const fetchAllHosts = (session: Session): Promise<HostFieldsFragment[]> =>
   allOf(async (after) => (await session.ask(HostsDocument, { filter: null, after })).hosts);
 
 const pickHost = (hosts: readonly HostFieldsFragment[], name: string): HostFieldsFragment =>
-  pick(
+  pickByName(
     hosts,
     name,
     (host) => [host.name, host.hostname],
     'host',
     'skep host ls',
-    (host) => [host.name, host.status, addressOf(host)],
+    (host) => [host.name, host.status, getHostAddress(host)],
   );
 
-export const hostNamed = async (session: Session, name: string): Promise<HostFieldsFragment> =>
-  pickHost(await allHosts(session), name);
+export const resolveHost = async (session: Session, name: string): Promise<HostFieldsFragment> =>
+  pickHost(await fetchAllHosts(session), name);
 
-export const hostsNamed = async (
+export const resolveHosts = async (
   session: Session,
   names: readonly string[],
 ): Promise<HostFieldsFragment[]> => {
-  const hosts = await allHosts(session);
+  const hosts = await fetchAllHosts(session);
   return names.map((name) => pickHost(hosts, name));
 };
 
 /**
- * The host of `--on`, SKEP_ON or the context. Null: none was named, and `self` is the leader.
+ * Returns the host from `--on`, SKEP_ON or the context. Null means that none is set, and `self` is the
+ * leader.
  */
-export const namedHost = async (session: Session): Promise<HostFieldsFragment | null> =>
-  session.settings.on === null ? null : hostNamed(session, session.settings.on);
+export const getSelectedHost = async (session: Session): Promise<HostFieldsFragment | null> =>
+  session.settings.on === null ? null : resolveHost(session, session.settings.on);
 
-/** The hosts that were named, or else the one of `--on`. @throws Complaint when there is none */
-export const hostsMeant = async (
+/**
+ * Returns the named hosts, or else the host from `--on`.
+ * @throws CliError if there is none
+ */
+export const resolveHostsOrSelected = async (
   session: Session,
   names: readonly string[] | undefined,
 ): Promise<HostFieldsFragment[]> => {
-  if (names && names.length > 0) return hostsNamed(session, names);
-  const host = await namedHost(session);
-  if (!host) throw misuse('No host given.', 'Use --host HOST, --on HOST or SKEP_ON');
+  if (names && names.length > 0) return resolveHosts(session, names);
+  const host = await getSelectedHost(session);
+  if (!host) throw usageError('No host given.', 'Use --host HOST, --on HOST or SKEP_ON');
   return [host];
 };
 
-/** The id of the node that is meant by `self`. @throws Complaint when there is none */
-export const selfNode = async (session: Session): Promise<string> => {
-  const host = await namedHost(session);
+/**
+ * Returns the id of the node that `self` refers to.
+ * @throws CliError if there is none
+ */
+export const resolveSelfNodeId = async (session: Session): Promise<string> => {
+  const host = await getSelectedHost(session);
   if (host) {
-    if (!host.node) throw notFound(`Host ${host.name} is not in a swarm.`);
+    if (!host.node) throw notFoundError(`Host ${host.name} is not in a swarm.`);
     return host.node.id;
   }
-  const { id, name } = await theCluster(session);
+  const { id, name } = await resolveCluster(session);
   const { nodes } = await session.ask(NodesDocument, { filter: { clusters: [id] } });
   const leader = nodes.edges.find(({ node }) => node.managerStatus?.leader);
   if (!leader)
-    throw new Complaint(
+    throw new CliError(
       'failed',
       'NO_LEADER',
       `Cluster ${name} has no leader, so 'self' has no meaning.`,
@@ -168,25 +186,28 @@ export const selfNode = async (session: Session): Promise<string> => {
   return leader.node.id;
 };
 
-/** @param cluster where it was looked for; undefined: a hostname is found only when there is one cluster */
-export const noNode = (name: string, cluster: string | undefined): Complaint =>
-  notFound(
+/**
+ * @param cluster the cluster that was searched. If it is undefined, a hostname is found only when there is a
+ * single cluster.
+ */
+export const nodeNotFoundError = (name: string, cluster: string | undefined): CliError =>
+  notFoundError(
     `There is no node ${name}.`,
     cluster === undefined
       ? 'List nodes: skep node ls. With several clusters, add --cluster NAME or use the full id'
       : 'List nodes: skep node ls',
   );
 
-/** References to nodes, with `self` resolved. */
-export const nodeRefs = async (session: Session, names: readonly string[]): Promise<string[]> => {
+/** Returns the node references with `self` resolved to an id. */
+export const resolveNodeRefs = async (session: Session, names: readonly string[]): Promise<string[]> => {
   names.forEach(checkName);
   if (!names.includes('self')) return [...names];
-  const self = await selfNode(session);
+  const self = await resolveSelfNodeId(session);
   return names.map((name) => (name === 'self' ? self : name));
 };
 
-/** What an act on nodes names: them, and the cluster where one is chosen. */
-export const namedNodes = async (session: Session, names: readonly string[]) => ({
-  nodes: await nodeRefs(session, names),
-  cluster: await chosenCluster(session),
+/** Builds the input of a node action: the nodes, and the cluster if one is selected. */
+export const toNodesInput = async (session: Session, names: readonly string[]) => ({
+  nodes: await resolveNodeRefs(session, names),
+  cluster: await getSelectedClusterId(session),
 });

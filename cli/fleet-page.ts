@@ -1,4 +1,4 @@
-// A fleet's plan and declaration, for people.
+// Formats a fleet's plan and status for the terminal.
 import type {
   ClusterFleetQuery,
   FleetDifferenceFieldsFragment,
@@ -12,40 +12,43 @@ export type FleetPlan = NonNullable<PlanFleetQuery['planFleet']>;
 type Difference = FleetDifferenceFieldsFragment;
 type Fleet = NonNullable<NonNullable<ClusterFleetQuery['cluster']>['fleet']>;
 
-const isSame = (
-  one: { kind: string; name: string; path: string },
-  other: { kind: string; name: string; path: string },
-): boolean => one.kind === other.kind && one.name === other.name && one.path === other.path;
+const isSameDifference = (
+  a: { kind: string; name: string; path: string },
+  b: { kind: string; name: string; path: string },
+): boolean => a.kind === b.kind && a.name === b.name && a.path === b.path;
 
-/** Of the whole, which is not there, each part would be told: that it is wanted is enough. */
-const wanted = ({ path, declared }: Difference): string => (path === '' ? 'present' : shownValue(declared));
+/** For a missing object, prints only "present" instead of listing all of its declared fields. */
+const formatDeclared = ({ path, declared }: Difference): string =>
+  path === '' ? 'present' : shownValue(declared);
 
-const rowOf = (difference: Difference): string[] => [
+const toRow = (difference: Difference): string[] => [
   capitalised(difference.kind),
   difference.name,
   difference.path,
-  wanted(difference),
+  formatDeclared(difference),
   shownValue(difference.actual),
 ];
 
-const head = ['KIND', 'NAME', 'WHAT', 'DECLARED', 'ACTUAL'];
-const unchangeable = 'none: remove it first';
+const headings = ['KIND', 'NAME', 'WHAT', 'DECLARED', 'ACTUAL'];
+const unchangeableLabel = 'none: remove it first';
 
-export const quietDifference = ({ kind, name, path }: Difference): string =>
+export const formatQuietDifference = ({ kind, name, path }: Difference): string =>
   inOneLine([kind.toLowerCase(), name, path].join(' ').trimEnd());
 
-export const planPage = ({ inSync, differences, steps, undeclared }: FleetPlan): string => {
-  const stepOf = (difference: Difference): string => {
-    if (!difference.changeable) return unchangeable;
-    const step = steps.find((one) => one.differences.some((each) => isSame(each, difference)));
+export const formatFleetPlan = ({ inSync, differences, steps, undeclared }: FleetPlan): string => {
+  const formatStep = (difference: Difference): string => {
+    if (!difference.changeable) return unchangeableLabel;
+    const step = steps.find((candidate) =>
+      candidate.differences.some((other) => isSameDifference(other, difference)),
+    );
     return step ? String(step.position) : '';
   };
-  const parts = inSync
+  const sections = inSync
     ? ['The swarm matches the document.']
     : [
         tableOf(
-          [...head, 'STEP'],
-          differences.map((difference) => [...rowOf(difference), stepOf(difference)]),
+          [...headings, 'STEP'],
+          differences.map((difference) => [...toRow(difference), formatStep(difference)]),
         ),
         tableOf(
           ['STEP', 'WHAT HAPPENS', 'PERMISSION'],
@@ -58,12 +61,12 @@ export const planPage = ({ inSync, differences, steps, undeclared }: FleetPlan):
       ];
   if (undeclared.length > 0) {
     const rows = undeclared.map(({ kind, name }) => [capitalised(kind), name]);
-    parts.push(`Not in the document (left unchanged):\n${tableOf(['KIND', 'NAME'], rows)}`);
+    sections.push(`Not in the document (left unchanged):\n${tableOf(['KIND', 'NAME'], rows)}`);
   }
-  return parts.join('\n\n');
+  return sections.join('\n\n');
 };
 
-export const fleetPage = (cluster: string, fleet: Fleet): string =>
+export const formatFleet = (cluster: string, fleet: Fleet): string =>
   [
     `Cluster:\t${cluster}`,
     `Applied:\t${ago(fleet.appliedAt)} by ${fleet.actor.name}${fleet.operation ? ` (operation ${fleet.operation.id})` : ''}`,
@@ -73,5 +76,5 @@ export const fleetPage = (cluster: string, fleet: Fleet): string =>
       : []),
     ...(fleet.drift.length === 0
       ? ['Drift:\t\tnone']
-      : [`Drift:\t\tsince ${fleet.driftSince ?? ''}`, '', tableOf(head, fleet.drift.map(rowOf))]),
+      : [`Drift:\t\tsince ${fleet.driftSince ?? ''}`, '', tableOf(headings, fleet.drift.map(toRow))]),
   ].join('\n');

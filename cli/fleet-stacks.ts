@@ -1,4 +1,5 @@
-// The stack files that a fleet document names, read here and sent along: the server does not store them.
+// Reads the stack files that a fleet document references. They are sent with the document because the server
+// does not store them.
 
 import { dirname, resolve } from 'node:path';
 import { isObject } from '../shared/json.ts';
@@ -7,8 +8,8 @@ import { createFleetBudget, fleetLimits } from '../stack-file/limits.ts';
 import type { FleetStackInput } from './generated/documents.ts';
 import { readSource } from './stack-source.ts';
 
-/** What is wrong with the document itself the server says, with its line. */
-const stacksIn = (document: string): { name: string; files: string[] }[] => {
+/** Returns no stacks for an invalid document, because the server reports its errors with line numbers. */
+const findStacks = (document: string): { name: string; files: string[] }[] => {
   if (document.length > fleetLimits.fileCharacters) return [];
   let value: unknown;
   try {
@@ -28,10 +29,17 @@ const stacksIn = (document: string): { name: string; files: string[] }[] => {
   });
 };
 
-/** @param path of the document, where theirs begin. @throws Complaint BAD_STACK_FILE with the lines */
-export const fleetStacks = (document: string, path: string, env: NodeJS.ProcessEnv): FleetStackInput[] => {
+/**
+ * @param path the document's path, to which the stack file paths are relative
+ * @throws CliError BAD_STACK_FILE with line numbers
+ */
+export const readFleetStacks = (
+  document: string,
+  path: string,
+  env: NodeJS.ProcessEnv,
+): FleetStackInput[] => {
   const folder = path === '-' ? process.cwd() : dirname(resolve(path));
-  return stacksIn(document).map(({ name, files }) => ({
+  return findStacks(document).map(({ name, files }) => ({
     stack: name,
     ...readSource(
       name,

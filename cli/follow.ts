@@ -1,7 +1,7 @@
-// An operation step by step, until it has ended.
+// Follows the progress of an operation until it finishes.
 import { setTimeout } from 'node:timers/promises';
 import { isFinal } from '../shared/operation-states.ts';
-import { notFound } from './complaint.ts';
+import { notFoundError } from './complaint.ts';
 import {
   EventCursorDocument,
   OperationByIdDocument,
@@ -10,57 +10,57 @@ import {
 } from './generated/documents.ts';
 import type { Session } from './session.ts';
 
-const againMs = 1_000;
+const retryDelayMs = 1_000;
 
-/** Whether waiting for the server makes sense; the client's error, known by name. */
-export const isAway = (error: unknown): boolean =>
+/** Whether the server is unreachable and a retry can help. The client's error is recognized by its name. */
+export const isServerUnreachable = (error: unknown): boolean =>
   error instanceof Error &&
   error.name === 'SkepUnreachable' &&
   'retryable' in error &&
   error.retryable === true;
 
-/** Until the next try; not longer than the signal lets it. */
-export const pauseForServer = (signal: AbortSignal): Promise<void> =>
-  setTimeout(againMs, undefined, { signal }).catch(() => undefined);
+/** Waits until the next attempt, or until the signal aborts. */
+export const waitBeforeRetry = (signal: AbortSignal): Promise<void> =>
+  setTimeout(retryDelayMs, undefined, { signal }).catch(() => undefined);
 
 /**
- * The operation as it is now, and again after each step; ends with its end or with the signal. It goes on over a restart
- * of the server, and so does this, once it has seen the operation.
+ * Yields the current operation, then again after each step, until it finishes or the signal aborts.
+ * Operations survive a server restart, so this retries once it has received the operation.
  *
- * @throws Complaint NOT_FOUND
+ * @throws CliError NOT_FOUND
  */
-export async function* follow(
+export async function* followOperation(
   session: Session,
   id: string,
-  { signal, seen = false }: { signal: AbortSignal; seen?: boolean },
+  { signal, alreadyReceived = false }: { signal: AbortSignal; alreadyReceived?: boolean },
 ): AsyncGenerator<OperationFieldsFragment> {
-  let wasSeen = seen;
+  let wasReceived = alreadyReceived;
   for (;;) {
     try {
-      for await (const step of stepsOf(session, id, signal)) {
-        wasSeen = true;
-        yield step;
+      for await (const update of watchOperation(session, id, signal)) {
+        wasReceived = true;
+        yield update;
       }
       return;
     } catch (error) {
       // Without WebSockets, each round of this loop reads the operation once, so the command still learns its end.
       const isPolling = error === session.transport.webSocketBlocked.reason;
-      if (!isPolling && (!wasSeen || !isAway(error))) throw error;
-      await pauseForServer(signal);
+      if (!isPolling && (!wasReceived || !isServerUnreachable(error))) throw error;
+      await waitBeforeRetry(signal);
       if (signal.aborted) return;
     }
   }
 }
 
-async function* stepsOf(
+async function* watchOperation(
   session: Session,
   id: string,
   signal: AbortSignal,
 ): AsyncGenerator<OperationFieldsFragment> {
-  // The cursor is taken before the operation is read: no step falls between the two.
+  // The cursor is read before the operation, so that no step is missed in between.
   const { eventCursor } = await session.ask(EventCursorDocument, {});
   const { operation } = await session.ask(OperationByIdDocument, { id });
-  if (!operation) throw notFound(`There is no operation ${id}.`, 'List operations: skep op ls');
+  if (!operation) throw notFoundError(`There is no operation ${id}.`, 'List operations: skep op ls');
   yield operation;
   if (isFinal(operation.state)) return;
   const events = session.listen(
@@ -69,8 +69,8 @@ async function* stepsOf(
     {
       after: eventCursor,
       signal,
-      onLine: (up) => {
-        if (!up && !signal.aborted) session.err('Connection to the server lost; reconnecting');
+      onLine: (connected) => {
+        if (!connected && !signal.aborted) session.err('Connection to the server lost; reconnecting');
       },
     },
   );

@@ -1,28 +1,29 @@
-// `inspect` of services, nodes, networks, secrets and configs: JSON, a page for people, or a template of docker's object.
+// Prints the output of `inspect` for services, nodes, networks, secrets and configs: as JSON, in a readable
+// format, or with a Go template.
 import type { Command } from 'commander';
 import type { Session } from './session.ts';
 import { parseTemplate } from './template.ts';
 
-export type Pretty = { pretty?: boolean };
+export type PrettyOptions = { pretty?: boolean };
 
-export const addPretty = (command: Command): Command =>
+export const addPrettyOption = (command: Command): Command =>
   command.option('--pretty', 'print in a human-readable format');
 
 /**
- * @param dockerOf what docker's templates are made for
- * @param jsonOf what is printed without a format
+ * @param toDockerObject returns the object that Docker's templates expect
+ * @param toJson returns the object to print when no format is set
  */
-export const printInspected = <Thing extends object>(
+export const printInspected = <Item extends object>(
   session: Session,
-  things: readonly Thing[],
-  { pretty }: Pretty,
-  dockerOf: (thing: Thing) => object,
-  page: (thing: Thing) => string,
-  jsonOf: (thing: Thing) => object = (thing) => thing,
+  items: readonly Item[],
+  { pretty }: PrettyOptions,
+  toDockerObject: (item: Item) => object,
+  formatPretty: (item: Item) => string,
+  toJson: (item: Item) => object = (item) => item,
 ): void => {
   if (session.template !== undefined) {
-    const write = parseTemplate(session.template);
-    for (const thing of things) session.out(write(dockerOf(thing)));
-  } else if (pretty) session.out(things.map(page).join('\n\n'));
-  else session.out(JSON.stringify(things.map(jsonOf), null, 4));
+    const render = parseTemplate(session.template);
+    for (const item of items) session.out(render(toDockerObject(item)));
+  } else if (pretty) session.out(items.map(formatPretty).join('\n\n'));
+  else session.out(JSON.stringify(items.map(toJson), null, 4));
 };

@@ -1,47 +1,50 @@
-// Filters of `ls` and `ps`, as in docker.
+// Implements --filter for `ls` and `ps`, as in the Docker CLI.
 import type { Command } from 'commander';
-import { repeated } from './command.ts';
-import { misuse } from './complaint.ts';
+import { repeatableOption } from './command.ts';
+import { usageError } from './complaint.ts';
 
 export type Labels = readonly { key: string; value: string }[];
-/** `key` or `key=value`. */
+/** @param text `key` or `key=value` */
 export const hasLabel = (labels: Labels, text: string): boolean => {
-  const [, wanted = '', value] = /^([^=]*)(?:=(.*))?$/s.exec(text) ?? [];
-  return labels.some((label) => label.key === wanted && (value === undefined || label.value === value));
+  const [, filterKey = '', value] = /^([^=]*)(?:=(.*))?$/s.exec(text) ?? [];
+  return labels.some((label) => label.key === filterKey && (value === undefined || label.value === value));
 };
-export const labelsText = (labels: Labels): string =>
+export const formatLabels = (labels: Labels): string =>
   labels.map(({ key, value }) => `${key}=${value}`).join(',');
 
 export const startsWith = (text: string) => (start: string) => text.startsWith(start);
 
-/** One of these words in any case, with `-` for `_`. @throws Complaint BAD_USAGE of another, as nothing would fit it */
-export const isWord =
-  (word: string, words: readonly string[]) =>
+/**
+ * Matches an enum value, ignoring case and accepting `-` for `_`.
+ * @throws CliError BAD_USAGE for an unknown value, which could never match
+ */
+export const matchesEnum =
+  (value: string, allowed: readonly string[]) =>
   (text: string): boolean => {
-    const wanted = text.toUpperCase().replaceAll('-', '_');
-    if (wanted === word || words.includes(wanted)) return wanted === word;
-    const known = words.map((one) => one.toLowerCase().replaceAll('_', '-')).join(', ');
-    throw misuse(`Unknown value '${text}' of a filter; use ${known}.`);
+    const normalized = text.toUpperCase().replaceAll('-', '_');
+    if (normalized === value || allowed.includes(normalized)) return normalized === value;
+    const choices = allowed.map((choice) => choice.toLowerCase().replaceAll('_', '-')).join(', ');
+    throw usageError(`Unknown value '${text}' of a filter; use ${choices}.`);
   };
 
-type Tests = Readonly<Record<string, (value: string) => boolean>>;
-/** Of one name any value may fit, but labels: those must all be there. */
-export const matching = <Row>(
+type FilterTests = Readonly<Record<string, (value: string) => boolean>>;
+/** Several values of one filter are combined with OR, except for labels, which must all match. */
+export const filterRows = <Row>(
   rows: readonly Row[],
   filters: readonly string[] | undefined,
-  testsOf: (row: Row) => Tests,
+  getTests: (row: Row) => FilterTests,
 ): Row[] => {
-  const wanted = new Map<string, string[]>();
+  const valuesByName = new Map<string, string[]>();
   for (const filter of filters ?? []) {
     const [, name = '', value] = /^([^=]+)=(.*)$/s.exec(filter) ?? [];
-    if (value === undefined) throw misuse(`'${filter}' is not a filter.`, 'Example: --filter name=web');
-    wanted.set(name, [...(wanted.get(name) ?? []), value]);
+    if (value === undefined) throw usageError(`'${filter}' is not a filter.`, 'Example: --filter name=web');
+    valuesByName.set(name, [...(valuesByName.get(name) ?? []), value]);
   }
   return rows.filter((row) => {
-    const tests = testsOf(row);
-    return [...wanted].every(([name, values]) => {
+    const tests = getTests(row);
+    return [...valuesByName].every(([name, values]) => {
       const test = Object.hasOwn(tests, name) ? tests[name] : undefined;
-      if (!test) throw misuse(`Unknown filter '${name}'; use ${Object.keys(tests).join(', ')}.`);
+      if (!test) throw usageError(`Unknown filter '${name}'; use ${Object.keys(tests).join(', ')}.`);
       return name.endsWith('label') ? values.every(test) : values.some(test);
     });
   });
@@ -49,13 +52,13 @@ export const matching = <Row>(
 
 export type ListOptions = { filter?: string[]; trunc?: boolean; resolve?: boolean };
 
-/** @param example of its filters */
-export const addFilter =
+/** @param names the supported filters, for the help text */
+export const addFilterOption =
   (names: string) =>
   (command: Command): Command =>
-    command.addOption(repeated('-f, --filter <filter>', `show only matching ones, by ${names}`));
+    command.addOption(repeatableOption('-f, --filter <filter>', `show only matching ones, by ${names}`));
 
 export const addTaskFlags = (command: Command): Command =>
-  addFilter('id, name, node or desired-state=running')(command)
+  addFilterOption('id, name, node or desired-state=running')(command)
     .option('--no-resolve', 'show ids instead of names')
     .option('--no-trunc', 'show full ids and images');

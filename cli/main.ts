@@ -1,41 +1,41 @@
-// `skep`: from a command line to an exit code.
-import type { Outcome } from './command.ts';
-import { codeOf } from './command.ts';
-import type { Ending } from './exit-codes.ts';
-import { explain, say } from './explain.ts';
+// The entry point of `skep`: runs the command line and sets the exit code.
+import type { ExitState } from './command.ts';
+import { toExitCode } from './command.ts';
+import type { ExitStatus } from './exit-codes.ts';
+import { printError, reportError } from './explain.ts';
 import { withPlainFlags } from './plain-flags.ts';
 import { createProgram } from './program.ts';
 
 const interrupt = new AbortController();
-const outcome: Outcome = { ending: 'succeeded' };
-// The first Ctrl-C ends a wait in order; the second one ends the process.
+const exit: ExitState = { status: 'succeeded' };
+// The first Ctrl-C stops waiting gracefully; the second one exits the process.
 process.once('SIGINT', () => {
   interrupt.abort();
-  process.once('SIGINT', () => process.exit(codeOf('interrupted')));
+  process.once('SIGINT', () => process.exit(toExitCode('interrupted')));
 });
-// `skep node ls | head -1`: who reads has read enough.
+// EPIPE means that the reader has all it needs, as in `skep node ls | head -1`.
 process.stdout.on('error', (error: NodeJS.ErrnoException) => {
   if (error.code === 'EPIPE') process.exit(0);
-  say(`Error: OUTPUT_LOST: Cannot write the output (${error.code}).`);
-  say('Hint: The change itself may be done. Check: skep op ls');
-  process.exit(codeOf('failed'));
+  printError(`Error: OUTPUT_LOST: Cannot write the output (${error.code}).`);
+  printError('Hint: The change itself may be done. Check: skep op ls');
+  process.exit(toExitCode('failed'));
 });
 
-const run = async (): Promise<Ending> => {
+const run = async (): Promise<ExitStatus> => {
   try {
-    const program = createProgram({ outcome, signal: interrupt.signal, env: process.env }, process.argv[2]);
+    const program = createProgram({ exit, signal: interrupt.signal, env: process.env }, process.argv[2]);
     if (process.argv[2] === 'complete' && process.argv[3] === '--') {
       const { complete } = await import('./complete.ts');
       await complete(program, process.argv.slice(4), process.env);
     } else await program.parseAsync(withPlainFlags(program, process.argv));
-    return outcome.ending;
+    return exit.status;
   } catch (error) {
-    return explain(error);
+    return reportError(error);
   }
 };
 
-run().then((ending) => {
-  process.exitCode = outcome.code ?? codeOf(ending);
-  // A write that failed is told of in a later turn.
+run().then((status) => {
+  process.exitCode = exit.code ?? toExitCode(status);
+  // A failed write is reported in a later turn of the event loop.
   process.stdout.write('', () => setImmediate(() => process.exit()));
 });

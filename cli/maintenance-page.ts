@@ -1,36 +1,38 @@
-// How a rolling maintenance stands, for people.
+// Formats the status of a rolling maintenance for the terminal.
 import type { MaintenanceByIdQuery } from './generated/documents.ts';
 import { inOwnWords } from './own-words.ts';
 import { capitalised, tableOf } from './print.ts';
 import { describeTrouble } from './report.ts';
 
-export type MaintenanceSeen = NonNullable<MaintenanceByIdQuery['operation']>;
+export type MaintenanceOperation = NonNullable<MaintenanceByIdQuery['operation']>;
 
-/** Ids of the nodes that wait to be let go on. */
-export const waitingNodes = ({ maintenance, state }: MaintenanceSeen): string[] =>
+/** Returns the ids of the nodes that are waiting for the user's go-ahead. */
+export const getWaitingNodeIds = ({ maintenance, state }: MaintenanceOperation): string[] =>
   state === 'RUNNING'
     ? (maintenance?.nodes ?? []).flatMap(({ id, phase, wentOn }) =>
         phase === 'GO_AHEAD' && wentOn === null ? [id] : [],
       )
     : [];
 
-export const maintenancePage = (seen: MaintenanceSeen): string => {
-  const { id, state, reason, cluster, progress, maintenance, targets, steps, failure } = seen;
-  /** What a step that has not ended says; null: of none in particular. */
-  const nowOf = (target: string | null): string =>
+export const formatMaintenance = (operation: MaintenanceOperation): string => {
+  const { id, state, reason, cluster, progress, maintenance, targets, steps, failure } = operation;
+  /** Returns the detail of a target's unfinished step. Null selects the steps that have no target. */
+  const getCurrentDetail = (target: string | null): string =>
     inOwnWords(steps.findLast((step) => step.target === target && step.endedAt === null)?.detail ?? '');
   const rows = targets.map((target) => {
-    const begun = maintenance?.nodes.find((node) => node.id === target.id);
+    const startedNode = maintenance?.nodes.find((node) => node.id === target.id);
     return [
       target.id ?? '',
       target.name,
       capitalised(target.state),
-      begun ? capitalised(begun.phase) : '',
-      begun ? capitalised(begun.earlier) : '',
-      target.failure ? `${target.failure.code}: ${inOwnWords(target.failure.message)}` : nowOf(target.id),
+      startedNode ? capitalised(startedNode.phase) : '',
+      startedNode ? capitalised(startedNode.earlier) : '',
+      target.failure
+        ? `${target.failure.code}: ${inOwnWords(target.failure.message)}`
+        : getCurrentDetail(target.id),
     ];
   });
-  const turn = nowOf(null);
+  const nextNodeDetail = getCurrentDetail(null);
   return [
     `ID:\t\t${id}`,
     `State:\t\t${state}`,
@@ -39,12 +41,12 @@ export const maintenancePage = (seen: MaintenanceSeen): string => {
     ...(progress ? [`Progress:\t${progress.done} of ${progress.total} ${progress.unit}`] : []),
     ...(maintenance ? [`At a time:\t${maintenance.maxUnavailable}`] : []),
     ...(maintenance?.pausedBy ? [`Paused by:\t${maintenance.pausedBy}`] : []),
-    ...(turn === '' ? [] : [`Next node:\t${turn}`]),
+    ...(nextNodeDetail === '' ? [] : [`Next node:\t${nextNodeDetail}`]),
     '',
     tableOf(['NODE ID', 'NODE', 'STATE', 'PHASE', 'RETURNS TO', 'NOW'], rows),
-    ...(waitingNodes(seen).length > 0
+    ...(getWaitingNodeIds(operation).length > 0
       ? ['', `Nodes are waiting for your go-ahead: skep maintenance proceed --operation ${id}`]
       : []),
-    ...(failure ? ['', describeTrouble(seen)] : []),
+    ...(failure ? ['', describeTrouble(operation)] : []),
   ].join('\n');
 };

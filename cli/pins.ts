@@ -1,7 +1,7 @@
 // Reads the certificate pins that a user gives with --pin or SKEP_SERVER_PIN.
 import { readFileSync } from 'node:fs';
 import { computePin } from '../shared/certificate-pin.ts';
-import { misuse } from './complaint.ts';
+import { usageError } from './complaint.ts';
 
 const example = 'Use the sha256//… that the server logs at its start, or a copy of its tls-certificate.pem';
 
@@ -16,7 +16,7 @@ const readPinsOfFile = (path: string): string[] => {
     return certificates.length > 0 ? certificates.map(computePin) : [computePin(content)];
   } catch (error) {
     const { code, syscall } = error as NodeJS.ErrnoException;
-    throw misuse(
+    throw usageError(
       syscall === undefined
         ? `${path} contains no valid certificate.`
         : `'${path}' is neither a pin nor a readable certificate file (${code}).`,
@@ -28,7 +28,7 @@ const readPinsOfFile = (path: string): string[] => {
 const parsePin = (text: string): string[] => {
   const digest = /^sha256\/\/(.*)$/i.exec(text)?.[1];
   if (digest === undefined) return readPinsOfFile(text);
-  if (!/^[\w+/-]{43}=?$/.test(digest)) throw misuse(`'${text}' is not a complete pin.`, example);
+  if (!/^[\w+/-]{43}=?$/.test(digest)) throw usageError(`'${text}' is not a complete pin.`, example);
   return [`sha256//${Buffer.from(digest, 'base64').toString('base64')}`];
 };
 
@@ -44,5 +44,5 @@ export const parsePins = (values: readonly string[]): string[] => [
 export const requireTlsForPins = (urls: string, pins: readonly string[]): void => {
   const plain = urls.split(',').find((url) => url.startsWith('http:'));
   if (plain !== undefined && pins.length > 0)
-    throw misuse(`A pin cannot be checked for ${plain}, which has no TLS.`, 'Use https://, or no pin');
+    throw usageError(`A pin cannot be checked for ${plain}, which has no TLS.`, 'Use https://, or no pin');
 };

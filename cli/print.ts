@@ -1,5 +1,5 @@
 // Tables in Docker's plain style, and JSON for scripts.
-import { byTemplate } from './by-template.ts';
+import { renderRowsWithTemplate } from './by-template.ts';
 import { inOneLine } from './printable.ts';
 import type { Session } from './session.ts';
 
@@ -31,7 +31,8 @@ export const printList = <Row>(
   more: (row: Row) => Readonly<Record<string, unknown>> = () => ({}),
 ): void => {
   if (session.template !== undefined) {
-    for (const text of byTemplate(session.template, rows, columns, more, tableOf)) session.out(text);
+    for (const text of renderRowsWithTemplate(session.template, rows, columns, more, tableOf))
+      session.out(text);
   } else if (session.quiet) for (const row of rows) session.out(inOneLine(quietly(row)));
   else if (session.format === 'json') session.out(JSON.stringify(rows, null, 2));
   else

@@ -1,6 +1,6 @@
 // All commands of `skep`.
 import { Command } from 'commander';
-import { addServerOptions, type Setting } from './command.ts';
+import { addServerOptions, type CliRuntime } from './command.ts';
 import { addAccount } from './commands/account.ts';
 import { addAudit } from './commands/audit.ts';
 import { addCluster } from './commands/cluster.ts';
@@ -28,7 +28,7 @@ import { addWatch } from './commands/watch.ts';
 import { addWebhook } from './commands/webhook.ts';
 import { scrub } from './scrub.ts';
 
-type Add = (setting: Setting, program: Command) => void;
+type Add = (setting: CliRuntime, program: Command) => void;
 
 const headings: Record<string, Record<string, Add>> = {
   'Docker commands:': {
@@ -79,7 +79,7 @@ const insteadOf: Readonly<Record<string, string>> = {
 };
 
 /** @param word the first of the command line: where it is a command, no other one is made, which takes longer than it */
-export const createProgram = (setting: Setting, word?: string): Command => {
+export const createProgram = (setting: CliRuntime, word?: string): Command => {
   const isCommand = Object.values(headings).some(
     (groups) => word !== undefined && Object.hasOwn(groups, word),
   );

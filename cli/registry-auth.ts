@@ -5,7 +5,7 @@ import { readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { type Login, loginHeader, loginKey, registryName, registryOf } from '../stack-file/registry.ts';
-import { misuse } from './complaint.ts';
+import { usageError } from './complaint.ts';
 import type { RegistryCredentialsInput } from './generated/documents.ts';
 
 type Config = {
@@ -15,18 +15,18 @@ type Config = {
 };
 
 const fromHelper = (helper: string, registry: string): Login | null => {
-  if (!/^[\w.-]+$/.test(helper)) throw misuse(`'${helper}' is not a credential helper.`);
+  if (!/^[\w.-]+$/.test(helper)) throw usageError(`'${helper}' is not a credential helper.`);
   const program = `docker-credential-${helper}`;
   const { error, status, stdout, stderr } = spawnSync(program, ['get'], {
     input: loginKey(registry),
     encoding: 'utf8',
   });
-  if (error) throw misuse(`Cannot run ${program} (${(error as NodeJS.ErrnoException).code}).`);
+  if (error) throw usageError(`Cannot run ${program} (${(error as NodeJS.ErrnoException).code}).`);
   if (status !== 0) {
     const why = `${stdout}${stderr}`.trim();
     // Its only way to say that there is none.
     if (/credentials not found/i.test(why)) return null;
-    throw misuse(`${program} has no login for ${registry}: ${why || `exit code ${status}`}`);
+    throw usageError(`${program} has no login for ${registry}: ${why || `exit code ${status}`}`);
   }
   const { Username, Secret } = JSON.parse(stdout) as { Username: string; Secret: string };
   return Username === '<token>' ? { identitytoken: Secret } : { username: Username, password: Secret };
@@ -54,7 +54,7 @@ const parsed = (text: string, from: string): Config => {
   try {
     return JSON.parse(text);
   } catch (error) {
-    throw misuse(`${from} is not valid JSON.`, (error as Error).message);
+    throw usageError(`${from} is not valid JSON.`, (error as Error).message);
   }
 };
 
@@ -64,7 +64,7 @@ const readConfig = (path: string): Config => {
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     if (code === 'ENOENT') return {};
-    throw code?.startsWith('E') ? misuse(`Cannot read ${path} (${code}).`) : error;
+    throw code?.startsWith('E') ? usageError(`Cannot read ${path} (${code}).`) : error;
   }
 };
 

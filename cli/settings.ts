@@ -1,6 +1,6 @@
 // Which server is asked, with which key, about which cluster, and which host is meant by `self`.
-import { Complaint, misuse } from './complaint.ts';
-import { type Context, contextNamed, readContexts } from './contexts.ts';
+import { CliError, usageError } from './complaint.ts';
+import { type Context, getContext, readContexts } from './contexts.ts';
 import { parsePins, requireTlsForPins } from './pins.ts';
 import { readKey } from './values.ts';
 
@@ -32,11 +32,11 @@ export const graphqlUrl = (servers: string): string =>
 const oneUrl = (server: string): string => {
   const text = /^\w+:\/\//.test(server) ? server : `https://${server}`;
   if (!URL.canParse(text))
-    throw misuse(`'${server}' is not a valid server URL.`, 'Example: https://skep.example.org');
+    throw usageError(`'${server}' is not a valid server URL.`, 'Example: https://skep.example.org');
   const url = new URL(text);
-  if (!/^https?:$/.test(url.protocol)) throw misuse(`'${server}' is not an https or http URL.`);
+  if (!/^https?:$/.test(url.protocol)) throw usageError(`'${server}' is not an https or http URL.`);
   if (url.username !== '' || url.password !== '')
-    throw misuse(
+    throw usageError(
       'The server URL contains a user or password.',
       'Pass the key with SKEP_KEY_FILE or a context',
     );
@@ -70,7 +70,7 @@ export const resolveSettings = (given: Given, env: NodeJS.ProcessEnv): Settings 
   let context: Context | null = null;
   let named = name;
   if (given.server === undefined) {
-    if (name !== undefined) context = contextNamed(readContexts(env), name);
+    if (name !== undefined) context = getContext(readContexts(env), name);
     else if (
       ofEnv === undefined &&
       present(env.SKEP_KEY) === undefined &&
@@ -79,10 +79,10 @@ export const resolveSettings = (given: Given, env: NodeJS.ProcessEnv): Settings 
       const all = readContexts(env);
       if (all.current !== null) {
         named = all.current;
-        context = contextNamed(all, all.current);
+        context = getContext(all, all.current);
       }
     }
-  } else if (given.context !== undefined) throw misuse('Use either --server or --context, not both.');
+  } else if (given.context !== undefined) throw usageError('Use either --server or --context, not both.');
   const sources: readonly [string, string | undefined, (given: string) => string][] = [
     ['--key-file', given.keyFile, readKey],
     [`the context ${named}`, context?.key, (key) => key],
@@ -92,7 +92,7 @@ export const resolveSettings = (given: Given, env: NodeJS.ProcessEnv): Settings 
   const [from, source, read] = sources.find(([, value]) => value !== undefined) ?? [];
   const key = (): string => {
     if (source !== undefined && read) return read(source);
-    throw new Complaint(
+    throw new CliError(
       'denied',
       'NO_KEY',
       'No API key given.',

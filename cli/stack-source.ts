@@ -4,7 +4,7 @@ import { dirname, resolve } from 'node:path';
 import { type Loaded, load } from '../stack-file/load.ts';
 import { readStack } from '../stack-file/stack.ts';
 import { StackFileError } from '../stack-file/value.ts';
-import { Complaint, misuse } from './complaint.ts';
+import { CliError, usageError } from './complaint.ts';
 import type { DeployStackInput } from './generated/documents.ts';
 import { readDocument } from './values.ts';
 
@@ -14,7 +14,10 @@ export type ReadHere = { source: Source; images: string[] };
 
 const filesAt = (paths: readonly string[]): { name: string; text: string }[] => {
   if (paths.length === 0)
-    throw misuse('Name a stack file: --compose-file FILE.', 'Example: skep stack deploy -c stack.yml web');
+    throw usageError(
+      'Name a stack file: --compose-file FILE.',
+      'Example: skep stack deploy -c stack.yml web',
+    );
   return paths.map((path) => ({ name: path === '-' ? 'standard input' : path, text: readDocument(path) }));
 };
 
@@ -27,7 +30,7 @@ const complained = <T>(work: () => T): T => {
     return work();
   } catch (error) {
     if (!(error instanceof StackFileError)) throw error;
-    throw new Complaint('usage', 'BAD_STACK_FILE', error.message);
+    throw new CliError('usage', 'BAD_STACK_FILE', error.message);
   }
 };
 

@@ -1,7 +1,7 @@
 // Settings that `swarm init`, `swarm update` and `swarm ca` have in common.
 import type { Command } from 'commander';
-import { manyParsed, parsed } from './command.ts';
-import { misuse } from './complaint.ts';
+import { parsedOption, repeatableParsedOption } from './command.ts';
+import { usageError } from './complaint.ts';
 import type { ExternalCaInput, UpdateClusterInput } from './generated/documents.ts';
 import { readFields } from './service/fields.ts';
 import { parseCount, parseDuration, readDocument } from './values.ts';
@@ -32,15 +32,17 @@ const parseExternalCa = (text: string): ExternalCaInput => {
   const option = (value: string, name: string): void => void ca.options.push(`${name}=${value}`);
   readFields(text, known, () => null, option);
   if (ca.url === '')
-    throw misuse(`--external-ca ${text} has no url.`, 'Example: protocol=cfssl,url=https://ca');
+    throw usageError(`--external-ca ${text} has no url.`, 'Example: protocol=cfssl,url=https://ca');
   return ca;
 };
 
 export const addCaFlags = (command: Command): Command =>
   command
-    .addOption(parsed('--cert-expiry <duration>', 'validity period for node certificates', parseDuration))
     .addOption(
-      manyParsed(
+      parsedOption('--cert-expiry <duration>', 'validity period for node certificates', parseDuration),
+    )
+    .addOption(
+      repeatableParsedOption(
         '--external-ca <ca>',
         'CA that signs for nodes: protocol=cfssl,url=…[,cacert=FILE]',
         parseExternalCa,
@@ -49,12 +51,22 @@ export const addCaFlags = (command: Command): Command =>
 
 export const addSettingFlags = (command: Command): Command =>
   addCaFlags(command)
-    .addOption(parsed('--dispatcher-heartbeat <duration>', 'dispatcher heartbeat period', parseDuration))
-    .addOption(parsed('--max-snapshots <count>', 'number of additional Raft snapshots to keep', parseCount))
     .addOption(
-      parsed('--snapshot-interval <entries>', 'number of log entries between Raft snapshots', parseCount),
+      parsedOption('--dispatcher-heartbeat <duration>', 'dispatcher heartbeat period', parseDuration),
     )
-    .addOption(parsed('--task-history-limit <count>', 'number of old tasks to keep per replica', parseCount));
+    .addOption(
+      parsedOption('--max-snapshots <count>', 'number of additional Raft snapshots to keep', parseCount),
+    )
+    .addOption(
+      parsedOption(
+        '--snapshot-interval <entries>',
+        'number of log entries between Raft snapshots',
+        parseCount,
+      ),
+    )
+    .addOption(
+      parsedOption('--task-history-limit <count>', 'number of old tasks to keep per replica', parseCount),
+    );
 
 /** For updateCluster; null: nothing is to change. */
 export const settingsInput = (

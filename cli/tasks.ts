@@ -1,12 +1,12 @@
 // Tasks as `docker service ps` lists them.
-import { selfNode } from './find.ts';
+import { resolveSelfNodeId } from './find.ts';
 import {
   type ServiceRowFragment,
   ServicesDocument,
   type ServiceTasksQuery,
   type TaskFieldsFragment,
 } from './generated/documents.ts';
-import { isWord, type ListOptions, matching, startsWith } from './list.ts';
+import { filterRows, type ListOptions, matchesEnum, startsWith } from './list.ts';
 import { allOf } from './pages.ts';
 import { ago, type Column, capitalised, printList } from './print.ts';
 import { inOneLine } from './printable.ts';
@@ -59,12 +59,12 @@ export const printTasks = async <Task extends TaskFieldsFragment>(
     (a, b) =>
       nameOf(a).localeCompare(nameOf(b), 'en', { numeric: true }) || b.createdAt.localeCompare(a.createdAt),
   );
-  const self = options.filter?.includes('node=self') ? await selfNode(session) : null;
-  const found = matching(inOrder, options.filter, (task) => ({
+  const self = options.filter?.includes('node=self') ? await resolveSelfNodeId(session) : null;
+  const found = filterRows(inOrder, options.filter, (task) => ({
     id: startsWith(task.id),
     name: startsWith(nameOf(task)),
     node: (text) => [task.nodeId, task.hostname].includes(text === 'self' ? self : text),
-    'desired-state': isWord(task.desiredState, desiredStates),
+    'desired-state': matchesEnum(task.desiredState, desiredStates),
   }));
   printList(session, found, columns, ({ id }) => id);
   return found;

@@ -1,6 +1,6 @@
 // What a Go template may call: Go's own functions, and docker's.
 import { isDeepStrictEqual } from 'node:util';
-import { goText, printf } from './go-text.ts';
+import { formatGoValue, printf } from './go-text.ts';
 
 type Call = (...args: readonly unknown[]) => unknown;
 
@@ -11,7 +11,7 @@ const json = (value: unknown): string =>
     (character) => `\\u00${character.charCodeAt(0).toString(16)}`,
   );
 
-const text = (value: unknown): string => goText(value);
+const text = (value: unknown): string => formatGoValue(value);
 const compare =
   (test: (a: string | number, b: string | number) => boolean): Call =>
   (a, b) =>

@@ -1,6 +1,6 @@
 // Go templates, as `docker … --format` takes them: https://docs.docker.com/engine/cli/formatting/
-import { misuse } from './complaint.ts';
-import { goText } from './go-text.ts';
+import { usageError } from './complaint.ts';
+import { formatGoValue } from './go-text.ts';
 import { functions } from './template-functions.ts';
 
 type Scope = { dot: unknown; variables: Map<string, unknown> };
@@ -145,7 +145,7 @@ const parseList = (parts: Part[], isInside: boolean): { nodes: Node[]; end: stri
     if (word === 'if' || word === 'with' || word === 'range') nodes.push(parseBlock(word, rest, parts));
     else {
       const value = parseAction(part.action);
-      nodes.push((scope) => goText(value(scope)));
+      nodes.push((scope) => formatGoValue(value(scope)));
     }
   }
   if (isInside) throw wrong('{{end}} is missing');
@@ -190,7 +190,7 @@ export const parseTemplate = (template: string): ((value: unknown) => string) =>
     try {
       return work();
     } catch (error) {
-      throw misuse(`--format: ${messageOf(error as Error)}.`, "Example: --format '{{.ID}} {{.Name}}'");
+      throw usageError(`--format: ${messageOf(error as Error)}.`, "Example: --format '{{.ID}} {{.Name}}'");
     }
   };
   const run = explain(() => join(parseList(partsOf(template), false).nodes));

@@ -2,7 +2,7 @@
 import type { Agent } from 'node:http';
 import type { ClientOptions, WebSocket } from 'ws';
 import { findProxy } from '../shared/proxy.ts';
-import { Complaint } from './complaint.ts';
+import { CliError } from './complaint.ts';
 import { post } from './post.ts';
 import type { Settings } from './settings.ts';
 
@@ -24,8 +24,8 @@ const upgradeRequired = 426;
 /** Statuses with which a proxy or an older server answers a handshake that it takes for a plain request. */
 const plainRequestStatuses: readonly number[] = [200, 400, 401, 403, 404, 405, 406, 501];
 
-const noWebSocket = (url: URL, status: number): Complaint =>
-  new Complaint(
+const noWebSocket = (url: URL, status: number): CliError =>
+  new CliError(
     'unreachable',
     'NO_WEBSOCKET',
     `${url.host} did not accept a WebSocket (HTTP status ${status}), which this command needs.`,

@@ -1,7 +1,7 @@
 // Values as people type them, in the words of Docker's command line.
 import { readFileSync } from 'node:fs';
 import { isatty } from 'node:tty';
-import { misuse } from './complaint.ts';
+import { usageError } from './complaint.ts';
 
 const units: Record<string, number> = { ms: 0.001, s: 1, m: 60, h: 3_600, d: 86_400 };
 
@@ -14,7 +14,7 @@ const units: Record<string, number> = { ms: 0.001, s: 1, m: 60, h: 3_600, d: 86_
 export const parseDuration = (text: string): number => {
   if (/^\d+(\.\d+)?$/.test(text)) return Number(text);
   if (!/^(\d+(\.\d+)?(ms|[smhd]))+$/.test(text))
-    throw misuse(`'${text}' is not a duration.`, 'Examples: 90s, 10m, 1h30m, 7d');
+    throw usageError(`'${text}' is not a duration.`, 'Examples: 90s, 10m, 1h30m, 7d');
   return [...text.matchAll(/(\d+(?:\.\d+)?)(ms|[smhd])/g)].reduce(
     (sum, [, amount, unit]) => sum + Number(amount) * (units[unit ?? 's'] ?? 1),
     0,
@@ -27,7 +27,7 @@ export const parseTime = (text: string): string => {
     return new Date(Date.now() - parseDuration(text) * 1_000).toISOString();
   const time = new Date(text);
   if (Number.isNaN(time.getTime()))
-    throw misuse(
+    throw usageError(
       `'${text}' is not a time.`,
       'Examples: 2026-11-30, 2026-11-30T08:00:00Z, or 2h for two hours ago',
     );
@@ -35,26 +35,26 @@ export const parseTime = (text: string): string => {
 };
 
 export const parseCount = (text: string): number => {
-  if (!/^-?\d+$/.test(text)) throw misuse(`'${text}' is not a whole number.`);
+  if (!/^-?\d+$/.test(text)) throw usageError(`'${text}' is not a whole number.`);
   return Number(text);
 };
 
 export const parseCountFromOne = (text: string): number => {
   const count = parseCount(text);
-  if (count < 1) throw misuse(`'${text}' is too small; the minimum is 1.`);
+  if (count < 1) throw usageError(`'${text}' is too small; the minimum is 1.`);
   return count;
 };
 
 /** Of CPUs and shares: `0.5`. */
 export const parseNumber = (text: string): number => {
-  if (!/^\d+(\.\d+)?$|^\.\d+$/.test(text)) throw misuse(`'${text}' is not a number.`, 'Examples: 2, 0.5');
+  if (!/^\d+(\.\d+)?$|^\.\d+$/.test(text)) throw usageError(`'${text}' is not a number.`, 'Examples: 2, 0.5');
   return Number(text);
 };
 
 /** `64m`, `1.5g`, a bare number of bytes. @returns bytes */
 export const parseBytes = (text: string): number => {
   const [, amount, unit = 'b'] = /^(\d+(?:\.\d+)?)([bkmg])?b?$/i.exec(text) ?? [];
-  if (amount === undefined) throw misuse(`'${text}' is not a memory size.`, 'Examples: 64m, 1g');
+  if (amount === undefined) throw usageError(`'${text}' is not a memory size.`, 'Examples: 64m, 1g');
   return Math.round(Number(amount) * 1_024 ** 'bkmg'.indexOf(unit.toLowerCase()));
 };
 
@@ -70,7 +70,7 @@ export const parseWord =
   (text: string): Word => {
     const found = words.find((word) => word === text.toUpperCase().replaceAll('-', '_'));
     if (found === undefined)
-      throw misuse(
+      throw usageError(
         `Unknown value '${text}'; use ${new Intl.ListFormat('en-GB', { type: 'disjunction' }).format(words.map((word) => word.toLowerCase().replaceAll('_', '-')))}.`,
       );
     return found;
@@ -91,7 +91,7 @@ export const asText = (text: string): string => text;
 export const readSecret = (path: string): Buffer => {
   // Not `process.stdin`: once that is opened, a pipe whose writer is slow is read as EAGAIN.
   if (path === '-' && isatty(0))
-    throw misuse('Secrets cannot be typed into a terminal.', 'Use a file, or pipe it: skep … - < FILE');
+    throw usageError('Secrets cannot be typed into a terminal.', 'Use a file, or pipe it: skep … - < FILE');
   return readWhole(path);
 };
 
@@ -99,7 +99,7 @@ const readWhole = (path: string): Buffer => {
   try {
     return readFileSync(path === '-' ? 0 : path);
   } catch (error) {
-    throw misuse(`Cannot read ${path} (${(error as NodeJS.ErrnoException).code}).`);
+    throw usageError(`Cannot read ${path} (${(error as NodeJS.ErrnoException).code}).`);
   }
 };
 
@@ -118,7 +118,7 @@ export const readDocument = (path: string): string => {
   } catch {
     // Told below.
   }
-  throw misuse(
+  throw usageError(
     `${path} is not UTF-8 text.`,
     `Save it as UTF-8, or convert it: iconv -f WINDOWS-1252 -t UTF-8 ${path === '-' ? 'FILE' : path} > ${path === '-' ? 'FILE' : path}.utf8`,
   );
@@ -127,8 +127,8 @@ export const readDocument = (path: string): string => {
 /** The same; on a terminal it is asked for. */
 export const readOrAskKey = async (path: string, question: string): Promise<string> => {
   if (path !== '-' || !isatty(0)) return readKey(path);
-  const { askHidden } = await import('./ask-hidden.ts');
-  return (await askHidden(question)).trim();
+  const { promptSecret } = await import('./ask-hidden.ts');
+  return (await promptSecret(question)).trim();
 };
 
 /** A password of a file or of standard input, without the end of its line. On a terminal it is asked for; a new one twice. */
@@ -141,17 +141,17 @@ export const readOrAskPassword = async (
     return readSecret(path)
       .toString('utf8')
       .replace(/\r?\n$/, '');
-  const { askHidden } = await import('./ask-hidden.ts');
-  const password = await askHidden(question);
-  if (isNew && (await askHidden('Again: ')) !== password) throw misuse('The passwords differ.');
+  const { promptSecret } = await import('./ask-hidden.ts');
+  const password = await promptSecret(question);
+  if (isNew && (await promptSecret('Again: ')) !== password) throw usageError('The passwords differ.');
   return password;
 };
 
 /** A secret as one line of text, such as a key. */
 export const readKey = (path: string, what = 'key'): string => {
   const key = readSecret(path).toString('utf8').trim();
-  if (key === '') throw misuse(`There is no ${what} in ${path === '-' ? 'standard input' : path}.`);
+  if (key === '') throw usageError(`There is no ${what} in ${path === '-' ? 'standard input' : path}.`);
   if (/\s/.test(key))
-    throw misuse(`There is more than one ${what} in ${path === '-' ? 'standard input' : path}.`);
+    throw usageError(`There is more than one ${what} in ${path === '-' ? 'standard input' : path}.`);
   return key;
 };

@@ -1,9 +1,16 @@
 // `skep account`: people who sign in to the console with a name and a password.
 import type { Command } from 'commander';
-import { act } from '../act.ts';
-import { group, leaf, parsed, plain, repeated, type Setting } from '../command.ts';
-import { misuse } from '../complaint.ts';
-import { theCluster } from '../find.ts';
+import { runAction } from '../act.ts';
+import {
+  addGroup,
+  addSubcommand,
+  type CliRuntime,
+  noOptions,
+  parsedOption,
+  repeatableOption,
+} from '../command.ts';
+import { usageError } from '../complaint.ts';
+import { resolveCluster } from '../find.ts';
 import {
   type AccountFieldsFragment,
   AccountsDocument,
@@ -32,30 +39,32 @@ type Rights = { role?: Role; permission?: string[]; forCluster?: string[] };
 
 const addRights = (command: Command): Command =>
   command
-    .addOption(parsed('--role <role>', 'viewer, operator or admin', parseWord('VIEWER', 'OPERATOR', 'ADMIN')))
     .addOption(
-      repeated(
+      parsedOption('--role <role>', 'viewer, operator or admin', parseWord('VIEWER', 'OPERATOR', 'ADMIN')),
+    )
+    .addOption(
+      repeatableOption(
         '--permission <permission>',
         'permission beyond the role, or all that you have: all; can be repeated',
       ),
     )
-    .addOption(repeated('--for-cluster <cluster>', 'only for this cluster; can be repeated'));
+    .addOption(repeatableOption('--for-cluster <cluster>', 'only for this cluster; can be repeated'));
 
 const passwordFile = ['--password-file <file>', 'file with the password; default: standard input'] as const;
 
 const clusterIds = (session: Session, names: string[] | undefined): Promise<string[]> | undefined =>
-  names && Promise.all(names.map(async (ref) => (await theCluster(session, ref)).id));
+  names && Promise.all(names.map(async (ref) => (await resolveCluster(session, ref)).id));
 
-export const addAccount = (setting: Setting, program: Command): void => {
-  const account = group(program, 'account', 'Manage accounts that sign in with a password');
+export const addAccount = (setting: CliRuntime, program: Command): void => {
+  const account = addGroup(program, 'account', 'Manage accounts that sign in with a password');
 
-  leaf<Rights & { passwordFile?: string }>(
+  addSubcommand<Rights & { passwordFile?: string }>(
     setting,
     account,
     'create <name>',
     {
       summary: 'Create an account; asks for the password on a terminal',
-      acts: true,
+      isAction: true,
       examples: [
         'account create alice --role operator',
         'account create bob --for-cluster shop --password-file bob.txt',
@@ -68,16 +77,16 @@ export const addAccount = (setting: Setting, program: Command): void => {
       const clusters = await clusterIds(session, forCluster);
       const password = await readOrAskPassword(options.passwordFile, `Password for ${name}: `);
       const input = { name, role, permissions, clusters, password };
-      return act(session, CreateAccountDocument, input, options, () => [name]);
+      return runAction(session, CreateAccountDocument, input, options, () => [name]);
     },
   );
 
-  leaf(
+  addSubcommand(
     setting,
     account,
     'ls',
     { summary: 'List accounts', aliases: ['list'], examples: ['account ls'] },
-    plain,
+    noOptions,
     async (session) => {
       const { accounts } = await session.ask(AccountsDocument, {});
       printList(session, accounts, columns);
@@ -85,13 +94,13 @@ export const addAccount = (setting: Setting, program: Command): void => {
     },
   );
 
-  leaf<Rights & { allClusters?: boolean; disable?: boolean; enable?: boolean }>(
+  addSubcommand<Rights & { allClusters?: boolean; disable?: boolean; enable?: boolean }>(
     setting,
     account,
     'update <name>',
     {
       summary: 'Change the rights of an account, or disable it; signs it out',
-      acts: true,
+      isAction: true,
       examples: ['account update alice --role admin', 'account update bob --disable'],
     },
     (command) =>
@@ -101,38 +110,38 @@ export const addAccount = (setting: Setting, program: Command): void => {
         .option('--enable', 'the account can sign in again'),
     async (session, [name = ''], options) => {
       const { role, permission, forCluster, allClusters, disable, enable } = options;
-      if (disable && enable) throw misuse('Use --disable or --enable, not both.');
+      if (disable && enable) throw usageError('Use --disable or --enable, not both.');
       const permissions = await permissionsMeant(session, permission);
       const clusters = await clusterIds(session, forCluster);
       const disabled = disable ? true : enable ? false : undefined;
       const input = { account: name, role, permissions, clusters, allClusters, disabled };
-      return act(session, UpdateAccountDocument, input, options, () => [name]);
+      return runAction(session, UpdateAccountDocument, input, options, () => [name]);
     },
   );
 
-  leaf<{ passwordFile?: string }>(
+  addSubcommand<{ passwordFile?: string }>(
     setting,
     account,
     'passwd <name>',
     {
       summary: 'Set the password of an account; signs it out',
-      acts: true,
+      isAction: true,
       examples: ['account passwd alice', 'account passwd alice --password-file new.txt'],
     },
     (command) => command.option(...passwordFile),
     async (session, [name = ''], options) => {
       const password = await readOrAskPassword(options.passwordFile, `New password for ${name}: `);
-      return act(session, SetPasswordDocument, { account: name, password }, options, () => [name]);
+      return runAction(session, SetPasswordDocument, { account: name, password }, options, () => [name]);
     },
   );
 
-  leaf(
+  addSubcommand(
     setting,
     account,
     'rm <name>',
-    { summary: 'Delete an account', aliases: ['remove'], acts: true, examples: ['account rm alice'] },
-    plain,
+    { summary: 'Delete an account', aliases: ['remove'], isAction: true, examples: ['account rm alice'] },
+    noOptions,
     (session, [name = ''], options) =>
-      act(session, DeleteAccountDocument, { account: name }, options, () => [name]),
+      runAction(session, DeleteAccountDocument, { account: name }, options, () => [name]),
   );
 };

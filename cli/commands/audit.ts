@@ -1,8 +1,8 @@
 // `skep audit`: who did what, to what, what came of it, and whether the history is whole.
 import type { Command } from 'commander';
-import { leaf, parsed, plain, type Setting } from '../command.ts';
-import { notFound } from '../complaint.ts';
-import { chosenCluster, hostNamed } from '../find.ts';
+import { addSubcommand, type CliRuntime, noOptions, parsedOption } from '../command.ts';
+import { notFoundError } from '../complaint.ts';
+import { getSelectedClusterId, resolveHost } from '../find.ts';
 import {
   ApiKeysDocument,
   AuditLogDocument,
@@ -44,7 +44,10 @@ const nodeId = async (session: Session, ref: string, cluster: string | undefined
   const { node } = await session.ask(NodeDetailsDocument, { ref, cluster });
   if (node) return node.id;
   if (/^[a-z\d]{25}$/.test(ref)) return ref;
-  throw notFound(`There is no node ${ref}.`, 'List nodes: skep node ls. For a removed node, use the full id');
+  throw notFoundError(
+    `There is no node ${ref}.`,
+    'List nodes: skep node ls. For a removed node, use the full id',
+  );
 };
 
 /** A key by name where the caller may list keys, else an actor's id. */
@@ -72,8 +75,8 @@ type Options = {
   follow?: boolean;
 };
 
-export const addAudit = (setting: Setting, program: Command): void => {
-  const audit = leaf<Options>(
+export const addAudit = (setting: CliRuntime, program: Command): void => {
+  const audit = addSubcommand<Options>(
     setting,
     program,
     'audit',
@@ -94,12 +97,14 @@ export const addAudit = (setting: Setting, program: Command): void => {
         .option('--action <action>', 'records of this action, such as promoteNodes')
         .option('--operation <operation>', 'records of this operation')
         .option('--outcome <state>', 'records with this outcome, such as REFUSED')
-        .addOption(parsed('--since <time>', 'start time: 2h (ago), or 2026-11-30T08:00:00Z', parseTime))
-        .addOption(parsed('--until <time>', 'end time', parseTime))
-        .addOption(parsed('-n, --last <count>', 'number of records, at most 100; default 50', parseCount))
+        .addOption(parsedOption('--since <time>', 'start time: 2h (ago), or 2026-11-30T08:00:00Z', parseTime))
+        .addOption(parsedOption('--until <time>', 'end time', parseTime))
+        .addOption(
+          parsedOption('-n, --last <count>', 'number of records, at most 100; default 50', parseCount),
+        )
         .option('-f, --follow', 'keep showing new records until Ctrl-C'),
     async (session, _, options) => {
-      const cluster = await chosenCluster(session);
+      const cluster = await getSelectedClusterId(session);
       const { node, host, actor, action, operation, outcome, since: from, until: to } = options;
       const filter = {
         cluster,
@@ -113,7 +118,7 @@ export const addAudit = (setting: Setting, program: Command): void => {
           node !== undefined
             ? await nodeId(session, node, cluster)
             : host !== undefined
-              ? (await hostNamed(session, host)).id
+              ? (await resolveHost(session, host)).id
               : undefined,
       };
       const { eventCursor } = options.follow
@@ -142,7 +147,7 @@ export const addAudit = (setting: Setting, program: Command): void => {
     },
   );
 
-  leaf(
+  addSubcommand(
     setting,
     audit,
     'verify',
@@ -150,7 +155,7 @@ export const addAudit = (setting: Setting, program: Command): void => {
       summary: 'Verify that the audit log is complete and unchanged',
       examples: ['audit verify', 'audit verify --format json'],
     },
-    plain,
+    noOptions,
     async (session) => {
       const { verifyAudit: verdict } = await session.ask(VerifyAuditDocument, {});
       if (session.format === 'json') session.out(JSON.stringify(verdict, null, 2));

@@ -1,17 +1,17 @@
 // `skep cluster`, when its quorum is in danger or gone: what to do about it, and the last resort.
 import type { Command } from 'commander';
-import { act } from '../act.ts';
-import { leaf, plain, type Setting } from '../command.ts';
-import { misuse, notFound } from '../complaint.ts';
-import { hostsMeant, theCluster } from '../find.ts';
+import { runAction } from '../act.ts';
+import { addSubcommand, type CliRuntime, noOptions } from '../command.ts';
+import { notFoundError, usageError } from '../complaint.ts';
+import { resolveCluster, resolveHostsOrSelected } from '../find.ts';
 import { ClusterAdviceDocument, RecoverClusterDocument } from '../generated/documents.ts';
 import { inOwnWords } from '../own-words.ts';
 
 type Addresses = { advertiseAddr?: string; listenAddr?: string; dataPathAddr?: string };
 
 /** @param cluster the group of `skep cluster` */
-export const addClusterRecovery = (setting: Setting, cluster: Command): void => {
-  leaf(
+export const addClusterRecovery = (setting: CliRuntime, cluster: Command): void => {
+  addSubcommand(
     setting,
     cluster,
     'advice [cluster]',
@@ -19,11 +19,11 @@ export const addClusterRecovery = (setting: Setting, cluster: Command): void => 
       summary: 'Show how to restore a lost or weak quorum',
       examples: ['cluster advice', 'cluster advice shop --format json'],
     },
-    plain,
+    noOptions,
     async (session, [ref]) => {
-      const { id } = await theCluster(session, ref);
+      const { id } = await resolveCluster(session, ref);
       const { cluster: found } = await session.ask(ClusterAdviceDocument, { id });
-      if (!found) throw notFound(`There is no cluster ${ref ?? id}.`, 'List clusters: skep cluster ls');
+      if (!found) throw notFoundError(`There is no cluster ${ref ?? id}.`, 'List clusters: skep cluster ls');
       const { advice } = found.quorum;
       if (session.format === 'json') session.out(JSON.stringify(found, null, 2));
       else if (advice !== null) session.out(inOwnWords(advice));
@@ -32,14 +32,14 @@ export const addClusterRecovery = (setting: Setting, cluster: Command): void => 
     },
   );
 
-  leaf<Addresses & { host?: string; confirm?: string }>(
+  addSubcommand<Addresses & { host?: string; confirm?: string }>(
     setting,
     cluster,
     'recover <cluster>',
     {
       summary:
         'Restart a cluster from one manager after most managers are lost for good; run skep cluster advice first',
-      acts: true,
+      isAction: true,
       examples: [
         "cluster recover shop --host cloud01 --confirm shop --reason 'two disks died'",
         'cluster recover shop --host cloud01 --confirm shop --dry-run',
@@ -55,9 +55,12 @@ export const addClusterRecovery = (setting: Setting, cluster: Command): void => 
     async (session, [ref], options) => {
       const { confirm = '', advertiseAddr, listenAddr, dataPathAddr } = options;
       if (options.reason === undefined && !options.dryRun)
-        throw misuse('--reason is required.', "Add --reason '…'; it is saved in the audit log");
-      const { id, name } = await theCluster(session, ref);
-      const [host] = await hostsMeant(session, options.host === undefined ? undefined : [options.host]);
+        throw usageError('--reason is required.', "Add --reason '…'; it is saved in the audit log");
+      const { id, name } = await resolveCluster(session, ref);
+      const [host] = await resolveHostsOrSelected(
+        session,
+        options.host === undefined ? undefined : [options.host],
+      );
       const input = {
         cluster: id,
         host: host?.id ?? '',
@@ -66,7 +69,7 @@ export const addClusterRecovery = (setting: Setting, cluster: Command): void => 
         listenAddr,
         dataPathAddr,
       };
-      return act(session, RecoverClusterDocument, input, options, () => [name]);
+      return runAction(session, RecoverClusterDocument, input, options, () => [name]);
     },
   );
 };

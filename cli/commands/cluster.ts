@@ -1,9 +1,9 @@
 // `skep cluster`: the swarms that a server knows.
 import type { Command } from 'commander';
-import { act } from '../act.ts';
-import { group, leaf, plain, type Setting } from '../command.ts';
-import { notFound } from '../complaint.ts';
-import { noClusterHint, theCluster } from '../find.ts';
+import { runAction } from '../act.ts';
+import { addGroup, addSubcommand, type CliRuntime, noOptions } from '../command.ts';
+import { notFoundError } from '../complaint.ts';
+import { noClusterHint, resolveCluster } from '../find.ts';
 import {
   AdoptClusterDocument,
   ClusterDetailsDocument,
@@ -54,15 +54,15 @@ const page = (cluster: Full): string =>
     ),
   ].join('\n');
 
-export const addCluster = (setting: Setting, program: Command): void => {
-  const cluster = group(program, 'cluster', 'Manage clusters');
+export const addCluster = (setting: CliRuntime, program: Command): void => {
+  const cluster = addGroup(program, 'cluster', 'Manage clusters');
 
-  leaf(
+  addSubcommand(
     setting,
     cluster,
     'ls',
     { summary: 'List clusters', aliases: ['list'], examples: ['cluster ls', 'cluster ls -q'] },
-    plain,
+    noOptions,
     async (session) => {
       const { clusters } = await session.ask(ClustersDocument, {});
       printList(session, clusters, columns);
@@ -71,7 +71,7 @@ export const addCluster = (setting: Setting, program: Command): void => {
     },
   );
 
-  leaf(
+  addSubcommand(
     setting,
     cluster,
     'show [cluster]',
@@ -80,23 +80,23 @@ export const addCluster = (setting: Setting, program: Command): void => {
       aliases: ['inspect'],
       examples: ['cluster show', 'cluster show shop --format json'],
     },
-    plain,
+    noOptions,
     async (session, [name]) => {
-      const { id } = await theCluster(session, name);
+      const { id } = await resolveCluster(session, name);
       const { cluster: found } = await session.ask(ClusterDetailsDocument, { id });
-      if (!found) throw notFound(`There is no cluster ${name ?? id}.`);
+      if (!found) throw notFoundError(`There is no cluster ${name ?? id}.`);
       session.out(session.format === 'json' ? JSON.stringify(found, null, 2) : page(found));
       return 'succeeded';
     },
   );
 
-  leaf<{ name?: string; caDigest?: string }>(
+  addSubcommand<{ name?: string; caDigest?: string }>(
     setting,
     cluster,
     'adopt [cluster]',
     {
       summary: 'Allow Skep to manage an existing cluster; default: the only cluster',
-      acts: true,
+      isAction: true,
       examples: ['cluster adopt --name shop', 'cluster adopt ou2j1kz7yt0lw7i9x5f3hnq8v --name shop'],
     },
     (command) =>
@@ -104,9 +104,9 @@ export const addCluster = (setting: Setting, program: Command): void => {
         .option('--name <name>', 'new name')
         .option('--ca-digest <digest>', 'expected SHA-256 digest (hex) of the root certificate'),
     async (session, [ref], options) => {
-      const { id, name } = await theCluster(session, ref);
+      const { id, name } = await resolveCluster(session, ref);
       const { caDigest } = options;
-      return act(
+      return runAction(
         session,
         AdoptClusterDocument,
         { cluster: id, name: options.name, caDigest },
@@ -116,44 +116,44 @@ export const addCluster = (setting: Setting, program: Command): void => {
     },
   );
 
-  leaf(
+  addSubcommand(
     setting,
     cluster,
     'rename <cluster> <name>',
-    { summary: 'Rename a cluster', acts: true, examples: ['cluster rename shop shop-eu'] },
-    plain,
+    { summary: 'Rename a cluster', isAction: true, examples: ['cluster rename shop shop-eu'] },
+    noOptions,
     async (session, [ref, name = ''], options) => {
-      const { id } = await theCluster(session, ref);
-      return act(session, RenameClusterDocument, { cluster: id, name }, options, () => [name]);
+      const { id } = await resolveCluster(session, ref);
+      return runAction(session, RenameClusterDocument, { cluster: id, name }, options, () => [name]);
     },
   );
 
-  leaf(
+  addSubcommand(
     setting,
     cluster,
     'forget <cluster>',
-    { summary: 'Remove a cluster from the list', acts: true, examples: ['cluster forget shop'] },
-    plain,
+    { summary: 'Remove a cluster from the list', isAction: true, examples: ['cluster forget shop'] },
+    noOptions,
     async (session, [ref], options) => {
-      const { id, name } = await theCluster(session, ref);
-      return act(session, ForgetClusterDocument, { cluster: id }, options, () => [name]);
+      const { id, name } = await resolveCluster(session, ref);
+      return runAction(session, ForgetClusterDocument, { cluster: id }, options, () => [name]);
     },
   );
 
-  leaf<{ confirm?: string }>(
+  addSubcommand<{ confirm?: string }>(
     setting,
     cluster,
     'dissolve <cluster>',
     {
       summary: 'Delete a cluster: all hosts leave the swarm',
-      acts: true,
+      isAction: true,
       examples: ["cluster dissolve shop --confirm shop --reason 'it has moved'"],
     },
     (command) => command.requiredOption('--confirm <name>', 'repeat the cluster name to confirm'),
     async (session, [ref], options) => {
-      const { id, name } = await theCluster(session, ref);
+      const { id, name } = await resolveCluster(session, ref);
       const input = { cluster: id, confirm: options.confirm ?? '' };
-      return act(session, DissolveClusterDocument, input, options, () => [name]);
+      return runAction(session, DissolveClusterDocument, input, options, () => [name]);
     },
   );
 

@@ -1,7 +1,7 @@
 // `skep completion`: scripts for shells, which ask `skep complete` what may come next.
 import type { Command } from 'commander';
-import { examplesOf, type Setting } from '../command.ts';
-import { misuse } from '../complaint.ts';
+import { type CliRuntime, formatExamples } from '../command.ts';
+import { usageError } from '../complaint.ts';
 
 const shells = ['bash', 'zsh', 'fish'];
 
@@ -12,21 +12,21 @@ const withoutPackage = `declare -F _get_comp_words_by_ref > /dev/null || _get_co
 }
 `;
 
-export const addCompletion = (_: Setting, program: Command): void => {
+export const addCompletion = (_: CliRuntime, program: Command): void => {
   program
     .command('completion <shell>')
     .summary('Print the completion script for bash, zsh or fish')
     .description('Print the completion script for bash, zsh or fish')
     .addHelpText(
       'after',
-      examplesOf([
+      formatExamples([
         'completion bash > /etc/bash_completion.d/skep',
         'completion zsh > ~/.zsh/completions/_skep',
         'completion fish > ~/.config/fish/completions/skep.fish',
       ]),
     )
     .action(async (shell: string) => {
-      if (!shells.includes(shell)) throw misuse(`Unknown shell '${shell}'; use bash, zsh or fish.`);
+      if (!shells.includes(shell)) throw usageError(`Unknown shell '${shell}'; use bash, zsh or fish.`);
       const { default: tab } = await import('@bomb.sh/tab');
       if (shell === 'bash') process.stdout.write(withoutPackage);
       tab.setup('skep', 'skep', shell);

@@ -1,17 +1,17 @@
 // `skep context`: several servers by name, each with its key.
 import type { Command } from 'commander';
 import { shellWord } from '../../shared/shell-word.ts';
-import { examplesOf, givenBefore, group, repeated, type Setting } from '../command.ts';
-import { misuse } from '../complaint.ts';
+import { addGroup, type CliRuntime, formatExamples, getRootOptions, repeatableOption } from '../command.ts';
+import { usageError } from '../complaint.ts';
 import {
   type Context,
   type Contexts,
-  contextNamed,
-  contextsFile,
+  getContext,
+  getContextsPath,
   readContexts,
   writeContexts,
 } from '../contexts.ts';
-import { explain, say } from '../explain.ts';
+import { printError, reportError } from '../explain.ts';
 import { ViewerDocument } from '../generated/documents.ts';
 import { parsePins, requireTlsForPins } from '../pins.ts';
 import { tableOf } from '../print.ts';
@@ -45,12 +45,14 @@ const tryContext = async (name: string, env: NodeJS.ProcessEnv, retryCommand: st
   try {
     await session.ask(ViewerDocument, {});
   } catch (error) {
-    say(`Warning: Context ${name} is saved, but does not work yet.`);
+    printError(`Warning: Context ${name} is saved, but does not work yet.`);
     if ((error as { code?: unknown }).code === 'UNAUTHENTICATED') {
-      say('Error: UNAUTHENTICATED: The server refused the key. It may be mistyped, expired or revoked.');
-      say(`Hint: Run this with a valid key: ${retryCommand}`);
-    } else if (signal.aborted) say(`Error: UNREACHABLE: ${session.settings.url} does not answer`);
-    else explain(error);
+      printError(
+        'Error: UNAUTHENTICATED: The server refused the key. It may be mistyped, expired or revoked.',
+      );
+      printError(`Hint: Run this with a valid key: ${retryCommand}`);
+    } else if (signal.aborted) printError(`Error: UNREACHABLE: ${session.settings.url} does not answer`);
+    else reportError(error);
   } finally {
     await session.close();
   }
@@ -76,7 +78,10 @@ const formatReplaceCommand = (
 };
 
 const pinOption = (more = '') =>
-  repeated('--pin <pin>', `trust only this certificate: sha256//… or a PEM file; may be repeated${more}`);
+  repeatableOption(
+    '--pin <pin>',
+    `trust only this certificate: sha256//… or a PEM file; may be repeated${more}`,
+  );
 
 /** Checked before the key is asked for. @throws Complaint BAD_USAGE */
 const parseTarget = (server: string, pins: readonly string[]): Pick<Context, 'server' | 'pins'> => {
@@ -85,10 +90,14 @@ const parseTarget = (server: string, pins: readonly string[]): Pick<Context, 'se
   return { server: url, ...(pins.length > 0 && { pins }) };
 };
 
-export const addContext = ({ env }: Setting, program: Command): void => {
-  const context = group(program, 'context', 'Manage contexts: saved servers and keys');
+export const addContext = ({ env }: CliRuntime, program: Command): void => {
+  const context = addGroup(program, 'context', 'Manage contexts: saved servers and keys');
   const command = (words: string, summary: string, examples: readonly string[]): Command =>
-    context.command(words).summary(summary).description(summary).addHelpText('after', examplesOf(examples));
+    context
+      .command(words)
+      .summary(summary)
+      .description(summary)
+      .addHelpText('after', formatExamples(examples));
 
   command('create <name>', 'Create a context; the first one becomes the current context', [
     'context create shop --server https://skep.example.org --key-file shop.key',
@@ -104,10 +113,10 @@ export const addContext = ({ env }: Setting, program: Command): void => {
     .option('--replace', 'replace an existing context')
     .action(async (name: string, options: ContextOptions & { use?: boolean; replace?: boolean }) => {
       if (!/^[\w.-]+$/.test(name))
-        throw misuse(`'${name}' is not a valid name.`, 'Use letters, digits, _, - and .');
+        throw usageError(`'${name}' is not a valid name.`, 'Use letters, digits, _, - and .');
       const all = readContexts(env);
       if (Object.hasOwn(all.contexts, name) && !options.replace)
-        throw misuse(`Context ${name} already exists.`, 'Add --replace, or remove it: skep context rm');
+        throw usageError(`Context ${name} already exists.`, 'Add --replace, or remove it: skep context rm');
       const made = {
         ...parseTarget(options.server ?? '', parsePins(options.pin ?? [])),
         key: await readOrAskKey(options.keyFile ?? '-', 'API key: '),
@@ -132,7 +141,7 @@ export const addContext = ({ env }: Setting, program: Command): void => {
     .option('--on <host>', 'host that self refers to')
     .action(async (name: string, { server, pin, keyFile, cluster, on }: ContextOptions) => {
       const all = readContexts(env);
-      const { pins: savedPins = [], ...saved } = contextNamed(all, name);
+      const { pins: savedPins = [], ...saved } = getContext(all, name);
       const pins = pin === undefined ? savedPins : pin.join() === 'none' ? [] : parsePins(pin);
       const updated = {
         ...saved,
@@ -148,7 +157,7 @@ export const addContext = ({ env }: Setting, program: Command): void => {
 
   command('use <name>', 'Set the current context', ['context use shop']).action((name: string) => {
     const all = readContexts(env);
-    contextNamed(all, name);
+    getContext(all, name);
     writeContexts(env, { ...all, current: name });
     out(name);
   });
@@ -179,7 +188,7 @@ export const addContext = ({ env }: Setting, program: Command): void => {
     .alias('remove')
     .action((names: string[]) => {
       const all = readContexts(env);
-      for (const name of names) contextNamed(all, name);
+      for (const name of names) getContext(all, name);
       const contexts = Object.fromEntries(
         Object.entries(all.contexts).filter(([name]) => !names.includes(name)),
       );
@@ -195,11 +204,11 @@ export const addContext = ({ env }: Setting, program: Command): void => {
     .option('--format <format>', 'output format: table or json')
     .action((name: string | undefined, { format }: { format?: string }) => {
       const { url, pins, keyFrom, cluster, on } = resolveSettings(
-        name === undefined ? givenBefore(context) : { context: name },
+        name === undefined ? getRootOptions(context) : { context: name },
         env,
       );
       if (format === 'json')
-        out(JSON.stringify({ server: url, pins, keyFrom, cluster, on, file: contextsFile(env) }, null, 2));
+        out(JSON.stringify({ server: url, pins, keyFrom, cluster, on, file: getContextsPath(env) }, null, 2));
       else
         out(
           [
@@ -208,7 +217,7 @@ export const addContext = ({ env }: Setting, program: Command): void => {
             `Key from:\t${keyFrom}`,
             `Cluster:\t${cluster ?? 'the only cluster'}`,
             `On:\t\t${on ?? 'the leader'}`,
-            `File:\t\t${contextsFile(env)}`,
+            `File:\t\t${getContextsPath(env)}`,
           ].join('\n'),
         );
     });

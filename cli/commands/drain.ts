@@ -1,21 +1,21 @@
 // `skep drain` and `skep decommission`: what Docker has no word for.
 import type { Command } from 'commander';
-import { act } from '../act.ts';
-import { leaf, parsed, type Setting } from '../command.ts';
-import { namedNodes } from '../find.ts';
+import { runAction } from '../act.ts';
+import { addSubcommand, type CliRuntime, parsedOption } from '../command.ts';
+import { toNodesInput } from '../find.ts';
 import { DecommissionNodesDocument, DrainNodesDocument } from '../generated/documents.ts';
 import { parseDuration } from '../values.ts';
 
-const deadline = (text: string) => parsed('--deadline <duration>', text, parseDuration);
+const deadline = (text: string) => parsedOption('--deadline <duration>', text, parseDuration);
 
-export const addDrain = (setting: Setting, program: Command): void => {
-  leaf<{ deadline?: number; parallel?: boolean }>(
+export const addDrain = (setting: CliRuntime, program: Command): void => {
+  addSubcommand<{ deadline?: number; parallel?: boolean }>(
     setting,
     program,
     'drain <node...>',
     {
       summary: 'Drain nodes and wait until their tasks run on other nodes',
-      acts: true,
+      isAction: true,
       examples: [
         "drain cloud02 --deadline 10m --reason 'new disks'",
         'drain cloud02 cloud03 --parallel --dry-run',
@@ -26,11 +26,11 @@ export const addDrain = (setting: Setting, program: Command): void => {
         .addOption(deadline('time limit; the nodes stay drained after it'))
         .option('--parallel', 'drain all nodes at the same time; default: one by one'),
     async (session, names, options) =>
-      act(
+      runAction(
         session,
         DrainNodesDocument,
         {
-          ...(await namedNodes(session, names)),
+          ...(await toNodesInput(session, names)),
           deadlineSeconds: options.deadline,
           parallel: options.parallel,
         },
@@ -40,14 +40,14 @@ export const addDrain = (setting: Setting, program: Command): void => {
   );
 };
 
-export const addDecommission = (setting: Setting, program: Command): void => {
-  leaf<{ deadline?: number; force?: boolean }>(
+export const addDecommission = (setting: CliRuntime, program: Command): void => {
+  addSubcommand<{ deadline?: number; force?: boolean }>(
     setting,
     program,
     'decommission <node...>',
     {
       summary: 'Remove nodes from their swarm for good: drain, demote, leave and remove',
-      acts: true,
+      isAction: true,
       examples: ["decommission cloud03 --reason 'it is sold'", 'decommission cloud03 --force --dry-run'],
     },
     (command) =>
@@ -55,11 +55,11 @@ export const addDecommission = (setting: Setting, program: Command): void => {
         .addOption(deadline('time limit for draining'))
         .option('-f, --force', 'also remove nodes whose host cannot be reached'),
     async (session, names, options) =>
-      act(
+      runAction(
         session,
         DecommissionNodesDocument,
         {
-          ...(await namedNodes(session, names)),
+          ...(await toNodesInput(session, names)),
           deadlineSeconds: options.deadline,
           force: options.force,
         },

@@ -2,10 +2,10 @@
 import { spawnSync } from 'node:child_process';
 import type { Command } from 'commander';
 import type { WebSocket } from 'ws';
-import { leaf, repeated, type Setting } from '../command.ts';
-import { Complaint, misuse } from '../complaint.ts';
-import { endingOfError } from '../exit-codes.ts';
-import { theCluster } from '../find.ts';
+import { addSubcommand, type CliRuntime, repeatableOption } from '../command.ts';
+import { CliError, usageError } from '../complaint.ts';
+import { exitStatusFromError } from '../exit-codes.ts';
+import { resolveCluster } from '../find.ts';
 import { inClear } from '../settings.ts';
 import type { Transport } from '../transport.ts';
 
@@ -24,16 +24,16 @@ type Told = { exitCode?: number; error?: { code: string; message: string; hint: 
 const withValue = (text: string, env: NodeJS.ProcessEnv): string[] =>
   text.includes('=') ? [text] : env[text] === undefined ? [] : [`${text}=${env[text]}`];
 
-const noAnswer = (reason: string): Complaint =>
-  new Complaint(
+const noAnswer = (reason: string): CliError =>
+  new CliError(
     'unreachable',
     'UNREACHABLE',
     `The server does not answer: ${reason}`,
     'Check the address: skep context show',
   );
 
-const noShellEndpoint = (): Complaint =>
-  new Complaint(
+const noShellEndpoint = (): CliError =>
+  new CliError(
     'failed',
     'UNREACHABLE',
     'The server is too old for skep exec.',
@@ -124,7 +124,7 @@ const watchServer = (socket: WebSocket): (() => void) => {
 const attend = (socket: WebSocket): Promise<number> =>
   new Promise((resolve, reject) => {
     const lost = (): void =>
-      reject(new Complaint('open', 'CONNECTION_LOST', 'The connection broke; the program is ended.'));
+      reject(new CliError('open', 'CONNECTION_LOST', 'The connection broke; the program is ended.'));
     socket.on('message', (data: Buffer, isBinary) => {
       if (isBinary) {
         const stream = data[0] === 2 ? process.stderr : process.stdout;
@@ -135,14 +135,15 @@ const attend = (socket: WebSocket): Promise<number> =>
       }
       const { exitCode, error }: Told = JSON.parse(String(data));
       if (exitCode !== undefined) resolve(exitCode);
-      else if (error) reject(new Complaint(endingOfError(error.code), error.code, error.message, error.hint));
+      else if (error)
+        reject(new CliError(exitStatusFromError(error.code), error.code, error.message, error.hint));
     });
     socket.on('error', lost).on('close', lost);
     socket.resume();
   });
 
-export const addExec = (setting: Setting, program: Command): void => {
-  leaf<Options>(
+export const addExec = (setting: CliRuntime, program: Command): void => {
+  addSubcommand<Options>(
     setting,
     program,
     'exec <task> <command...>',
@@ -159,7 +160,7 @@ export const addExec = (setting: Setting, program: Command): void => {
         .passThroughOptions()
         .option('-i, --interactive', 'send standard input to the command')
         .option('-t, --tty', 'give the command a terminal')
-        .addOption(repeated('-e, --env <name=value>', 'set an environment variable; may be repeated'))
+        .addOption(repeatableOption('-e, --env <name=value>', 'set an environment variable; may be repeated'))
         .option('-u, --user <user>', 'user name or id, and group: name[:group]')
         .option('-w, --workdir <folder>', 'working directory in the container')
         .option('--privileged', 'not supported: it would give full access to the host')
@@ -167,13 +168,13 @@ export const addExec = (setting: Setting, program: Command): void => {
     async (session, [task = '', ...command], options) => {
       const { interactive: input = false, tty = false, env = [], user, workdir: folder, reason } = options;
       if (options.privileged)
-        throw misuse(
+        throw usageError(
           '--privileged is not supported: it would give the command full access to the host.',
           'Use docker exec --privileged on the host itself',
         );
       if (tty && input && !process.stdin.isTTY)
-        throw misuse('Standard input is not a terminal.', 'Leave out -t');
-      const { id: cluster } = await theCluster(session);
+        throw usageError('Standard input is not a terminal.', 'Leave out -t');
+      const { id: cluster } = await resolveCluster(session);
       const { url, key } = session.settings;
       const warning = inClear(url);
       if (warning !== null) session.err(warning);
@@ -200,7 +201,7 @@ export const addExec = (setting: Setting, program: Command): void => {
       const leave = (): void => socket.terminate();
       session.signal.addEventListener('abort', leave, { once: true });
       try {
-        setting.outcome.code = await ended;
+        setting.exit.code = await ended;
         return 'succeeded';
       } finally {
         session.signal.removeEventListener('abort', leave);

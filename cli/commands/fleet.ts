@@ -1,10 +1,10 @@
 // `skep fleet`: what a swarm is declared to be, how far it is from that, and taking it there.
 import type { Command } from 'commander';
-import { act } from '../act.ts';
-import { group, leaf, plain, type Setting } from '../command.ts';
-import { notFound } from '../complaint.ts';
-import { theCluster } from '../find.ts';
-import { type FleetPlan, fleetPage, planPage, quietDifference } from '../fleet-page.ts';
+import { runAction } from '../act.ts';
+import { addGroup, addSubcommand, type CliRuntime, noOptions } from '../command.ts';
+import { notFoundError } from '../complaint.ts';
+import { resolveCluster } from '../find.ts';
+import { type FleetPlan, formatFleet, formatFleetPlan, formatQuietDifference } from '../fleet-page.ts';
 import {
   ApplyFleetDocument,
   ClusterFleetDocument,
@@ -16,16 +16,16 @@ import { readDocument } from '../values.ts';
 
 const fromFile = '- reads standard input';
 
-export const addFleet = (setting: Setting, program: Command): void => {
+export const addFleet = (setting: CliRuntime, program: Command): void => {
   /** Undefined: it names none, and earlier servers know of none. */
   const stacksOf = async (document: string, file: string) => {
     if (!/\bstacks\b/.test(document)) return undefined;
-    const { fleetStacks } = await import('../fleet-stacks.ts');
-    return fleetStacks(document, file, setting.env);
+    const { readFleetStacks } = await import('../fleet-stacks.ts');
+    return readFleetStacks(document, file, setting.env);
   };
-  const fleet = group(program, 'fleet', 'Describe a swarm in one document and apply it');
+  const fleet = addGroup(program, 'fleet', 'Describe a swarm in one document and apply it');
 
-  leaf(
+  addSubcommand(
     setting,
     fleet,
     'plan <file>',
@@ -33,7 +33,7 @@ export const addFleet = (setting: Setting, program: Command): void => {
       summary: `Show how a swarm differs from a fleet document, and the steps to change it; ${fromFile}`,
       examples: ['fleet plan fleet.yaml', 'fleet plan - --format json < fleet.yaml'],
     },
-    plain,
+    noOptions,
     async (session, [file = '']) => {
       const document = readDocument(file);
       const stacks = await stacksOf(document, file);
@@ -42,29 +42,32 @@ export const addFleet = (setting: Setting, program: Command): void => {
         stacks,
       });
       if (!plan)
-        throw notFound('There is no cluster with the id in the document.', 'List clusters: skep cluster ls');
+        throw notFoundError(
+          'There is no cluster with the id in the document.',
+          'List clusters: skep cluster ls',
+        );
       if (session.format === 'json') session.out(JSON.stringify(plan, null, 2));
       else if (session.quiet)
-        for (const difference of plan.differences) session.out(quietDifference(difference));
-      else session.out(planPage(plan));
+        for (const difference of plan.differences) session.out(formatQuietDifference(difference));
+      else session.out(formatFleetPlan(plan));
       return plan.inSync ? 'succeeded' : 'differs';
     },
   );
 
-  leaf(
+  addSubcommand(
     setting,
     fleet,
     'apply <file>',
     {
       summary: `Change a swarm to match a fleet document; ${fromFile}`,
-      acts: true,
+      isAction: true,
       examples: ['fleet apply fleet.yaml --dry-run', "fleet apply fleet.yaml --reason 'the new rack'"],
     },
-    plain,
+    noOptions,
     async (session, [file = ''], options) => {
       const document = readDocument(file);
       const input = { document, stacks: await stacksOf(document, file) };
-      return act(session, ApplyFleetDocument, input, options, ({ targets }) =>
+      return runAction(session, ApplyFleetDocument, input, options, ({ targets }) =>
         targets.length === 0 && !session.quiet
           ? ['The swarm already matches the document.']
           : targets.map(({ name }) => targetInWords(name)),
@@ -72,7 +75,7 @@ export const addFleet = (setting: Setting, program: Command): void => {
     },
   );
 
-  leaf(
+  addSubcommand(
     setting,
     fleet,
     'show [cluster]',
@@ -81,36 +84,36 @@ export const addFleet = (setting: Setting, program: Command): void => {
       aliases: ['inspect'],
       examples: ['fleet show', 'fleet show shop -q > fleet.yaml'],
     },
-    plain,
+    noOptions,
     async (session, [name]) => {
-      const { id } = await theCluster(session, name);
+      const { id } = await resolveCluster(session, name);
       const { cluster } = await session.ask(ClusterFleetDocument, { cluster: id });
       if (!cluster?.fleet)
-        throw notFound(
+        throw notFoundError(
           `No fleet document was applied to ${cluster?.name ?? id}.`,
           'Apply one: skep fleet apply FILE',
         );
       if (session.format === 'json') session.out(JSON.stringify(cluster.fleet, null, 2));
       // YAML reads both ends of a line alike, and a terminal is shown no carriage return.
       else if (session.quiet) session.out(cluster.fleet.document.replaceAll('\r\n', '\n').replace(/\n$/, ''));
-      else session.out(fleetPage(cluster.name, cluster.fleet));
+      else session.out(formatFleet(cluster.name, cluster.fleet));
       return 'succeeded';
     },
   );
 
-  leaf(
+  addSubcommand(
     setting,
     fleet,
     'forget [cluster]',
     {
       summary: 'Stop checking a cluster for drift; the cluster does not change',
-      acts: true,
+      isAction: true,
       examples: ["fleet forget shop --reason 'it is changed by hand'"],
     },
-    plain,
+    noOptions,
     async (session, [ref], options) => {
-      const { id, name } = await theCluster(session, ref);
-      return act(session, ForgetFleetDocument, { cluster: id }, options, () => [name]);
+      const { id, name } = await resolveCluster(session, ref);
+      return runAction(session, ForgetFleetDocument, { cluster: id }, options, () => [name]);
     },
   );
 };

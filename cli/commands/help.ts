@@ -1,7 +1,7 @@
 // `skep help`: of a command, or of a topic that no command is about.
 import type { Command } from 'commander';
-import { examplesOf, type Setting } from '../command.ts';
-import { misuse } from '../complaint.ts';
+import { type CliRuntime, formatExamples } from '../command.ts';
+import { usageError } from '../complaint.ts';
 import { exitCodes } from '../exit-codes.ts';
 import { tableOf } from '../print.ts';
 
@@ -30,13 +30,13 @@ export const topics: Record<string, () => string> = {
   environment: () => tableOf(['VARIABLE', 'MEANING'], environment),
 };
 
-export const addHelp = (_: Setting, program: Command): void => {
+export const addHelp = (_: CliRuntime, program: Command): void => {
   program.helpCommand(false);
   program
     .command('help [words...]')
     .summary('Show help for a command, for exit-codes or for environment variables')
     .description('Show help for a command, for exit-codes or for environment variables')
-    .addHelpText('after', examplesOf(['help node promote', 'help exit-codes', 'help environment']))
+    .addHelpText('after', formatExamples(['help node promote', 'help exit-codes', 'help environment']))
     .action((words: string[]) => {
       const [first] = words;
       const topic = first === undefined ? undefined : topics[first];
@@ -49,7 +49,8 @@ export const addHelp = (_: Setting, program: Command): void => {
         const next = found.commands.find(
           (command) => command.name() === word || command.aliases().includes(word),
         );
-        if (!next) throw misuse(`Unknown command or topic '${words.join(' ')}'.`, 'List commands: skep help');
+        if (!next)
+          throw usageError(`Unknown command or topic '${words.join(' ')}'.`, 'List commands: skep help');
         found = next;
       }
       found.outputHelp();

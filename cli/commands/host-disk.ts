@@ -1,10 +1,10 @@
 // `skep host df` and `skep host prune`: the disks of hosts, as `docker system` has them.
 import type { Command } from 'commander';
-import { perform, tell } from '../act.ts';
-import { leaf, plain, type Setting } from '../command.ts';
-import { misuse } from '../complaint.ts';
+import { performAction, reportResult } from '../act.ts';
+import { addSubcommand, type CliRuntime, noOptions } from '../command.ts';
+import { usageError } from '../complaint.ts';
 import { confirm } from '../confirm.ts';
-import { hostNamed, hostsNamed } from '../find.ts';
+import { resolveHost, resolveHosts } from '../find.ts';
 import { HostDiskDocument, PruneHostsDocument, type PruneHostsMutation } from '../generated/documents.ts';
 import { inBytes, printList, tableOf } from '../print.ts';
 
@@ -40,8 +40,8 @@ const linesOf = (host: HostPrune, name: string): string[] => {
   ];
 };
 
-export const addHostDisk = (setting: Setting, host: Command): void => {
-  leaf(
+export const addHostDisk = (setting: CliRuntime, host: Command): void => {
+  addSubcommand(
     setting,
     host,
     'df <host>',
@@ -49,11 +49,11 @@ export const addHostDisk = (setting: Setting, host: Command): void => {
       summary: 'Show the disk space that Docker uses on a host. Takes minutes if volumes are large',
       examples: ['host df cloud02', 'host df cloud02 --format json'],
     },
-    plain,
+    noOptions,
     async (session, [ref = '']) => {
-      const { id, name } = await hostNamed(session, ref);
+      const { id, name } = await resolveHost(session, ref);
       const disk = (await session.ask(HostDiskDocument, { id })).host?.disk;
-      if (!disk) throw misuse(`Host ${name} cannot tell what is on its disk.`);
+      if (!disk) throw usageError(`Host ${name} cannot tell what is on its disk.`);
       if (session.format === 'json') {
         session.out(JSON.stringify(disk, null, 2));
         return 'succeeded';
@@ -86,13 +86,13 @@ export const addHostDisk = (setting: Setting, host: Command): void => {
     },
   );
 
-  leaf<{ all?: boolean; volumes?: string[]; force?: boolean }>(
+  addSubcommand<{ all?: boolean; volumes?: string[]; force?: boolean }>(
     setting,
     host,
     'prune <host...>',
     {
       summary: 'Remove stopped containers, unused images and build cache from hosts',
-      acts: true,
+      isAction: true,
       examples: [
         'host prune cloud02 --dry-run',
         'host prune cloud02 cloud03 --all',
@@ -109,16 +109,16 @@ export const addHostDisk = (setting: Setting, host: Command): void => {
         )
         .option('-f, --force', 'do not ask for confirmation'),
     async (session, refs, { all, volumes, force, ...options }) => {
-      const hosts = await hostsNamed(session, refs);
+      const hosts = await resolveHosts(session, refs);
       const nameOf = (id: string): string => hosts.find((one) => one.id === id)?.name ?? id;
       const asked = { hosts: hosts.map(({ id }) => id), allImages: all, volumes };
-      const preview = await perform(session, PruneHostsDocument, asked, { ...options, dryRun: true });
+      const preview = await performAction(session, PruneHostsDocument, asked, { ...options, dryRun: true });
       const isRefused = preview.operation.state !== 'SUCCEEDED';
-      if (isRefused || (options.dryRun && session.format === 'json')) return tell(session, preview);
-      const found = 'hosts' in preview.answer ? preview.answer.hosts : [];
+      if (isRefused || (options.dryRun && session.format === 'json')) return reportResult(session, preview);
+      const found = 'hosts' in preview.payload ? preview.payload.hosts : [];
       if (!force || options.dryRun)
         for (const one of found) for (const line of linesOf(one, nameOf(one.host))) session.err(line);
-      if (options.dryRun) return tell(session, preview);
+      if (options.dryRun) return reportResult(session, preview);
       if (found.every(isNothing)) return 'succeeded';
       const sure =
         force || (await confirm('Remove this?', 'Look with --dry-run, then add --force', session.signal));
@@ -126,8 +126,8 @@ export const addHostDisk = (setting: Setting, host: Command): void => {
         session.err('Nothing was removed.');
         return 'succeeded';
       }
-      const done = await perform(session, PruneHostsDocument, asked, options);
-      return tell(session, done, ({ targets }) => targets.map(({ name }) => name));
+      const done = await performAction(session, PruneHostsDocument, asked, options);
+      return reportResult(session, done, ({ targets }) => targets.map(({ name }) => name));
     },
   );
 };

@@ -1,8 +1,8 @@
 // `skep host`: machines with an agent, whether they are in a swarm or not.
 import type { Command } from 'commander';
-import { act, perform, tell } from '../act.ts';
-import { group, leaf, plain, repeated, type Setting } from '../command.ts';
-import { addressOf, allHosts, hostNamed } from '../find.ts';
+import { performAction, reportResult, runAction } from '../act.ts';
+import { addGroup, addSubcommand, type CliRuntime, noOptions, repeatableOption } from '../command.ts';
+import { fetchAllHosts, getHostAddress, resolveHost } from '../find.ts';
 import {
   AddHostsDocument,
   CreateEnrolmentDocument,
@@ -14,7 +14,7 @@ import {
   RevokeHostDocument,
   UpdateAgentsDocument,
 } from '../generated/documents.ts';
-import { checkOutput, keepSecret } from '../keep-secret.ts';
+import { checkSecretOutput, outputSecret } from '../keep-secret.ts';
 import { ago, type Column, capitalised, printList } from '../print.ts';
 import { parseCountFromOne, parseDuration } from '../values.ts';
 import { addHostDisk } from './host-disk.ts';
@@ -23,7 +23,7 @@ const columns: Column<HostFieldsFragment>[] = [
   ['ID', ({ id }) => id],
   ['NAME', ({ name }) => name],
   ['STATUS', ({ status }) => capitalised(status)],
-  ['ADDRESS', (host) => addressOf(host) ?? ''],
+  ['ADDRESS', (host) => getHostAddress(host) ?? ''],
   ['ENGINE', ({ engine }) => engine?.version ?? ''],
   [
     'SWARM',
@@ -51,17 +51,17 @@ const serverOf = (command: string | null | undefined): string =>
 const isLocalOnly = (line: string | null | undefined): boolean =>
   /\bhttps?:\/\/(127\.|localhost\b|\[::1\])/.test(line ?? '');
 
-export const addHost = (setting: Setting, program: Command): void => {
-  const host = group(program, 'host', 'Manage hosts');
+export const addHost = (setting: CliRuntime, program: Command): void => {
+  const host = addGroup(program, 'host', 'Manage hosts');
 
-  leaf(
+  addSubcommand(
     setting,
     host,
     'ls',
     { summary: 'List hosts', aliases: ['list'], examples: ['host ls', 'host ls --format json'] },
-    plain,
+    noOptions,
     async (session) => {
-      const hosts = await allHosts(session);
+      const hosts = await fetchAllHosts(session);
       printList(session, hosts, columns);
       if (hosts.length === 0) session.hint('Add a host: skep host add');
       if (session.quiet) return 'succeeded';
@@ -78,13 +78,13 @@ export const addHost = (setting: Setting, program: Command): void => {
     },
   );
 
-  leaf<{ hosts?: number; for?: number; allow?: string[]; output?: string }>(
+  addSubcommand<{ hosts?: number; for?: number; allow?: string[]; output?: string }>(
     setting,
     host,
     'add [name]',
     {
       summary: 'Print the line that installs the agent on a host, or updates it',
-      acts: true,
+      isAction: true,
       examples: [
         'host add',
         'host add --hosts 20 --for 8h',
@@ -96,19 +96,19 @@ export const addHost = (setting: Setting, program: Command): void => {
         .option('--hosts <number>', 'how many hosts can use the line (default 1)', parseCountFromOne)
         .option('--for <duration>', 'how long the line is valid, such as 8h (default 15m)', parseDuration)
         .addOption(
-          repeated(
+          repeatableOption(
             '--allow <rights>',
             'add to what these hosts allow: services, services:privileged, services:engine, exec, update',
           ),
         )
         .option('-o, --output <file>', 'write the line to a file that only you can read'),
     async (session, [name], { hosts, for: seconds, allow, ...options }) => {
-      checkOutput(session, options.output);
+      checkSecretOutput(session, options.output);
       const minutes = seconds === undefined ? undefined : Math.ceil(seconds / 60);
       const asked = { name, hosts, minutes, allow };
-      const done = await perform(session, AddHostsDocument, asked, options, { secret: true });
-      return tell(session, done, (_, { installCommand, enrolment }) =>
-        keepSecret(session, installCommand ?? null, options.output, [
+      const done = await performAction(session, AddHostsDocument, asked, options, { secret: true });
+      return reportResult(session, done, (_, { installCommand, enrolment }) =>
+        outputSecret(session, installCommand ?? null, options.output, [
           `Run this as root on ${hosts === undefined ? 'the host' : `each host, at most ${hosts}`}. Valid until ${enrolment?.expiresAt}.`,
           ...(isLocalOnly(installCommand)
             ? [
@@ -120,22 +120,22 @@ export const addHost = (setting: Setting, program: Command): void => {
     },
   );
 
-  leaf<{ output?: string }>(
+  addSubcommand<{ output?: string }>(
     setting,
     host,
     'enrol [name]',
     {
       summary: 'Create a one-time secret for an agent that you start yourself; valid for 15 minutes',
-      acts: true,
+      isAction: true,
       examples: ['host enrol cloud04 --output enrolment', 'host enrol -q > enrolment'],
     },
     (command) =>
       command.option('-o, --output <file>', 'write the secret to a new file that only you can read'),
     async (session, [name], options) => {
-      checkOutput(session, options.output);
-      const done = await perform(session, CreateEnrolmentDocument, { name }, options, { secret: true });
-      return tell(session, done, (_, { secret, enrolment, command }) =>
-        keepSecret(session, secret, options.output, [
+      checkSecretOutput(session, options.output);
+      const done = await performAction(session, CreateEnrolmentDocument, { name }, options, { secret: true });
+      return reportResult(session, done, (_, { secret, enrolment, command }) =>
+        outputSecret(session, secret, options.output, [
           `Valid for one agent until ${enrolment?.expiresAt}.`,
           'Save it on the host in a file that only root can read, and start the agent:',
           `    SKEP_AGENT_SERVER=${serverOf(command)} SKEP_AGENT_ENROLMENT_FILE=FILE skep-agent`,
@@ -145,32 +145,32 @@ export const addHost = (setting: Setting, program: Command): void => {
     },
   );
 
-  leaf(
+  addSubcommand(
     setting,
     host,
     'rename <host> <name>',
-    { summary: 'Rename a host', acts: true, examples: ['host rename cloud02 rack7-2'] },
-    plain,
+    { summary: 'Rename a host', isAction: true, examples: ['host rename cloud02 rack7-2'] },
+    noOptions,
     async (session, [ref = '', name = ''], options) => {
-      const { id } = await hostNamed(session, ref);
-      return act(session, RenameHostDocument, { id, name }, options, () => [name]);
+      const { id } = await resolveHost(session, ref);
+      return runAction(session, RenameHostDocument, { id, name }, options, () => [name]);
     },
   );
 
-  leaf(
+  addSubcommand(
     setting,
     host,
     'update [host...]',
     {
       summary: 'Update agents to the version of the server, one by one',
-      acts: true,
+      isAction: true,
       examples: ['host update', 'host update cloud02 cloud03'],
     },
-    plain,
+    noOptions,
     async (session, refs, options) => {
-      const named = await Promise.all(refs.map((ref) => hostNamed(session, ref)));
+      const named = await Promise.all(refs.map((ref) => resolveHost(session, ref)));
       const hosts = named.length === 0 ? undefined : named.map(({ id }) => id);
-      return act(session, UpdateAgentsDocument, { hosts }, options, ({ targets }) =>
+      return runAction(session, UpdateAgentsDocument, { hosts }, options, ({ targets }) =>
         targets.map(({ name }) => name),
       );
     },
@@ -191,15 +191,15 @@ export const addHost = (setting: Setting, program: Command): void => {
       "host release cloud04 --reason 'a new disk'",
     ],
   ] as const)
-    leaf(
+    addSubcommand(
       setting,
       host,
       `${word} <host>`,
-      { summary, acts: true, examples: [example] },
-      plain,
+      { summary, isAction: true, examples: [example] },
+      noOptions,
       async (session, [ref = ''], options) => {
-        const { id, name } = await hostNamed(session, ref);
-        return act(session, document, { id }, options, () => [name]);
+        const { id, name } = await resolveHost(session, ref);
+        return runAction(session, document, { id }, options, () => [name]);
       },
     );
   addHostDisk(setting, host);

@@ -1,9 +1,9 @@
 // `skep secret` and `skep config`: what a swarm keeps for its services. A value comes from a file or standard input.
 import type { Command } from 'commander';
-import { act, onEach } from '../act.ts';
-import { group, leaf, manyParsed, plain, type Setting } from '../command.ts';
-import { notFound, showFound } from '../complaint.ts';
-import { theCluster } from '../find.ts';
+import { runAction, runForEach } from '../act.ts';
+import { addGroup, addSubcommand, type CliRuntime, noOptions, repeatableParsedOption } from '../command.ts';
+import { notFoundError, showFound } from '../complaint.ts';
+import { resolveCluster } from '../find.ts';
 import {
   ConfigsDocument,
   CreateConfigDocument,
@@ -13,8 +13,15 @@ import {
   SecretsDocument,
   type SecretsQuery,
 } from '../generated/documents.ts';
-import { addPretty, type Pretty, printInspected } from '../inspected.ts';
-import { addFilter, hasLabel, type ListOptions, labelsText, matching, startsWith } from '../list.ts';
+import { addPrettyOption, type PrettyOptions, printInspected } from '../inspected.ts';
+import {
+  addFilterOption,
+  filterRows,
+  formatLabels,
+  hasLabel,
+  type ListOptions,
+  startsWith,
+} from '../list.ts';
 import { allOf } from '../pages.ts';
 import { ago, type Column, printList } from '../print.ts';
 import type { Session } from '../session.ts';
@@ -59,8 +66,8 @@ const prettyKept = ({ id, name, createdAt, updatedAt, labels }: Kept): string =>
     `Updated at:      ${inDockersTime(updatedAt)}`,
   ].join('\n');
 
-const addReading = (kind: 'secret' | 'config', setting: Setting, parent: Command): void => {
-  leaf<ListOptions>(
+const addReading = (kind: 'secret' | 'config', setting: CliRuntime, parent: Command): void => {
+  addSubcommand<ListOptions>(
     setting,
     parent,
     'ls',
@@ -70,20 +77,20 @@ const addReading = (kind: 'secret' | 'config', setting: Setting, parent: Command
       template: true,
       examples: [`${kind} ls`, `${kind} ls --filter label=owner=shop`],
     },
-    addFilter('id, name or label'),
+    addFilterOption('id, name or label'),
     async (session, _, { filter }) => {
-      const { id: cluster } = await theCluster(session);
-      const found = matching(await listOf[kind](session, cluster), filter, ({ id, name, labels }) => ({
+      const { id: cluster } = await resolveCluster(session);
+      const found = filterRows(await listOf[kind](session, cluster), filter, ({ id, name, labels }) => ({
         id: startsWith(id),
         name: startsWith(name),
         label: (text) => hasLabel(labels, text),
       }));
-      printList(session, found, columns, undefined, ({ labels }) => ({ Labels: labelsText(labels) }));
+      printList(session, found, columns, undefined, ({ labels }) => ({ Labels: formatLabels(labels) }));
       return 'succeeded';
     },
   );
 
-  leaf<Pretty>(
+  addSubcommand<PrettyOptions>(
     setting,
     parent,
     `inspect <${kind}...>`,
@@ -92,14 +99,14 @@ const addReading = (kind: 'secret' | 'config', setting: Setting, parent: Command
       template: 'short',
       examples: [`${kind} inspect db-password`, `${kind} inspect --format '{{.CreatedAt}}' db-password`],
     },
-    addPretty,
+    addPrettyOption,
     async (session, names, options) => {
-      const { id: cluster } = await theCluster(session);
+      const { id: cluster } = await resolveCluster(session);
       const all = await listOf[kind](session, cluster);
       const looked = names.map(
         (wanted) =>
           all.find(({ id, name }) => [id, name].includes(wanted)) ??
-          notFound(`There is no ${kind} ${wanted}.`, `List ${kind}s: skep ${kind} ls`),
+          notFoundError(`There is no ${kind} ${wanted}.`, `List ${kind}s: skep ${kind} ls`),
       );
       await showFound(looked, (found) =>
         printInspected(session, found, options, dockerKept, prettyKept, dockerKept),
@@ -109,55 +116,55 @@ const addReading = (kind: 'secret' | 'config', setting: Setting, parent: Command
   );
 };
 
-const addCreate = (kind: 'secret' | 'config', setting: Setting, parent: Command): void => {
-  leaf<{ label?: Label[]; driver?: string; templateDriver?: string }>(
+const addCreate = (kind: 'secret' | 'config', setting: CliRuntime, parent: Command): void => {
+  addSubcommand<{ label?: Label[]; driver?: string; templateDriver?: string }>(
     setting,
     parent,
     'create <name> [file]',
     {
       summary: `Create a ${kind} from a file or from standard input (-, the default)`,
-      acts: true,
+      isAction: true,
       examples: [`${kind} create db-password password.txt`, `${kind} create db-password - < password.txt`],
     },
     (command) => {
       command
-        .addOption(manyParsed('-l, --label <key[=value]>', 'label', parseLabel))
+        .addOption(repeatableParsedOption('-l, --label <key[=value]>', 'label', parseLabel))
         .option('--template-driver <driver>', 'replace templates in the value, for each task: golang');
       if (kind === 'secret') command.option('-d, --driver <driver>', 'engine plugin that has the value');
     },
     async (session, [name = '', file = '-'], { driver, templateDriver, label: labels, ...options }) => {
       const value = driver === undefined ? readSecret(file).toString('base64') : '';
-      const { id: cluster } = await theCluster(session);
+      const { id: cluster } = await resolveCluster(session);
       const input = { cluster, name, value, encoding: 'BASE64', labels, templateDriver } as const;
       const lines = (operation: { targets: { id: string | null }[] }) => [operation.targets[0]?.id ?? name];
       return kind === 'secret'
-        ? act(session, CreateSecretDocument, { ...input, driver }, options, lines)
-        : act(session, CreateConfigDocument, input, options, lines);
+        ? runAction(session, CreateSecretDocument, { ...input, driver }, options, lines)
+        : runAction(session, CreateConfigDocument, input, options, lines);
     },
   );
 };
 
-const add = (kind: 'secret' | 'config', setting: Setting, program: Command): void => {
-  const parent = group(program, kind, kind === 'secret' ? 'Manage secrets' : 'Manage configs');
+const add = (kind: 'secret' | 'config', setting: CliRuntime, program: Command): void => {
+  const parent = addGroup(program, kind, kind === 'secret' ? 'Manage secrets' : 'Manage configs');
   addReading(kind, setting, parent);
   addCreate(kind, setting, parent);
 
-  leaf(
+  addSubcommand(
     setting,
     parent,
     `rm <${kind}...>`,
-    { summary: `Remove ${kind}s`, acts: true, aliases: ['remove'], examples: [`${kind} rm db-password`] },
-    plain,
+    { summary: `Remove ${kind}s`, isAction: true, aliases: ['remove'], examples: [`${kind} rm db-password`] },
+    noOptions,
     async (session, names, options) => {
-      const { id: cluster } = await theCluster(session);
-      return onEach(session, names, options, (name, own) =>
+      const { id: cluster } = await resolveCluster(session);
+      return runForEach(session, names, options, (name, own) =>
         kind === 'secret'
-          ? act(session, RemoveSecretDocument, { cluster, secret: name }, own, () => [name])
-          : act(session, RemoveConfigDocument, { cluster, config: name }, own, () => [name]),
+          ? runAction(session, RemoveSecretDocument, { cluster, secret: name }, own, () => [name])
+          : runAction(session, RemoveConfigDocument, { cluster, config: name }, own, () => [name]),
       );
     },
   );
 };
 
-export const addSecret = (setting: Setting, program: Command): void => add('secret', setting, program);
-export const addConfig = (setting: Setting, program: Command): void => add('config', setting, program);
+export const addSecret = (setting: CliRuntime, program: Command): void => add('secret', setting, program);
+export const addConfig = (setting: CliRuntime, program: Command): void => add('config', setting, program);

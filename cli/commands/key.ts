@@ -1,9 +1,16 @@
 // `skep key`: the API keys of frontends, scripts and people.
 import type { Command } from 'commander';
-import { act, perform, tell } from '../act.ts';
-import { group, leaf, parsed, plain, repeated, type Setting } from '../command.ts';
-import { notFound } from '../complaint.ts';
-import { theCluster } from '../find.ts';
+import { performAction, reportResult, runAction } from '../act.ts';
+import {
+  addGroup,
+  addSubcommand,
+  type CliRuntime,
+  noOptions,
+  parsedOption,
+  repeatableOption,
+} from '../command.ts';
+import { notFoundError } from '../complaint.ts';
+import { resolveCluster } from '../find.ts';
 import {
   type ApiKeyFieldsFragment,
   ApiKeysDocument,
@@ -11,7 +18,7 @@ import {
   RevokeApiKeyDocument,
   type Role,
 } from '../generated/documents.ts';
-import { checkOutput, keepSecret } from '../keep-secret.ts';
+import { checkSecretOutput, outputSecret } from '../keep-secret.ts';
 import { permissionsMeant } from '../permissions.ts';
 import { ago, type Column, printList } from '../print.ts';
 import { parseDuration, parseWord } from '../values.ts';
@@ -28,10 +35,10 @@ const columns: Column<ApiKeyFieldsFragment>[] = [
   ['REVOKED', ({ revokedAt }) => ago(revokedAt)],
 ];
 
-export const addKey = (setting: Setting, program: Command): void => {
-  const key = group(program, 'key', 'Manage API keys');
+export const addKey = (setting: CliRuntime, program: Command): void => {
+  const key = addGroup(program, 'key', 'Manage API keys');
 
-  leaf<{
+  addSubcommand<{
     role?: Role;
     forCluster?: string[];
     forStack?: string[];
@@ -44,7 +51,7 @@ export const addKey = (setting: Setting, program: Command): void => {
     'create <name>',
     {
       summary: 'Create an API key; it is shown once',
-      acts: true,
+      isAction: true,
       examples: [
         'key create deploy --role operator --output deploy.key',
         'key create me --role admin --permission all --output me.key',
@@ -55,24 +62,29 @@ export const addKey = (setting: Setting, program: Command): void => {
     (command) =>
       command
         .addOption(
-          parsed(
+          parsedOption(
             '--role <role>',
             'role: viewer (default), operator or admin',
             parseWord('VIEWER', 'OPERATOR', 'ADMIN'),
           ),
         )
-        .addOption(repeated('--for-cluster <cluster>', 'limit the key to this cluster; may be repeated'))
         .addOption(
-          repeated('--for-stack <stack>', 'limit the key to this stack and what is in it; may be repeated'),
+          repeatableOption('--for-cluster <cluster>', 'limit the key to this cluster; may be repeated'),
         )
         .addOption(
-          repeated(
+          repeatableOption(
+            '--for-stack <stack>',
+            'limit the key to this stack and what is in it; may be repeated',
+          ),
+        )
+        .addOption(
+          repeatableOption(
             '--permission <permission>',
             'permission in addition to the role, or all that you have: all; may be repeated',
           ),
         )
         .addOption(
-          parsed(
+          parsedOption(
             '--expires <duration>',
             'how long the key is valid; default and maximum 365d',
             parseDuration,
@@ -81,28 +93,29 @@ export const addKey = (setting: Setting, program: Command): void => {
         .option('-o, --output <file>', 'write the key to a new file that only you can read'),
     async (session, [name = ''], options) => {
       const { role = 'VIEWER', permission, expires, forCluster, forStack: stacks } = options;
-      checkOutput(session, options.output);
+      checkSecretOutput(session, options.output);
       const clusters =
-        forCluster && (await Promise.all(forCluster.map(async (ref) => (await theCluster(session, ref)).id)));
+        forCluster &&
+        (await Promise.all(forCluster.map(async (ref) => (await resolveCluster(session, ref)).id)));
       const permissions = await permissionsMeant(session, permission);
       const expiresAt =
         expires === undefined ? undefined : new Date(Date.now() + expires * 1_000).toISOString();
       const input = { name, role, clusters, stacks, permissions, expiresAt };
-      const done = await perform(session, CreateApiKeyDocument, input, options, { secret: true });
-      return tell(session, done, (_, { key: made, apiKey }) =>
-        keepSecret(session, made, options.output, [
+      const done = await performAction(session, CreateApiKeyDocument, input, options, { secret: true });
+      return reportResult(session, done, (_, { key: made, apiKey }) =>
+        outputSecret(session, made, options.output, [
           `Key ${apiKey?.name} (${apiKey?.id}) is valid until ${apiKey?.expiresAt}. It is not shown again.`,
         ]),
       );
     },
   );
 
-  leaf(
+  addSubcommand(
     setting,
     key,
     'ls',
     { summary: 'List API keys', aliases: ['list'], examples: ['key ls'] },
-    plain,
+    noOptions,
     async (session) => {
       const { apiKeys } = await session.ask(ApiKeysDocument, {});
       printList(session, apiKeys, columns);
@@ -110,23 +123,23 @@ export const addKey = (setting: Setting, program: Command): void => {
     },
   );
 
-  leaf(
+  addSubcommand(
     setting,
     key,
     'revoke <key>',
     {
       summary: 'Revoke an API key by name or id',
-      acts: true,
+      isAction: true,
       examples: ["key revoke deploy --reason 'it was in a log'"],
     },
-    plain,
+    noOptions,
     async (session, [ref], options) => {
       const { apiKeys } = await session.ask(ApiKeysDocument, {});
       const found =
         apiKeys.find(({ id }) => id === ref) ??
         apiKeys.find(({ name, revokedAt }) => name === ref && revokedAt === null);
-      if (!found) throw notFound(`There is no key ${ref}.`, 'List keys: skep key ls');
-      return act(session, RevokeApiKeyDocument, { id: found.id }, options, () => [found.name]);
+      if (!found) throw notFoundError(`There is no key ${ref}.`, 'List keys: skep key ls');
+      return runAction(session, RevokeApiKeyDocument, { id: found.id }, options, () => [found.name]);
     },
   );
 };

@@ -1,9 +1,9 @@
 // `skep service logs`, and the same for nodes and stacks: with docker's flags, and in docker's form.
 import type { Command } from 'commander';
-import { leaf, parsed, type Setting } from '../command.ts';
-import { notFound } from '../complaint.ts';
-import type { Ending } from '../exit-codes.ts';
-import { nodeRefs, theCluster } from '../find.ts';
+import { addSubcommand, type CliRuntime, parsedOption } from '../command.ts';
+import { notFoundError } from '../complaint.ts';
+import type { ExitStatus } from '../exit-codes.ts';
+import { resolveCluster, resolveNodeRefs } from '../find.ts';
 import {
   IsServiceDocument,
   LogLinesDocument,
@@ -111,8 +111,8 @@ const summaries: Record<Kind, string> = {
   stack: 'Fetch the logs of all services of a stack',
 };
 
-export const addLogs = (setting: Setting, parent: Command, kind: Kind): void => {
-  leaf<Options>(
+export const addLogs = (setting: CliRuntime, parent: Command, kind: Kind): void => {
+  addSubcommand<Options>(
     setting,
     parent,
     kind === 'service' ? 'logs <service|task>' : `logs <${kind}>`,
@@ -131,17 +131,21 @@ export const addLogs = (setting: Setting, parent: Command, kind: Kind): void => 
       command
         .option('-f, --follow', 'continue with new lines, until Ctrl-C')
         .addOption(
-          parsed(
+          parsedOption(
             '-n, --tail <lines>',
             'number of lines of each task to show from the end; default: all',
             parseTail,
           ),
         )
         .addOption(
-          parsed('--since <time>', 'only lines since a time, or a duration ago such as 10m', parseTime),
+          parsedOption('--since <time>', 'only lines since a time, or a duration ago such as 10m', parseTime),
         )
         .addOption(
-          parsed('--until <time>', 'only lines before a time, or a duration ago such as 10m', parseTime),
+          parsedOption(
+            '--until <time>',
+            'only lines before a time, or a duration ago such as 10m',
+            parseTime,
+          ),
         )
         .option('--grep <text>', 'only lines with this text; ignores case')
         .option('-t, --timestamps', 'show timestamps')
@@ -150,8 +154,8 @@ export const addLogs = (setting: Setting, parent: Command, kind: Kind): void => 
         .option('--no-task-ids', 'leave out task ids')
         .option('--no-trunc', 'show full task ids')
         .option('--raw', 'print only what the tasks wrote, with all control characters'),
-    async (session, [name = ''], options): Promise<Ending> => {
-      const { id: cluster } = await theCluster(session);
+    async (session, [name = ''], options): Promise<ExitStatus> => {
+      const { id: cluster } = await resolveCluster(session);
       const { tail, since, until, details, follow = false, grep: contains } = options;
       const asked = { cluster, tail, since, until, details, follow, contains };
       const read = (of: Partial<LogLinesSubscriptionVariables>): Promise<boolean> =>
@@ -160,10 +164,10 @@ export const addLogs = (setting: Setting, parent: Command, kind: Kind): void => 
       const isMissing = await read(
         kind === 'service'
           ? { [isTask ? 'task' : 'service']: name }
-          : { [kind]: kind === 'node' ? ((await nodeRefs(session, [name]))[0] ?? name) : name },
+          : { [kind]: kind === 'node' ? ((await resolveNodeRefs(session, [name]))[0] ?? name) : name },
       ).catch((error: { code?: string }) => {
         if (!isTask || error.code !== 'NOT_FOUND') throw error;
-        throw notFound(`There is no service or task ${name}.`, 'List services: skep service ls');
+        throw notFoundError(`There is no service or task ${name}.`, 'List services: skep service ls');
       });
       return isMissing ? 'failed' : 'succeeded';
     },

@@ -1,9 +1,9 @@
 // `skep maintenance`, while one runs: how it stands, and what is said to it. `skep op cancel` ends it.
 import type { Command } from 'commander';
-import { act } from '../act.ts';
-import { leaf, plain, type Setting } from '../command.ts';
-import { misuse, notFound } from '../complaint.ts';
-import { chosenCluster, nodeRefs } from '../find.ts';
+import { runAction } from '../act.ts';
+import { addSubcommand, type CliRuntime, noOptions } from '../command.ts';
+import { notFoundError, usageError } from '../complaint.ts';
+import { getSelectedClusterId, resolveNodeRefs } from '../find.ts';
 import {
   MaintenanceByIdDocument,
   OperationsDocument,
@@ -11,7 +11,7 @@ import {
   ProceedMaintenanceDocument,
   ResumeMaintenanceDocument,
 } from '../generated/documents.ts';
-import { maintenancePage, waitingNodes } from '../maintenance-page.ts';
+import { formatMaintenance, getWaitingNodeIds } from '../maintenance-page.ts';
 import type { Session } from '../session.ts';
 
 const action = 'rollMaintenance';
@@ -23,7 +23,7 @@ const theMaintenance = async (
   ended = false,
 ): Promise<string> => {
   if (given !== undefined) return given;
-  const cluster = await chosenCluster(session);
+  const cluster = await getSelectedClusterId(session);
   const newest = async (filter: { open?: boolean }, first: number): Promise<string[]> => {
     const { operations } = await session.ask(OperationsDocument, {
       filter: { action, cluster, ...filter },
@@ -33,10 +33,10 @@ const theMaintenance = async (
   };
   const [only, second] = await newest({ open: true }, 2);
   if (second !== undefined)
-    throw misuse('Several maintenances are running.', `Choose one: skep op ls --open --action ${action}`);
+    throw usageError('Several maintenances are running.', `Choose one: skep op ls --open --action ${action}`);
   const [last] = only === undefined && ended ? await newest({}, 1) : [only];
   if (last === undefined)
-    throw notFound(
+    throw notFoundError(
       ended ? 'There was no rolling maintenance.' : 'No rolling maintenance is running.',
       'Start one: skep maintenance roll',
     );
@@ -44,8 +44,8 @@ const theMaintenance = async (
 };
 
 /** @param maintenance the group of `skep maintenance` */
-export const addMaintenanceSteering = (setting: Setting, maintenance: Command): void => {
-  leaf(
+export const addMaintenanceSteering = (setting: CliRuntime, maintenance: Command): void => {
+  addSubcommand(
     setting,
     maintenance,
     'show [operation]',
@@ -54,33 +54,36 @@ export const addMaintenanceSteering = (setting: Setting, maintenance: Command): 
       aliases: ['inspect'],
       examples: ['maintenance show', 'maintenance show -q'],
     },
-    plain,
+    noOptions,
     async (session, [given]) => {
       const id = await theMaintenance(session, given, true);
       const { operation } = await session.ask(MaintenanceByIdDocument, { id });
       if (operation?.action !== action)
-        throw notFound(`There is no rolling maintenance ${id}.`, `List them: skep op ls --action ${action}`);
+        throw notFoundError(
+          `There is no rolling maintenance ${id}.`,
+          `List them: skep op ls --action ${action}`,
+        );
       if (session.format === 'json') session.out(JSON.stringify(operation, null, 2));
-      else if (session.quiet) for (const node of waitingNodes(operation)) session.out(node);
-      else session.out(maintenancePage(operation));
+      else if (session.quiet) for (const node of getWaitingNodeIds(operation)) session.out(node);
+      else session.out(formatMaintenance(operation));
       return 'succeeded';
     },
   );
 
-  leaf<{ operation?: string }>(
+  addSubcommand<{ operation?: string }>(
     setting,
     maintenance,
     'proceed [node...]',
     {
       summary: 'Continue with nodes after you finished the work on them; default: all waiting nodes',
-      acts: true,
+      isAction: true,
       examples: ["maintenance proceed cloud02 --reason 'patched'", 'maintenance proceed'],
     },
     (command) => command.option('--operation <id>', 'maintenance operation; default: the running one'),
     async (session, names, options) => {
       const operation = await theMaintenance(session, options.operation);
-      const nodes = names.length > 0 ? await nodeRefs(session, names) : undefined;
-      return act(session, ProceedMaintenanceDocument, { operation, nodes }, options, ({ targets }) =>
+      const nodes = names.length > 0 ? await resolveNodeRefs(session, names) : undefined;
+      return runAction(session, ProceedMaintenanceDocument, { operation, nodes }, options, ({ targets }) =>
         targets.map(({ name }) => name),
       );
     },
@@ -95,15 +98,15 @@ export const addMaintenanceSteering = (setting: Setting, maintenance: Command): 
     ],
     ['resume', ResumeMaintenanceDocument, 'Resume a paused maintenance', 'maintenance resume'],
   ] as const)
-    leaf(
+    addSubcommand(
       setting,
       maintenance,
       `${word} [operation]`,
-      { summary, acts: true, examples: [example] },
-      plain,
+      { summary, isAction: true, examples: [example] },
+      noOptions,
       async (session, [given], options) => {
         const operation = await theMaintenance(session, given);
-        return act(session, document, { operation }, options, () => [operation]);
+        return runAction(session, document, { operation }, options, () => [operation]);
       },
     );
 };

@@ -1,9 +1,16 @@
 // `skep maintenance`: nodes out of use, some at a time, for work on their machines.
 import type { Command } from 'commander';
-import { act } from '../act.ts';
-import { group, leaf, manyParsed, parsed, plain, type Setting } from '../command.ts';
-import { misuse } from '../complaint.ts';
-import { nodeRefs, theCluster } from '../find.ts';
+import { runAction } from '../act.ts';
+import {
+  addGroup,
+  addSubcommand,
+  type CliRuntime,
+  noOptions,
+  parsedOption,
+  repeatableParsedOption,
+} from '../command.ts';
+import { usageError } from '../complaint.ts';
+import { resolveCluster, resolveNodeRefs } from '../find.ts';
 import {
   MaintenanceHooksDocument,
   type NodeRole,
@@ -25,16 +32,20 @@ type Flags = {
   backDeadline?: number;
 };
 
-export const addMaintenance = (setting: Setting, program: Command): void => {
-  const maintenance = group(program, 'maintenance', 'Drain nodes a few at a time for work on their machines');
+export const addMaintenance = (setting: CliRuntime, program: Command): void => {
+  const maintenance = addGroup(
+    program,
+    'maintenance',
+    'Drain nodes a few at a time for work on their machines',
+  );
 
-  leaf<Flags>(
+  addSubcommand<Flags>(
     setting,
     maintenance,
     'roll [node...]',
     {
       summary: 'Start a rolling maintenance: drain each node, wait for your work, then activate it again',
-      acts: true,
+      isAction: true,
       examples: [
         "maintenance roll --role worker --max-unavailable 2 --reason 'kernel update'",
         'maintenance roll cloud02 cloud03 --proceed restart --no-wait',
@@ -45,24 +56,28 @@ export const addMaintenance = (setting: Setting, program: Command): void => {
       command
         .option('--all', 'all nodes of the cluster')
         .addOption(
-          parsed(
+          parsedOption(
             '--role <role>',
             'all nodes with this role: manager or worker',
             parseWord<NodeRole>('MANAGER', 'WORKER'),
           ),
         )
         .addOption(
-          manyParsed('-l, --label <key[=value]>', 'all nodes with this label; may be repeated', parseLabel),
+          repeatableParsedOption(
+            '-l, --label <key[=value]>',
+            'all nodes with this label; may be repeated',
+            parseLabel,
+          ),
         )
         .addOption(
-          parsed(
+          parsedOption(
             '--max-unavailable <count>',
             'maximum number of nodes drained at the same time; default 1',
             parseCountFromOne,
           ),
         )
         .addOption(
-          parsed(
+          parsedOption(
             '--proceed <on>',
             'what a drained node waits for: go-ahead (skep maintenance proceed), restart (of the machine), hook or none; default: go-ahead, or hook with --hook',
             parseWord<ProceedOn>('GO_AHEAD', 'RESTART', 'HOOK', 'NONE'),
@@ -73,10 +88,14 @@ export const addMaintenance = (setting: Setting, program: Command): void => {
           'call this server hook and wait for it; list them with skep maintenance hooks',
         )
         .addOption(
-          parsed('--drain-deadline <duration>', 'time limit to drain a node; default 10m', parseDuration),
+          parsedOption(
+            '--drain-deadline <duration>',
+            'time limit to drain a node; default 10m',
+            parseDuration,
+          ),
         )
         .addOption(
-          parsed(
+          parsedOption(
             '--back-deadline <duration>',
             'time limit for a node to come back; default 1h',
             parseDuration,
@@ -86,13 +105,13 @@ export const addMaintenance = (setting: Setting, program: Command): void => {
       const { all, role, label: labels, hook, maxUnavailable, drainDeadline, backDeadline } = options;
       const selector = all || role || labels ? { all, role, labels } : undefined;
       if (names.length > 0 && selector)
-        throw misuse('Use either node names or --all, --role and --label, not both.');
+        throw usageError('Use either node names or --all, --role and --label, not both.');
       if (names.length === 0 && !selector)
-        throw misuse('No nodes given.', 'Name them, or use --role, --label or --all');
-      const { id: cluster } = await theCluster(session);
+        throw usageError('No nodes given.', 'Name them, or use --role, --label or --all');
+      const { id: cluster } = await resolveCluster(session);
       const input = {
         cluster,
-        nodes: selector ? undefined : await nodeRefs(session, names),
+        nodes: selector ? undefined : await resolveNodeRefs(session, names),
         selector,
         maxUnavailable,
         proceed: options.proceed ?? (hook === undefined ? undefined : 'HOOK'),
@@ -100,7 +119,7 @@ export const addMaintenance = (setting: Setting, program: Command): void => {
         drainDeadlineSeconds: drainDeadline,
         backDeadlineSeconds: backDeadline,
       } as const;
-      return act(session, RollMaintenanceDocument, input, options, ({ targets }) =>
+      return runAction(session, RollMaintenanceDocument, input, options, ({ targets }) =>
         targets.map(({ name }) => name),
       );
     },
@@ -108,7 +127,7 @@ export const addMaintenance = (setting: Setting, program: Command): void => {
 
   addMaintenanceSteering(setting, maintenance);
 
-  leaf(
+  addSubcommand(
     setting,
     maintenance,
     'hooks',
@@ -116,7 +135,7 @@ export const addMaintenance = (setting: Setting, program: Command): void => {
       summary: 'List the maintenance hooks of the server',
       examples: ['maintenance hooks'],
     },
-    plain,
+    noOptions,
     async (session) => {
       const { maintenanceHooks } = await session.ask(MaintenanceHooksDocument, {});
       printList(session, maintenanceHooks, [['NAME', (name) => name]]);

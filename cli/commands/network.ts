@@ -1,10 +1,16 @@
 // `skep network`: overlay networks, in Docker's words.
 import type { Command } from 'commander';
-import { act, onEach } from '../act.ts';
-import { group, leaf, manyParsed, repeated, type Setting } from '../command.ts';
-import { misuse, notFound, showFound } from '../complaint.ts';
+import { runAction, runForEach } from '../act.ts';
+import {
+  addGroup,
+  addSubcommand,
+  type CliRuntime,
+  repeatableOption,
+  repeatableParsedOption,
+} from '../command.ts';
+import { notFoundError, showFound, usageError } from '../complaint.ts';
 import { confirm } from '../confirm.ts';
-import { theCluster } from '../find.ts';
+import { resolveCluster } from '../find.ts';
 import {
   CreateNetworkDocument,
   NetworksDocument,
@@ -12,7 +18,14 @@ import {
   RemoveNetworkDocument,
 } from '../generated/documents.ts';
 import { printInspected } from '../inspected.ts';
-import { addFilter, hasLabel, type ListOptions, labelsText, matching, startsWith } from '../list.ts';
+import {
+  addFilterOption,
+  filterRows,
+  formatLabels,
+  hasLabel,
+  type ListOptions,
+  startsWith,
+} from '../list.ts';
 import { allOf } from '../pages.ts';
 import { type Column, printList } from '../print.ts';
 import { pairOf } from '../service/flag.ts';
@@ -27,7 +40,7 @@ const columnsOf = (trunc = true): Column<NetworkWithServicesFragment>[] => [
 ];
 
 const list = async (session: Session): Promise<NetworkWithServicesFragment[]> => {
-  const { id: cluster } = await theCluster(session);
+  const { id: cluster } = await resolveCluster(session);
   return allOf(async (after) => (await session.ask(NetworksDocument, { cluster, after })).networks);
 };
 
@@ -97,7 +110,7 @@ const specOf = (options: Create): object | undefined => {
     // Docker gives each address to the subnet that it is in; with one that is clear.
     ...(at === 0 && isFilled(addresses) && { AuxiliaryAddresses: addresses }),
   }));
-  if (isFilled(addresses) && subnet.length !== 1) throw misuse('--aux-address needs one --subnet.');
+  if (isFilled(addresses) && subnet.length !== 1) throw usageError('--aux-address needs one --subnet.');
   const spec = {
     ...(isFilled(others) && { Options: { ...others, ...(encrypted !== undefined && { encrypted }) } }),
     ...((ipamDriver || isFilled(ipam) || isFilled(addresses)) && {
@@ -111,23 +124,26 @@ const specOf = (options: Create): object | undefined => {
 
 const checkKind = ({ driver = 'overlay', scope = 'swarm', configFrom, configOnly }: Create): void => {
   if (driver !== 'overlay')
-    throw misuse(`--driver ${driver} is not supported; use overlay.`, 'Other networks belong to one host');
-  if (scope !== 'swarm') throw misuse(`--scope ${scope} is not supported; use swarm.`);
+    throw usageError(
+      `--driver ${driver} is not supported; use overlay.`,
+      'Other networks belong to one host',
+    );
+  if (scope !== 'swarm') throw usageError(`--scope ${scope} is not supported; use swarm.`);
   if (configFrom !== undefined || configOnly)
-    throw misuse(
+    throw usageError(
       `--config-${configOnly ? 'only' : 'from'} is not supported.`,
       'Such settings belong to one host: run docker network create there',
     );
 };
 
-const addCreate = (setting: Setting, network: Command): void => {
-  leaf<Create>(
+const addCreate = (setting: CliRuntime, network: Command): void => {
+  addSubcommand<Create>(
     setting,
     network,
     'create <name>',
     {
       summary: 'Create an overlay network',
-      acts: true,
+      isAction: true,
       examples: [
         'network create --driver overlay front',
         'network create --opt encrypted --subnet 10.20.0.0/24 back',
@@ -136,18 +152,22 @@ const addCreate = (setting: Setting, network: Command): void => {
     (command) =>
       command
         .option('-d, --driver <driver>', 'network driver; only overlay (default)')
-        .addOption(repeated('-o, --opt <option>', 'driver option, such as encrypted'))
-        .addOption(repeated('--subnet <subnet>', 'subnet in CIDR format; may be repeated'))
-        .addOption(repeated('--gateway <address>', 'gateway; the first is for the first --subnet, and so on'))
+        .addOption(repeatableOption('-o, --opt <option>', 'driver option, such as encrypted'))
+        .addOption(repeatableOption('--subnet <subnet>', 'subnet in CIDR format; may be repeated'))
         .addOption(
-          repeated(
+          repeatableOption('--gateway <address>', 'gateway; the first is for the first --subnet, and so on'),
+        )
+        .addOption(
+          repeatableOption(
             '--ip-range <range>',
             'address range for containers; the first is for the first --subnet, and so on',
           ),
         )
-        .addOption(repeated('--aux-address <name=address>', 'address that the driver must not give out'))
+        .addOption(
+          repeatableOption('--aux-address <name=address>', 'address that the driver must not give out'),
+        )
         .option('--ipam-driver <driver>', 'driver that manages the addresses')
-        .addOption(repeated('--ipam-opt <key=value>', 'option of that driver'))
+        .addOption(repeatableOption('--ipam-opt <key=value>', 'option of that driver'))
         .option('--attachable', 'allow standalone containers to attach')
         .option('--ingress', 'use it for the routing mesh')
         .option('--internal', 'restrict external access to the network')
@@ -156,14 +176,14 @@ const addCreate = (setting: Setting, network: Command): void => {
         .option('--scope <scope>', 'scope; only swarm (default)')
         .option('--config-from <network>', 'not supported: belongs to one host')
         .option('--config-only', 'not supported: belongs to one host')
-        .addOption(manyParsed('--label <key[=value]>', 'label', parseLabel)),
+        .addOption(repeatableParsedOption('--label <key[=value]>', 'label', parseLabel)),
     async (session, [name = ''], options) => {
       const { opt, subnet = [], gateway, ipRange, attachable, internal, ipv6 } = options;
       checkKind(options);
       const { encrypted } = mapOf(opt);
       const input = {
         name,
-        cluster: (await theCluster(session)).id,
+        cluster: (await resolveCluster(session)).id,
         attachable,
         internal,
         ipv6,
@@ -172,46 +192,46 @@ const addCreate = (setting: Setting, network: Command): void => {
         subnets: subnet.map((each, at) => ({ subnet: each, gateway: gateway?.[at], ipRange: ipRange?.[at] })),
         spec: specOf(options),
       };
-      return act(session, CreateNetworkDocument, input, options, (operation) => [
+      return runAction(session, CreateNetworkDocument, input, options, (operation) => [
         operation.targets[0]?.id ?? name,
       ]);
     },
   );
 };
 
-const addRemoving = (setting: Setting, network: Command): void => {
-  leaf<{ force?: boolean }>(
+const addRemoving = (setting: CliRuntime, network: Command): void => {
+  addSubcommand<{ force?: boolean }>(
     setting,
     network,
     'rm <network...>',
-    { summary: 'Remove networks', acts: true, aliases: ['remove'], examples: ['network rm front'] },
+    { summary: 'Remove networks', isAction: true, aliases: ['remove'], examples: ['network rm front'] },
     (command) => command.option('-f, --force', 'do not fail if a network does not exist'),
     async (session, names, options) => {
-      const { id: cluster } = await theCluster(session);
+      const { id: cluster } = await resolveCluster(session);
       const known = options.force ? await list(session) : null;
       const found = names.filter((name) => !known || known.some((one) => [one.id, one.name].includes(name)));
-      return onEach(session, found, options, (name, own) =>
-        act(session, RemoveNetworkDocument, { cluster, network: name }, own, () => [name]),
+      return runForEach(session, found, options, (name, own) =>
+        runAction(session, RemoveNetworkDocument, { cluster, network: name }, own, () => [name]),
       );
     },
   );
 
-  leaf<{ force?: boolean; filter?: string[] }>(
+  addSubcommand<{ force?: boolean; filter?: string[] }>(
     setting,
     network,
     'prune',
     {
       summary: 'Remove all networks that no service uses',
-      acts: true,
+      isAction: true,
       examples: ['network prune --dry-run'],
     },
     (command) =>
       command
-        .addOption(repeated('--filter <filter>', 'only matching ones, by label=key[=value]'))
+        .addOption(repeatableOption('--filter <filter>', 'only matching ones, by label=key[=value]'))
         .option('-f, --force', 'do not ask for confirmation'),
     async (session, _, { force, filter, ...options }) => {
-      const { id: cluster } = await theCluster(session);
-      const unused = matching(await list(session), filter, testsOf).filter(
+      const { id: cluster } = await resolveCluster(session);
+      const unused = filterRows(await list(session), filter, testsOf).filter(
         ({ ingress, services }) => !ingress && services.length === 0,
       );
       const names = unused.map(({ name }) => name);
@@ -222,27 +242,27 @@ const addRemoving = (setting: Setting, network: Command): void => {
         (await confirm(`Remove ${names.join(', ')}?`, 'Add --force', session.signal));
       if (!isMeant) return 'succeeded';
       if (!session.quiet && session.format !== 'json') session.out('Deleted Networks:');
-      return onEach(session, names, options, (name, own) =>
-        act(session, RemoveNetworkDocument, { cluster, network: name }, own, () => [name]),
+      return runForEach(session, names, options, (name, own) =>
+        runAction(session, RemoveNetworkDocument, { cluster, network: name }, own, () => [name]),
       );
     },
   );
 };
 
 /** Docker's commands for single containers, which a person would look for here. */
-const addContainers = (setting: Setting, network: Command): void => {
+const addContainers = (setting: CliRuntime, network: Command): void => {
   for (const [name, summary] of [
     ['connect', 'Not supported: connects single containers; services use service update --network-add'],
     ['disconnect', 'Not supported: disconnects single containers; services use service update --network-rm'],
   ] as const)
-    leaf(
+    addSubcommand(
       setting,
       network,
       `${name} <network> <container>`,
       { summary, examples: [`network ${name} front web`] },
       (command) => command.allowUnknownOption().allowExcessArguments(),
       async (_, [one = '', container = '']) => {
-        throw misuse(
+        throw usageError(
           `\`network ${name}\` changes one container of one host, which Skep does not manage.`,
           `For a service: skep service update --network-${name === 'connect' ? 'add' : 'rm'} ${one} ${container}`,
         );
@@ -250,10 +270,10 @@ const addContainers = (setting: Setting, network: Command): void => {
     );
 };
 
-export const addNetwork = (setting: Setting, program: Command): void => {
-  const network = group(program, 'network', 'Manage overlay networks');
+export const addNetwork = (setting: CliRuntime, program: Command): void => {
+  const network = addGroup(program, 'network', 'Manage overlay networks');
 
-  leaf<ListOptions>(
+  addSubcommand<ListOptions>(
     setting,
     network,
     'ls',
@@ -264,25 +284,25 @@ export const addNetwork = (setting: Setting, program: Command): void => {
       examples: ['network ls', 'network ls --filter name=front --no-trunc'],
     },
     (command) =>
-      addFilter('id, name, label, driver, scope or type=custom')(command).option(
+      addFilterOption('id, name, label, driver, scope or type=custom')(command).option(
         '--no-trunc',
         'show full ids',
       ),
     async (session, _, { filter, trunc }) => {
-      const found = matching(await list(session), filter, testsOf);
+      const found = filterRows(await list(session), filter, testsOf);
       printList(
         session,
         found,
         columnsOf(trunc),
         ({ id }) => id,
-        ({ internal, ipv6, labels }) => ({ IPv6: ipv6, Internal: internal, Labels: labelsText(labels) }),
+        ({ internal, ipv6, labels }) => ({ IPv6: ipv6, Internal: internal, Labels: formatLabels(labels) }),
       );
       return 'succeeded';
     },
   );
   addCreate(setting, network);
 
-  leaf<{ verbose?: boolean }>(
+  addSubcommand<{ verbose?: boolean }>(
     setting,
     network,
     'inspect <network...>',
@@ -296,7 +316,7 @@ export const addNetwork = (setting: Setting, program: Command): void => {
       const all = await list(session);
       const looked = names.map((wanted) => {
         const one = all.find(({ id, name }) => name === wanted || id === wanted || id.startsWith(wanted));
-        return one ?? notFound(`There is no network ${wanted}.`, 'List networks: skep network ls');
+        return one ?? notFoundError(`There is no network ${wanted}.`, 'List networks: skep network ls');
       });
       const shape = (one: NetworkWithServicesFragment): object => ({
         ...dockerNetwork(one),

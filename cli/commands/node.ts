@@ -1,9 +1,24 @@
 // `skep node`: in Docker's words.
 import type { Command } from 'commander';
-import { act, inTurn } from '../act.ts';
-import { group, leaf, manyParsed, parsed, plain, repeated, type Setting } from '../command.ts';
-import { misuse, showFound } from '../complaint.ts';
-import { chosenCluster, namedHost, namedNodes, noClusterHint, nodeRefs, noNode } from '../find.ts';
+import { runAction, runInSequence } from '../act.ts';
+import {
+  addGroup,
+  addSubcommand,
+  type CliRuntime,
+  noOptions,
+  parsedOption,
+  repeatableOption,
+  repeatableParsedOption,
+} from '../command.ts';
+import { showFound, usageError } from '../complaint.ts';
+import {
+  getSelectedClusterId,
+  getSelectedHost,
+  noClusterHint,
+  nodeNotFoundError,
+  resolveNodeRefs,
+  toNodesInput,
+} from '../find.ts';
 import {
   type Availability,
   DemoteNodesDocument,
@@ -17,8 +32,15 @@ import {
   SetNodeAvailabilityDocument,
   UpdateNodeLabelsDocument,
 } from '../generated/documents.ts';
-import { addPretty, type Pretty, printInspected } from '../inspected.ts';
-import { addFilter, addTaskFlags, hasLabel, type ListOptions, matching, startsWith } from '../list.ts';
+import { addPrettyOption, type PrettyOptions, printInspected } from '../inspected.ts';
+import {
+  addFilterOption,
+  addTaskFlags,
+  filterRows,
+  hasLabel,
+  type ListOptions,
+  startsWith,
+} from '../list.ts';
 import { dockerNode, prettyNode } from '../node-shape.ts';
 import { allOf } from '../pages.ts';
 import { type Column, capitalised, printList } from '../print.ts';
@@ -35,16 +57,16 @@ const managerStatus = ({ managerStatus: status }: NodeRow): string =>
   status === null ? '' : status.leader ? 'Leader' : capitalised(status.reachability);
 
 const list = async (session: Session): Promise<NodeRow[]> => {
-  const cluster = await chosenCluster(session);
+  const cluster = await getSelectedClusterId(session);
   const clusters = cluster === undefined ? undefined : [cluster];
   return allOf(async (after) => (await session.ask(NodesDocument, { filter: { clusters }, after })).nodes);
 };
 
-export const addNode = (setting: Setting, program: Command): void => {
-  const node = group(program, 'node', 'Manage nodes');
+export const addNode = (setting: CliRuntime, program: Command): void => {
+  const node = addGroup(program, 'node', 'Manage nodes');
   addLogs(setting, node, 'node');
 
-  leaf<ListOptions>(
+  addSubcommand<ListOptions>(
     setting,
     node,
     'ls',
@@ -54,10 +76,10 @@ export const addNode = (setting: Setting, program: Command): void => {
       template: true,
       examples: ['node ls', 'node ls --filter role=manager -q', "node ls --format '{{.Hostname}}'"],
     },
-    addFilter('id, name, label, node.label, engine.label, membership or role=manager'),
+    addFilterOption('id, name, label, node.label, engine.label, membership or role=manager'),
     async (session, _, { filter }) => {
-      const nodes = matching(await list(session), filter, testsOf);
-      const host = await namedHost(session);
+      const nodes = filterRows(await list(session), filter, testsOf);
+      const host = await getSelectedHost(session);
       const isSelf = (one: NodeRow): boolean =>
         host ? one.id === host.node?.id : one.managerStatus?.leader === true;
       const several = new Set(nodes.map((one) => one.cluster.id)).size > 1;
@@ -85,7 +107,7 @@ export const addNode = (setting: Setting, program: Command): void => {
     },
   );
 
-  leaf<Pretty & { format?: string }>(
+  addSubcommand<PrettyOptions & { format?: string }>(
     setting,
     node,
     'inspect <node...>',
@@ -94,14 +116,14 @@ export const addNode = (setting: Setting, program: Command): void => {
       template: 'short',
       examples: ['node inspect self --pretty', "node inspect -f '{{.Status.Addr}}' cloud02"],
     },
-    addPretty,
+    addPrettyOption,
     async (session, names, { pretty, format }) => {
-      const cluster = await chosenCluster(session);
-      const refs = await nodeRefs(session, names);
+      const cluster = await getSelectedClusterId(session);
+      const refs = await resolveNodeRefs(session, names);
       const looked = await Promise.all(
         refs.map(async (ref, at) => {
           const { node: one } = await session.ask(NodeDetailsDocument, { ref, cluster });
-          return one ?? noNode(names[at] ?? ref, cluster);
+          return one ?? nodeNotFoundError(names[at] ?? ref, cluster);
         }),
       );
       await showFound(looked, (found) =>
@@ -118,18 +140,18 @@ export const addNode = (setting: Setting, program: Command): void => {
     },
   );
 
-  leaf(
+  addSubcommand(
     setting,
     node,
     'promote <node...>',
     {
       summary: 'Promote nodes to manager',
-      acts: true,
+      isAction: true,
       examples: ['node promote cloud02 cloud03', "node promote cloud02 --reason 'one manager more'"],
     },
-    plain,
+    noOptions,
     async (session, names, options) =>
-      act(session, PromoteNodesDocument, await namedNodes(session, names), options, (operation) =>
+      runAction(session, PromoteNodesDocument, await toNodesInput(session, names), options, (operation) =>
         operation.targets.map(({ name, id }) =>
           isWarned(operation, 'ALREADY_MANAGER', id)
             ? `Node ${name} is already a manager.`
@@ -138,21 +160,21 @@ export const addNode = (setting: Setting, program: Command): void => {
       ),
   );
 
-  leaf(
+  addSubcommand(
     setting,
     node,
     'demote <node...>',
     {
       summary: 'Demote managers to worker',
-      acts: true,
+      isAction: true,
       examples: [
         'node demote cloud02 --dry-run',
         "node demote cloud02 cloud03 --override no-fault-tolerance --reason 'one manager is enough'",
       ],
     },
-    plain,
+    noOptions,
     async (session, names, options) =>
-      act(session, DemoteNodesDocument, await namedNodes(session, names), options, (operation) =>
+      runAction(session, DemoteNodesDocument, await toNodesInput(session, names), options, (operation) =>
         operation.targets.map(({ name, id }) =>
           isWarned(operation, 'ALREADY_WORKER', id)
             ? `Node ${name} is already a worker.`
@@ -161,7 +183,7 @@ export const addNode = (setting: Setting, program: Command): void => {
       ),
   );
 
-  leaf<{
+  addSubcommand<{
     availability?: Availability;
     labelAdd?: { key: string; value: string }[];
     labelRm?: string[];
@@ -172,7 +194,7 @@ export const addNode = (setting: Setting, program: Command): void => {
     'update <node...>',
     {
       summary: 'Update the availability, labels or role of nodes',
-      acts: true,
+      isAction: true,
       examples: [
         'node update --availability Drain cloud02',
         'node update --label-add ssd --label-add zone=b cloud01',
@@ -181,58 +203,58 @@ export const addNode = (setting: Setting, program: Command): void => {
     (command) =>
       command
         .addOption(
-          parsed(
+          parsedOption(
             '--availability <word>',
             'availability: active, pause or drain',
             parseWord('ACTIVE', 'PAUSE', 'DRAIN'),
           ),
         )
-        .addOption(manyParsed('--label-add <key[=value]>', 'add or update a label', parseLabel))
-        .addOption(repeated('--label-rm <key>', 'remove a label'))
-        .addOption(parsed('--role <role>', 'role: worker or manager', parseWord('WORKER', 'MANAGER'))),
+        .addOption(repeatableParsedOption('--label-add <key[=value]>', 'add or update a label', parseLabel))
+        .addOption(repeatableOption('--label-rm <key>', 'remove a label'))
+        .addOption(parsedOption('--role <role>', 'role: worker or manager', parseWord('WORKER', 'MANAGER'))),
     async (session, names, options) => {
       const { availability, labelAdd, labelRm, role } = options;
       if (!availability && !labelAdd && !labelRm && !role)
-        throw misuse('Nothing to change.', 'Use --availability, --label-add, --label-rm or --role');
-      const input = await namedNodes(session, names);
+        throw usageError('Nothing to change.', 'Use --availability, --label-add, --label-rm or --role');
+      const input = await toNodesInput(session, names);
       const acts = [];
       if (labelAdd || labelRm)
         acts.push(() =>
-          act(session, UpdateNodeLabelsDocument, { ...input, set: labelAdd, remove: labelRm }, options),
+          runAction(session, UpdateNodeLabelsDocument, { ...input, set: labelAdd, remove: labelRm }, options),
         );
       if (availability)
-        acts.push(() => act(session, SetNodeAvailabilityDocument, { ...input, availability }, options));
-      if (role === 'MANAGER') acts.push(() => act(session, PromoteNodesDocument, input, options));
-      if (role === 'WORKER') acts.push(() => act(session, DemoteNodesDocument, input, options));
-      const ending = await inTurn(session, options, acts);
+        acts.push(() => runAction(session, SetNodeAvailabilityDocument, { ...input, availability }, options));
+      if (role === 'MANAGER') acts.push(() => runAction(session, PromoteNodesDocument, input, options));
+      if (role === 'WORKER') acts.push(() => runAction(session, DemoteNodesDocument, input, options));
+      const ending = await runInSequence(session, options, acts);
       if (ending === 'succeeded' && !options.dryRun && session.format === 'table')
         for (const name of names) session.out(name);
       return ending;
     },
   );
 
-  leaf<{ force?: boolean }>(
+  addSubcommand<{ force?: boolean }>(
     setting,
     node,
     'rm <node...>',
     {
       summary: 'Remove nodes from the swarm',
-      acts: true,
+      isAction: true,
       aliases: ['remove'],
       examples: ['node rm cloud02', 'node rm --force cloud02'],
     },
     (command) => command.option('-f, --force', 'also remove nodes that are Ready'),
     async (session, names, options) =>
-      act(
+      runAction(
         session,
         RemoveNodesDocument,
-        { ...(await namedNodes(session, names)), force: options.force },
+        { ...(await toNodesInput(session, names)), force: options.force },
         options,
         () => names,
       ),
   );
 
-  leaf<ListOptions>(
+  addSubcommand<ListOptions>(
     setting,
     node,
     'ps [node...]',
@@ -243,14 +265,16 @@ export const addNode = (setting: Setting, program: Command): void => {
     },
     addTaskFlags,
     async (session, names, options) => {
-      const cluster = await chosenCluster(session);
-      const refs = await nodeRefs(
+      const cluster = await getSelectedClusterId(session);
+      const refs = await resolveNodeRefs(
         session,
         names.filter(Boolean).length > 0 ? names.filter(Boolean) : ['self'],
       );
       const looked = [];
       for (const ref of refs)
-        looked.push((await session.ask(NodeTasksDocument, { ref, cluster })).node ?? noNode(ref, cluster));
+        looked.push(
+          (await session.ask(NodeTasksDocument, { ref, cluster })).node ?? nodeNotFoundError(ref, cluster),
+        );
       await showFound(looked, async (found) => {
         const busy = found.filter(({ tasks }) => tasks?.length);
         const clusters = new Set(busy.map((one) => one.cluster.id));

@@ -1,11 +1,11 @@
 // `skep op`: what was asked for, how far it is, and how it ended.
 import type { Command } from 'commander';
 import { isFinal } from '../../shared/operation-states.ts';
-import { act, perform, tell } from '../act.ts';
-import { group, leaf, parsed, plain, type Setting } from '../command.ts';
-import { Complaint, notFound } from '../complaint.ts';
-import { chosenCluster } from '../find.ts';
-import { follow } from '../follow.ts';
+import { performAction, reportResult, runAction } from '../act.ts';
+import { addGroup, addSubcommand, type CliRuntime, noOptions, parsedOption } from '../command.ts';
+import { CliError, notFoundError } from '../complaint.ts';
+import { getSelectedClusterId } from '../find.ts';
+import { followOperation } from '../follow.ts';
 import {
   CancelOperationDocument,
   OperationByIdDocument,
@@ -59,10 +59,10 @@ const page = (operation: OperationFieldsFragment): string =>
     ...(operation.failure ? [describeTrouble(operation)] : []),
   ].join('\n');
 
-export const addOperation = (setting: Setting, program: Command): void => {
-  const op = group(program, 'op', 'Manage operations: running and past changes');
+export const addOperation = (setting: CliRuntime, program: Command): void => {
+  const op = addGroup(program, 'op', 'Manage operations: running and past changes');
 
-  leaf<{ open?: boolean; action?: string; state?: OperationState; last?: number }>(
+  addSubcommand<{ open?: boolean; action?: string; state?: OperationState; last?: number }>(
     setting,
     op,
     'ls',
@@ -76,7 +76,7 @@ export const addOperation = (setting: Setting, program: Command): void => {
         .option('--open', 'only running and queued operations')
         .option('--action <mutation>', 'only this action, such as promoteNodes')
         .addOption(
-          parsed(
+          parsedOption(
             '--state <state>',
             'only in this state',
             parseWord(
@@ -92,9 +92,11 @@ export const addOperation = (setting: Setting, program: Command): void => {
             ),
           ),
         )
-        .addOption(parsed('-n, --last <count>', 'number of operations, at most 100; default 20', parseCount)),
+        .addOption(
+          parsedOption('-n, --last <count>', 'number of operations, at most 100; default 20', parseCount),
+        ),
     async (session, _, { open, action, state, last = 20 }) => {
-      const cluster = await chosenCluster(session);
+      const cluster = await getSelectedClusterId(session);
       const filter = { open, action, state: state && [state], cluster };
       const { operations } = await session.ask(OperationsDocument, { filter, first: last });
       printList(
@@ -106,7 +108,7 @@ export const addOperation = (setting: Setting, program: Command): void => {
     },
   );
 
-  leaf(
+  addSubcommand(
     setting,
     op,
     'show <operation>',
@@ -114,51 +116,52 @@ export const addOperation = (setting: Setting, program: Command): void => {
       summary: 'Show an operation with its steps',
       examples: ['op show 0194f0e2-6cb8-7d3c-8f0a-1f2e3d4c5b6a'],
     },
-    plain,
+    noOptions,
     async (session, [id = '']) => {
       const { operation } = await session.ask(OperationByIdDocument, { id });
-      if (!operation) throw notFound(`There is no operation ${id}.`, 'List operations: skep op ls');
+      if (!operation) throw notFoundError(`There is no operation ${id}.`, 'List operations: skep op ls');
       session.out(session.format === 'json' ? JSON.stringify(operation, null, 2) : page(operation));
       return 'succeeded';
     },
   );
 
-  leaf(
+  addSubcommand(
     setting,
     op,
     'cancel <operation>',
     {
       summary: 'Cancel a running operation; finished steps are not undone',
-      acts: true,
+      isAction: true,
       examples: ["op cancel 0194f0e2-6cb8-7d3c-8f0a-1f2e3d4c5b6a --reason 'not today'"],
     },
-    plain,
-    async (session, [id = ''], options) => act(session, CancelOperationDocument, { id }, options, () => [id]),
+    noOptions,
+    async (session, [id = ''], options) =>
+      runAction(session, CancelOperationDocument, { id }, options, () => [id]),
   );
 
-  leaf(
+  addSubcommand(
     setting,
     op,
     'undo <operation>',
     {
       summary: 'Restore what an operation changed: node labels, availability, roles, services, networks',
-      acts: true,
+      isAction: true,
       examples: [
         'op undo 0194f0e2-6cb8-7d3c-8f0a-1f2e3d4c5b6a --dry-run',
         "op undo 0194f0e2-6cb8-7d3c-8f0a-1f2e3d4c5b6a --reason 'api needs the label'",
       ],
     },
-    plain,
+    noOptions,
     async (session, [id = ''], options) => {
-      const done = await perform(session, UndoOperationDocument, { id }, options);
-      const restored = 'restored' in done.answer ? done.answer.restored : [];
+      const done = await performAction(session, UndoOperationDocument, { id }, options);
+      const restored = 'restored' in done.payload ? done.payload.restored : [];
       if (options.dryRun && session.format !== 'json')
         for (const line of restored) session.out(`Would restore: ${line}`);
-      return tell(session, done, () => restored);
+      return reportResult(session, done, () => restored);
     },
   );
 
-  leaf<{ wait?: number }>(
+  addSubcommand<{ wait?: number }>(
     setting,
     op,
     'wait <operation>',
@@ -175,7 +178,7 @@ export const addOperation = (setting: Setting, program: Command): void => {
       const progress = createProgress(session);
       let seen: OperationFieldsFragment | null = null;
       try {
-        for await (const step of follow(session, id, {
+        for await (const step of followOperation(session, id, {
           signal: AbortSignal.any([session.signal, ...late]),
         })) {
           seen = step;
@@ -184,20 +187,21 @@ export const addOperation = (setting: Setting, program: Command): void => {
       } finally {
         progress.end();
       }
-      if (!seen) throw notFound(`There is no operation ${id}.`);
+      if (!seen) throw notFoundError(`There is no operation ${id}.`);
       if (session.signal.aborted && !isFinal(seen.state))
-        throw new Complaint(
+        throw new CliError(
           'interrupted',
           'INTERRUPTED',
           `Stopped waiting. Operation ${id} continues (${seen.state}).`,
           `Cancel it: skep op cancel ${id}`,
         );
       const { action, state } = seen;
-      return tell(session, { operation: seen, answer: seen }, () =>
+      return reportResult(session, { operation: seen, payload: seen }, () =>
         session.quiet ? [] : [`${action} ${id}: ${state}`],
       );
     },
   );
 };
 
-const waitOption = () => parsed('--wait <duration>', 'how long to wait; default: until done', parseDuration);
+const waitOption = () =>
+  parsedOption('--wait <duration>', 'how long to wait; default: until done', parseDuration);

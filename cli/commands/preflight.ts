@@ -1,9 +1,9 @@
 // `skep preflight`: whether hosts are fit for a swarm, before one is made or joined.
 import type { Command } from 'commander';
-import { perform, tell } from '../act.ts';
-import { leaf, manyParsed, parsed, type Setting } from '../command.ts';
-import { misuse, notFound } from '../complaint.ts';
-import { allHosts, hostsNamed, theClusterIfAny } from '../find.ts';
+import { performAction, reportResult } from '../act.ts';
+import { addSubcommand, type CliRuntime, parsedOption, repeatableParsedOption } from '../command.ts';
+import { notFoundError, usageError } from '../complaint.ts';
+import { fetchAllHosts, resolveClusterOrNull, resolveHosts } from '../find.ts';
 import {
   type HostFieldsFragment,
   OperationReadinessDocument,
@@ -18,7 +18,7 @@ type OfHost = { host: string; address: string };
 
 const parseOfHost = (text: string): OfHost => {
   const [, host = '', address = ''] = /^([^=]+)=(.+)$/.exec(text) ?? [];
-  if (host === '') throw misuse(`'${text}' has no host.`, 'Use HOST=ADDRESS');
+  if (host === '') throw usageError(`'${text}' has no host.`, 'Use HOST=ADDRESS');
   return { host, address };
 };
 
@@ -28,28 +28,33 @@ const meant = async (
   names: readonly string[],
   cluster: string | undefined,
 ): Promise<HostFieldsFragment[]> => {
-  if (names.length > 0) return hostsNamed(session, names);
-  const hosts = (await allHosts(session)).filter(
+  if (names.length > 0) return resolveHosts(session, names);
+  const hosts = (await fetchAllHosts(session)).filter(
     ({ status, swarm, node }) =>
       status === 'CONNECTED' &&
       (cluster === undefined || swarm?.localState === 'INACTIVE' || node?.cluster.id === cluster),
   );
-  if (hosts.length === 0) throw notFound('No host is connected.', 'List hosts: skep host ls');
+  if (hosts.length === 0) throw notFoundError('No host is connected.', 'List hosts: skep host ls');
   return hosts;
 };
 
 const addressOf = (given: readonly OfHost[] | undefined, { name, hostname, id }: HostFieldsFragment) =>
   given?.findLast(({ host }) => [name, hostname, id].includes(host))?.address;
 
-export const addPreflight = (setting: Setting, program: Command): void => {
-  leaf<{ role?: PreflightRole; advertiseAddr?: OfHost[]; dataPathAddr?: OfHost[]; dataPathPort?: number }>(
+export const addPreflight = (setting: CliRuntime, program: Command): void => {
+  addSubcommand<{
+    role?: PreflightRole;
+    advertiseAddr?: OfHost[];
+    dataPathAddr?: OfHost[];
+    dataPathPort?: number;
+  }>(
     setting,
     program,
     'preflight [host...]',
     {
       summary:
         'Check that hosts are ready for a swarm: open ports, clocks, engines; default: all connected hosts',
-      acts: true,
+      isAction: true,
       examples: [
         'preflight',
         'preflight cloud04 cloud05 --role manager',
@@ -59,28 +64,34 @@ export const addPreflight = (setting: Setting, program: Command): void => {
     (command) =>
       command
         .addOption(
-          parsed(
+          parsedOption(
             '--role <role>',
             'planned role: worker or manager; default: worker if a swarm exists',
             parseWord('WORKER', 'MANAGER'),
           ),
         )
-        .addOption(manyParsed('--advertise-addr <host=address>', 'advertised address of a host', parseOfHost))
         .addOption(
-          manyParsed(
+          repeatableParsedOption(
+            '--advertise-addr <host=address>',
+            'advertised address of a host',
+            parseOfHost,
+          ),
+        )
+        .addOption(
+          repeatableParsedOption(
             '--data-path-addr <host=address>',
             'address of a host for container traffic',
             parseOfHost,
           ),
         )
-        .addOption(parsed('--data-path-port <port>', 'UDP port for container traffic', parseCount)),
+        .addOption(parsedOption('--data-path-port <port>', 'UDP port for container traffic', parseCount)),
     async (session, names, options) => {
       const { role, advertiseAddr, dataPathAddr, dataPathPort } = options;
-      const cluster = (await theClusterIfAny(session))?.id;
+      const cluster = (await resolveClusterOrNull(session))?.id;
       const hosts = await meant(session, names, cluster);
       for (const { host } of [...(advertiseAddr ?? []), ...(dataPathAddr ?? [])])
         if (!hosts.some(({ name, hostname, id }) => [name, hostname, id].includes(host)))
-          throw misuse(`${host} has an address but is not one of the checked hosts.`);
+          throw usageError(`${host} has an address but is not one of the checked hosts.`);
       const input = {
         cluster,
         role,
@@ -91,15 +102,15 @@ export const addPreflight = (setting: Setting, program: Command): void => {
           dataPathAddr: addressOf(dataPathAddr, host),
         })),
       };
-      const { operation, answer } = await perform(session, PreflightDocument, input, options);
+      const { operation, payload } = await performAction(session, PreflightDocument, input, options);
       // It may have ended after the request was answered.
       const readiness =
-        answer.readiness ??
+        payload.readiness ??
         (options.dryRun || operation.state !== 'SUCCEEDED'
           ? null
           : ((await session.ask(OperationReadinessDocument, { id: operation.id })).operation?.readiness ??
             null));
-      const ending = tell(session, { operation, answer: { readiness, operation } }, () => {
+      const ending = reportResult(session, { operation, payload: { readiness, operation } }, () => {
         if (!readiness) return [];
         return session.quiet
           ? [...closedWays(readiness), ...untestedWays(readiness)]

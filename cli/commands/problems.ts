@@ -1,7 +1,7 @@
 // `skep problems`: what is wrong, why, and what to do. Ends with 0 only when nothing is.
 import type { Command } from 'commander';
-import { leaf, type Setting } from '../command.ts';
-import { chosenCluster } from '../find.ts';
+import { addSubcommand, type CliRuntime } from '../command.ts';
+import { getSelectedClusterId } from '../find.ts';
 import {
   ProblemChangedDocument,
   type ProblemFieldsFragment,
@@ -48,8 +48,8 @@ const watch = async (session: Session, cluster: string | undefined, after: strin
   }
 };
 
-export const addProblems = (setting: Setting, program: Command): void => {
-  leaf<{ watch?: boolean }>(
+export const addProblems = (setting: CliRuntime, program: Command): void => {
+  addSubcommand<{ watch?: boolean }>(
     setting,
     program,
     'problems',
@@ -59,7 +59,7 @@ export const addProblems = (setting: Setting, program: Command): void => {
     },
     (command) => command.option('--watch', 'also show changes, until Ctrl-C'),
     async (session, _, options) => {
-      const cluster = await chosenCluster(session);
+      const cluster = await getSelectedClusterId(session);
       const { problems, eventCursor } = await session.ask(ProblemsDocument, { cluster });
       if (session.quiet) for (const { id } of problems) session.out(inOneLine(id));
       else if (session.format === 'json') session.out(JSON.stringify(problems, null, 2));

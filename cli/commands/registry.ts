@@ -1,9 +1,9 @@
 // `skep registry`: credentials that services of a cluster use for private images. A password is never an argument.
 import { type Command, Option } from 'commander';
-import { act, onEach } from '../act.ts';
-import { group, leaf, plain, type Setting } from '../command.ts';
-import { misuse } from '../complaint.ts';
-import { theCluster } from '../find.ts';
+import { runAction, runForEach } from '../act.ts';
+import { addGroup, addSubcommand, type CliRuntime, noOptions } from '../command.ts';
+import { usageError } from '../complaint.ts';
+import { resolveCluster } from '../find.ts';
 import {
   RegistryCredentialsDocument,
   type RegistryCredentialsQuery,
@@ -19,30 +19,30 @@ const columns: Column<RegistryCredentialsQuery['registryCredentials'][number]>[]
   ['SAVED', ({ savedAt }) => ago(savedAt)],
 ];
 
-export const addRegistry = (setting: Setting, program: Command): void => {
-  const registry = group(program, 'registry', 'Manage the registry credentials of a cluster');
+export const addRegistry = (setting: CliRuntime, program: Command): void => {
+  const registry = addGroup(program, 'registry', 'Manage the registry credentials of a cluster');
 
-  leaf(
+  addSubcommand(
     setting,
     registry,
     'ls',
     { summary: 'List registries with saved credentials', aliases: ['list'], examples: ['registry ls'] },
-    plain,
+    noOptions,
     async (session) => {
-      const { id: cluster } = await theCluster(session);
+      const { id: cluster } = await resolveCluster(session);
       const { registryCredentials } = await session.ask(RegistryCredentialsDocument, { cluster });
       printList(session, registryCredentials, columns, (row) => row.registry);
       return 'succeeded';
     },
   );
 
-  leaf<{ username?: string; password?: string; updateServices?: boolean }>(
+  addSubcommand<{ username?: string; password?: string; updateServices?: boolean }>(
     setting,
     registry,
     'add [registry]',
     {
       summary: 'Save credentials for a registry, docker.io by default; services of the cluster use them',
-      acts: true,
+      isAction: true,
       aliases: ['login'],
       examples: [
         'registry add --username ci registry.example.org:5000',
@@ -59,36 +59,36 @@ export const addRegistry = (setting: Setting, program: Command): void => {
     async (session, [name = 'docker.io'], options) => {
       const { username, updateServices } = options;
       if (options.password !== undefined)
-        throw misuse(
+        throw usageError(
           'Other users of this machine can see a password in arguments.',
           'Leave it out, and type it when you are asked; or pipe it: --password-stdin',
         );
-      if (username === undefined) throw misuse('--username is required.');
-      const { id: cluster } = await theCluster(session);
+      if (username === undefined) throw usageError('--username is required.');
+      const { id: cluster } = await resolveCluster(session);
       const password = await readOrAskPassword('-', 'Password: ', false);
-      if (password === '') throw misuse('There is no password in standard input.');
+      if (password === '') throw usageError('There is no password in standard input.');
       const input = { cluster, registry: name, username, password, updateServices };
-      return act(session, SaveRegistryCredentialsDocument, input, options, ({ targets }) => [
+      return runAction(session, SaveRegistryCredentialsDocument, input, options, ({ targets }) => [
         targets[0]?.name ?? name,
       ]);
     },
   );
 
-  leaf(
+  addSubcommand(
     setting,
     registry,
     'rm <registry...>',
     {
       summary: 'Remove saved credentials',
-      acts: true,
+      isAction: true,
       aliases: ['remove', 'logout'],
       examples: ['registry rm registry.example.org:5000'],
     },
-    plain,
+    noOptions,
     async (session, names, options) => {
-      const { id: cluster } = await theCluster(session);
-      return onEach(session, names, options, (name, own) =>
-        act(session, RemoveRegistryCredentialsDocument, { cluster, registry: name }, own, () => [name]),
+      const { id: cluster } = await resolveCluster(session);
+      return runForEach(session, names, options, (name, own) =>
+        runAction(session, RemoveRegistryCredentialsDocument, { cluster, registry: name }, own, () => [name]),
       );
     },
   );

@@ -2,10 +2,10 @@
 import { randomBytes } from 'node:crypto';
 import type { Command } from 'commander';
 import { isObject, type Json, valueAt } from '../../shared/json.ts';
-import { act } from '../act.ts';
-import { leaf, parsed, type Setting } from '../command.ts';
-import { misuse, notFound } from '../complaint.ts';
-import { theCluster } from '../find.ts';
+import { runAction } from '../act.ts';
+import { addSubcommand, type CliRuntime, parsedOption } from '../command.ts';
+import { notFoundError, usageError } from '../complaint.ts';
+import { resolveCluster } from '../find.ts';
 import {
   CreateServiceDocument,
   RollbackServiceDocument,
@@ -31,7 +31,7 @@ type Options = {
 
 export const addWaitingFlags = (command: Command): Command =>
   command
-    .addOption(parsed('--deadline <duration>', 'time limit; default 10m', parseDuration))
+    .addOption(parsedOption('--deadline <duration>', 'time limit; default 10m', parseDuration))
     .option('-d, --detach', 'end when Docker has taken the change; do not wait for the tasks');
 
 const addImageFlags = (command: Command): Command =>
@@ -40,7 +40,7 @@ const addImageFlags = (command: Command): Command =>
     .option('--no-resolve-image', 'do not ask the registry for the digest of the image');
 
 /** What the server needs beside the name of the image. */
-const ofImage = (setting: Setting, session: Session, image: string, options: Options) => ({
+const ofImage = (setting: CliRuntime, session: Session, image: string, options: Options) => ({
   resolveImage: options.resolveImage === false ? false : undefined,
   credentials: options.withRegistryAuth ? registryCredentials([image], setting.env, session.err) : undefined,
 });
@@ -56,14 +56,14 @@ const nameFor = (image: string): string => {
   return `${base.replace(/[^a-zA-Z0-9]+/g, '-').slice(0, 50)}-${randomBytes(2).toString('hex')}`;
 };
 
-const addCreate = (setting: Setting, service: Command): void => {
-  leaf<Options & { name?: string }>(
+const addCreate = (setting: CliRuntime, service: Command): void => {
+  addSubcommand<Options & { name?: string }>(
     setting,
     service,
     'create <image> [command...]',
     {
       summary: 'Create a service and wait until its tasks run',
-      acts: true,
+      isAction: true,
       examples: [
         'service create --name web --replicas 3 -p 8080:80 nginx:1.27',
         'service create --name job --env-file secrets.env --constraint node.labels.zone==b busybox sleep 1d',
@@ -78,7 +78,7 @@ const addCreate = (setting: Setting, service: Command): void => {
       const { env } = environmentOf(typed, warnTo(session));
       // What is wrong is said before the server is asked.
       specificationOf(typed);
-      const { id: cluster } = await theCluster(session);
+      const { id: cluster } = await resolveCluster(session);
       const words = args.filter((word) => word !== undefined);
       const input = {
         cluster,
@@ -90,7 +90,7 @@ const addCreate = (setting: Setting, service: Command): void => {
         detach,
         ...ofImage(setting, session, image, options),
       };
-      return act(session, CreateServiceDocument, input, options, (operation) => [
+      return runAction(session, CreateServiceDocument, input, options, (operation) => [
         operation.targets[0]?.id ?? name,
       ]);
     },
@@ -101,18 +101,18 @@ const addCreate = (setting: Setting, service: Command): void => {
 const readSpecification = async (session: Session, cluster: string, name: string): Promise<Json> => {
   const { service } = await session.ask(ServiceInDockerDocument, { cluster, id: name });
   const found = valueAt(service?.docker, 'Spec');
-  if (!isObject(found)) throw notFound(`There is no service ${name}.`, 'List services: skep service ls');
+  if (!isObject(found)) throw notFoundError(`There is no service ${name}.`, 'List services: skep service ls');
   return found;
 };
 
-const addUpdate = (setting: Setting, service: Command): void => {
-  leaf<Options & { image?: string; force?: boolean; rollback?: boolean }>(
+const addUpdate = (setting: CliRuntime, service: Command): void => {
+  addSubcommand<Options & { image?: string; force?: boolean; rollback?: boolean }>(
     setting,
     service,
     'update <service>',
     {
       summary: 'Update a service and wait until its tasks run',
-      acts: true,
+      isAction: true,
       examples: [
         'service update --image nginx:1.28 web',
         'service update --env-add LEVEL=debug --publish-add 8443:443 web',
@@ -133,14 +133,14 @@ const addUpdate = (setting: Setting, service: Command): void => {
     ) => {
       const typed = givenOf('update', options);
       if (rollback && (typed.size > 0 || force || image !== undefined))
-        throw misuse(
+        throw usageError(
           '--rollback does not go together with other changes.',
           `Run: skep service rollback ${name}`,
         );
       const environment = environmentOf(typed, warnTo(session));
-      const { id: cluster } = await theCluster(session);
+      const { id: cluster } = await resolveCluster(session);
       const common = { cluster, service: name, deadlineSeconds, detach };
-      if (rollback) return act(session, RollbackServiceDocument, common, options, () => [name]);
+      if (rollback) return runAction(session, RollbackServiceDocument, common, options, () => [name]);
       const isRead = typed.size > 0 || options.withRegistryAuth;
       const before = isRead ? await readSpecification(session, cluster, name) : {};
       const given = await withNetworkIds(session, cluster, typed);
@@ -157,12 +157,12 @@ const addUpdate = (setting: Setting, service: Command): void => {
         image,
         forceUpdate: force,
       };
-      return act(session, UpdateServiceDocument, input, options, () => [name]);
+      return runAction(session, UpdateServiceDocument, input, options, () => [name]);
     },
   );
 };
 
-export const addServiceChanges = (setting: Setting, service: Command): void => {
+export const addServiceChanges = (setting: CliRuntime, service: Command): void => {
   addCreate(setting, service);
   addUpdate(setting, service);
 };

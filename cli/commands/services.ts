@@ -1,9 +1,9 @@
 // `skep service`: in Docker's words.
 import type { Command } from 'commander';
-import { act, onEach } from '../act.ts';
-import { group, leaf, plain, type Setting } from '../command.ts';
-import { type Complaint, misuse, notFound, showFound } from '../complaint.ts';
-import { theCluster } from '../find.ts';
+import { runAction, runForEach } from '../act.ts';
+import { addGroup, addSubcommand, type CliRuntime, noOptions } from '../command.ts';
+import { type CliError, notFoundError, showFound, usageError } from '../complaint.ts';
+import { resolveCluster } from '../find.ts';
 import {
   RemoveServiceDocument,
   RollbackServiceDocument,
@@ -13,15 +13,15 @@ import {
   ServicesDocument,
   ServiceTasksDocument,
 } from '../generated/documents.ts';
-import { addPretty, type Pretty, printInspected } from '../inspected.ts';
+import { addPrettyOption, type PrettyOptions, printInspected } from '../inspected.ts';
 import {
-  addFilter,
+  addFilterOption,
   addTaskFlags,
+  filterRows,
   hasLabel,
-  isWord,
   type Labels,
   type ListOptions,
-  matching,
+  matchesEnum,
   startsWith,
 } from '../list.ts';
 import { allOf } from '../pages.ts';
@@ -60,7 +60,7 @@ export const serviceColumns: Column<ServiceRowFragment>[] = [
   ['PORTS', ({ ports }) => publishedPorts(ports)],
 ];
 
-export const addServiceFilter = addFilter('id, label, mode or name=web');
+export const addServiceFilter = addFilterOption('id, label, mode or name=web');
 
 const modes = ['REPLICATED', 'GLOBAL', 'REPLICATED_JOB', 'GLOBAL_JOB'];
 
@@ -69,25 +69,25 @@ export const printServices = (
   services: readonly (ServiceRowFragment & { labels?: Labels })[],
   filter: readonly string[] | undefined,
 ): void => {
-  const found = matching(services, filter, ({ id, name, mode, labels = [] }) => ({
+  const found = filterRows(services, filter, ({ id, name, mode, labels = [] }) => ({
     id: startsWith(id),
     name: startsWith(name),
     label: (text) => hasLabel(labels, text),
-    mode: isWord(mode, modes),
+    mode: matchesEnum(mode, modes),
   }));
   printList(session, found, serviceColumns, ({ id }) => id);
 };
 
-const noService = (name: string): Complaint =>
-  notFound(`There is no service ${name}.`, 'List services: skep service ls');
+const noService = (name: string): CliError =>
+  notFoundError(`There is no service ${name}.`, 'List services: skep service ls');
 
 const warnStale = (session: Session, cluster: string): void =>
   session.err(`Warning: Cannot read ${cluster} now; showing the last known state`);
 
-export const addService = (setting: Setting, program: Command): void => {
-  const service = group(program, 'service', 'Manage services');
+export const addService = (setting: CliRuntime, program: Command): void => {
+  const service = addGroup(program, 'service', 'Manage services');
 
-  leaf<ListOptions>(
+  addSubcommand<ListOptions>(
     setting,
     service,
     'ls',
@@ -99,7 +99,7 @@ export const addService = (setting: Setting, program: Command): void => {
     },
     addServiceFilter,
     async (session, _, { filter }) => {
-      const { id: cluster, name } = await theCluster(session);
+      const { id: cluster, name } = await resolveCluster(session);
       let isStale = false;
       // The table has none, and they may be most of the answer.
       const labels = filter !== undefined || session.format === 'json';
@@ -114,7 +114,7 @@ export const addService = (setting: Setting, program: Command): void => {
     },
   );
 
-  leaf<ListOptions>(
+  addSubcommand<ListOptions>(
     setting,
     service,
     'ps <service...>',
@@ -125,7 +125,7 @@ export const addService = (setting: Setting, program: Command): void => {
     },
     addTaskFlags,
     async (session, names, options) => {
-      const { id: cluster, name } = await theCluster(session);
+      const { id: cluster, name } = await resolveCluster(session);
       const looked = [];
       for (const id of names)
         looked.push((await session.ask(ServiceTasksDocument, { cluster, id })).service ?? noService(id));
@@ -140,7 +140,7 @@ export const addService = (setting: Setting, program: Command): void => {
     },
   );
 
-  leaf<Pretty>(
+  addSubcommand<PrettyOptions>(
     setting,
     service,
     'inspect <service...>',
@@ -149,9 +149,9 @@ export const addService = (setting: Setting, program: Command): void => {
       template: 'short',
       examples: ['service inspect web', "service inspect --format '{{json .Endpoint}}' web"],
     },
-    addPretty,
+    addPrettyOption,
     async (session, names, options) => {
-      const { id: cluster } = await theCluster(session);
+      const { id: cluster } = await resolveCluster(session);
       const looked = [];
       for (const id of names)
         looked.push((await session.ask(ServiceDetailsDocument, { cluster, id })).service ?? noService(id));
@@ -175,13 +175,13 @@ export const addService = (setting: Setting, program: Command): void => {
 
   addServiceChanges(setting, service);
 
-  leaf<{ deadline?: number; detach?: boolean }>(
+  addSubcommand<{ deadline?: number; detach?: boolean }>(
     setting,
     service,
     'scale <service=replicas...>',
     {
       summary: 'Scale replicated services',
-      acts: true,
+      isAction: true,
       examples: ['service scale web=5 worker=2'],
     },
     addWaitingFlags,
@@ -189,44 +189,44 @@ export const addService = (setting: Setting, program: Command): void => {
       const services = pairs.map((pair) => {
         const [, name, count] = /^(.+)=(.*)$/.exec(pair) ?? [];
         if (name === undefined || count === undefined)
-          throw misuse(`'${pair}' is not SERVICE=REPLICAS.`, 'Example: web=5');
+          throw usageError(`'${pair}' is not SERVICE=REPLICAS.`, 'Example: web=5');
         return { service: name, replicas: parseCount(count) };
       });
-      const { id: cluster } = await theCluster(session);
+      const { id: cluster } = await resolveCluster(session);
       const input = { cluster, services, deadlineSeconds: options.deadline, detach: options.detach };
-      return act(session, ScaleServiceDocument, input, options, () =>
+      return runAction(session, ScaleServiceDocument, input, options, () =>
         services.map(({ service: name, replicas }) => `${name} scaled to ${replicas}`),
       );
     },
   );
 
-  leaf<{ deadline?: number; detach?: boolean }>(
+  addSubcommand<{ deadline?: number; detach?: boolean }>(
     setting,
     service,
     'rollback <service>',
     {
       summary: 'Revert the last change of a service',
-      acts: true,
+      isAction: true,
       examples: ['service rollback web'],
     },
     addWaitingFlags,
     async (session, [name = ''], options) => {
-      const { id: cluster } = await theCluster(session);
+      const { id: cluster } = await resolveCluster(session);
       const input = { cluster, service: name, deadlineSeconds: options.deadline, detach: options.detach };
-      return act(session, RollbackServiceDocument, input, options, () => [name]);
+      return runAction(session, RollbackServiceDocument, input, options, () => [name]);
     },
   );
 
-  leaf(
+  addSubcommand(
     setting,
     service,
     'rm <service...>',
-    { summary: 'Remove services', acts: true, aliases: ['remove'], examples: ['service rm web'] },
-    plain,
+    { summary: 'Remove services', isAction: true, aliases: ['remove'], examples: ['service rm web'] },
+    noOptions,
     async (session, names, options) => {
-      const { id: cluster } = await theCluster(session);
-      return onEach(session, names, options, (name, own) =>
-        act(session, RemoveServiceDocument, { cluster, service: name }, own, () => [name]),
+      const { id: cluster } = await resolveCluster(session);
+      return runForEach(session, names, options, (name, own) =>
+        runAction(session, RemoveServiceDocument, { cluster, service: name }, own, () => [name]),
       );
     },
   );

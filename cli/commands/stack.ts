@@ -1,10 +1,17 @@
 // `skep stack`: in Docker's words. https://docs.docker.com/reference/cli/docker/stack/
 import type { Command } from 'commander';
 import { isFinal } from '../../shared/operation-states.ts';
-import { act, onEach, perform, tell } from '../act.ts';
-import { group, leaf, manyParsed, parsed, plain, type Setting } from '../command.ts';
-import { notFound } from '../complaint.ts';
-import { theCluster } from '../find.ts';
+import { performAction, reportResult, runAction, runForEach } from '../act.ts';
+import {
+  addGroup,
+  addSubcommand,
+  type CliRuntime,
+  noOptions,
+  parsedOption,
+  repeatableParsedOption,
+} from '../command.ts';
+import { notFoundError } from '../complaint.ts';
+import { resolveCluster } from '../find.ts';
 import {
   DeployStackDocument,
   PlanStackDocument,
@@ -35,8 +42,10 @@ type Deploy = Files & {
 
 const addFiles = (command: Command): Command =>
   command.addOption(
-    manyParsed('-c, --compose-file <file,…>', 'stack file; may be repeated; - reads standard input', (text) =>
-      text.split(','),
+    repeatableParsedOption(
+      '-c, --compose-file <file,…>',
+      'stack file; may be repeated; - reads standard input',
+      (text) => text.split(','),
     ),
   );
 
@@ -46,18 +55,18 @@ const stackColumns: Column<{ name: string; services: ServiceRowFragment[] }>[] =
 ];
 
 const stacksIn = async (session: Session) => {
-  const { id: cluster } = await theCluster(session);
+  const { id: cluster } = await resolveCluster(session);
   return { cluster, stacks: (await session.ask(StacksDocument, { cluster })).stacks ?? [] };
 };
 
-const addDeploy = (setting: Setting, stack: Command): void => {
-  leaf<Deploy>(
+const addDeploy = (setting: CliRuntime, stack: Command): void => {
+  addSubcommand<Deploy>(
     setting,
     stack,
     'deploy <stack>',
     {
       summary: 'Deploy or update a stack and wait until its tasks run',
-      acts: true,
+      isAction: true,
       aliases: ['up'],
       examples: [
         'stack deploy -c stack.yml shop --dry-run',
@@ -68,19 +77,19 @@ const addDeploy = (setting: Setting, stack: Command): void => {
       addFiles(command)
         .option('--prune', 'remove services that the files no longer have')
         .addOption(
-          parsed(
+          parsedOption(
             '--resolve-image <when>',
             'ask registries for the digests of images: always (default), changed or never',
             parseWord('ALWAYS', 'CHANGED', 'NEVER'),
           ),
         )
         .option('--with-registry-auth', 'send your docker logins for the registries of the images')
-        .addOption(parsed('--deadline <duration>', 'time limit; default 10m', parseDuration))
+        .addOption(parsedOption('--deadline <duration>', 'time limit; default 10m', parseDuration))
         .option('--rollback-on-failure', 'if a service does not start, restore the stack as it was')
         .option('-d, --detach', 'end when Docker has taken the services; do not wait for their tasks'),
     async (session, [name = ''], options) => {
       // Asked for while the files are read; a mistake in them is told first.
-      const asked = theCluster(session);
+      const asked = resolveCluster(session);
       asked.catch(() => undefined);
       const { readSource } = await import('../stack-source.ts');
       const { source, images } = readSource(name, (options.composeFile ?? []).flat(), setting.env);
@@ -98,7 +107,7 @@ const addDeploy = (setting: Setting, stack: Command): void => {
       };
       if (options.dryRun) {
         const { planStack: plan } = await session.ask(PlanStackDocument, { input });
-        if (!plan) throw notFound(`There is no cluster ${cluster}.`, 'List clusters: skep cluster ls');
+        if (!plan) throw notFoundError(`There is no cluster ${cluster}.`, 'List clusters: skep cluster ls');
         const { isDoable, planPage, warningLines } = await import('../stack-page.ts');
         if (session.format === 'json') session.out(JSON.stringify(plan, null, 2));
         else {
@@ -109,35 +118,35 @@ const addDeploy = (setting: Setting, stack: Command): void => {
       }
       const { detach, rollbackOnFailure, deadline: deadlineSeconds } = options;
       const own = { ...input, detach, rollbackOnFailure, deadlineSeconds };
-      return act(session, DeployStackDocument, own, options, ({ targets }) =>
+      return runAction(session, DeployStackDocument, own, options, ({ targets }) =>
         session.quiet ? [name] : targets.map(({ kind, name: target }) => `${kind.toLowerCase()} ${target}`),
       );
     },
   );
 };
 
-const addRemove = (setting: Setting, stack: Command): void => {
-  leaf<{ detach?: boolean }>(
+const addRemove = (setting: CliRuntime, stack: Command): void => {
+  addSubcommand<{ detach?: boolean }>(
     setting,
     stack,
     'rm <stack...>',
     {
       summary: 'Remove stacks; their volumes stay',
-      acts: true,
+      isAction: true,
       aliases: ['remove', 'down'],
       examples: ['stack rm shop'],
     },
     (command) => command.option('-d, --detach', 'end when the removal has begun'),
     async (session, names, options) => {
-      const { id: cluster } = await theCluster(session);
+      const { id: cluster } = await resolveCluster(session);
       const waiting = options.detach ? { ...options, wait: false as const } : options;
-      return onEach(session, names, waiting, async (name, one) => {
-        const done = await perform(session, RemoveStackDocument, { cluster, stack: name }, one);
+      return runForEach(session, names, waiting, async (name, one) => {
+        const done = await performAction(session, RemoveStackDocument, { cluster, stack: name }, one);
         if (options.detach && !isFinal(done.operation.state)) {
           session.out(name);
           return 'succeeded';
         }
-        if (done.operation.failure?.code !== 'NOT_FOUND') return tell(session, done, () => [name]);
+        if (done.operation.failure?.code !== 'NOT_FOUND') return reportResult(session, done, () => [name]);
         // As docker: nothing to remove is no failure.
         session.err(`Nothing found in stack: ${name}`);
         return 'succeeded';
@@ -146,45 +155,46 @@ const addRemove = (setting: Setting, stack: Command): void => {
   );
 };
 
-const addRollback = (setting: Setting, stack: Command): void => {
-  leaf<{ deadline?: number }>(
+const addRollback = (setting: CliRuntime, stack: Command): void => {
+  addSubcommand<{ deadline?: number }>(
     setting,
     stack,
     'rollback <stack>',
     {
       summary: 'Take the last deployment of a stack back',
-      acts: true,
+      isAction: true,
       examples: ['stack rollback shop --dry-run', 'stack rollback shop'],
     },
-    (command) => command.addOption(parsed('--deadline <duration>', 'time limit; default 10m', parseDuration)),
+    (command) =>
+      command.addOption(parsedOption('--deadline <duration>', 'time limit; default 10m', parseDuration)),
     async (session, [name = ''], options) => {
-      const { id: cluster } = await theCluster(session);
+      const { id: cluster } = await resolveCluster(session);
       const input = { cluster, stack: name, deadlineSeconds: options.deadline };
-      return act(session, RollbackStackDocument, input, options, () => [name]);
+      return runAction(session, RollbackStackDocument, input, options, () => [name]);
     },
   );
 };
 
-export const addStack = (setting: Setting, program: Command): void => {
-  const stack = group(program, 'stack', 'Manage stacks of services');
+export const addStack = (setting: CliRuntime, program: Command): void => {
+  const stack = addGroup(program, 'stack', 'Manage stacks of services');
   addLogs(setting, stack, 'stack');
   addDeploy(setting, stack);
   addRollback(setting, stack);
   addRemove(setting, stack);
 
-  leaf(
+  addSubcommand(
     setting,
     stack,
     'ls',
     { summary: 'List stacks', aliases: ['list'], template: true, examples: ['stack ls'] },
-    plain,
+    noOptions,
     async (session) => {
       printList(session, (await stacksIn(session)).stacks, stackColumns);
       return 'succeeded';
     },
   );
 
-  leaf<ListOptions>(
+  addSubcommand<ListOptions>(
     setting,
     stack,
     'services <stack>',
@@ -198,18 +208,18 @@ export const addStack = (setting: Setting, program: Command): void => {
     },
   );
 
-  leaf<ListOptions>(
+  addSubcommand<ListOptions>(
     setting,
     stack,
     'ps <stack>',
     { summary: 'List the tasks of a stack', template: true, examples: ['stack ps shop'] },
     addTaskFlags,
     async (session, [name = ''], options) => {
-      const { id: cluster } = await theCluster(session);
+      const { id: cluster } = await resolveCluster(session);
       const found = (await session.ask(StackTasksDocument, { cluster })).stacks?.find(
         (one) => one.name === name,
       );
-      if (!found) throw notFound(`Nothing found in stack: ${name}`, 'List stacks: skep stack ls');
+      if (!found) throw notFoundError(`Nothing found in stack: ${name}`, 'List stacks: skep stack ls');
       const tasks = found.services.flatMap((service) => service.tasks ?? []);
       await printTasks(session, tasks, [cluster], options);
       return 'succeeded';

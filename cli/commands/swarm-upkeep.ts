@@ -1,9 +1,9 @@
 // `skep swarm`, what it is set to: its settings, its root certificate, and the key of locked managers.
 import type { Command } from 'commander';
-import { act, inTurn, perform, tell } from '../act.ts';
-import { leaf, parsed, repeated, type Setting } from '../command.ts';
-import { Complaint, misuse, notFound, toldBefore } from '../complaint.ts';
-import { hostsMeant, theCluster } from '../find.ts';
+import { performAction, reportResult, runAction, runInSequence } from '../act.ts';
+import { addSubcommand, type CliRuntime, parsedOption, repeatableOption } from '../command.ts';
+import { CliError, notFoundError, secretAlreadyShownError, usageError } from '../complaint.ts';
+import { resolveCluster, resolveHostsOrSelected } from '../find.ts';
 import {
   RevealUnlockKeyDocument,
   RootCaDocument,
@@ -19,24 +19,24 @@ import { parseDuration, parseWord, readKey } from '../values.ts';
 const rootCa = async (session: Session, cluster: string): Promise<string> => {
   const { nodes } = await session.ask(RootCaDocument, { cluster });
   const root = nodes.edges.map(({ node }) => node.tlsInfo?.trustRoot).find(Boolean);
-  if (!root) throw notFound('No manager tells the root CA.');
+  if (!root) throw notFoundError('No manager tells the root CA.');
   return root;
 };
 
 /** @param swarm the group of `skep swarm` */
-export const addSwarmUpkeep = (setting: Setting, swarm: Command): void => {
-  leaf<SwarmSettings & { autolock?: boolean }>(
+export const addSwarmUpkeep = (setting: CliRuntime, swarm: Command): void => {
+  addSubcommand<SwarmSettings & { autolock?: boolean }>(
     setting,
     swarm,
     'update',
     {
       summary: 'Update the settings of a swarm',
-      acts: true,
+      isAction: true,
       examples: ['swarm update --task-history-limit 3', 'swarm update --autolock --cert-expiry 720h'],
     },
     (command) =>
       addSettingFlags(command).addOption(
-        parsed(
+        parsedOption(
           '--autolock [yes]',
           'lock managers after a restart: true or false',
           (text) => parseWord('TRUE', 'FALSE')(text) === 'TRUE',
@@ -44,8 +44,8 @@ export const addSwarmUpkeep = (setting: Setting, swarm: Command): void => {
       ),
     async (session, _, options) => {
       const settings = settingsInput(options);
-      if (!settings) throw misuse('Nothing to change.', 'List the settings: skep swarm update --help');
-      const cluster = (await theCluster(session)).id;
+      if (!settings) throw usageError('Nothing to change.', 'List the settings: skep swarm update --help');
+      const cluster = (await resolveCluster(session)).id;
       // As docker has it: one without a certificate signs with the root CA of the swarm.
       const root = options.externalCa ? await rootCa(session, cluster) : null;
       const externalCas = options.externalCa?.map((ca) => ({
@@ -53,11 +53,11 @@ export const addSwarmUpkeep = (setting: Setting, swarm: Command): void => {
         caCertificate: ca.caCertificate ?? root,
       }));
       const input = { cluster, ...settings, externalCas };
-      return act(session, UpdateClusterDocument, input, options, () => ['Swarm updated.']);
+      return runAction(session, UpdateClusterDocument, input, options, () => ['Swarm updated.']);
     },
   );
 
-  leaf<
+  addSubcommand<
     SwarmSettings & { rotate?: boolean; deadline?: number; detach?: boolean; caCert?: string; caKey?: string }
   >(
     setting,
@@ -65,7 +65,7 @@ export const addSwarmUpkeep = (setting: Setting, swarm: Command): void => {
     'ca',
     {
       summary: 'Show the root CA, or rotate it and wait until all nodes have new certificates',
-      acts: true,
+      isAction: true,
       examples: ['swarm ca', "swarm ca --rotate --reason 'yearly'"],
     },
     (command) =>
@@ -74,58 +74,60 @@ export const addSwarmUpkeep = (setting: Setting, swarm: Command): void => {
         .option('-d, --detach', 'do not wait for the nodes')
         .option('--ca-cert <file>', 'not supported: Skep does not carry the key of a CA')
         .option('--ca-key <file>', 'not supported: Skep does not carry the key of a CA')
-        .addOption(parsed('--deadline <duration>', 'time limit for the nodes', parseDuration)),
+        .addOption(parsedOption('--deadline <duration>', 'time limit for the nodes', parseDuration)),
     async (session, _, { detach, ...options }) => {
       const settings = settingsInput(options);
       const { caCert, caKey, externalCa } = options;
       // Docker takes an external CA here only with --ca-cert.
       if (caCert !== undefined || caKey !== undefined || externalCa !== undefined)
-        throw misuse(
+        throw usageError(
           'Skep does not carry the private key of a CA.',
           'Run on a manager: docker swarm ca --rotate --ca-cert FILE --ca-key FILE',
         );
       if (!options.rotate && settings)
-        throw misuse('--cert-expiry needs --rotate here.', 'Or run: skep swarm update');
-      const cluster = (await theCluster(session)).id;
+        throw usageError('--cert-expiry needs --rotate here.', 'Or run: skep swarm update');
+      const cluster = (await resolveCluster(session)).id;
       if (!options.rotate) {
         session.out((await rootCa(session, cluster)).trimEnd());
         return 'succeeded';
       }
       const own = detach ? { ...options, wait: false as const } : options;
       const rotate = () =>
-        act(session, RotateCaDocument, { cluster, deadlineSeconds: options.deadline }, own, () => [
+        runAction(session, RotateCaDocument, { cluster, deadlineSeconds: options.deadline }, own, () => [
           'Root CA rotated. All nodes have new certificates.',
         ]);
-      const update = () => act(session, UpdateClusterDocument, { cluster, ...settings }, options);
-      const ending = await inTurn(session, options, settings ? [update, rotate] : [rotate]);
+      const update = () => runAction(session, UpdateClusterDocument, { cluster, ...settings }, options);
+      const ending = await runInSequence(session, options, settings ? [update, rotate] : [rotate]);
       return detach && ending === 'open' ? 'succeeded' : ending;
     },
   );
 
-  leaf<{ rotate?: boolean }>(
+  addSubcommand<{ rotate?: boolean }>(
     setting,
     swarm,
     'unlock-key',
     {
       summary: 'Show or rotate the unlock key; this is saved in the audit log',
-      acts: true,
+      isAction: true,
       examples: ['swarm unlock-key -q', 'swarm unlock-key --rotate'],
     },
     (command) => command.option('--rotate', 'rotate the unlock key first'),
     async (session, _, options) => {
-      const cluster = (await theCluster(session)).id;
+      const cluster = (await resolveCluster(session)).id;
       const tellKey = async () => {
-        const done = await perform(session, RevealUnlockKeyDocument, { cluster }, options, { secret: true });
-        return tell(session, done, (operation, { unlockKey, operation: answered }) => {
+        const done = await performAction(session, RevealUnlockKeyDocument, { cluster }, options, {
+          secret: true,
+        });
+        return reportResult(session, done, (operation, { unlockKey, operation: answered }) => {
           const isFirst = options.idempotencyKey === undefined && answered.state === 'SUCCEEDED';
           if (unlockKey === null && isFirst)
-            throw new Complaint(
+            throw new CliError(
               'failed',
               'AUTOLOCK_OFF',
               'Autolock is off, so there is no unlock key.',
               'Turn it on: skep swarm update --autolock',
             );
-          if (unlockKey === null) throw toldBefore(operation.id);
+          if (unlockKey === null) throw secretAlreadyShownError(operation.id);
           return session.quiet
             ? [unlockKey]
             : [
@@ -138,9 +140,9 @@ export const addSwarmUpkeep = (setting: Setting, swarm: Command): void => {
         });
       };
       if (!options.rotate) return tellKey();
-      return inTurn(session, options, [
+      return runInSequence(session, options, [
         () =>
-          act(session, RotateUnlockKeyDocument, { cluster }, options, () =>
+          runAction(session, RotateUnlockKeyDocument, { cluster }, options, () =>
             session.quiet ? [] : ['Successfully rotated manager unlock key.', ''],
           ),
         ...(options.dryRun ? [] : [tellKey]),
@@ -148,27 +150,27 @@ export const addSwarmUpkeep = (setting: Setting, swarm: Command): void => {
     },
   );
 
-  leaf<{ host?: string[]; unlockKeyFile?: string }>(
+  addSubcommand<{ host?: string[]; unlockKeyFile?: string }>(
     setting,
     swarm,
     'unlock',
     {
       summary: 'Unlock restarted managers; Skep gets the key from an unlocked manager',
-      acts: true,
+      isAction: true,
       examples: ['swarm unlock --host cloud02', 'swarm unlock --host cloud01 --unlock-key-file - < key'],
     },
     (command) =>
       command
-        .addOption(repeated('--host <host>', 'host to unlock; may be repeated; default: --on'))
+        .addOption(repeatableOption('--host <host>', 'host to unlock; may be repeated; default: --on'))
         .option(
           '--unlock-key-file <file>',
           'file with the unlock key, needed if all managers are locked; - reads standard input',
         ),
     async (session, _, options) => {
-      const hosts = await hostsMeant(session, options.host);
+      const hosts = await resolveHostsOrSelected(session, options.host);
       const unlockKey = options.unlockKeyFile === undefined ? undefined : readKey(options.unlockKeyFile);
       const input = { hosts: hosts.map(({ id }) => id), unlockKey };
-      return act(session, UnlockHostsDocument, input, options, () => hosts.map(({ name }) => name));
+      return runAction(session, UnlockHostsDocument, input, options, () => hosts.map(({ name }) => name));
     },
   );
 };

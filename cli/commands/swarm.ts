@@ -1,9 +1,16 @@
 // `skep swarm`, who is in it, in Docker’s words; what happens on a host is done by its agent.
 import type { Command } from 'commander';
-import { act, inTurn, perform, tell } from '../act.ts';
-import { group, leaf, manyParsed, parsed, repeated, type Setting } from '../command.ts';
-import { misuse, toldBefore } from '../complaint.ts';
-import { allHosts, hostNamed, hostsMeant, theCluster } from '../find.ts';
+import { performAction, reportResult, runAction, runInSequence } from '../act.ts';
+import {
+  addGroup,
+  addSubcommand,
+  type CliRuntime,
+  parsedOption,
+  repeatableOption,
+  repeatableParsedOption,
+} from '../command.ts';
+import { secretAlreadyShownError, usageError } from '../complaint.ts';
+import { fetchAllHosts, resolveCluster, resolveHost, resolveHostsOrSelected } from '../find.ts';
 import {
   type Availability,
   type HostFieldsFragment,
@@ -29,8 +36,8 @@ const firstHost = async (
   address: string | undefined,
 ): Promise<HostFieldsFragment> => {
   const name = named ?? session.settings.on;
-  if (name !== null && name !== undefined) return hostNamed(session, name);
-  const hosts = await allHosts(session);
+  if (name !== null && name !== undefined) return resolveHost(session, name);
+  const hosts = await fetchAllHosts(session);
   const wanted = address?.replace(/^\[(.*)\](:\d+)?$/, '$1').replace(/^([^:]+):\d+$/, '$1');
   const fits =
     wanted === undefined
@@ -41,8 +48,8 @@ const firstHost = async (
   const [only, second] = fits;
   if (only && !second) return only;
   const hint = 'Add --host HOST. List hosts: skep host ls';
-  if (wanted === undefined) throw misuse('--host is required.', hint);
-  throw misuse(`${only ? 'Several hosts have' : 'No host has'} the address ${wanted}.`, hint);
+  if (wanted === undefined) throw usageError('--host is required.', hint);
+  throw usageError(`${only ? 'Several hosts have' : 'No host has'} the address ${wanted}.`, hint);
 };
 
 const joinLines = (role: NodeRole, command: string): string[] => [
@@ -52,10 +59,10 @@ const joinLines = (role: NodeRole, command: string): string[] => [
   '',
 ];
 
-export const addSwarm = (setting: Setting, program: Command): void => {
-  const swarm = group(program, 'swarm', 'Manage swarms');
+export const addSwarm = (setting: CliRuntime, program: Command): void => {
+  const swarm = addGroup(program, 'swarm', 'Manage swarms');
 
-  leaf<
+  addSubcommand<
     {
       host?: string;
       name?: string;
@@ -75,7 +82,7 @@ export const addSwarm = (setting: Setting, program: Command): void => {
     'init',
     {
       summary: 'Initialize a swarm on a host',
-      acts: true,
+      isAction: true,
       examples: ['swarm init --advertise-addr 172.19.6.222', 'swarm init --host cloud01 --name shop'],
     },
     (command) =>
@@ -85,10 +92,10 @@ export const addSwarm = (setting: Setting, program: Command): void => {
         .option('--advertise-addr <address>', 'advertised address')
         .option('--listen-addr <address>', 'listen address')
         .option('--data-path-addr <address>', 'address for container traffic')
-        .addOption(parsed('--data-path-port <port>', 'UDP port for container traffic', parseCount))
-        .addOption(repeated('--default-addr-pool <subnet>', 'default address pool in CIDR format'))
+        .addOption(parsedOption('--data-path-port <port>', 'UDP port for container traffic', parseCount))
+        .addOption(repeatableOption('--default-addr-pool <subnet>', 'default address pool in CIDR format'))
         .addOption(
-          parsed(
+          parsedOption(
             '--default-addr-pool-mask-length <bits>',
             'subnet mask length of the default address pool',
             parseCount,
@@ -96,7 +103,7 @@ export const addSwarm = (setting: Setting, program: Command): void => {
         )
         .option('--autolock', 'lock managers after a restart until they get the unlock key')
         .addOption(
-          parsed(
+          parsedOption(
             '--availability <word>',
             'availability: active, pause or drain',
             parseWord('ACTIVE', 'PAUSE', 'DRAIN'),
@@ -107,7 +114,7 @@ export const addSwarm = (setting: Setting, program: Command): void => {
       const { name, advertiseAddr, listenAddr, dataPathAddr, dataPathPort, defaultAddrPool, autolock } =
         options;
       if (options.forceNewCluster)
-        throw misuse(
+        throw usageError(
           '`skep swarm init` does not restart a swarm from one manager.',
           'Run: skep cluster recover CLUSTER --host HOST --confirm CLUSTER',
         );
@@ -123,31 +130,31 @@ export const addSwarm = (setting: Setting, program: Command): void => {
         subnetSize: options.defaultAddrPoolMaskLength,
         autolock,
       };
-      const done = await perform(session, InitClusterDocument, input, options);
+      const done = await performAction(session, InitClusterDocument, input, options);
       const node =
         done.operation.state === 'SUCCEEDED' && !options.dryRun
-          ? ((await hostNamed(session, host.id)).swarm?.nodeId ?? '')
+          ? ((await resolveHost(session, host.id)).swarm?.nodeId ?? '')
           : '';
       const isMade = node !== '';
-      const cluster = isMade ? (await hostNamed(session, host.id)).node?.cluster.id : undefined;
+      const cluster = isMade ? (await resolveHost(session, host.id)).node?.cluster.id : undefined;
       const { autolock: _locked, ...more } = options;
       const settings = settingsInput(more);
       const { availability } = options;
       // Docker has no place for them in its request, or Skep has an action of its own.
       if (cluster && settings) {
-        const updated = await perform(session, UpdateClusterDocument, { cluster, ...settings }, {});
-        if (updated.operation.state !== 'SUCCEEDED') return tell(session, updated);
+        const updated = await performAction(session, UpdateClusterDocument, { cluster, ...settings }, {});
+        if (updated.operation.state !== 'SUCCEEDED') return reportResult(session, updated);
       }
       if (cluster && availability && availability !== 'ACTIVE') {
         const input = { cluster, nodes: [node], availability };
         // A new swarm has no tasks that this could stop.
-        const changed = await perform(session, SetNodeAvailabilityDocument, input, {
+        const changed = await performAction(session, SetNodeAvailabilityDocument, input, {
           reason: options.reason ?? `swarm init --availability ${availability.toLowerCase()}`,
           override: ['LAST_ACTIVE_NODE', 'HOSTS_SKEP'],
         });
-        if (changed.operation.state !== 'SUCCEEDED') return tell(session, changed);
+        if (changed.operation.state !== 'SUCCEEDED') return reportResult(session, changed);
       }
-      return tell(session, done, () =>
+      return reportResult(session, done, () =>
         session.quiet
           ? [node]
           : [
@@ -161,7 +168,7 @@ export const addSwarm = (setting: Setting, program: Command): void => {
     },
   );
 
-  leaf<{
+  addSubcommand<{
     host?: string[];
     role?: NodeRole;
     availability?: Availability;
@@ -177,17 +184,17 @@ export const addSwarm = (setting: Setting, program: Command): void => {
     'join [address]',
     {
       summary: 'Join hosts to the swarm; no token needed',
-      acts: true,
+      isAction: true,
       examples: ['swarm join --host cloud02 --host cloud03', 'swarm join --host cloud04 --role manager'],
     },
     (command) =>
       command
-        .addOption(repeated('--host <host>', 'host to add; may be repeated'))
+        .addOption(repeatableOption('--host <host>', 'host to add; may be repeated'))
         .addOption(
-          parsed('--role <role>', 'role: worker (default) or manager', parseWord('WORKER', 'MANAGER')),
+          parsedOption('--role <role>', 'role: worker (default) or manager', parseWord('WORKER', 'MANAGER')),
         )
         .addOption(
-          parsed(
+          parsedOption(
             '--availability <word>',
             'availability: active, pause or drain',
             parseWord('ACTIVE', 'PAUSE', 'DRAIN'),
@@ -196,20 +203,20 @@ export const addSwarm = (setting: Setting, program: Command): void => {
         .option('--advertise-addr <address>', 'advertised address')
         .option('--listen-addr <address>', 'listen address')
         .option('--data-path-addr <address>', 'address for container traffic')
-        .addOption(manyParsed('--label-add <key[=value]>', 'label for the new nodes', parseLabel))
+        .addOption(repeatableParsedOption('--label-add <key[=value]>', 'label for the new nodes', parseLabel))
         .option('--restore', 'restore the labels and availability that the host had as a node before')
-        .addOption(parsed('--token <token>', 'not supported: agents need no token', asText)),
+        .addOption(parsedOption('--token <token>', 'not supported: agents need no token', asText)),
     async (session, [address], options) => {
       const { role, availability, advertiseAddr, listenAddr, dataPathAddr, labelAdd: labels } = options;
       if (options.token !== undefined || address)
-        throw misuse(
+        throw usageError(
           '`skep swarm join` takes no token or address. Other users of this machine can see tokens in arguments.',
           'Run skep swarm join --host HOST [--role manager]. Rotate the exposed token: skep swarm join-token --rotate worker',
         );
-      const hosts = await hostsMeant(session, options.host);
+      const hosts = await resolveHostsOrSelected(session, options.host);
       if (hosts.length > 1 && (advertiseAddr || listenAddr || dataPathAddr))
-        throw misuse('Address options work with one host only.', 'Run the command once per host');
-      const cluster = await theCluster(session);
+        throw usageError('Address options work with one host only.', 'Run the command once per host');
+      const cluster = await resolveCluster(session);
       const input = {
         cluster: cluster.id,
         role,
@@ -217,7 +224,7 @@ export const addSwarm = (setting: Setting, program: Command): void => {
         restore: options.restore,
         hosts: hosts.map(({ id }) => ({ host: id, advertiseAddr, listenAddr, dataPathAddr, labels })),
       };
-      return act(session, JoinHostsDocument, input, options, (operation) =>
+      return runAction(session, JoinHostsDocument, input, options, (operation) =>
         hosts.map(({ id, name }) => {
           const who = hosts.length > 1 ? name : 'This node';
           return isWarned(operation, 'ALREADY_MEMBER', id)
@@ -228,32 +235,32 @@ export const addSwarm = (setting: Setting, program: Command): void => {
     },
   );
 
-  leaf<{ rotate?: boolean }>(
+  addSubcommand<{ rotate?: boolean }>(
     setting,
     swarm,
     'join-token <role>',
     {
       summary: 'Show or rotate the join token, for machines without an agent; this is saved in the audit log',
-      acts: true,
+      isAction: true,
       examples: ['swarm join-token worker', 'swarm join-token --rotate -q manager'],
     },
     (command) => command.option('--rotate', 'rotate the token first; the old one stops working'),
     async (session, [word = ''], options) => {
       const role = parseWord('WORKER', 'MANAGER')(word);
-      const cluster = (await theCluster(session)).id;
+      const cluster = (await resolveCluster(session)).id;
       const tellToken = async () => {
-        const done = await perform(session, RevealJoinTokenDocument, { cluster, role }, options, {
+        const done = await performAction(session, RevealJoinTokenDocument, { cluster, role }, options, {
           secret: true,
         });
-        return tell(session, done, (_, { token, command }) => {
-          if (token === null || command === null) throw toldBefore(done.operation.id);
+        return reportResult(session, done, (_, { token, command }) => {
+          if (token === null || command === null) throw secretAlreadyShownError(done.operation.id);
           return session.quiet ? [token] : joinLines(role, command);
         });
       };
       if (!options.rotate) return tellToken();
-      return inTurn(session, options, [
+      return runInSequence(session, options, [
         () =>
-          act(session, RotateJoinTokenDocument, { cluster, role }, options, () =>
+          runAction(session, RotateJoinTokenDocument, { cluster, role }, options, () =>
             session.quiet ? [] : [`Successfully rotated ${role.toLowerCase()} join token.`, ''],
           ),
         ...(options.dryRun ? [] : [tellToken]),
@@ -261,23 +268,23 @@ export const addSwarm = (setting: Setting, program: Command): void => {
     },
   );
 
-  leaf<{ host?: string[]; force?: boolean }>(
+  addSubcommand<{ host?: string[]; force?: boolean }>(
     setting,
     swarm,
     'leave',
     {
       summary: 'Remove hosts from their swarm',
-      acts: true,
+      isAction: true,
       examples: ['swarm leave --host cloud02', "swarm leave --host cloud01 --force --reason 'it is gone'"],
     },
     (command) =>
       command
-        .addOption(repeated('--host <host>', 'host to remove; may be repeated; default: --on'))
+        .addOption(repeatableOption('--host <host>', 'host to remove; may be repeated; default: --on'))
         .option('-f, --force', 'leave even if the cluster does not agree'),
     async (session, _, options) => {
-      const hosts = await hostsMeant(session, options.host);
+      const hosts = await resolveHostsOrSelected(session, options.host);
       const input = { hosts: hosts.map(({ id }) => id), force: options.force };
-      return act(session, LeaveSwarmDocument, input, options, () =>
+      return runAction(session, LeaveSwarmDocument, input, options, () =>
         hosts.map(({ name }) => (hosts.length > 1 ? `${name} left the swarm.` : 'Node left the swarm.')),
       );
     },

@@ -1,8 +1,8 @@
 // `skep node top` and `skep service top`: what is in use now, the fullest first.
 import type { Command } from 'commander';
-import { leaf, parsed, type Setting } from '../command.ts';
-import { notFound } from '../complaint.ts';
-import { chosenCluster, theCluster } from '../find.ts';
+import { addSubcommand, type CliRuntime, parsedOption } from '../command.ts';
+import { notFoundError } from '../complaint.ts';
+import { getSelectedClusterId, resolveCluster } from '../find.ts';
 import {
   NodesTopDocument,
   type NodesTopQuery,
@@ -61,7 +61,7 @@ type Options<Word> = { sort?: Word; stream: boolean };
 const withStream = (command: Command): Command =>
   command.option('--no-stream', 'print once; default: refresh until Ctrl-C, on a terminal');
 
-export const addNodeTop = (setting: Setting, node: Command): void => {
+export const addNodeTop = (setting: CliRuntime, node: Command): void => {
   type Row = NodesTopQuery['nodes']['edges'][number]['node'];
   const amounts = {
     CPU: ({ usage }: Row) => usage?.cpuPercent,
@@ -81,7 +81,7 @@ export const addNodeTop = (setting: Setting, node: Command): void => {
     ['RECEIVED/S', ({ usage }) => bytes(usage?.receivedBytesPerSecond)],
     ['SENT/S', ({ usage }) => bytes(usage?.sentBytesPerSecond)],
   ];
-  leaf<Options<keyof typeof amounts>>(
+  addSubcommand<Options<keyof typeof amounts>>(
     setting,
     node,
     'top',
@@ -91,14 +91,14 @@ export const addNodeTop = (setting: Setting, node: Command): void => {
     },
     (command) =>
       withStream(command).addOption(
-        parsed(
+        parsedOption(
           '--sort <column>',
           'cpu, memory, disk, network or name (default cpu)',
           parseWord('CPU', 'MEMORY', 'DISK', 'NETWORK', 'NAME'),
         ),
       ),
     async (session, _, { sort = 'CPU', stream }) => {
-      const cluster = await chosenCluster(session);
+      const cluster = await getSelectedClusterId(session);
       const filter = cluster === undefined ? undefined : { clusters: [cluster] };
       return show(session, stream, columns, async () =>
         sorted(
@@ -130,8 +130,8 @@ const usedColumns: Column<Used>[] = [
   ['MEMORY %', ({ usage }) => percent(share(usage?.memoryUsedBytes, usage?.memoryLimitBytes))],
 ];
 
-export const addServiceTop = (setting: Setting, service: Command): void => {
-  leaf<Options<keyof typeof ofUsed>>(
+export const addServiceTop = (setting: CliRuntime, service: Command): void => {
+  addSubcommand<Options<keyof typeof ofUsed>>(
     setting,
     service,
     'top [service...]',
@@ -141,13 +141,17 @@ export const addServiceTop = (setting: Setting, service: Command): void => {
     },
     (command) =>
       withStream(command).addOption(
-        parsed('--sort <column>', 'cpu, memory or name (default cpu)', parseWord('CPU', 'MEMORY', 'NAME')),
+        parsedOption(
+          '--sort <column>',
+          'cpu, memory or name (default cpu)',
+          parseWord('CPU', 'MEMORY', 'NAME'),
+        ),
       ),
     async (session, names, { sort = 'CPU', stream }) => {
-      const { id: cluster } = await theCluster(session);
+      const { id: cluster } = await resolveCluster(session);
       const tasksOf = async (id: string) => {
         const { service: found } = await session.ask(TasksTopDocument, { cluster, id });
-        if (!found) throw notFound(`There is no service ${id}.`, 'List services: skep service ls');
+        if (!found) throw notFoundError(`There is no service ${id}.`, 'List services: skep service ls');
         return (found.tasks ?? [])
           .filter(({ state }) => state === 'RUNNING')
           .map((task) => ({ ...task, name: `${found.name}.${task.slot ?? task.nodeId ?? ''}` }));

@@ -1,13 +1,13 @@
 // `skep version`: of this command and of the server.
 import type { Command } from 'commander';
 import packageFile from '../../package.json' with { type: 'json' };
-import { leaf, type Setting } from '../command.ts';
+import { addSubcommand, type CliRuntime } from '../command.ts';
 import { ViewerDocument } from '../generated/documents.ts';
 
 export const { version } = packageFile;
 
-export const addVersion = (setting: Setting, program: Command): void => {
-  leaf<{ client?: boolean }>(
+export const addVersion = (setting: CliRuntime, program: Command): void => {
+  addSubcommand<{ client?: boolean }>(
     setting,
     program,
     'version',

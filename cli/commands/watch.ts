@@ -1,7 +1,7 @@
 // `skep watch`: changes as they are seen, from now or from a cursor on.
 import type { Command } from 'commander';
-import { leaf, parsed, type Setting } from '../command.ts';
-import { chosenCluster } from '../find.ts';
+import { addSubcommand, type CliRuntime, parsedOption } from '../command.ts';
+import { getSelectedClusterId } from '../find.ts';
 import {
   ClusterChangedDocument,
   HostChangedDocument,
@@ -82,8 +82,8 @@ const inALine = ({ at, kind, what, changes, by }: Seen): string => {
   return inOneLine(`${at} ${kind.toLowerCase()} ${what}${told === '' ? '' : ` ${told}`}${who}`);
 };
 
-export const addWatch = (setting: Setting, program: Command): void => {
-  leaf<{ after?: string; count?: number }>(
+export const addWatch = (setting: CliRuntime, program: Command): void => {
+  addSubcommand<{ after?: string; count?: number }>(
     setting,
     program,
     'watch [topic]',
@@ -94,10 +94,10 @@ export const addWatch = (setting: Setting, program: Command): void => {
     (command) =>
       command
         .option('--after <cursor>', 'start after this event; default: now')
-        .addOption(parsed('--count <count>', 'stop after this many events', parseCountFromOne)),
+        .addOption(parsedOption('--count <count>', 'stop after this many events', parseCountFromOne)),
     async (session, [word], { after, count = Number.POSITIVE_INFINITY }) => {
       const topic = parseWord(...topics)(word ?? 'nodes');
-      const cluster = await chosenCluster(session);
+      const cluster = await getSelectedClusterId(session);
       let left = count;
       let cursor = after;
       let wasUp: boolean | null = null;

@@ -1,8 +1,14 @@
 // `skep webhook`, what was sent: a test, the log of deliveries, and sending one again.
 import type { Command } from 'commander';
-import { act, perform, tell } from '../act.ts';
-import { leaf, manyParsed, parsed, plain, type Setting } from '../command.ts';
-import { webhookNamed } from '../find.ts';
+import { performAction, reportResult, runAction } from '../act.ts';
+import {
+  addSubcommand,
+  type CliRuntime,
+  noOptions,
+  parsedOption,
+  repeatableParsedOption,
+} from '../command.ts';
+import { resolveWebhook } from '../find.ts';
 import {
   DeliveriesDocument,
   type DeliveryFieldsFragment,
@@ -30,21 +36,21 @@ const columns: Column<DeliveryFieldsFragment>[] = [
 ];
 
 /** @param webhook the group of `skep webhook` */
-export const addWebhookDeliveries = (setting: Setting, webhook: Command): void => {
-  leaf(
+export const addWebhookDeliveries = (setting: CliRuntime, webhook: Command): void => {
+  addSubcommand(
     setting,
     webhook,
     'test <webhook>',
     {
       summary: 'Send a test message to a webhook',
-      acts: true,
+      isAction: true,
       examples: ['webhook test pager'],
     },
-    plain,
+    noOptions,
     async (session, [ref = ''], options) => {
-      const { id } = await webhookNamed(session, ref);
-      const done = await perform(session, TestWebhookDocument, { id }, options);
-      return tell(session, done, (_, { delivery }) => {
+      const { id } = await resolveWebhook(session, ref);
+      const done = await performAction(session, TestWebhookDocument, { id }, options);
+      return reportResult(session, done, (_, { delivery }) => {
         const last = delivery?.attempts.at(-1);
         if (session.quiet) return delivery ? [delivery.id] : [];
         return [last ? `Delivered: ${outcomeOf(last)} after ${last.durationMs} ms.` : 'Delivered.'];
@@ -52,7 +58,7 @@ export const addWebhookDeliveries = (setting: Setting, webhook: Command): void =
     },
   );
 
-  leaf<{ state?: WebhookDeliveryState[]; last?: number }>(
+  addSubcommand<{ state?: WebhookDeliveryState[]; last?: number }>(
     setting,
     webhook,
     'deliveries <webhook>',
@@ -63,34 +69,38 @@ export const addWebhookDeliveries = (setting: Setting, webhook: Command): void =
     (command) =>
       command
         .addOption(
-          manyParsed(
+          repeatableParsedOption(
             '--state <state>',
             'only deliveries in this state: pending, failed or succeeded; may be repeated',
             parseWord('PENDING', 'FAILED', 'SUCCEEDED'),
           ),
         )
         .addOption(
-          parsed('-n, --last <count>', 'number of deliveries, at most 100; default 20', parseCountFromOne),
+          parsedOption(
+            '-n, --last <count>',
+            'number of deliveries, at most 100; default 20',
+            parseCountFromOne,
+          ),
         ),
     async (session, [ref = ''], { state, last = 20 }) => {
-      const { id } = await webhookNamed(session, ref);
+      const { id } = await resolveWebhook(session, ref);
       const { webhook: found } = await session.ask(DeliveriesDocument, { id, first: last, state });
       printList(session, found?.deliveries.edges.map(({ node }) => node) ?? [], columns);
       return 'succeeded';
     },
   );
 
-  leaf(
+  addSubcommand(
     setting,
     webhook,
     'redeliver <delivery>',
     {
       summary: 'Send a delivery again with the same id',
-      acts: true,
+      isAction: true,
       examples: ["webhook redeliver 0194f0e2-6cb8-7d3c-8f0a-1f2e3d4c5b6a --reason 'the receiver was down'"],
     },
-    plain,
+    noOptions,
     async (session, [delivery = ''], options) =>
-      act(session, RedeliverDocument, { delivery }, options, () => [delivery]),
+      runAction(session, RedeliverDocument, { delivery }, options, () => [delivery]),
   );
 };

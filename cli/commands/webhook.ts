@@ -1,9 +1,16 @@
 // `skep webhook`: who is told of alarms. An address may hold a secret: it comes from a file or standard input.
 import { type Command, Option } from 'commander';
-import { act, onEach, perform, tell } from '../act.ts';
-import { group, leaf, parsed, plain, repeated, type Setting } from '../command.ts';
-import { misuse } from '../complaint.ts';
-import { theCluster, webhookNamed } from '../find.ts';
+import { performAction, reportResult, runAction, runForEach } from '../act.ts';
+import {
+  addGroup,
+  addSubcommand,
+  type CliRuntime,
+  noOptions,
+  parsedOption,
+  repeatableOption,
+} from '../command.ts';
+import { usageError } from '../complaint.ts';
+import { resolveCluster, resolveWebhook } from '../find.ts';
 import {
   type AlarmKind,
   CreateWebhookDocument,
@@ -13,7 +20,7 @@ import {
   type WebhookFieldsFragment,
   WebhooksDocument,
 } from '../generated/documents.ts';
-import { checkOutput, keepSecret } from '../keep-secret.ts';
+import { checkSecretOutput, outputSecret } from '../keep-secret.ts';
 import { ago, type Column, capitalised, printList } from '../print.ts';
 import { kebab } from '../report.ts';
 import type { Session } from '../session.ts';
@@ -63,7 +70,9 @@ const withFlags = (command: Command): Command =>
         parseAlarms,
       ),
     )
-    .addOption(repeated('--for-cluster <cluster>', 'send only alarms of this cluster; may be repeated'));
+    .addOption(
+      repeatableOption('--for-cluster <cluster>', 'send only alarms of this cluster; may be repeated'),
+    );
 
 const outputFlag = (command: Command): Command =>
   command.option('-o, --output <file>', 'write the secret to a new file that only you can read');
@@ -71,7 +80,7 @@ const outputFlag = (command: Command): Command =>
 const readAddress = (path: string): string => {
   // Not said again: the command line is seen by all, and what is said may be kept.
   if (/^\w+:\/\//.test(path))
-    throw misuse(
+    throw usageError(
       '--url-file takes a file, not a URL. Other users of this machine can see URLs in arguments.',
       'Save the URL in a file that only you can read, or pipe it: --url-file -',
     );
@@ -79,12 +88,12 @@ const readAddress = (path: string): string => {
 };
 
 const clusterIds = async (session: Session, refs: readonly string[] | undefined) =>
-  refs && (await Promise.all(refs.map(async (ref) => (await theCluster(session, ref)).id)));
+  refs && (await Promise.all(refs.map(async (ref) => (await resolveCluster(session, ref)).id)));
 
-export const addWebhook = (setting: Setting, program: Command): void => {
-  const webhook = group(program, 'webhook', 'Manage webhooks for alarms');
+export const addWebhook = (setting: CliRuntime, program: Command): void => {
+  const webhook = addGroup(program, 'webhook', 'Manage webhooks for alarms');
 
-  leaf(
+  addSubcommand(
     setting,
     webhook,
     'ls',
@@ -93,7 +102,7 @@ export const addWebhook = (setting: Setting, program: Command): void => {
       aliases: ['list'],
       examples: ['webhook ls', 'webhook ls --format json'],
     },
-    plain,
+    noOptions,
     async (session) => {
       const { webhooks } = await session.ask(WebhooksDocument, {});
       printList(session, webhooks, columns);
@@ -101,13 +110,13 @@ export const addWebhook = (setting: Setting, program: Command): void => {
     },
   );
 
-  leaf<Flags & { output?: string }>(
+  addSubcommand<Flags & { output?: string }>(
     setting,
     webhook,
     'create <name>',
     {
       summary: 'Create a webhook; its signing secret is shown once',
-      acts: true,
+      isAction: true,
       examples: [
         'webhook create pager --url-file address --alarm node-down,quorum-lost --output pager.secret',
         'webhook create shop --url-file - --alarm operation-failed --for-cluster shop < address',
@@ -116,28 +125,28 @@ export const addWebhook = (setting: Setting, program: Command): void => {
     (command) => outputFlag(withFlags(command)),
     async (session, [name = ''], options) => {
       const { alarm: alarms, urlFile } = options;
-      if (urlFile === undefined) throw misuse('--url-file is required.');
-      if (!alarms) throw misuse('--alarm is required.', 'Example: --alarm node-down,quorum-lost');
-      checkOutput(session, options.output);
+      if (urlFile === undefined) throw usageError('--url-file is required.');
+      if (!alarms) throw usageError('--alarm is required.', 'Example: --alarm node-down,quorum-lost');
+      checkSecretOutput(session, options.output);
       const url = readAddress(urlFile);
       const clusters = await clusterIds(session, options.forCluster);
       const input = { name, url, alarms, clusters };
-      const done = await perform(session, CreateWebhookDocument, input, options, { secret: true });
-      return tell(session, done, (_, { secret, webhook: made }) =>
-        keepSecret(session, secret, options.output, [
+      const done = await performAction(session, CreateWebhookDocument, input, options, { secret: true });
+      return reportResult(session, done, (_, { secret, webhook: made }) =>
+        outputSecret(session, secret, options.output, [
           `Webhook ${made?.name} (${made?.id}) sends to ${made?.host}. The secret is not shown again.`,
         ]),
       );
     },
   );
 
-  leaf<Flags & { name?: string; allClusters?: boolean; enable?: boolean; disable?: boolean }>(
+  addSubcommand<Flags & { name?: string; allClusters?: boolean; enable?: boolean; disable?: boolean }>(
     setting,
     webhook,
     'update <webhook>',
     {
       summary: 'Update, enable or disable a webhook',
-      acts: true,
+      isAction: true,
       examples: [
         "webhook update pager --disable --reason 'the receiver moves'",
         'webhook update pager --url-file address --enable',
@@ -151,7 +160,7 @@ export const addWebhook = (setting: Setting, program: Command): void => {
         .option('--disable', 'send no more alarms and drop pending deliveries'),
     async (session, [ref = ''], options) => {
       const { name, alarm: alarms, allClusters, urlFile, enable, disable } = options;
-      if (enable && disable) throw misuse('Use either --enable or --disable, not both.');
+      if (enable && disable) throw usageError('Use either --enable or --disable, not both.');
       const changes = {
         name,
         alarms,
@@ -161,39 +170,39 @@ export const addWebhook = (setting: Setting, program: Command): void => {
         clusters: await clusterIds(session, options.forCluster),
       };
       if (Object.values(changes).every((value) => value === undefined))
-        throw misuse('Nothing to change.', 'List the options: skep webhook update --help');
-      const found = await webhookNamed(session, ref);
-      return act(session, UpdateWebhookDocument, { id: found.id, ...changes }, options, () => [
+        throw usageError('Nothing to change.', 'List the options: skep webhook update --help');
+      const found = await resolveWebhook(session, ref);
+      return runAction(session, UpdateWebhookDocument, { id: found.id, ...changes }, options, () => [
         name ?? found.name,
       ]);
     },
   );
 
-  leaf(
+  addSubcommand(
     setting,
     webhook,
     'rm <webhook...>',
     {
       summary: 'Remove webhooks and their deliveries',
-      acts: true,
+      isAction: true,
       aliases: ['remove'],
       examples: ["webhook rm pager --reason 'another one pages us'"],
     },
-    plain,
+    noOptions,
     async (session, names, options) =>
-      onEach(session, names, options, async (ref, own) => {
-        const { id, name } = await webhookNamed(session, ref);
-        return act(session, DeleteWebhookDocument, { id }, own, () => [name]);
+      runForEach(session, names, options, async (ref, own) => {
+        const { id, name } = await resolveWebhook(session, ref);
+        return runAction(session, DeleteWebhookDocument, { id }, own, () => [name]);
       }),
   );
 
-  leaf<{ overlap?: number; output?: string }>(
+  addSubcommand<{ overlap?: number; output?: string }>(
     setting,
     webhook,
     'rotate <webhook>',
     {
       summary: 'Rotate the signing secret; both secrets work during the overlap',
-      acts: true,
+      isAction: true,
       examples: [
         'webhook rotate pager --overlap 48h --output pager.secret',
         "webhook rotate pager --overlap 0 -q --reason 'it was in a log'",
@@ -202,17 +211,23 @@ export const addWebhook = (setting: Setting, program: Command): void => {
     (command) =>
       outputFlag(
         command.addOption(
-          parsed('--overlap <duration>', 'how long the old secret stays valid; default 24h', parseDuration),
+          parsedOption(
+            '--overlap <duration>',
+            'how long the old secret stays valid; default 24h',
+            parseDuration,
+          ),
         ),
       ),
     async (session, [ref = ''], options) => {
-      checkOutput(session, options.output);
-      const { id } = await webhookNamed(session, ref);
+      checkSecretOutput(session, options.output);
+      const { id } = await resolveWebhook(session, ref);
       const overlapHours = options.overlap === undefined ? undefined : options.overlap / 3_600;
       const input = { id, overlapHours };
-      const done = await perform(session, RotateWebhookSecretDocument, input, options, { secret: true });
-      return tell(session, done, (_, { secret, webhook: made }) =>
-        keepSecret(session, secret, options.output, [
+      const done = await performAction(session, RotateWebhookSecretDocument, input, options, {
+        secret: true,
+      });
+      return reportResult(session, done, (_, { secret, webhook: made }) =>
+        outputSecret(session, secret, options.output, [
           `Webhook ${made?.name} has a new secret. It is not shown again.`,
           ...(made?.secretsUntil ?? []).map((until) => `An old secret stays valid until ${until}.`),
         ]),

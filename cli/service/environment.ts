@@ -1,7 +1,7 @@
 // Environment variables of a service. They may be secrets, so they go to the server apart from the specification.
 import { readFileSync } from 'node:fs';
 import { parseEnvFile } from '../../stack-file/env-file.ts';
-import { misuse } from '../complaint.ts';
+import { usageError } from '../complaint.ts';
 import type { EnvironmentVariableInput } from '../generated/documents.ts';
 import type { Flag, Given } from './flag.ts';
 
@@ -47,7 +47,7 @@ const readEach = <Read>(flag: string, texts: readonly string[] = [], read: (text
     try {
       return read(text);
     } catch (error) {
-      throw misuse(`--${flag}: ${(error as Error).message}`, 'See: skep service create --help');
+      throw usageError(`--${flag}: ${(error as Error).message}`, 'See: skep service create --help');
     }
   });
 

@@ -2,7 +2,7 @@
 
 import { isObject, type Json, valueAt } from '../../shared/json.ts';
 import { durationText } from '../../stack-file/form.ts';
-import { goText } from '../go-text.ts';
+import { formatGoValue } from '../go-text.ts';
 import { ago, inBytes } from '../print.ts';
 
 type Line = string | false | undefined | null;
@@ -12,7 +12,7 @@ const has = (value: unknown): boolean =>
   Boolean(value) && (typeof value !== 'object' || Object.keys(value as object).length > 0);
 
 /** Nothing, where there is no value. */
-const row = (title: string, value: unknown, text: (value: never) => string = goText): Line =>
+const row = (title: string, value: unknown, text: (value: never) => string = formatGoValue): Line =>
   has(value) && `${`${title}: `.padEnd(16)}${text(value as never)}`;
 
 /** The heading with what stands below it, if there is anything. */

@@ -1,7 +1,7 @@
 // From typed flags to a specification, or to a change of one.
 import { isDeepStrictEqual } from 'node:util';
 import { isObject, type Json } from '../../shared/json.ts';
-import { misuse } from '../complaint.ts';
+import { usageError } from '../complaint.ts';
 import { container, type Draft, listAt, put } from './draft.ts';
 import type { Given } from './flag.ts';
 import { flagsOf } from './table.ts';
@@ -23,7 +23,7 @@ const withFlags = (of: 'create' | 'update', before: Json, given: Given): Json =>
     try {
       change(draft, texts, given);
     } catch (error) {
-      throw misuse(`--${name}: ${(error as Error).message}`, `See: skep service ${of} --help`);
+      throw usageError(`--${name}: ${(error as Error).message}`, `See: skep service ${of} --help`);
     }
   }
   return draft;

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { createProgram } from '../../cli/program.ts';
 
 const program = createProgram({
-  outcome: { ending: 'succeeded' },
+  exit: { status: 'succeeded' },
   signal: new AbortController().signal,
   env: {},
 });

@@ -98,7 +98,7 @@ describe('the server’s words', () => {
   it('have a command for each mutation that has one', () => {
     expect(mutations.map(([, name]) => name).toSorted()).toEqual(Object.keys(commandsOfMutations).toSorted());
     const program = createProgram({
-      outcome: { ending: 'succeeded' },
+      exit: { status: 'succeeded' },
       signal: new AbortController().signal,
       env: {},
     });

@@ -7,7 +7,7 @@ import { type AddressInfo, connect, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { createServer } from 'node:tls';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { contextsFile, readContexts } from '../../cli/contexts.ts';
+import { getContextsPath, readContexts } from '../../cli/contexts.ts';
 import { freePort } from '../../lab/processes.ts';
 import { computePin } from '../../shared/certificate-pin.ts';
 import { startConnectProxy } from '../support/connect-proxy.ts';
@@ -222,7 +222,7 @@ describe('without a pin', () => {
 
   it('does not judge the contexts file by its mode on Windows', async () => {
     const { env } = await createContext(`--server ${system.server.url}`);
-    chmodSync(contextsFile(env), 0o666);
+    chmodSync(getContextsPath(env), 0o666);
     expect(readContexts(env, 'win32').current).toBe('main');
     expect(() => readContexts(env, 'linux')).toThrow('other users can read it');
   });

@@ -4,7 +4,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { endingOf } from '../../cli/exit-codes.ts';
+import { exitStatusFromOperation } from '../../cli/exit-codes.ts';
 import { freePort } from '../../lab/processes.ts';
 import { type Skep, skepOf, type Typed } from '../support/skep.ts';
 import { type System, startSystem } from '../support/system.ts';
@@ -136,7 +136,7 @@ describe('mistakes, on SIMULATED engines', () => {
     ['UNRESOLVED', 'INTERRUPTED', 'open'],
     ['SOMETHING_NEW', null, 'open'],
   ])('%s with %s ends as %s', (state, code, ending) => {
-    expect(endingOf({ state, failure: code === null ? null : { code } })).toBe(ending);
+    expect(exitStatusFromOperation({ state, failure: code === null ? null : { code } })).toBe(ending);
   });
 
   it('with several clusters a hostname needs its cluster, and an id does not', async () => {

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { parentPort } from 'node:worker_threads';
 import { CommandFailure } from '../../agent/commands/failure.ts';
 import { createLogParser } from '../../agent/streams/log-lines.ts';
-import { Complaint } from '../../cli/complaint.ts';
+import { CliError } from '../../cli/complaint.ts';
 import { parseTemplate } from '../../cli/template.ts';
 import { parseDocument } from '../../server/features/fleet/parse.ts';
 import { Failure } from '../../server/platform/failure.ts';
@@ -83,7 +83,7 @@ const checks: { [Name in Target]: (input: InputOf<Name>) => Verdict } = {
           List: [{ Name: 'a' }],
           Map: { a: null },
         }),
-      (error) => error instanceof Complaint,
+      (error) => error instanceof CliError,
     ),
   logFrames: ({ frames, cuts, ...options }) => {
     const bytes = Buffer.concat(

@@ -1,6 +1,6 @@
 // Types command lines: `skep` inside this process, which is faster than a hundred processes, and docker's own client.
 import { spawn } from 'node:child_process';
-import type { Outcome } from '../../../cli/command.ts';
+import type { ExitState } from '../../../cli/command.ts';
 import { withPlainFlags } from '../../../cli/plain-flags.ts';
 import { createProgram } from '../../../cli/program.ts';
 
@@ -15,8 +15,8 @@ export const wordsOf = (line: string): string[] =>
 /** One at a time, for it takes what is printed from the process's own output. */
 export const typeSkep = async (line: string, env: NodeJS.ProcessEnv): Promise<Typed> => {
   const args = ['node', 'skep', ...wordsOf(line)];
-  const outcome: Outcome = { ending: 'succeeded' };
-  const program = createProgram({ outcome, signal: new AbortController().signal, env }, args[2]);
+  const outcome: ExitState = { status: 'succeeded' };
+  const program = createProgram({ exit: outcome, signal: new AbortController().signal, env }, args[2]);
   const told = { out: '', err: '' };
   const earlier = { out: process.stdout.write, err: process.stderr.write };
   process.stdout.write = (text) => {
@@ -30,8 +30,8 @@ export const typeSkep = async (line: string, env: NodeJS.ProcessEnv): Promise<Ty
   try {
     await program.parseAsync(withPlainFlags(program, args));
     const isDone =
-      outcome.ending === 'succeeded' || (outcome.ending === 'open' && args.includes('--no-wait'));
-    return { out: told.out, failure: isDone ? null : `${outcome.ending}: ${told.err}` };
+      outcome.status === 'succeeded' || (outcome.status === 'open' && args.includes('--no-wait'));
+    return { out: told.out, failure: isDone ? null : `${outcome.status}: ${told.err}` };
   } catch (error) {
     return { out: told.out, failure: `${(error as Error).message}\n${told.err}` };
   } finally {
