@@ -96,7 +96,7 @@ export const createApp = async ({
     scopeOf,
     digestKey: identity.sign('skep: digests of environments'),
     seal: createSeal(identity.derive('registries')),
-    openOperations: () => operations.open(),
+    openOperations: () => operations.listOpen(),
     isTakeover: storage.isTakeover,
     clock,
     log,

@@ -69,8 +69,8 @@ const endAccess = async ({ persons, sessions, tickets }: AccountDeps, id: string
 };
 
 /** @throws Failure INTERRUPTED: the password was in the memory of a server that was restarted. */
-const hashGiven = ({ passwords }: AccountDeps, { given }: Run): Promise<string> => {
-  if (given.password !== undefined) return passwords.hash(given.password);
+const hashGiven = ({ passwords }: AccountDeps, { secrets }: Run): Promise<string> => {
+  if (secrets.password !== undefined) return passwords.hash(secrets.password);
   throw interrupted('the server restarted before it could set the password');
 };
 
@@ -78,7 +78,7 @@ export const createAccountAction = (deps: AccountDeps) =>
   defineAction({
     name: 'createAccount',
     permission: 'key:admin',
-    ownData: true,
+    writesServerData: true,
     secrets: ['password'],
     input: z.object({
       name,
@@ -87,7 +87,7 @@ export const createAccountAction = (deps: AccountDeps) =>
       permissions: optional(permissionsInput, []),
       clusters: optional(clustersInput),
     }),
-    named: (input) => [{ kind: 'PERSON', name: input.name }],
+    namedTargets: (input) => [{ kind: 'PERSON', name: input.name }],
     resolve: async ({ password: _, ...input }, { actor }) => {
       checkGiven(deps.holders, actor, input, 'an account');
       const plan = { id: newAccountId(), ...input };
@@ -97,7 +97,7 @@ export const createAccountAction = (deps: AccountDeps) =>
       if ((deps.accounts.find(plan.name)?.id ?? plan.id) !== plan.id) throw nameTaken(plan.name, 'account');
     },
     execute: (run, plan) =>
-      run.each(async () => {
+      run.forEachTarget(async () => {
         if (deps.accounts.find(plan.id)) return;
         const passwordHash = await hashGiven(deps, run);
         const now = deps.clock.now();
@@ -113,7 +113,7 @@ export const updateAccountAction = (deps: AccountDeps) =>
   defineAction({
     name: 'updateAccount',
     permission: 'key:admin',
-    ownData: true,
+    writesServerData: true,
     input: z
       .object({
         account,
@@ -127,7 +127,7 @@ export const updateAccountAction = (deps: AccountDeps) =>
         message: 'cannot be used together with clusters',
         path: ['allClusters'],
       }),
-    named: (input) => [{ kind: 'PERSON', name: input.account }],
+    namedTargets: (input) => [{ kind: 'PERSON', name: input.account }],
     resolve: async ({ account: ref, role, permissions, clusters, allClusters, disabled }, { actor }) => {
       const found = findAccount(deps, ref, actor);
       const isChanged = role || permissions || clusters || allClusters;
@@ -140,7 +140,7 @@ export const updateAccountAction = (deps: AccountDeps) =>
       return resolved(deps, actor, found, { id: found.id, rights: isChanged ? rights : null, disabled });
     },
     execute: (run, { id, rights, disabled }) =>
-      run.each(async () => {
+      run.forEachTarget(async () => {
         const disabledAt = disabled ? (deps.accounts.find(id)?.disabledAt ?? deps.clock.now()) : null;
         await deps.accounts.change(id, { ...rights, ...(disabled === null ? {} : { disabledAt }) });
         // What is open was opened with other rights.
@@ -152,15 +152,15 @@ export const deleteAccountAction = (deps: AccountDeps) =>
   defineAction({
     name: 'deleteAccount',
     permission: 'key:admin',
-    ownData: true,
+    writesServerData: true,
     input: z.object({ account }),
-    named: (input) => [{ kind: 'PERSON', name: input.account }],
+    namedTargets: (input) => [{ kind: 'PERSON', name: input.account }],
     resolve: async ({ account: ref }, { actor }) => {
       const found = findAccount(deps, ref, actor);
       return resolved(deps, actor, found, { id: found.id });
     },
     execute: (run, { id }) =>
-      run.each(async () => {
+      run.forEachTarget(async () => {
         await deps.accounts.delete(id);
         await endAccess(deps, id);
       }),
@@ -171,14 +171,14 @@ export const setPasswordAction = (deps: AccountDeps) =>
   defineAction({
     name: 'setPassword',
     permission: 'session:create',
-    ownData: true,
+    writesServerData: true,
     secrets: ['password', 'currentPassword'],
     input: z.object({
       account: account.nullish(),
       password: newPassword,
       currentPassword: z.string().max(200).nullish(),
     }),
-    named: (input) => (input.account ? [{ kind: 'PERSON', name: input.account }] : []),
+    namedTargets: (input) => (input.account ? [{ kind: 'PERSON', name: input.account }] : []),
     resolve: async ({ account: ref, currentPassword }, { actor, sourceAddress }) => {
       const { holders, accounts } = deps;
       const own = actor.kind === 'PERSON' ? accounts.find(actor.id) : null;
@@ -209,7 +209,7 @@ export const setPasswordAction = (deps: AccountDeps) =>
       plan.setBefore = deps.accounts.find(plan.id)?.passwordSetAt.toISOString() ?? '';
     },
     execute: (run, { id, setBefore }) =>
-      run.each(async () => {
+      run.forEachTarget(async () => {
         // An earlier process may have set it, and not have ended the sessions.
         const isSet = run.resumed && deps.accounts.find(id)?.passwordSetAt.toISOString() !== setBefore;
         if (!isSet) await deps.accounts.setPassword(id, await hashGiven(deps, run));

@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import type { Clock } from '../../shared/clock.ts';
 import { defineAction } from '../operations/action.ts';
-import { answerOfOne, refuseUnanswered } from '../operations/answer.ts';
+import { assertCallerPresent, runSingleTarget } from '../operations/answer.ts';
 import { optional } from '../operations/input.ts';
 import { Failure } from '../platform/failure.ts';
 import { type ApiKeys, newKeyId } from './api-keys.ts';
@@ -18,7 +18,7 @@ export const createApiKeyAction = (keys: ApiKeys, holders: Holders, clock: Clock
   defineAction({
     name: 'createApiKey',
     permission: 'key:admin',
-    ownData: true,
+    writesServerData: true,
     input: z.object({
       name: z.string().trim().min(1).max(100),
       role: z.enum(roleNames),
@@ -51,10 +51,10 @@ export const createApiKeyAction = (keys: ApiKeys, holders: Holders, clock: Clock
       };
     },
     execute: (run, { id, expiresAt, ...plan }) =>
-      answerOfOne(run, async () => {
+      runSingleTarget(run, async () => {
         // The server restarted before it could return the secret, so the key is useless.
         if (keys.find(id)) await keys.revoke(id);
-        refuseUnanswered(run, 'key');
+        assertCallerPresent(run, 'key');
         const createdById = run.operation.actor.id;
         const { secret } = await keys.create(id, { ...plan, expiresAt: new Date(expiresAt), createdById });
         return { id, key: secret };
@@ -65,9 +65,9 @@ export const revokeApiKeyAction = (keys: ApiKeys, holders: Holders) =>
   defineAction({
     name: 'revokeApiKey',
     permission: 'key:admin',
-    ownData: true,
+    writesServerData: true,
     input: z.object({ id: z.string().min(1) }),
-    named: ({ id }) => [{ kind: 'API_KEY', name: id }],
+    namedTargets: ({ id }) => [{ kind: 'API_KEY', name: id }],
     resolve: async ({ id }, { actor }) => {
       const key = keys.find(id);
       const scope = holders.clustersOf(actor);
@@ -80,7 +80,7 @@ export const revokeApiKeyAction = (keys: ApiKeys, holders: Holders) =>
         locks: [`key:${id}`],
       };
     },
-    execute: (run, { id }) => run.each(() => keys.revoke(id)),
+    execute: (run, { id }) => run.forEachTarget(() => keys.revoke(id)),
   });
 
 /** For a browser, which cannot present a key: it acts as the key or person that made the link, and as no other. */
@@ -95,8 +95,8 @@ export const createSignInLinkAction = (holders: Holders, tickets: Tickets) =>
       return { clusterId, plan: { keyId: id }, targets: [{ kind, id, name }] };
     },
     execute: (run, { keyId }) =>
-      answerOfOne(run, async () => {
-        refuseUnanswered(run, 'link');
+      runSingleTarget(run, async () => {
+        assertCallerPresent(run, 'link');
         return tickets.create(keyId);
       }),
   });

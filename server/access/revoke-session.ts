@@ -24,9 +24,9 @@ export const revokeSessionAction = ({ sessions, holders, persons, tickets }: Dep
   defineAction({
     name: 'revokeSession',
     permission: 'session:create',
-    ownData: true,
+    writesServerData: true,
     input: z.object({ id: z.string().min(1) }),
-    named: ({ id }) => [{ kind: 'SESSION', name: id }],
+    namedTargets: ({ id }) => [{ kind: 'SESSION', name: id }],
     resolve: async ({ id }, { actor }) => {
       const session = sessions.find(id);
       if (!session || !maySee({ holders }, actor, session))
@@ -41,7 +41,7 @@ export const revokeSessionAction = ({ sessions, holders, persons, tickets }: Dep
       };
     },
     execute: (run, { id, holderId }) =>
-      run.each(async () => {
+      run.forEachTarget(async () => {
         await sessions.end(id);
         // Whoever is put out is not back by a link that was made over the session.
         tickets.forget(holderId);

@@ -4,7 +4,7 @@ import * as z from 'zod';
 import { hints } from '../../shared/hints.ts';
 import type { Requester } from '../audit/actor.ts';
 import { defineAction } from '../operations/action.ts';
-import { answerOfOne, refuseUnanswered } from '../operations/answer.ts';
+import { assertCallerPresent, runSingleTarget } from '../operations/answer.ts';
 import { optional } from '../operations/input.ts';
 import { Failure, nameTaken } from '../platform/failure.ts';
 import type { Links } from './agents/agent-connections.ts';
@@ -78,7 +78,7 @@ export const createEnrolmentAction = (enrolments: Enrolments) =>
   defineAction({
     name: 'createEnrolment',
     permission: 'host:enrol',
-    ownData: true,
+    writesServerData: true,
     input: z.object({
       name: optional(hostName),
       hosts: optional(z.int().min(1).max(1_000), 1),
@@ -98,9 +98,9 @@ export const createEnrolmentAction = (enrolments: Enrolments) =>
     },
     // An operation that an earlier version took on has neither number.
     execute: (run, { id, name: hostName, hosts = 1, minutes = enrolmentMinutes, allow }) =>
-      answerOfOne(run, async () => {
+      runSingleTarget(run, async () => {
         // One that was made already expires by itself.
-        refuseUnanswered(run, 'enrolment secret');
+        assertCallerPresent(run, 'enrolment secret');
         const createdById = run.operation.actor.id;
         const { secret } = await enrolments.create({ id, hostName, hosts, minutes, createdById });
         return { id, secret, allow };
@@ -133,9 +133,9 @@ const onHost = <Extra extends object>(
   defineAction({
     name,
     permission,
-    ownData: true,
+    writesServerData: true,
     input: z.intersection(z.object({ id: z.string().min(1) }), extra),
-    named: ({ id }) => [{ kind: 'HOST', name: id }],
+    namedTargets: ({ id }) => [{ kind: 'HOST', name: id }],
     resolve: async (plan, requester) => {
       const host = findHost(hosts, plan.id, scopeOf(requester));
       return {
@@ -146,7 +146,7 @@ const onHost = <Extra extends object>(
       };
     },
     validate,
-    execute: (run, plan) => run.each(async () => void (await work(plan, run.operation.id))),
+    execute: (run, plan) => run.forEachTarget(async () => void (await work(plan, run.operation.id))),
   });
 
 const none = z.object({});

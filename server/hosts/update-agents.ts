@@ -58,7 +58,7 @@ export const updateAgentsAction = (deps: UpdateAgentsDeps) =>
     name: 'updateAgents',
     permission: 'host:update',
     input: z.object({ hosts: z.array(z.string().min(1)).min(1).max(10_000).nullish() }),
-    named: ({ hosts }) => (hosts ?? []).map((name) => ({ kind: 'HOST', name })),
+    namedTargets: ({ hosts }) => (hosts ?? []).map((name) => ({ kind: 'HOST', name })),
     resolve: async ({ hosts: asked }, requester) => {
       const scope = deps.scopeOf(requester);
       const isAble = (host: Host): boolean =>
@@ -87,7 +87,7 @@ export const updateAgentsAction = (deps: UpdateAgentsDeps) =>
           if (target.state === 'PENDING') target.state = 'SKIPPED';
           continue;
         }
-        await run.carry(target, async ({ id }: Target) => {
+        await run.runTarget(target, async ({ id }: Target) => {
           const host = id === null ? null : deps.hosts.find(id);
           if (host) await update(deps, run, host);
         });

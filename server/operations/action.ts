@@ -1,146 +1,189 @@
-// What an action is: a value that a slice exports and the one door (operations.ts) carries out.
+// Defines actions. A slice exports an action, and operations.ts, the only entry point for changes, runs it.
 import type { z } from 'zod';
 import type { Clock } from '../../shared/clock.ts';
 import type { Actor, Requester } from '../audit/actor.ts';
 import type { Change } from '../platform/events/event.ts';
 import type { Guard, Impact, Operation, Progress, Target, Warning } from './operation.ts';
 
-/** Where an action points: fixed at the intent, by ids. */
-export type Resolved<Plan> = {
+/** The cluster and targets of an action, resolved to ids when the intent is recorded. */
+export type ResolvedAction<Plan> = {
   clusterId: string | null;
   /**
-   * All that `act` needs; plain JSON, for it is how a restarted server goes on. Never a secret, except in the
-   * sensitive fields of a spec: those are masked when it is stored, and a restarted server does not send them.
+   * Everything that `execute` needs. It must be plain JSON, because a restarted server resumes from it. It
+   * may contain secrets only in the sensitive fields of a spec: those are masked when the plan is stored, and
+   * a restarted server does not send them.
    */
   plan: Plan;
   targets: readonly { kind: string; id: string | null; name: string }[];
-  /** Names of the locks held while it is judged and carried out, for example `role:<cluster id>`. Left out: none. */
+  /** The locks to hold during validation and execution, for example `role:<cluster id>`. Defaults to none. */
   locks?: readonly string[];
 };
 
-/** What was found when an operation was judged. What cannot be done at all is a Failure that is thrown. */
+/** The findings of validation. If the operation is impossible, `validate` throws a Failure instead. */
 export type ValidationResult = {
-  /** Safety checks that failed; refused unless every one is overridden. */
+  /** The safety checks that failed. The operation is refused unless all of them are overridden. */
   guards?: readonly Guard[];
   warnings?: readonly Warning[];
   impact?: Impact;
 };
 
-/** Sets the fields of the same names in the running `Step`. */
-export type Tell = (
+/** Updates the fields of the same names in the running `Step`. */
+export type UpdateStep = (
   detail: string,
   fields?: { stalledSince?: Date | null; waitReason?: string | undefined; childOperationId?: string },
 ) => void;
 
-/** What `act` is given: the operation's targets and record while it runs. */
+/** The context that `execute` receives. It runs work for the targets and records the operation's progress. */
 export type Run = {
   readonly operation: Operation;
-  /** True when an earlier process began it. Commands of then are not sent again (hosts/agents/commands.ts). */
+  /**
+   * True if an earlier server process started executing the operation. The commands of that process are not
+   * sent again (see hosts/agents/commands.ts).
+   */
   readonly resumed: boolean;
-  /** True when an earlier process was asked for it, begun or not: its caller is gone and gets no answer. */
+  /**
+   * True if an earlier server process accepted the operation, whether or not it started executing it. The
+   * caller is gone and receives no response.
+   */
   readonly recovered: boolean;
-  /** Resolves when its intent is durable: nothing may be changed before. Rejects when it could not be recorded. */
+  /**
+   * Resolves when the intent is durable, and rejects if it could not be recorded. Nothing may be changed
+   * before it resolves.
+   */
   readonly recorded: Promise<void>;
-  /** Aborted when the server stops: every wait ends with it, and the next start goes on. */
+  /** Aborted when the server stops. That ends every wait, and the next server start resumes the operation. */
   readonly signal: AbortSignal;
-  /** Aborted when somebody cancels: a target that was begun is finished, the others are left. */
+  /**
+   * Aborted when the operation is cancelled. A target that has started is finished, and the others are
+   * skipped.
+   */
   readonly cancel: AbortSignal;
-  /** By which it waits and pauses. */
+  /** The clock to use for timeouts and delays. */
   readonly clock: Clock;
   /**
-   * Runs the work for each target that is not final yet and keeps what comes of it; one target's failure does not stop
-   * the others. After a cancellation the ones not begun are SKIPPED.
+   * Runs `work` for each unfinished target and records the result. A failed target does not stop the others.
+   * After a cancellation, targets that have not started are SKIPPED.
    */
-  each(work: (target: Target) => Promise<void>, options?: { parallel?: boolean }): Promise<void>;
+  forEachTarget(work: (target: Target) => Promise<void>, options?: { parallel?: boolean }): Promise<void>;
   /**
-   * Runs the work for one target, as `each` does: for an act that decides itself what is begun, and when. After a
-   * cancellation one that was not begun is SKIPPED.
+   * Like `forEachTarget`, but for a single target. Use it in actions that schedule their targets themselves.
+   * After a cancellation, a target that has not started is SKIPPED.
    */
-  carry(target: Target, work: (target: Target) => Promise<void>): Promise<void>;
+  runTarget(target: Target, work: (target: Target) => Promise<void>): Promise<void>;
   /**
-   * Takes more locks while it runs, for an operation that lives too long to hold all from its beginning. They are kept
-   * with the operation, so that after a restart it has them before it goes on; those that it holds already are not waited
-   * for. All are given back with its outcome at the latest.
-   * @returns gives these back.
+   * Acquires additional locks, for operations that run too long to hold all of them from the start. The locks
+   * are stored with the operation, so it reacquires them before it resumes after a restart. Locks that it
+   * already holds are not waited for. All locks are released when the operation ends, at the latest.
+   * @returns a function that releases these locks.
    * @throws Failure BUSY after `waitMs`.
    */
-  hold(names: readonly string[], waitMs: number): Promise<() => void>;
-  /** Until the operation is stored as it stands, its plan too. @throws Failure DATABASE_UNAVAILABLE */
-  keep(): Promise<void>;
+  acquireLocks(names: readonly string[], waitMs: number): Promise<() => void>;
   /**
-   * Puts a step on record around the work, which may `tell` how it stands, and since when it is stalled; its result may be
-   * told in `detail`.
+   * Stores the current state of the operation, including its plan.
+   * @throws Failure DATABASE_UNAVAILABLE
+   */
+  persist(): Promise<void>;
+  /**
+   * Runs `work` and records it as a step. `work` can report its status, and since when it is stalled, through
+   * `updateStep`.
+   * @param detail formats the result as the step's final detail.
    */
   step<T>(
     name: string,
     target: string | null,
-    work: (tell: Tell) => Promise<T>,
+    work: (updateStep: UpdateStep) => Promise<T>,
     detail?: (value: T) => string,
   ): Promise<T>;
-  /** Puts on record that a step was not needed, and why. */
-  skip(name: string, target: string | null, why: string): void;
+  /** Records that a step was not needed, with the reason. */
+  skip(name: string, target: string | null, reason: string): void;
   warn(warning: Warning): void;
   progress(progress: Progress): void;
-  /** The state turns UNKNOWN while an effect is not known, and RUNNING again when it is. */
-  unknown(isUnknown: boolean): void;
-  /** What was changed, as observed: on record with the outcome. `subject` is the id of what changed. */
+  /**
+   * Sets the state to UNKNOWN while the effect of a change is unknown, and back to RUNNING once it is known.
+   */
+  setUnknown(isUnknown: boolean): void;
+  /**
+   * Adds observed changes, which are recorded with the outcome.
+   * @param subject the id of the changed object.
+   */
   changed(subject: string, changes: readonly Change[]): void;
-  /** What it found out: kept with the operation as plain JSON, never a secret. */
-  report(found: object): void;
-  /** When the read began that showed the wanted state. */
+  /** Stores the operation's findings. They must be plain JSON and must not contain secrets. */
+  report(report: object): void;
+  /** Records the start time of the read that showed the desired state. */
   observed(at: Date): void;
-  /** Inputs that are secrets (`Action.secrets`), while the process lives that the caller asked; afterwards empty. */
-  readonly given: Readonly<Record<string, string>>;
-  /** Puts on record that a secret is about to be read; only afterwards it may be. */
-  secretRead(): Promise<void>;
+  /**
+   * The values of the secret input fields (`Action.secrets`). They exist only in memory, so this is empty
+   * after a restart.
+   */
+  readonly secrets: Readonly<Record<string, string>>;
+  /**
+   * Writes an audit record that a secret is about to be read. The secret may be read only after this
+   * resolves.
+   */
+  recordSecretRead(): Promise<void>;
 };
 
 /**
- * One change that can be asked for. `resolve` turns references into ids (throws Failure: refused, on record), `judge`
- * says what stands in the way on state read afresh, `act` carries out and observes; it must bear being run again from
- * the top after a restart. What `act` returns goes to the caller once and is stored nowhere (secrets).
+ * A change that callers can request. `resolve` turns references into ids; if it throws a Failure, the
+ * operation is recorded as refused. `validate` checks the change against freshly read state. `execute` makes
+ * the change and observes the result, and it must be safe to run again from the top after a restart. Its
+ * return value goes to the caller once and is never stored, so it can be a secret.
  */
 export type Action<Input, Plan, Secret = void> = {
   name: string;
   permission: string;
   input: z.ZodType<Input>;
   /**
-   * Fields of the input that are secrets: redacted before anything is stored, hashed or told, and `act` finds them in
-   * `run.given`. `resolve` sees them and puts them nowhere.
+   * The input fields that contain secrets. They are redacted before anything is stored, hashed or published,
+   * and `execute` reads them from `run.secrets`. `resolve` receives them but must not put them in its result.
    */
   secrets?: readonly string[];
-  /** What the input names: the targets on record when `resolve` does not find them. Left out: nothing. */
-  named?(input: NoInfer<Input>): { kind: string; name: string }[];
-  resolve(input: Input, requester: Requester): Promise<Resolved<Plan>>;
-  /** Left out, or without an answer: nothing stands in the way. A Failure that it throws is the refusal. */
+  /** Returns the targets as the input names them. They are recorded if `resolve` fails. Defaults to none. */
+  namedTargets?(input: NoInfer<Input>): { kind: string; name: string }[];
+  resolve(input: Input, requester: Requester): Promise<ResolvedAction<Plan>>;
+  /**
+   * Throws a Failure to refuse the operation. If it is omitted or returns nothing, the operation may proceed.
+   */
   validate?(plan: Plan, operation: Operation): Promise<ValidationResult | undefined>;
   /**
-   * Whether what the plan needs can be read now. After a restart an operation is not gone on with before it says so, or
-   * two minutes have passed: agents take a moment to come back. Left out: at once.
+   * Returns whether the resources that the plan needs can be read now. Agents take a moment to reconnect
+   * after a restart, so a recovered operation waits up to two minutes for this to be true. If it is omitted,
+   * the operation resumes immediately.
    */
-  reachable?(plan: Plan): Promise<boolean>;
+  isReachable?(plan: Plan): Promise<boolean>;
   execute(run: Run, plan: Plan): Promise<Secret>;
   /**
-   * All that `act` changes, it changes by commands. These wait for the intent by themselves, so the operation begins while
-   * it is being written, and both are committed together. Left out: it begins when the intent is durable.
+   * Set this if `execute` changes things only through commands. Commands wait for the intent themselves, so
+   * the operation can start while the intent is being written, and both are committed together. By default,
+   * the operation starts once the intent is durable.
    */
   onlyCommands?: true;
   /**
-   * `act` changes the server's own data, without a command that says so after a restart. So it is stored first that the
-   * operation has begun: judged again, it could be refused for what it has done itself.
+   * Set this if `execute` changes the server's own data, where no command shows after a restart that it ran.
+   * The RUNNING state is then stored first, because a second validation could refuse the operation for its
+   * own changes.
    */
-  ownData?: true;
-  /** Whether an open operation that holds one of its locks is cancelled for it. Left out: it waits for all. */
+  writesServerData?: true;
+  /**
+   * Returns whether to cancel an open operation that holds one of this action's locks. By default, the action
+   * waits for all of them.
+   */
   interrupts?(other: Operation): boolean;
 };
 
-/** An action whose types follow from its schema and from what `resolve` answers. */
+/** Defines an action, inferring its types from the input schema and the result of `resolve`. */
 export const defineAction = <Input, Plan, Secret = void>(
   action: Action<Input, Plan, Secret>,
 ): Action<Input, Plan, Secret> => action;
 
-/** Any action, for lists: its functions are methods, so that TypeScript compares their parameters both ways. */
+/**
+ * An action of any type, for lists. This works because `Action` declares its functions as methods, whose
+ * parameters TypeScript compares bivariantly.
+ */
 export type AnyAction = Action<unknown, unknown, unknown>;
 
-/** Whether the actor holds the permission: for the cluster, or for any (undefined), or for things of no cluster (null). */
+/**
+ * Returns whether the actor has the permission.
+ * @param clusterId a cluster, undefined for any cluster, or null for resources that belong to no cluster.
+ */
 export type Authorize = (actor: Actor, permission: string, clusterId?: string | null) => boolean;

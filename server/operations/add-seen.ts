@@ -1,19 +1,20 @@
-// What an operation changed before a restart: it cannot know that by itself, and history and undo need it.
+// Recovers the changes that an operation made before a restart. The operation cannot know them itself, but
+// the audit log and undo need them.
 import { isDeepStrictEqual } from 'node:util';
 import type { Change } from '../platform/events/event.ts';
 import type { Log } from '../platform/log.ts';
 import type { Operation } from './operation.ts';
 
-/** What the watchers saw an operation change, in their order. */
-export type ChangesSeen = (operation: Operation) => Promise<Change[]>;
+/** Returns the changes that the watchers attributed to an operation, in the order they were observed. */
+export type FindObservedChanges = (operation: Operation) => Promise<Change[]>;
 
-export const createAddSeen =
-  (changesSeen: ChangesSeen, log: Log) =>
+export const createMergeObservedChanges =
+  (findObservedChanges: FindObservedChanges, log: Log) =>
   async (operation: Operation): Promise<void> => {
-    const seen = await changesSeen(operation).catch((error: unknown) => {
+    const observed = await findObservedChanges(operation).catch((error: unknown) => {
       log.warn({ err: error, operation: operation.id }, 'what it changed before the restart was not found');
       return [];
     });
-    const isNew = (change: Change): boolean => !seen.some((other) => isDeepStrictEqual(other, change));
-    operation.changes = [...seen, ...operation.changes.filter(isNew)];
+    const isNew = (change: Change): boolean => !observed.some((other) => isDeepStrictEqual(other, change));
+    operation.changes = [...observed, ...operation.changes.filter(isNew)];
   };

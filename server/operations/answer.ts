@@ -1,21 +1,27 @@
-// What an act with one target answers its caller.
+// Helpers for actions that return a value to their caller.
 import { interrupted } from '../platform/failure.ts';
 import type { Run } from './action.ts';
 import type { Target } from './operation.ts';
 
-/** Null: the work failed, or had nothing to tell, as after a restart, when nobody waits for the answer any more. */
-export const answerOfOne = async <T>(
+/**
+ * Runs `work` for the operation's only target and returns its result. Returns null if the work failed or had
+ * no result, for example after a restart, when the caller is gone.
+ */
+export const runSingleTarget = async <T>(
   run: Run,
   work: (target: Target) => Promise<T | null>,
 ): Promise<T | null> => {
-  let answer: T | null = null;
-  await run.each(async (target) => {
-    answer = await work(target);
+  let result: T | null = null;
+  await run.forEachTarget(async (target) => {
+    result = await work(target);
   });
-  return answer;
+  return result;
 };
 
-/** For a secret that only its caller may see. @throws Failure INTERRUPTED after a restart: the caller is gone. */
-export const refuseUnanswered = ({ recovered }: Run, secret: string): void => {
-  if (recovered) throw interrupted(`the server restarted before it could return the ${secret}`);
+/**
+ * Guards an action that returns a secret that only its caller may see.
+ * @throws Failure INTERRUPTED after a restart, because the caller is gone.
+ */
+export const assertCallerPresent = ({ recovered }: Run, secretName: string): void => {
+  if (recovered) throw interrupted(`the server restarted before it could return the ${secretName}`);
 };

@@ -1,4 +1,5 @@
-// cancelOperation: lets an open operation end early, itself an operation on record.
+// The cancelOperation action, which ends an open operation early. The cancellation is itself recorded as an
+// operation.
 import * as z from 'zod';
 import { isFinal } from '../../shared/operation-states.ts';
 import { Failure } from '../platform/failure.ts';
@@ -7,25 +8,28 @@ import type { Operations } from './operations.ts';
 
 const permission = 'operation:cancel';
 
-/** @param operations late, because they are created with their actions. */
-export const cancelOperationAction = (operations: () => Operations, authorise: Authorize) =>
+/**
+ * @param getOperations is lazy, because the operations service is created from its actions, including this
+ * one.
+ */
+export const cancelOperationAction = (getOperations: () => Operations, authorize: Authorize) =>
   defineAction({
     name: 'cancelOperation',
     permission,
-    ownData: true,
+    writesServerData: true,
     input: z.object({ id: z.string().min(1) }),
-    named: ({ id }) => [{ kind: 'OPERATION', name: id }],
+    namedTargets: ({ id }) => [{ kind: 'OPERATION', name: id }],
     resolve: async ({ id }, { actor }) => {
-      const operation = await operations().find(id);
-      if (!operation || !authorise(actor, permission, operation.clusterId))
+      const operation = await getOperations().find(id);
+      if (!operation || !authorize(actor, permission, operation.clusterId))
         throw new Failure('NOT_FOUND', `no operation ${id}`, 'list operations');
       const { clusterId, action } = operation;
       return { clusterId, plan: { id }, targets: [{ kind: 'OPERATION', id, name: action }] };
     },
     validate: async ({ id }) => {
-      const operation = await operations().find(id);
+      const operation = await getOperations().find(id);
       if (operation && isFinal(operation.state))
         throw new Failure('NOT_CANCELLABLE', `operation ${id} has already ended: ${operation.state}`);
     },
-    execute: (run, { id }) => run.each(async () => void (await operations().cancel(id))),
+    execute: (run, { id }) => run.forEachTarget(async () => void (await getOperations().cancel(id))),
   });

@@ -1,14 +1,14 @@
-// How an operation ends.
+// Determines the final state of an operation.
 import { Failure, toFailureInfo } from '../platform/failure.ts';
 import type { Operation } from './operation.ts';
 
-export type Ending = Pick<Operation, 'state' | 'failure'>;
+export type OperationOutcome = Pick<Operation, 'state' | 'failure'>;
 
-/** What the targets say together. */
-export const endingOf = ({ targets }: Operation, cancelled: boolean): Ending => {
+/** Combines the states of the targets into the outcome of the operation. */
+export const computeOutcome = ({ targets }: Operation, cancelled: boolean): OperationOutcome => {
   const failed = targets.filter(({ state }) => state === 'FAILED' || state === 'UNKNOWN');
-  const first = failed.find(({ failure }) => failure)?.failure ?? null;
-  if (targets.some(({ state }) => state === 'UNKNOWN')) return { state: 'UNRESOLVED', failure: first };
+  const firstFailure = failed.find(({ failure }) => failure)?.failure ?? null;
+  if (targets.some(({ state }) => state === 'UNKNOWN')) return { state: 'UNRESOLVED', failure: firstFailure };
   if (failed.length > 0 && failed.length < targets.length)
     return {
       state: 'FAILED',
@@ -16,14 +16,14 @@ export const endingOf = ({ targets }: Operation, cancelled: boolean): Ending => 
         ...toFailureInfo(
           new Failure(
             'PARTIAL',
-            `${failed.length} of ${targets.length} targets failed: ${first?.message ?? ''}`,
-            first?.hint,
+            `${failed.length} of ${targets.length} targets failed: ${firstFailure?.message ?? ''}`,
+            firstFailure?.hint,
           ),
         ),
         retryable: failed.every(({ failure }) => failure?.retryable),
       },
     };
-  if (failed.length > 0) return { state: 'FAILED', failure: first };
+  if (failed.length > 0) return { state: 'FAILED', failure: firstFailure };
   if (cancelled && targets.some(({ state }) => state === 'SKIPPED' || state === 'PENDING'))
     return { state: 'CANCELLED', failure: null };
   return { state: 'SUCCEEDED', failure: null };

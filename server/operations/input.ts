@@ -1,20 +1,22 @@
-// What every mutation's input takes beside its own fields.
+// Parses mutation input, including the fields that all mutations have in common.
 import { createHash, createHmac } from 'node:crypto';
 import * as z from 'zod';
 import { redactedValue } from '../../shared/redact.ts';
 import { Failure } from '../platform/failure.ts';
 import { guardNames } from './operation.ts';
 
-/** Of GraphQL's optional fields: null and absent are one, and become the default. */
+/** Wraps the schema of an optional GraphQL field, so that both null and undefined become the default. */
 export const optional = <T extends z.ZodType, Default extends z.output<T> | null = null>(
   schema: T,
-  byDefault: Default = null as Default,
+  defaultValue: Default = null as Default,
 ) =>
   schema
     .nullish()
-    .transform((value) => (value ?? byDefault) as Exclude<z.output<T>, undefined> | Extract<Default, null>);
+    .transform(
+      (value) => (value ?? defaultValue) as Exclude<z.output<T>, undefined> | Extract<Default, null>,
+    );
 
-const common = z.object({
+const commonInputSchema = z.object({
   reason: optional(z.string().trim().min(1, 'must not be empty').max(1_000)),
   dryRun: optional(z.boolean(), false),
   waitSeconds: optional(z.number().min(0).max(120), 45),
@@ -22,9 +24,9 @@ const common = z.object({
   override: optional(z.array(z.enum(guardNames)), []),
 });
 
-export type CommonInput = z.infer<typeof common>;
+export type CommonInput = z.infer<typeof commonInputSchema>;
 
-const first = (error: z.ZodError): Failure => {
+const toInputFailure = (error: z.ZodError): Failure => {
   const issue = error.issues[0];
   return new Failure(
     'BAD_USER_INPUT',
@@ -33,67 +35,72 @@ const first = (error: z.ZodError): Failure => {
 };
 
 /**
- * Splits an input into what every mutation takes and the action's own part, both checked.
+ * Splits the input into the common fields and the action's fields, and validates both.
  * @throws Failure BAD_USER_INPUT
  */
 export const parseInput = <T>(
   raw: Record<string, unknown>,
   schema: z.ZodType<T>,
-): { common: CommonInput; own: T; told: Record<string, unknown> } => {
-  const { reason, dryRun, waitSeconds, idempotencyKey, override, ...own } = raw;
-  const shared = common.safeParse({ reason, dryRun, waitSeconds, idempotencyKey, override });
-  if (!shared.success) throw first(shared.error);
-  const parsed = schema.safeParse(own);
-  if (!parsed.success) throw first(parsed.error);
-  if (shared.data.override.length > 0 && shared.data.reason === null)
+): { common: CommonInput; actionInput: T; rawInput: Record<string, unknown> } => {
+  const { reason, dryRun, waitSeconds, idempotencyKey, override, ...actionFields } = raw;
+  const parsedCommon = commonInputSchema.safeParse({ reason, dryRun, waitSeconds, idempotencyKey, override });
+  if (!parsedCommon.success) throw toInputFailure(parsedCommon.error);
+  const parsed = schema.safeParse(actionFields);
+  if (!parsed.success) throw toInputFailure(parsed.error);
+  if (parsedCommon.data.override.length > 0 && parsedCommon.data.reason === null)
     throw new Failure(
       'BAD_USER_INPUT',
       'input.override requires input.reason',
       'say why you skip this safety check',
     );
-  if (shared.data.dryRun && shared.data.idempotencyKey !== null)
+  if (parsedCommon.data.dryRun && parsedCommon.data.idempotencyKey !== null)
     throw new Failure(
       'BAD_USER_INPUT',
       'input.idempotencyKey and input.dryRun cannot be used together',
       'leave one out',
     );
-  return { common: shared.data, own: parsed.data, told: own };
+  return { common: parsedCommon.data, actionInput: parsed.data, rawInput: actionFields };
 };
 
 /**
- * Takes the fields that are secrets out of an input: `told` is what may be stored and hashed, `given` the secrets as the
- * action's schema left them.
+ * Separates the secret fields from the input. `redactedInput` is safe to store and hash. `secrets` holds the
+ * values as parsed by the action's schema.
  */
-export const withoutSecrets = (
-  told: Record<string, unknown>,
-  own: unknown,
-  secrets: readonly string[],
-): { told: Record<string, unknown>; given: Record<string, string> } => {
-  const parsed = new Map(own !== null && typeof own === 'object' ? Object.entries(own) : []);
-  const given = secrets.flatMap((name) => {
+export const extractSecrets = (
+  rawInput: Record<string, unknown>,
+  actionInput: unknown,
+  secretFields: readonly string[],
+): { redactedInput: Record<string, unknown>; secrets: Record<string, string> } => {
+  const parsed = new Map(
+    actionInput !== null && typeof actionInput === 'object' ? Object.entries(actionInput) : [],
+  );
+  const entries = secretFields.flatMap((name) => {
     const value = parsed.get(name);
     return typeof value === 'string' ? [[name, value] as const] : [];
   });
   return {
-    told: { ...told, ...Object.fromEntries(given.map(([name]) => [name, redactedValue])) },
-    given: Object.fromEntries(given),
+    redactedInput: { ...rawInput, ...Object.fromEntries(entries.map(([name]) => [name, redactedValue])) },
+    secrets: Object.fromEntries(entries),
   };
 };
 
-/** Tells two inputs apart for an idempotency key; order of fields does not count. */
-export const inputHash = (input: unknown, key: string | null): string => {
-  const sorted = (value: unknown): unknown =>
+/**
+ * Hashes an input to detect reuse of an idempotency key with different input. The order of fields does not
+ * matter.
+ */
+export const hashInput = (input: unknown, key: string | null): string => {
+  const normalize = (value: unknown): unknown =>
     Array.isArray(value)
-      ? value.map(sorted)
+      ? value.map(normalize)
       : value !== null && typeof value === 'object'
         ? Object.fromEntries(
             Object.entries(value)
-              .filter(([, part]) => part !== null && part !== undefined)
+              .filter(([, item]) => item !== null && item !== undefined)
               .sort(([a], [b]) => (a < b ? -1 : 1))
-              .map(([key, part]) => [key, sorted(part)]),
+              .map(([key, item]) => [key, normalize(item)]),
           )
         : value;
   return (key === null ? createHash('sha256') : createHmac('sha256', key))
-    .update(JSON.stringify(sorted(input)))
+    .update(JSON.stringify(normalize(input)))
     .digest('hex');
 };

@@ -1,22 +1,23 @@
-// While an operation is queued, it ends those before it that it must not wait for, unless it would be refused itself.
+// Lets a queued operation cancel the earlier operations that it must not wait for, unless it would be refused
+// itself.
 import type { Clock } from '../../shared/clock.ts';
 import type { Failure } from '../platform/failure.ts';
 import type { Log } from '../platform/log.ts';
 
-const lookMs = 1_000;
+const pollIntervalMs = 1_000;
 
-/** @returns stops this, and resolves when the operation is not being judged any more. */
-export const interrupt = <Other>({
-  inTheWay,
-  end,
+/** @returns a function that stops polling and resolves once a validation in progress has finished. */
+export const interruptBlockers = <Blocker>({
+  listBlockers,
+  cancelBlocker,
   canValidate,
   validate,
   refuse,
   clock,
   log,
 }: {
-  inTheWay: () => readonly Other[];
-  end: (other: Other) => void;
+  listBlockers: () => readonly Blocker[];
+  cancelBlocker: (blocker: Blocker) => void;
   canValidate: () => Promise<boolean>;
   validate: () => Promise<Failure | null>;
   refuse: (refusal: Failure) => void;
@@ -24,26 +25,27 @@ export const interrupt = <Other>({
   log: Log;
 }): (() => Promise<void>) => {
   let wasRefused = false;
-  const look = async (): Promise<void> => {
-    if (inTheWay().length === 0 || !(await canValidate())) return;
+  const poll = async (): Promise<void> => {
+    if (listBlockers().length === 0 || !(await canValidate())) return;
     const refusal = await validate();
-    if (!refusal) inTheWay().forEach(end);
-    // The second time: the one in the way may just be writing what this one needs.
+    if (!refusal) listBlockers().forEach(cancelBlocker);
+    // Refuse only on the second failure in a row: the blocker may be in the middle of writing what this
+    // operation needs.
     else if (wasRefused) refuse(refusal);
     wasRefused = refusal !== null;
   };
-  let looking: Promise<void> | null = null;
-  const lookOnce = (): void => {
-    looking ??= look()
+  let pendingPoll: Promise<void> | null = null;
+  const pollIfIdle = (): void => {
+    pendingPoll ??= poll()
       .catch((error: unknown) => log.warn({ err: error }, 'a queued operation could not be judged'))
       .finally(() => {
-        looking = null;
+        pendingPoll = null;
       });
   };
-  lookOnce();
-  const stop = clock.every(lookMs, lookOnce);
+  pollIfIdle();
+  const stop = clock.every(pollIntervalMs, pollIfIdle);
   return async () => {
     stop();
-    await looking;
+    await pendingPoll;
   };
 };

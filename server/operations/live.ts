@@ -1,33 +1,39 @@
-// An operation that has not ended, while this process carries it out.
+// An unfinished operation that this process is running.
 import { Failure } from '../platform/failure.ts';
 import type { Operation } from './operation.ts';
 
-export type Live = {
+export type ActiveOperation = {
   operation: Operation;
-  /** As it was saved last: what is told of it. A final state is told only when it is on record. */
-  durable: Operation;
+  /**
+   * The last saved state, which is what callers see. A final state therefore becomes visible only after it is
+   * recorded.
+   */
+  lastSaved: Operation;
   cancel: AbortController;
-  /** Aborted to let a queued operation leave its queue. */
-  leaveQueue: AbortController;
-  /** Resolves when its intent is durable; rejects with Stopped when it could not be recorded. */
+  /** Aborting this removes a queued operation from its queue. */
+  queueAbort: AbortController;
+  /** Resolves when the intent is durable. Rejects with OperationStoppedError if it could not be recorded. */
   recorded: Promise<void>;
-  /** Resolves when it is saved as it stood at the call, or was tried to. `now`: it does not wait for more to save. */
+  /**
+   * Saves the current state and resolves after the attempt, even if it failed. With `now`, it does not wait
+   * to batch further updates.
+   */
   save: (now?: boolean) => Promise<void>;
-  /** Its outcome is being recorded: too late to cancel. */
-  ending: boolean;
-  /** Resolves when its outcome is on record, or the server stops. */
+  /** True while the outcome is being recorded, when it is too late to cancel. */
+  isFinishing: boolean;
+  /** Resolves when the outcome is recorded or the server stops. */
   ended: Promise<void>;
 };
 
-/** @param why what its targets say of it. */
-export const cancelLive = async (
-  { operation, cancel, leaveQueue, save }: Live,
-  why: string,
+/** @param reason the explanation that the operation's targets report. */
+export const cancelActiveOperation = async (
+  { operation, cancel, queueAbort, save }: ActiveOperation,
+  reason: string,
 ): Promise<void> => {
-  if (operation.state === 'QUEUED') leaveQueue.abort(new Failure('CANCELLED', `${why} before it began`));
+  if (operation.state === 'QUEUED') queueAbort.abort(new Failure('CANCELLED', `${reason} before it began`));
   else {
     operation.state = 'CANCELLING';
-    cancel.abort(why);
+    cancel.abort(reason);
     await save(true);
   }
 };

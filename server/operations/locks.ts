@@ -1,4 +1,5 @@
-// Named locks, in order of asking. Held in memory: one server runs on a database, and recovery takes them again.
+// Named locks, granted in request order. They live in memory, because only one server is active per database
+// and recovery reacquires them.
 import type { Clock } from '../../shared/clock.ts';
 import { Failure } from '../platform/failure.ts';
 
@@ -7,17 +8,21 @@ type Lock = { owner: string; waiting: Waiter[] };
 
 export type Locks = {
   /**
-   * Takes all names, in alphabetical order so that two can never wait for each other.
-   * @returns what releases them.
-   * @throws Failure BUSY after `waitMs`, naming the operation in the way; the signal's reason when aborted.
+   * Acquires all locks, in alphabetical order to prevent deadlocks.
+   * @returns a function that releases them.
+   * @throws Failure BUSY after `waitMs`, naming the blocking operation, or the signal's reason if it is
+   * aborted.
    */
   acquire(names: readonly string[], owner: string, waitMs: number, signal: AbortSignal): Promise<() => void>;
-  /** Gives back those of the names that the owner holds; the others stay as they are. */
+  /** Releases those of the named locks that the owner holds, and ignores the others. */
   release(names: readonly string[], owner: string): void;
 };
 
-/** @param nameOf describes the operation that owns a lock, for the one that waits. */
-export const createLocks = (clock: Clock, nameOf: (owner: string, waiter: string) => string): Locks => {
+/** @param describeOwner describes the operation that holds a lock, for the waiter's error message. */
+export const createLocks = (
+  clock: Clock,
+  describeOwner: (owner: string, waiter: string) => string,
+): Locks => {
   const locks = new Map<string, Lock>();
 
   const release = (name: string): void => {
@@ -31,58 +36,58 @@ export const createLocks = (clock: Clock, nameOf: (owner: string, waiter: string
     next.grant();
   };
 
-  const take = (name: string, owner: string, waitMs: number, signal: AbortSignal): Promise<void> => {
+  const acquireOne = (name: string, owner: string, waitMs: number, signal: AbortSignal): Promise<void> => {
     const lock = locks.get(name);
     if (!lock) {
       locks.set(name, { owner, waiting: [] });
       return Promise.resolve();
     }
     return new Promise((resolve, reject) => {
-      const settle = (): void => {
-        cancel();
-        signal.removeEventListener('abort', aborted);
+      const cleanUp = (): void => {
+        cancelTimer();
+        signal.removeEventListener('abort', onAbort);
       };
       const waiter: Waiter = {
         owner,
         grant: () => {
-          settle();
+          cleanUp();
           resolve();
         },
       };
-      const giveUp = (error: unknown): void => {
-        settle();
+      const abandon = (error: unknown): void => {
+        cleanUp();
         lock.waiting = lock.waiting.filter((other) => other !== waiter);
         reject(error);
       };
-      const aborted = (): void => giveUp(signal.reason);
-      const cancel = clock.after(waitMs, () =>
-        giveUp(
+      const onAbort = (): void => abandon(signal.reason);
+      const cancelTimer = clock.after(waitMs, () =>
+        abandon(
           new Failure(
             'BUSY',
-            `${nameOf(lock.owner, owner)} is still running: operation ${lock.owner}`,
+            `${describeOwner(lock.owner, owner)} is still running: operation ${lock.owner}`,
             `wait for it: skep op wait ${lock.owner}; or cancel it: skep op cancel ${lock.owner}`,
           ),
         ),
       );
-      signal.addEventListener('abort', aborted, { once: true });
+      signal.addEventListener('abort', onAbort, { once: true });
       lock.waiting.push(waiter);
     });
   };
 
-  /** One that was given back already may be somebody else's by now. */
-  const giveBack: Locks['release'] = (names, owner) =>
+  /** Checks the owner, because a lock that was already released may belong to another operation by now. */
+  const releaseOwned: Locks['release'] = (names, owner) =>
     names.filter((name) => locks.get(name)?.owner === owner).forEach(release);
 
   return {
-    release: giveBack,
+    release: releaseOwned,
     acquire: async (names, owner, waitMs, signal) => {
       const held: string[] = [];
-      const releaseAll = (): void => giveBack(held.splice(0), owner);
-      const until = clock.monotonicMs() + clock.workTimeoutMs(waitMs);
+      const releaseAll = (): void => releaseOwned(held.splice(0), owner);
+      const deadline = clock.monotonicMs() + clock.workTimeoutMs(waitMs);
       try {
         for (const name of [...new Set(names)].sort()) {
           signal.throwIfAborted();
-          await take(name, owner, Math.max(0, until - clock.monotonicMs()), signal);
+          await acquireOne(name, owner, Math.max(0, deadline - clock.monotonicMs()), signal);
           held.push(name);
         }
       } catch (error) {

@@ -1,11 +1,11 @@
-// What an operator does next about something that is wrong: in words, as a command to paste, and as a mutation.
+// A suggested fix for a problem, as text, as a command to paste and as a mutation.
 import type { Json } from '../../shared/json.ts';
 
 export type NextStep = {
   text: string;
-  /** For a shell, with `skep` or `docker`. Words in capitals are to be replaced. Null: none. */
+  /** A `skep` or `docker` shell command, or null if there is none. Words in capitals are placeholders. */
   command: string | null;
-  /** Can be sent as it is. Null: none can. */
+  /** A mutation that can be sent unchanged, or null if there is none. */
   mutation: { name: string; input: Json } | null;
 };
 
@@ -15,5 +15,6 @@ export const nextStep = (
   mutation: NextStep['mutation'] = null,
 ): NextStep => ({ text, command, mutation });
 
-/** In one line, for a person. */
-export const inWords = ({ text, command }: NextStep): string => (command ? `${text}: ${command}` : text);
+/** Formats the step as one human-readable line. */
+export const formatNextStep = ({ text, command }: NextStep): string =>
+  command ? `${text}: ${command}` : text;

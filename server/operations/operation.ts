@@ -1,4 +1,4 @@
-// One mutation at work: what is known of it, and its row.
+// The Operation type, which tracks one run of a mutation, and its conversion to and from a database row.
 
 import type { Operation as Row } from '../../prisma/generated/client.ts';
 import type { OperationState } from '../../shared/operation-states.ts';
@@ -9,7 +9,7 @@ import type { FailureInfo } from '../platform/failure.ts';
 export const targetStates = ['PENDING', 'RUNNING', 'SUCCEEDED', 'FAILED', 'SKIPPED', 'UNKNOWN'] as const;
 export type TargetState = (typeof targetStates)[number];
 
-/** A thing that the operation acts on: id and name as of the intent. */
+/** An object that the operation changes, with its id and name at the time of the intent. */
 export type Target = {
   kind: string;
   id: string | null;
@@ -20,17 +20,20 @@ export type Target = {
 
 export type Step = {
   name: string;
-  /** Id of the target that it is for; null: for all. */
+  /** The id of the step's target, or null if the step applies to all targets. */
   target: string | null;
   state: 'RUNNING' | 'SUCCEEDED' | 'FAILED' | 'SKIPPED';
   detail: string | null;
   startedAt: string;
   endedAt: string | null;
-  /** Since when it waits for what fails again and again. Left out: it does not. */
+  /**
+   * The time since which the step has been waiting for something that keeps failing. Absent if it is not
+   * stalled.
+   */
   stalledSince?: string | undefined;
-  /** Why a running step cannot finish yet. It is a part of `detail`. */
+  /** The reason why a running step cannot finish yet. It is also part of `detail`. */
   waitReason?: string | undefined;
-  /** The operation that does the work of this step. */
+  /** The operation that performs this step. */
   childOperationId?: string | undefined;
 };
 
@@ -54,7 +57,7 @@ export type GuardName = (typeof guardNames)[number];
 export type Guard = { guard: GuardName; message: string };
 export type Warning = { code: string; message: string; target: string | null };
 
-/** What it means in numbers; null where not known or not asked. */
+/** The effect of an operation in numbers. A field is null if it is unknown or was not computed. */
 export type Impact = {
   managersBefore: number | null;
   managersAfter: number | null;
@@ -82,7 +85,7 @@ export type Operation = {
   idempotencyKey: string | null;
   inputHash: string;
   input: unknown;
-  /** What `resolve` answered: how a restarted server goes on. */
+  /** The plan that `resolve` returned. A restarted server resumes from it. */
   plan: unknown;
   locks: string[];
   targets: Target[];
@@ -92,21 +95,27 @@ export type Operation = {
   warnings: Warning[];
   impact: Impact | null;
   progress: Progress | null;
-  /** What it changed, as observed; paths begin with the id of what changed. On record with the outcome. */
+  /**
+   * The observed changes, which are recorded with the outcome. Each path starts with the id of the changed
+   * object.
+   */
   changes: Change[];
   failure: FailureInfo | null;
-  /** What it found out, in the shape of its slice: plain JSON, told only where that slice tells it. */
+  /**
+   * The operation's findings as plain JSON. The action's slice defines the format and decides where to expose
+   * it.
+   */
   report: unknown;
   startedAt: Date;
   endedAt: Date | null;
   observedAt: Date | null;
 };
 
-const orNull = (value: unknown): string | null => (value === null ? null : JSON.stringify(value));
-const parsed = <T>(text: string | null): T | null => (text === null ? null : JSON.parse(text));
+const stringifyNullable = (value: unknown): string | null => (value === null ? null : JSON.stringify(value));
+const parseNullable = <T>(text: string | null): T | null => (text === null ? null : JSON.parse(text));
 
-/** The row of an operation; `dryRun` has none, since a dry run is never stored. */
-export const rowOf = (operation: Operation): Row => ({
+/** Converts an operation to its row. `dryRun` has no column, because dry runs are never stored. */
+export const toOperationRow = (operation: Operation): Row => ({
   id: operation.id,
   action: operation.action,
   state: operation.state,
@@ -125,18 +134,18 @@ export const rowOf = (operation: Operation): Row => ({
   guardsJson: JSON.stringify(operation.guards),
   overridesJson: JSON.stringify(operation.overrides),
   warningsJson: JSON.stringify(operation.warnings),
-  impactJson: orNull(operation.impact),
-  progressJson: orNull(operation.progress),
+  impactJson: stringifyNullable(operation.impact),
+  progressJson: stringifyNullable(operation.progress),
   changesJson: JSON.stringify(operation.changes),
-  failureJson: orNull(operation.failure),
-  reportJson: orNull(operation.report),
+  failureJson: stringifyNullable(operation.failure),
+  reportJson: stringifyNullable(operation.report),
   startedAt: operation.startedAt,
   endedAt: operation.endedAt,
   observedAt: operation.observedAt,
 });
 
-/** The operation of a row that the server itself wrote. */
-export const operationOf = (row: Row): Operation => ({
+/** Converts a row to an operation. The row is not validated, because the server wrote it. */
+export const fromOperationRow = (row: Row): Operation => ({
   id: row.id,
   action: row.action,
   state: row.state as OperationState,
@@ -149,27 +158,27 @@ export const operationOf = (row: Row): Operation => ({
   idempotencyKey: row.idempotencyKey,
   inputHash: row.inputHash,
   input: JSON.parse(row.inputJson),
-  ...(parsed<{ plan: unknown; locks: string[] }>(row.planJson) ?? { plan: null, locks: [] }),
+  ...(parseNullable<{ plan: unknown; locks: string[] }>(row.planJson) ?? { plan: null, locks: [] }),
   targets: JSON.parse(row.targetsJson),
   steps: JSON.parse(row.stepsJson),
   guards: JSON.parse(row.guardsJson),
   overrides: JSON.parse(row.overridesJson),
   warnings: JSON.parse(row.warningsJson),
-  impact: parsed(row.impactJson),
-  progress: parsed(row.progressJson),
+  impact: parseNullable(row.impactJson),
+  progress: parseNullable(row.progressJson),
   changes: JSON.parse(row.changesJson),
-  failure: parsed(row.failureJson),
-  report: parsed(row.reportJson),
+  failure: parseNullable(row.failureJson),
+  report: parseNullable(row.reportJson),
   startedAt: row.startedAt,
   endedAt: row.endedAt,
   observedAt: row.observedAt,
 });
 
-/** What events and filters know of an operation: its scalars. */
-export const operationScalars = ({
+/** Returns the fields of an operation that events and filters can see. */
+export const toOperationScalars = ({
   plan: _,
   locks: __,
   input: ___,
   report: ____,
-  ...told
-}: Operation): unknown => told;
+  ...scalars
+}: Operation): unknown => scalars;

@@ -1,4 +1,5 @@
-// The one door for change. It knows no domain: what can be asked for are the actions that it is given.
+// The single entry point for changes. It has no domain knowledge and runs only the actions that are passed to
+// it.
 
 import { isFinal } from '../../shared/operation-states.ts';
 import { redact, redactText } from '../../shared/redact.ts';
@@ -10,27 +11,31 @@ import { auditUnavailable, Failure, needsPermission, toFailureInfo } from '../pl
 import { uuidv7 } from '../platform/ids.ts';
 import { noopTrace, type Trace } from '../platform/trace.ts';
 import type { AnyAction, Authorize } from './action.ts';
-import { type ChangesSeen, createAddSeen } from './add-seen.ts';
-import { type CommonInput, inputHash, parseInput, withoutSecrets } from './input.ts';
+import { createMergeObservedChanges, type FindObservedChanges } from './add-seen.ts';
+import { type CommonInput, extractSecrets, hashInput, parseInput } from './input.ts';
 import type { Operation } from './operation.ts';
 import { createOperationRunner, type OperationRunner } from './run-operation.ts';
 import { createOperationStore } from './store.ts';
 import { judged } from './verdict.ts';
 import { whileStored } from './while-stored.ts';
 
-/** How a mutation is answered: the operation as it stands, and a secret that is shown only here, only now. */
-export type Answer = { operation: Operation; secret: unknown };
+/**
+ * The response to a mutation: the current state of the operation, and a secret that is returned only this
+ * once.
+ */
+export type OperationResponse = { operation: Operation; secret: unknown };
 
 export type Operations = ReturnType<typeof createOperations>;
 
 /**
- * Asked of what was asked for, and again when it is known what that is about.
- * @throws Failure for what is beyond the limits
+ * Checks a request against the requester's limits. It is called with the input alone, and again once the
+ * targets are resolved.
+ * @throws Failure if the request exceeds the limits.
  */
-export type Limits = (action: string, input: unknown, operation: Operation | null) => Promise<void>;
+export type CheckLimits = (action: string, input: unknown, operation: Operation | null) => Promise<void>;
 
-/** The same for what is not there and for what the requester may not see. */
-const unseen = (): Failure =>
+/** The failure is the same for objects that do not exist and objects that the requester may not see. */
+const notFoundOrHidden = (): Failure =>
   new Failure('NOT_FOUND', 'the object does not exist, or you may not see it', 'list what you can see');
 
 const keyLifetimeMs = 24 * 3_600_000;
@@ -41,63 +46,74 @@ export const createOperations = ({
   denials,
   onRecorded = () => undefined,
   onEnd = () => undefined,
-  limitsOf = () => null,
-  changesSeen = async () => [],
+  getLimits = () => null,
+  findObservedChanges = async () => [],
   inputHashKey = null,
   waitForAgents = async () => undefined,
   trace = noopTrace,
   clock,
   log,
-  ...parts
+  ...auditDeps
 }: Audited & {
   actions: readonly AnyAction[];
   authorize: Authorize;
   denials: Denials;
-  /** Told of the first intent that could not be put on record, and of the first one afterwards that was. */
-  onRecorded?: (could: boolean) => void;
-  /** Hears of each operation once its outcome is on record. */
+  /** Called with false when recording an intent first fails, and with true when it next succeeds. */
+  onRecorded?: (succeeded: boolean) => void;
+  /** Called for each operation once its outcome is recorded. */
   onEnd?: (operation: Operation) => void;
-  /** What a requester is limited to beyond clusters; null: nothing. */
-  limitsOf?: (requester: Requester) => Limits | null;
-  changesSeen?: ChangesSeen;
-  /** Not in the database: a short password in an input could be guessed from a hash without a key. */
+  /** Returns the check for a requester's limits other than clusters, or null if there are none. */
+  getLimits?: (requester: Requester) => CheckLimits | null;
+  findObservedChanges?: FindObservedChanges;
+  /**
+   * The HMAC key for input hashes, stored outside the database. Without a key, a short password in an input
+   * could be guessed from its hash.
+   */
   inputHashKey?: string | null;
-  /** Resolves when the agents that a new operation needs are back after the server's start, or no longer expected. */
+  /**
+   * Resolves when the agents that a new operation needs have reconnected after a server start, or are no
+   * longer expected to.
+   */
   waitForAgents?: (operation: Operation) => Promise<void>;
   trace?: Trace;
 }) => {
-  const store = createOperationStore({ ...parts, clock, log, onEnd });
+  const store = createOperationStore({ ...auditDeps, clock, log, onEnd });
   const runner: OperationRunner = createOperationRunner({
     store,
     authorize,
-    isLimited: (operation) => limitsOf(operation) !== null,
-    addSeen: createAddSeen(changesSeen, log),
+    isLimited: (operation) => getLimits(operation) !== null,
+    mergeObservedChanges: createMergeObservedChanges(findObservedChanges, log),
     trace,
     clock,
     log,
   });
   const byName = new Map(actions.map((action) => [action.name, action]));
 
-  const actionOf = (name: string): AnyAction => {
+  const getAction = (name: string): AnyAction => {
     const action = byName.get(name);
     if (!action) throw new Error(`no action ${name}`);
     return action;
   };
 
-  const begin = (requester: Requester, action: AnyAction, common: CommonInput, told: unknown): Operation => ({
+  const createOperation = (
+    requester: Requester,
+    action: AnyAction,
+    common: CommonInput,
+    redactedInput: unknown,
+  ): Operation => ({
     id: uuidv7(),
     action: action.name,
     state: 'QUEUED',
     dryRun: common.dryRun,
     clusterId: null,
     actor: requester.actor,
-    // What is kept and told of it: somebody may have written a token where it does not belong.
+    // The reason is stored and published, and a user may have pasted a token into it.
     reason: common.reason && redactText(common.reason),
     requestId: requester.requestId,
     sourceAddress: requester.sourceAddress,
     idempotencyKey: common.idempotencyKey,
-    inputHash: inputHash(told, inputHashKey),
-    input: redact(JSON.parse(JSON.stringify(told))),
+    inputHash: hashInput(redactedInput, inputHashKey),
+    input: redact(JSON.parse(JSON.stringify(redactedInput))),
     plan: null,
     locks: [],
     targets: [],
@@ -115,17 +131,20 @@ export const createOperations = ({
     observedAt: null,
   });
 
-  const refusedWith = (failure: Failure): Partial<Operation> => ({
+  const toRefusedFields = (failure: Failure): Partial<Operation> => ({
     state: 'REFUSED',
     failure: toFailureInfo(failure),
     endedAt: clock.now(),
   });
 
   /**
-   * The operation that this idempotency key stands for, while it does.
-   * @param input also matches an operation of an earlier version, which hashed it without a key.
+   * Returns the earlier operation with the same idempotency key, unless the key has expired.
+   * @param input is used to match operations of earlier versions, which hashed it without an HMAC key.
    */
-  const earlier = async (operation: Operation, input: unknown = null): Promise<Operation | null> => {
+  const findByIdempotencyKey = async (
+    operation: Operation,
+    input: unknown = null,
+  ): Promise<Operation | null> => {
     if (operation.idempotencyKey === null) return null;
     const found = await store.findByKey(operation.actor.id, operation.action, operation.idempotencyKey);
     if (!found) return null;
@@ -133,60 +152,66 @@ export const createOperations = ({
       await store.forgetKey(found.id);
       return null;
     }
-    if (found.inputHash !== operation.inputHash && found.inputHash !== inputHash(input, null))
+    if (found.inputHash !== operation.inputHash && found.inputHash !== hashInput(input, null))
       throw new Failure(
         'IDEMPOTENCY_CONFLICT',
         `operation ${found.id} already used this idempotency key with other input`,
         'use a new key for each new request',
       );
-    return runner.live(found.id) ?? found;
+    return runner.findActive(found.id) ?? found;
   };
 
-  /** False: refused, and the operation says why. */
+  /**
+   * Resolves the action's targets into the operation.
+   * @returns false if it was refused; `operation.failure` then has the reason.
+   */
   const resolve = async (
     action: AnyAction,
-    own: unknown,
+    actionInput: unknown,
     requester: Requester,
     operation: Operation,
   ): Promise<boolean> => {
-    const limits = limitsOf(requester);
+    const checkLimits = getLimits(requester);
     try {
-      await limits?.(action.name, own, null);
-      const resolved = await action.resolve(own, requester);
-      if (!authorize(requester.actor, action.permission, resolved.clusterId)) throw unseen();
+      await checkLimits?.(action.name, actionInput, null);
+      const resolved = await action.resolve(actionInput, requester);
+      if (!authorize(requester.actor, action.permission, resolved.clusterId)) throw notFoundOrHidden();
       operation.clusterId = resolved.clusterId;
       operation.plan = resolved.plan;
       operation.locks = [...(resolved.locks ?? [])];
       operation.targets = resolved.targets.map((target) => ({ ...target, state: 'PENDING', failure: null }));
-      await limits?.(action.name, own, operation);
+      await checkLimits?.(action.name, actionInput, operation);
       return true;
     } catch (error) {
       if (!(error instanceof Failure)) throw error;
       if (error.code === 'BAD_USER_INPUT') throw error;
-      operation.targets = (action.named?.(own) ?? []).map((target) => ({
+      operation.targets = (action.namedTargets?.(actionInput) ?? []).map((target) => ({
         kind: target.kind,
-        // As somebody wrote it: it may be anything, a secret too.
+        // The name is raw user input, so it could contain a secret.
         name: redactText(target.name),
         id: null,
         state: 'PENDING',
         failure: null,
       }));
-      Object.assign(operation, refusedWith(limits && error.code === 'NOT_FOUND' ? unseen() : error));
+      Object.assign(
+        operation,
+        toRefusedFields(checkLimits && error.code === 'NOT_FOUND' ? notFoundOrHidden() : error),
+      );
       return false;
     }
   };
 
-  let couldRecord = true;
-  const recorded = (could: boolean): void => {
-    if (could === couldRecord) return;
-    couldRecord = could;
-    onRecorded(could);
+  let lastRecordSucceeded = true;
+  const recorded = (succeeded: boolean): void => {
+    if (succeeded === lastRecordSucceeded) return;
+    lastRecordSucceeded = succeeded;
+    onRecorded(succeeded);
   };
-  const record = async (operation: Operation): Promise<void> => {
-    // As it is now: it may go on while this is written.
+  const recordIntent = async (operation: Operation): Promise<void> => {
+    // Store a snapshot, because the operation may advance during the write.
     await store.open(structuredClone(operation)).catch(async (error: unknown) => {
-      // The same request came twice at once, and the other one is on record: writing works.
-      if (await earlier(operation).catch(() => null)) throw auditUnavailable('the change twice');
+      // A concurrent duplicate of this request was recorded first, so the database is still writable.
+      if (await findByIdempotencyKey(operation).catch(() => null)) throw auditUnavailable('the change twice');
       log.error({ err: error, operation: operation.id }, 'an intent could not be recorded');
       recorded(false);
       throw auditUnavailable('the change, so it did nothing');
@@ -198,47 +223,56 @@ export const createOperations = ({
     requester: Requester,
     name: string,
     input: Record<string, unknown>,
-  ): Promise<Answer> => {
-    const action = actionOf(name);
+  ): Promise<OperationResponse> => {
+    const action = getAction(name);
     if (!authorize(requester.actor, action.permission)) {
       const failure = needsPermission(name, action.permission);
       await denials.denied({ ...requester, action: name, failure });
       throw failure;
     }
-    const { common, own, told: asked } = parseInput(input, action.input);
-    const { told, given } = withoutSecrets(asked, own, action.secrets ?? []);
-    const operation = begin(requester, action, common, told);
+    const { common, actionInput, rawInput } = parseInput(input, action.input);
+    const { redactedInput, secrets } = extractSecrets(rawInput, actionInput, action.secrets ?? []);
+    const operation = createOperation(requester, action, common, redactedInput);
     const waitMs = common.waitSeconds * 1_000;
-    const before = await earlier(operation, told);
-    if (before) return { operation: await runner.settled(before, waitMs), secret: null };
-    const resolved = await resolve(action, own, requester, operation);
-    if (resolved && action.reachable) await waitForAgents(operation);
+    const existing = await findByIdempotencyKey(operation, redactedInput);
+    if (existing) return { operation: await runner.waitUntilSettled(existing, waitMs), secret: null };
+    const resolved = await resolve(action, actionInput, requester, operation);
+    if (resolved && action.isReachable) await waitForAgents(operation);
     if (common.dryRun) {
       const refusal = resolved ? await judged(trace, action, operation) : null;
-      if (refusal) Object.assign(operation, refusedWith(refusal));
+      if (refusal) Object.assign(operation, toRefusedFields(refusal));
       else if (resolved) Object.assign(operation, { state: 'SUCCEEDED', endedAt: clock.now() });
       return { operation, secret: null };
     }
-    const recorded = record(operation);
+    const recorded = recordIntent(operation);
     let secret: Promise<unknown> | null = null;
     try {
       if (!resolved) {
         await recorded;
         return { operation, secret: null };
       }
-      secret = runner.start(action, operation, { recorded, waitMs, recovered: false, resumed: false, given });
+      secret = runner.start(action, operation, {
+        recorded,
+        waitMs,
+        recovered: false,
+        resumed: false,
+        secrets,
+      });
       await recorded;
     } catch (error) {
-      const other = await earlier(operation);
+      const other = await findByIdempotencyKey(operation);
       if (!other) throw error;
-      return { operation: await runner.settled(other, waitMs), secret: null };
+      return { operation: await runner.waitUntilSettled(other, waitMs), secret: null };
     }
-    const settled = await runner.settled(operation, waitMs);
+    const settled = await runner.waitUntilSettled(operation, waitMs);
     return { operation: settled, secret: isFinal(settled.state) ? await secret : null };
   };
 
-  /** Days may have passed, and another server may have ended it: neither going on nor a verdict would be honest. */
-  const leave = async (operation: Operation): Promise<void> => {
+  /**
+   * Ends an operation from a restored backup. Days may have passed and another server may have finished it,
+   * so it can be neither resumed nor reported as succeeded or failed.
+   */
+  const markUnresolved = async (operation: Operation): Promise<void> => {
     const failure = toFailureInfo(
       new Failure(
         'RESTORED',
@@ -258,37 +292,50 @@ export const createOperations = ({
 
   return {
     /**
-     * @throws Failure BAD_USER_INPUT, FORBIDDEN, IDEMPOTENCY_CONFLICT, AUDIT_UNAVAILABLE, DATABASE_UNAVAILABLE. All other refusals are operations.
+     * Runs the named action.
+     * @throws Failure BAD_USER_INPUT, FORBIDDEN, IDEMPOTENCY_CONFLICT, AUDIT_UNAVAILABLE or
+     * DATABASE_UNAVAILABLE. Every other refusal is returned as a REFUSED operation.
      */
-    perform: (requester: Requester, name: string, input: Record<string, unknown>): Promise<Answer> =>
-      whileStored(parts.db, () => perform(requester, name, input)),
-    /** Lets an open operation end early. @throws Failure NOT_CANCELLABLE */
+    perform: (
+      requester: Requester,
+      name: string,
+      input: Record<string, unknown>,
+    ): Promise<OperationResponse> => whileStored(auditDeps.db, () => perform(requester, name, input)),
+    /**
+     * Ends an open operation early.
+     * @throws Failure NOT_CANCELLABLE
+     */
     cancel: (id: string): Promise<Operation> => runner.cancel(id),
     /**
-     * Changes the plan of an open operation, which its act reads as it goes on; stored when it resolves.
-     * @throws Failure NOT_CANCELLABLE when it has ended, DATABASE_UNAVAILABLE
+     * Changes the plan of an open operation, whose action reads it while running. Resolves once the plan is
+     * stored.
+     * @throws Failure NOT_CANCELLABLE if the operation has ended, or DATABASE_UNAVAILABLE.
      */
     amend: (id: string, change: (plan: unknown) => void): Promise<void> => runner.amend(id, change),
-    find: async (id: string): Promise<Operation | null> => runner.live(id) ?? (await store.find(id)),
-    /** The operation that an actor asked for by this idempotency key, however long ago; null: it never was on record. */
-    byKey: async (actorId: string, action: string, idempotencyKey: string): Promise<Operation | null> => {
-      const found = await store.findByKey(actorId, action, idempotencyKey);
-      return found && (runner.live(found.id) ?? found);
-    },
-    /** The open ones, in the order in which they came; as they are at this moment. */
-    open: (): readonly Operation[] => runner.open(),
+    find: async (id: string): Promise<Operation | null> => runner.findActive(id) ?? (await store.find(id)),
     /**
-     * Goes on with what an earlier process left open.
-     * @param restored the database is older than what was done: nothing of it is gone on with, all ends as UNRESOLVED.
+     * Returns the operation that an actor requested with this idempotency key, regardless of its age, or null
+     * if none was recorded.
+     */
+    findByKey: async (actorId: string, action: string, idempotencyKey: string): Promise<Operation | null> => {
+      const found = await store.findByKey(actorId, action, idempotencyKey);
+      return found && (runner.findActive(found.id) ?? found);
+    },
+    /** Returns the current state of the open operations, in order of arrival. */
+    listOpen: (): readonly Operation[] => runner.listOpen(),
+    /**
+     * Resumes the operations that an earlier process left open.
+     * @param restored true if the database was restored from a backup and is out of date. All open operations
+     * then end as UNRESOLVED instead.
      */
     recover: async (restored: boolean = false): Promise<void> => {
       await failpoint('recovery.begun');
       for (const operation of await store.listOpen()) {
         if (restored) {
-          await leave(operation);
+          await markUnresolved(operation);
           continue;
         }
-        // It runs again from the top, and begins these again.
+        // The operation runs again from the top and starts these steps again.
         const endedAt = clock.now().toISOString();
         for (const step of operation.steps)
           if (step.state === 'RUNNING')

@@ -1,4 +1,4 @@
-// Carrying operations out: locks, judgement and the act.
+// Runs an operation: acquires its locks, validates it, then executes it.
 import { setMaxListeners } from 'node:events';
 import { isDeepStrictEqual } from 'node:util';
 import type { Clock } from '../../shared/clock.ts';
@@ -8,42 +8,45 @@ import { Failure, optionsLost, toFailureInfo } from '../platform/failure.ts';
 import type { Log } from '../platform/log.ts';
 import type { Attributes, Trace } from '../platform/trace.ts';
 import type { AnyAction, Authorize, Run } from './action.ts';
-import type { createAddSeen } from './add-seen.ts';
-import { type Ending, endingOf } from './ending.ts';
-import { interrupt } from './interrupt.ts';
-import { cancelLive, type Live } from './live.ts';
+import type { createMergeObservedChanges } from './add-seen.ts';
+import { computeOutcome, type OperationOutcome } from './ending.ts';
+import { interruptBlockers } from './interrupt.ts';
+import { type ActiveOperation, cancelActiveOperation } from './live.ts';
 import { createLocks } from './locks.ts';
 import type { Operation } from './operation.ts';
-import { createRun, honest, Stopped } from './run.ts';
+import { createRun, OperationStoppedError, toReportedFailure } from './run.ts';
 import { createSaving } from './save-operation.ts';
 import type { OperationStore } from './store.ts';
 import { judged, rightsLost } from './verdict.ts';
 import { waitFor } from './wait.ts';
 
-/**
- * `recorded`: its intent is durable. `waitMs`: how long it may queue. `recovered`: of an earlier process. `resumed`: which
- * had begun it. `given`: secrets.
- */
-type How = {
+/** `waitMs` is how long the operation may wait for its locks. The other fields are documented in `Run`. */
+type RunOptions = {
   recorded: Promise<void>;
   waitMs: number;
   recovered: boolean;
   resumed: boolean;
-  given: Run['given'];
+  secrets: Run['secrets'];
 };
 
 export type OperationRunner = ReturnType<typeof createOperationRunner>;
 
-/** Queued again after a restart: the caller of then is gone, so the wait is the longest that it could have asked for. */
-const resumedWaitMs = 120_000;
-/** One that had begun waits for its locks as long as it takes: to refuse it would deny what it has already done. */
-const begunWaitMs = 7 * 24 * 3_600_000;
-/** How long an outcome takes to be recorded, unless the database is locked. */
-const endingMs = 1_000;
-/** How long a resumed operation waits for what it needs to be reachable again. */
+/**
+ * The lock timeout of an operation that is queued again after a restart. Its caller is gone, so this is the
+ * maximum that a caller can request.
+ */
+const requeuedWaitMs = 120_000;
+/**
+ * An operation that had already started waits for its locks almost indefinitely, because refusing it would
+ * deny the changes it has made.
+ */
+const startedWaitMs = 7 * 24 * 3_600_000;
+/** The time allowed for recording an outcome. It is enough unless the database is locked. */
+const outcomeGraceMs = 1_000;
+/** How long a recovered operation waits for its resources to become reachable again. */
 const reachableWaitMs = 120_000;
 
-const spanOf = ({ id, clusterId }: Operation, { resumed }: How): Attributes => ({
+const toSpanAttributes = ({ id, clusterId }: Operation, { resumed }: RunOptions): Attributes => ({
   'skep.operation': id,
   ...(clusterId === null ? {} : { 'skep.cluster': clusterId }),
   ...(resumed ? { 'skep.operation.resumed': true } : {}),
@@ -53,121 +56,133 @@ export const createOperationRunner = ({
   store,
   authorize,
   isLimited,
-  addSeen,
+  mergeObservedChanges,
   trace,
   clock,
   log,
 }: {
   store: OperationStore;
   authorize: Authorize;
-  /** Whether the caller of an operation may see only its own operations. */
+  /** Returns whether the caller of an operation may see only its own operations. */
   isLimited: (operation: Operation) => boolean;
-  addSeen: ReturnType<typeof createAddSeen>;
+  mergeObservedChanges: ReturnType<typeof createMergeObservedChanges>;
   trace: Trace;
   clock: Clock;
   log: Log;
 }) => {
-  const lives = new Map<string, Live>();
+  const activeOperations = new Map<string, ActiveOperation>();
   const locks = createLocks(clock, (owner, waiter) => {
-    const operation = lives.get(owner)?.operation;
-    const waiting = lives.get(waiter)?.operation;
+    const operation = activeOperations.get(owner)?.operation;
+    const waiting = activeOperations.get(waiter)?.operation;
     if (!operation || (waiting && isLimited(waiting) && waiting.actor.id !== operation.actor.id))
       return 'another change';
     return `${operation.action} of ${operation.targets.map(({ name }) => name).join(', ')}`;
   });
   const stopping = new AbortController();
-  // Every wait of every operation listens to it.
+  // Every wait of every operation listens to this signal.
   setMaxListeners(0, stopping.signal);
   const runs = new Set<Promise<unknown>>();
 
   const { createSaver, keep } = createSaving({ store, stopping: stopping.signal, clock, log });
 
-  const hold = async ({ operation }: Live, names: readonly string[], waitMs: number): Promise<() => void> => {
+  const acquireLocks = async (
+    { operation }: ActiveOperation,
+    names: readonly string[],
+    waitMs: number,
+  ): Promise<() => void> => {
     const [held, requested] = [new Set(operation.locks), new Set(names)];
-    const more = names.filter((name) => !held.has(name));
-    await locks.acquire(more, operation.id, waitMs, stopping.signal);
-    operation.locks.push(...more);
+    const missing = names.filter((name) => !held.has(name));
+    await locks.acquire(missing, operation.id, waitMs, stopping.signal);
+    operation.locks.push(...missing);
     return () => {
       operation.locks = operation.locks.filter((name) => !requested.has(name));
       locks.release(names, operation.id);
     };
   };
 
-  const refusalOf = (action: AnyAction, operation: Operation): Promise<Failure | null> =>
+  const findRefusal = (action: AnyAction, operation: Operation): Promise<Failure | null> =>
     authorize(operation.actor, action.permission, operation.clusterId)
       ? judged(trace, action, operation)
       : Promise.resolve(rightsLost());
 
-  /** @returns what stops it. */
-  const interruptFor = (action: AnyAction, live: Live, { recovered }: How): (() => Promise<void>) => {
-    const { operation, leaveQueue } = live;
+  /**
+   * Cancels the earlier operations that this action interrupts.
+   * @returns a function that stops doing so.
+   */
+  const startInterrupting = (
+    action: AnyAction,
+    active: ActiveOperation,
+    { recovered }: RunOptions,
+  ): (() => Promise<void>) => {
+    const { operation, queueAbort } = active;
     const { interrupts } = action;
     if (!interrupts) return async () => undefined;
-    const isInTheWay = ({ operation: other, ending }: Live): boolean =>
-      !ending &&
+    const isBlocker = ({ operation: other, isFinishing }: ActiveOperation): boolean =>
+      !isFinishing &&
       other.state !== 'CANCELLING' &&
       other.locks.some((name) => operation.locks.includes(name)) &&
       interrupts(other);
-    return interrupt({
-      inTheWay: () => {
-        const all = [...lives.values()];
-        return all.slice(0, all.indexOf(live)).filter(isInTheWay);
+    return interruptBlockers({
+      listBlockers: () => {
+        const all = [...activeOperations.values()];
+        return all.slice(0, all.indexOf(active)).filter(isBlocker);
       },
-      end: (other) => void cancelLive(other, `replaced by operation ${operation.id}`),
-      canValidate: async () => !recovered || ((await action.reachable?.(operation.plan)) ?? true),
-      validate: () => refusalOf(action, operation),
-      refuse: (refusal) => leaveQueue.abort(refusal),
+      cancelBlocker: (other) => void cancelActiveOperation(other, `replaced by operation ${operation.id}`),
+      canValidate: async () => !recovered || ((await action.isReachable?.(operation.plan)) ?? true),
+      validate: () => findRefusal(action, operation),
+      refuse: (refusal) => queueAbort.abort(refusal),
       clock,
       log,
     });
   };
 
-  const carryOut = async (
+  const validateAndExecute = async (
     action: AnyAction,
-    live: Live,
-    how: How,
-  ): Promise<{ secret: unknown; ending: Ending }> => {
-    const { operation, cancel, leaveQueue } = live;
-    // Validation would take the masks for the caller's values.
-    if (how.recovered && operation.state === 'QUEUED' && hasRedactedValues(operation.plan))
+    active: ActiveOperation,
+    options: RunOptions,
+  ): Promise<{ secret: unknown; outcome: OperationOutcome }> => {
+    const { operation, cancel, queueAbort } = active;
+    // Validation would mistake the masks for the caller's values.
+    if (options.recovered && operation.state === 'QUEUED' && hasRedactedValues(operation.plan))
       throw optionsLost();
-    if (how.recovered && action.reachable) {
-      const ask = async (): Promise<true | null> =>
-        (await action.reachable?.(operation.plan)) ? true : null;
-      await waitFor({ clock, signal: leaveQueue.signal }, ask, {
+    if (options.recovered && action.isReachable) {
+      const pollReachable = async (): Promise<true | null> =>
+        (await action.isReachable?.(operation.plan)) ? true : null;
+      await waitFor({ clock, signal: queueAbort.signal }, pollReachable, {
         timeoutMs: reachableWaitMs,
         intervalMs: 250,
       });
     }
-    let { recorded } = live;
+    let { recorded } = active;
     if (operation.state === 'QUEUED') {
-      const refusal = await refusalOf(action, operation);
-      // It was cancelled while it was being judged, which takes as long as a manager's engine does.
-      leaveQueue.signal.throwIfAborted();
-      if (refusal) return { secret: null, ending: { state: 'REFUSED', failure: toFailureInfo(refusal) } };
+      const refusal = await findRefusal(action, operation);
+      // The operation may have been cancelled during validation, which waits for a manager's engine.
+      queueAbort.signal.throwIfAborted();
+      if (refusal) return { secret: null, outcome: { state: 'REFUSED', failure: toFailureInfo(refusal) } };
       operation.state = 'RUNNING';
-      // What was judged is on record before the first command is sent: a restart goes on with it.
-      const { plan, targets } = live.durable;
-      if (action.ownData) await keep(live);
+      // The validated plan and targets must be stored before the first command is sent, because a restart
+      // resumes from them.
+      const { plan, targets } = active.lastSaved;
+      if (action.writesServerData) await keep(active);
       else if (!isDeepStrictEqual([plan, targets], [operation.plan, operation.targets])) {
-        recorded = keep(live);
+        recorded = keep(active);
         recorded.catch(() => undefined);
-      } else void live.save();
+      } else void active.save();
     }
     if (operation.state === 'CANCELLING') cancel.abort('cancelled');
     if (operation.state === 'UNKNOWN') operation.state = 'RUNNING';
     const run = createRun({
       operation,
-      resumed: how.resumed,
-      recovered: how.recovered,
+      resumed: options.resumed,
+      recovered: options.recovered,
       recorded,
       signal: stopping.signal,
       cancel: cancel.signal,
-      save: () => void live.save(),
-      hold: (names, waitMs) => hold(live, names, waitMs),
-      keep: () => keep(live),
-      secretRead: () => store.record(operation, { phase: 'SECRET_READ' }),
-      given: how.given,
+      save: () => void active.save(),
+      acquireLocks: (names, waitMs) => acquireLocks(active, names, waitMs),
+      persist: () => keep(active),
+      recordSecretRead: () => store.record(operation, { phase: 'SECRET_READ' }),
+      secrets: options.secrets,
       trace,
       clock,
       log,
@@ -175,13 +190,13 @@ export const createOperationRunner = ({
     await failpoint('operation.judged');
     const secret = await action.execute(run, operation.plan);
     await failpoint('operation.observed');
-    return { secret: secret ?? null, ending: endingOf(operation, cancel.signal.aborted) };
+    return { secret: secret ?? null, outcome: computeOutcome(operation, cancel.signal.aborted) };
   };
 
-  const failWith = (operation: Operation, error: unknown, resumed: boolean): Ending => {
+  const toFailureOutcome = (operation: Operation, error: unknown, resumed: boolean): OperationOutcome => {
     if (!(error instanceof Failure))
       log.error({ err: error, operation: operation.id }, 'an operation failed unexpectedly');
-    const failure = toFailureInfo(honest(error, { resumed, steps: operation.steps }));
+    const failure = toFailureInfo(toReportedFailure(error, { resumed, steps: operation.steps }));
     if (operation.state === 'QUEUED')
       return { state: failure.code === 'CANCELLED' ? 'CANCELLED' : 'REFUSED', failure };
     for (const target of operation.targets) {
@@ -189,128 +204,139 @@ export const createOperationRunner = ({
       target.state = failure.code === 'OUTCOME_UNKNOWN' ? 'UNKNOWN' : 'FAILED';
       target.failure = failure;
     }
-    const ending = endingOf(operation, false);
-    if (ending.state !== 'SUCCEEDED') return ending;
+    const outcome = computeOutcome(operation, false);
+    if (outcome.state !== 'SUCCEEDED') return outcome;
     return { state: failure.code === 'OUTCOME_UNKNOWN' ? 'UNRESOLVED' : 'FAILED', failure };
   };
 
-  /** Holds its locks until its outcome is on record. */
+  /** Runs the operation, holding its locks until the outcome is recorded. */
   const runOperation = async (
     action: AnyAction,
-    live: Live,
-    close: (ending: Ending) => Promise<void>,
-    how: How,
+    active: ActiveOperation,
+    close: (outcome: OperationOutcome) => Promise<void>,
+    options: RunOptions,
   ): Promise<unknown> => {
-    const { operation, leaveQueue } = live;
+    const { operation, queueAbort } = active;
     let release = (): void => undefined;
     try {
-      const { secret, ending } = await (async () => {
-        if (!action.onlyCommands) await live.recorded;
-        const stop = interruptFor(action, live, how);
-        const taken = locks.acquire(operation.locks, operation.id, how.waitMs, leaveQueue.signal);
-        release = await taken.finally(stop);
+      const { secret, outcome } = await (async () => {
+        if (!action.onlyCommands) await active.recorded;
+        const stop = startInterrupting(action, active, options);
+        const acquired = locks.acquire(operation.locks, operation.id, options.waitMs, queueAbort.signal);
+        release = await acquired.finally(stop);
         await failpoint('operation.lockTaken');
-        return carryOut(action, live, how);
+        return validateAndExecute(action, active, options);
       })().catch((error: unknown) => {
-        if (stopping.signal.aborted || error instanceof Stopped) throw new Stopped();
-        return { secret: null, ending: failWith(operation, error, how.resumed) };
+        if (stopping.signal.aborted || error instanceof OperationStoppedError)
+          throw new OperationStoppedError();
+        return { secret: null, ending: toFailureOutcome(operation, error, options.resumed) };
       });
-      if (how.resumed) await addSeen(operation);
-      await close(ending);
+      if (options.resumed) await mergeObservedChanges(operation);
+      await close(outcome);
       return secret;
     } finally {
       release();
       locks.release(operation.locks, operation.id);
-      lives.delete(operation.id);
+      activeOperations.delete(operation.id);
     }
   };
 
-  const start = async (action: AnyAction, operation: Operation, how: How): Promise<unknown> => {
-    let end = (): void => undefined;
-    const live: Live = {
+  const start = async (action: AnyAction, operation: Operation, options: RunOptions): Promise<unknown> => {
+    let resolveEnded = (): void => undefined;
+    const active: ActiveOperation = {
       operation,
-      durable: structuredClone(operation),
+      lastSaved: structuredClone(operation),
       cancel: new AbortController(),
-      leaveQueue: new AbortController(),
-      recorded: how.recorded.catch(() => {
-        throw new Stopped();
+      queueAbort: new AbortController(),
+      recorded: options.recorded.catch(() => {
+        throw new OperationStoppedError();
       }),
       save: (now) => saver.save(now),
-      ending: false,
+      isFinishing: false,
       ended: new Promise((resolve) => {
-        end = resolve;
+        resolveEnded = resolve;
       }),
     };
-    live.recorded.catch((error: unknown) => live.leaveQueue.abort(error));
-    const saver = createSaver(live);
-    lives.set(operation.id, live);
-    const running = trace(operation.action, spanOf(operation, how), async (span) => {
-      const secret = await runOperation(action, live, saver.close, how);
+    active.recorded.catch((error: unknown) => active.queueAbort.abort(error));
+    const saver = createSaver(active);
+    activeOperations.set(operation.id, active);
+    const running = trace(operation.action, toSpanAttributes(operation, options), async (span) => {
+      const secret = await runOperation(action, active, saver.close, options);
       span.set({ 'skep.operation.state': operation.state });
       if (operation.failure) span.fail(operation.failure.code);
       return secret;
     })
       .catch((error: unknown) => {
-        if (!(error instanceof Stopped))
+        if (!(error instanceof OperationStoppedError))
           log.error({ err: error, operation: operation.id }, 'an operation was lost');
         return null;
       })
-      .finally(end);
+      .finally(resolveEnded);
     runs.add(running);
     return running.finally(() => runs.delete(running));
   };
 
   return {
-    /** Carries the operation out. @returns its secret, when there is one. */
+    /**
+     * Runs the operation.
+     * @returns its secret, if it has one.
+     */
     start,
-    /** Goes on with an operation of an earlier process. */
+    /** Resumes an operation of an earlier process. */
     resume: (action: AnyAction, operation: Operation): void => {
       void start(action, operation, {
         recorded: Promise.resolve(),
-        waitMs: operation.state === 'QUEUED' ? resumedWaitMs : begunWaitMs,
+        waitMs: operation.state === 'QUEUED' ? requeuedWaitMs : startedWaitMs,
         recovered: true,
         resumed: operation.state !== 'QUEUED',
-        given: {},
+        secrets: {},
       });
     },
     cancel: async (id: string): Promise<Operation> => {
-      const live = lives.get(id);
-      if (!live || live.ending)
+      const active = activeOperations.get(id);
+      if (!active || active.isFinishing)
         throw new Failure('NOT_CANCELLABLE', `operation ${id} has already ended`, 'check its state');
-      await cancelLive(live, 'cancelled');
-      return live.durable;
+      await cancelActiveOperation(active, 'cancelled');
+      return active.lastSaved;
     },
-    /** Changes the plan of an open operation. @throws Failure NOT_CANCELLABLE when it has ended, DATABASE_UNAVAILABLE */
+    /**
+     * Changes the plan of an open operation.
+     * @throws Failure NOT_CANCELLABLE if it has ended, or DATABASE_UNAVAILABLE.
+     */
     amend: async (id: string, change: (plan: unknown) => void): Promise<void> => {
-      const live = lives.get(id);
-      if (!live || live.ending)
+      const active = activeOperations.get(id);
+      if (!active || active.isFinishing)
         throw new Failure('NOT_CANCELLABLE', `operation ${id} has already ended`, 'check its state');
-      change(live.operation.plan);
-      await keep(live);
+      change(active.operation.plan);
+      await keep(active);
     },
-    /** All that are not ended, in the order in which they came: as they are, not as they were saved last. */
-    open: (): readonly Operation[] => [...lives.values()].map(({ operation }) => operation),
-    live: (id: string): Operation | undefined => lives.get(id)?.durable,
-    /** The operation when it is final, or as it stands when the time is over. */
-    settled: async (operation: Operation, waitMs: number): Promise<Operation> => {
-      const live = lives.get(operation.id);
-      if (!live) return operation;
-      const within = async (ms: number): Promise<void> => {
+    /**
+     * Returns the unfinished operations in order of arrival, in their current rather than their last saved
+     * state.
+     */
+    listOpen: (): readonly Operation[] => [...activeOperations.values()].map(({ operation }) => operation),
+    findActive: (id: string): Operation | undefined => activeOperations.get(id)?.lastSaved,
+    /** Waits up to `waitMs` for the operation to end, then returns its last saved state. */
+    waitUntilSettled: async (operation: Operation, waitMs: number): Promise<Operation> => {
+      const active = activeOperations.get(operation.id);
+      if (!active) return operation;
+      const waitForEnd = async (ms: number): Promise<void> => {
         let timer: NodeJS.Timeout | undefined;
-        const late = new Promise<void>((resolve) => {
+        const timeout = new Promise<void>((resolve) => {
           timer = setTimeout(resolve, ms);
         });
-        await Promise.race([live.ended, late]);
+        await Promise.race([active.ended, timeout]);
         clearTimeout(timer);
       };
-      await within(waitMs);
-      // It queues as long as its caller waits: its refusal is about to be recorded, and the caller is told of it.
-      if (waitMs > 0 && live.durable.state === 'QUEUED') await within(endingMs);
-      return live.durable;
+      await waitForEnd(waitMs);
+      // The lock timeout equals the caller's wait, so the refusal is about to be recorded. Wait for it, so
+      // that the caller receives it.
+      if (waitMs > 0 && active.lastSaved.state === 'QUEUED') await waitForEnd(outcomeGraceMs);
+      return active.lastSaved;
     },
     stop: async (): Promise<void> => {
-      stopping.abort(new Stopped());
-      for (const { leaveQueue } of lives.values()) leaveQueue.abort(new Stopped());
+      stopping.abort(new OperationStoppedError());
+      for (const { queueAbort } of activeOperations.values()) queueAbort.abort(new OperationStoppedError());
       await Promise.allSettled(runs);
     },
   };

@@ -1,21 +1,26 @@
-// An operation while it is carried out: its targets, steps and what is saved of them.
+// Creates the `Run` context of an executing operation, which tracks and saves its targets and steps.
 import type { Clock } from '../../shared/clock.ts';
 import { Failure, toFailureInfo } from '../platform/failure.ts';
 import type { Log } from '../platform/log.ts';
 import type { Attributes, Trace } from '../platform/trace.ts';
-import type { Run, Tell } from './action.ts';
+import type { Run, UpdateStep } from './action.ts';
 import type { Operation, Step, Target } from './operation.ts';
 
-/** No outcome is written: the server stops, and the next start goes on; or there is no intent. */
-export class Stopped extends Error {
+/**
+ * Ends a run without an outcome. Either the server is stopping and the next start resumes the operation, or
+ * the intent was not recorded.
+ */
+export class OperationStoppedError extends Error {
   constructor() {
     super('the server is stopping, or could not record the operation');
     this.name = 'Stopped';
   }
 }
 
-/** Says nothing of what an earlier process may have done: only that it cannot be seen now. */
-const unobservable: ReadonlySet<string> = new Set([
+/**
+ * These failures mean only that the state cannot be read now. They do not reveal what an earlier process did.
+ */
+const unobservableCodes: ReadonlySet<string> = new Set([
   'CLUSTER_UNREACHABLE',
   'HOST_OFFLINE',
   'NO_LEADER',
@@ -26,11 +31,12 @@ const unobservable: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * What a failure means: not that nothing happened, when nobody could look, or when a defect came between after a step
- * had been begun (promise 3).
- * @param resumed begun by an earlier process.
+ * Turns an error into OUTCOME_UNKNOWN if a plain failure would wrongly imply that nothing changed: when a
+ * resumed operation cannot read the state, or when a bug interrupted work that had started (promise 3 in
+ * docs/architecture.md).
+ * @param resumed true if an earlier process started the operation.
  */
-export const honest = (
+export const toReportedFailure = (
   error: unknown,
   { resumed, steps }: { resumed: boolean; steps: readonly unknown[] },
 ): unknown => {
@@ -42,7 +48,7 @@ export const honest = (
           'see the server’s log and check the result',
         )
       : error;
-  return resumed && unobservable.has(error.code)
+  return resumed && unobservableCodes.has(error.code)
     ? new Failure(
         'OUTCOME_UNKNOWN',
         `the server restarted during this operation, and its result could not be checked: ${error.message}`,
@@ -51,11 +57,15 @@ export const honest = (
     : error;
 };
 
-const finished: ReadonlySet<string> = new Set(['SUCCEEDED', 'FAILED', 'SKIPPED', 'UNKNOWN']);
+const finishedStates: ReadonlySet<string> = new Set(['SUCCEEDED', 'FAILED', 'SKIPPED', 'UNKNOWN']);
 
-const about = (target: string | null): Attributes => (target === null ? {} : { 'skep.target': target });
+const toTargetAttributes = (target: string | null): Attributes =>
+  target === null ? {} : { 'skep.target': target };
 
-/** @param save writes the operation as it stands; called after each change that a watcher of the operation may see. */
+/**
+ * @param save writes the current state of the operation. It is called after each change that subscribers may
+ * see.
+ */
 export const createRun = ({
   operation,
   resumed,
@@ -64,10 +74,10 @@ export const createRun = ({
   signal,
   cancel,
   save,
-  hold,
-  keep,
-  secretRead,
-  given,
+  acquireLocks,
+  persist,
+  recordSecretRead,
+  secrets,
   trace,
   clock,
   log,
@@ -79,18 +89,18 @@ export const createRun = ({
   signal: AbortSignal;
   cancel: AbortSignal;
   save: () => void;
-  hold: Run['hold'];
-  keep: Run['keep'];
-  secretRead: () => Promise<void>;
-  given: Run['given'];
+  acquireLocks: Run['acquireLocks'];
+  persist: Run['persist'];
+  recordSecretRead: () => Promise<void>;
+  secrets: Run['secrets'];
   trace: Trace;
   clock: Clock;
   log: Log;
 }): Run => {
-  const carryOut = async (target: Target, work: (target: Target) => Promise<void>): Promise<void> => {
-    if (finished.has(target.state)) return;
+  const runTarget = async (target: Target, work: (target: Target) => Promise<void>): Promise<void> => {
+    if (finishedStates.has(target.state)) return;
     signal.throwIfAborted();
-    // One that was begun before a restart is gone on with: its work sees the cancellation itself.
+    // A target that started before a restart continues, and its work handles the cancellation itself.
     if (cancel.aborted && target.state !== 'RUNNING') {
       target.state = 'SKIPPED';
       return;
@@ -98,14 +108,14 @@ export const createRun = ({
     target.state = 'RUNNING';
     save();
     try {
-      await trace(`target ${target.kind}`, about(target.id), () => work(target));
+      await trace(`target ${target.kind}`, toTargetAttributes(target.id), () => work(target));
       if (target.state === 'RUNNING') target.state = 'SUCCEEDED';
     } catch (error) {
       if (signal.aborted) throw signal.reason;
-      if (error instanceof Stopped) throw error;
+      if (error instanceof OperationStoppedError) throw error;
       if (!(error instanceof Failure))
         log.error({ err: error, operation: operation.id }, 'a target failed unexpectedly');
-      target.failure = toFailureInfo(honest(error, { resumed, steps: operation.steps }));
+      target.failure = toFailureInfo(toReportedFailure(error, { resumed, steps: operation.steps }));
       target.state = target.failure.code === 'OUTCOME_UNKNOWN' ? 'UNKNOWN' : 'FAILED';
     }
     save();
@@ -119,19 +129,19 @@ export const createRun = ({
     signal,
     cancel,
     clock,
-    each: async (work, { parallel = false } = {}) => {
-      if (parallel) await Promise.all(operation.targets.map((target) => carryOut(target, work)));
-      else for (const target of operation.targets) await carryOut(target, work);
+    forEachTarget: async (work, { parallel = false } = {}) => {
+      if (parallel) await Promise.all(operation.targets.map((target) => runTarget(target, work)));
+      else for (const target of operation.targets) await runTarget(target, work);
     },
-    carry: carryOut,
-    hold,
-    keep,
+    runTarget,
+    acquireLocks,
+    persist,
     step: async (name, target, work, detail) => {
       const startedAt = clock.now().toISOString();
       const step: Step = { name, target, state: 'RUNNING', detail: null, startedAt, endedAt: null };
       operation.steps.push(step);
       save();
-      const tell: Tell = (text, { stalledSince, waitReason, childOperationId } = {}) => {
+      const updateStep: UpdateStep = (text, { stalledSince, waitReason, childOperationId } = {}) => {
         if (step.endedAt !== null) return;
         step.stalledSince = stalledSince?.toISOString();
         step.waitReason = waitReason;
@@ -141,7 +151,7 @@ export const createRun = ({
         save();
       };
       try {
-        const value = await trace(`step ${name}`, about(target), () => work(tell));
+        const value = await trace(`step ${name}`, toTargetAttributes(target), () => work(updateStep));
         step.state = 'SUCCEEDED';
         step.detail = detail?.(value) ?? step.detail;
         return value;
@@ -155,25 +165,27 @@ export const createRun = ({
         save();
       }
     },
-    skip: (name, target, why) => {
-      // Told once, also when the act runs again from the top.
-      if (operation.steps.some((step) => step.name === name && step.target === target && step.detail === why))
+    skip: (name, target, reason) => {
+      // Record the skip only once, even if the action runs again from the top.
+      if (
+        operation.steps.some((step) => step.name === name && step.target === target && step.detail === reason)
+      )
         return;
       const now = clock.now().toISOString();
-      operation.steps.push({ name, target, state: 'SKIPPED', detail: why, startedAt: now, endedAt: now });
+      operation.steps.push({ name, target, state: 'SKIPPED', detail: reason, startedAt: now, endedAt: now });
       save();
     },
     warn: (warning) => {
-      const known = operation.warnings.some(
+      const isDuplicate = operation.warnings.some(
         ({ code, target }) => code === warning.code && target === warning.target,
       );
-      if (!known) operation.warnings.push(warning);
+      if (!isDuplicate) operation.warnings.push(warning);
     },
     progress: (progress) => {
       operation.progress = progress;
       save();
     },
-    unknown: (isUnknown) => {
+    setUnknown: (isUnknown) => {
       const state = isUnknown ? 'UNKNOWN' : 'RUNNING';
       if (operation.state === 'CANCELLING' || operation.state === state) return;
       operation.state = state;
@@ -182,13 +194,13 @@ export const createRun = ({
     changed: (subject, changes) => {
       operation.changes.push(...changes.map((change) => ({ ...change, path: `${subject}.${change.path}` })));
     },
-    report: (found) => {
-      operation.report = found;
+    report: (report) => {
+      operation.report = report;
     },
     observed: (at) => {
       operation.observedAt = at;
     },
-    secretRead,
-    given,
+    recordSecretRead,
+    secrets,
   };
 };

@@ -4,10 +4,10 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Clock } from '../../shared/clock.ts';
 import { Failure } from '../platform/failure.ts';
 import type { Log } from '../platform/log.ts';
-import type { Ending } from './ending.ts';
-import type { Live } from './live.ts';
+import type { OperationOutcome } from './ending.ts';
+import type { ActiveOperation } from './live.ts';
 import type { Operation } from './operation.ts';
-import { Stopped } from './run.ts';
+import { OperationStoppedError } from './run.ts';
 import type { OperationStore } from './store.ts';
 
 const recordRetryMs = 500;
@@ -33,11 +33,11 @@ export const createSaving = ({
    * outcome, which holds it too, and so does the beginning, which its first command tells as well. Another state is written
    * at once, also when progress is waiting.
    */
-  const createSaver = (live: Omit<Live, 'save'>) => {
+  const createSaver = (live: Omit<ActiveOperation, 'save'>) => {
     const { operation } = live;
     const mayWait = (): boolean =>
-      operation.state === live.durable.state ||
-      (operation.state === 'RUNNING' && live.durable.state === 'QUEUED');
+      operation.state === live.lastSaved.state ||
+      (operation.state === 'RUNNING' && live.lastSaved.state === 'QUEUED');
     let wanted = false;
     let saving: Promise<void> | null = null;
     let hurry = (): void => undefined;
@@ -52,8 +52,8 @@ export const createSaving = ({
     const write = async (ended: boolean, unsaved: Operation | null = null): Promise<void> => {
       await live.recorded;
       const copy = structuredClone(operation);
-      await store.save(copy, { previous: live.durable, unsaved, ended });
-      live.durable = copy;
+      await store.save(copy, { previous: live.lastSaved, unsaved, ended });
+      live.lastSaved = copy;
     };
     const save = (now = false): Promise<void> => {
       wanted = true;
@@ -73,16 +73,16 @@ export const createSaving = ({
       return saving;
     };
     /** The final state is told only with its outcome: nothing is saved between the two. */
-    const close = async (ending: Ending): Promise<void> => {
+    const close = async (ending: OperationOutcome): Promise<void> => {
       wanted = false;
       hurry();
       await saving;
       await live.recorded;
-      live.ending = true;
-      const unsaved = operation.state === live.durable.state ? null : structuredClone(operation);
+      live.isFinishing = true;
+      const unsaved = operation.state === live.lastSaved.state ? null : structuredClone(operation);
       Object.assign(operation, ending, { endedAt: clock.now() });
       for (;;) {
-        if (stopping.aborted) throw new Stopped();
+        if (stopping.aborted) throw new OperationStoppedError();
         try {
           await write(true, unsaved);
           return;
@@ -99,12 +99,12 @@ export const createSaving = ({
   };
 
   /** Until it is stored as it stands: that it has begun, its plan and locks too. */
-  const keep = async (live: Live): Promise<void> => {
+  const keep = async (live: ActiveOperation): Promise<void> => {
     const { operation, save } = live;
     const isStored = (): boolean =>
-      (live.durable.state === 'QUEUED') === (operation.state === 'QUEUED') &&
-      isDeepStrictEqual(live.durable.plan, operation.plan) &&
-      isDeepStrictEqual(live.durable.locks, operation.locks);
+      (live.lastSaved.state === 'QUEUED') === (operation.state === 'QUEUED') &&
+      isDeepStrictEqual(live.lastSaved.plan, operation.plan) &&
+      isDeepStrictEqual(live.lastSaved.locks, operation.locks);
     for (let tried = 0; tried < keepTries; tried += 1) {
       await save(true);
       if (isStored()) return;

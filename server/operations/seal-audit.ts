@@ -22,7 +22,7 @@ export const sealAuditAction = (sealHistory: SealHistory) =>
     },
     // Run again from the top it goes on: what is sealed is not sealed again, only deleted.
     execute: (run, { upTo }) =>
-      run.each(
+      run.forEachTarget(
         async () =>
           void (await run.step(
             'seal',

@@ -8,7 +8,7 @@ import { refuseUnrecorded } from '../platform/database/database-error.ts';
 import type { Emit } from '../platform/events/event.ts';
 import { failpoint } from '../platform/failpoints.ts';
 import { yieldToEventLoop } from '../platform/time-slices.ts';
-import { type Operation, operationOf, operationScalars, rowOf } from './operation.ts';
+import { fromOperationRow, type Operation, toOperationRow, toOperationScalars } from './operation.ts';
 import { redactOperation } from './redact-operation.ts';
 
 export type OperationStore = ReturnType<typeof createOperationStore>;
@@ -36,8 +36,8 @@ const emitOperation = (
     kind,
     clusterId: operation.clusterId,
     subjectId: operation.id,
-    before: before && operationScalars(redacted(before)),
-    after: operationScalars(redacted(operation)),
+    before: before && toOperationScalars(redacted(before)),
+    after: toOperationScalars(redacted(operation)),
     changes: old === operation.state ? [] : [{ path: 'state', old, new: operation.state }],
     operationId: operation.id,
   });
@@ -82,7 +82,7 @@ export const createOperationStore = ({
     open: async (operation: Operation): Promise<void> => {
       await failpoint('audit.beforeIntent');
       await events.transact(async (tx, emit) => {
-        tx.$sql.insert('Operation', rowOf(redacted(operation)));
+        tx.$sql.insert('Operation', toOperationRow(redacted(operation)));
         await intent(tx, emit, operation);
         await emitOperation(emit, 'ADDED', operation, null);
         if (operation.endedAt) await outcome(tx, emit, operation);
@@ -104,7 +104,12 @@ export const createOperationStore = ({
       const write = async (tx: Transaction, emit: Emit): Promise<void> => {
         const isLarge = operation.targets.length > manyTargets;
         if (isLarge) await yieldToEventLoop();
-        tx.$sql.update('Operation', operation.id, rowOf(redacted(operation)), rowOf(redacted(previous)));
+        tx.$sql.update(
+          'Operation',
+          operation.id,
+          toOperationRow(redacted(operation)),
+          toOperationRow(redacted(previous)),
+        );
         if (isLarge) await yieldToEventLoop();
         if (unsaved) await emitOperation(emit, 'UPDATED', unsaved, previous);
         await emitOperation(emit, 'UPDATED', operation, unsaved ?? previous);
@@ -128,11 +133,11 @@ export const createOperationStore = ({
     },
     find: async (id: string): Promise<Operation | null> => {
       const row = await db.read.operation.findUnique({ where: { id } });
-      return row && operationOf(row);
+      return row && fromOperationRow(row);
     },
     findByKey: async (actorId: string, action: string, idempotencyKey: string): Promise<Operation | null> => {
       const row = await db.read.operation.findFirst({ where: { actorId, action, idempotencyKey } });
-      return row && operationOf(row);
+      return row && fromOperationRow(row);
     },
     /** An idempotency key is free again after 24 hours. */
     forgetKey: (id: string): Promise<void> =>
@@ -144,7 +149,7 @@ export const createOperationStore = ({
         where: { state: { in: [...openStates] } },
         orderBy: { id: 'asc' },
       });
-      return rows.map(operationOf);
+      return rows.map(fromOperationRow);
     },
   };
 };

@@ -55,7 +55,7 @@ export const untilSeen = async <T>(
     { timeoutMs, intervalMs },
   );
   if (seen === null) throw late();
-  run.unknown(false);
+  run.setUnknown(false);
   run.observed(began);
   return seen;
 };

@@ -112,7 +112,7 @@ export const wireOperations = ({
   });
   const operations: Operations = createOperations({
     actions,
-    limitsOf,
+    getLimits: limitsOf,
     db,
     events,
     audit,
@@ -121,7 +121,7 @@ export const wireOperations = ({
     inputHashKey: identity.sign('skep: hashes of inputs'),
     onRecorded: features.recorded,
     waitForAgents: swarm.waitForAgents,
-    changesSeen: createNodeChangesSeen(db.sql),
+    findObservedChanges: createNodeChangesSeen(db.sql),
     onEnd: telemetry.onOperationEnd,
     trace: telemetry.operationTrace,
     clock,

@@ -139,7 +139,7 @@ export const historyOf = (
   first: number | null | undefined,
 ) => {
   const open = operations
-    .open()
+    .listOpen()
     .filter(({ targets }) => targets.some(({ id }) => id === targetId))
     .map(({ id }) => id);
   const ofTarget = { targets: { some: { targetId } } };

@@ -69,7 +69,7 @@ const carryAll = async (deps: ApplyFleetDeps, run: Run, plan: ApplyPlan): Promis
         // One that was begun before a restart is gone on with: its child is there.
         if (!isWorth() && target.state !== 'RUNNING') continue;
         const key = plan.keys[first + index] ?? '';
-        await run.carry(target, (one) => carryStep(deps, run, plan, planned, key, one));
+        await run.runTarget(target, (one) => carryStep(deps, run, plan, planned, key, one));
         tellProgress();
       }
     };
@@ -86,7 +86,7 @@ export const applyFleetAction = (deps: ApplyFleetDeps) => {
     permission: 'fleet:apply',
     input,
     secrets: ['stacks'],
-    named: ({ document }) => {
+    namedTargets: ({ document }) => {
       const parsed = planFleet.cached(document);
       return parsed ? [{ kind: 'CLUSTER', name: parsed.cluster }] : [];
     },
@@ -113,7 +113,7 @@ export const applyFleetAction = (deps: ApplyFleetDeps) => {
         locks: [fleetLock(deps.clusters.find(clusterId ?? '')?.name ?? parsed.cluster)],
       };
     },
-    reachable: async ({ clusterId }) => clusterId === null || deps.change.reachable(clusterId),
+    isReachable: async ({ clusterId }) => clusterId === null || deps.change.reachable(clusterId),
     validate: async (plan, operation) => {
       const document = await planFleet.parse(plan.document);
       const now = await planFleet.plan(document, requesterOf(operation), filesOf.get(plan));

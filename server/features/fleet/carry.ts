@@ -99,7 +99,7 @@ const begin = async (
     );
   const begun: Begun = { mutation: step.mutation, id: null };
   plan.begun[key] = begun;
-  await run.keep();
+  await run.persist();
   return { begun, id: (await beginChild(operations, run, step)).id };
 };
 

@@ -40,7 +40,7 @@ export const earlierChild = (
   parent: Operation,
   key: string,
   { mutation }: Begun,
-): Promise<Operation | null> => operations.byKey(parent.actor.id, mutation, keyOf(parent, key));
+): Promise<Operation | null> => operations.findByKey(parent.actor.id, mutation, keyOf(parent, key));
 
 /** The parent's word for the guards that trip, and for no others. */
 const overridesFor = async (operations: Operations, parent: Operation, step: Step): Promise<string[]> => {
@@ -69,7 +69,7 @@ export const beginChild = async (operations: Operations, run: Run, step: Step): 
   const ended = new AbortController();
   const open = waitFor(
     { ...run, signal: AbortSignal.any([run.signal, ended.signal]) },
-    async () => operations.open().find((one) => one.idempotencyKey === idempotencyKey) ?? null,
+    async () => operations.listOpen().find((one) => one.idempotencyKey === idempotencyKey) ?? null,
     { timeoutMs: Infinity, intervalMs: lookEveryMs },
   );
   open.catch(() => undefined);

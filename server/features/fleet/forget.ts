@@ -15,9 +15,9 @@ export const forgetFleetAction = ({
   defineAction({
     name: 'forgetFleet',
     permission: 'fleet:apply',
-    ownData: true,
+    writesServerData: true,
     input: z.object({ cluster: z.string().min(1) }),
-    named: ({ cluster }) => [{ kind: 'CLUSTER', name: cluster }],
+    namedTargets: ({ cluster }) => [{ kind: 'CLUSTER', name: cluster }],
     resolve: async ({ cluster: ref }, requester) => {
       const { id, name } = findCluster(clusters, ref, scopeOf, requester);
       return {
@@ -31,5 +31,6 @@ export const forgetFleetAction = ({
       if (!declarations.find(clusterId))
         throw new Failure('NOT_FOUND', `${name} has no fleet document`, 'there is nothing to forget');
     },
-    execute: (run, { clusterId }) => run.each(() => declarations.forget(clusterId, run.operation.id)),
+    execute: (run, { clusterId }) =>
+      run.forEachTarget(() => declarations.forget(clusterId, run.operation.id)),
   });

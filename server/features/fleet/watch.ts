@@ -52,7 +52,7 @@ export const createWatchDrift = ({
   /** What is on its way to another document is no drift from the one before. */
   const isApplied = (clusterId: string): boolean =>
     operations
-      .open()
+      .listOpen()
       .some((one) => one.action === 'applyFleet' && one.clusterId === clusterId && one.state !== 'QUEUED');
 
   const look = async (clusterId: string): Promise<void> => {

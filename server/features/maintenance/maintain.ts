@@ -53,13 +53,13 @@ export const maintainOne = async (
   const { nodeId, work, drained } = begin;
   const enter = async (phase: Phase): Promise<void> => {
     work.phase = phase;
-    await run.keep();
+    await run.persist();
   };
   const giveBack = async (): Promise<void> => {
     if (work.earlier !== 'DRAIN') await restore(deps, run, plan.clusterId, nodeId, work.earlier);
     skipTarget(target, `cancelled; ${target.name} is ${work.earlier} again`);
   };
-  await run.keep();
+  await run.persist();
   if (work.phase === 'DRAIN') {
     if (run.cancel.aborted || !(await drain(deps, run, plan, begin))) return giveBack();
     work.bootId = deps.hosts.ofMember(nodeId)?.report?.bootId ?? null;

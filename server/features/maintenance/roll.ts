@@ -33,7 +33,7 @@ const roll = async (deps: MaintenanceDeps, run: Run, plan: Plan): Promise<void> 
         resolve();
       };
       const work = run
-        .carry(target, (one: Target) => maintainOne(deps, run, plan, one, { ...begin, drained }))
+        .runTarget(target, (one: Target) => maintainOne(deps, run, plan, one, { ...begin, drained }))
         .finally(() => {
           drained();
           release();
@@ -69,9 +69,9 @@ export const rollMaintenanceAction = (deps: MaintenanceDeps) =>
     name: 'rollMaintenance',
     permission: 'maintenance:run',
     input,
-    named: ({ nodes }) => (nodes ?? []).map((name) => ({ kind: 'NODE', name })),
+    namedTargets: ({ nodes }) => (nodes ?? []).map((name) => ({ kind: 'NODE', name })),
     resolve: async (asked, requester) => selectNodes(deps, asked, requester),
-    reachable: ({ clusterId }) => deps.change.reachable(clusterId),
+    isReachable: ({ clusterId }) => deps.change.reachable(clusterId),
     validate: async ({ clusterId, nodeIds }, operation) => {
       const { nodes, ...state } = await deps.change.readForRoles(clusterId);
       const targets = presentNodes({ ...state, nodes }, nodeIds);

@@ -1,7 +1,7 @@
 // Which nodes a rolling maintenance is of: named one by one, or selected by role and labels as of the intent.
 import { hints } from '../../../shared/hints.ts';
 import type { Requester } from '../../audit/actor.ts';
-import type { Resolved } from '../../operations/action.ts';
+import type { ResolvedAction } from '../../operations/action.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { ObservedNode } from '../../swarm/clusters/cluster.ts';
 import { findCluster } from '../../swarm/clusters/find.ts';
@@ -16,7 +16,7 @@ export const selectNodes = (
   { find, clusters, scopeOf, hooks }: MaintenanceDeps,
   input: Input,
   requester: Requester,
-): Resolved<Plan> => {
+): ResolvedAction<Plan> => {
   const { nodes: refs, selector, hook } = input;
   const cluster = findCluster(clusters, input.cluster, scopeOf, requester);
   const nodes = refs

@@ -58,9 +58,9 @@ const steerAction = (
   defineAction({
     name,
     permission,
-    ownData: true,
+    writesServerData: true,
     input: steerInput,
-    named: ({ operation }) => [{ kind: 'OPERATION', name: operation }],
+    namedTargets: ({ operation }) => [{ kind: 'OPERATION', name: operation }],
     resolve: async ({ operation }, requester) => {
       const found = await findMaintenance(deps, operation, requester);
       return {
@@ -72,7 +72,7 @@ const steerAction = (
     },
     validate: async ({ id }) => void (await openMaintenance(deps, id)),
     execute: (run, { id }) =>
-      run.each(async () => {
+      run.forEachTarget(async () => {
         const by = run.operation.actor.name ?? run.operation.actor.id ?? 'somebody';
         await deps
           .operations()
@@ -103,9 +103,9 @@ export const proceedMaintenanceAction = (deps: SteerDeps) =>
   defineAction({
     name: 'proceedMaintenance',
     permission,
-    ownData: true,
+    writesServerData: true,
     input: proceedInput,
-    named: ({ operation, nodes }) => [
+    namedTargets: ({ operation, nodes }) => [
       { kind: 'OPERATION', name: operation },
       ...(nodes ?? []).map((name) => ({ kind: 'NODE', name })),
     ],
@@ -143,7 +143,7 @@ export const proceedMaintenanceAction = (deps: SteerDeps) =>
       );
     },
     execute: (run, { id, nodeIds }) =>
-      run.each(async ({ id: nodeId }) => {
+      run.forEachTarget(async ({ id: nodeId }) => {
         if (nodeId === null || !nodeIds.includes(nodeId)) return;
         const by = run.operation.actor.name ?? run.operation.actor.id ?? 'somebody';
         await deps

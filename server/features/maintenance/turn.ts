@@ -36,8 +36,8 @@ export const resumedTurn = async (run: Run, plan: Plan, target: Target, nodeId: 
   const own = run.operation.locks.filter(
     (name) => name === `node:${nodeId}` || (work.isManager && name === `role:${plan.clusterId}`),
   );
-  const release = await run.hold(own, lockMs);
-  const drained = await run.hold(
+  const release = await run.acquireLocks(own, lockMs);
+  const drained = await run.acquireLocks(
     run.operation.locks.filter((name) => name === availabilityLock(plan.clusterId)),
     lockMs,
   );
@@ -79,14 +79,14 @@ const takeLocks = async (
 ): Promise<Look> => {
   const { clusterId } = plan;
   const isManager = next.role === 'MANAGER' || isMember(next);
-  const drained = await run.hold([availabilityLock(clusterId)], lockMs);
+  const drained = await run.acquireLocks([availabilityLock(clusterId)], lockMs);
   let release = (): void => undefined;
   const letGo = (): void => {
     release();
     drained();
   };
   try {
-    release = await run.hold(locksOf(clusterId, next.id, isManager), lockMs);
+    release = await run.acquireLocks(locksOf(clusterId, next.id, isManager), lockMs);
     const { nodes } = await deps.change.readForChange(clusterId);
     const node = nodes.find(({ id }) => id === next.id);
     if (!node) throw new Failure('NODE_NOT_FOUND', `the cluster no longer has ${target.name}`);
@@ -135,7 +135,7 @@ const lookFor = async (deps: MaintenanceDeps, run: Run, plan: Plan): Promise<Loo
 };
 
 const gonePending = async (run: Run, target: Target): Promise<Look> => {
-  await run.carry(target, async () => {
+  await run.runTarget(target, async () => {
     throw new Failure('NODE_NOT_FOUND', `the cluster no longer has ${target.name}`, hints.listNodes.api);
   });
   return 'END';

@@ -42,7 +42,7 @@ export const createMetrics = ({
     ...usageMetrics(hosts, usage),
     ...problemMetrics(clusters, problems),
     ...clusterMetrics(clusters, declarations),
-    ended.open(operations.open),
+    ended.open(operations.listOpen),
     ...ended.counters,
     ...audit.sources(heads),
     ...callers.sources,

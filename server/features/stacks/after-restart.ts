@@ -63,7 +63,7 @@ export const goOnAfterRestart = async (deps: StacksDeps, run: Run, plan: DeployP
   });
   const told = tasksTold(run);
   const none: ReadonlySet<string> = new Set();
-  await run.each(
+  await run.forEachTarget(
     async (target) => {
       const last = lastOf(sent, target);
       const unchanged =

@@ -240,7 +240,7 @@ const deploy = async (context: Context, stack: Stack): Promise<void> => {
     const part = wanted[kind]?.get(target.name);
     if (!part) continue;
     target.id = there[kind].get(target.name)?.id ?? null;
-    await run.carry(target, (one) =>
+    await run.runTarget(target, (one) =>
       withPlace(part, () =>
         kind === 'NETWORK' ? makeNetwork(context, one, part) : makeFile(context, one, part as MadeFile),
       ),
@@ -255,7 +255,7 @@ const deploy = async (context: Context, stack: Stack): Promise<void> => {
   await startInSlices(
     services.filter((target) => !wantedNow(target)),
     (target) =>
-      run.carry(target, async (one) => {
+      run.runTarget(target, async (one) => {
         const { id, name } = one;
         await send(context, one, { kind: 'RemoveService', service: id ?? '' });
         context.plan.done.push({ kind: 'SERVICE', id: id ?? '', name, did: 'REMOVE' });
@@ -264,7 +264,7 @@ const deploy = async (context: Context, stack: Stack): Promise<void> => {
   const told = tasksTold(run);
   const classify = createClassifier(stack, present);
   await startInSlices(services.filter(wantedNow), (target) =>
-    run.carry(target, async (one) => {
+    run.runTarget(target, async (one) => {
       const service = desired.get(one.name);
       if (!service) return;
       const work = {

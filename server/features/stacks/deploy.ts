@@ -3,7 +3,7 @@
 
 import * as z from 'zod';
 import type { Made, Stack } from '../../../stack-file/stack.ts';
-import type { Action, Resolved } from '../../operations/action.ts';
+import type { Action, ResolvedAction } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import { Failure, interrupted } from '../../platform/failure.ts';
 import { findWritableCluster, getWritableCluster } from '../../swarm/clusters/find.ts';
@@ -38,7 +38,7 @@ const input = z.object({
 });
 type Input = z.output<typeof input>;
 
-type Targets = Resolved<DeployPlan>['targets'];
+type Targets = ResolvedAction<DeployPlan>['targets'];
 /**
  * What the intent names, and what is locked before the cluster is read: with the ids of services as they were seen last. The
  * one read that counts is that of `judge`, which also knows what is new since.
@@ -90,7 +90,7 @@ export const deployStackAction = (
     permission: 'service:write',
     input: input as unknown as z.ZodType<Input>,
     secrets: sourceSecrets,
-    named: ({ stack }) => [{ kind: 'STACK', name: stack }],
+    namedTargets: ({ stack }) => [{ kind: 'STACK', name: stack }],
     resolve: async (
       { cluster: ref, stack: name, prune, detach, rollbackOnFailure, deadlineSeconds, ...source },
       requester,
@@ -130,7 +130,7 @@ export const deployStackAction = (
       return { clusterId, plan, targets, locks: [stackLock(clusterId, name), ...locksOf(targets)] };
     },
     interrupts: isStuck(deps),
-    reachable: ({ clusterId }) => canAskManager(deps, clusterId),
+    isReachable: ({ clusterId }) => canAskManager(deps, clusterId),
     validate: async (plan, operation) => {
       const given = held.get(plan);
       if (!given) throw interrupted('the server restarted before this began, and does not store stack files');
@@ -160,7 +160,7 @@ export const deployStackAction = (
     },
     execute: async (run, plan) => {
       const given = held.get(plan);
-      await run.hold(locksOf(run.operation.targets), serviceWaitMs);
+      await run.acquireLocks(locksOf(run.operation.targets), serviceWaitMs);
       const limited = withConcurrencyLimits(deps);
       if (given) await carryOutPlan(limited, run, plan, given);
       else await goOnAfterRestart(limited, run, plan);

@@ -24,7 +24,7 @@ export const removeStackAction = (deps: StacksDeps): Action<Input, Plan> => ({
   name: 'removeStack',
   permission: 'service:write',
   input: input as z.ZodType<Input>,
-  named: ({ stack }) => [{ kind: 'STACK', name: stack }],
+  namedTargets: ({ stack }) => [{ kind: 'STACK', name: stack }],
   resolve: async ({ cluster: ref, stack }, requester) => {
     const { id: clusterId } = findWritableCluster(deps, ref, requester);
     const { services, secrets, configs, networks } = await readPresent(deps, clusterId, stack);
@@ -49,10 +49,10 @@ export const removeStackAction = (deps: StacksDeps): Action<Input, Plan> => ({
     };
   },
   interrupts: isStuck(deps),
-  reachable: ({ clusterId }) => canAskManager(deps, clusterId),
+  isReachable: ({ clusterId }) => canAskManager(deps, clusterId),
   validate: async ({ clusterId }) => ({ warnings: mixedEngines(getWritableCluster(deps, clusterId)) }),
   execute: async (run, { clusterId }) => {
-    await run.each((target) => removeOne(deps, run, clusterId, target));
+    await run.forEachTarget((target) => removeOne(deps, run, clusterId, target));
     run.observed(deps.clock.now());
   },
 });

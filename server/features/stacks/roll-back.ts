@@ -35,7 +35,7 @@ export const rollbackStackAction = (deps: StacksDeps & { db: Database }): Action
   name: 'rollbackStack',
   permission: 'service:write',
   input: input as unknown as z.ZodType<Input>,
-  named: ({ stack }) => [{ kind: 'STACK', name: stack }],
+  namedTargets: ({ stack }) => [{ kind: 'STACK', name: stack }],
   resolve: async ({ cluster: ref, stack, deadlineSeconds }, requester) => {
     const { id: clusterId } = findWritableCluster(deps, ref, requester);
     const { id: of, done } = await lastDeployment(deps.db, clusterId, stack);
@@ -56,7 +56,7 @@ export const rollbackStackAction = (deps: StacksDeps & { db: Database }): Action
     };
   },
   interrupts: isStuck(deps),
-  reachable: ({ clusterId }) => canAskManager(deps, clusterId),
+  isReachable: ({ clusterId }) => canAskManager(deps, clusterId),
   validate: async ({ clusterId, stack, of, done, ...rights }) => {
     const last = await lastDeployment(deps.db, clusterId, stack);
     // A rollback that was earlier in the queue may have restored some of the services.
@@ -94,7 +94,7 @@ export const rollbackStackAction = (deps: StacksDeps & { db: Database }): Action
     const sum = createSum((done, total) => run.progress({ done, total, unit: 'tasks' }));
     const { targets } = run.operation;
     const restore = (target: (typeof targets)[number]): Promise<void> =>
-      run.carry(target, async (one) => {
+      run.runTarget(target, async (one) => {
         const done = plan.done.find(({ id }) => id === one.id);
         if (!done) return;
         await restoreOne(limited, run, plan, done, one, { told: (now, all) => sum(done.id, now, all) });

@@ -3,7 +3,7 @@ import { isObject } from '../../../shared/json.ts';
 import type { Holders } from '../../access/holders.ts';
 import type { Requester } from '../../audit/actor.ts';
 import type { Target } from '../../operations/operation.ts';
-import type { Limits, Operations } from '../../operations/operations.ts';
+import type { CheckLimits, Operations } from '../../operations/operations.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { ManagerDeps } from '../../swarm/clusters/managers/query-manager.ts';
 import { stackNamed } from '../../swarm/clusters/object-rules/stack-scope.ts';
@@ -92,7 +92,7 @@ export const createStackLimits = ({
   services: Pick<ReadServices, 'all'>;
   /** Late, for the door is built with its limits. */
   operations: () => Pick<Operations, 'find'>;
-}): ((requester: Requester) => Limits | null) => {
+}): ((requester: Requester) => CheckLimits | null) => {
   /** The stack of each object of a kind, by id. */
   const stacksIn = async (clusterId: string, kind: string): Promise<Map<string, string | null>> => {
     if (kind === 'SERVICE')

@@ -56,7 +56,7 @@ export const undoOperationAction = ({
     let child = earlier ? await earlierChild(operations(), run.operation, key, earlier) : null;
     if (!child) {
       plan.begun[key] = { mutation: restore.mutation, id: null };
-      await run.keep();
+      await run.persist();
       child = await beginChild(operations(), run, stepOf(restore, index));
     }
     const { id } = child;
@@ -78,7 +78,7 @@ export const undoOperationAction = ({
     name: 'undoOperation',
     permission,
     input: z.object({ id: z.string().min(1) }),
-    named: ({ id }) => [{ kind: 'OPERATION', name: id }],
+    namedTargets: ({ id }) => [{ kind: 'OPERATION', name: id }],
     resolve: async ({ id }, { actor }) => {
       const operation = await find(id);
       if (!operation || !authorize(actor, permission, operation.clusterId))
@@ -103,7 +103,7 @@ export const undoOperationAction = ({
         locks: [`undo:${id}`],
       };
     },
-    reachable: async ({ clusterId }) => clusterId === null || parts.change.reachable(clusterId),
+    isReachable: async ({ clusterId }) => clusterId === null || parts.change.reachable(clusterId),
     validate: async ({ id, clusterId, restores, left }, operation) => {
       const undone = await find(id);
       const { since } = undone ? await planUndo(undone, find) : { since: [] };
@@ -135,7 +135,7 @@ export const undoOperationAction = ({
           work ??= carry(run, plan, index);
           return work;
         };
-        await Promise.all(targets.splice(0, things.length).map((target) => run.carry(target, once)));
+        await Promise.all(targets.splice(0, things.length).map((target) => run.runTarget(target, once)));
       }
     },
   });

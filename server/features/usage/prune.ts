@@ -142,7 +142,7 @@ export const pruneHostsAction = (deps: PruneDeps): Action<Input, PrunePlan> => (
   name: 'pruneHosts',
   permission: 'host:prune',
   input: input as z.ZodType<Input>,
-  named: ({ hosts }) => hosts.map((name) => ({ kind: 'HOST', name })),
+  namedTargets: ({ hosts }) => hosts.map((name) => ({ kind: 'HOST', name })),
   resolve: async (asked, requester) => {
     const scope = deps.scopeOf(requester);
     const found = [...new Set(asked.hosts)].map((id) => findHost(deps.hosts, id, scope));
@@ -162,7 +162,7 @@ export const pruneHostsAction = (deps: PruneDeps): Action<Input, PrunePlan> => (
       locks: found.map(({ id }) => `disk:${id}`),
     };
   },
-  reachable: async ({ hosts }) => hosts.every(({ host }) => deps.links.of(host) !== null),
+  isReachable: async ({ hosts }) => hosts.every(({ host }) => deps.links.of(host) !== null),
   validate: async ({ hosts }) => {
     for (const { host: id } of hosts) {
       const host = deps.hosts.find(id);
@@ -175,7 +175,7 @@ export const pruneHostsAction = (deps: PruneDeps): Action<Input, PrunePlan> => (
     return { warnings };
   },
   execute: (run, plan) =>
-    run.each(
+    run.forEachTarget(
       async ({ id }) => {
         const own = plan.hosts.find(({ host }) => host === id);
         if (own) await free(deps, run, own, plan.allImages);

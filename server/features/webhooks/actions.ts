@@ -5,7 +5,7 @@ import { hints } from '../../../shared/hints.ts';
 import { within } from '../../access/rights.ts';
 import type { ScopeOf } from '../../hosts/actions.ts';
 import { defineAction } from '../../operations/action.ts';
-import { answerOfOne } from '../../operations/answer.ts';
+import { runSingleTarget } from '../../operations/answer.ts';
 import { optional } from '../../operations/input.ts';
 import { Failure, interrupted, nameTaken } from '../../platform/failure.ts';
 import { uuidv7 } from '../../platform/ids.ts';
@@ -96,7 +96,7 @@ export const createWebhookAction = (deps: WebhookDeps) =>
   defineAction({
     name: 'createWebhook',
     permission: 'webhook:write',
-    ownData: true,
+    writesServerData: true,
     input: z.object({
       name: webhookName,
       url: addressInput(deps.linkLocalAllowed),
@@ -104,7 +104,7 @@ export const createWebhookAction = (deps: WebhookDeps) =>
       clusters: optional(clustersInput),
     }),
     secrets: ['url'],
-    named: ({ name }) => [{ kind: 'WEBHOOK', name }],
+    namedTargets: ({ name }) => [{ kind: 'WEBHOOK', name }],
     resolve: async ({ url, ...input }, requester) => {
       checkAddress(deps, url, requester);
       checkClusters(deps, input.clusters, requester);
@@ -127,7 +127,7 @@ export const createWebhookAction = (deps: WebhookDeps) =>
       checkName(deps, name, id);
     },
     execute: (run, { sealed, id, name, host, alarms, clusters }) =>
-      answerOfOne<Shown>(run, async () => {
+      runSingleTarget<Shown>(run, async () => {
         const changes = [{ path: 'host', old: null, new: host }];
         // Made by an earlier process: nobody has its secret, and rotateWebhookSecret gives another.
         if (deps.webhooks.find(id)) {
@@ -158,7 +158,7 @@ export const updateWebhookAction = (deps: WebhookDeps) =>
   defineAction({
     name: 'updateWebhook',
     permission: 'webhook:write',
-    ownData: true,
+    writesServerData: true,
     input: z
       .object({
         id: z.string().min(1),
@@ -179,7 +179,7 @@ export const updateWebhookAction = (deps: WebhookDeps) =>
         { path: ['id'], message: 'has no change' },
       ),
     secrets: ['url'],
-    named: ({ id }) => [{ kind: 'WEBHOOK', name: id }],
+    namedTargets: ({ id }) => [{ kind: 'WEBHOOK', name: id }],
     resolve: async ({ url, ...input }, requester) => {
       const webhook = findWebhook(deps, input.id, requester);
       if (url !== null) checkAddress(deps, url, requester);
@@ -200,7 +200,7 @@ export const updateWebhookAction = (deps: WebhookDeps) =>
       plan.hostBefore = deps.webhooks.find(plan.id)?.host ?? plan.hostBefore;
     },
     execute: (run, { id, name, sealed, host, hostBefore, alarms, clusters, allClusters, enabled }) =>
-      run.each(async () => {
+      run.forEachTarget(async () => {
         const url = sealed === null ? null : unseal(deps, sealed, id);
         if (!deps.webhooks.find(id)) throw new Failure('NOT_FOUND', `no webhook ${id}`, 'list webhooks');
         const now = deps.clock.now();
@@ -232,19 +232,19 @@ export const rotateWebhookSecretAction = (deps: WebhookDeps) =>
   defineAction({
     name: 'rotateWebhookSecret',
     permission: 'webhook:write',
-    ownData: true,
+    writesServerData: true,
     input: z.object({
       id: z.string().min(1),
       overlapHours: optional(z.number().min(0).max(720), 24),
     }),
-    named: ({ id }) => [{ kind: 'WEBHOOK', name: id }],
+    namedTargets: ({ id }) => [{ kind: 'WEBHOOK', name: id }],
     resolve: async (input, requester) => ({
       ...placed(findWebhook(deps, input.id, requester), deps.scopeOf(requester)),
       // In the plan, so that a server that goes on does not take away the one before by making another.
       plan: { ...input, sealed: deps.seal.encrypt(newSecret(), `plan ${input.id}`) },
     }),
     execute: (run, { id, overlapHours, sealed }) =>
-      answerOfOne<Shown>(run, async () => {
+      runSingleTarget<Shown>(run, async () => {
         const secret = unseal(deps, sealed, id);
         const now = deps.clock.now();
         const until = new Date(now.getTime() + overlapHours * hourMs);
@@ -273,12 +273,12 @@ export const deleteWebhookAction = (deps: WebhookDeps) =>
   defineAction({
     name: 'deleteWebhook',
     permission: 'webhook:write',
-    ownData: true,
+    writesServerData: true,
     input: z.object({ id: z.string().min(1) }),
-    named: ({ id }) => [{ kind: 'WEBHOOK', name: id }],
+    namedTargets: ({ id }) => [{ kind: 'WEBHOOK', name: id }],
     resolve: async ({ id }, requester) => ({
       ...placed(findWebhook(deps, id, requester), deps.scopeOf(requester)),
       plan: { id },
     }),
-    execute: (run, { id }) => run.each(() => deps.webhooks.remove(id)),
+    execute: (run, { id }) => run.forEachTarget(() => deps.webhooks.remove(id)),
   });

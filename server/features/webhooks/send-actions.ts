@@ -13,15 +13,15 @@ export const testWebhookAction = (deps: WebhookDeps) =>
   defineAction({
     name: 'testWebhook',
     permission: 'webhook:write',
-    ownData: true,
+    writesServerData: true,
     input: z.object({ id: z.string().min(1) }),
-    named: ({ id }) => [{ kind: 'WEBHOOK', name: id }],
+    namedTargets: ({ id }) => [{ kind: 'WEBHOOK', name: id }],
     resolve: async ({ id }, requester) => ({
       ...placed(findWebhook(deps, id, requester), deps.scopeOf(requester)),
       plan: { id, delivery: newId() },
     }),
     execute: async (run, { id, delivery }) => {
-      await run.each(async () => {
+      await run.forEachTarget(async () => {
         const known = await deps.deliveries.find(delivery);
         if (!known)
           await deps.deliveries.addAlone(delivery, id, {
@@ -49,9 +49,9 @@ export const redeliverAction = (deps: WebhookDeps) =>
   defineAction({
     name: 'redeliver',
     permission: 'webhook:write',
-    ownData: true,
+    writesServerData: true,
     input: z.object({ delivery: z.string().min(1) }),
-    named: ({ delivery }) => [{ kind: 'WEBHOOK_DELIVERY', name: delivery }],
+    namedTargets: ({ delivery }) => [{ kind: 'WEBHOOK_DELIVERY', name: delivery }],
     resolve: async ({ delivery }, requester) => {
       const found = await deps.deliveries.find(delivery);
       const scope = deps.scopeOf(requester);
@@ -76,7 +76,7 @@ export const redeliverAction = (deps: WebhookDeps) =>
         );
     },
     execute: (run, { delivery, webhook }) =>
-      run.each(async () => {
+      run.forEachTarget(async () => {
         await deps.webhooks.change(
           webhook,
           () => ({}),

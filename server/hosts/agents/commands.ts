@@ -113,7 +113,7 @@ export const changeHost = async <Name extends CommandName>(
 ): Promise<Completion<Name>> => {
   const result = await commands.carryOut(command);
   if (result.outcome === 'FAILED' || result.outcome === 'REFUSED') throw failureOf(result);
-  command.run.unknown(result.outcome === 'UNKNOWN');
+  command.run.setUnknown(result.outcome === 'UNKNOWN');
   return result;
 };
 

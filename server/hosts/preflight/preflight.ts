@@ -255,7 +255,7 @@ export const preflightAction = (parts: Deps) =>
     name: 'preflight',
     permission: 'host:preflight',
     input,
-    named: ({ hosts }) => hosts.map(({ host }) => ({ kind: 'HOST', name: host })),
+    namedTargets: ({ hosts }) => hosts.map(({ host }) => ({ kind: 'HOST', name: host })),
     resolve: async (plan, requester) => {
       const scope = parts.scopeOf(requester);
       const { cluster } = plan;
@@ -275,7 +275,7 @@ export const preflightAction = (parts: Deps) =>
         locks: found.map(({ id }) => `host:${id}`),
       };
     },
-    reachable: async ({ hosts }) => hosts.every(({ host }) => parts.links.of(host) !== null),
+    isReachable: async ({ hosts }) => hosts.every(({ host }) => parts.links.of(host) !== null),
     validate: async ({ hosts }) => {
       for (const { host } of hosts) answeringHost(parts, host);
     },
@@ -288,7 +288,7 @@ export const preflightAction = (parts: Deps) =>
         ({ links, findings }) => `${links.length} links, ${findings.length} findings`,
       );
       run.report(readiness);
-      await run.each(async () => undefined);
+      await run.forEachTarget(async () => undefined);
       run.observed(began);
     },
   });

@@ -3,7 +3,7 @@ import type { Operation as Row } from '../../../prisma/generated/client.ts';
 import { finalStates, openStates } from '../../../shared/operation-states.ts';
 import { builder, guarded, keysetArgs } from '../../graphql/builder.ts';
 import { keysetPage } from '../../graphql/pagination.ts';
-import { type Operation, operationOf } from '../operation.ts';
+import { fromOperationRow, type Operation } from '../operation.ts';
 import { OperationFilter } from './filter.ts';
 import { OperationRef } from './operation.ts';
 
@@ -52,7 +52,7 @@ builder.queryFields((t) => ({
               orderBy: { id: order },
               take,
             })
-          ).map((row: Row) => operationOf(row)),
+          ).map((row: Row) => fromOperationRow(row)),
       );
     },
   }),

@@ -215,7 +215,7 @@ export const decommissionNodesAction = (deps: MembershipDeps & DrainDeps) => {
     name: 'decommissionNodes',
     permission: 'node:remove',
     input,
-    named: namedNodes,
+    namedTargets: namedNodes,
     resolve: async ({ force, deadlineSeconds: seconds, ...nodes }, requester) => {
       const resolved = resolveNodes(
         deps.find,
@@ -232,7 +232,7 @@ export const decommissionNodesAction = (deps: MembershipDeps & DrainDeps) => {
       const members = resolved.plan.nodeIds.flatMap((id) => hosts.ofMember(id)?.id ?? []);
       return { ...resolved, locks: [...(resolved.locks ?? []), ...members.map((id) => `host:${id}`)] };
     },
-    reachable: async (plan) =>
+    isReachable: async (plan) =>
       plan.leaving.every((id) => deps.links.of(id) !== null) && (await demotionReachable(deps, plan)),
     validate,
     // One by one, the leader last: each may be a manager, and what runs on one may move to the next.
@@ -241,7 +241,7 @@ export const decommissionNodesAction = (deps: MembershipDeps & DrainDeps) => {
       const order = demotionOrder(asAsked(first.nodes, plan.nodeIds)).map(({ id }) => id);
       run.operation.targets.sort((a, b) => order.indexOf(a.id ?? '') - order.indexOf(b.id ?? ''));
       const progress = createTaskProgress(run);
-      await run.each(async (target) => {
+      await run.forEachTarget(async (target) => {
         const { id } = target;
         if (id !== null) await decommissionOne(run, plan, target, id, (left) => progress(id, left));
       });

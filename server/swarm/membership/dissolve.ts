@@ -121,7 +121,7 @@ export const dissolveClusterAction = (deps: MembershipDeps) => {
     name: 'dissolveCluster',
     permission: 'cluster:force',
     input,
-    named: ({ cluster }) => [{ kind: 'CLUSTER', name: cluster }],
+    namedTargets: ({ cluster }) => [{ kind: 'CLUSTER', name: cluster }],
     resolve: async (asked, requester) => {
       const cluster = findCluster(clusters, asked.cluster, deps.scopeOf, requester);
       const members = inOrder(cluster, connectedMembers(cluster));
@@ -139,10 +139,10 @@ export const dissolveClusterAction = (deps: MembershipDeps) => {
         ],
       };
     },
-    reachable: async ({ members }) => members.every(({ hostId }) => links.of(hostId) !== null),
+    isReachable: async ({ members }) => members.every(({ hostId }) => links.of(hostId) !== null),
     validate,
     execute: async (run, { cluster, members }) => {
-      await run.each(async (target) => {
+      await run.forEachTarget(async (target) => {
         const member = members.find(({ hostId }) => hostId === target.id);
         if (!member) return;
         await leaveOne(deps, run, member.hostId, member.nodeId, member.manager);

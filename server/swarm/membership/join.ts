@@ -12,7 +12,7 @@ import type { ProbePorts } from '../../hosts/preflight/probe-ports.ts';
 import {
   type Authorize,
   defineAction,
-  type Resolved,
+  type ResolvedAction,
   type Run,
   type ValidationResult,
 } from '../../operations/action.ts';
@@ -242,8 +242,8 @@ export const joinHostsAction = (deps: MembershipDeps) => {
     name: 'joinHosts',
     permission: 'host:join',
     input,
-    named: ({ hosts: asked }) => asked.map(({ host }) => ({ kind: 'HOST', name: host })),
-    resolve: async (plan, requester): Promise<Resolved<Plan>> => {
+    namedTargets: ({ hosts: asked }) => asked.map(({ host }) => ({ kind: 'HOST', name: host })),
+    resolve: async (plan, requester): Promise<ResolvedAction<Plan>> => {
       const cluster = findCluster(clusters, plan.cluster, deps.scopeOf, requester);
       const found = plan.hosts.map(({ host }) => findHost(hosts, host, deps.scopeOf(requester)));
       const restored = plan.hosts.map((asked, index) => {
@@ -267,12 +267,12 @@ export const joinHostsAction = (deps: MembershipDeps) => {
         ],
       };
     },
-    reachable: async (plan) =>
+    isReachable: async (plan) =>
       plan.hosts.every(({ host }) => deps.links.of(host) !== null) && (await read.reachable(plan.cluster)),
     validate: (plan) => judge(deps, plan),
     // Managers one by one: each of them changes the raft group.
     execute: (run, plan) =>
-      run.each(
+      run.forEachTarget(
         async (target) => {
           const asked = plan.hosts.find(({ host }) => host === target.id);
           const host = asked && hosts.find(asked.host);

@@ -162,7 +162,7 @@ export const leaveSwarmAction = (deps: MembershipDeps) => {
     name: 'leaveSwarm',
     permission: 'host:leave',
     input,
-    named: ({ hosts: asked }) => asked.map((name) => ({ kind: 'HOST', name })),
+    namedTargets: ({ hosts: asked }) => asked.map((name) => ({ kind: 'HOST', name })),
     resolve: async (asked, requester) => {
       const { found, clusterId } = findHostsOfOneCluster(hosts, asked.hosts, deps.scopeOf(requester));
       if (asked.force && !deps.authorize(requester.actor, 'cluster:force', clusterId))
@@ -180,7 +180,7 @@ export const leaveSwarmAction = (deps: MembershipDeps) => {
         ],
       };
     },
-    reachable: async ({ clusterId, members, force }) =>
+    isReachable: async ({ clusterId, members, force }) =>
       members.every(({ hostId }) => links.of(hostId) !== null) &&
       (force ||
         clusterId === null ||
@@ -192,7 +192,7 @@ export const leaveSwarmAction = (deps: MembershipDeps) => {
     execute: async (run, { clusterId, members, force }) => {
       const memberOf = (target: Target) => members.find(({ hostId }) => hostId === target.id);
       if (force) {
-        await run.each(async (target) => {
+        await run.forEachTarget(async (target) => {
           const { hostId, nodeId = null } = memberOf(target) ?? {};
           if (hostId && nodeId !== null) await leaveOneByForce(deps, run, clusterId, { hostId, nodeId });
         });
@@ -205,7 +205,7 @@ export const leaveSwarmAction = (deps: MembershipDeps) => {
           order.indexOf(members.find((member) => member.hostId === hostId)?.nodeId ?? '');
         run.operation.targets.sort((a, b) => rank(a.id) - rank(b.id));
       }
-      await run.each(async (target) => {
+      await run.forEachTarget(async (target) => {
         const member = memberOf(target);
         if (!member || member.nodeId === null) return;
         const { hostId, nodeId } = member;

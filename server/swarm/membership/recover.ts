@@ -192,7 +192,7 @@ export const recoverClusterAction = (deps: MembershipDeps) => {
     name: 'recoverCluster',
     permission: 'cluster:force',
     input,
-    named: ({ host }) => [{ kind: 'HOST', name: host }],
+    namedTargets: ({ host }) => [{ kind: 'HOST', name: host }],
     resolve: async (asked, requester) => {
       const cluster = findCluster(clusters, asked.cluster, deps.scopeOf, requester);
       const host = findHost(hosts, asked.host, deps.scopeOf(requester));
@@ -214,10 +214,10 @@ export const recoverClusterAction = (deps: MembershipDeps) => {
         ],
       };
     },
-    reachable: async ({ host }) => links.of(host) !== null,
+    isReachable: async ({ host }) => links.of(host) !== null,
     validate,
     execute: (run, plan) =>
-      run.each(async () => {
+      run.forEachTarget(async () => {
         const { nodeId, advertiseAddr, listenAddr, dataPathAddr } = plan;
         const cluster = clusters.find(plan.cluster);
         // Another count than the swarm's own would begin a rotation of its CA.

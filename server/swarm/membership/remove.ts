@@ -129,7 +129,7 @@ export const removeNodesAction = (deps: MembershipDeps & { find: FindNodes }) =>
     name: 'removeNodes',
     permission: 'node:remove',
     input,
-    named: namedNodes,
+    namedTargets: namedNodes,
     resolve: async ({ force, ...nodes }, requester) =>
       resolveNodes(
         deps.find,
@@ -139,7 +139,7 @@ export const removeNodesAction = (deps: MembershipDeps & { find: FindNodes }) =>
         (cluster) => [`role:${cluster}`, `availability:${cluster}`],
         { allowPrefix: false },
       ),
-    reachable: ({ clusterId }) => change.reachable(clusterId),
+    isReachable: ({ clusterId }) => change.reachable(clusterId),
     validate: async ({ clusterId, nodeIds, force }) => {
       const state = await change.readForChange(clusterId);
       const targets = presentNodes(state, nodeIds);
@@ -147,7 +147,7 @@ export const removeNodesAction = (deps: MembershipDeps & { find: FindNodes }) =>
       return judgeRemoval(state.nodes, targets);
     },
     execute: (run, { clusterId, force }) =>
-      run.each(async (target) => {
+      run.forEachTarget(async (target) => {
         if (target.id === null) return;
         const state = await change.readForChange(clusterId);
         const node = state.nodes.find(({ id }) => id === target.id);

@@ -72,7 +72,7 @@ export const unlockHostsAction = (deps: MembershipDeps) => {
         `the host is now node ${seen}, not ${nodeId}`,
         'check the host: skep host ls',
       );
-    run.unknown(false);
+    run.setUnknown(false);
     run.observed(clock.now());
     return active ? 'ACTIVE' : 'PENDING';
   };
@@ -91,7 +91,7 @@ export const unlockHostsAction = (deps: MembershipDeps) => {
     permission: 'cluster:update',
     input,
     secrets: ['unlockKey'],
-    named: ({ hosts: asked }) => asked.map((name) => ({ kind: 'HOST', name })),
+    namedTargets: ({ hosts: asked }) => asked.map((name) => ({ kind: 'HOST', name })),
     resolve: async (asked, requester) => {
       const { found, clusterId } = findHostsOfOneCluster(hosts, asked.hosts, deps.scopeOf(requester));
       const members = found.map(({ id, membership }) => ({ hostId: id, nodeId: membership?.nodeId ?? null }));
@@ -102,7 +102,7 @@ export const unlockHostsAction = (deps: MembershipDeps) => {
         locks: found.map(({ id }) => `host:${id}`),
       };
     },
-    reachable: async ({ members }) => members.every(({ hostId }) => links.of(hostId) !== null),
+    isReachable: async ({ members }) => members.every(({ hostId }) => links.of(hostId) !== null),
     validate: async ({ clusterId, members, keyGiven }) => {
       const cluster = clusterId === null ? null : clusters.find(clusterId);
       if (cluster) checkWritable(cluster);
@@ -124,18 +124,18 @@ export const unlockHostsAction = (deps: MembershipDeps) => {
     execute: async (run, { clusterId, members, keyGiven }) => {
       const readOnce = async (): Promise<string> => {
         if (clusterId === null) throw keyNeeded('the host’s cluster is unknown');
-        await run.secretRead();
+        await run.recordSecretRead();
         return readUnlockKey(deps, clusterId);
       };
       let fromManager: Promise<string> | null = null;
       /** Null: it was given to an earlier process, and is not kept. */
       const keyOf = async (): Promise<string | null> => {
-        if (keyGiven) return run.given.unlockKey ?? null;
+        if (keyGiven) return run.secrets.unlockKey ?? null;
         fromManager ??= readOnce();
         return fromManager;
       };
       // All at once: the first of several answers only when there is a leader, which may take the others.
-      await run.each(
+      await run.forEachTarget(
         async (target) => {
           const member = members.find(({ hostId }) => hostId === target.id);
           if (!member) return;
@@ -158,7 +158,7 @@ export const unlockHostsAction = (deps: MembershipDeps) => {
             if (result.failure?.code === 'UNLOCK_KEY_INVALID')
               throw invalid(keyGiven, result.failure.message);
             if (result.outcome === 'FAILED' || result.outcome === 'REFUSED') throw failureOf(result);
-            run.unknown(result.outcome === 'UNKNOWN');
+            run.setUnknown(result.outcome === 'UNKNOWN');
           });
           const state = await run.step('observe', hostId, () => observe(run, hostId, nodeId));
           if (state === 'PENDING')

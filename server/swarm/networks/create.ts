@@ -211,7 +211,7 @@ export const createNetworkAction = (deps: NetworkDeps) => {
     name: 'createNetwork',
     permission: 'network:write',
     input,
-    named: ({ name }) => [{ kind: 'NETWORK', name }],
+    namedTargets: ({ name }) => [{ kind: 'NETWORK', name }],
     resolve: async (asked, requester) => {
       findCluster(clusters, asked.cluster, scopeOf, requester);
       return {
@@ -225,7 +225,7 @@ export const createNetworkAction = (deps: NetworkDeps) => {
         locks: [`networks:${asked.cluster}`],
       };
     },
-    reachable: ({ cluster }) => canAskManager(deps, cluster),
+    isReachable: ({ cluster }) => canAskManager(deps, cluster),
     validate: async (plan) => {
       const cluster = getWritableCluster(deps, plan.cluster);
       const allowances = authorizeHostAccess(unknownFieldsOf(plan), { ...plan, mayPrivileged: false });
@@ -236,7 +236,7 @@ export const createNetworkAction = (deps: NetworkDeps) => {
       return { guards, warnings: [...warnings, ...ofHosts(deps, plan), ...ofIpv6(deps, plan)] };
     },
     execute: (run, plan) =>
-      run.each(async (target) => {
+      run.forEachTarget(async (target) => {
         const { cluster, spec: more, mayControlEngine: _, ...wanted } = plan;
         const spec = more ? { ...requestOf(wanted), ...more } : null;
         const { outcome, result } = await run.step('create', null, (tell) =>

@@ -17,7 +17,7 @@ export const removeNetworkAction = (deps: ObjectDeps) =>
     name: 'removeNetwork',
     permission: 'network:write',
     input,
-    named: ({ network }) => [{ kind: 'NETWORK', name: network }],
+    namedTargets: ({ network }) => [{ kind: 'NETWORK', name: network }],
     resolve: async ({ cluster, network: ref }, requester) => {
       findWritableCluster(deps, cluster, requester);
       const before = findNetwork((await readNetworks(deps, cluster, true)).networks, ref);
@@ -30,7 +30,7 @@ export const removeNetworkAction = (deps: ObjectDeps) =>
         locks: [`networks:${cluster}`],
       };
     },
-    reachable: ({ cluster }) => canAskManager(deps, cluster),
+    isReachable: ({ cluster }) => canAskManager(deps, cluster),
     validate: async ({ cluster, networkId, name }, operation) => {
       getWritableCluster(deps, cluster);
       const { networks, services } = await readNetworks(deps, cluster);
@@ -51,7 +51,7 @@ export const removeNetworkAction = (deps: ObjectDeps) =>
         );
     },
     execute: (run, { cluster, networkId }) =>
-      run.each(async () => {
+      run.forEachTarget(async () => {
         const body = { kind: 'RemoveNetwork', network: networkId } as const;
         await run.step('remove', networkId, (tell) =>
           changeThroughManager(deps, run, cluster, { step: 'remove', body }, tell),

@@ -46,13 +46,13 @@ export const setNodeAvailabilityAction = ({
     name: 'setNodeAvailability',
     permission: 'node:availability',
     input,
-    named: namedNodes,
+    namedTargets: namedNodes,
     // Two that take nodes away at once could each leave the other's as the last: those go one after the other.
     resolve: async ({ availability, ...nodes }, requester) =>
       resolveNodes(find, nodes, requester, { availability }, (cluster) =>
         availability === 'ACTIVE' ? [] : [`availability:${cluster}`],
       ),
-    reachable: ({ clusterId }) => change.reachable(clusterId),
+    isReachable: ({ clusterId }) => change.reachable(clusterId),
     validate: async ({ clusterId, nodeIds, availability }, operation) => {
       const state = await change.readForChange(clusterId);
       const targets = presentNodes(state, nodeIds);
@@ -62,7 +62,7 @@ export const setNodeAvailabilityAction = ({
       return { ...preview, guards: guards.validate(operation, state.nodes, targets) };
     },
     execute: (run, { clusterId, availability }) =>
-      run.each(
+      run.forEachTarget(
         async (target) => {
           if (target.id === null) return;
           await setAvailability({ change }, run, clusterId, target.id, availability);

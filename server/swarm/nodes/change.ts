@@ -166,7 +166,7 @@ export const createChangeNode = ({
           },
           { timeoutMs: observeMs, intervalMs: 50 },
         );
-        run.unknown(false);
+        run.setUnknown(false);
         if (state === 'gone')
           throw new Failure(
             'NODE_NOT_FOUND',

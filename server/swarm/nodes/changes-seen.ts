@@ -1,5 +1,5 @@
 // What an operation changed of its nodes, as the watcher saw it: an operation that a restart interrupted does not know it.
-import type { ChangesSeen } from '../../operations/add-seen.ts';
+import type { FindObservedChanges } from '../../operations/add-seen.ts';
 import type { PreparedRead } from '../../platform/database/prepared-sql.ts';
 import type { Change } from '../../platform/events/event.ts';
 import { pastEvents } from '../../platform/events/past-events.ts';
@@ -11,7 +11,7 @@ const isSetByPeople = ({ path }: Change): boolean => /^(?:role|availability|labe
 
 /** In their order; each path begins with the id of its node. */
 export const createNodeChangesSeen =
-  (sql: PreparedRead): ChangesSeen =>
+  (sql: PreparedRead): FindObservedChanges =>
   async ({ id, targets }) => {
     const seen: Change[] = [];
     for (const { kind, id: subjectId } of targets) {

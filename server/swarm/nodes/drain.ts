@@ -91,14 +91,14 @@ export const drainNodesAction = (deps: DrainDeps) => {
     name: 'drainNodes',
     permission: 'node:availability',
     input,
-    named: namedNodes,
+    namedTargets: namedNodes,
     resolve: async ({ deadlineSeconds: seconds, parallel, ...nodes }, requester) =>
       resolveNodes(deps.find, nodes, requester, {
         deadlineSeconds: seconds,
         parallel,
         earlier: {},
       }),
-    reachable: ({ clusterId }) => change.reachable(clusterId),
+    isReachable: ({ clusterId }) => change.reachable(clusterId),
     validate: async (plan, operation) => {
       const state = await change.readForChange(plan.clusterId);
       const targets = presentNodes(state, plan.nodeIds);
@@ -126,7 +126,7 @@ export const drainNodesAction = (deps: DrainDeps) => {
         const tasks = await workload.ofNode(plan.clusterId, id).catch(() => []);
         progress(id, tasks.filter(hasNotEnded).length);
       }
-      await run.each(
+      await run.forEachTarget(
         async (target) => {
           if (target.id !== null) await drainOne(run, plan, target, target.id, progress);
         },

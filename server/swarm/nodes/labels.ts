@@ -82,10 +82,10 @@ export const updateNodeLabelsAction = ({
     name: 'updateNodeLabels',
     permission: 'node:label',
     input,
-    named: namedNodes,
+    namedTargets: namedNodes,
     resolve: async ({ set, remove, ...nodes }, requester) =>
       resolveNodes(find, nodes, requester, { set, remove }),
-    reachable: ({ clusterId }) => change.reachable(clusterId),
+    isReachable: ({ clusterId }) => change.reachable(clusterId),
     validate: async ({ clusterId, nodeIds, set, remove }, { dryRun }) => {
       // Nothing here refuses, so only a dry run reads the cluster again.
       const [state, running] = await Promise.all([
@@ -108,7 +108,7 @@ export const updateNodeLabelsAction = ({
     },
     onlyCommands: true,
     execute: (run, { clusterId, set, remove }) =>
-      run.each(
+      run.forEachTarget(
         async (target) => {
           if (target.id === null) return;
           await change.apply(run, clusterId, target.id, { setLabels: set, removeLabels: remove }, (node) =>

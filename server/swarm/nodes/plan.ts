@@ -3,7 +3,7 @@
 import * as z from 'zod';
 import { hints } from '../../../shared/hints.ts';
 import type { Requester } from '../../audit/actor.ts';
-import type { Resolved } from '../../operations/action.ts';
+import type { ResolvedAction } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
@@ -29,7 +29,7 @@ export const resolveNodes = <Extra extends object>(
   extra: Extra,
   locks: (clusterId: string) => readonly string[] = () => [],
   options: { allowPrefix?: boolean } = {},
-): Resolved<NodesPlan & Extra> => {
+): ResolvedAction<NodesPlan & Extra> => {
   const found = find.all(refs, cluster, requester, options);
   return {
     clusterId: found.cluster.id,

@@ -189,9 +189,9 @@ export const promoteNodesAction = (deps: RoleDeps) =>
     name: 'promoteNodes',
     permission: 'node:promote',
     input: nodesInput,
-    named: namedNodes,
+    namedTargets: namedNodes,
     resolve: async (input, requester) => resolveNodes(deps.find, input, requester, {}, roleLock),
-    reachable: ({ clusterId }) => deps.change.reachable(clusterId),
+    isReachable: ({ clusterId }) => deps.change.reachable(clusterId),
     validate: async ({ clusterId, nodeIds }) => {
       const state = await deps.change.readForRoles(clusterId);
       return weighPromotion(deps, state.nodes, presentNodes(state, nodeIds));
@@ -207,7 +207,7 @@ export const promoteNodesAction = (deps: RoleDeps) =>
         run,
         order.map(({ id }) => id),
       );
-      await run.each(async (target) => {
+      await run.forEachTarget(async (target) => {
         if (target.id === null) return;
         const state = await deps.change.readForRoles(clusterId);
         const [node] = presentNodes(state, [target.id]);
@@ -229,9 +229,9 @@ export const demoteNodesAction = (deps: RoleDeps) =>
     name: 'demoteNodes',
     permission: 'node:demote',
     input: nodesInput,
-    named: namedNodes,
+    namedTargets: namedNodes,
     resolve: async (input, requester) => resolveNodes(deps.find, input, requester, {}, roleLock),
-    reachable: (plan) => demotionReachable(deps, plan),
+    isReachable: (plan) => demotionReachable(deps, plan),
     validate: async ({ clusterId, nodeIds }) => {
       const state = await deps.change.readForRoles(clusterId);
       return weighDemotion(deps, clusterId, state.nodes, presentNodes(state, nodeIds));
@@ -242,7 +242,7 @@ export const demoteNodesAction = (deps: RoleDeps) =>
         run,
         demotionOrder(asAsked(first.nodes, nodeIds)).map(({ id }) => id),
       );
-      await run.each(async (target) => {
+      await run.forEachTarget(async (target) => {
         if (target.id === null) return;
         const state = await deps.change.readForChange(clusterId);
         const [node] = presentNodes(state, [target.id]);

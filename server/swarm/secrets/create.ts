@@ -28,7 +28,7 @@ export const createKeptAction = (deps: ObjectDeps, kind: KeptKind) => {
     permission: `${one}:write`,
     input: withValue(fields, most),
     secrets: ['value'],
-    named: ({ name }) => [{ kind, name }],
+    namedTargets: ({ name }) => [{ kind, name }],
     resolve: async ({ cluster, name, labels, driver, templateDriver }, requester) => {
       findCluster(deps.clusters, cluster, deps.scopeOf, requester);
       return {
@@ -38,7 +38,7 @@ export const createKeptAction = (deps: ObjectDeps, kind: KeptKind) => {
         locks: [`${one}:${cluster}:${name}`],
       };
     },
-    reachable: ({ cluster }) => canAskManager(deps, cluster),
+    isReachable: ({ cluster }) => canAskManager(deps, cluster),
     validate: async ({ cluster, name }) => {
       getWritableCluster(deps, cluster);
       const { kept } = await readKept(deps, kind, cluster, true);
@@ -49,6 +49,6 @@ export const createKeptAction = (deps: ObjectDeps, kind: KeptKind) => {
           'choose another name; a value cannot be changed',
         );
     },
-    execute: (run, plan) => run.each((target) => makeKept(deps, kind, run, target, plan)),
+    execute: (run, plan) => run.forEachTarget((target) => makeKept(deps, kind, run, target, plan)),
   });
 };

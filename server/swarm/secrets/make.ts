@@ -60,7 +60,7 @@ const send = async (
   { cluster, name, labels, driver, templateDriver }: Making,
   tell: (detail: string) => void,
 ): Promise<Completion<'CreateSecret' | 'CreateConfig'>> => {
-  const { value } = run.given;
+  const { value } = run.secrets;
   const spec = {
     ...(driver && { Driver: { Name: driver } }),
     ...(templateDriver && { Templating: { Name: templateDriver } }),

@@ -49,7 +49,7 @@ export const removeKeptAction = (deps: ObjectDeps, kind: KeptKind) => {
     name: `remove${one.charAt(0).toUpperCase()}${one.slice(1)}`,
     permission: `${one}:write`,
     input: inputs[kind] as z.ZodType<Input>,
-    named: (input) => [{ kind, name: refOf(input) }],
+    namedTargets: (input) => [{ kind, name: refOf(input) }],
     resolve: async (input, requester) => {
       const { cluster } = input;
       findWritableCluster(deps, cluster, requester);
@@ -61,7 +61,7 @@ export const removeKeptAction = (deps: ObjectDeps, kind: KeptKind) => {
         locks: [`${one}:${cluster}:${name}`],
       };
     },
-    reachable: ({ cluster }) => canAskManager(deps, cluster),
+    isReachable: ({ cluster }) => canAskManager(deps, cluster),
     validate: async ({ cluster, id, name }, operation) => {
       getWritableCluster(deps, cluster);
       const { kept, services } = await readKept(deps, kind, cluster);
@@ -75,6 +75,6 @@ export const removeKeptAction = (deps: ObjectDeps, kind: KeptKind) => {
           'remove it from these services, or remove the services',
         );
     },
-    execute: (run, { cluster, id }) => run.each(() => dropKept(deps, kind, run, cluster, id)),
+    execute: (run, { cluster, id }) => run.forEachTarget(() => dropKept(deps, kind, run, cluster, id)),
   });
 };

@@ -1,7 +1,7 @@
 // When a service is as it was asked for: enough tasks of its present spec run, and its update has ended.
 // As Docker's CLI does it: https://github.com/docker/cli/blob/master/cli/command/service/progress/progress.go
 
-import type { Run, Tell } from '../../operations/action.ts';
+import type { Run, UpdateStep } from '../../operations/action.ts';
 import type { Target } from '../../operations/operation.ts';
 import { skipTarget } from '../../operations/skip-rest.ts';
 import { waitFor } from '../../operations/wait.ts';
@@ -89,7 +89,7 @@ export const converge = async (
   run: Run,
   target: Target,
   expected: Expected,
-  tell: Tell,
+  tell: UpdateStep,
   progress: (done: number, total: number) => void,
 ): Promise<ServiceRead | null> => {
   const { clusterId, serviceId, deadline, known, earlier, rollingBack = false, unchanged = false } = expected;
@@ -106,7 +106,7 @@ export const converge = async (
     if (seen instanceof Failure) return null;
     if (seen === null) return 'gone';
     last = seen;
-    run.unknown(false);
+    run.setUnknown(false);
     if (expected.detach) return seen;
     const status = unchanged ? null : seen.service.updateStatus;
     if (status?.state === 'rollback_started' && !rollingBack) why = status.message;

@@ -112,8 +112,8 @@ export const createServiceAction = (deps: ServicesDeps) => {
   const create = async (run: Run, plan: Plan, tell: (detail: string) => void): Promise<string> => {
     const { clusterId } = plan;
     const given = givenIn(plan, run.resumed);
-    const env = givenEnv(run.given);
-    const credentials = run.given.credentials ?? null;
+    const env = givenEnv(run.secrets);
+    const credentials = run.secrets.credentials ?? null;
     if ((plan.envGiven && env === null) || (plan.credentialsGiven && credentials === null))
       return findEarlier(run, plan);
     const pulled = { after: pulledWith(given, null), before: null, given: credentials };
@@ -142,7 +142,7 @@ export const createServiceAction = (deps: ServicesDeps) => {
     permission: 'service:write',
     input,
     secrets: ['env', 'credentials'],
-    named: ({ name }) => [{ kind: 'SERVICE', name }],
+    namedTargets: ({ name }) => [{ kind: 'SERVICE', name }],
     resolve: async (
       { cluster: id, name, mode, env, spec, deadlineSeconds, detach, credentials, resolveImage, ...own },
       requester,
@@ -172,7 +172,7 @@ export const createServiceAction = (deps: ServicesDeps) => {
         locks: [`service-name:${id}:${name}`],
       };
     },
-    reachable: ({ clusterId }) => services.reachable(clusterId),
+    isReachable: ({ clusterId }) => services.reachable(clusterId),
     validate: async (plan, { dryRun, actor }) => {
       const { clusterId, name } = plan;
       const wanted = givenIn(plan, false);
@@ -210,7 +210,7 @@ export const createServiceAction = (deps: ServicesDeps) => {
       return { warnings };
     },
     execute: (run, plan) =>
-      run.each(async (target) => {
+      run.forEachTarget(async (target) => {
         target.id ??= await run.step('create', null, (tell) => create(run, plan, tell));
         const serviceId = target.id;
         if (setsSwap(plan.spec)) {

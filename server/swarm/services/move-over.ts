@@ -122,7 +122,7 @@ export const moveOver = async (
     }
   };
 
-  await run.carry(made, (target) =>
+  await run.runTarget(made, (target) =>
     makeKept(deps, kind, run, target, { cluster: clusterId, name: plan.name, labels: plan.labels }),
   );
   // Nothing was begun but this: its failure is that of all.
@@ -131,7 +131,7 @@ export const moveOver = async (
   for (const target of targets.slice(1)) {
     const hasFailed = targets.some(({ state }) => state === 'FAILED' || state === 'UNKNOWN');
     if (hasFailed || (run.cancel.aborted && target.state === 'PENDING')) break;
-    await run.carry(target, (one) => (one.kind === 'SERVICE' ? told(move(one)) : removeOld()));
+    await run.runTarget(target, (one) => (one.kind === 'SERVICE' ? told(move(one)) : removeOld()));
   }
   skipRest(run, ({ kind: of, id }) => {
     if (of === 'SERVICE') return `it still uses ${old.name}`;

@@ -2,7 +2,7 @@
 
 import type { Requester } from '../../audit/actor.ts';
 import type { Hosts } from '../../hosts/registry.ts';
-import type { Authorize, Resolved } from '../../operations/action.ts';
+import type { Authorize, ResolvedAction } from '../../operations/action.ts';
 import type { Target } from '../../operations/operation.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { Cluster } from '../clusters/cluster.ts';
@@ -37,7 +37,7 @@ export const resolveService = async <Extra extends object>(
   { cluster: id, service: ref }: { cluster: string; service: string },
   requester: Requester,
   extra: Extra,
-): Promise<Resolved<{ clusterId: string; serviceId: string } & Extra>> => {
+): Promise<ResolvedAction<{ clusterId: string; serviceId: string } & Extra>> => {
   const cluster = findWritableCluster(deps, id, requester);
   const { service } = await namedService(deps, cluster, ref);
   return {

@@ -94,7 +94,7 @@ const warnOfOld = async (deps: RegistryDeps, run: Run, plan: Plan, more: string)
 /** Its tasks stay as they are: only who pulls its image later needs them. */
 const renew = async (deps: RegistryDeps, run: Run, clusterId: string, target: Target): Promise<void> => {
   const serviceId = target.id ?? '';
-  const release = await run.hold([lockOf(serviceId)], busyMs);
+  const release = await run.acquireLocks([lockOf(serviceId)], busyMs);
   try {
     const { service } = await presentService(deps, clusterId, serviceId, [target]);
     if (service.updateStatus?.state === 'updating')
@@ -122,7 +122,7 @@ export const saveRegistryCredentialsAction = (deps: RegistryDeps) =>
     permission: 'registry:write',
     input: saveInput,
     secrets: ['password'],
-    named: ({ registry: name }) => [target(name)],
+    namedTargets: ({ registry: name }) => [target(name)],
     resolve: async ({ cluster: ref, registry: name, username, updateServices }, requester) => {
       const { id: clusterId } = findCluster(deps.clusters, ref, deps.scopeOf, requester);
       const saved = placed({ clusterId, registry: name, username, updateServices });
@@ -141,8 +141,8 @@ export const saveRegistryCredentialsAction = (deps: RegistryDeps) =>
       const [own, ...services] = run.operation.targets;
       const before = deps.registries.list(clusterId).find((one) => one.registry === name);
       if (own)
-        await run.carry(own, async () => {
-          const { password } = run.given;
+        await run.runTarget(own, async () => {
+          const { password } = run.secrets;
           if (password === undefined)
             throw new Failure(
               'INTERRUPTED',
@@ -157,7 +157,7 @@ export const saveRegistryCredentialsAction = (deps: RegistryDeps) =>
           run.changed(name, [{ path: 'username', old: before?.username ?? null, new: username }]);
         });
       if (own?.state !== 'SUCCEEDED') return skipRest(run);
-      for (const service of services) await run.carry(service, (one) => renew(deps, run, clusterId, one));
+      for (const service of services) await run.runTarget(service, (one) => renew(deps, run, clusterId, one));
       if (!plan.updateServices)
         await warnOfOld(deps, run, plan, 'until you update them. To do that now, use updateServices');
     },
@@ -168,7 +168,7 @@ export const removeRegistryCredentialsAction = (deps: RegistryDeps) =>
     name: 'removeRegistryCredentials',
     permission: 'registry:write',
     input: z.object(about),
-    named: ({ registry: name }) => [target(name)],
+    namedTargets: ({ registry: name }) => [target(name)],
     resolve: async ({ cluster: ref, registry: name }, requester) => {
       const { id, name: cluster } = findCluster(deps.clusters, ref, deps.scopeOf, requester);
       if (!deps.registries.list(id).some((one) => one.registry === name))
@@ -180,7 +180,7 @@ export const removeRegistryCredentialsAction = (deps: RegistryDeps) =>
       return placed({ clusterId: id, registry: name });
     },
     execute: (run, plan) =>
-      run.each(async () => {
+      run.forEachTarget(async () => {
         await deps.registries.remove(plan.clusterId, plan.registry);
         await warnOfOld(
           deps,

@@ -31,11 +31,11 @@ export const removeServiceAction = (deps: RemoveDeps) =>
     name: 'removeService',
     permission: 'service:write',
     input,
-    named: ({ service }) => [{ kind: 'SERVICE', name: service }],
+    namedTargets: ({ service }) => [{ kind: 'SERVICE', name: service }],
     resolve: async ({ deadlineSeconds, ...named }, requester) =>
       resolveService(deps, named, requester, { deadlineSeconds, nodeIds: [] as string[] }),
     interrupts: isStuck(deps),
-    reachable: ({ clusterId }) => deps.services.reachable(clusterId),
+    isReachable: ({ clusterId }) => deps.services.reachable(clusterId),
     validate: async (plan, { targets }) => {
       const cluster = getWritableCluster(deps, plan.clusterId);
       const { tasks } = await presentService(deps, plan.clusterId, plan.serviceId, targets);
@@ -45,7 +45,7 @@ export const removeServiceAction = (deps: RemoveDeps) =>
       return { warnings: mixedEngines(cluster) };
     },
     execute: (run, { clusterId, serviceId, deadlineSeconds, nodeIds }) =>
-      run.each(async (target) => {
+      run.forEachTarget(async (target) => {
         const before = await deps.services.one(clusterId, serviceId);
         await run.step('remove', serviceId, async (tell) => {
           const body = { kind: 'RemoveService' as const, service: serviceId };
@@ -79,7 +79,7 @@ export const removeServiceAction = (deps: RemoveDeps) =>
             `${target.name} is removed, but some of its tasks have not ended`,
             'see the tasks of the nodes: skep node ps',
           );
-        run.unknown(false);
+        run.setUnknown(false);
         run.observed(gone);
         if (before) run.changed(serviceId, diffValues(setByPeople(before.service), null));
       }),

@@ -34,7 +34,7 @@ export const rollbackServiceAction = (deps: ServicesDeps) =>
     name: 'rollbackService',
     permission: 'service:write',
     input,
-    named: ({ service }) => [{ kind: 'SERVICE', name: service }],
+    namedTargets: ({ service }) => [{ kind: 'SERVICE', name: service }],
     resolve: async ({ deadlineSeconds, detach, ...named }, requester) =>
       resolveService(deps, named, requester, {
         ...rightsOf(deps, requester, named.cluster),
@@ -43,7 +43,7 @@ export const rollbackServiceAction = (deps: ServicesDeps) =>
       }),
     // The update that it rolls back may never end by itself.
     interrupts: (other) => updating.has(other.action) || isStuck(deps)(other),
-    reachable: ({ clusterId }) => deps.services.reachable(clusterId),
+    isReachable: ({ clusterId }) => deps.services.reachable(clusterId),
     validate: async ({ clusterId, serviceId, ...rights }, { targets }) => {
       const cluster = getWritableCluster(deps, clusterId);
       const read = await presentService(deps, clusterId, serviceId, targets);
@@ -70,7 +70,7 @@ export const rollbackServiceAction = (deps: ServicesDeps) =>
       return { warnings };
     },
     execute: (run, { clusterId, serviceId, deadlineSeconds, detach, ...rights }) =>
-      run.each((target) =>
+      run.forEachTarget((target) =>
         changeService(deps, run, target, {
           clusterId,
           deadlineSeconds,

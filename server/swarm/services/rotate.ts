@@ -121,7 +121,7 @@ export const rotateKeptAction = (deps: ServicesDeps, kind: KeptKind) => {
     permission: `${one}:write`,
     input: withValue(inputs[kind] as typeof inputs.SECRET, most),
     secrets: ['value'],
-    named: (input) => [{ kind, name: refOf(input) }],
+    namedTargets: (input) => [{ kind, name: refOf(input) }],
     resolve: async (input, requester) => {
       const { id: clusterId } = findWritableCluster(deps, input.cluster, requester);
       if (!deps.authorize(requester.actor, 'service:write', clusterId))
@@ -163,7 +163,7 @@ export const rotateKeptAction = (deps: ServicesDeps, kind: KeptKind) => {
         ],
       };
     },
-    reachable: async ({ clusterId }) =>
+    isReachable: async ({ clusterId }) =>
       (await canAskManager(deps, clusterId)) && (await deps.services.reachable(clusterId)),
     validate,
     execute: (run, plan) => moveOver(deps, kind, run, plan),

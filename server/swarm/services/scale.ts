@@ -30,7 +30,7 @@ export const scaleServiceAction = (deps: ServicesDeps) =>
     name: 'scaleService',
     permission: 'service:write',
     input,
-    named: ({ services }) => services.map(({ service }) => ({ kind: 'SERVICE', name: service })),
+    namedTargets: ({ services }) => services.map(({ service }) => ({ kind: 'SERVICE', name: service })),
     resolve: async ({ cluster: ref, services, deadlineSeconds, detach }, requester) => {
       const cluster = findWritableCluster(deps, ref, requester);
       const found = await Promise.all(
@@ -55,7 +55,7 @@ export const scaleServiceAction = (deps: ServicesDeps) =>
       };
     },
     interrupts: isStuck(deps),
-    reachable: ({ clusterId }) => deps.services.reachable(clusterId),
+    isReachable: ({ clusterId }) => deps.services.reachable(clusterId),
     validate: async ({ clusterId, replicas }, { dryRun, actor, targets }) => {
       const cluster = getWritableCluster(deps, clusterId);
       const warnings: Warning[] = [];
@@ -84,7 +84,7 @@ export const scaleServiceAction = (deps: ServicesDeps) =>
     execute: (run, { clusterId, replicas, deadlineSeconds, detach }) => {
       const sum = createSum((done, total) => run.progress({ done, total, unit: 'tasks' }));
       for (const [id, wanted] of Object.entries(replicas)) sum(id, 0, wanted);
-      return run.each(
+      return run.forEachTarget(
         async (target) => {
           const serviceId = target.id ?? '';
           await changeService(

@@ -74,7 +74,7 @@ export const updateServiceAction = (deps: ServicesDeps) =>
     permission: 'service:write',
     input,
     secrets: ['env', 'setEnv', 'credentials'],
-    named: ({ service }) => [{ kind: 'SERVICE', name: service }],
+    namedTargets: ({ service }) => [{ kind: 'SERVICE', name: service }],
     resolve: async (
       { cluster, service, env, setEnv, removeEnv, spec, from, forceUpdate, deadlineSeconds, detach, ...more },
       requester,
@@ -128,7 +128,7 @@ export const updateServiceAction = (deps: ServicesDeps) =>
       return resolved;
     },
     interrupts: isStuck(deps),
-    reachable: ({ clusterId }) => deps.services.reachable(clusterId),
+    isReachable: ({ clusterId }) => deps.services.reachable(clusterId),
     validate: async (plan, { dryRun, actor, targets }) => {
       const { clusterId, serviceId, envGiven, forceUpdate, edit } = plan;
       const wanted = givenIn(plan, false);
@@ -202,11 +202,11 @@ export const updateServiceAction = (deps: ServicesDeps) =>
       return { warnings };
     },
     execute: (run, plan) =>
-      run.each(async (target) => {
+      run.forEachTarget(async (target) => {
         const { clusterId, serviceId, deadlineSeconds, detach, forceUpdate, allowances, edit } = plan;
-        const env = givenEnv(run.given);
-        const credentials = run.given.credentials ?? null;
-        const setEnv = givenEnv(run.given, 'setEnv');
+        const env = givenEnv(run.secrets);
+        const credentials = run.secrets.credentials ?? null;
+        const setEnv = givenEnv(run.secrets, 'setEnv');
         const isLost =
           (plan.envGiven && env === null) ||
           (edit?.setsEnv && setEnv === null) ||

@@ -36,15 +36,15 @@ const defineClusterAction = <Extra>(
   defineAction({
     name,
     permission: 'cluster:update',
-    ownData: true,
+    writesServerData: true,
     input: z.intersection(z.object({ cluster: z.string().min(1) }), extra),
-    named: ({ cluster }) => [{ kind: 'CLUSTER', name: cluster }],
+    namedTargets: ({ cluster }) => [{ kind: 'CLUSTER', name: cluster }],
     resolve: async (plan, requester) => {
       const { id, name } = findCluster(clusters, plan.cluster, scopeOf, requester);
       return { clusterId: id, plan, targets: [{ kind: 'CLUSTER', id, name }], locks: [`spec:${id}`] };
     },
     validate: (plan) => validate(requireCluster(clusters, plan.cluster), plan),
-    execute: (run, plan) => run.each(() => work(plan.cluster, plan, run)),
+    execute: (run, plan) => run.forEachTarget(() => work(plan.cluster, plan, run)),
   });
 
 /** Adopts a cluster that Skep did not create: allows changes to it and pins its CA digest. */

@@ -106,7 +106,7 @@ export const initClusterAction = ({
     name: 'initCluster',
     permission: 'cluster:init',
     input: inputSchema,
-    named: ({ host }) => [{ kind: 'HOST', name: host }],
+    namedTargets: ({ host }) => [{ kind: 'HOST', name: host }],
     resolve: async (input, requester) => {
       const host = findHost(hosts, input.host, scopeOf(requester));
       const advertiseAddr = input.advertiseAddr ?? (host.report && onlyAddress(host.report));
@@ -123,7 +123,7 @@ export const initClusterAction = ({
         locks: [`host:${host.id}`, ...(input.name ? [`name:${input.name}`] : [])],
       };
     },
-    reachable: async ({ host }) => links.of(host) !== null,
+    isReachable: async ({ host }) => links.of(host) !== null,
     validate: async (plan) => {
       const host = requireFreeHost({ hosts, links }, plan.host);
       if (clusters.list().some(({ name }) => name === plan.name)) throw nameTaken(plan.name, 'cluster');
@@ -148,7 +148,7 @@ export const initClusterAction = ({
     execute: async (run, { host: hostId, name, ...args }) => {
       const release = discover.claim(hostId);
       try {
-        await run.each(async () => {
+        await run.forEachTarget(async () => {
           const created = await run.step('init', hostId, async () => {
             await changeHost(commands, { run, hostId, step: 'init', body: { kind: 'InitSwarm', ...args } });
             // The host's report decides the result, even after an unknown outcome.

@@ -5,7 +5,7 @@ import * as z from 'zod';
 import type { ResultOf } from '../../../../protocol/results.ts';
 import type { ScopeOf } from '../../../hosts/actions.ts';
 import { defineAction, type Run } from '../../../operations/action.ts';
-import { answerOfOne, refuseUnanswered } from '../../../operations/answer.ts';
+import { assertCallerPresent, runSingleTarget } from '../../../operations/answer.ts';
 import { untilSeen } from '../../../operations/wait.ts';
 import { Failure } from '../../../platform/failure.ts';
 import { anyValue } from '../changes/attribution.ts';
@@ -72,9 +72,9 @@ export const revealJoinTokenAction = (deps: SpecDeps) =>
       if (cluster) deps.managers.first(cluster);
     },
     execute: (run, { cluster: id, role }) =>
-      answerOfOne(run, async () => {
-        refuseUnanswered(run, 'token');
-        await run.secretRead();
+      runSingleTarget(run, async () => {
+        assertCallerPresent(run, 'token');
+        await run.recordSecretRead();
         const { token, address } = await readJoinToken(deps, id, role);
         await recordTokenTime(deps.clusters, id, role, 'revealedAt', deps.clock.now(), run);
         return { token, command: `docker swarm join --token ${token} ${address}` };
@@ -84,12 +84,12 @@ export const revealJoinTokenAction = (deps: SpecDeps) =>
 export const rotateJoinTokenAction = (deps: SpecDeps) =>
   defineAction({
     ...tokenActionBase('rotateJoinToken', 'secret:rotate', deps),
-    reachable: ({ cluster: id }) => deps.read.reachable(id),
+    isReachable: ({ cluster: id }) => deps.read.reachable(id),
     validate: async (plan) => {
       plan.digestBefore = (await readWritableCluster(deps, plan.cluster)).swarm.tokens[plan.role];
     },
     execute: (run, { cluster: id, role, digestBefore }) =>
-      run.each(async (target) => {
+      run.forEachTarget(async (target) => {
         const digest = await run.step('rotate', target.id, async () => {
           const { outcome, result } = await changeThroughManager(deps, run, id, {
             step: 'rotate',

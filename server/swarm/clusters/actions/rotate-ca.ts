@@ -79,12 +79,12 @@ export const rotateCaAction = (deps: SpecDeps) =>
     name: 'rotateCA',
     permission: 'secret:rotate',
     input: inputSchema,
-    named: ({ cluster }) => [{ kind: 'CLUSTER', name: cluster }],
+    namedTargets: ({ cluster }) => [{ kind: 'CLUSTER', name: cluster }],
     resolve: async (plan, requester) => {
       const { id, name } = findCluster(deps.clusters, plan.cluster, deps.scopeOf, requester);
       return { clusterId: id, plan, targets: [{ kind: 'CLUSTER', id, name }], locks: [`spec:${id}`] };
     },
-    reachable: ({ cluster }) => deps.read.reachable(cluster),
+    isReachable: ({ cluster }) => deps.read.reachable(cluster),
     validate: async ({ cluster: id }) => {
       const { swarm, nodes } = await readWritableCluster(deps, id);
       return {
@@ -108,7 +108,7 @@ export const rotateCaAction = (deps: SpecDeps) =>
       };
     },
     execute: (run, { cluster: id, deadlineSeconds }) =>
-      run.each(async (target) => {
+      run.forEachTarget(async (target) => {
         const { from, forceRotate } = await run.step('rotate', id, async () => {
           const begun = await recordRotation(deps, run, id);
           const sent = updateSwarmSpec(deps, run, id, { forceRotate: begun.forceRotate }, [
@@ -137,7 +137,7 @@ export const rotateCaAction = (deps: SpecDeps) =>
               if (run.cancel.aborted) return 'cancelled' as const;
               const state = await deps.read.fresh(id).catch(ignoreFailure);
               if (!state || rotationsOf(state.swarm.spec) < forceRotate) return null;
-              run.unknown(false);
+              run.setUnknown(false);
               hasStarted = true;
               missing = reportProgress(run, state, setDetail);
               return state.swarm.rootRotationInProgress ? null : state;

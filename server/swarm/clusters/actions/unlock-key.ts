@@ -2,7 +2,7 @@
 // mutation and is never stored. https://docs.docker.com/engine/swarm/swarm_manager_locking/
 import * as z from 'zod';
 import { defineAction } from '../../../operations/action.ts';
-import { answerOfOne, refuseUnanswered } from '../../../operations/answer.ts';
+import { assertCallerPresent, runSingleTarget } from '../../../operations/answer.ts';
 import type { Warning } from '../../../operations/operation.ts';
 import { untilSeen } from '../../../operations/wait.ts';
 import { Failure } from '../../../platform/failure.ts';
@@ -69,9 +69,9 @@ export const revealUnlockKeyAction = (deps: SpecDeps) =>
       if (cluster) deps.managers.first(cluster);
     },
     execute: (run, { cluster: id }) =>
-      answerOfOne(run, async () => {
-        refuseUnanswered(run, 'key');
-        await run.secretRead();
+      runSingleTarget(run, async () => {
+        assertCallerPresent(run, 'key');
+        await run.recordSecretRead();
         const unlockKey = await readUnlockKey(deps, id);
         if (unlockKey === '') return null;
         await recordUnlockKeyTime(deps.clusters, id, 'revealedAt', deps.clock.now(), run.operation.id);
@@ -83,7 +83,7 @@ export const revealUnlockKeyAction = (deps: SpecDeps) =>
 export const rotateUnlockKeyAction = (deps: SpecDeps) =>
   defineAction({
     ...keyActionBase('rotateUnlockKey', 'secret:rotate', deps),
-    reachable: ({ cluster: id }) => deps.read.reachable(id),
+    isReachable: ({ cluster: id }) => deps.read.reachable(id),
     validate: async (plan) => {
       const { cluster: id } = plan;
       const { swarm, nodes } = await readWritableCluster(deps, id);
@@ -107,7 +107,7 @@ export const rotateUnlockKeyAction = (deps: SpecDeps) =>
       };
     },
     execute: (run, { cluster: id, digestBefore }) =>
-      run.each(async () => {
+      run.forEachTarget(async () => {
         const result = await run.step('rotate', id, () =>
           updateSwarmSpec(deps, run, id, { rotateUnlockKey: true }, [{ path: 'unlockKey', value: anyValue }]),
         );

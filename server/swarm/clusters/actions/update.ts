@@ -61,7 +61,7 @@ export const updateClusterAction = (deps: SpecDeps) =>
     name: 'updateCluster',
     permission: 'cluster:update',
     input: inputSchema,
-    named: ({ cluster }) => [{ kind: 'CLUSTER', name: cluster }],
+    namedTargets: ({ cluster }) => [{ kind: 'CLUSTER', name: cluster }],
     resolve: async ({ cluster: id, externalCas, ...desired }, requester) => {
       if (externalCas === null && Object.values(desired).every((value) => value === null))
         throw new Failure('BAD_USER_INPUT', 'input has no setting to change', 'set at least one');
@@ -73,7 +73,7 @@ export const updateClusterAction = (deps: SpecDeps) =>
         locks: [`spec:${id}`],
       };
     },
-    reachable: ({ cluster }) => deps.read.reachable(cluster),
+    isReachable: ({ cluster }) => deps.read.reachable(cluster),
     validate: async ({ cluster: id, wanted: desired }) => {
       const { swarm } = await readWritableCluster(deps, id);
       return {
@@ -81,7 +81,7 @@ export const updateClusterAction = (deps: SpecDeps) =>
       };
     },
     execute: (run, { cluster: id, wanted: desired, externalCas }) =>
-      run.each(async () => {
+      run.forEachTarget(async () => {
         const values = toSpecValues(desired);
         const result = await run.step('update', id, () =>
           updateSwarmSpec(deps, run, id, { ...desired, externalCas: externalCas ?? null }, [

@@ -3,7 +3,7 @@
 import { X509Certificate } from 'node:crypto';
 import { sh } from '../../../../shared/shell-word.ts';
 import type { Hosts } from '../../../hosts/registry.ts';
-import { inWords, type NextStep, nextStep } from '../../../operations/next-step.ts';
+import { formatNextStep, type NextStep, nextStep } from '../../../operations/next-step.ts';
 import { withoutNewCertificate } from '../changes/ca-rotation.ts';
 import type { Cluster, TokenRole } from '../cluster.ts';
 import type { NodeObservation } from '../observe/observation.ts';
@@ -221,4 +221,4 @@ export const remindersOf = (cluster: Cluster, hosts: Hosts, now: Date): Reminder
         ...ofUnlockKey(cluster),
         ...ofRoot(cluster, now),
         ...ofTokens(cluster, now),
-      ].map((told) => ({ ...told, hint: inWords(told.next) }));
+      ].map((told) => ({ ...told, hint: formatNextStep(told.next) }));

@@ -74,7 +74,7 @@ const sendUntilAccepted = async <Name extends CommandName>(
       const result = await commands.carryOut({ run, hostId, step: nameOf(step, sent), body, expectations });
       sent += 1;
       if (result.outcome === 'DONE' || result.outcome === 'UNKNOWN') {
-        run.unknown(result.outcome === 'UNKNOWN');
+        run.setUnknown(result.outcome === 'UNKNOWN');
         const tookMs = run.clock.monotonicMs() - began;
         if (tookMs > slowAnswerMs)
           tell(`the engine took ${Math.round(tookMs / 1_000)} seconds to answer; ${slowCauses}`);

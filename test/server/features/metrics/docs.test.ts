@@ -18,7 +18,7 @@ const { families, scrape } = createMetrics({
   clusters: { list: none, onForgotten: () => undefined },
   hosts: { list: none },
   declarations: { list: none },
-  operations: { open: none },
+  operations: { listOpen: none },
   heads: { newest: () => null },
   usage: { ofHost: () => null, ofServices: none },
   problems: { list: none },
