@@ -5,8 +5,8 @@ import { resolve } from 'node:path';
 import { Command, CommanderError, Option } from 'commander';
 import * as z from 'zod';
 import { askServer } from './api/local-requests.ts';
-import { BackupFault } from './features/backup/fault.ts';
-import { makeBackup } from './features/backup/make.ts';
+import { BackupError } from './features/backup/fault.ts';
+import { createBackup } from './features/backup/make.ts';
 import type { Manifest } from './features/backup/manifest.ts';
 import { moveToPostgres, moveToSqlite } from './features/backup/move.ts';
 import { restoreBackup } from './features/backup/restore.ts';
@@ -43,7 +43,7 @@ const backup = async (options: BackupOptions, command: Command, migrations: stri
   const toStdout = options.to === '-';
   if (toStdout && process.stdout.isTTY)
     command.error('error: --to - writes the backup to standard output; redirect that to a file or program');
-  const { manifest, file, leftOut } = await makeBackup({
+  const { manifest, file, skippedFiles } = await createBackup({
     data: resolve(options.data),
     postgres: options.database ?? null,
     to: toStdout ? process.stdout : options.to,
@@ -56,7 +56,7 @@ const backup = async (options: BackupOptions, command: Command, migrations: stri
   (toStdout ? printToStderr : print)(
     `${file ?? 'The backup'} is saved and verified${toStdout ? ' while it was written' : ''}:\n${formatManifest(manifest)}`,
   );
-  for (const name of leftOut)
+  for (const name of skippedFiles)
     printToStderr(`note: ${name} in the data folder is not from Skep, so the backup does not contain it`);
 };
 
@@ -65,13 +65,13 @@ const restore = async (
   migrations: string,
 ): Promise<void> => {
   const data = resolve(to);
-  const { manifest, aside } = await restoreBackup({ from, data, force, migrations });
+  const { manifest, previousContentDir } = await restoreBackup({ from, data, force, migrations });
   if (manifest === null)
     return print(
       `Finished an earlier, interrupted restore of ${data}. To restore ${from} as well, run this again with --force.`,
     );
   print(`${data} is restored:\n${formatManifest(manifest)}`);
-  if (aside !== null) print(`The previous files are in ${aside}.`);
+  if (previousContentDir !== null) print(`The previous files are in ${previousContentDir}.`);
   if (process.getuid?.() === 0 && statSync(data).uid === 0)
     print('The files belong to root. If the server runs as another user, change their owner (chown -R).');
   print(formatNextSteps(data, manifest));
@@ -262,10 +262,10 @@ export const runCommand = async (args: readonly string[], migrations: string): P
   } catch (error) {
     // Commander has already printed the usage error or the help.
     if (error instanceof CommanderError) return error.exitCode === 0 ? 0 : exitCodes.usage;
-    const suffix = error instanceof BackupFault ? '.' : '';
+    const suffix = error instanceof BackupError ? '.' : '';
     printToStderr(
       `skep-server ${args[0]}: ${error instanceof Error ? error.message : String(error)}${suffix}`,
     );
-    return error instanceof BackupFault && error.kind === 'bad' ? exitCodes.invalidBackup : exitCodes.failed;
+    return error instanceof BackupError && error.kind === 'bad' ? exitCodes.invalidBackup : exitCodes.failed;
   }
 };

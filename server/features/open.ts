@@ -1,4 +1,5 @@
-// The features that rest on the swarms, put together: their parts before there are operations, and what they watch after.
+// Creates the features that build on the swarm layer. Their services are created before the operations exist;
+// their watchers start afterwards.
 
 import type { Holders } from '../access/holders.ts';
 import type { Audited } from '../audit/audited.ts';
@@ -10,7 +11,7 @@ import type { Operations } from '../operations/operations.ts';
 import type { ClusterDeps } from '../swarm/clusters/deps.ts';
 import type { Swarm } from '../swarm/open.ts';
 import { createDeclarations } from './fleet/declarations.ts';
-import { createPlanFleet } from './fleet/plan.ts';
+import { createFleetPlanner } from './fleet/plan.ts';
 import { createWatchDrift } from './fleet/watch.ts';
 import { createReadLogs } from './logs/read-logs.ts';
 import { createRecordAccess } from './logs/record-access.ts';
@@ -58,7 +59,7 @@ export const openFeatures = async ({
   const declarations = await createDeclarations({ db, events, clusters, clock });
   const usage = createUsage({ hosts, clock });
   const { parseStack, parseFleet, stop: stopParsers } = createParsers();
-  const planFleet = createPlanFleet(
+  const planFleet = createFleetPlanner(
     {
       clusters,
       managers,
@@ -111,12 +112,15 @@ export const openFeatures = async ({
     }),
     away: createAway(hosts),
     ...webhooks,
-    /** A change could not be put on record, or one could again. */
-    recorded: (could: boolean): void => {
-      problems.recorded(could);
-      webhooks.recorded(could);
+    /** Reports whether the latest change could be written to the audit log. */
+    recorded: (succeeded: boolean): void => {
+      problems.recorded(succeeded);
+      webhooks.recorded(succeeded);
     },
-    /** Begins to watch. @returns what ends it. */
+    /**
+     * Starts the watchers.
+     * @returns a function that stops them.
+     */
     watch: async (operations: Operations): Promise<() => Promise<unknown>> => {
       const drift = createWatchDrift({
         declarations,

@@ -1,4 +1,4 @@
-// The program of a parser thread: it reads one stack or fleet document for each message.
+// Entry point of a parser worker thread. It parses one stack or fleet document per message.
 import { parentPort } from 'node:worker_threads';
 import type { Stack } from '../../stack-file/stack.ts';
 import { Failure, type FailureCode, type FailureDetails } from '../platform/failure.ts';
@@ -9,7 +9,9 @@ export type ParserRequest =
   | { kind: 'stack'; name: string; source: SourceTexts }
   | { kind: 'fleet'; text: string };
 
-/** Each service is a JSON text, so that the main thread can decode them in slices and not all at once. */
+/**
+ * Each service is a JSON string, so that the main thread can decode them in batches instead of all at once.
+ */
 export type EncodedStack = Omit<Stack, 'services'> & { services: string[] };
 
 export type ParserResponse =
@@ -29,7 +31,7 @@ parentPort?.on('message', async (request: ParserRequest) => {
   try {
     respond({ result: await parse(request) });
   } catch (error) {
-    // A defect ends the thread, and the main thread reports it for this request.
+    // An unexpected error terminates the thread, and the main thread reports it for this request.
     if (!(error instanceof Failure)) throw error;
     respond({
       failure: { code: error.code, message: error.message, hint: error.hint, details: error.details },

@@ -1,4 +1,5 @@
-// Reads stack files and fleet documents in worker threads, so that a large file does not delay other callers.
+// Parses stack files and fleet documents in worker threads, so that a large file does not delay other
+// callers.
 import { Worker, type WorkerOptions } from 'node:worker_threads';
 import type { Stack } from '../../stack-file/stack.ts';
 import { Failure } from '../platform/failure.ts';
@@ -25,26 +26,32 @@ const startWorker = (options: WorkerOptions): Worker =>
 const limits = {
   timeoutMs: 30_000,
   memoryMb: 768,
-  // A fleet document can have 100 stacks, which are read at the same time.
+  // A fleet document can have 100 stacks, which are parsed concurrently.
   maxQueued: 500,
   maxQueuedSize: 128 * 1_048_576,
   idleMs: 300_000,
 };
 /** Smaller inputs have a thread of their own, so that they never wait behind a large one. */
-const smallSize = 65_536;
+const maxSmallInputSize = 65_536;
 
 export const createParsers = () => {
   const createQueue = () => createWorkerQueue<ParserRequest, ParserResponse>(startWorker, limits);
   const [small, large] = [createQueue(), createQueue()];
 
-  /** @param describe names the input in a refusal */
+  /** @param describe names the input in an error message. */
   const parse = async (request: ParserRequest, size: number, describe: () => string) => {
     // Validating a large input took tens of milliseconds, and so does copying it to the thread.
-    if (size > smallSize) await yieldToEventLoop();
-    const response = await (size <= smallSize ? small : large).run(request, size).catch((error: unknown) => {
-      if (!(error instanceof WorkerLimitError)) throw error;
-      throw new Failure('BAD_USER_INPUT', `${describe()}: ${error.message}`, 'split it; nothing was changed');
-    });
+    if (size > maxSmallInputSize) await yieldToEventLoop();
+    const response = await (size <= maxSmallInputSize ? small : large)
+      .run(request, size)
+      .catch((error: unknown) => {
+        if (!(error instanceof WorkerLimitError)) throw error;
+        throw new Failure(
+          'BAD_USER_INPUT',
+          `${describe()}: ${error.message}`,
+          'split it; nothing was changed',
+        );
+      });
     if ('result' in response) return response.result;
     const { code, message, hint, details } = response.failure;
     throw new Failure(code, message, hint, details);

@@ -2,7 +2,7 @@
 import { chmodSync, existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { makeFolder } from '../../shared/make-folder.ts';
-import { isHalfRestored, isMoved } from '../features/backup/data-folder.ts';
+import { isHalfRestored, isMovedToPostgres } from '../features/backup/data-folder.ts';
 import { applyMigrations } from '../platform/database/apply-migrations.ts';
 import { createDatabase, type Database, databaseOf } from '../platform/database/database.ts';
 import type { DatabaseError } from '../platform/database/database-error.ts';
@@ -59,7 +59,7 @@ export const openDatabase = async ({
       { log },
     );
   }
-  if (isMoved(folder))
+  if (isMovedToPostgres(folder))
     throw new Error(
       `the data of ${folder} was moved to PostgreSQL: set SKEP_DATABASE, or move it back with skep-server move --from`,
     );

@@ -1,4 +1,5 @@
-// A backup as one file: tar within gzip, the manifest first. `tar xzf` opens it as well.
+// Packs and unpacks backups. A backup is a gzipped tar file with the manifest first, so `tar xzf` also opens
+// it.
 import { createHash } from 'node:crypto';
 import { statSync, writeFileSync } from 'node:fs';
 import { open, readdir, readFile } from 'node:fs/promises';
@@ -8,38 +9,39 @@ import { pipeline } from 'node:stream/promises';
 import { create, extract, list, type ReadEntry } from 'tar';
 import { sh } from '../../../shared/shell-word.ts';
 import { digestOf } from '../../audit/sealed-file.ts';
-import { isOfBackup, manifestName } from './data-folder.ts';
-import { BackupFault } from './fault.ts';
-import { formatVersion, type Manifest, manifestBegin, manifestShape } from './manifest.ts';
+import { isBackupPath, manifestFileName } from './data-folder.ts';
+import { BackupError } from './fault.ts';
+import { formatVersion, type Manifest, manifestHeaderSchema, manifestSchema } from './manifest.ts';
 
-/** It is read as a whole; a file of the history takes 200 bytes of it. */
+/** The manifest is read into memory at once. Each sealed audit log file adds 200 bytes to it. */
 const maxManifestBytes = 16 * 1_024 * 1_024;
 
-const bad = (message: string, cause?: unknown): BackupFault => new BackupFault('bad', message, { cause });
+const invalidBackup = (message: string, cause?: unknown): BackupError =>
+  new BackupError('bad', message, { cause });
 
-const pathsIn = async (folder: string): Promise<string[]> =>
+const listFiles = async (folder: string): Promise<string[]> =>
   (await readdir(folder, { recursive: true }))
     .map(String)
-    .filter((path) => path !== manifestName && statSync(join(folder, path)).isFile())
+    .filter((path) => path !== manifestFileName && statSync(join(folder, path)).isFile())
     .sort();
 
-/** Writes `manifest.json` into a folder, and the folder into a stream. */
-export const pack = async (
+/** Writes `manifest.json` into the folder, then archives the folder to a stream. */
+export const packBackup = async (
   folder: string,
-  about: Omit<Manifest, 'files'>,
+  metadata: Omit<Manifest, 'files'>,
   out: Writable,
 ): Promise<Manifest> => {
   const files: Manifest['files'] = [];
-  for (const path of await pathsIn(folder))
+  for (const path of await listFiles(folder))
     files.push({
       path,
       size: statSync(join(folder, path)).size,
       sha256: await digestOf(join(folder, path)),
     });
-  const manifest = { ...about, files };
-  writeFileSync(join(folder, manifestName), `${JSON.stringify(manifest, null, 2)}\n`, { mode: 0o600 });
-  const names = [manifestName, ...files.map(({ path }) => path)];
-  // `follow`: sealed parts stand in the folder as links to where they are.
+  const manifest = { ...metadata, files };
+  writeFileSync(join(folder, manifestFileName), `${JSON.stringify(manifest, null, 2)}\n`, { mode: 0o600 });
+  const names = [manifestFileName, ...files.map(({ path }) => path)];
+  // `follow` is needed because sealed files are staged as symbolic links to the originals.
   const archive = create({ cwd: folder, gzip: true, portable: true, follow: true, strict: true }, names);
   await pipeline(Readable.from(archive), out);
   return manifest;
@@ -50,39 +52,39 @@ const parseManifest = (text: string): Manifest => {
   try {
     json = JSON.parse(text);
   } catch (cause) {
-    throw bad(`its ${manifestName} is not JSON`, cause);
+    throw invalidBackup(`its ${manifestFileName} is not JSON`, cause);
   }
-  const begin = manifestBegin.safeParse(json);
-  if (!begin.success) throw bad(`its ${manifestName} is not from a Skep backup`);
-  if (begin.data.formatVersion > formatVersion)
-    throw bad(
-      `it was made by Skep ${begin.data.skepVersion} in format ${begin.data.formatVersion}, but this version reads only up to ${formatVersion}; use that version of Skep`,
+  const header = manifestHeaderSchema.safeParse(json);
+  if (!header.success) throw invalidBackup(`its ${manifestFileName} is not from a Skep backup`);
+  if (header.data.formatVersion > formatVersion)
+    throw invalidBackup(
+      `it was made by Skep ${header.data.skepVersion} in format ${header.data.formatVersion}, but this version reads only up to ${formatVersion}; use that version of Skep`,
     );
-  const whole = manifestShape.safeParse(json);
-  if (!whole.success) throw bad(`its ${manifestName} is damaged`);
-  return whole.data;
+  const manifest = manifestSchema.safeParse(json);
+  if (!manifest.success) throw invalidBackup(`its ${manifestFileName} is damaged`);
+  return manifest.data;
 };
 
-/** @throws BackupFault `bad`: neither gzip nor tar, or cut off. */
-const reading = async (read: () => Promise<void>): Promise<void> => {
+/** @throws BackupError of kind `bad` if the file is not gzip or tar, or is truncated. */
+const translateArchiveErrors = async (read: () => Promise<void>): Promise<void> => {
   try {
     await read();
   } catch (error) {
     const code = error instanceof Error && 'code' in error ? String(error.code) : '';
     if (/^(Z_|TAR_)/.test(code) || (error instanceof Error && /^zlib: /.test(error.message)))
-      throw bad('it is damaged, incomplete, or not a Skep backup', error);
+      throw invalidBackup('it is damaged, incomplete, or not a Skep backup', error);
     throw error;
   }
 };
 
 const isAllowed = (path: string, entry: Pick<ReadEntry, 'type'>): boolean =>
-  entry.type === 'File' && isOfBackup(path);
+  entry.type === 'File' && isBackupPath(path);
 
 const isGzip = async (path: string): Promise<boolean> => {
   const file = await open(path);
   try {
     const { buffer, bytesRead } = await file.read(Buffer.alloc(2), 0, 2, 0);
-    // An empty one was cut off.
+    // An empty file counts as a truncated archive.
     return bytesRead === 0 || buffer.readUInt16BE() === 0x1f8b;
   } finally {
     await file.close();
@@ -90,17 +92,16 @@ const isGzip = async (path: string): Promise<boolean> => {
 };
 
 /**
- * Unpacks a backup into an empty folder and holds each file against the manifest.
- *
- * @throws BackupFault `bad`, with what is wrong.
+ * Unpacks a backup into an empty folder and checks each file against the manifest.
+ * @throws BackupError of kind `bad` that describes the problem.
  */
-export const unpack = async (file: string, folder: string): Promise<Manifest> => {
+export const unpackBackup = async (file: string, folder: string): Promise<Manifest> => {
   if (!(await isGzip(file)))
-    throw bad(
+    throw invalidBackup(
       `${file} is not a Skep backup. If it is encrypted, decrypt it first: ${sh`gpg --output skep.tar.gz --decrypt ${file}`}`,
     );
-  const refused: string[] = [];
-  await reading(() =>
+  const rejectedPaths: string[] = [];
+  await translateArchiveErrors(() =>
     extract({
       file,
       cwd: folder,
@@ -110,39 +111,39 @@ export const unpack = async (file: string, folder: string): Promise<Manifest> =>
       umask: 0o077,
       filter: (path, entry) => {
         const allowed = 'type' in entry && isAllowed(path, entry);
-        if (!allowed) refused.push(path);
+        if (!allowed) rejectedPaths.push(path);
         return allowed;
       },
     }),
   );
-  if (refused.length > 0)
-    throw bad(
-      `it contains ${refused[0]?.replace(/[^ -~]/g, '?').slice(0, 200)}, which does not belong in a Skep backup`,
+  if (rejectedPaths.length > 0)
+    throw invalidBackup(
+      `it contains ${rejectedPaths[0]?.replace(/[^ -~]/g, '?').slice(0, 200)}, which does not belong in a Skep backup`,
     );
-  const size = statSync(join(folder, manifestName), { throwIfNoEntry: false })?.size;
-  if (size === undefined) throw bad(`it has no ${manifestName}, so it is not a Skep backup`);
-  if (size > maxManifestBytes) throw bad(`its ${manifestName} is damaged`);
-  const manifest = parseManifest(await readFile(join(folder, manifestName), 'utf8'));
-  const there = await pathsIn(folder);
+  const size = statSync(join(folder, manifestFileName), { throwIfNoEntry: false })?.size;
+  if (size === undefined) throw invalidBackup(`it has no ${manifestFileName}, so it is not a Skep backup`);
+  if (size > maxManifestBytes) throw invalidBackup(`its ${manifestFileName} is damaged`);
+  const manifest = parseManifest(await readFile(join(folder, manifestFileName), 'utf8'));
+  const unpackedPaths = await listFiles(folder);
   for (const { path, size, sha256 } of manifest.files) {
-    if (!there.includes(path)) throw bad(`${path} is missing`);
+    if (!unpackedPaths.includes(path)) throw invalidBackup(`${path} is missing`);
     if (statSync(join(folder, path)).size !== size || (await digestOf(join(folder, path))) !== sha256)
-      throw bad(`${path} has changed since the backup was made`);
+      throw invalidBackup(`${path} has changed since the backup was made`);
   }
-  const stranger = there.find((path) => !manifest.files.some((one) => one.path === path));
-  if (stranger !== undefined) throw bad(`it contains ${stranger}, which is not in its manifest`);
+  const unlisted = unpackedPaths.find((path) => !manifest.files.some((entry) => entry.path === path));
+  if (unlisted !== undefined) throw invalidBackup(`it contains ${unlisted}, which is not in its manifest`);
   return manifest;
 };
 
-/** Reads a backup to its end and holds each file's sum against the manifest, without unpacking it. */
-export const readBack = async (file: string, manifest: Manifest): Promise<void> => {
-  const sums = new Map<string, string>();
+/** Reads a backup to the end and compares each file's checksum with the manifest, without unpacking it. */
+export const verifyArchive = async (file: string, manifest: Manifest): Promise<void> => {
+  const checksums = new Map<string, string>();
   const onReadEntry = (entry: ReadEntry): void => {
     const hash = createHash('sha256');
-    entry.on('data', (part) => hash.update(part));
-    entry.on('end', () => sums.set(entry.path, hash.digest('hex')));
+    entry.on('data', (chunk) => hash.update(chunk));
+    entry.on('end', () => checksums.set(entry.path, hash.digest('hex')));
   };
-  await reading(() => list({ file, strict: true, onReadEntry }));
-  const wrong = manifest.files.find(({ path, sha256 }) => sums.get(path) !== sha256);
-  if (wrong) throw bad(`${wrong.path} was not written correctly; the disk may be failing`);
+  await translateArchiveErrors(() => list({ file, strict: true, onReadEntry }));
+  const mismatch = manifest.files.find(({ path, sha256 }) => checksums.get(path) !== sha256);
+  if (mismatch) throw invalidBackup(`${mismatch.path} was not written correctly; the disk may be failing`);
 };

@@ -1,4 +1,5 @@
-// Looks whether a copy of a data folder is good: the database sound, its migrations known, its history as it was signed.
+// Verifies a copy of a data folder: the database is intact, its migrations are known, and its audit log
+// matches its signatures.
 import { createPrivateKey } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -12,32 +13,32 @@ import { DatabaseError } from '../../platform/database/database-error.ts';
 import { readMigrations } from '../../platform/database/migration-folder.ts';
 import { pendingMigrations, readHistory } from '../../platform/database/migration-history.ts';
 import { openSqlite, type Sqlite, sqliteCodeOf } from '../../platform/database/open-sqlite.ts';
-import { databaseName, keyName, sealedName } from './data-folder.ts';
-import { BackupFault } from './fault.ts';
-import type { Contents } from './manifest.ts';
+import { databaseFileName, sealedFolderName, serverKeyFileName } from './data-folder.ts';
+import { BackupError } from './fault.ts';
+import type { BackupContents } from './manifest.ts';
 
-const bad = (message: string): BackupFault => new BackupFault('bad', message);
+const invalidBackup = (message: string): BackupError => new BackupError('bad', message);
 
-/** SPKI DER, base64url. */
-const publicKeyIn = (folder: string): string => {
-  const file = join(folder, keyName);
+/** Returns the public key as SPKI DER, encoded in base64url. */
+const readPublicKey = (folder: string): string => {
+  const file = join(folder, serverKeyFileName);
   if (!existsSync(file))
-    throw bad(`${keyName} is missing; without it, all agents reject the restored server`);
+    throw invalidBackup(`${serverKeyFileName} is missing; without it, all agents reject the restored server`);
   try {
     return publicKeyOf(createPrivateKey(readFileSync(file)));
   } catch (cause) {
     if (cause instanceof Error && 'code' in cause && cause.code === 'EACCES') throw cause;
-    throw bad(`${keyName} is not a private key`);
+    throw invalidBackup(`${serverKeyFileName} is not a private key`);
   }
 };
 
-const settingOf = (db: Sqlite, key: string): string =>
+const readSetting = (db: Sqlite, key: string): string =>
   db.prepare<string>('SELECT value FROM Setting WHERE key = ?').pluck().get(key) ?? '';
 
-const count = (db: Sqlite, table: string): number =>
+const countRows = (db: Sqlite, table: string): number =>
   db.prepare<number>(`SELECT count(*) FROM "${table}"`).pluck().get() ?? 0;
 
-const readContents = (db: Sqlite, publicKey: string, lastMigration: string): Contents => {
+const readContents = (db: Sqlite, publicKey: string, lastMigration: string): BackupContents => {
   const tables = db
     .prepare<string>(
       `SELECT name FROM sqlite_schema WHERE type = 'table' AND name NOT LIKE 'sqlite%' AND name NOT LIKE '\\_%' ESCAPE '\\' ORDER BY name`,
@@ -48,27 +49,29 @@ const readContents = (db: Sqlite, publicKey: string, lastMigration: string): Con
     .prepare<{ seq: number; hash: string }>('SELECT seq, hash FROM AuditRecord ORDER BY seq DESC LIMIT 1')
     .get();
   return {
-    server: settingOf(db, 'id'),
-    generation: settingOf(db, 'generation'),
+    server: readSetting(db, 'id'),
+    generation: readSetting(db, 'generation'),
     publicKey,
     lastMigration,
     head: head ?? null,
     lastEvent: db.prepare<number | null>('SELECT max(seq) FROM Event').pluck().get() ?? 0,
-    records: Object.fromEntries(tables.map((table) => [table, count(db, table)])),
+    records: Object.fromEntries(tables.map((table) => [table, countRows(db, table)])),
   };
 };
 
-/** @throws BackupFault when the chain, a signature, a seal or a sealed file is not as it was written. */
-const checkHistory = async (db: Sqlite, folder: string, publicKey: string): Promise<void> => {
+/** @throws BackupError if the hash chain, a signature, a seal or a sealed file was modified. */
+const verifyAuditLog = async (db: Sqlite, folder: string, publicKey: string): Promise<void> => {
   const seals = db.prepare<Seal>('SELECT * FROM AuditSeal ORDER BY toSeq').all();
   const check = createCheck({ kept: [], publicKey });
   for (const { file, digest } of seals) {
-    const path = sealedFile(join(folder, sealedName), file);
-    if (path === null) throw bad(`${file}, a sealed part of the audit log, is missing`);
-    if ((await digestOf(path)) !== digest) throw bad(`${file}, a sealed part of the audit log, was changed`);
+    const path = sealedFile(join(folder, sealedFolderName), file);
+    if (path === null) throw invalidBackup(`${file}, a sealed part of the audit log, is missing`);
+    if ((await digestOf(path)) !== digest)
+      throw invalidBackup(`${file}, a sealed part of the audit log, was changed`);
     for await (const line of readExport(path)) check.take(line);
   }
-  // Of a part whose deletion from the database was broken off the file has been read already.
+  // If the deletion of sealed records was interrupted, they are still in the database. They were already read
+  // from the sealed file, so they are skipped.
   const sealedUpTo = seals.at(-1)?.toSeq ?? 0;
   let skipped = 0;
   for (const line of readRows(db, publicKey)) {
@@ -79,31 +82,31 @@ const checkHistory = async (db: Sqlite, folder: string, publicKey: string): Prom
   const { ok, faults } = check.end();
   if (ok) return;
   const [first] = faults;
-  throw bad(`the audit log was changed: record ${first?.seq}: ${first?.message}`);
+  throw invalidBackup(`the audit log was changed: record ${first?.seq}: ${first?.message}`);
 };
 
 /**
- * @param folder with `skep.db`, `server-key.pem` and `sealed/`; nothing in it is changed.
- * @param migrations folder of the migrations of this version.
- * @throws BackupFault `bad`, with what is wrong.
+ * @param folder contains `skep.db`, `server-key.pem` and `sealed/`. It is not modified.
+ * @param migrations the folder with this version's migrations.
+ * @throws BackupError of kind `bad` that describes the problem.
  */
-export const checkCopy = async (folder: string, migrations: string): Promise<Contents> => {
-  const publicKey = publicKeyIn(folder);
+export const verifyDataFolder = async (folder: string, migrations: string): Promise<BackupContents> => {
+  const publicKey = readPublicKey(folder);
   let db: Sqlite | null = null;
   try {
-    db = openSqlite(join(folder, databaseName), { readonly: true });
+    db = openSqlite(join(folder, databaseFileName), { readonly: true });
     checkIntegrity(db);
-    const history = readHistory(db);
-    pendingMigrations(history, readMigrations(migrations));
-    const last = history.at(-1)?.migration_name;
-    if (last === undefined) throw bad('the database is empty: no server has used it yet');
-    await checkHistory(db, folder, publicKey);
-    return readContents(db, publicKey, last);
+    const appliedMigrations = readHistory(db);
+    pendingMigrations(appliedMigrations, readMigrations(migrations));
+    const lastMigration = appliedMigrations.at(-1)?.migration_name;
+    if (lastMigration === undefined) throw invalidBackup('the database is empty: no server has used it yet');
+    await verifyAuditLog(db, folder, publicKey);
+    return readContents(db, publicKey, lastMigration);
   } catch (error) {
     if (error instanceof Error && sqliteCodeOf(error) !== '')
-      throw bad(`the database is damaged or not from Skep: ${error.message}`);
-    if (error instanceof DatabaseError) throw bad(error.message);
-    if (error instanceof BadLine) throw bad('a sealed part of the audit log is not valid');
+      throw invalidBackup(`the database is damaged or not from Skep: ${error.message}`);
+    if (error instanceof DatabaseError) throw invalidBackup(error.message);
+    if (error instanceof BadLine) throw invalidBackup('a sealed part of the audit log is not valid');
     throw error;
   } finally {
     db?.close();

@@ -1,33 +1,33 @@
-// Copies a key or certificate out of a data folder, and nothing that only looks like one.
+// Copies a key or certificate out of a data folder, accepting only regular files.
 import { closeSync, constants, fstatSync, openSync, readFileSync, writeFileSync } from 'node:fs';
-import { BackupFault } from './fault.ts';
+import { BackupError } from './fault.ts';
 
-const cannot = (message: string, cause?: unknown): BackupFault =>
-  new BackupFault('cannot', message, { cause });
+const cannotProceed = (message: string, cause?: unknown): BackupError =>
+  new BackupError('cannot', message, { cause });
 
 /**
- * Root makes backups of a folder that is another user's: by a link that user would have a file copied that he may not
- * read, and a pipe would hold up the backup for ever. Looked at by its handle, so that it is not another one when it is read.
- *
- * @throws BackupFault `cannot`
+ * Root may back up a folder that another user owns. With a symbolic link, that user could have root copy a
+ * file that the user cannot read, and a pipe would block the backup forever. The type is checked on the open
+ * descriptor, so that the file cannot be swapped before it is read.
+ * @throws BackupError of kind `cannot`.
  */
 export const copyKeyFile = (from: string, to: string): void => {
   const { O_NOFOLLOW, O_NONBLOCK, O_RDONLY } = constants;
-  let handle: number;
+  let fd: number;
   try {
-    handle = openSync(from, O_RDONLY | O_NOFOLLOW | O_NONBLOCK);
+    fd = openSync(from, O_RDONLY | O_NOFOLLOW | O_NONBLOCK);
   } catch (error) {
     if (error instanceof Error && 'code' in error && error.code === 'ELOOP')
-      throw cannot(
+      throw cannotProceed(
         `${from} is a symbolic link, which backups do not follow; replace it with the file, or set the file’s path in the settings and delete the link`,
         error,
       );
     throw error;
   }
   try {
-    if (!fstatSync(handle).isFile()) throw cannot(`${from} is not a file; remove it`);
-    writeFileSync(to, readFileSync(handle), { flag: 'wx', mode: 0o600 });
+    if (!fstatSync(fd).isFile()) throw cannotProceed(`${from} is not a file; remove it`);
+    writeFileSync(to, readFileSync(fd), { flag: 'wx', mode: 0o600 });
   } finally {
-    closeSync(handle);
+    closeSync(fd);
   }
 };

@@ -1,48 +1,54 @@
-// What stands in a data folder, and what of it is needed to come back.
+// Defines the layout of a data folder and which of its files a backup needs.
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 
-export const databaseName = 'skep.db';
-/** The database as it was when it was moved to PostgreSQL. */
-export const movedName = 'skep.db.before-move';
-export const keyName = 'server-key.pem';
-export const sealedName = 'sealed';
-export const manifestName = 'manifest.json';
+export const databaseFileName = 'skep.db';
+/** The SQLite database as it was when the data was moved to PostgreSQL. */
+export const movedDatabaseFileName = 'skep.db.before-move';
+export const serverKeyFileName = 'server-key.pem';
+export const sealedFolderName = 'sealed';
+export const manifestFileName = 'manifest.json';
 
-/** Keys and certificates, of whatever part: without one of them what it protects is lost. */
+/** Matches the keys and certificates of any subsystem. If one is lost, so is the data that it protects. */
 export const isKeyFile = (name: string): boolean => /^[\w-]+\.(pem|key)$/.test(name);
 
-/** Each path that a backup may have: nothing else is ever written by a restore. */
-export const isOfBackup = (path: string): boolean =>
-  path === manifestName || path === databaseName || isKeyFile(path) || /^sealed\/[\w.-]+$/.test(path);
+/** Whether a backup may contain the path. A restore never writes any other path. */
+export const isBackupPath = (path: string): boolean =>
+  path === manifestFileName || path === databaseFileName || isKeyFile(path) || /^sealed\/[\w.-]+$/.test(path);
 
 /**
- * What is left out on purpose: the database's own files, which the copy stands for; `generation.json`, by which a
- * server knows that a database is an older one; copies from before a migration or a restore; the socket.
+ * Files that are deliberately not backed up: the live database files, which the copy replaces;
+ * `generation.json`, which the server uses to detect an older database; copies from before a migration or a
+ * restore; and the socket.
  */
-const isLeftOut = (name: string): boolean =>
+const isExcluded = (name: string): boolean =>
   /^skep\.db(-wal|-shm|\.lock.*|\.before-.*)?$/.test(name) ||
   name === 'generation.json' ||
   name === 'lost+found' ||
   /\.(new|part|sock)$/.test(name) ||
   /^(before-restore|restore)[-.]/.test(name);
 
-/** @returns names in a data folder that no rule speaks of: whoever put them there has to keep them. */
-export const unexpectedFiles = (folder: string): string[] =>
-  readdirSync(folder).filter((name) => !isKeyFile(name) && !isLeftOut(name) && name !== sealedName);
+/** @returns the entries of a data folder that no rule covers. They must be backed up separately. */
+export const listUnexpectedFiles = (folder: string): string[] =>
+  readdirSync(folder).filter((name) => !isKeyFile(name) && !isExcluded(name) && name !== sealedFolderName);
 
-/** Where a backup is unpacked; of no worth after a crash. */
-export const unpacked = 'restore.part';
-/** Whole and verified: from here on the restore goes forward only. What was there before is moved aside. */
-export const ready = 'restore.ready';
-/** What was there before is all aside: what is restored is moved up. */
-export const moving = 'restore.moving';
-export const asidePrefix = 'before-restore-';
+/** A backup is unpacked here. After a crash the content is discarded. */
+export const restoreStagingFolder = 'restore.part';
+/**
+ * The unpacked backup is complete and verified, so the restore can only roll forward. The previous content is
+ * being moved aside.
+ */
+export const restoreReadyFolder = 'restore.ready';
+/** All previous content has been moved aside, and the restored files are being moved into the data folder. */
+export const restoreMovingFolder = 'restore.moving';
+export const previousContentPrefix = 'before-restore-';
 
-/** Its data is in PostgreSQL, where no other server may go on without it. */
-export const isMoved = (data: string): boolean =>
-  existsSync(join(data, movedName)) && !existsSync(join(data, databaseName));
+/**
+ * Whether the data was moved to PostgreSQL, in which case a server must not continue without that database.
+ */
+export const isMovedToPostgres = (dataDir: string): boolean =>
+  existsSync(join(dataDir, movedDatabaseFileName)) && !existsSync(join(dataDir, databaseFileName));
 
-/** A restore that was broken off is finished before anything else is done with the folder. */
-export const isHalfRestored = (data: string): boolean =>
-  existsSync(join(data, ready)) || existsSync(join(data, moving));
+/** An interrupted restore must be finished before the folder is used for anything else. */
+export const isHalfRestored = (dataDir: string): boolean =>
+  existsSync(join(dataDir, restoreReadyFolder)) || existsSync(join(dataDir, restoreMovingFolder));

@@ -1,8 +1,11 @@
-// Why a backup or a restore was not done, in a sentence for the person at the console.
+// Errors that explain to the operator why a backup or restore failed.
 import { faultOf } from '../../platform/database/sqlite-connection.ts';
 
-/** `bad`: what was given is not a good backup. `cannot`: this machine does not let it be done. */
-export class BackupFault extends Error {
+/**
+ * Kind `bad` means that the input is not a valid backup. Kind `cannot` means that the state of this machine
+ * prevents the task.
+ */
+export class BackupError extends Error {
   override readonly name = 'BackupFault';
   readonly kind: 'bad' | 'cannot';
 
@@ -12,26 +15,27 @@ export class BackupFault extends Error {
   }
 }
 
-const codeOf = (error: unknown): string =>
+const getErrorCode = (error: unknown): string =>
   error instanceof Error && 'code' in error && typeof error.code === 'string' ? error.code : '';
 
 /**
- * @param where the folder that was written.
- * @returns a {@link BackupFault} for what a full disk or missing rights say; the same error for all else.
+ * @param folder the folder that was being written.
+ * @returns a {@link BackupError} for known causes, such as a full disk or missing permissions, and otherwise
+ * the original error.
  */
-export const explained = (error: unknown, where: string): unknown => {
-  if (error instanceof BackupFault) return error;
-  const cannot = (message: string) => new BackupFault('cannot', message, { cause: error });
-  const code = codeOf(error);
-  const path = error instanceof Error && 'path' in error ? String(error.path) : where;
+export const toBackupError = (error: unknown, folder: string): unknown => {
+  if (error instanceof BackupError) return error;
+  const cannotProceed = (message: string) => new BackupError('cannot', message, { cause: error });
+  const code = getErrorCode(error);
+  const path = error instanceof Error && 'path' in error ? String(error.path) : folder;
   if (code === 'ENOSPC' || code === 'EDQUOT' || faultOf(error)?.code === 'DISK_FULL')
-    return cannot(`no space left in ${where}; free some or use another folder. Nothing was saved`);
+    return cannotProceed(`no space left in ${folder}; free some or use another folder. Nothing was saved`);
   if (code === 'EACCES' || code === 'EPERM')
-    return cannot(`no permission to read or write ${path}; run this as the server’s user`);
-  if (code === 'EROFS') return cannot(`${path} is on a read-only file system`);
-  if (code === 'ENOTDIR') return cannot(`${path} is not a folder`);
-  if (code === 'EISDIR') return cannot('the backup is a folder; name the file in it');
-  if (code === 'ENOENT') return cannot(`${path} does not exist`);
+    return cannotProceed(`no permission to read or write ${path}; run this as the server’s user`);
+  if (code === 'EROFS') return cannotProceed(`${path} is on a read-only file system`);
+  if (code === 'ENOTDIR') return cannotProceed(`${path} is not a folder`);
+  if (code === 'EISDIR') return cannotProceed('the backup is a folder; name the file in it');
+  if (code === 'ENOENT') return cannotProceed(`${path} does not exist`);
   const fault = faultOf(error);
-  return fault ? cannot(fault.message) : error;
+  return fault ? cannotProceed(fault.message) : error;
 };

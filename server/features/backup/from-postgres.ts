@@ -1,12 +1,16 @@
-// Makes of a PostgreSQL what a data folder with SQLite has, so that backups and moves are the same for both.
+// Exports a PostgreSQL database in the layout of a SQLite data folder, so that backups and moves work the
+// same way for both.
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { applyMigrations } from '../../platform/database/apply-migrations.ts';
 import type { Session } from '../../platform/database/postgres/connect.ts';
-import { databaseName, sealedName } from './data-folder.ts';
-import { BackupFault } from './fault.ts';
+import { databaseFileName, sealedFolderName } from './data-folder.ts';
+import { BackupError } from './fault.ts';
 
-/** @param session in a transaction that sees one moment. @param folder empty; `skep.db` and `sealed/` are written there. */
+/**
+ * @param session must be in a transaction with a consistent snapshot.
+ * @param folder an empty folder, where `skep.db` and `sealed/` are written.
+ */
 export const writeSqliteFolder = async (
   session: Session,
   folder: string,
@@ -15,30 +19,36 @@ export const writeSqliteFolder = async (
   const { copyToSqlite } = await import('../../platform/database/postgres/copy.ts');
   const { pendingPostgres } = await import('../../platform/database/postgres/migrations.ts');
   if ((await pendingPostgres(session, migrations)).length > 0)
-    throw new BackupFault(
+    throw new BackupError(
       'cannot',
       'PostgreSQL has the tables of an older version; start this version’s server first',
     );
-  const file = join(folder, databaseName);
+  const file = join(folder, databaseFileName);
   await applyMigrations({ file, folder: migrations });
   await copyToSqlite(session.ask, file);
   const { rows } = await session.ask('SELECT "file" FROM "SealedFile"');
-  if (rows.length > 0) mkdirSync(join(folder, sealedName), { mode: 0o700 });
+  if (rows.length > 0) mkdirSync(join(folder, sealedFolderName), { mode: 0o700 });
   for (const { file: name } of rows) {
     if (!/^\w[\w.-]*$/.test(name))
-      throw new BackupFault('bad', 'a sealed file in the database has a forbidden name');
-    const found = await session.ask({
+      throw new BackupError('bad', 'a sealed file in the database has a forbidden name');
+    const result = await session.ask({
       text: 'SELECT "content" FROM "SealedFile" WHERE "file" = $1',
       values: [name],
     });
-    writeFileSync(join(folder, sealedName, name), Buffer.from(found.rows[0].content, 'base64'), {
+    writeFileSync(join(folder, sealedFolderName, name), Buffer.from(result.rows[0].content, 'base64'), {
       mode: 0o600,
     });
   }
 };
 
-/** Runs `work` on one moment of the database, also while its server runs. @throws DatabaseError it cannot be reached. */
-export const readingPostgres = async <T>(url: string, work: (session: Session) => Promise<T>): Promise<T> => {
+/**
+ * Runs `work` on a consistent snapshot of the database, even while its server is running.
+ * @throws DatabaseError if the database is unreachable.
+ */
+export const withPostgresSnapshot = async <T>(
+  url: string,
+  work: (session: Session) => Promise<T>,
+): Promise<T> => {
   const { connectToPrimary } = await import('../../platform/database/postgres/connect.ts');
   const session = await connectToPrimary(url);
   try {

@@ -1,4 +1,5 @@
-// Makes a backup of a data folder, whether its server runs or not, and looks whether it is good before it is called one.
+// Creates a backup of a data folder, whether or not its server is running, and verifies it before reporting
+// success.
 import {
   accessSync,
   constants,
@@ -17,53 +18,64 @@ import { sealedFile } from '../../audit/sealed-file.ts';
 import { backUpDatabase } from '../../platform/database/back-up.ts';
 import { openSqlite } from '../../platform/database/open-sqlite.ts';
 import { failpoint } from '../../platform/failpoints.ts';
-import { pack, readBack } from './archive.ts';
-import { checkCopy } from './check-copy.ts';
+import { packBackup, verifyArchive } from './archive.ts';
+import { verifyDataFolder } from './check-copy.ts';
 import { copyKeyFile } from './copy-key-file.ts';
-import { databaseName, isKeyFile, isMoved, keyName, sealedName, unexpectedFiles } from './data-folder.ts';
-import { BackupFault, explained } from './fault.ts';
-import { readingPostgres, writeSqliteFolder } from './from-postgres.ts';
+import {
+  databaseFileName,
+  isKeyFile,
+  isMovedToPostgres,
+  listUnexpectedFiles,
+  sealedFolderName,
+  serverKeyFileName,
+} from './data-folder.ts';
+import { BackupError, toBackupError } from './fault.ts';
+import { withPostgresSnapshot, writeSqliteFolder } from './from-postgres.ts';
 import { formatVersion, type Manifest } from './manifest.ts';
-import { inScratch } from './scratch.ts';
+import { withScratchFolder } from './scratch.ts';
 
-export type Made = {
+export type BackupResult = {
   manifest: Manifest;
-  /** Null: it went into a stream. */
+  /** Null if the backup was written to a stream. */
   file: string | null;
-  /** Names in the data folder that no rule speaks of: they are not in the backup. */
-  leftOut: readonly string[];
+  /** Entries of the data folder that no rule covers. They are not in the backup. */
+  skippedFiles: readonly string[];
 };
 
-const cannot = (message: string): BackupFault => new BackupFault('cannot', message);
+const cannotProceed = (message: string): BackupError => new BackupError('cannot', message);
 
-/** The database first: each sealed part that it names stands beside it by then, and stays as it is. */
-const stage = (data: string, keys: string, folder: string): void => {
-  const db = openSqlite(join(data, databaseName), { readonly: true, timeoutMs: 10_000 });
+/**
+ * Copies the database first: every sealed file that the copy references already exists by then and never
+ * changes.
+ */
+const stageFiles = (dataDir: string, keysDir: string, folder: string): void => {
+  const db = openSqlite(join(dataDir, databaseFileName), { readonly: true, timeoutMs: 10_000 });
   try {
-    backUpDatabase(db, join(folder, databaseName));
+    backUpDatabase(db, join(folder, databaseFileName));
   } finally {
     db.close();
   }
-  for (const name of readdirSync(keys).filter(isKeyFile)) copyKeyFile(join(keys, name), join(folder, name));
-  const copy = openSqlite(join(folder, databaseName), { readonly: true });
+  for (const name of readdirSync(keysDir).filter(isKeyFile))
+    copyKeyFile(join(keysDir, name), join(folder, name));
+  const copy = openSqlite(join(folder, databaseFileName), { readonly: true });
   try {
     const names = copy.prepare<string>('SELECT file FROM AuditSeal').pluck().all();
-    if (names.length > 0) mkdirSync(join(folder, sealedName), { mode: 0o700 });
+    if (names.length > 0) mkdirSync(join(folder, sealedFolderName), { mode: 0o700 });
     for (const name of names) {
-      const path = sealedFile(resolve(data, sealedName), name);
-      if (path !== null) symlinkSync(path, join(folder, sealedName, name));
+      const path = sealedFile(resolve(dataDir, sealedFolderName), name);
+      if (path !== null) symlinkSync(path, join(folder, sealedFolderName, name));
     }
   } finally {
     copy.close();
   }
 };
 
-/** `/backup/` is a folder, also before it exists. */
-const fileFor = (to: string, now: Date): string => {
+/** A path with a trailing slash, such as `/backup/`, is a folder even if it does not exist yet. */
+const resolveOutputFile = (to: string, now: Date): string => {
   try {
     if (to.endsWith('/')) mkdirSync(to, { recursive: true, mode: 0o700 });
   } catch (error) {
-    throw explained(error, to);
+    throw toBackupError(error, to);
   }
   return existsSync(to) && statSync(to).isDirectory()
     ? join(to, `skep-${now.toISOString().slice(0, 19).replaceAll(/[-:]/g, '')}Z.tar.gz`)
@@ -71,11 +83,12 @@ const fileFor = (to: string, now: Date): string => {
 };
 
 /**
- * @param to a file, a folder, or a stream. A file has its name only when it is whole, verified and on the disk.
- * @param force replaces a file that is there.
- * @throws BackupFault
+ * @param to a file, a folder or a stream. A file gets its final name only after it is complete, verified and
+ * synced to disk.
+ * @param force replaces an existing file.
+ * @throws BackupError
  */
-export const makeBackup = async ({
+export const createBackup = async ({
   data,
   postgres,
   to,
@@ -85,61 +98,67 @@ export const makeBackup = async ({
   now,
 }: {
   data: string;
-  /** Address of the PostgreSQL that has the data; null: SQLite in the folder. */
+  /** The URL of the PostgreSQL database, or null if the data is in SQLite in the data folder. */
   postgres: string | null;
   to: string | Writable;
   force: boolean;
-  /** Folder of the migrations of this version. */
+  /** The folder with this version's migrations. */
   migrations: string;
   version: string;
   now: Date;
-}): Promise<Made> => {
+}): Promise<BackupResult> => {
   try {
-    accessSync(join(data, postgres === null ? databaseName : keyName), constants.R_OK);
+    accessSync(join(data, postgres === null ? databaseFileName : serverKeyFileName), constants.R_OK);
   } catch (error) {
     if (error instanceof Error && 'code' in error && error.code === 'ENOENT')
-      throw cannot(
-        isMoved(data)
+      throw cannotProceed(
+        isMovedToPostgres(data)
           ? `the data of ${data} was moved to PostgreSQL; set SKEP_DATABASE or --database`
-          : `there is no ${postgres === null ? databaseName : keyName} in ${data}; set the server’s data folder with --data or SKEP_DATA_DIR`,
+          : `there is no ${postgres === null ? databaseFileName : serverKeyFileName} in ${data}; set the server’s data folder with --data or SKEP_DATA_DIR`,
       );
-    throw explained(error, data);
+    throw toBackupError(error, data);
   }
-  const file = typeof to === 'string' ? fileFor(to, now) : null;
+  const file = typeof to === 'string' ? resolveOutputFile(to, now) : null;
   if (file !== null && existsSync(file) && !force)
-    throw cannot(`${file} already exists; use another name, or --force to replace it`);
-  if (file !== null && !existsSync(dirname(file))) throw cannot(`the folder ${dirname(file)} does not exist`);
-  return inScratch(file === null ? null : dirname(file), async (scratch) => {
+    throw cannotProceed(`${file} already exists; use another name, or --force to replace it`);
+  if (file !== null && !existsSync(dirname(file)))
+    throw cannotProceed(`the folder ${dirname(file)} does not exist`);
+  return withScratchFolder(file === null ? null : dirname(file), async (scratch) => {
     const folder = join(scratch, 'data');
     mkdirSync(folder, { mode: 0o700 });
     try {
-      if (postgres === null) stage(data, data, folder);
+      if (postgres === null) stageFiles(data, data, folder);
       else {
-        const rows = join(scratch, 'rows');
-        mkdirSync(rows, { mode: 0o700 });
-        await readingPostgres(postgres, (session) => writeSqliteFolder(session, rows, migrations));
-        stage(rows, data, folder);
+        const exportDir = join(scratch, 'rows');
+        mkdirSync(exportDir, { mode: 0o700 });
+        await withPostgresSnapshot(postgres, (session) => writeSqliteFolder(session, exportDir, migrations));
+        stageFiles(exportDir, data, folder);
       }
       await failpoint('backup.staged');
-      const contents = await checkCopy(folder, migrations);
-      const about = {
+      const contents = await verifyDataFolder(folder, migrations);
+      const metadata = {
         format: 'skep-backup' as const,
         formatVersion,
         skepVersion: version,
         madeAt: now.toISOString(),
         ...contents,
       };
-      const leftOut = unexpectedFiles(data);
-      if (typeof to !== 'string') return { manifest: await pack(folder, about, to), file: null, leftOut };
-      const part = join(scratch, basename(file ?? to));
-      const manifest = await pack(folder, about, createWriteStream(part, { mode: 0o600, flush: true }));
-      await readBack(part, manifest);
+      const leftOut = listUnexpectedFiles(data);
+      if (typeof to !== 'string')
+        return { manifest: await packBackup(folder, metadata, to), file: null, skippedFiles: leftOut };
+      const partialFile = join(scratch, basename(file ?? to));
+      const manifest = await packBackup(
+        folder,
+        metadata,
+        createWriteStream(partialFile, { mode: 0o600, flush: true }),
+      );
+      await verifyArchive(partialFile, manifest);
       await failpoint('backup.packed');
-      renameSync(part, file ?? to);
+      renameSync(partialFile, file ?? to);
       syncPath(dirname(file ?? to));
-      return { manifest, file, leftOut };
+      return { manifest, file, skippedFiles: leftOut };
     } catch (error) {
-      throw explained(error, file === null ? dirname(scratch) : dirname(file));
+      throw toBackupError(error, file === null ? dirname(scratch) : dirname(file));
     }
   });
 };

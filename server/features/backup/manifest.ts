@@ -1,39 +1,40 @@
-// manifest.json, the first file of a backup: what it is of, and the sum of each file.
+// The schema of manifest.json, the first file of a backup. It describes the backup and holds the checksum of
+// each file.
 import * as z from 'zod';
 
-/** Raised when an older Skep could not read what is written now. */
+/** Increment this when an older Skep could not read the new format. */
 export const formatVersion = 1;
 
-/** It is printed for whoever restores: no control character is in it. */
-const line = z.string().regex(/^[ -~]{0,500}$/);
+/** These values are printed during a restore, so they must not contain control characters. */
+const printableTextSchema = z.string().regex(/^[ -~]{0,500}$/);
 
-/** What every version can read of every manifest. */
-export const manifestBegin = z.object({
+/** The fields that every Skep version can read from every manifest. */
+export const manifestHeaderSchema = z.object({
   format: z.literal('skep-backup'),
   formatVersion: z.number().int().min(1),
-  skepVersion: line,
+  skepVersion: printableTextSchema,
 });
 
-export const manifestShape = manifestBegin.extend({
+export const manifestSchema = manifestHeaderSchema.extend({
   /** ISO 8601. */
   madeAt: z.iso.datetime(),
-  /** Id of the installation. */
-  server: line,
-  generation: line,
+  /** The id of the installation. */
+  server: printableTextSchema,
+  generation: printableTextSchema,
   /** The server's public key: SPKI DER, base64url. */
-  publicKey: line,
-  lastMigration: line,
-  /** The newest record of the history; null: there is none. */
-  head: z.object({ seq: z.number().int(), hash: line }).nullable(),
+  publicKey: printableTextSchema,
+  lastMigration: printableTextSchema,
+  /** The newest audit record, or null if there is none. */
+  head: z.object({ seq: z.number().int(), hash: printableTextSchema }).nullable(),
   lastEvent: z.number().int(),
-  /** Rows of each table. */
-  records: z.record(line, z.number().int()),
-  files: z.array(z.object({ path: line, size: z.number().int(), sha256: z.string() })),
+  /** The number of rows in each table. */
+  records: z.record(printableTextSchema, z.number().int()),
+  files: z.array(z.object({ path: printableTextSchema, size: z.number().int(), sha256: z.string() })),
 });
 
-export type Manifest = z.infer<typeof manifestShape>;
-/** What is read from the copy itself, and must be what the manifest says. */
-export type Contents = Pick<
+export type Manifest = z.infer<typeof manifestSchema>;
+/** The values that are read from the copy itself and must match the manifest. */
+export type BackupContents = Pick<
   Manifest,
   'server' | 'generation' | 'publicKey' | 'lastMigration' | 'head' | 'lastEvent' | 'records'
 >;

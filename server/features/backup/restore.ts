@@ -1,5 +1,6 @@
-// Puts a backup in the place of a data folder. The folder itself stays, for it may be a mount: what was in it is moved
-// into a folder in it, and what is restored is moved up, as a whole or, after a crash, by the next restore.
+// Restores a backup into a data folder. The folder itself stays in place, because it may be a mount point.
+// Its previous content is moved into a subfolder and the restored files are moved in. After a crash, the next
+// restore completes the move.
 import {
   chmodSync,
   existsSync,
@@ -21,67 +22,74 @@ import { lockFile } from '../../platform/database/lock-file.ts';
 import { openSqlite } from '../../platform/database/open-sqlite.ts';
 import { failpoint } from '../../platform/failpoints.ts';
 import {
-  asidePrefix,
-  databaseName,
+  databaseFileName,
   isHalfRestored,
-  manifestName,
-  moving,
-  ready,
-  unpacked,
+  manifestFileName,
+  previousContentPrefix,
+  restoreMovingFolder,
+  restoreReadyFolder,
+  restoreStagingFolder,
 } from './data-folder.ts';
-import { BackupFault, explained } from './fault.ts';
+import { BackupError, toBackupError } from './fault.ts';
 import type { Manifest } from './manifest.ts';
-import { unpackGood } from './verify.ts';
+import { unpackAndVerify } from './verify.ts';
 
-const cannot = (message: string): BackupFault => new BackupFault('cannot', message);
+const cannotProceed = (message: string): BackupError => new BackupError('cannot', message);
 
-/** What a restore does not count as content, and never moves. */
-const stays = (name: string): boolean =>
-  name.startsWith(`${databaseName}.lock`) ||
+/** Entries that a restore does not count as content and never moves. */
+const isIgnored = (name: string): boolean =>
+  name.startsWith(`${databaseFileName}.lock`) ||
   name === 'lost+found' ||
-  [unpacked, ready, moving].includes(name) ||
-  name.startsWith(asidePrefix);
+  [restoreStagingFolder, restoreReadyFolder, restoreMovingFolder].includes(name) ||
+  name.startsWith(previousContentPrefix);
 
-const contentOf = (data: string): string[] => readdirSync(data).filter((name) => !stays(name));
+const listContent = (data: string): string[] => readdirSync(data).filter((name) => !isIgnored(name));
 
 const moveAll = (names: readonly string[], from: string, to: string): void => {
-  // The database last: while it is missing nothing can be taken for a whole folder.
-  const rank = (name: string): number => Number(name === databaseName);
+  // The database is moved last: without it, a partial folder cannot be mistaken for a complete one.
+  const rank = (name: string): number => Number(name === databaseFileName);
   for (const name of [...names].sort((a, b) => rank(a) - rank(b)))
     renameSync(join(from, name), join(to, name));
   if (names.length > 0) for (const folder of [to, from]) syncPath(folder);
 };
 
-/** The owner of the data folder is its server: what root makes in it is his as well, and not what a link leads to. */
-export const giveToOwner = (data: string, path: string): void => {
+/**
+ * The server's user owns the data folder and must also own the files that root creates in it. Symbolic links
+ * are not followed.
+ */
+export const chownToFolderOwner = (data: string, path: string): void => {
   const { uid, gid } = statSync(data);
   if (process.getuid?.() === 0) lchownSync(path, uid, gid);
 };
 
-const stampOf = (time: Date): string => `${time.toISOString().slice(0, 19).replaceAll(/[-:]/g, '')}Z`;
+const formatTimestamp = (time: Date): string => `${time.toISOString().slice(0, 19).replaceAll(/[-:]/g, '')}Z`;
 
-/** @returns where the content of before is; null: there was none. */
-const finish = async (data: string): Promise<string | null> => {
-  let aside: string | null = null;
-  if (existsSync(join(data, ready))) {
-    // The same name however often it is tried: what is in the folder does not change until it is moved up.
-    const folder = join(data, asidePrefix + stampOf(statSync(join(data, ready)).mtime));
-    const old = contentOf(data);
-    if (old.length > 0) {
+/** @returns the folder that holds the previous content, or null if there was none. */
+const finishRestore = async (data: string): Promise<string | null> => {
+  let previousContentDir: string | null = null;
+  if (existsSync(join(data, restoreReadyFolder))) {
+    // The name is the same on every retry, because the unpacked folder does not change until its files are
+    // moved.
+    const folder = join(
+      data,
+      previousContentPrefix + formatTimestamp(statSync(join(data, restoreReadyFolder)).mtime),
+    );
+    const previousFiles = listContent(data);
+    if (previousFiles.length > 0) {
       mkdirSync(folder, { recursive: true, mode: 0o700 });
-      giveToOwner(data, folder);
+      chownToFolderOwner(data, folder);
     }
-    moveAll(old, data, folder);
-    if (existsSync(folder)) aside = folder;
+    moveAll(previousFiles, data, folder);
+    if (existsSync(folder)) previousContentDir = folder;
     await failpoint('restore.oldMoved');
-    renameSync(join(data, ready), join(data, moving));
+    renameSync(join(data, restoreReadyFolder), join(data, restoreMovingFolder));
     syncPath(data);
   }
-  const from = join(data, moving);
+  const from = join(data, restoreMovingFolder);
   moveAll(readdirSync(from), from, data);
   rmdirSync(from);
   syncPath(data);
-  return aside;
+  return previousContentDir;
 };
 
 const makePrivate = (data: string, folder: string): void => {
@@ -89,14 +97,14 @@ const makePrivate = (data: string, folder: string): void => {
     const path = join(folder, name);
     const isFolder = statSync(path).isDirectory();
     chmodSync(path, isFolder ? 0o700 : name === 'tls-certificate.pem' ? 0o644 : 0o600);
-    giveToOwner(data, path);
+    chownToFolderOwner(data, path);
     syncPath(path);
   }
-  giveToOwner(data, folder);
+  chownToFolderOwner(data, folder);
   syncPath(folder);
 };
 
-const formerIn = (file: string): string[] => {
+const readFormerGenerations = (file: string): string[] => {
   const db = openSqlite(file, { readonly: true });
   try {
     const text = db
@@ -109,49 +117,51 @@ const formerIn = (file: string): string[] => {
   }
 };
 
-export type RestoredFolder = {
-  /** Null: a restore that was broken off was finished, and this backup was not read. */
+export type RestoreResult = {
+  /** Null if an interrupted restore was finished instead, and this backup was not read. */
   manifest: Manifest | null;
-  /** Where the content of before is; null: there was none. */
-  aside: string | null;
+  /** The folder that holds the previous content, or null if there was none. */
+  previousContentDir: string | null;
 };
 
 const restoreInto = async (
   data: string,
   { from, force, migrations }: { from: string; force: boolean; migrations: string },
-): Promise<RestoredFolder> => {
-  if (isHalfRestored(data)) return { manifest: null, aside: await finish(data) };
-  if (contentOf(data).length > 0 && !force)
-    throw cannot(
+): Promise<RestoreResult> => {
+  if (isHalfRestored(data)) return { manifest: null, previousContentDir: await finishRestore(data) };
+  if (listContent(data).length > 0 && !force)
+    throw cannotProceed(
       `${data} is not empty; use another folder, or --force to move its content aside (nothing is deleted)`,
     );
-  const folder = join(data, unpacked);
+  const folder = join(data, restoreStagingFolder);
   rmSync(folder, { recursive: true, force: true });
   mkdirSync(folder, { mode: 0o700 });
   try {
-    const manifest = await unpackGood(from, folder, migrations);
-    rmSync(join(folder, manifestName));
-    const old = join(data, 'generation.json');
+    const manifest = await unpackAndVerify(from, folder, migrations);
+    rmSync(join(folder, manifestFileName));
+    const generationFile = join(data, 'generation.json');
     foretellRestore({
       folder,
-      database: { ...manifest, former: formerIn(join(folder, databaseName)) },
-      replaced: existsSync(old) ? old : null,
+      database: { ...manifest, former: readFormerGenerations(join(folder, databaseFileName)) },
+      replaced: existsSync(generationFile) ? generationFile : null,
       why: `restored from the backup of ${manifest.madeAt}`,
     });
     makePrivate(data, folder);
     await failpoint('restore.unpacked');
-    renameSync(folder, join(data, ready));
+    renameSync(folder, join(data, restoreReadyFolder));
     syncPath(data);
     await failpoint('restore.whole');
-    return { manifest, aside: await finish(data) };
+    return { manifest, previousContentDir: await finishRestore(data) };
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }
 };
 
 /**
- * @param data folder; made when it is missing. @param force moves aside what is in it.
- * @throws BackupFault: nothing was changed, or, after a crash, it is to be run again.
+ * @param data the data folder, which is created if it is missing.
+ * @param force moves existing content aside.
+ * @throws BackupError if the restore fails; nothing was changed. After a crash, the restore must be run
+ * again.
  */
 export const restoreBackup = async ({
   from,
@@ -161,23 +171,26 @@ export const restoreBackup = async ({
   from: string;
   data: string;
   force: boolean;
-  /** Folder of the migrations of this version. */
+  /** The folder with this version's migrations. */
   migrations: string;
-}): Promise<RestoredFolder> => {
-  if (!existsSync(from)) throw cannot(`the file ${from} does not exist`);
-  if (!existsSync(dirname(data))) throw cannot(`the folder ${dirname(data)} does not exist`);
+}): Promise<RestoreResult> => {
+  if (!existsSync(from)) throw cannotProceed(`the file ${from} does not exist`);
+  if (!existsSync(dirname(data))) throw cannotProceed(`the folder ${dirname(data)} does not exist`);
   try {
     makeFolder(data);
-    const lock = lockFile(join(data, databaseName));
+    const lock = lockFile(join(data, databaseFileName));
     try {
-      if (dirname(lock.path) === realpathSync(data)) giveToOwner(data, lock.path);
+      if (dirname(lock.path) === realpathSync(data)) chownToFolderOwner(data, lock.path);
       return await restoreInto(data, { from, ...options });
     } finally {
       lock.release();
     }
   } catch (error) {
     if (error instanceof DatabaseError && error.code === 'DATABASE_IN_USE')
-      throw cannot(`a server is running on ${data}; stop it first`);
-    throw explained(error instanceof DatabaseError && error.cause !== undefined ? error.cause : error, data);
+      throw cannotProceed(`a server is running on ${data}; stop it first`);
+    throw toBackupError(
+      error instanceof DatabaseError && error.cause !== undefined ? error.cause : error,
+      data,
+    );
   }
 };

@@ -1,52 +1,61 @@
-// A private folder for the time of a backup: what a killed one left behind is taken away by the next.
+// Provides a private temporary folder for a backup. The next backup removes whatever a killed one left
+// behind.
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { DatabaseError } from '../../platform/database/database-error.ts';
 import { lockFile } from '../../platform/database/lock-file.ts';
-import { BackupFault, explained } from './fault.ts';
+import { BackupError, toBackupError } from './fault.ts';
 
-/** Beside the file that is made: it is renamed to where it belongs, which works within one file system only. */
-const name = '.skep-backup.part';
+/**
+ * The folder is created next to the output file, because the final rename works only within one file system.
+ */
+const scratchFolderName = '.skep-backup.part';
 
-/** Also when the process is told to end. */
-const removing = async <T>(folder: string, work: (folder: string) => Promise<T>): Promise<T> => {
+/** Removes the folder after `work`, and also if the process exits or receives SIGINT or SIGTERM. */
+const withCleanup = async <T>(folder: string, work: (folder: string) => Promise<T>): Promise<T> => {
   const remove = (): void => rmSync(folder, { recursive: true, force: true });
-  const end = (): never => process.exit(2);
+  const exit = (): never => process.exit(2);
   process.once('exit', remove);
-  for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, end);
+  for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, exit);
   try {
     return await work(folder);
   } finally {
     process.off('exit', remove);
-    for (const signal of ['SIGINT', 'SIGTERM'] as const) process.off(signal, end);
+    for (const signal of ['SIGINT', 'SIGTERM'] as const) process.off(signal, exit);
     remove();
   }
 };
 
-/** @param beside the folder that it stands in; one at a time then. Null: the system's folder of temporary files. */
-export const inScratch = async <T>(
-  beside: string | null,
+/**
+ * @param parentDir where to create the folder; only one backup at a time can use it. Null selects the
+ * system's temporary folder.
+ */
+export const withScratchFolder = async <T>(
+  parentDir: string | null,
   work: (folder: string) => Promise<T>,
 ): Promise<T> => {
-  if (beside === null) return removing(mkdtempSync(join(tmpdir(), 'skep-backup-')), work);
-  const folder = join(beside, name);
+  if (parentDir === null) return withCleanup(mkdtempSync(join(tmpdir(), 'skep-backup-')), work);
+  const folder = join(parentDir, scratchFolderName);
   try {
     if (!existsSync(folder)) mkdirSync(folder, { mode: 0o700 });
     const lock = lockFile(join(folder, 'one'));
     try {
-      for (const left of readdirSync(folder))
-        if (!left.startsWith('one.lock')) rmSync(join(folder, left), { recursive: true });
-      return await removing(folder, work);
+      for (const leftover of readdirSync(folder))
+        if (!leftover.startsWith('one.lock')) rmSync(join(folder, leftover), { recursive: true });
+      return await withCleanup(folder, work);
     } finally {
       lock.release();
     }
   } catch (error) {
     if (error instanceof DatabaseError && error.code === 'DATABASE_IN_USE')
-      throw new BackupFault('cannot', `another backup is being written to ${beside}; wait until it is done`);
-    throw explained(
+      throw new BackupError(
+        'cannot',
+        `another backup is being written to ${parentDir}; wait until it is done`,
+      );
+    throw toBackupError(
       error instanceof DatabaseError && error.cause !== undefined ? error.cause : error,
-      beside,
+      parentDir,
     );
   }
 };

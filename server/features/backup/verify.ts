@@ -1,34 +1,42 @@
-// Whether a backup that was made earlier is still good: unpacked aside, looked at as when it was made, and taken away.
+// Verifies an existing backup: unpacks it into a temporary folder, runs the same checks as at its creation,
+// and removes the folder.
 import { existsSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
-import { unpack } from './archive.ts';
-import { checkCopy } from './check-copy.ts';
-import { BackupFault, explained } from './fault.ts';
+import { unpackBackup } from './archive.ts';
+import { verifyDataFolder } from './check-copy.ts';
+import { BackupError, toBackupError } from './fault.ts';
 import type { Manifest } from './manifest.ts';
-import { inScratch } from './scratch.ts';
+import { withScratchFolder } from './scratch.ts';
 
-/** Unpacks a backup into an empty folder. @throws BackupFault: it is not good, or there is no room for it. */
-export const unpackGood = async (file: string, folder: string, migrations: string): Promise<Manifest> => {
-  const manifest = await unpack(file, folder);
-  const { format: _, formatVersion: __, madeAt: ___, files: ____, skepVersion, ...said } = manifest;
-  const found = await checkCopy(folder, migrations).catch((error: unknown) => {
-    if (error instanceof BackupFault)
-      throw new BackupFault('bad', `${error.message} (it was made by Skep ${skepVersion})`);
+/**
+ * Unpacks a backup into an empty folder.
+ * @throws BackupError if the backup is invalid or there is not enough space.
+ */
+export const unpackAndVerify = async (
+  file: string,
+  folder: string,
+  migrations: string,
+): Promise<Manifest> => {
+  const manifest = await unpackBackup(file, folder);
+  const { format: _, formatVersion: __, madeAt: ___, files: ____, skepVersion, ...expected } = manifest;
+  const actual = await verifyDataFolder(folder, migrations).catch((error: unknown) => {
+    if (error instanceof BackupError)
+      throw new BackupError('bad', `${error.message} (it was made by Skep ${skepVersion})`);
     throw error;
   });
-  if (!isDeepStrictEqual(found, said))
-    throw new BackupFault('bad', 'its database does not match its manifest');
+  if (!isDeepStrictEqual(actual, expected))
+    throw new BackupError('bad', 'its database does not match its manifest');
   return manifest;
 };
 
-/** @throws BackupFault */
+/** @throws BackupError */
 export const verifyBackup = (file: string, migrations: string): Promise<Manifest> => {
-  if (!existsSync(file)) throw new BackupFault('cannot', `the file ${file} does not exist`);
-  return inScratch(null, async (folder) => {
+  if (!existsSync(file)) throw new BackupError('cannot', `the file ${file} does not exist`);
+  return withScratchFolder(null, async (folder) => {
     try {
-      return await unpackGood(file, folder, migrations);
+      return await unpackAndVerify(file, folder, migrations);
     } catch (error) {
-      throw explained(error, folder);
+      throw toBackupError(error, folder);
     }
   });
 };

@@ -1,4 +1,5 @@
-// Carrying out one step of a fleet document: planned afresh, then a child operation, or nothing where it is so already.
+// Executes one step of a fleet document: plans again, then starts a child operation unless the step is no
+// longer needed.
 
 import type { Authorize, Run } from '../../operations/action.ts';
 import type { Target } from '../../operations/operation.ts';
@@ -7,89 +8,111 @@ import { waitFor } from '../../operations/wait.ts';
 import { Failure, toFailureInfo } from '../../platform/failure.ts';
 import type { ClusterDeps } from '../../swarm/clusters/deps.ts';
 import type { ChangeNode } from '../../swarm/nodes/change.ts';
-import { awaitChild, type Begun, beginChild, earlierChild, failureOfChild, requesterOf } from './child.ts';
+import {
+  type ChildRecord,
+  findExistingChild,
+  getRequester,
+  startChild,
+  toChildFailure,
+  waitForChild,
+} from './child.ts';
 import type { Declarations } from './declarations.ts';
-import type { FleetPlan, PlanFleet } from './fleet-plan.ts';
-import { describeAll } from './judge.ts';
+import type { FleetPlan, FleetPlanner } from './fleet-plan.ts';
+import { describeDifferences } from './judge.ts';
 import type { StackFiles } from './stack-files.ts';
 
 export type ApplyFleetDeps = Pick<ClusterDeps, 'clusters' | 'clock'> & {
-  /** Late, for the door is built with its actions. */
+  /** A getter, because the operations are created from their actions, including this one. */
   operations: () => Operations;
   authorize: Authorize;
-  planFleet: PlanFleet;
+  planFleet: FleetPlanner;
   declarations: Declarations;
   change: ChangeNode;
 };
 
 export type ApplyPlan = {
   document: string;
-  /** Null: there is no such cluster yet. */
+  /** Null if the cluster does not exist yet. */
   clusterId: string | null;
-  /** Of the steps, in the order of the targets. */
+  /** The keys of the steps, in the order of the targets. */
   keys: string[];
-  /** By key: those that a child was asked for, or was about to be. */
-  begun: Record<string, Begun>;
+  /** The steps whose child operation was requested or was about to be, by step key. */
+  begun: Record<string, ChildRecord>;
 };
 
-/** In memory alone, as long as the operation lives in this process. */
-export const filesOf = new WeakMap<ApplyPlan, StackFiles>();
+/** Stack files are held only in memory, while the operation is active in this process. */
+export const stackFilesByPlan = new WeakMap<ApplyPlan, StackFiles>();
 
-type Deps = Pick<ApplyFleetDeps, 'operations' | 'planFleet' | 'clock'>;
+type StepDeps = Pick<ApplyFleetDeps, 'operations' | 'planFleet' | 'clock'>;
 
-/** How long a manager may not answer: as after a change of roles, while another leader is elected. */
-const readMs = 30_000;
-/** How long the cluster has to show what its managers and engines have said yes to. */
-const observeMs = 20_000;
-const lookEveryMs = 500;
+/** How long a manager may be unresponsive, for example during a leader election after a role change. */
+const readTimeoutMs = 30_000;
+/** How long to wait for the cluster to reflect the changes that its managers and engines have accepted. */
+const observeTimeoutMs = 20_000;
+const pollIntervalMs = 500;
 
-/** A plan of what is now. @throws Failure why it cannot be read, when that does not pass. */
-export const planNow = async ({ planFleet }: Deps, run: Run, applied: ApplyPlan): Promise<FleetPlan> => {
-  const parsed = await planFleet.parse(applied.document);
-  let why: unknown = null;
+/**
+ * Plans against the current state.
+ * @throws Failure if the state cannot be read and retrying does not help.
+ */
+export const planFromCurrentState = async (
+  { planFleet }: StepDeps,
+  run: Run,
+  applyPlan: ApplyPlan,
+): Promise<FleetPlan> => {
+  const parsed = await planFleet.parse(applyPlan.document);
+  let lastError: unknown = null;
   const plan = await waitFor(
     run,
     () =>
-      planFleet.plan(parsed, requesterOf(run.operation), filesOf.get(applied)).catch((error: unknown) => {
-        if (!(error instanceof Failure) || !toFailureInfo(error).retryable) throw error;
-        why = error;
-        return null;
-      }),
-    { timeoutMs: readMs, intervalMs: lookEveryMs },
+      planFleet
+        .plan(parsed, getRequester(run.operation), stackFilesByPlan.get(applyPlan))
+        .catch((error: unknown) => {
+          if (!(error instanceof Failure) || !toFailureInfo(error).retryable) throw error;
+          lastError = error;
+          return null;
+        }),
+    { timeoutMs: readTimeoutMs, intervalMs: pollIntervalMs },
   );
-  if (!plan) throw why;
+  if (!plan) throw lastError;
   run.operation.clusterId ??= plan.clusterId;
   return plan;
 };
 
-/** For steps that do not rest on each other: the first that needs a plan makes it for all. */
-export const planOnce = (deps: Deps, run: Run, plan: ApplyPlan): (() => Promise<FleetPlan>) => {
-  let made: Promise<FleetPlan> | null = null;
+/** Shares one plan between independent steps: the first step that needs it computes it. */
+export const createSharedPlanner = (
+  deps: StepDeps,
+  run: Run,
+  plan: ApplyPlan,
+): (() => Promise<FleetPlan>) => {
+  let cached: Promise<FleetPlan> | null = null;
   return () => {
-    made ??= planNow(deps, run, plan);
-    return made;
+    cached ??= planFromCurrentState(deps, run, plan);
+    return cached;
   };
 };
 
-/** Kept before anything is asked for: after a restart its child is looked for. */
-const begin = async (
-  deps: Deps,
+/**
+ * Persists the step before it requests the child operation, so that the child can be found after a restart.
+ */
+const startStep = async (
+  deps: StepDeps,
   run: Run,
   plan: ApplyPlan,
-  planned: () => Promise<FleetPlan>,
+  getPlan: () => Promise<FleetPlan>,
   key: string,
-): Promise<{ begun: Begun; id: string } | null> => {
+): Promise<{ begun: ChildRecord; id: string } | null> => {
   const operations = deps.operations();
-  const earlier = plan.begun[key];
-  const found = earlier ? await earlierChild(operations, run.operation, key, earlier) : null;
-  if (earlier && found) return { begun: earlier, id: found.id };
-  if (key.startsWith('stack:') && !filesOf.has(plan))
+  const recorded = plan.begun[key];
+  const existingChild = recorded ? await findExistingChild(operations, run.operation, key, recorded) : null;
+  if (recorded && existingChild) return { begun: recorded, id: existingChild.id };
+  if (key.startsWith('stack:') && !stackFilesByPlan.has(plan))
     throw new Failure(
       'INTERRUPTED',
       'the server restarted before it deployed this stack, and does not store stack files',
       'apply the document again; finished steps are not repeated',
     );
-  const step = (await planned()).steps.find((one) => one.key === key);
+  const step = (await getPlan()).steps.find((candidate) => candidate.key === key);
   if (!step) return null;
   if (!step.ready)
     throw new Failure(
@@ -97,32 +120,32 @@ const begin = async (
       `${step.mutation} ${step.name} needs the result of earlier steps, which is not there`,
       'check planFleet, then apply the document again',
     );
-  const begun: Begun = { mutation: step.mutation, id: null };
+  const begun: ChildRecord = { mutation: step.mutation, id: null };
   plan.begun[key] = begun;
   await run.persist();
-  return { begun, id: (await beginChild(operations, run, step)).id };
+  return { begun, id: (await startChild(operations, run, step)).id };
 };
 
-export const carryStep = async (
-  deps: Deps,
+export const executeStep = async (
+  deps: StepDeps,
   run: Run,
   plan: ApplyPlan,
-  planned: () => Promise<FleetPlan>,
+  getPlan: () => Promise<FleetPlan>,
   key: string,
   target: Target,
 ): Promise<void> => {
-  const child = await begin(deps, run, plan, planned, key);
+  const child = await startStep(deps, run, plan, getPlan, key);
   if (!child) {
     run.skip(key, target.id, 'nothing to do');
     return;
   }
   child.begun.id = child.id;
-  await run.step(key, target.id, async (tell) => {
-    tell(`operation ${child.id}`, { childOperationId: child.id });
-    const ended = await awaitChild(deps.operations(), run, child.id);
-    const failure = failureOfChild(ended);
+  await run.step(key, target.id, async (report) => {
+    report(`operation ${child.id}`, { childOperationId: child.id });
+    const finished = await waitForChild(deps.operations(), run, child.id);
+    const failure = toChildFailure(finished);
     if (!failure) return;
-    if (run.cancel.aborted && ended.state === 'CANCELLED') {
+    if (run.cancel.aborted && finished.state === 'CANCELLED') {
       target.state = 'SKIPPED';
       target.failure = { ...toFailureInfo(failure), code: 'CANCELLED' };
       return;
@@ -132,28 +155,29 @@ export const carryStep = async (
 };
 
 /**
- * Until a read shows no difference: that all steps succeeded is not enough to say so.
- * @returns the cluster's id. @throws Failure NOT_OBSERVED
+ * Polls until a plan shows no differences; successful steps alone do not prove that.
+ * @returns the cluster's id.
+ * @throws Failure NOT_OBSERVED
  */
-export const observeAll = (deps: Deps, run: Run, plan: ApplyPlan): Promise<string> =>
+export const waitForConvergence = (deps: StepDeps, run: Run, plan: ApplyPlan): Promise<string> =>
   run.step('observe', null, async () => {
-    let last: FleetPlan | null = null;
+    let lastPlan: FleetPlan | null = null;
     const clusterId = await waitFor(
       run,
       async () => {
-        const began = deps.clock.now();
-        last = await planNow(deps, run, plan);
-        if (last.differences.length > 0 || last.clusterId === null) return null;
-        run.observed(began);
-        return last.clusterId;
+        const startedAt = deps.clock.now();
+        lastPlan = await planFromCurrentState(deps, run, plan);
+        if (lastPlan.differences.length > 0 || lastPlan.clusterId === null) return null;
+        run.observed(startedAt);
+        return lastPlan.clusterId;
       },
-      { timeoutMs: observeMs, intervalMs: lookEveryMs },
+      { timeoutMs: observeTimeoutMs, intervalMs: pollIntervalMs },
     );
     if (clusterId !== null) return clusterId;
-    const left = (last as FleetPlan | null)?.differences ?? [];
+    const remaining = (lastPlan as FleetPlan | null)?.differences ?? [];
     throw new Failure(
       'NOT_OBSERVED',
-      `the cluster still differs: ${describeAll(left)}`,
+      `the cluster still differs: ${describeDifferences(remaining)}`,
       'check planFleet, then apply the document again',
     );
   });

@@ -1,27 +1,27 @@
-// Declared services against those of the swarm: only what the document says, all else is left alone.
+// Compares declared services with those of the swarm. Fields that the document does not set are ignored.
 
 import { isDeepStrictEqual } from 'node:util';
 import type { Network } from '../../../protocol/results/networks.ts';
 import type { Service } from '../../swarm/services/swarm-service.ts';
 import type { ServiceEntry } from './document.ts';
 import type { Difference } from './fleet-plan.ts';
-import { type Compared, comparedParts } from './service-parts.ts';
+import { type ComparedField, compareServiceFields } from './service-parts.ts';
 
-export type ServiceWork = { entry: ServiceEntry; service: Service | null; differences: Difference[] };
+export type ServiceComparison = { entry: ServiceEntry; service: Service | null; differences: Difference[] };
 
-const partsThatDiffer = (
+const findDifferingFields = (
   { wanted }: ServiceEntry,
   service: Service,
   networks: readonly Network[],
-): Compared[] => {
-  const { mode, ...parts } = wanted;
+): ComparedField[] => {
+  const { mode, ...fields } = wanted;
   return [
     ...(mode === null ? [] : [{ path: 'mode', declared: mode, actual: service.mode }]),
-    ...comparedParts(parts, service, networks),
+    ...compareServiceFields(fields, service, networks),
   ].filter(({ declared, actual }) => !isDeepStrictEqual(declared, actual));
 };
 
-/** Docker makes a service replicated or global once and for all, and a global one has no replicas. */
+/** Docker cannot change the mode of a service, and a global service has no replica count. */
 const isChangeable = (path: string, service: Service): boolean =>
   path !== 'mode' && (path !== 'replicas' || service.mode === 'REPLICATED');
 
@@ -29,17 +29,17 @@ export const compareServices = (
   entries: readonly ServiceEntry[],
   services: readonly Service[],
   networks: readonly Network[],
-): ServiceWork[] =>
+): ServiceComparison[] =>
   entries.map((entry) => {
     const { name, input } = entry;
-    const service = services.find((each) => each.name === name) ?? null;
-    const one = { kind: 'SERVICE' as const, id: service?.id ?? null, name };
+    const service = services.find((item) => item.name === name) ?? null;
+    const subject = { kind: 'SERVICE' as const, id: service?.id ?? null, name };
     const differences: Difference[] = service
-      ? partsThatDiffer(entry, service, networks).map((each) => ({
-          ...one,
-          ...each,
-          changeable: isChangeable(each.path, service),
+      ? findDifferingFields(entry, service, networks).map((item) => ({
+          ...subject,
+          ...item,
+          changeable: isChangeable(item.path, service),
         }))
-      : [{ ...one, path: '', declared: input, actual: null, changeable: true }];
+      : [{ ...subject, path: '', declared: input, actual: null, changeable: true }];
     return { entry, service, differences };
   });

@@ -1,4 +1,4 @@
-// Declared stacks against those of the swarm: what a deployment of their files would change.
+// Compares declared stacks with those of the swarm, by planning a deployment of their files.
 import type { Requester } from '../../audit/actor.ts';
 import { Failure } from '../../platform/failure.ts';
 import { stackNamed } from '../../swarm/clusters/object-rules/stack-scope.ts';
@@ -11,25 +11,28 @@ import type { StackEntry } from './document.ts';
 import type { Difference } from './fleet-plan.ts';
 import type { StackFiles } from './stack-files.ts';
 
-export type StackWork = {
+export type StackComparison = {
   entry: StackEntry;
   input: Record<string, unknown> | null;
   differences: Difference[];
 };
 
-const differencesOf = (name: string, { name: part, id, does, changes }: StackStep): Difference[] => {
-  const one = { kind: 'STACK' as const, id, name, changeable: true };
-  if (does === 'CREATE') return [{ ...one, path: part, declared: 'present', actual: null }];
-  if (does === 'REMOVE') return [{ ...one, path: part, declared: null, actual: 'present' }];
+const toDifferences = (name: string, { name: objectName, id, does, changes }: StackStep): Difference[] => {
+  const subject = { kind: 'STACK' as const, id, name, changeable: true };
+  if (does === 'CREATE') return [{ ...subject, path: objectName, declared: 'present', actual: null }];
+  if (does === 'REMOVE') return [{ ...subject, path: objectName, declared: null, actual: 'present' }];
   return changes.map(({ path, old, new: next }) => ({
-    ...one,
-    path: `${part}.${path}`,
+    ...subject,
+    path: `${objectName}.${path}`,
     declared: next,
     actual: old,
   }));
 };
 
-/** @param files null: they are not at hand, as when the server looks for drift. @throws Failure of the files and the reads */
+/**
+ * @param files null if the files are unavailable, as during drift detection.
+ * @throws Failure if the files are invalid or a read fails.
+ */
 export const compareStacks = async (
   deps: StacksDeps & { parseStack: ParseStack },
   requester: Requester,
@@ -37,22 +40,23 @@ export const compareStacks = async (
   entries: readonly StackEntry[],
   services: readonly Service[],
   files: StackFiles | null,
-): Promise<StackWork[]> => {
-  const may = (permission: string): boolean => deps.authorize(requester.actor, permission, clusterId);
-  if (entries.length > 0 && files && !may('service:write'))
+): Promise<StackComparison[]> => {
+  const hasPermission = (permission: string): boolean =>
+    deps.authorize(requester.actor, permission, clusterId);
+  if (entries.length > 0 && files && !hasPermission('service:write'))
     throw new Failure('FORBIDDEN', 'stacks also need the permission service:write', 'ask an admin');
   return Promise.all(
-    entries.map(async (entry): Promise<StackWork> => {
+    entries.map(async (entry): Promise<StackComparison> => {
       const { name, line, prune } = entry;
-      const found = files?.get(name);
-      if (files && !found)
+      const stackFiles = files?.get(name);
+      if (files && !stackFiles)
         throw new Failure(
           'BAD_USER_INPUT',
           `line ${line}: the files of the stack ${name} were not sent`,
           'send them in `stacks`, as skep fleet does',
         );
-      const input = found ? { ...found.input, prune } : null;
-      const isThere = services.some((service) => stackNamed(service) === name);
+      const input = stackFiles ? { ...stackFiles.input, prune } : null;
+      const exists = services.some((service) => stackNamed(service) === name);
       const missing = {
         kind: 'STACK' as const,
         id: null,
@@ -61,19 +65,19 @@ export const compareStacks = async (
         declared: entry.files,
         actual: null,
       };
-      if (!isThere || !found || clusterId === null)
-        return { entry, input, differences: isThere ? [] : [{ ...missing, changeable: true }] };
-      // A tag that has moved since is no difference.
-      const stack = await readSource(deps, clusterId, name, { ...found.source, resolveImage: 'NEVER' });
+      if (!exists || !stackFiles || clusterId === null)
+        return { entry, input, differences: exists ? [] : [{ ...missing, changeable: true }] };
+      // An image tag that now points to another digest does not count as a difference.
+      const stack = await readSource(deps, clusterId, name, { ...stackFiles.source, resolveImage: 'NEVER' });
       const { steps } = await planStack(deps, clusterId, stack, {
         prune,
-        // What it may do is judged with the deployment.
+        // Privileges are validated later, by the deployment.
         mayPrivileged: true,
         mayControlEngine: true,
-        mayWrite: mayWrite(may),
+        mayWrite: mayWrite(hasPermission),
         within: null,
       });
-      return { entry, input, differences: steps.flatMap((step) => differencesOf(name, step)) };
+      return { entry, input, differences: steps.flatMap((step) => toDifferences(name, step)) };
     }),
   );
 };

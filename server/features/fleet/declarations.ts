@@ -1,4 +1,4 @@
-// What clusters were declared to be: the document that applyFleet carried out last, and what differs from it since.
+// Stores each cluster's declaration: the document that applyFleet last applied, and the drift from it.
 
 import type { Fleet as Row } from '../../../prisma/generated/client.ts';
 import type { Actor } from '../../audit/actor.ts';
@@ -6,46 +6,47 @@ import type { EventKind } from '../../platform/events/event.ts';
 import type { Platform } from '../../platform/platform.ts';
 import type { Cluster } from '../../swarm/clusters/cluster.ts';
 import type { Clusters } from '../../swarm/clusters/registry.ts';
-import { type Drift, driftChanges } from './drift.ts';
+import { type Drift, diffDrift } from './drift.ts';
 import type { Difference } from './fleet-plan.ts';
 
 export type Declaration = {
   clusterId: string;
   document: string;
-  /** The applyFleet that carried it out. */
+  /** The applyFleet operation that applied the document. */
   operationId: string;
-  /** Who asked for that. */
+  /** The actor that requested that operation. */
   actor: Actor;
   appliedAt: Date;
-  /** What differs from it, as last seen; `since`: null without a difference. */
+  /** The last observed differences. `since` is null if there are none. */
   drift: Drift;
 };
 
-/** A declaration with how its watch stands, which is in memory alone. */
-export type Watched = Declaration & {
-  /** When the comparing that `drift` rests on was begun; null: not since the server started. */
+/** A declaration with the status of its drift check, which is held only in memory. */
+export type WatchedDeclaration = Declaration & {
+  /** When the comparison behind `drift` started, or null if none has run since the server started. */
   checkedAt: Date | null;
-  /** Why it could not be compared the last time; then `drift` is of before. */
+  /** Why the last comparison failed. If set, `drift` is from an earlier one. */
   failure: Error | null;
 };
 
-const declarationOf = ({ actorJson, driftJson, driftSince, ...row }: Row): Watched => ({
+const fromRow = ({ actorJson, driftJson, driftSince, ...row }: Row): WatchedDeclaration => ({
   ...row,
   actor: JSON.parse(actorJson),
   drift: { differences: JSON.parse(driftJson), since: driftSince },
   checkedAt: null,
   failure: null,
 });
-const rowOf = ({ actor, drift, checkedAt: _, failure: __, ...same }: Watched): Row => ({
-  ...same,
+const toRow = ({ actor, drift, checkedAt: _, failure: __, ...columns }: WatchedDeclaration): Row => ({
+  ...columns,
   actorJson: JSON.stringify(actor),
   driftJson: JSON.stringify(drift.differences),
   driftSince: drift.since,
 });
 
-/** What events tell of it: all but the document, which may be long. */
-const scalarsOf = ({ document: _, checkedAt: __, failure: ___, ...told }: Watched) => told;
-export type DeclarationScalars = ReturnType<typeof scalarsOf>;
+/** Events omit the document, which may be long. */
+const toEventPayload = ({ document: _, checkedAt: __, failure: ___, ...payload }: WatchedDeclaration) =>
+  payload;
+export type DeclarationEventPayload = ReturnType<typeof toEventPayload>;
 
 const isGone = (cluster: Cluster | null): boolean => cluster === null || cluster.dissolvedAt !== null;
 
@@ -59,25 +60,30 @@ export const createDeclarations = async ({
 }: Omit<Platform, 'log'> & {
   clusters: Clusters;
 }) => {
-  const declarations = new Map<string, Watched>();
+  const declarations = new Map<string, WatchedDeclaration>();
   const listeners: ((clusterId: string) => void)[] = [];
-  for (const row of await db.read.fleet.findMany()) declarations.set(row.clusterId, declarationOf(row));
+  for (const row of await db.read.fleet.findMany()) declarations.set(row.clusterId, fromRow(row));
 
-  const event = (kind: EventKind, before: Watched | null, after: Watched, operationId: string | null) => ({
+  const toEvent = (
+    kind: EventKind,
+    before: WatchedDeclaration | null,
+    after: WatchedDeclaration,
+    operationId: string | null,
+  ) => ({
     topic: 'FLEET' as const,
     kind,
     clusterId: after.clusterId,
     subjectId: after.clusterId,
-    before: before && scalarsOf(before),
-    after: scalarsOf(after),
-    changes: driftChanges(before?.drift.differences ?? [], after.drift.differences),
+    before: before && toEventPayload(before),
+    after: toEventPayload(after),
+    changes: diffDrift(before?.drift.differences ?? [], after.drift.differences),
     operationId,
   });
 
-  /** Inside the write queue: the row and its event together, and the memory when both are durable. */
+  /** Writes the row and its event in one queued transaction, and updates the cache once both are durable. */
   const write = (
     clusterId: string,
-    change: (before: Watched | null) => Watched | null,
+    change: (before: WatchedDeclaration | null) => WatchedDeclaration | null,
     operationId: string | null,
   ) =>
     events.transact(
@@ -85,9 +91,9 @@ export const createDeclarations = async ({
         const before = declarations.get(clusterId) ?? null;
         const after = change(before);
         if (!after) return null;
-        const row = rowOf(after);
+        const row = toRow(after);
         await tx.fleet.upsert({ where: { clusterId }, create: row, update: row });
-        await emit(event(before ? 'UPDATED' : 'ADDED', before, after, operationId));
+        await emit(toEvent(before ? 'UPDATED' : 'ADDED', before, after, operationId));
         return after;
       },
       (after) => after && declarations.set(clusterId, after),
@@ -99,15 +105,15 @@ export const createDeclarations = async ({
         const before = declarations.get(clusterId);
         if (!before) return;
         await tx.fleet.delete({ where: { clusterId } });
-        await emit(event('REMOVED', before, before, operationId));
+        await emit(toEvent('REMOVED', before, before, operationId));
       },
       () => void declarations.delete(clusterId),
     );
 
   return {
-    find: (clusterId: string): Watched | null => declarations.get(clusterId) ?? null,
-    list: (): readonly Watched[] => [...declarations.values()],
-    /** The cluster is as the document says, as an operation has just observed. */
+    find: (clusterId: string): WatchedDeclaration | null => declarations.get(clusterId) ?? null,
+    list: (): readonly WatchedDeclaration[] => [...declarations.values()],
+    /** Stores the document after an operation has observed that the cluster matches it. */
     declare: async ({
       clusterId,
       document,
@@ -134,42 +140,45 @@ export const createDeclarations = async ({
       for (const listener of listeners) listener(clusterId);
     },
     /**
-     * What was found to differ. Nothing is written when it is the same as before, or when the declaration is not the one
-     * that it was compared with.
-     * @param operationId of the declaration that was compared with. @param at when the comparing was begun.
+     * Stores the observed differences. Writes nothing if they are unchanged or the declaration has been
+     * replaced in the meantime.
+     * @param operationId identifies the declaration that was compared.
+     * @param startedAt when the comparison started.
      */
-    found: async (
+    recordDrift: async (
       clusterId: string,
       operationId: string,
-      seen: readonly Difference[],
-      at: Date,
+      observed: readonly Difference[],
+      startedAt: Date,
     ): Promise<void> => {
-      // As it will be read again: a value that JSON leaves out must not look like a change.
-      const differences: Difference[] = JSON.parse(JSON.stringify(seen));
-      const known = declarations.get(clusterId);
-      if (known?.operationId !== operationId) return;
-      const checked = { checkedAt: at, failure: null };
-      const isSame = (drift: Drift): boolean => driftChanges(drift.differences, differences).length === 0;
-      if (isSame(known.drift)) {
-        declarations.set(clusterId, { ...known, ...checked });
+      // Normalize through JSON, so that a value that JSON omits does not appear as a change later.
+      const differences: Difference[] = JSON.parse(JSON.stringify(observed));
+      const current = declarations.get(clusterId);
+      if (current?.operationId !== operationId) return;
+      const checked = { checkedAt: startedAt, failure: null };
+      const isSame = (drift: Drift): boolean => diffDrift(drift.differences, differences).length === 0;
+      if (isSame(current.drift)) {
+        declarations.set(clusterId, { ...current, ...checked });
         return;
       }
       await write(
         clusterId,
         (before) => {
           if (before?.operationId !== operationId || isSame(before.drift)) return null;
-          const since = differences.length === 0 ? null : (before.drift.since ?? at);
+          const since = differences.length === 0 ? null : (before.drift.since ?? startedAt);
           return { ...before, ...checked, drift: { differences, since } };
         },
         null,
       );
     },
-    /** It could not be compared, which says nothing about drift. */
-    failed: (clusterId: string, failure: Error): void => {
-      const known = declarations.get(clusterId);
-      if (known) declarations.set(clusterId, { ...known, failure });
+    /** Records that the comparison failed. The drift is left unchanged. */
+    recordFailure: (clusterId: string, failure: Error): void => {
+      const current = declarations.get(clusterId);
+      if (current) declarations.set(clusterId, { ...current, failure });
     },
-    /** @param operationId by which; null: the cluster itself is gone. */
+    /**
+     * @param operationId the operation that removes the declaration, or null if the cluster itself is gone.
+     */
     forget,
     onDeclared: (listener: (clusterId: string) => void): void => void listeners.push(listener),
   };

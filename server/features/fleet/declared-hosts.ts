@@ -1,4 +1,5 @@
-// Which host is declared how: entries that name a host count, and for the others those that fit.
+// Resolves a document's node entries to hosts. An entry that names a host takes precedence over entries that
+// match it.
 import { hints } from '../../../shared/hints.ts';
 import type { Host } from '../../hosts/host.ts';
 import { Failure } from '../../platform/failure.ts';
@@ -7,101 +8,104 @@ import type { FleetDocument, NodeEntry } from './document.ts';
 
 export type DeclaredHost = { host: Host; entry: NodeEntry };
 
-/** Whether a text has the parts between the stars, in their order. */
-export const fitsPattern = (pattern: string, text: string): boolean => {
+/** Whether the text matches a pattern in which `*` stands for any characters. */
+export const matchesPattern = (pattern: string, text: string): boolean => {
   const [first = '', ...others] = pattern.split('*');
   const last = others.pop();
   if (last === undefined) return text === first;
   if (!text.startsWith(first)) return false;
-  let at = first.length;
+  let offset = first.length;
   for (const part of others) {
-    const found = text.indexOf(part, at);
+    const found = text.indexOf(part, offset);
     if (found < 0) return false;
-    at = found + part.length;
+    offset = found + part.length;
   }
-  return text.length - last.length >= at && text.endsWith(last);
+  return text.length - last.length >= offset && text.endsWith(last);
 };
 
-const fitsHost = ({ match }: NodeEntry, { name, report }: Host): boolean =>
+const matchesHost = ({ match }: NodeEntry, { name, report }: Host): boolean =>
   match !== null &&
-  (match.name === null || fitsPattern(match.name, name)) &&
+  (match.name === null || matchesPattern(match.name, name)) &&
   Object.entries(match.engineLabels).every(([key, value]) =>
     report?.engine?.labels.includes(`${key}=${value}`),
   );
 
-const contradiction = (one: NodeEntry, other: NodeEntry): string | null => {
-  for (const part of ['role', 'availability', 'advertiseAddr', 'listenAddr', 'dataPathAddr'] as const)
-    if (one[part] !== other[part]) return part;
-  const valueIn = ({ labels, withoutLabels }: NodeEntry, key: string): string | null | undefined =>
+const findConflict = (entry: NodeEntry, other: NodeEntry): string | null => {
+  for (const field of ['role', 'availability', 'advertiseAddr', 'listenAddr', 'dataPathAddr'] as const)
+    if (entry[field] !== other[field]) return field;
+  const getLabelValue = ({ labels, withoutLabels }: NodeEntry, key: string): string | null | undefined =>
     withoutLabels.includes(key) ? null : labels.find((label) => label.key === key)?.value;
-  const keys = [...one.labels.map(({ key }) => key), ...one.withoutLabels];
-  const differs = keys.find((key) => {
-    const [value, otherValue] = [valueIn(one, key), valueIn(other, key)];
+  const keys = [...entry.labels.map(({ key }) => key), ...entry.withoutLabels];
+  const conflictingKey = keys.find((key) => {
+    const [value, otherValue] = [getLabelValue(entry, key), getLabelValue(other, key)];
     return otherValue !== undefined && value !== otherValue;
   });
-  return differs === undefined ? null : `labels.${differs}`;
+  return conflictingKey === undefined ? null : `labels.${conflictingKey}`;
 };
 
-const together = (host: Host, one: NodeEntry, other: NodeEntry): NodeEntry => {
-  const wrong = contradiction(one, other);
-  if (wrong)
+const mergeEntries = (host: Host, entry: NodeEntry, other: NodeEntry): NodeEntry => {
+  const conflict = findConflict(entry, other);
+  if (conflict)
     throw new Failure(
       'BAD_USER_INPUT',
-      `document: lines ${one.line} and ${other.line} both match host ${host.name}, but differ in ${wrong}`,
+      `document: lines ${entry.line} and ${other.line} both match host ${host.name}, but differ in ${conflict}`,
       'add an entry with `host` for it; it overrides `match`',
     );
-  const labels = new Map([...one.labels, ...other.labels].map((label) => [label.key, label]));
+  const labels = new Map([...entry.labels, ...other.labels].map((label) => [label.key, label]));
   return {
-    ...one,
+    ...entry,
     labels: [...labels.values()],
-    withoutLabels: [...new Set([...one.withoutLabels, ...other.withoutLabels])],
+    withoutLabels: [...new Set([...entry.withoutLabels, ...other.withoutLabels])],
   };
 };
 
-const namedHost = (hosts: readonly Host[], { host: ref, line }: NodeEntry): Host => {
+const findNamedHost = (hosts: readonly Host[], { host: ref, line }: NodeEntry): Host => {
   const found = hosts.find(({ id }) => id === ref) ?? hosts.find(({ name }) => name === ref);
   if (found) return found;
-  const alike = hosts.filter(({ name }) => isSameMachine(name, ref ?? ''));
-  if (alike[0] && alike.length === 1) return alike[0];
-  const meant = suggestName(
+  const similar = hosts.filter(({ name }) => isSameMachine(name, ref ?? ''));
+  if (similar[0] && similar.length === 1) return similar[0];
+  const suggestion = suggestName(
     ref ?? '',
     hosts.map(({ name }) => name),
   );
   throw new Failure(
-    alike.length > 1 ? 'AMBIGUOUS_REFERENCE' : 'NOT_FOUND',
-    alike.length > 1
-      ? `${ref} in line ${line} of the document matches several hosts: ${alike.map(({ name }) => name).join(', ')}`
+    similar.length > 1 ? 'AMBIGUOUS_REFERENCE' : 'NOT_FOUND',
+    similar.length > 1
+      ? `${ref} in line ${line} of the document matches several hosts: ${similar.map(({ name }) => name).join(', ')}`
       : `no host ${ref}, from line ${line} of the document`,
-    meant === null ? hints.listHosts.api : `did you mean ${meant}?`,
+    suggestion === null ? hints.listHosts.api : `did you mean ${suggestion}?`,
   );
 };
 
 /**
- * In the order of the document, and by name where an entry fits several.
- * @param hosts by name
- * @throws Failure NOT_FOUND of a host, BAD_USER_INPUT
+ * Returns the hosts in document order, and by name where an entry matches several.
+ * @param hosts sorted by name.
+ * @throws Failure NOT_FOUND for an unknown host, or BAD_USER_INPUT.
  */
-export const declaredHosts = ({ nodes }: FleetDocument, hosts: readonly Host[]): readonly DeclaredHost[] => {
-  const named = new Map<string, NodeEntry>();
+export const resolveDeclaredHosts = (
+  { nodes }: FleetDocument,
+  hosts: readonly Host[],
+): readonly DeclaredHost[] => {
+  const namedEntries = new Map<string, NodeEntry>();
   for (const entry of nodes.filter(({ host }) => host !== null)) {
-    const { id, name } = namedHost(hosts, entry);
-    const earlier = named.get(id);
+    const { id, name } = findNamedHost(hosts, entry);
+    const earlier = namedEntries.get(id);
     if (earlier)
       throw new Failure(
         'BAD_USER_INPUT',
         `document: line ${entry.line} repeats host ${name} from line ${earlier.line}`,
         'remove one of them',
       );
-    named.set(id, entry);
+    namedEntries.set(id, entry);
   }
   const found = new Map<string, DeclaredHost>();
   for (const entry of nodes)
     for (const host of hosts) {
-      const own = named.get(host.id);
-      if (own === entry) found.set(host.id, { host, entry });
-      if (own || !fitsHost(entry, host)) continue;
+      const namedEntry = namedEntries.get(host.id);
+      if (namedEntry === entry) found.set(host.id, { host, entry });
+      if (namedEntry || !matchesHost(entry, host)) continue;
       const earlier = found.get(host.id)?.entry;
-      found.set(host.id, { host, entry: earlier ? together(host, earlier, entry) : entry });
+      found.set(host.id, { host, entry: earlier ? mergeEntries(host, earlier, entry) : entry });
     }
   return [...found.values()];
 };

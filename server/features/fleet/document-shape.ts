@@ -1,4 +1,5 @@
-// What a fleet document may say: made of what the mutations take, so that the two never differ.
+// The schema of a fleet document. It is built from the input schemas of the mutations, so that the two never
+// diverge.
 
 import * as z from 'zod';
 import { optional } from '../../operations/input.ts';
@@ -8,14 +9,14 @@ import { labelKey } from '../../swarm/nodes/labels.ts';
 import { createServiceParts, replicasFitMode, replicasMisfit } from '../../swarm/services/create.ts';
 import { stackName } from '../stacks/source.ts';
 
-/** The one version of the schema that there is. */
+/** The only supported version of the format. */
 export const documentVersion = 1;
 
-const ref = z.string().trim().min(1, 'must not be empty').max(255);
+const refSchema = z.string().trim().min(1, 'must not be empty').max(255);
 
-const match = z
+const matchSchema = z
   .object({
-    name: optional(ref).describe('Name of the host; `*` matches any characters.'),
+    name: optional(refSchema).describe('Name of the host; `*` matches any characters.'),
     engineLabels: optional(z.record(z.string(), z.string())).describe(
       'Labels of the host’s engine (`dockerd --label`).',
     ),
@@ -24,10 +25,10 @@ const match = z
     message: 'matches every host; set name or engineLabels, or name "*" if you mean all',
   });
 
-const node = z
+const nodeSchema = z
   .object({
-    host: optional(ref).describe('One host, by name or id. Overrides `match`.'),
-    match: optional(match).describe('All enrolled hosts that match these conditions.'),
+    host: optional(refSchema).describe('One host, by name or id. Overrides `match`.'),
+    match: optional(matchSchema).describe('All enrolled hosts that match these conditions.'),
     role: z.enum(['MANAGER', 'WORKER']),
     availability: optional(z.enum(['ACTIVE', 'PAUSE', 'DRAIN']), 'ACTIVE'),
     labels: optional(z.record(labelKey, z.string().max(4_096).nullable())).describe(
@@ -35,13 +36,13 @@ const node = z
     ),
     ...joinAddressFields,
   })
-  .refine(({ host, match: fitting }) => (host === null) !== (fitting === null), {
+  .refine(({ host, match: conditions }) => (host === null) !== (conditions === null), {
     message: 'must have either host or match',
   });
 
-const service = z.object(createServiceParts).refine(replicasFitMode, replicasMisfit);
+const serviceSchema = z.object(createServiceParts).refine(replicasFitMode, replicasMisfit);
 
-const stack = z.object({
+const stackSchema = z.object({
   name: stackName,
   files: z
     .array(z.string().min(1).max(4_096))
@@ -51,19 +52,19 @@ const stack = z.object({
   prune: optional(z.boolean(), false).describe('Remove services that the files no longer have.'),
 });
 
-export const documentShape = z.object({
+export const fleetDocumentSchema = z.object({
   skepFleet: z.literal(documentVersion).describe('Version of this format.'),
   cluster: clusterNameSchema.describe(
     'Name or id. If no cluster has this name, Skep creates it on the first manager.',
   ),
   ...swarmInitFields,
-  nodes: z.array(node).min(1, 'must name at least one host').max(1_000),
+  nodes: z.array(nodeSchema).min(1, 'must name at least one host').max(1_000),
   networks: optional(z.array(createNetworkParts).max(500), []),
-  services: optional(z.array(service).max(500), []),
-  stacks: optional(z.array(stack).max(100), []),
+  services: optional(z.array(serviceSchema).max(500), []),
+  stacks: optional(z.array(stackSchema).max(100), []),
 });
 
-/** As far as it is used here; the values are JSON Schema’s. */
+/** The subset of JSON Schema that is used here. */
 export type JsonSchema = {
   type?: string;
   properties?: Record<string, JsonSchema>;
@@ -73,42 +74,42 @@ export type JsonSchema = {
   additionalProperties?: unknown;
 };
 
-const labelMap: JsonSchema = { type: 'object', additionalProperties: { type: 'string' } };
-/** Lists of key and value may be written as a map. */
-export const labelLists = ['labels', 'containerLabels'] as const;
+const labelMapJsonSchema: JsonSchema = { type: 'object', additionalProperties: { type: 'string' } };
+/** These lists of keys and values may also be written as maps. */
+export const labelListFields = ['labels', 'containerLabels'] as const;
 
-const withMaps = (list: JsonSchema | undefined): void => {
+const allowLabelMaps = (list: JsonSchema | undefined): void => {
   const properties = list?.anyOf?.find(({ type }) => type === 'array')?.items?.properties ?? {};
-  for (const name of labelLists)
-    if (properties[name]) properties[name] = { anyOf: [labelMap, properties[name]] };
+  for (const name of labelListFields)
+    if (properties[name]) properties[name] = { anyOf: [labelMapJsonSchema, properties[name]] };
 };
 
-/** What a caller may write, as JSON Schema. Unknown keys are refused by it. */
-const makeSchema = (): JsonSchema => {
-  const schema = z.toJSONSchema(documentShape, {
+/** Builds the JSON Schema of the input. It rejects unknown keys. */
+const buildJsonSchema = (): JsonSchema => {
+  const schema = z.toJSONSchema(fleetDocumentSchema, {
     io: 'input',
     override: ({ jsonSchema }) => {
       if (jsonSchema.properties) jsonSchema.additionalProperties = false;
     },
   }) as JsonSchema;
-  withMaps(schema.properties?.networks);
-  withMaps(schema.properties?.services);
+  allowLabelMaps(schema.properties?.networks);
+  allowLabelMaps(schema.properties?.services);
   return schema;
 };
 
-let made: JsonSchema | null = null;
-/** Made when a document is read first: it takes longer than a server should to start. */
-export const documentSchema = (): JsonSchema => {
-  made ??= makeSchema();
-  return made;
+let cachedJsonSchema: JsonSchema | null = null;
+/** Builds the schema on first use, because building it would delay the server's start. */
+export const getDocumentJsonSchema = (): JsonSchema => {
+  cachedJsonSchema ??= buildJsonSchema();
+  return cachedJsonSchema;
 };
 
-const kebab = (word: string): string => word.toLowerCase().replaceAll('_', '-');
+const toKebabCase = (word: string): string => word.toLowerCase().replaceAll('_', '-');
 
-/** `docs/fleet.schema.json`, for editors: words of enums may be written small, too. */
-export const publishedSchema = (): object =>
-  JSON.parse(JSON.stringify(documentSchema()), (key, value) =>
+/** Builds `docs/fleet.schema.json` for editors. It also accepts enum values in lowercase kebab case. */
+export const buildPublishedJsonSchema = (): object =>
+  JSON.parse(JSON.stringify(getDocumentJsonSchema()), (key, value) =>
     key === 'enum' && Array.isArray(value)
-      ? [...value, ...value.flatMap((word) => (typeof word === 'string' ? [kebab(word)] : []))]
+      ? [...value, ...value.flatMap((word) => (typeof word === 'string' ? [toKebabCase(word)] : []))]
       : value,
   );

@@ -1,24 +1,24 @@
-// The fleet document: which hosts are which nodes, and which networks and services there are to be.
+// The types of a parsed fleet document, which declares a cluster's nodes, networks, services and stacks.
 import type * as z from 'zod';
 import type { Availability, NodeRole } from '../../swarm/clusters/observe/observation.ts';
 import type { createNetworkParts } from '../../swarm/networks/create.ts';
 import type { Given } from '../../swarm/services/options.ts';
 
-/** What one entry of `nodes` says, of one host or of all that fit. */
+/** One entry of `nodes`. It applies to one host or to all matching hosts. */
 export type NodeEntry = {
-  /** Where it stands, for messages. */
+  /** The line in the document, for error messages. */
   line: number;
-  /** A host by name or id; null: `match`. */
+  /** The name or id of a host, or null if `match` is set. */
   host: string | null;
-  /** What hosts have to have, all of it; null: `host`. */
+  /** Conditions that a host must all meet, or null if `host` is set. */
   match: { name: string | null; engineLabels: Record<string, string> } | null;
   role: NodeRole;
   availability: Availability;
-  /** Labels of the node that are to be there. */
+  /** The labels that the node must have. */
   labels: { key: string; value: string }[];
-  /** Keys of labels that are not to be there. */
+  /** The keys of labels that the node must not have. */
   withoutLabels: string[];
-  /** Used when the host joins, and never afterwards. */
+  /** The addresses are used only when the host joins. */
   advertiseAddr: string | null;
   listenAddr: string | null;
   dataPathAddr: string | null;
@@ -27,29 +27,29 @@ export type NodeEntry = {
 export type NetworkEntry = {
   line: number;
   name: string;
-  /** As createNetwork takes it, without the cluster. */
+  /** The raw input for createNetwork, without the cluster. */
   input: Record<string, unknown>;
-  /** The same as createNetwork understands it. */
+  /** The same input, parsed by the schema of createNetwork. */
   wanted: z.infer<typeof createNetworkParts>;
 };
 
 export type ServiceEntry = {
   line: number;
   name: string;
-  /** As createService takes it, without the cluster. */
+  /** The raw input for createService, without the cluster. */
   input: Record<string, unknown>;
-  /** The same as createService understands it: null is left alone. */
+  /** The same input, parsed by the schema of createService. Null fields are left unchanged. */
   wanted: Given & { mode: 'REPLICATED' | 'GLOBAL' | null };
 };
 
-/** What its files say comes with each request: they may hold secrets. */
+/** The content of the files is sent with each request, because it may hold secrets. */
 export type StackEntry = { line: number; name: string; files: string[]; prune: boolean };
 
 /** Plain JSON, without secrets. */
 export type FleetDocument = {
-  /** By id or name. */
+  /** The id or name of the cluster. */
   cluster: string;
-  /** Used when the cluster is made. */
+  /** Used when the cluster is created. */
   init: { dataPathPort: number | null; defaultAddrPool: string[] | null; subnetSize: number | null };
   nodes: NodeEntry[];
   networks: NetworkEntry[];

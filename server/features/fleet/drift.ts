@@ -1,22 +1,28 @@
-// Drift: what differs from the declaration, and how two looks at it differ from one another.
+// Drift is the set of differences from a declaration. This file compares two observations of it.
 import { isDeepStrictEqual } from 'node:util';
 import type { Change } from '../../platform/events/event.ts';
 import type { Difference } from './fleet-plan.ts';
 
-export type Drift = { differences: readonly Difference[] /** Null: none. */; since: Date | null };
+export type Drift = {
+  differences: readonly Difference[] /** Null if there are no differences. */;
+  since: Date | null;
+};
 
-/** Which value it is of: the same one in two looks has the same. */
-const subjectOf = ({ kind, name, path }: Difference): string =>
+/** Identifies the value that a difference is about. The key is stable across observations. */
+const getSubject = ({ kind, name, path }: Difference): string =>
   [kind, name, path].filter((part) => part !== '').join(' ');
 
-const bySubject = (differences: readonly Difference[]): Map<string, Difference> =>
-  new Map(differences.map((difference) => [subjectOf(difference), difference]));
+const indexBySubject = (differences: readonly Difference[]): Map<string, Difference> =>
+  new Map(differences.map((difference) => [getSubject(difference), difference]));
 
-/** Those that are in `here` and not in `there`, or with another value. */
-export const notIn = (here: readonly Difference[], there: readonly Difference[]): Difference[] => {
-  const others = bySubject(there);
-  return here.filter((difference) => {
-    const other = others.get(subjectOf(difference));
+/** Returns the differences that are missing from `baseline` or have other values there. */
+export const findNewDifferences = (
+  differences: readonly Difference[],
+  baseline: readonly Difference[],
+): Difference[] => {
+  const baselineBySubject = indexBySubject(baseline);
+  return differences.filter((difference) => {
+    const other = baselineBySubject.get(getSubject(difference));
     return (
       !other ||
       !isDeepStrictEqual(other.actual, difference.actual) ||
@@ -25,18 +31,21 @@ export const notIn = (here: readonly Difference[], there: readonly Difference[])
   });
 };
 
-/** What changed from one look to the next, value by value: one that drifts was as declared, one that ends is so again. */
-export const driftChanges = (before: readonly Difference[], after: readonly Difference[]): Change[] => {
-  const [olds, news] = [bySubject(before), bySubject(after)];
-  const gone = before.filter((difference) => !news.has(subjectOf(difference)));
+/**
+ * Lists the changes between two observations. A new difference changes from the declared value, and a
+ * resolved one changes back to it.
+ */
+export const diffDrift = (before: readonly Difference[], after: readonly Difference[]): Change[] => {
+  const [beforeBySubject, afterBySubject] = [indexBySubject(before), indexBySubject(after)];
+  const resolved = before.filter((difference) => !afterBySubject.has(getSubject(difference)));
   return [
-    ...notIn(after, before).map((difference) => ({
-      path: subjectOf(difference),
-      old: (olds.get(subjectOf(difference)) ?? { actual: difference.declared }).actual,
+    ...findNewDifferences(after, before).map((difference) => ({
+      path: getSubject(difference),
+      old: (beforeBySubject.get(getSubject(difference)) ?? { actual: difference.declared }).actual,
       new: difference.actual,
     })),
-    ...gone.map((difference) => ({
-      path: subjectOf(difference),
+    ...resolved.map((difference) => ({
+      path: getSubject(difference),
       old: difference.actual,
       new: difference.declared,
     })),

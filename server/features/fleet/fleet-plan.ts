@@ -1,4 +1,5 @@
-// What a fleet document says against what is: the differences, and the steps that take them away.
+// The types of a fleet plan: the differences between a document and the current state, and the steps that
+// resolve them.
 
 import type { Permission } from '../../access/permissions.ts';
 import type { Requester } from '../../audit/actor.ts';
@@ -8,27 +9,28 @@ import type { StackFiles } from './stack-files.ts';
 export const fleetKinds = ['CLUSTER', 'HOST', 'NODE', 'NETWORK', 'SERVICE', 'STACK'] as const;
 export type FleetKind = (typeof fleetKinds)[number];
 
-/** One thing that is not as the document says. */
+/** One value that differs from the document. */
 export type Difference = {
   kind: FleetKind;
-  /** Null: it is not there yet. */
+  /** Null if the object does not exist yet. */
   id: string | null;
-  /** Of a host or node: the host's name. */
+  /** For a host or node, this is the host's name. */
   name: string;
-  /** `role`, `labels.zone`, `image` …; empty: the whole, which is not there. */
+  /** For example `role`, `labels.zone` or `image`. Empty if the whole object is missing. */
   path: string;
   declared: unknown;
-  /** Null: it is not there. */
+  /** Null if the value does not exist. */
   actual: unknown;
-  /** False: nothing that Skep does takes it away; the thing has to be removed and made anew by hand. */
+  /** False if Skep cannot resolve the difference; the object must be removed and recreated manually. */
   changeable: boolean;
 };
 
 /**
- * The order of acting. Nodes are opened before services are made, that these find their place, and closed when all the
- * rest stands; who is to be a manager becomes one before others cease to be, that the group never shrinks for nothing.
+ * The order of execution. Nodes are activated before services are created, so that tasks can be scheduled,
+ * and are paused or drained last. Promotions come before demotions, so that the set of managers never shrinks
+ * needlessly.
  */
-export const stages = {
+export const stepStages = {
   init: 1,
   joinManagers: 2,
   joinWorkers: 3,
@@ -42,52 +44,59 @@ export const stages = {
   drain: 11,
 } as const;
 
-/** One mutation, and the differences that it takes away. */
-export type Step = {
-  /** The same in every plan of a document, also before the cluster is there: made of names, never of node ids. */
+/** One mutation and the differences that it resolves. */
+export type FleetStep = {
+  /**
+   * Stable across all plans of a document, even before the cluster exists: it is built from names, never from
+   * node ids.
+   */
   key: string;
-  /** Steps stand in the order of their stages. */
+  /** Steps are sorted by stage. */
   stage: number;
   mutation: string;
   permission: Permission;
   /**
-   * What the mutation takes, as a caller gives it. `cluster` is null before the cluster is there, and hosts stand for
-   * nodes that are not there yet: such a step is not to be sent, but to be planned anew when its turn comes.
+   * The mutation's input, as a caller would send it. `cluster` is null until the cluster exists, and hosts
+   * stand in for nodes that do not exist yet. Such a step must be planned again before it is executed.
    */
   input: Record<string, unknown>;
   kind: FleetKind;
   id: string | null;
   name: string;
-  /** False: `input` names what is not there yet. */
+  /** False if `input` references something that does not exist yet. */
   ready: boolean;
   differences: Difference[];
 };
 
-/** Something that is there and that the document does not name: it is left alone. */
-export type Undeclared = { kind: FleetKind; id: string; name: string };
+/** An existing object that the document does not mention. It is left unchanged. */
+export type UndeclaredObject = { kind: FleetKind; id: string; name: string };
 
 export type FleetPlan = {
-  /** Null: the cluster is not there yet. */
+  /** Null if the cluster does not exist yet. */
   clusterId: string | null;
   differences: Difference[];
-  steps: Step[];
-  undeclared: Undeclared[];
-  /** Those of `differences` that no step takes away. */
+  steps: FleetStep[];
+  undeclared: UndeclaredObject[];
+  /** The subset of `differences` that no step resolves. */
   unchangeable: Difference[];
 };
 
-export type PlanFleet = {
+export type FleetPlanner = {
   /** @throws Failure BAD_USER_INPUT with the path and the line. */
   parse(text: string): Promise<FleetDocument>;
-  /** A document that was parsed recently. */
-  cached(text: string): FleetDocument | null;
-  /** False: it names a cluster by an id that is unknown or out of scope. One by another name is to be made. */
-  knowsCluster(document: FleetDocument, requester: Requester): boolean;
+  /** Returns the document if it was parsed recently. */
+  getCached(text: string): FleetDocument | null;
   /**
-   * Reads what is, and says what differs. The same document and the same world give the same plan, key by key.
-   * @throws Failure NOT_FOUND of a host or cluster, BAD_USER_INPUT of entries that contradict one another, and what the
-   * reads throw.
-   * @param files of its stacks; without them a stack is compared only with there being none.
+   * False if the document references a cluster by an id that is unknown or out of scope. An unknown name is
+   * accepted, because that cluster will be created.
+   */
+  canResolveCluster(document: FleetDocument, requester: Requester): boolean;
+  /**
+   * Reads the current state and computes the differences. The same document and state give the same plan,
+   * with the same keys.
+   * @param files the files of the document's stacks. Without them, a stack is only checked for existence.
+   * @throws Failure NOT_FOUND for a host or cluster, BAD_USER_INPUT for conflicting entries, or the failure
+   * of a read.
    */
   plan(document: FleetDocument, requester: Requester, files?: StackFiles | null): Promise<FleetPlan>;
 };

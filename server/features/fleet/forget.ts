@@ -1,10 +1,10 @@
-// forgetFleet: ends the watch of a cluster's declaration. The cluster stays as it is.
+// The forgetFleet action: stops watching a cluster's declaration. The cluster itself is not changed.
 import * as z from 'zod';
 import type { ScopeOf } from '../../hosts/actions.ts';
 import { defineAction } from '../../operations/action.ts';
 import { Failure } from '../../platform/failure.ts';
 import { findCluster } from '../../swarm/clusters/find.ts';
-import { fleetLock } from './apply.ts';
+import { fleetLockKey } from './apply.ts';
 import type { ApplyFleetDeps } from './carry.ts';
 
 export const forgetFleetAction = ({
@@ -24,7 +24,7 @@ export const forgetFleetAction = ({
         clusterId: id,
         plan: { clusterId: id, name },
         targets: [{ kind: 'CLUSTER', id, name }],
-        locks: [fleetLock(name)],
+        locks: [fleetLockKey(name)],
       };
     },
     validate: async ({ clusterId, name }) => {

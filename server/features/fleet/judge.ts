@@ -1,57 +1,59 @@
-// Whether a fleet document can be carried out: what is never changed in place, and what the steps that can be judged now say.
+// Validates a fleet plan: rejects differences that cannot be changed in place, and dry-runs the steps that
+// can be validated now.
 import type { ValidationResult } from '../../operations/action.ts';
 import { type Guard, guardNames, type Operation, type Warning } from '../../operations/operation.ts';
 import type { Operations } from '../../operations/operations.ts';
 import { together } from '../../operations/verdict.ts';
 import { Failure } from '../../platform/failure.ts';
-import { requesterOf } from './child.ts';
-import type { Difference, FleetPlan, Step } from './fleet-plan.ts';
+import { getRequester } from './child.ts';
+import type { Difference, FleetPlan, FleetStep } from './fleet-plan.ts';
 
-const shown = (value: unknown): string => (value === null ? 'nothing' : JSON.stringify(value));
+const formatValue = (value: unknown): string => (value === null ? 'nothing' : JSON.stringify(value));
 export const describeDifference = ({ kind, name, path, declared, actual }: Difference): string =>
-  `${[kind, name, path].filter((part) => part !== '').join(' ')} is ${shown(actual)}, but should be ${shown(declared)}`;
+  `${[kind, name, path].filter((part) => part !== '').join(' ')} is ${formatValue(actual)}, but should be ${formatValue(declared)}`;
 
-const maxTold = 10;
-/** The first ten in words, and how many more. */
-export const describeAll = (differences: readonly Difference[]): string => {
-  const more = differences.length - maxTold;
+const maxDescribed = 10;
+/** Describes the first ten differences and counts the rest. */
+export const describeDifferences = (differences: readonly Difference[]): string => {
+  const remaining = differences.length - maxDescribed;
   return (
-    differences.slice(0, maxTold).map(describeDifference).join('; ') + (more > 0 ? `; and ${more} more` : '')
+    differences.slice(0, maxDescribed).map(describeDifference).join('; ') +
+    (remaining > 0 ? `; and ${remaining} more` : '')
   );
 };
 
-/** Who is a member, and as what: later steps are about what these make. */
-const makesMembers: ReadonlySet<string> = new Set([
+/** Mutations that change membership or roles. Later steps depend on their result. */
+const membershipMutations: ReadonlySet<string> = new Set([
   'initCluster',
   'joinHosts',
   'promoteNodes',
   'demoteNodes',
 ]);
 
-/** Whether nothing before it changes what it would be judged by. */
-const isJudgedNow = (step: Step, steps: readonly Step[]): boolean =>
+/** Whether no earlier step changes the state that this step is validated against. */
+const canValidateNow = (step: FleetStep, steps: readonly FleetStep[]): boolean =>
   step.ready &&
   !steps.some(
     ({ stage, mutation }) =>
       stage < step.stage &&
-      (makesMembers.has(mutation) || (step.kind !== 'NODE' && mutation === 'createNetwork')),
+      (membershipMutations.has(mutation) || (step.kind !== 'NODE' && mutation === 'createNetwork')),
   );
 
-const writesServices: ReadonlySet<string> = new Set(['createService', 'updateService', 'deployStack']);
+const serviceMutations: ReadonlySet<string> = new Set(['createService', 'updateService', 'deployStack']);
 
 /**
  * Host access does not depend on the networks that earlier steps create, so a step that has to wait for them is refused
  * before any change. New managers may allow more than today's, but the caller's permissions stay the same.
  */
-const isDeniedForGood = (code: string, steps: readonly Step[]): boolean =>
+const isPermanentDenial = (code: string, steps: readonly FleetStep[]): boolean =>
   code === 'FORBIDDEN' ||
-  (code === 'NOT_ALLOWED' && !steps.some(({ mutation }) => makesMembers.has(mutation)));
+  (code === 'NOT_ALLOWED' && !steps.some(({ mutation }) => membershipMutations.has(mutation)));
 
 /**
- * Judges by the rules of the mutations that the steps use, on what is now. A step that depends on an earlier one is
- * judged when its turn comes: then it may be refused still.
+ * Validates the steps against the current state, by the rules of their mutations. A step that depends on an
+ * earlier one is validated when it runs, and may still be refused then.
  */
-export const judgeSteps = async (
+export const validateSteps = async (
   operations: Operations,
   { steps, unchangeable }: FleetPlan,
   operation: Operation,
@@ -59,31 +61,31 @@ export const judgeSteps = async (
   if (unchangeable.length > 0)
     throw new Failure(
       'FLEET_UNCHANGEABLE',
-      describeAll(unchangeable),
+      describeDifferences(unchangeable),
       'change the document, or remove the object and apply the document again',
     );
   const guards: Guard[] = [];
   const warnings: Warning[] = [];
   let refusal: Failure | null = null;
-  // Together, so that they share what they read.
-  const judged = await Promise.all(
+  // The dry runs are concurrent, so that they share their reads.
+  const dryRuns = await Promise.all(
     steps
-      .filter((one) => isJudgedNow(one, steps) || (one.ready && writesServices.has(one.mutation)))
+      .filter((step) => canValidateNow(step, steps) || (step.ready && serviceMutations.has(step.mutation)))
       .map(async (step) => {
         const dryRun = { dryRun: true, override: operation.overrides, reason: operation.reason };
         const input = { ...step.input, ...dryRun };
-        return { step, child: await operations.perform(requesterOf(operation), step.mutation, input) };
+        return { step, child: await operations.perform(getRequester(operation), step.mutation, input) };
       }),
   );
   for (const {
     step,
     child: { operation: child },
-  } of judged) {
+  } of dryRuns) {
     const { failure } = child;
-    if (isJudgedNow(step, steps)) {
+    if (canValidateNow(step, steps)) {
       guards.push(...child.guards);
       warnings.push(...child.warnings);
-    } else if (!failure || !isDeniedForGood(failure.code, steps)) continue;
+    } else if (!failure || !isPermanentDenial(failure.code, steps)) continue;
     if (failure && !guardNames.some((name) => name === failure.code))
       refusal ??= new Failure(
         failure.code,
@@ -91,9 +93,9 @@ export const judgeSteps = async (
         failure.hint,
       );
   }
-  const verdict = { guards: together(guards), warnings };
-  if (refusal === null) return verdict;
-  // The operation tells all of it, although it is refused.
-  Object.assign(operation, verdict);
+  const result = { guards: together(guards), warnings };
+  if (refusal === null) return result;
+  // A refused operation still reports all guards and warnings.
+  Object.assign(operation, result);
   throw refusal;
 };

@@ -1,47 +1,55 @@
-// What a fleet document would change: every difference, and the mutations that take them away, in their order.
+// Plans a fleet document: computes every difference and the ordered mutations that resolve them.
 import { LRUCache } from 'lru-cache';
 import { namespaceLabel } from '../../../stack-file/converting.ts';
 import { stackNamed } from '../../swarm/clusters/object-rules/stack-scope.ts';
 import { compareNetworks } from './compare-networks.ts';
-import { compareNodes, type NodeWork, undeclaredNodes } from './compare-nodes.ts';
+import { compareNodes, findUndeclaredNodes, type NodeComparison } from './compare-nodes.ts';
 import { compareServices } from './compare-services.ts';
-import { type DeclaredHost, declaredHosts } from './declared-hosts.ts';
+import { type DeclaredHost, resolveDeclaredHosts } from './declared-hosts.ts';
 import type { FleetDocument } from './document.ts';
-import type { Difference, FleetPlan, PlanFleet, Step, Undeclared } from './fleet-plan.ts';
+import type { Difference, FleetPlan, FleetPlanner, FleetStep, UndeclaredObject } from './fleet-plan.ts';
 import { clusterNamed, type FleetDeps, type FleetState, readFleet } from './state.ts';
 import { initStep, nodeSteps } from './steps-of-nodes.ts';
 import { networkSteps, serviceSteps, stackSteps } from './steps-of-objects.ts';
 
-/** initCluster takes neither labels nor an availability: what of these the first node needs beside. */
-const founderExtras = ({ host, entry }: DeclaredHost): Difference[] => {
-  const one = { kind: 'NODE' as const, id: null, name: host.name, actual: null, changeable: true };
+/**
+ * initCluster accepts neither labels nor an availability, so these remain as differences of the first node.
+ */
+const getFounderDifferences = ({ host, entry }: DeclaredHost): Difference[] => {
+  const subject = { kind: 'NODE' as const, id: null, name: host.name, actual: null, changeable: true };
   return [
     ...(entry.availability === 'ACTIVE'
       ? []
-      : [{ ...one, path: 'availability', declared: entry.availability }]),
-    ...entry.labels.map(({ key, value }) => ({ ...one, path: `labels.${key}`, declared: value })),
+      : [{ ...subject, path: 'availability', declared: entry.availability }]),
+    ...entry.labels.map(({ key, value }) => ({ ...subject, path: `labels.${key}`, declared: value })),
   ];
 };
 
-/** The host on which the cluster is made. Null: no host fits an entry with role manager, and none can be made. */
-const founderOf = (works: readonly NodeWork[]): NodeWork | null =>
-  works.find(({ entry }) => entry.role === 'MANAGER') ?? null;
+/**
+ * Finds the founder, the host on which the cluster is created. Returns null if no host matches a manager
+ * entry.
+ */
+const findFounder = (nodeComparisons: readonly NodeComparison[]): NodeComparison | null =>
+  nodeComparisons.find(({ entry }) => entry.role === 'MANAGER') ?? null;
 
-const undeclaredObjects = (
+const findUndeclaredObjects = (
   kind: 'NETWORK' | 'SERVICE',
-  there: readonly { id: string; name: string }[],
+  existing: readonly { id: string; name: string }[],
   declared: readonly { name: string }[],
-): Undeclared[] => {
+): UndeclaredObject[] => {
   const names = new Set(declared.map(({ name }) => name));
-  return there.filter(({ name }) => !names.has(name)).map(({ id, name }) => ({ kind, id, name }));
+  return existing.filter(({ name }) => !names.has(name)).map(({ id, name }) => ({ kind, id, name }));
 };
 
-/** Pure: the same document and state give the same plan. @throws Failure NOT_FOUND, BAD_USER_INPUT */
+/**
+ * A pure function: the same document and state give the same plan.
+ * @throws Failure NOT_FOUND, BAD_USER_INPUT
+ */
 export const compareFleet = (document: FleetDocument, state: FleetState): FleetPlan => {
   const { cluster, networks, services, stacks } = state;
-  const works = compareNodes(declaredHosts(document, state.hosts), state);
-  const founder = cluster ? null : founderOf(works);
-  const made: Difference = {
+  const nodeComparisons = compareNodes(resolveDeclaredHosts(document, state.hosts), state);
+  const founder = cluster ? null : findFounder(nodeComparisons);
+  const missingCluster: Difference = {
     kind: 'CLUSTER',
     id: null,
     name: document.cluster,
@@ -50,44 +58,50 @@ export const compareFleet = (document: FleetDocument, state: FleetState): FleetP
     actual: null,
     changeable: founder !== null,
   };
-  const first = founder && initStep(document, founder, made);
-  const completed = works.map((work) =>
-    work === founder ? { ...work, differences: [...work.differences, ...founderExtras(work)] } : work,
+  const firstStep = founder && initStep(document, founder, missingCluster);
+  const completed = nodeComparisons.map((comparison) =>
+    comparison === founder
+      ? { ...comparison, differences: [...comparison.differences, ...getFounderDifferences(comparison)] }
+      : comparison,
   );
-  const joined = founder && (completed[works.indexOf(founder)] ?? null);
-  const networkWorks = compareNetworks(document.networks, networks ?? []);
-  const serviceWorks = compareServices(document.services, services ?? [], networks ?? []);
+  const completedFounder = founder && (completed[nodeComparisons.indexOf(founder)] ?? null);
+  const networkComparisons = compareNetworks(document.networks, networks ?? []);
+  const serviceComparisons = compareServices(document.services, services ?? [], networks ?? []);
   const differences = [
-    ...(cluster ? [] : [made]),
-    ...[...completed, ...networkWorks, ...serviceWorks, ...stacks].flatMap((work) => work.differences),
+    ...(cluster ? [] : [missingCluster]),
+    ...[...completed, ...networkComparisons, ...serviceComparisons, ...stacks].flatMap(
+      (comparison) => comparison.differences,
+    ),
   ];
   const clusterId = cluster?.id ?? null;
-  const steps: Step[] =
-    cluster || first
+  const steps: FleetStep[] =
+    cluster || firstStep
       ? [
-          ...(first ? [first] : []),
-          ...nodeSteps(state, completed, joined),
-          ...networkSteps(clusterId, networkWorks),
-          ...serviceSteps(clusterId, serviceWorks),
+          ...(firstStep ? [firstStep] : []),
+          ...nodeSteps(state, completed, completedFounder),
+          ...networkSteps(clusterId, networkComparisons),
+          ...serviceSteps(clusterId, serviceComparisons),
           ...stackSteps(clusterId, stacks),
         ].sort((a, b) => a.stage - b.stage)
       : [];
-  const isOfStack = (name: string | null | undefined): boolean =>
+  const isDeclaredStack = (name: string | null | undefined): boolean =>
     document.stacks.some((declared) => declared.name === name);
   return {
     clusterId,
     differences,
     steps,
     undeclared: [
-      ...undeclaredNodes(works, state),
-      ...undeclaredObjects(
+      ...findUndeclaredNodes(nodeComparisons, state),
+      ...findUndeclaredObjects(
         'NETWORK',
-        (networks ?? []).filter(({ ingress, labels }) => !ingress && !isOfStack(labels[namespaceLabel])),
+        (networks ?? []).filter(
+          ({ ingress, labels }) => !ingress && !isDeclaredStack(labels[namespaceLabel]),
+        ),
         document.networks,
       ),
-      ...undeclaredObjects(
+      ...findUndeclaredObjects(
         'SERVICE',
-        (services ?? []).filter((service) => !isOfStack(stackNamed(service))),
+        (services ?? []).filter((service) => !isDeclaredStack(stackNamed(service))),
         document.services,
       ),
     ],
@@ -95,20 +109,22 @@ export const compareFleet = (document: FleetDocument, state: FleetState): FleetP
   };
 };
 
-/** A document is read at each step of its apply and at each look for drift, and reading a long one takes a while. */
-const maxDocuments = 50;
+/**
+ * Documents are cached, because each apply step and drift check needs one, and parsing a long one is slow.
+ */
+const maxCachedDocuments = 50;
 
-/** @param parseFleet reads a document off the main thread */
-export const createPlanFleet = (deps: FleetDeps, parseFleet: PlanFleet['parse']): PlanFleet => {
-  const documents = new LRUCache<string, FleetDocument>({ max: maxDocuments });
+/** @param parseFleet parses a document off the main thread. */
+export const createFleetPlanner = (deps: FleetDeps, parseFleet: FleetPlanner['parse']): FleetPlanner => {
+  const documents = new LRUCache<string, FleetDocument>({ max: maxCachedDocuments });
   return {
     parse: async (text) => {
       const document = documents.get(text) ?? (await parseFleet(text));
       documents.set(text, document);
       return document;
     },
-    cached: (text) => documents.get(text) ?? null,
-    knowsCluster: ({ cluster }, requester) => clusterNamed(deps, cluster, requester) !== undefined,
+    getCached: (text) => documents.get(text) ?? null,
+    canResolveCluster: ({ cluster }, requester) => clusterNamed(deps, cluster, requester) !== undefined,
     plan: async (document, requester, files = null) =>
       compareFleet(document, await readFleet(deps, document, requester, files)),
   };

@@ -1,4 +1,4 @@
-// The declared fleet in GraphQL: what a document would change.
+// The GraphQL schema for fleet documents and their plans.
 import './schema/declaration.ts';
 import './schema/enums.ts';
 import './schema/events.ts';

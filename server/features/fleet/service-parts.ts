@@ -1,4 +1,4 @@
-// The parts of a service, declared and as Docker shows them, in one form in which they can be compared.
+// Normalizes the declared and actual fields of a service, so that they can be compared.
 
 import type { Network } from '../../../protocol/results/networks.ts';
 import {
@@ -11,14 +11,14 @@ import type { Service } from '../../swarm/services/swarm-service.ts';
 
 type Label = { key: string; value: string };
 
-/** As the managers keep seconds and CPUs: whole nanoseconds, or billionths of one. */
-const nano = (value: number): number => Math.round(value * 1e9) / 1e9;
+/** Rounds seconds and CPUs to billionths, the precision with which managers store them. */
+const roundToNano = (value: number): number => Math.round(value * 1e9) / 1e9;
 
 /**
- * The whole name: `nginx` and `docker.io/library/nginx:latest` are one. The docker CLI pins what a service is made of, so a
- * digest counts only where one is declared.
+ * Normalizes an image name: `nginx` and `docker.io/library/nginx:latest` are equal. The Docker CLI pins a
+ * service's image to a digest, so the digest is compared only if one is declared.
  */
-export const plainImage = (image: string, withDigest: boolean): string => {
+export const normalizeImage = (image: string, withDigest: boolean): string => {
   const [reference = '', digest] = image.split('@', 2);
   const bare = reference.replace(/^(?:index\.)?docker\.io\//, '').replace(/^library\//, '');
   const isTagged = /:[^/]+$/.test(bare);
@@ -26,20 +26,20 @@ export const plainImage = (image: string, withDigest: boolean): string => {
   return isTagged ? bare : `${bare}:latest`;
 };
 
-export const plainConstraint = (text: string): string => text.trim().replace(/\s*(==|!=)\s*/, ' $1 ');
-const plainCapability = (name: string): string => name.replace(/^CAP_/, '');
+export const normalizeConstraint = (text: string): string => text.trim().replace(/\s*(==|!=)\s*/, ' $1 ');
+const normalizeCapability = (name: string): string => name.replace(/^CAP_/, '');
 
-const labelsOf = (labels: readonly Label[]): Record<string, string> =>
+const toSortedLabels = (labels: readonly Label[]): Record<string, string> =>
   Object.fromEntries(
     [...labels].sort((a, b) => (a.key < b.key ? -1 : 1)).map(({ key, value }) => [key, value]),
   );
-const setOf = (list: readonly string[]): string[] => [...new Set(list)].sort();
-/** Where order says nothing. */
-const byText = <T>(list: readonly T[]): T[] =>
+const toSortedSet = (list: readonly string[]): string[] => [...new Set(list)].sort();
+/** For lists whose order does not matter. */
+const sortByJson = <T>(list: readonly T[]): T[] =>
   [...list].sort((a, b) => (JSON.stringify(a) < JSON.stringify(b) ? -1 : 1));
 
 /** Docker's defaults, with the field names and units of the API. */
-const usualPolicy = {
+const defaultUpdatePolicy = {
   parallelism: defaultUpdateConfig.Parallelism,
   delaySeconds: 0,
   failureAction: defaultUpdateConfig.FailureAction,
@@ -47,7 +47,7 @@ const usualPolicy = {
   maxFailureRatio: defaultUpdateConfig.MaxFailureRatio,
   order: defaultUpdateConfig.Order,
 };
-const usualRestart = {
+const defaultRestart = {
   condition: defaultRestartPolicy.Condition,
   delaySeconds: defaultRestartPolicy.Delay / 1e9,
   maxAttempts: defaultRestartPolicy.MaxAttempts,
@@ -55,114 +55,138 @@ const usualRestart = {
 };
 const noResources = { cpuLimit: 0, memoryLimitBytes: 0, cpuReservation: 0, memoryReservationBytes: 0 };
 
-export type Compared = { path: string; declared: unknown; actual: unknown };
+export type ComparedField = { path: string; declared: unknown; actual: unknown };
 
-/** Each value of an object that is declared, beside the one that is there or is usual. */
-const within = (
+/** Pairs each declared field of a nested object with its actual value, or with the default. */
+const compareNestedFields = (
   path: string,
-  wanted: Readonly<Record<string, string | number | null>> | null,
+  desired: Readonly<Record<string, string | number | null>> | null,
   actual: Readonly<Record<string, string | number | null>> | null,
-  usual: Readonly<Record<string, string | number>>,
-): Compared[] =>
-  Object.entries(wanted ?? {}).flatMap(([part, value]) =>
+  defaults: Readonly<Record<string, string | number>>,
+): ComparedField[] =>
+  Object.entries(desired ?? {}).flatMap(([field, value]) =>
     value === null
       ? []
       : [
           {
-            path: `${path}.${part}`,
-            declared: typeof value === 'number' ? nano(value) : value,
-            actual: actual?.[part] ?? usual[part] ?? null,
+            path: `${path}.${field}`,
+            declared: typeof value === 'number' ? roundToNano(value) : value,
+            actual: actual?.[field] ?? defaults[field] ?? null,
           },
         ],
   );
 
-/** Those that say more come first: one that says little would take what only another fits. */
-const maxSaid = <T extends object>(list: readonly T[]): T[] => {
-  const said = (one: T): number => Object.values(one).filter((value) => value !== null).length;
-  return [...list].sort((a, b) => said(b) - said(a));
+/** More specific entries come first; otherwise a less specific one could take the only match of another. */
+const sortBySpecificity = <T extends object>(list: readonly T[]): T[] => {
+  const countSetFields = (item: T): number => Object.values(item).filter((value) => value !== null).length;
+  return [...list].sort((a, b) => countSetFields(b) - countSetFields(a));
 };
 
-type File = Service['secrets'][number];
-const isFile = ({ ref, ...wanted }: GivenFile, file: File): boolean =>
+type ServiceFile = Service['secrets'][number];
+const matchesFile = ({ ref, ...desired }: GivenFile, file: ServiceFile): boolean =>
   (ref === file.id || ref === file.name) &&
-  (wanted.fileName === null || wanted.fileName === file.fileName) &&
-  (wanted.uid === null || wanted.uid === file.uid) &&
-  (wanted.gid === null || wanted.gid === file.gid) &&
-  (wanted.mode === null || wanted.mode === file.mode);
+  (desired.fileName === null || desired.fileName === file.fileName) &&
+  (desired.uid === null || desired.uid === file.uid) &&
+  (desired.gid === null || desired.gid === file.gid) &&
+  (desired.mode === null || desired.mode === file.mode);
 
-/** Those that are there in the words of those that are declared: what is not said of one is left alone. */
-const filesAs = (wanted: readonly GivenFile[], files: readonly File[]): unknown[] => {
-  const left = maxSaid(wanted);
+/** Replaces each actual file with the declaration that matches it, so that undeclared fields are ignored. */
+const toComparableFiles = (desired: readonly GivenFile[], files: readonly ServiceFile[]): unknown[] => {
+  const unmatched = sortBySpecificity(desired);
   return files.map((file) => {
-    const at = left.findIndex((each) => isFile(each, file));
-    if (at >= 0) return left.splice(at, 1)[0];
+    const index = unmatched.findIndex((candidate) => matchesFile(candidate, file));
+    if (index >= 0) return unmatched.splice(index, 1)[0];
     const { name, fileName, uid, gid, mode } = file;
     return { ref: name, fileName, uid, gid, mode };
   });
 };
 
-const portsAs = (wanted: NonNullable<Given['ports']>, ports: Service['ports']): unknown[] => {
-  const left = maxSaid(wanted);
+const toComparablePorts = (desired: NonNullable<Given['ports']>, ports: Service['ports']): unknown[] => {
+  const unmatched = sortBySpecificity(desired);
   return ports.map((port) => {
-    const at = left.findIndex((each) =>
-      Object.entries(each).every(
-        ([part, value]) => value === null || value === port[part as keyof typeof port],
+    const index = unmatched.findIndex((candidate) =>
+      Object.entries(candidate).every(
+        ([field, value]) => value === null || value === port[field as keyof typeof port],
       ),
     );
-    return at >= 0 ? left.splice(at, 1)[0] : port;
+    return index >= 0 ? unmatched.splice(index, 1)[0] : port;
   });
 };
 
-/** Names, where they are known: a service may name a network by its id. */
-const networkNames = (refs: readonly string[], networks: readonly Network[]): string[] =>
-  setOf(refs.map((ref) => networks.find(({ id }) => id === ref)?.name ?? ref));
+/** A service may reference a network by id. Known ids are replaced with names. */
+const resolveNetworkNames = (refs: readonly string[], networks: readonly Network[]): string[] =>
+  toSortedSet(refs.map((ref) => networks.find(({ id }) => id === ref)?.name ?? ref));
 
-/** What is declared, part by part, beside what is there in the same form. */
-export const comparedParts = (wanted: Given, service: Service, networks: readonly Network[]): Compared[] => {
-  const of = <Part extends keyof Given>(
-    path: Part,
-    both: (declared: NonNullable<Given[Part]>) => [declared: unknown, actual: unknown],
-  ): Compared[] => {
-    const value = wanted[path];
+/** Pairs each declared field with its actual value, both in the same normalized form. */
+export const compareServiceFields = (
+  desired: Given,
+  service: Service,
+  networks: readonly Network[],
+): ComparedField[] => {
+  const compareField = <Field extends keyof Given>(
+    path: Field,
+    toPair: (declared: NonNullable<Given[Field]>) => [declared: unknown, actual: unknown],
+  ): ComparedField[] => {
+    const value = desired[path];
     if (value === null) return [];
-    const [declared, actual] = both(value);
+    const [declared, actual] = toPair(value);
     return [{ path, declared, actual }];
   };
   return [
-    ...of('image', (image) => {
+    ...compareField('image', (image) => {
       const isPinned = image.includes('@');
-      return [plainImage(image, isPinned), plainImage(service.image ?? '', isPinned)];
+      return [normalizeImage(image, isPinned), normalizeImage(service.image ?? '', isPinned)];
     }),
-    ...of('command', (list) => [list, service.command]),
-    ...of('args', (list) => [list, service.args]),
-    ...of('user', (user) => [user, service.user]),
-    ...of('workingDirectory', (path) => [path, service.workingDirectory]),
-    ...of('stopGraceSeconds', (seconds) => [
-      nano(seconds),
+    ...compareField('command', (list) => [list, service.command]),
+    ...compareField('args', (list) => [list, service.args]),
+    ...compareField('user', (user) => [user, service.user]),
+    ...compareField('workingDirectory', (path) => [path, service.workingDirectory]),
+    ...compareField('stopGraceSeconds', (seconds) => [
+      roundToNano(seconds),
       service.stopGraceSeconds ?? defaultStopGracePeriodNs / 1e9,
     ]),
-    ...of('labels', (labels) => [labelsOf(labels), labelsOf(service.labels)]),
-    ...of('containerLabels', (labels) => [labelsOf(labels), labelsOf(service.containerLabels)]),
-    ...of('mounts', (mounts) => [byText(mounts), byText(service.mounts)]),
-    ...of('secrets', (files) => [byText(files), byText(filesAs(files, service.secrets))]),
-    ...of('configs', (files) => [byText(files), byText(filesAs(files, service.configs))]),
-    ...of('capabilitiesAdd', (names) => [
-      setOf(names.map(plainCapability)),
-      setOf(service.capabilitiesAdd.map(plainCapability)),
+    ...compareField('labels', (labels) => [toSortedLabels(labels), toSortedLabels(service.labels)]),
+    ...compareField('containerLabels', (labels) => [
+      toSortedLabels(labels),
+      toSortedLabels(service.containerLabels),
     ]),
-    ...of('constraints', (list) => [
-      setOf(list.map(plainConstraint)),
-      setOf(service.constraints.map(plainConstraint)),
+    ...compareField('mounts', (mounts) => [sortByJson(mounts), sortByJson(service.mounts)]),
+    ...compareField('secrets', (files) => [
+      sortByJson(files),
+      sortByJson(toComparableFiles(files, service.secrets)),
     ]),
-    ...of('preferences', (list) => [list, service.preferences]),
-    ...of('maxReplicasPerNode', (most) => [most, service.maxReplicasPerNode ?? 0]),
-    ...of('replicas', (count) => [count, service.mode === 'REPLICATED' ? service.replicas : null]),
-    ...within('resources', wanted.resources, service.resources, noResources),
-    ...within('restartPolicy', wanted.restartPolicy, service.restartPolicy, usualRestart),
-    ...within('updateConfig', wanted.updateConfig, service.updateConfig, usualPolicy),
-    ...within('rollbackConfig', wanted.rollbackConfig, service.rollbackConfig, usualPolicy),
-    ...of('networks', (refs) => [networkNames(refs, networks), networkNames(service.networks, networks)]),
-    ...of('endpointMode', (mode) => [mode, service.endpointMode]),
-    ...of('ports', (ports) => [byText(ports), byText(portsAs(ports, service.ports))]),
+    ...compareField('configs', (files) => [
+      sortByJson(files),
+      sortByJson(toComparableFiles(files, service.configs)),
+    ]),
+    ...compareField('capabilitiesAdd', (names) => [
+      toSortedSet(names.map(normalizeCapability)),
+      toSortedSet(service.capabilitiesAdd.map(normalizeCapability)),
+    ]),
+    ...compareField('constraints', (list) => [
+      toSortedSet(list.map(normalizeConstraint)),
+      toSortedSet(service.constraints.map(normalizeConstraint)),
+    ]),
+    ...compareField('preferences', (list) => [list, service.preferences]),
+    ...compareField('maxReplicasPerNode', (max) => [max, service.maxReplicasPerNode ?? 0]),
+    ...compareField('replicas', (count) => [count, service.mode === 'REPLICATED' ? service.replicas : null]),
+    ...compareNestedFields('resources', desired.resources, service.resources, noResources),
+    ...compareNestedFields('restartPolicy', desired.restartPolicy, service.restartPolicy, defaultRestart),
+    ...compareNestedFields('updateConfig', desired.updateConfig, service.updateConfig, defaultUpdatePolicy),
+    ...compareNestedFields(
+      'rollbackConfig',
+      desired.rollbackConfig,
+      service.rollbackConfig,
+      defaultUpdatePolicy,
+    ),
+    ...compareField('networks', (refs) => [
+      resolveNetworkNames(refs, networks),
+      resolveNetworkNames(service.networks, networks),
+    ]),
+    ...compareField('endpointMode', (mode) => [mode, service.endpointMode]),
+    ...compareField('ports', (ports) => [
+      sortByJson(ports),
+      sortByJson(toComparablePorts(ports, service.ports)),
+    ]),
   ];
 };

@@ -14,7 +14,7 @@ import { readNetworks } from '../../swarm/networks/network.ts';
 import type { Service } from '../../swarm/services/swarm-service.ts';
 import type { StacksDeps } from '../stacks/checks.ts';
 import type { ParseStack } from '../stacks/source.ts';
-import { compareStacks, type StackWork } from './compare-stacks.ts';
+import { compareStacks, type StackComparison } from './compare-stacks.ts';
 import type { FleetDocument } from './document.ts';
 import type { StackFiles } from './stack-files.ts';
 
@@ -27,7 +27,7 @@ export type FleetState = {
   /** Null: not read, since the document speaks of none. */
   networks: readonly Network[] | null;
   services: readonly Service[] | null;
-  stacks: readonly StackWork[];
+  stacks: readonly StackComparison[];
 };
 
 export type FleetDeps = StacksDeps & { read: ReadCluster; parseStack: ParseStack };
@@ -66,7 +66,7 @@ export const readFleet = async (
     throw new Failure('NOT_FOUND', `no cluster ${document.cluster}`, hints.listClusters.api);
   const scope = deps.scopeOf(requester);
   const hosts = () => deps.hosts.sorted().filter((host) => host.status !== 'REVOKED' && inScope(host, scope));
-  const stacksOf = (services: readonly Service[] | null): Promise<StackWork[]> =>
+  const stacksOf = (services: readonly Service[] | null): Promise<StackComparison[]> =>
     compareStacks(deps, requester, cluster?.id ?? null, document.stacks, services ?? [], files);
   if (!cluster)
     return {

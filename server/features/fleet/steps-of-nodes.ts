@@ -1,23 +1,27 @@
 // The steps that make hosts the nodes that they are declared to be.
 import type { Availability, NodeRole } from '../../swarm/clusters/observe/observation.ts';
-import type { NodeWork } from './compare-nodes.ts';
+import type { NodeComparison } from './compare-nodes.ts';
 import type { FleetDocument } from './document.ts';
-import { type Difference, type Step, stages } from './fleet-plan.ts';
+import { type Difference, type FleetStep, stepStages } from './fleet-plan.ts';
 import type { FleetState } from './state.ts';
 
-type Joining = NodeWork & { node: null };
-const isJoining = (work: NodeWork): work is Joining => work.node === null;
+type Joining = NodeComparison & { node: null };
+const isJoining = (work: NodeComparison): work is Joining => work.node === null;
 
-const addressesOf = ({ entry }: NodeWork) => ({
+const addressesOf = ({ entry }: NodeComparison) => ({
   advertiseAddr: entry.advertiseAddr,
   listenAddr: entry.listenAddr,
   dataPathAddr: entry.dataPathAddr,
 });
 
 /** `initCluster` on the first manager of the document. */
-export const initStep = (document: FleetDocument, founder: NodeWork, cluster: Difference): Step => ({
+export const initStep = (
+  document: FleetDocument,
+  founder: NodeComparison,
+  cluster: Difference,
+): FleetStep => ({
   key: `init:${founder.host.name}`,
-  stage: stages.init,
+  stage: stepStages.init,
   mutation: 'initCluster',
   permission: 'cluster:init',
   input: { host: founder.host.id, name: document.cluster, ...addressesOf(founder), ...document.init },
@@ -30,17 +34,17 @@ export const initStep = (document: FleetDocument, founder: NodeWork, cluster: Di
 
 const joinStep = (
   clusterId: string | null,
-  joining: readonly NodeWork[],
+  joining: readonly NodeComparison[],
   role: NodeRole,
   availability: Availability,
-): Step[] => {
+): FleetStep[] => {
   const some = joining.filter(({ entry }) => entry.role === role && entry.availability === availability);
   if (some.length === 0) return [];
   const word = availability === 'ACTIVE' ? '' : `:${availability.toLowerCase()}`;
   return [
     {
       key: `join-${role.toLowerCase()}s${word}`,
-      stage: role === 'MANAGER' ? stages.joinManagers : stages.joinWorkers,
+      stage: role === 'MANAGER' ? stepStages.joinManagers : stepStages.joinWorkers,
       mutation: 'joinHosts',
       permission: 'host:join',
       input: {
@@ -65,12 +69,12 @@ const joinStep = (
 /** A step for the nodes that differ at these paths; one that is not there yet is named by its host. */
 const nodesStep = (
   { cluster }: FleetState,
-  works: readonly NodeWork[],
+  works: readonly NodeComparison[],
   isPath: (path: string) => boolean,
-  step: Pick<Step, 'key' | 'stage' | 'mutation' | 'permission'>,
+  step: Pick<FleetStep, 'key' | 'stage' | 'mutation' | 'permission'>,
   more: Record<string, unknown> = {},
-): Step[] => {
-  const differencesOf = (work: NodeWork): Difference[] =>
+): FleetStep[] => {
+  const differencesOf = (work: NodeComparison): Difference[] =>
     work.differences.filter(({ kind, path }) => kind === 'NODE' && isPath(path));
   const some = works.filter((work) => differencesOf(work).length > 0);
   if (some.length === 0) return [];
@@ -91,7 +95,7 @@ const nodesStep = (
   ];
 };
 
-const labelSteps = (state: FleetState, works: readonly NodeWork[]): Step[] =>
+const labelSteps = (state: FleetState, works: readonly NodeComparison[]): FleetStep[] =>
   works.flatMap((work) => {
     const differs = (key: string): boolean =>
       work.differences.some(({ kind, path }) => kind === 'NODE' && path === `labels.${key}`);
@@ -101,7 +105,7 @@ const labelSteps = (state: FleetState, works: readonly NodeWork[]): Step[] =>
       (path) => path.startsWith('labels.'),
       {
         key: `labels:${work.host.name}`,
-        stage: stages.labels,
+        stage: stepStages.labels,
         mutation: 'updateNodeLabels',
         permission: 'node:label',
       },
@@ -112,7 +116,7 @@ const labelSteps = (state: FleetState, works: readonly NodeWork[]): Step[] =>
     );
   });
 
-const roleStep = (state: FleetState, works: readonly NodeWork[], role: NodeRole): Step[] => {
+const roleStep = (state: FleetState, works: readonly NodeComparison[], role: NodeRole): FleetStep[] => {
   const up = role === 'MANAGER';
   return nodesStep(
     state,
@@ -120,7 +124,7 @@ const roleStep = (state: FleetState, works: readonly NodeWork[], role: NodeRole)
     (path) => path === 'role',
     {
       key: up ? 'promote' : 'demote',
-      stage: up ? stages.promote : stages.demote,
+      stage: up ? stepStages.promote : stepStages.demote,
       mutation: up ? 'promoteNodes' : 'demoteNodes',
       permission: up ? 'node:promote' : 'node:demote',
     },
@@ -130,9 +134,9 @@ const roleStep = (state: FleetState, works: readonly NodeWork[], role: NodeRole)
 /** Nodes are drained by drainNodes: one after the other, each until it is empty. */
 const availabilityStep = (
   state: FleetState,
-  works: readonly NodeWork[],
+  works: readonly NodeComparison[],
   availability: Availability,
-): Step[] => {
+): FleetStep[] => {
   const word = availability.toLowerCase() as Lowercase<Availability>;
   const isDrain = availability === 'DRAIN';
   return nodesStep(
@@ -141,7 +145,7 @@ const availabilityStep = (
     (path) => path === 'availability',
     {
       key: `availability:${word}`,
-      stage: stages[word],
+      stage: stepStages[word],
       mutation: isDrain ? 'drainNodes' : 'setNodeAvailability',
       permission: 'node:availability',
     },
@@ -152,12 +156,12 @@ const availabilityStep = (
 /** @param founder the host on which the cluster is made; it is in `works`, too. */
 export const nodeSteps = (
   state: FleetState,
-  works: readonly NodeWork[],
-  founder: NodeWork | null,
-): Step[] => {
+  works: readonly NodeComparison[],
+  founder: NodeComparison | null,
+): FleetStep[] => {
   const clusterId = state.cluster?.id ?? null;
   const joining = works.filter((work) => isJoining(work) && work !== founder);
-  const join = (role: NodeRole): Step[] =>
+  const join = (role: NodeRole): FleetStep[] =>
     (['ACTIVE', 'PAUSE', 'DRAIN'] as const).flatMap((each) => joinStep(clusterId, joining, role, each));
   return [
     ...join('MANAGER'),

@@ -1,17 +1,17 @@
 // The steps that make networks, services and stacks, and change them.
-import type { NetworkWork } from './compare-networks.ts';
-import type { ServiceWork } from './compare-services.ts';
-import type { StackWork } from './compare-stacks.ts';
-import { type Step, stages } from './fleet-plan.ts';
+import type { NetworkComparison } from './compare-networks.ts';
+import type { ServiceComparison } from './compare-services.ts';
+import type { StackComparison } from './compare-stacks.ts';
+import { type FleetStep, stepStages } from './fleet-plan.ts';
 
-export const networkSteps = (clusterId: string | null, works: readonly NetworkWork[]): Step[] =>
+export const networkSteps = (clusterId: string | null, works: readonly NetworkComparison[]): FleetStep[] =>
   works.flatMap(({ entry, network, differences }) =>
     network
       ? []
       : [
           {
             key: `network:${entry.name}`,
-            stage: stages.networks,
+            stage: stepStages.networks,
             mutation: 'createNetwork',
             permission: 'network:write' as const,
             input: { cluster: clusterId, ...entry.input },
@@ -25,14 +25,17 @@ export const networkSteps = (clusterId: string | null, works: readonly NetworkWo
   );
 
 /** What of the input the differences are about, by its first word: an object is given whole, and Docker keeps the rest. */
-const changedInput = ({ entry, differences }: ServiceWork): Record<string, unknown> => {
+const changedInput = ({ entry, differences }: ServiceComparison): Record<string, unknown> => {
   const changed = new Set(
     differences.filter(({ changeable }) => changeable).map(({ path }) => path.split('.', 1)[0]),
   );
   return Object.fromEntries(Object.entries(entry.input).filter(([part]) => changed.has(part)));
 };
 
-const changeOf = (clusterId: string | null, work: ServiceWork): Pick<Step, 'mutation' | 'input'> => {
+const changeOf = (
+  clusterId: string | null,
+  work: ServiceComparison,
+): Pick<FleetStep, 'mutation' | 'input'> => {
   const { entry, service } = work;
   if (!service) return { mutation: 'createService', input: { cluster: clusterId, ...entry.input } };
   const { deadlineSeconds = null } = entry.input;
@@ -48,14 +51,14 @@ const changeOf = (clusterId: string | null, work: ServiceWork): Pick<Step, 'muta
   };
 };
 
-export const serviceSteps = (clusterId: string | null, works: readonly ServiceWork[]): Step[] =>
+export const serviceSteps = (clusterId: string | null, works: readonly ServiceComparison[]): FleetStep[] =>
   works.flatMap((work) => {
     const differences = work.differences.filter(({ changeable }) => changeable);
     if (differences.length === 0) return [];
     return [
       {
         key: `service:${work.entry.name}`,
-        stage: stages.services,
+        stage: stepStages.services,
         ...changeOf(clusterId, work),
         permission: 'service:write' as const,
         kind: 'SERVICE' as const,
@@ -67,14 +70,14 @@ export const serviceSteps = (clusterId: string | null, works: readonly ServiceWo
     ];
   });
 
-export const stackSteps = (clusterId: string | null, works: readonly StackWork[]): Step[] =>
+export const stackSteps = (clusterId: string | null, works: readonly StackComparison[]): FleetStep[] =>
   works.flatMap(({ entry: { name }, input, differences }) =>
     differences.length === 0
       ? []
       : [
           {
             key: `stack:${name}`,
-            stage: stages.services,
+            stage: stepStages.services,
             mutation: 'deployStack',
             permission: 'service:write' as const,
             input: { ...input, cluster: clusterId },

@@ -7,7 +7,7 @@ import { createWakeSignal, type WakeSignal } from '../../platform/wake-signal.ts
 import type { Cluster } from '../../swarm/clusters/cluster.ts';
 import type { ClusterDeps } from '../../swarm/clusters/deps.ts';
 import type { Declarations } from './declarations.ts';
-import type { PlanFleet } from './fleet-plan.ts';
+import type { FleetPlanner } from './fleet-plan.ts';
 
 export type WatchDrift = {
   /** Resolves when nothing of it is under way any more. */
@@ -38,7 +38,7 @@ export const createWatchDrift = ({
 }: Pick<ClusterDeps, 'clusters' | 'clock' | 'log'> & {
   declarations: Declarations;
   operations: Operations;
-  planFleet: PlanFleet;
+  planFleet: FleetPlanner;
   /** Tells of clusters whose services, networks, secrets or configs changed. */
   onObjects: (listener: (clusterId: string) => void) => void;
   intervalMs: number;
@@ -67,13 +67,13 @@ export const createWatchDrift = ({
       const document = { ...(await planFleet.parse(declaration.document)), cluster: clusterId };
       const { differences } = await planFleet.plan(document, requester);
       if (stopping.signal.aborted || isApplied(clusterId)) return;
-      await declarations.found(clusterId, declaration.operationId, differences, began);
+      await declarations.recordDrift(clusterId, declaration.operationId, differences, began);
     } catch (error) {
       if (stopping.signal.aborted) return;
       const failure = error instanceof Error ? error : new Error(String(error));
       if (!(error instanceof Failure))
         log.error({ err: error, cluster: clusterId }, 'drift could not be seen');
-      declarations.failed(clusterId, failure);
+      declarations.recordFailure(clusterId, failure);
     }
   };
 

@@ -7,7 +7,7 @@ import { type Cluster, getClusterQuorum, getClusterState } from '../../swarm/clu
 import { adviceFor } from '../../swarm/clusters/health/advice.ts';
 import { awayMajority, managersSeen } from '../../swarm/clusters/health/manager-states.ts';
 import { type ReminderCode, remindersOf } from '../../swarm/clusters/health/reminders.ts';
-import type { Watched } from '../fleet/declarations.ts';
+import type { WatchedDeclaration } from '../fleet/declarations.ts';
 import type { Fact, ProblemKind, Severity } from './problem.ts';
 
 /** Old tokens and few managers are choices; a certificate that expires stops the cluster. */
@@ -87,7 +87,7 @@ const ofState = (
 
 const ofDrift = (
   { name }: Cluster,
-  declared: Watched | null,
+  declared: WatchedDeclaration | null,
   fact: Pick<Fact, 'clusterId' | 'subject'>,
 ): Fact[] => {
   const count = declared?.drift.differences.length ?? 0;
@@ -111,7 +111,7 @@ const ofDrift = (
 export const factsOfCluster = (
   cluster: Cluster,
   hosts: Hosts,
-  declared: Watched | null,
+  declared: WatchedDeclaration | null,
   now: Date,
   shortMs: number,
 ): Fact[] => {

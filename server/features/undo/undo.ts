@@ -6,9 +6,15 @@ import { defineAction } from '../../operations/action.ts';
 import type { Operation } from '../../operations/operation.ts';
 import type { Operations } from '../../operations/operations.ts';
 import { Failure } from '../../platform/failure.ts';
-import { awaitChild, type Begun, beginChild, earlierChild, failureOfChild } from '../fleet/child.ts';
-import type { Step } from '../fleet/fleet-plan.ts';
-import { judgeSteps } from '../fleet/judge.ts';
+import {
+  type ChildRecord,
+  findExistingChild,
+  startChild,
+  toChildFailure,
+  waitForChild,
+} from '../fleet/child.ts';
+import type { FleetStep } from '../fleet/fleet-plan.ts';
+import { validateSteps } from '../fleet/judge.ts';
 import { createPlanUndo, type UndoDeps } from './plan.ts';
 import type { Restore, Restoring } from './restore.ts';
 
@@ -19,10 +25,10 @@ export type UndoPlan = Restoring & {
   id: string;
   clusterId: string | null;
   /** By the number of the restore: those that a child was asked for, or was about to be. */
-  begun: Record<string, Begun>;
+  begun: Record<string, ChildRecord>;
 };
 
-const stepOf = ({ mutation, input, kind, things }: Restore, index: number): Step => ({
+const stepOf = ({ mutation, input, kind, things }: Restore, index: number): FleetStep => ({
   key: String(index),
   // All are judged on what is now.
   stage: 0,
@@ -53,11 +59,11 @@ export const undoOperationAction = ({
     if (!restore) return;
     const key = String(index);
     const earlier = plan.begun[key];
-    let child = earlier ? await earlierChild(operations(), run.operation, key, earlier) : null;
+    let child = earlier ? await findExistingChild(operations(), run.operation, key, earlier) : null;
     if (!child) {
       plan.begun[key] = { mutation: restore.mutation, id: null };
       await run.persist();
-      child = await beginChild(operations(), run, stepOf(restore, index));
+      child = await startChild(operations(), run, stepOf(restore, index));
     }
     const { id } = child;
     plan.begun[key] = { mutation: restore.mutation, id };
@@ -66,8 +72,8 @@ export const undoOperationAction = ({
       restore.things.length === 1 ? (restore.things[0]?.id ?? null) : null,
       async (tell) => {
         tell(`operation ${id}`, { childOperationId: id });
-        const ended = await awaitChild(operations(), run, id);
-        const failure = failureOfChild(ended);
+        const ended = await waitForChild(operations(), run, id);
+        const failure = toChildFailure(ended);
         if (failure) throw failure;
         if (ended.observedAt) run.observed(ended.observedAt);
       },
@@ -114,7 +120,7 @@ export const undoOperationAction = ({
         undeclared: [],
         unchangeable: [],
       };
-      const verdict = await judgeSteps(operations(), steps, operation);
+      const verdict = await validateSteps(operations(), steps, operation);
       return {
         ...verdict,
         guards: [

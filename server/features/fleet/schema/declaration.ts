@@ -5,10 +5,10 @@ import { builder, guarded } from '../../../graphql/builder.ts';
 import { OperationRef } from '../../../operations/schema/operation.ts';
 import { toFailureInfo } from '../../../platform/failure.ts';
 import { ClusterRef } from '../../../swarm/clusters/schema/cluster.ts';
-import type { Watched } from '../declarations.ts';
+import type { WatchedDeclaration } from '../declarations.ts';
 import { FleetDifferenceRef } from './fleet-plan.ts';
 
-const FleetDeclarationRef = builder.objectRef<Watched>('FleetDeclaration').implement({
+const FleetDeclarationRef = builder.objectRef<WatchedDeclaration>('FleetDeclaration').implement({
   description: 'The fleet document last applied to a cluster, and how the cluster differs from it.',
   fields: (t) => ({
     document: t.exposeString('document', { description: 'The document as you sent it.' }),

@@ -8,14 +8,14 @@ import {
   changeEvent,
   changeSubscription,
 } from '../../../operations/schema/events.ts';
-import type { DeclarationScalars } from '../declarations.ts';
-import { notIn } from '../drift.ts';
+import type { DeclarationEventPayload } from '../declarations.ts';
+import { findNewDifferences } from '../drift.ts';
 import type { Difference } from '../fleet-plan.ts';
 import { FleetDifferenceRef } from './fleet-plan.ts';
 
 type Told = ChangeEvent & {
   clusterId: string | null;
-  of: DeclarationScalars;
+  of: DeclarationEventPayload;
   before: readonly Difference[];
 };
 
@@ -33,12 +33,12 @@ const DriftEvent = builder.objectRef<Told>('DriftEvent').implement({
     appeared: t.field({
       type: [FleetDifferenceRef],
       description: 'Differences that are new or have a new value.',
-      resolve: ({ of, before }) => notIn(of.drift.differences, before),
+      resolve: ({ of, before }) => findNewDifferences(of.drift.differences, before),
     }),
     gone: t.field({
       type: [FleetDifferenceRef],
       description: 'Earlier differences that no longer exist.',
-      resolve: ({ of, before }) => notIn(before, of.drift.differences),
+      resolve: ({ of, before }) => findNewDifferences(before, of.drift.differences),
     }),
   }),
 });
@@ -51,7 +51,10 @@ changeSubscription('driftChanged', {
   args: (arg) => ({ cluster: arg.id({ description: 'Default: all clusters that you can see.' }) }),
   matches: ({ clusterId }, { cluster }) => cluster == null || clusterId === cluster,
   resolve: (item, context) => {
-    const before = eventOf(item).before as DeclarationScalars | null;
-    return { ...changeEvent<DeclarationScalars>(item, context), before: before?.drift.differences ?? [] };
+    const before = eventOf(item).before as DeclarationEventPayload | null;
+    return {
+      ...changeEvent<DeclarationEventPayload>(item, context),
+      before: before?.drift.differences ?? [],
+    };
   },
 });

@@ -1,6 +1,6 @@
 // A plan of a fleet document, with its differences and steps.
 import { builder } from '../../../graphql/builder.ts';
-import type { Difference, FleetPlan, Step, Undeclared } from '../fleet-plan.ts';
+import type { Difference, FleetPlan, FleetStep, UndeclaredObject } from '../fleet-plan.ts';
 import { FleetKindEnum } from './enums.ts';
 
 export const FleetDifferenceRef = builder.objectRef<Difference>('FleetDifference').implement({
@@ -30,7 +30,7 @@ export const FleetDifferenceRef = builder.objectRef<Difference>('FleetDifference
   }),
 });
 
-const FleetStepRef = builder.objectRef<Step & { position: number }>('FleetStep').implement({
+const FleetStepRef = builder.objectRef<FleetStep & { position: number }>('FleetStep').implement({
   description: 'One mutation of a plan, and the differences that it resolves.',
   fields: (t) => ({
     position: t.exposeInt('position', { description: 'Order of execution, from 1.' }),
@@ -49,7 +49,7 @@ const FleetStepRef = builder.objectRef<Step & { position: number }>('FleetStep')
   }),
 });
 
-const FleetUndeclaredRef = builder.objectRef<Undeclared>('FleetUndeclared').implement({
+const FleetUndeclaredRef = builder.objectRef<UndeclaredObject>('FleetUndeclared').implement({
   description: 'An object that the fleet document does not mention. Skep does not change it.',
   fields: (t) => ({
     kind: t.expose('kind', { type: FleetKindEnum }),

@@ -3,7 +3,7 @@ import { builder, guarded } from '../../../graphql/builder.ts';
 import { OperationRef } from '../../../operations/schema/operation.ts';
 import { operationMutation } from '../../../operations/schema/operation-mutation.ts';
 import { FleetStackInput } from '../../stacks/schema/inputs.ts';
-import { childrenOf } from '../apply.ts';
+import { getChildOperationIds } from '../apply.ts';
 
 operationMutation('applyFleet', {
   permission: 'fleet:apply',
@@ -32,7 +32,7 @@ builder.objectField(OperationRef, 'children', (t) =>
       'The operations that `applyFleet` started, in order. Empty for other operations and in events; to get them, query the operation by id.',
     ),
     resolve: async (operation, _, { operations }) => {
-      const found = await Promise.all(childrenOf(operation).map((id) => operations.find(id)));
+      const found = await Promise.all(getChildOperationIds(operation).map((id) => operations.find(id)));
       return found.filter((child) => child !== null);
     },
   }),

@@ -26,7 +26,9 @@ builder.queryFields((t) => ({
     resolve: async (_, { document: text, stacks }, { planFleet, requester }) => {
       const document = await planFleet.parse(text);
       const files = stacks ? readStackFiles(JSON.stringify(stacks)) : null;
-      return planFleet.knowsCluster(document, requester) ? planFleet.plan(document, requester, files) : null;
+      return planFleet.canResolveCluster(document, requester)
+        ? planFleet.plan(document, requester, files)
+        : null;
     },
   }),
 }));

@@ -6,7 +6,7 @@ import type { Engine } from '../../../../agent/engine/engine.ts';
 import { compareServices } from '../../../../server/features/fleet/compare-services.ts';
 import type { ServiceEntry } from '../../../../server/features/fleet/document.ts';
 import { parseDocument } from '../../../../server/features/fleet/parse.ts';
-import { plainConstraint, plainImage } from '../../../../server/features/fleet/service-parts.ts';
+import { normalizeConstraint, normalizeImage } from '../../../../server/features/fleet/service-parts.ts';
 import { changeOf } from '../../../../server/swarm/services/options.ts';
 import { engineService, type Service } from '../../../../server/swarm/services/swarm-service.ts';
 import { withChange } from '../../../../shared/spec-policy/apply-change.ts';
@@ -228,9 +228,9 @@ describe('services against their document', () => {
     [`nginx:1.27@sha256:${'a'.repeat(64)}`, 'nginx:1.27'],
     ['localhost:5000/a', 'localhost:5000/a:latest'],
     ['docker.io/somebody/a:1', 'somebody/a:1'],
-  ])('%s is %s', (image, plain) => expect(plainImage(image, false)).toBe(plain));
+  ])('%s is %s', (image, plain) => expect(normalizeImage(image, false)).toBe(plain));
 
   it('have constraints of one form', () => {
-    expect(plainConstraint(' node.labels.a==b == c ')).toBe('node.labels.a == b == c');
+    expect(normalizeConstraint(' node.labels.a==b == c ')).toBe('node.labels.a == b == c');
   });
 });

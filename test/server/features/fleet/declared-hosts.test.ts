@@ -1,6 +1,6 @@
 // Which host is declared how: patterns, labels of engines, entries by host before those by match.
 import { describe, expect, it } from 'vitest';
-import { declaredHosts, fitsPattern } from '../../../../server/features/fleet/declared-hosts.ts';
+import { matchesPattern, resolveDeclaredHosts } from '../../../../server/features/fleet/declared-hosts.ts';
 import { parseDocument } from '../../../../server/features/fleet/parse.ts';
 import type { Host } from '../../../../server/hosts/host.ts';
 
@@ -19,7 +19,7 @@ const hosts = [
   hostOf('web-3', 'rack=r1'),
 ];
 const declaredOf = (...nodes: object[]) =>
-  declaredHosts(
+  resolveDeclaredHosts(
     parseDocument(
       JSON.stringify({ skepFleet: 1, cluster: 'c', nodes: [{ host: 'alpha', role: 'manager' }, ...nodes] }),
     ),
@@ -42,7 +42,7 @@ describe('patterns', () => {
     ['alpha', 'alpha', true],
     ['alpha', 'alpha2', false],
     [`${'*a'.repeat(120)}b`, 'a'.repeat(100), false],
-  ])('%s and %s: %s', (pattern, name, fits) => expect(fitsPattern(pattern, name)).toBe(fits));
+  ])('%s and %s: %s', (pattern, name, fits) => expect(matchesPattern(pattern, name)).toBe(fits));
 });
 
 describe('declared hosts', () => {

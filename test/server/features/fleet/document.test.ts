@@ -1,6 +1,6 @@
 // The fleet document: what it may say, what it may not with the line and what is allowed, and its published schema.
 import { describe, expect, it } from 'vitest';
-import { publishedSchema } from '../../../../server/features/fleet/document-shape.ts';
+import { buildPublishedJsonSchema } from '../../../../server/features/fleet/document-shape.ts';
 import { parseDocument } from '../../../../server/features/fleet/parse.ts';
 import { Failure } from '../../../../server/platform/failure.ts';
 
@@ -183,7 +183,7 @@ describe('a fleet document', () => {
   });
 
   it('has a schema that is published (vitest -u writes it anew)', async () => {
-    await expect(`${JSON.stringify(publishedSchema(), null, 2)}\n`).toMatchFileSnapshot(
+    await expect(`${JSON.stringify(buildPublishedJsonSchema(), null, 2)}\n`).toMatchFileSnapshot(
       '../../../../docs/fleet.schema.json',
     );
   });
