@@ -6,11 +6,11 @@ import * as z from 'zod/mini';
 import {
   type AllowedName,
   allowedNames,
-  engineControl,
-  groups,
-  offByDefault,
-  privileged,
-  readingServices,
+  allowGroups,
+  engineControlGrant,
+  groupsOffByDefault,
+  privilegedGrant,
+  serviceReadCommands,
 } from '../protocol/allow.ts';
 import type { Address } from '../protocol/report.ts';
 import { withAgentPath } from '../shared/agent-address.ts';
@@ -104,9 +104,9 @@ export function readConfig({
       : readEnrolment(settings.SKEP_AGENT_ENROLMENT, settings.SKEP_AGENT_ENROLMENT_FILE),
     allow: new Set(allowed.flatMap(readAllowed)) as ReadonlySet<AllowedName>,
     /** Whether services may have what reaches into their hosts. */
-    allowsPrivileged: allowed.some((name) => [privileged, engineControl].includes(name)),
+    allowsPrivileged: allowed.some((name) => [privilegedGrant, engineControlGrant].includes(name)),
     /** Whether services may have what controls the engine. */
-    allowsEngine: allowed.includes(engineControl),
+    allowsEngine: allowed.includes(engineControlGrant),
     extraAddresses: list(settings.SKEP_AGENT_ADDRESSES).map(readAddress),
     /** Null: all. */
     interfaces: readInterfaces(list(settings.SKEP_AGENT_INTERFACES)),
@@ -240,15 +240,15 @@ function readAllowed(name: string): readonly AllowedName[] {
   if (name === 'default')
     // Not in the group reads: an agent that was restricted to it must not gain a right by an update.
     return [
-      ...[...groups].flatMap(([group, names]) => (offByDefault.has(group) ? [] : names)),
-      ...readingServices,
+      ...[...allowGroups].flatMap(([group, names]) => (groupsOffByDefault.has(group) ? [] : names)),
+      ...serviceReadCommands,
     ];
   const names =
-    groups.get([privileged, engineControl].includes(name) ? 'services' : name) ??
+    allowGroups.get([privilegedGrant, engineControlGrant].includes(name) ? 'services' : name) ??
     allowedNames.filter((command) => command === name);
   if (names.length > 0) return names;
   throw new BadConfig(
-    `SKEP_AGENT_ALLOW: unknown command or group '${name}'; use ${['default', ...groups.keys(), privileged, engineControl, ...allowedNames].join(', ')}`,
+    `SKEP_AGENT_ALLOW: unknown command or group '${name}'; use ${['default', ...allowGroups.keys(), privilegedGrant, engineControlGrant, ...allowedNames].join(', ')}`,
   );
 }
 

@@ -1,112 +1,127 @@
-// A channel: pieces of data both ways between a server and an agent, on their WebSocket, beside commands and heartbeats.
-//
-// The server opens it. Each side sends only so much ahead of what the other has taken: a slow reader stops its own sender
-// and nobody else, and neither side holds more than that. Either side ends it, with a failure or without.
+// A channel is a two-way stream of chunks between the server and an agent. It shares their WebSocket with
+// commands and heartbeats.
+// The server opens it. Each side sends at most one window ahead of what the other has acknowledged, so a slow
+// reader stalls only its own sender, and neither side buffers more than that. Either side can end it, with or
+// without a failure.
 import * as z from 'zod/mini';
 
-const failure = z.object({ code: z.string(), message: z.string() });
-export type ChannelFailure = z.infer<typeof failure>;
+const failureSchema = z.object({ code: z.string(), message: z.string() });
+export type ChannelFailure = z.infer<typeof failureSchema>;
 
-const channel = z.string();
-export const channelMessage = z.union([
-  /** The other side took so many pieces. */
-  z.object({ channel, took: z.int() }),
-  z.object({ channel, end: z.nullable(failure) }),
-  z.object({ channel, data: z.unknown() }),
+const channelIdSchema = z.string();
+export const channelMessageSchema = z.union([
+  /** Acknowledges that the reader consumed this number of chunks. */
+  z.object({ channel: channelIdSchema, took: z.int() }),
+  z.object({ channel: channelIdSchema, end: z.nullable(failureSchema) }),
+  z.object({ channel: channelIdSchema, data: z.unknown() }),
 ]);
-export type ChannelMessage = z.infer<typeof channelMessage>;
+export type ChannelMessage = z.infer<typeof channelMessageSchema>;
 
-/** Characters under way or not taken: one piece more is sent while it is less. More is faster over a slow or busy way. */
-export const leastWindow = 64 * 1024;
-/** A sender that goes beyond this does not keep to the window. */
-const maxHeld = 32 * 1024 * 1024;
+/**
+ * The window limits the unacknowledged characters: another chunk is sent while there are fewer. A larger
+ * window is faster on a slow or busy connection.
+ */
+export const minWindowSize = 64 * 1024;
+/** A sender that exceeds this is ignoring the window. */
+const maxBufferedSize = 32 * 1024 * 1024;
 
-/** `Outgoing` is what this side may send. What it receives is unknown until a reader of streams.ts has validated it. */
+/**
+ * `Outgoing` is what this side may send. Incoming data is `unknown` until a parser in streams.ts has
+ * validated it.
+ */
 export type Channel<Outgoing = never> = {
-  /** Waits until there is room. False: the channel has ended, and it was not sent. */
+  /** Waits for room in the window, then sends. Returns false if the channel has ended. */
   write: (data: Outgoing) => Promise<boolean>;
-  /** What the other side sends, until the channel ends; what came before the end is still given. */
+  /** Yields incoming chunks until the channel ends, including those that arrived before the end. */
   read(): AsyncGenerator<unknown>;
-  /** Ends it from this side; again is as good as once. */
-  end(failure?: ChannelFailure | null): void;
-  /** Why the other side ended it, or the connection; null: it was done, or has not ended. */
+  /** Ends the channel from this side. It is idempotent. */
+  end(failureSchema?: ChannelFailure | null): void;
+  /**
+   * Returns the failure with which the other side or the connection ended the channel. It is null while the
+   * channel is open and after a normal end.
+   */
   failure(): ChannelFailure | null;
-  /** Aborted when it has ended, whoever ended it. */
+  /** Aborted when either side ends the channel. */
   ended: AbortSignal;
-  /** A message of the other side. @param size its length in characters */
+  /**
+   * Handles a message from the other side.
+   * @param size its length in characters.
+   */
   hear(message: ChannelMessage, size: number): void;
 };
 
 /**
- * @param send resolves when the text has left this machine, so that nothing piles up before the socket.
- * @param windowSize how much this side sends ahead, in characters
+ * @param send must resolve only when the text has left this machine, so that nothing queues up in front of
+ * the socket.
+ * @param windowSize the number of unacknowledged characters that this side may send.
  */
 export const createChannel = <Outgoing>(
   id: string,
   send: (text: string) => Promise<void> | void,
-  windowSize: number = leastWindow,
+  windowSize: number = minWindowSize,
 ): Channel<Outgoing> => {
-  const sent: number[] = [];
-  const held: { data: unknown; size: number }[] = [];
+  const unackedSizes: number[] = [];
+  const buffer: { data: unknown; size: number }[] = [];
   const ended = new AbortController();
-  let ahead = 0;
-  let heldSize = 0;
-  let reason: ChannelFailure | null = null;
-  let waiting: (() => void)[] = [];
+  let unackedSize = 0;
+  let bufferedSize = 0;
+  let endFailure: ChannelFailure | null = null;
+  let waiters: (() => void)[] = [];
 
-  const say = (message: ChannelMessage): Promise<void> | void => send(JSON.stringify(message));
+  const sendMessage = (message: ChannelMessage): Promise<void> | void => send(JSON.stringify(message));
   const wake = (): void => {
-    const all = waiting;
-    waiting = [];
-    for (const each of all) each();
+    const pending = waiters;
+    waiters = [];
+    for (const resolve of pending) resolve();
   };
-  const change = (): Promise<void> => new Promise((resolve) => waiting.push(resolve));
-  const finish = (why: ChannelFailure | null): void => {
+  const waitForChange = (): Promise<void> => new Promise((resolve) => waiters.push(resolve));
+  const finish = (failure: ChannelFailure | null): void => {
     if (ended.signal.aborted) return;
-    reason = why;
+    endFailure = failure;
     ended.abort(null);
     wake();
   };
-  const end = (why: ChannelFailure | null = null): void => {
+  const end = (failure: ChannelFailure | null = null): void => {
     if (ended.signal.aborted) return;
     finish(null);
-    held.length = 0;
-    void say({ channel: id, end: why });
+    buffer.length = 0;
+    void sendMessage({ channel: id, end: failure });
   };
 
   return {
     write: async (data) => {
-      while (ahead >= windowSize && !ended.signal.aborted) await change();
+      while (unackedSize >= windowSize && !ended.signal.aborted) await waitForChange();
       if (ended.signal.aborted) return false;
       const text = JSON.stringify({ channel: id, data });
-      sent.push(text.length);
-      ahead += text.length;
+      unackedSizes.push(text.length);
+      unackedSize += text.length;
       await send(text);
       return !ended.signal.aborted;
     },
     async *read() {
       for (;;) {
-        const next = held.shift();
+        const next = buffer.shift();
         if (next !== undefined) {
-          heldSize -= next.size;
-          if (!ended.signal.aborted) void say({ channel: id, took: 1 });
+          bufferedSize -= next.size;
+          if (!ended.signal.aborted) void sendMessage({ channel: id, took: 1 });
           yield next.data;
         } else if (ended.signal.aborted) return;
-        else await change();
+        else await waitForChange();
       }
     },
     end,
-    failure: () => reason,
+    failure: () => endFailure,
     ended: ended.signal,
     hear: (message, size) => {
       if ('took' in message) {
-        for (const one of sent.splice(0, Math.max(0, message.took))) ahead -= one;
+        for (const chunkSize of unackedSizes.splice(0, Math.max(0, message.took))) unackedSize -= chunkSize;
         wake();
       } else if ('end' in message) finish(message.end);
       else if (!ended.signal.aborted) {
-        held.push({ data: message.data, size });
-        heldSize += size;
-        if (heldSize > maxHeld) end({ code: 'TOO_MANY', message: 'more was sent than was taken' });
+        buffer.push({ data: message.data, size });
+        bufferedSize += size;
+        if (bufferedSize > maxBufferedSize)
+          end({ code: 'TOO_MANY', message: 'more was sent than was taken' });
         else wake();
       }
     },

@@ -1,31 +1,40 @@
-// Every command that a server gives to its agents: what it does, who may allow it, its arguments, and which are secret.
+// Defines every command that the server sends to agents: its mode, its SKEP_AGENT_ALLOW group, its arguments,
+// and which of them are secret.
 import * as z from 'zod/mini';
 import { quotedValues, redactFields, redactText } from '../shared/redact.ts';
-import type { Fixed } from './fixed.ts';
+import type { DeepReadonly } from './fixed.ts';
 
-const text = z.string();
-const optionalText = z.nullish(text);
-const count = z.int();
-const optionalCount = z.nullish(count);
-const yes = z.boolean();
-const texts = z.array(text);
-const labels = z.array(z.object({ key: text, value: text }));
-const role = z.enum(['worker', 'manager']);
-const point = { address: text, port: count, protocol: z.enum(['tcp', 'udp']) };
-/** Of Docker’s API, in its words: whatever is in it, known here or not. */
-const docker = z.record(text, z.unknown());
-/** Their users are not asked for: that is a read of all services. */
-const withoutServices = z.nullish(yes);
-/** By the id of a service: what an agent said of the state that it told, for the next question. */
-const marks = z.nullish(z.record(text, text));
-/** Of the caller. */
-const rights = { mayPrivileged: yes, mayControlEngine: z.nullish(yes) };
-/** `spec`: fields of Docker's own specification beside these. */
-const kept = { name: text, value: text, labels, spec: z.nullish(docker) };
-/** The value has to be the one that it has: only labels can change. */
-const keptAgain = { id: text, value: text, spec: docker };
+const stringSchema = z.string();
+const optionalStringSchema = z.nullish(stringSchema);
+const intSchema = z.int();
+const optionalIntSchema = z.nullish(intSchema);
+const booleanSchema = z.boolean();
+const stringListSchema = z.array(stringSchema);
+const labelsSchema = z.array(z.object({ key: stringSchema, value: stringSchema }));
+const roleSchema = z.enum(['worker', 'manager']);
+const endpointFields = { address: stringSchema, port: intSchema, protocol: z.enum(['tcp', 'udp']) };
+/** An object in the format of Docker's API. Unknown fields pass through. */
+const dockerObjectSchema = z.record(stringSchema, z.unknown());
+/** Skips listing the services that use each object, which requires reading all services. */
+const withoutServices = z.nullish(booleanSchema);
+/**
+ * Maps a service id to the agent's marker for the state it last reported. The server sends the markers back
+ * with its next request.
+ */
+const marksSchema = z.nullish(z.record(stringSchema, stringSchema));
+/** The caller's permissions. */
+const permissionFields = { mayPrivileged: booleanSchema, mayControlEngine: z.nullish(booleanSchema) };
+/** `spec` holds additional fields of Docker's own spec. */
+const createSecretOrConfigFields = {
+  name: stringSchema,
+  value: stringSchema,
+  labels: labelsSchema,
+  spec: z.nullish(dockerObjectSchema),
+};
+/** `value` must equal the current value, because only labels can change. */
+const existingSecretOrConfigFields = { id: stringSchema, value: stringSchema, spec: dockerObjectSchema };
 
-/** What agents can be allowed by one name (SKEP_AGENT_ALLOW). */
+/** The command groups that SKEP_AGENT_ALLOW accepts. */
 export const groupNames = [
   'reads',
   'secrets',
@@ -40,237 +49,275 @@ export const groupNames = [
   'update',
   'disk',
 ] as const;
-export type Group = (typeof groupNames)[number];
+export type CommandGroup = (typeof groupNames)[number];
 
 /**
- * `effect`: changes something, so it is journaled, runs at most once, and alone but for effects on other nodes and
- * services. `read`: may be asked again, runs beside everything else.
+ * An `effect` changes something, so it is journaled and runs at most once. It runs exclusively, except
+ * alongside effects on other nodes and services. A `read` can be repeated and runs in parallel with
+ * everything else.
  */
-type Does = 'effect' | 'read';
+type CommandMode = 'effect' | 'read';
 
-const command = <Args extends z.core.$ZodLooseShape>(
-  does: Does,
-  group: Group,
+const defineCommand = <Args extends z.core.$ZodLooseShape>(
+  does: CommandMode,
+  group: CommandGroup,
   args: Args,
   secrets: readonly (keyof Args & string)[] = [],
 ) => ({ does, group, args: z.object(args), secrets: secrets as readonly string[] });
 
-/** Their results are in results.ts. */
+/** The results of these commands are defined in results.ts. */
 export const commands = {
-  /** Listens at the points for some seconds and answers probes that carry the nonce. */
-  AnswerProbes: command('read', 'probes', {
-    nonce: text,
-    points: z.array(z.object(point)).check(z.maxLength(100)),
+  /** Listens on the endpoints in `points` for some seconds and responds to probes that carry the nonce. */
+  AnswerProbes: defineCommand('read', 'probes', {
+    nonce: stringSchema,
+    points: z.array(z.object(endpointFields)).check(z.maxLength(100)),
     seconds: z.number(),
   }),
-  /** Asks the engine whether the registry accepts this login. Fails if the registry does not respond. */
-  CheckRegistryLogin: command('read', 'services', { registry: text, username: text, password: text }, [
-    'password',
-  ]),
-  /** Asks the engine whether the object has this value, and changes nothing. `spec` is its current spec. */
-  CompareConfig: command('read', 'swarm-secrets', keptAgain, ['value']),
-  CompareSecret: command('read', 'swarm-secrets', keptAgain, ['value']),
+  /**
+   * Checks through the engine whether the registry accepts this login. Fails if the registry does not
+   * respond.
+   */
+  CheckRegistryLogin: defineCommand(
+    'read',
+    'services',
+    { registry: stringSchema, username: stringSchema, password: stringSchema },
+    ['password'],
+  ),
+  /**
+   * Checks through the engine whether the object has this value, without changing it. `spec` is its current
+   * spec.
+   */
+  CompareConfig: defineCommand('read', 'swarm-secrets', existingSecretOrConfigFields, ['value']),
+  CompareSecret: defineCommand('read', 'swarm-secrets', existingSecretOrConfigFields, ['value']),
   /** The value is in base64. */
-  CreateConfig: command('effect', 'swarm-secrets', kept, ['value']),
+  CreateConfig: defineCommand('effect', 'swarm-secrets', createSecretOrConfigFields, ['value']),
   /** Returns at once: the swarm allocates the network’s addresses later, or never. */
-  CreateNetwork: command('effect', 'networks', {
-    name: text,
-    attachable: yes,
-    encrypted: yes,
-    internal: yes,
-    ipv6: yes,
-    subnets: z.array(z.object({ subnet: text, gateway: optionalText, ipRange: optionalText })),
-    labels,
-    /** Docker's own request: then all else but the name is ignored. */
-    spec: z.nullish(docker),
+  CreateNetwork: defineCommand('effect', 'networks', {
+    name: stringSchema,
+    attachable: booleanSchema,
+    encrypted: booleanSchema,
+    internal: booleanSchema,
+    ipv6: booleanSchema,
+    subnets: z.array(
+      z.object({ subnet: stringSchema, gateway: optionalStringSchema, ipRange: optionalStringSchema }),
+    ),
+    labels: labelsSchema,
+    /** A request in Docker's own format. If it is set, all other arguments except `name` are ignored. */
+    spec: z.nullish(dockerObjectSchema),
   }),
   /** The value is in base64. */
-  CreateSecret: command('effect', 'swarm-secrets', kept, ['value']),
+  CreateSecret: defineCommand('effect', 'swarm-secrets', createSecretOrConfigFields, ['value']),
   /**
-   * `spec`: a ServiceSpec, in which networks, secrets and configs may stand by name. `mayPrivileged`: the
-   * caller may use what reaches into hosts. `mayControlEngine`: also what controls an engine, such as its socket.
-   * `registryAuth`: Docker's X-Registry-Auth, for the nodes that pull the image.
+   * `spec` is a ServiceSpec that may refer to networks, secrets and configs by name. `mayPrivileged` allows
+   * settings that give access to hosts. `mayControlEngine` also allows those that control an engine, such as
+   * mounting its socket. `registryAuth` is Docker's X-Registry-Auth, for the nodes that pull the image.
    */
-  CreateService: command(
+  CreateService: defineCommand(
     'effect',
     'services',
-    { spec: docker, env: z.nullish(texts), registryAuth: optionalText, ...rights },
+    {
+      spec: dockerObjectSchema,
+      env: z.nullish(stringListSchema),
+      registryAuth: optionalStringSchema,
+      ...permissionFields,
+    },
     ['env', 'registryAuth'],
   ),
-  /** Removes what is named, unless it is in use by then. `images` has names, or the ids of images without one. */
-  FreeDisk: command('effect', 'disk', {
-    containers: texts,
-    images: texts,
-    volumes: texts,
+  /**
+   * Removes the listed objects unless they are in use by then. `images` has names, or the ids of unnamed
+   * images.
+   */
+  FreeDisk: defineCommand('effect', 'disk', {
+    containers: stringListSchema,
+    images: stringListSchema,
+    volumes: stringListSchema,
     buildCache: z.enum(['none', 'unused', 'all']),
   }),
-  /** Done already if the host is the manager of a one-node swarm that this command made. */
-  InitSwarm: command('effect', 'membership', {
-    advertiseAddr: text,
-    listenAddr: text,
-    dataPathAddr: optionalText,
-    dataPathPort: optionalCount,
-    defaultAddrPool: z.nullish(texts),
-    subnetSize: optionalCount,
-    autolock: yes,
+  /** Counts as already done if the host manages a one-node swarm that this command created. */
+  InitSwarm: defineCommand('effect', 'membership', {
+    advertiseAddr: stringSchema,
+    listenAddr: stringSchema,
+    dataPathAddr: optionalStringSchema,
+    dataPathPort: optionalIntSchema,
+    defaultAddrPool: z.nullish(stringListSchema),
+    subnetSize: optionalIntSchema,
+    autolock: booleanSchema,
   }),
-  /** `cluster`: the token’s, for the report. */
-  JoinSwarm: command(
+  /** `cluster` is the cluster that the token belongs to. It is used for the report. */
+  JoinSwarm: defineCommand(
     'effect',
     'membership',
     {
-      token: text,
-      remoteAddrs: texts,
-      advertiseAddr: optionalText,
-      listenAddr: text,
-      dataPathAddr: optionalText,
-      availability: text,
-      cluster: text,
+      token: stringSchema,
+      remoteAddrs: stringListSchema,
+      advertiseAddr: optionalStringSchema,
+      listenAddr: stringSchema,
+      dataPathAddr: optionalStringSchema,
+      availability: stringSchema,
+      cluster: stringSchema,
     },
     ['token'],
   ),
   /** A host with another node id refuses with NOT_IN_SWARM. */
-  LeaveSwarm: command('effect', 'membership', { nodeId: text, force: yes }),
+  LeaveSwarm: defineCommand('effect', 'membership', { nodeId: stringSchema, force: booleanSchema }),
   /** `known` is the `state` of an earlier result. If the agent still has that list, it sends only the changed nodes. */
-  ReadCluster: command('read', 'reads', { known: optionalText }),
-  ReadConfigs: command('read', 'swarm-secrets', { withoutServices }),
+  ReadCluster: defineCommand('read', 'reads', { known: optionalStringSchema }),
+  ReadConfigs: defineCommand('read', 'swarm-secrets', { withoutServices }),
   /** Counts the host’s containers, and finds out why the `endedTasks` ended. */
-  ReadContainers: command('read', 'reads', { endedTasks: z.nullish(texts) }),
+  ReadContainers: defineCommand('read', 'reads', { endedTasks: z.nullish(stringListSchema) }),
   /** Takes minutes if volumes are large. */
-  ReadDisk: command('read', 'disk', {}),
-  ReadImage: command('read', 'services', { image: text, registryAuth: optionalText }, ['registryAuth']),
-  ReadJoinToken: command('read', 'secrets', { role }),
-  ReadNetworks: command('read', 'networks', { withoutServices }),
-  ReadSecrets: command('read', 'swarm-secrets', { withoutServices }),
+  ReadDisk: defineCommand('read', 'disk', {}),
+  ReadImage: defineCommand('read', 'services', { image: stringSchema, registryAuth: optionalStringSchema }, [
+    'registryAuth',
+  ]),
+  ReadJoinToken: defineCommand('read', 'secrets', { role: roleSchema }),
+  ReadNetworks: defineCommand('read', 'networks', { withoutServices }),
+  ReadSecrets: defineCommand('read', 'swarm-secrets', { withoutServices }),
   /**
    * Lists all services without tasks, or with `ofService` (an id or exact name) one service with its tasks. With `known`,
    * the marks of earlier results, it lists only the services that changed. `ids` and `ofStack` filter the list.
    */
-  ReadServices: command('read', 'services', {
-    ofService: optionalText,
-    ofStack: optionalText,
-    ids: z.nullish(texts),
-    known: marks,
+  ReadServices: defineCommand('read', 'services', {
+    ofService: optionalStringSchema,
+    ofStack: optionalStringSchema,
+    ids: z.nullish(stringListSchema),
+    known: marksSchema,
   }),
   /** Lists the tasks of these services that changed after the results whose marks are `known`. */
-  ReadServiceTasks: command('read', 'services', { services: texts, known: marks }),
-  ReadTasks: command('read', 'reads', { node: text }),
+  ReadServiceTasks: defineCommand('read', 'services', { services: stringListSchema, known: marksSchema }),
+  ReadTasks: defineCommand('read', 'reads', { node: stringSchema }),
   /** Lists what could be removed. It is fast, because it does not measure volumes. */
-  ReadRemovable: command('read', 'disk', {}),
-  ReadUnlockKey: command('read', 'secrets', {}),
+  ReadRemovable: defineCommand('read', 'disk', {}),
+  ReadUnlockKey: defineCommand('read', 'secrets', {}),
   /** Lists services and tasks with the fields that decide placement. */
-  ReadWorkload: command('read', 'reads', {}),
-  /** Begins the swarm anew with this manager alone, which has no leader. */
-  RecoverSwarm: command('effect', 'recovery', {
-    nodeId: text,
-    advertiseAddr: text,
-    listenAddr: text,
-    dataPathAddr: optionalText,
-    /** CAConfig.ForceRotate of the swarm’s spec: with another value the engine replaces the root CA. */
-    forceRotate: optionalCount,
+  ReadWorkload: defineCommand('read', 'reads', {}),
+  /** Recreates the swarm from this manager alone, after it has lost its leader. */
+  RecoverSwarm: defineCommand('effect', 'recovery', {
+    nodeId: stringSchema,
+    advertiseAddr: stringSchema,
+    listenAddr: stringSchema,
+    dataPathAddr: optionalStringSchema,
+    /**
+     * The CAConfig.ForceRotate of the swarm's spec. With any other value, the engine replaces the root CA.
+     */
+    forceRotate: optionalIntSchema,
   }),
-  RemoveConfig: command('effect', 'swarm-secrets', { config: text }),
-  RemoveNetwork: command('effect', 'networks', { network: text }),
-  RemoveNode: command('effect', 'nodes', { node: text, force: yes }),
-  RemoveSecret: command('effect', 'swarm-secrets', { secret: text }),
-  RemoveService: command('effect', 'services', { service: text }),
-  /** As UpdateService, with the whole ServiceSpec: what it leaves out goes. `spec` may have names, as for CreateService. */
-  ReplaceService: command(
-    'effect',
-    'services',
-    { service: text, spec: docker, env: z.nullish(texts), registryAuth: optionalText, ...rights },
-    ['env', 'registryAuth'],
-  ),
-  RollBackService: command('effect', 'services', { service: text, ...rights }),
-  RotateJoinToken: command('effect', 'secrets', { role }),
-  SendProbes: command('read', 'probes', {
-    nonce: text,
-    /** `greet`: an agent answers there; otherwise it only connects. */
-    probes: z.array(z.object({ ...point, source: optionalText, greet: yes })).check(z.maxLength(2_000)),
-    timeoutMs: count,
-  }),
-  UnlockSwarm: command('effect', 'membership', { unlockKey: text }, ['unlockKey']),
-  UpdateConfig: command('effect', 'swarm-secrets', keptAgain, ['value']),
-  UpdateSecret: command('effect', 'swarm-secrets', keptAgain, ['value']),
-  /** Replaces the agent’s program unless it has this digest already, so it is safe to repeat. */
-  UpdateAgent: command('read', 'update', { sha256: text }),
-  /** Arguments that are null change nothing. The completion also has the node as it was read afterwards, in `seen`. */
-  UpdateNode: command('effect', 'nodes', {
-    node: text,
-    role: z.nullish(role),
-    availability: z.nullish(z.enum(['active', 'pause', 'drain'])),
-    setLabels: labels,
-    removeLabels: texts,
-  }),
+  RemoveConfig: defineCommand('effect', 'swarm-secrets', { config: stringSchema }),
+  RemoveNetwork: defineCommand('effect', 'networks', { network: stringSchema }),
+  RemoveNode: defineCommand('effect', 'nodes', { node: stringSchema, force: booleanSchema }),
+  RemoveSecret: defineCommand('effect', 'swarm-secrets', { secret: stringSchema }),
+  RemoveService: defineCommand('effect', 'services', { service: stringSchema }),
   /**
-   * `change`: what is to be other in the ServiceSpec, and nothing else: a list
-   * replaces the whole, null takes away, all else stays. `registryAuth`: left out, the service keeps what it has.
-   * `renewAuth`: written even if nothing else changes. With `before`, only what differs between the two is changed; the
-   * agents that know it know CheckRegistryLogin. `setEnv`, `removeEnv`: single variables.
+   * Like UpdateService, but with a full ServiceSpec: omitted fields are removed. `spec` may use names, as in
+   * CreateService.
    */
-  UpdateService: command(
+  ReplaceService: defineCommand(
     'effect',
     'services',
     {
-      service: text,
-      change: docker,
-      before: z.nullish(docker),
-      env: z.nullish(texts),
-      setEnv: z.nullish(texts),
-      removeEnv: z.nullish(texts),
-      forceUpdate: yes,
-      registryAuth: optionalText,
-      renewAuth: z.nullish(yes),
-      ...rights,
+      service: stringSchema,
+      spec: dockerObjectSchema,
+      env: z.nullish(stringListSchema),
+      registryAuth: optionalStringSchema,
+      ...permissionFields,
+    },
+    ['env', 'registryAuth'],
+  ),
+  RollBackService: defineCommand('effect', 'services', { service: stringSchema, ...permissionFields }),
+  RotateJoinToken: defineCommand('effect', 'secrets', { role: roleSchema }),
+  SendProbes: defineCommand('read', 'probes', {
+    nonce: stringSchema,
+    /** With `greet`, an agent is expected to respond at the endpoint. Otherwise the probe only connects. */
+    probes: z
+      .array(z.object({ ...endpointFields, source: optionalStringSchema, greet: booleanSchema }))
+      .check(z.maxLength(2_000)),
+    timeoutMs: intSchema,
+  }),
+  UnlockSwarm: defineCommand('effect', 'membership', { unlockKey: stringSchema }, ['unlockKey']),
+  UpdateConfig: defineCommand('effect', 'swarm-secrets', existingSecretOrConfigFields, ['value']),
+  UpdateSecret: defineCommand('effect', 'swarm-secrets', existingSecretOrConfigFields, ['value']),
+  /** Replaces the agent’s program unless it has this digest already, so it is safe to repeat. */
+  UpdateAgent: defineCommand('read', 'update', { sha256: stringSchema }),
+  /** Arguments that are null change nothing. The completion also has the node as it was read afterwards, in `seen`. */
+  UpdateNode: defineCommand('effect', 'nodes', {
+    node: stringSchema,
+    role: z.nullish(roleSchema),
+    availability: z.nullish(z.enum(['active', 'pause', 'drain'])),
+    setLabels: labelsSchema,
+    removeLabels: stringListSchema,
+  }),
+  /**
+   * `change` is a patch of the ServiceSpec: a list replaces the whole list, null removes a field, and omitted
+   * fields stay. Without `registryAuth`, the service keeps its credentials. `renewAuth` writes them even if
+   * nothing else changes. With `before`, only the differences between `before` and `change` are applied;
+   * agents support it if they support CheckRegistryLogin. `setEnv` and `removeEnv` change individual
+   * variables.
+   */
+  UpdateService: defineCommand(
+    'effect',
+    'services',
+    {
+      service: stringSchema,
+      change: dockerObjectSchema,
+      before: z.nullish(dockerObjectSchema),
+      env: z.nullish(stringListSchema),
+      setEnv: z.nullish(stringListSchema),
+      removeEnv: z.nullish(stringListSchema),
+      forceUpdate: booleanSchema,
+      registryAuth: optionalStringSchema,
+      renewAuth: z.nullish(booleanSchema),
+      ...permissionFields,
     },
     ['env', 'setEnv', 'registryAuth'],
   ),
   /** Arguments that are null change nothing. */
-  UpdateSwarm: command('effect', 'spec', {
-    autolock: z.nullish(yes),
-    certificateExpirySeconds: optionalCount,
-    heartbeatPeriodSeconds: optionalCount,
-    taskHistoryLimit: optionalCount,
-    snapshotInterval: optionalCount,
-    keepOldSnapshots: optionalCount,
-    /** All of them, as Docker has them. */
-    externalCas: z.nullish(z.array(docker)),
-    /** The least that CAConfig.ForceRotate is to be: a higher value makes a new root CA. */
-    forceRotate: optionalCount,
-    rotateUnlockKey: yes,
+  UpdateSwarm: defineCommand('effect', 'spec', {
+    autolock: z.nullish(booleanSchema),
+    certificateExpirySeconds: optionalIntSchema,
+    heartbeatPeriodSeconds: optionalIntSchema,
+    taskHistoryLimit: optionalIntSchema,
+    snapshotInterval: optionalIntSchema,
+    keepOldSnapshots: optionalIntSchema,
+    /** The complete list, in Docker's format. */
+    externalCas: z.nullish(z.array(dockerObjectSchema)),
+    /** The minimum for CAConfig.ForceRotate. Raising that value creates a new root CA. */
+    forceRotate: optionalIntSchema,
+    rotateUnlockKey: booleanSchema,
   }),
 } as const;
 
 export type CommandName = keyof typeof commands;
 export const commandNames = Object.keys(commands) as readonly CommandName[];
 /** A command and its arguments. */
-export type BodyOf<Name extends CommandName> = {
+export type CommandBodyOf<Name extends CommandName> = {
   readonly kind: Name;
 } & (keyof (typeof commands)[Name]['args']['shape'] extends never
   ? unknown
-  : Fixed<z.infer<(typeof commands)[Name]['args']>>);
-export type CommandBody = { [Name in CommandName]: BodyOf<Name> }[CommandName];
+  : DeepReadonly<z.infer<(typeof commands)[Name]['args']>>);
+export type CommandBody = { [Name in CommandName]: CommandBodyOf<Name> }[CommandName];
 /** A command whose name a generic function infers, so that it can return the matching result. */
 export type NamedCommand<Name extends CommandName> = CommandBody & { readonly kind: Name };
 
 export const isCommand = (kind: string): kind is CommandName => Object.hasOwn(commands, kind);
 
-/** The arguments as they are to be; null: they are not, or the command is unknown. */
-export const readCommand = (body: { kind: string }): CommandBody | null => {
+/** Validates a command's arguments. Returns null if they are invalid or the command is unknown. */
+export const parseCommand = (body: { kind: string }): CommandBody | null => {
   if (!isCommand(body.kind)) return null;
   const { data } = commands[body.kind].args.safeParse(body);
   return data === undefined ? null : ({ kind: body.kind, ...data } as CommandBody);
 };
 
-/** The arguments without the secret ones. Specs in them still have the values of driver options. */
-export const openArguments = ({ kind, ...args }: CommandBody): Record<string, unknown> =>
+/**
+ * Returns the arguments without the secret ones. Specs in them still contain the values of driver options.
+ */
+export const omitSecretArguments = ({ kind, ...args }: CommandBody): Record<string, unknown> =>
   Object.fromEntries(Object.entries(args).filter(([name]) => !commands[kind].secrets.includes(name)));
 
-/** The arguments as the database and the journal store them. */
+/** Returns the arguments as the database and the journal store them. */
 export const redactArguments = (body: CommandBody): Record<string, unknown> =>
-  redactFields(openArguments(body));
+  redactFields(omitSecretArguments(body));
 
-/** An error message without what it repeats of the command's secret arguments and sensitive fields. */
+/** Masks the command's secret arguments and sensitive fields wherever an error message quotes them. */
 export const redactCommandError = (message: string, body: CommandBody): string => {
   const secrets = Object.entries(body)
     .flatMap(([name, value]) =>
@@ -284,5 +331,5 @@ export const redactCommandError = (message: string, body: CommandBody): string =
       value,
     ])
     .filter((value) => value.length > 3);
-  return redactText(message, [...secrets, ...quotedValues(message, openArguments(body))]);
+  return redactText(message, [...secrets, ...quotedValues(message, omitSecretArguments(body))]);
 };

@@ -1,8 +1,8 @@
-// Messages are read, never changed.
+// A helper type for protocol messages, which are never mutated.
 
-/** The same, with all that is in it readonly. */
-export type Fixed<T> = T extends readonly (infer One)[]
-  ? readonly Fixed<One>[]
+/** Makes a type and everything in it readonly. */
+export type DeepReadonly<T> = T extends readonly (infer Item)[]
+  ? readonly DeepReadonly<Item>[]
   : T extends object
-    ? { readonly [Key in keyof T]: Fixed<T[Key]> }
+    ? { readonly [Key in keyof T]: DeepReadonly<T[Key]> }
     : T;

@@ -4,8 +4,8 @@
 // one answer or one failure with its id. After `listen` the server tells of commands and of heads of its history, and opens
 // channels (channel.ts), over which both send.
 import * as z from 'zod/mini';
-import { channelMessage } from './channel.ts';
-import type { Fixed } from './fixed.ts';
+import { channelMessageSchema } from './channel.ts';
+import type { DeepReadonly } from './fixed.ts';
 import { report } from './report.ts';
 import { usage } from './usage.ts';
 
@@ -151,7 +151,7 @@ const engineTimes = z.object({
     }),
   ),
 });
-export type EngineTimes = Fixed<z.infer<typeof engineTimes>>;
+export type EngineTimes = DeepReadonly<z.infer<typeof engineTimes>>;
 
 /** Of the container of a task. `action`: start, die, oom, or `health_status: healthy` and the like. */
 const containerEvent = z.object({
@@ -241,9 +241,9 @@ export const asks = {
 
 export type AskName = keyof typeof asks;
 /** As it is said; what may be left out may be. */
-export type AskInput<Name extends AskName> = Fixed<z.input<(typeof asks)[Name]['input']>>;
+export type AskInput<Name extends AskName> = DeepReadonly<z.input<(typeof asks)[Name]['input']>>;
 /** As it is read. */
-export type Asked<Name extends AskName> = Fixed<z.output<(typeof asks)[Name]['input']>>;
+export type Asked<Name extends AskName> = DeepReadonly<z.output<(typeof asks)[Name]['input']>>;
 export type Answer<Name extends AskName> = z.output<(typeof asks)[Name]['answer']>;
 export type Notice = Asked<'notice'>;
 
@@ -264,7 +264,7 @@ export type HeadNotice = z.infer<typeof headNotice>;
 export const fromAgent = z.union([
   z.object({ hello: z.unknown() }),
   z.object({ id: z.number(), ask: text, input: z.unknown() }),
-  channelMessage,
+  channelMessageSchema,
 ]);
 
 export const fromServer = z.union([
@@ -277,5 +277,5 @@ export const fromServer = z.union([
   z.object({
     open: z.object({ channel: text, window: z.optional(z.number()), body: z.looseObject({ kind: text }) }),
   }),
-  channelMessage,
+  channelMessageSchema,
 ]);

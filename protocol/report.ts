@@ -1,6 +1,6 @@
 // What an agent tells of its host: sent after each connection, then when it changes.
 import * as z from 'zod/mini';
-import type { Fixed } from './fixed.ts';
+import type { DeepReadonly } from './fixed.ts';
 
 const text = z.string();
 /** Null where it is left out, as in reports of earlier versions. */
@@ -72,7 +72,7 @@ export const report = z.object({
   kernel: maybe(kernel),
 });
 
-export type Report = Fixed<z.infer<typeof report>>;
+export type Report = DeepReadonly<z.infer<typeof report>>;
 export type EngineReport = NonNullable<Report['engine']>;
 export type SwarmReport = NonNullable<Report['swarm']>;
 export type KernelReport = NonNullable<Report['kernel']>;

@@ -2,7 +2,7 @@
 
 import * as z from 'zod/mini';
 import type { Channel } from './channel.ts';
-import type { Fixed } from './fixed.ts';
+import type { DeepReadonly } from './fixed.ts';
 
 const text = z.string();
 const yes = z.boolean();
@@ -65,7 +65,7 @@ export const streams = {
 
 export type StreamName = keyof typeof streams;
 export const streamNames = Object.keys(streams) as readonly StreamName[];
-export type StreamArgs<Name extends StreamName> = Fixed<z.infer<(typeof streams)[Name]['args']>>;
+export type StreamArgs<Name extends StreamName> = DeepReadonly<z.infer<(typeof streams)[Name]['args']>>;
 export type StreamBody = { [Name in StreamName]: { readonly kind: Name } & StreamArgs<Name> }[StreamName];
 
 /** The arguments as they are to be; null: they are not, or the kind is unknown. */
@@ -76,7 +76,7 @@ export const readStream = (body: { kind: string }): StreamBody | null => {
   return data === undefined ? null : ({ kind, ...data } as StreamBody);
 };
 
-export type LogPosition = Fixed<z.infer<typeof position>>;
+export type LogPosition = DeepReadonly<z.infer<typeof position>>;
 /** Time, 1 for standard output or 2 for standard error, and text without its end of line. */
 export type LogLine = readonly [at: string, stream: 1 | 2, text: string];
 export type LogPiece = {

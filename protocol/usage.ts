@@ -1,6 +1,6 @@
 // How full a host and its tasks are, as an agent tells it. Null: it cannot be told.
 import * as z from 'zod/mini';
-import type { Fixed } from './fixed.ts';
+import type { DeepReadonly } from './fixed.ts';
 
 const id = z.string().check(z.maxLength(100));
 const amount = z.nullable(z.number().check(z.gte(0)));
@@ -20,7 +20,7 @@ const host = z.object({
   receivedBytesPerSecond: amount,
   sentBytesPerSecond: amount,
 });
-export type HostAmounts = Fixed<z.infer<typeof host>>;
+export type HostAmounts = DeepReadonly<z.infer<typeof host>>;
 
 const task = z.object({
   /** 100 is one core, as in `docker stats`. */
@@ -30,11 +30,11 @@ const task = z.object({
   /** Null: no limit. */
   memoryLimitBytes: amount,
 });
-export type TaskAmounts = Fixed<z.infer<typeof task>>;
+export type TaskAmounts = DeepReadonly<z.infer<typeof task>>;
 
 /** A folder with the engine’s data, and the error code of statfs, such as EACCES. */
 const unreadableDisk = z.object({ path: z.string().check(z.maxLength(4_096)), code: id });
-export type UnreadableDisk = Fixed<z.infer<typeof unreadableDisk>>;
+export type UnreadableDisk = DeepReadonly<z.infer<typeof unreadableDisk>>;
 
 export const usage = z.object({
   host,
@@ -54,4 +54,4 @@ export const usage = z.object({
     )
     .check(z.maxLength(5_000)),
 });
-export type Usage = Fixed<z.infer<typeof usage>>;
+export type Usage = DeepReadonly<z.infer<typeof usage>>;

@@ -1,7 +1,7 @@
 // Carries out what a manager reads of its cluster, and the rotation of a join token.
 
 import { createHash } from 'node:crypto';
-import type { BodyOf } from '../../protocol/commands.ts';
+import type { CommandBodyOf } from '../../protocol/commands.ts';
 import type { ResultOf } from '../../protocol/results.ts';
 import type { Engine } from '../engine/engine.ts';
 import { type EngineSwarm, isAutolocked, writeSwarm } from '../engine/write-swarm.ts';
@@ -36,7 +36,7 @@ export async function readUnlockKeyDigest(engine: Engine): Promise<string | null
 /** The join token of a role and this manager's address, as `docker swarm join-token` prints them. */
 export async function readJoinToken(
   engine: Engine,
-  body: BodyOf<'ReadJoinToken'>,
+  body: CommandBodyOf<'ReadJoinToken'>,
 ): Promise<ResultOf<'ReadJoinToken'>> {
   const [swarm, info] = await Promise.all([engine.swarm(), engine.info()]);
   const self = await engine.node(info.Swarm.NodeID ?? '');
@@ -53,7 +53,7 @@ export async function readUnlockKey(engine: Engine): Promise<ResultOf<'ReadUnloc
 /** Writes the spec as it is, with the flag that rotates. Answers the digest of the new token. */
 export async function rotateJoinToken(
   engine: Engine,
-  { role }: BodyOf<'RotateJoinToken'>,
+  { role }: CommandBodyOf<'RotateJoinToken'>,
 ): Promise<ResultOf<'RotateJoinToken'>> {
   const rotate: Record<string, string> =
     role === 'worker' ? { rotateWorkerToken: 'true' } : { rotateManagerToken: 'true' };

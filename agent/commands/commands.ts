@@ -4,7 +4,7 @@ import {
   type CommandBody,
   commands,
   isCommand,
-  readCommand,
+  parseCommand,
   redactArguments,
 } from '../../protocol/commands.ts';
 import type { Clock } from '../../shared/clock.ts';
@@ -177,7 +177,7 @@ export function createCommands({
       if (pending.has(id)) return;
       if (!isCommand(body.kind) || !allow.has(body.kind))
         return void settle(id, refusal('NOT_ALLOWED', `this agent does not support ${body.kind}; update it`));
-      const command = readCommand(body);
+      const command = parseCommand(body);
       if (command === null)
         return void settle(
           id,

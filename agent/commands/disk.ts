@@ -1,6 +1,6 @@
 // What lies on this host's disk for the engine, and its removal.
 
-import type { BodyOf } from '../../protocol/commands.ts';
+import type { CommandBodyOf } from '../../protocol/commands.ts';
 import type { DiskContainer, DiskImage } from '../../protocol/results/disk.ts';
 import type { ResultOf } from '../../protocol/results.ts';
 import type { Engine } from '../engine/engine.ts';
@@ -85,7 +85,10 @@ export async function readRemovable(engine: Engine): Promise<ResultOf<'ReadRemov
 }
 
 /** Removes one after the other. What is in use by now stays, and the answer lists it. */
-export async function freeDisk(engine: Engine, body: BodyOf<'FreeDisk'>): Promise<ResultOf<'FreeDisk'>> {
+export async function freeDisk(
+  engine: Engine,
+  body: CommandBodyOf<'FreeDisk'>,
+): Promise<ResultOf<'FreeDisk'>> {
   const kept: ResultOf<'FreeDisk'>['kept'] = [];
   let removed = 0;
   // Containers first: they use images and volumes.

@@ -1,6 +1,6 @@
 // One executor a command type.
 
-import type { BodyOf, CommandBody, CommandName } from '../../protocol/commands.ts';
+import type { CommandBody, CommandBodyOf, CommandName } from '../../protocol/commands.ts';
 import type { ResultOf } from '../../protocol/results.ts';
 import type { Engine } from '../engine/engine.ts';
 import { createLastRead, type LastRead } from '../engine/last-read.ts';
@@ -36,7 +36,7 @@ import { readContainers, readWorkload } from './workload.ts';
 type Answering = Exclude<CommandName, 'UpdateNode'>;
 
 /** An executor of a result with fields that older agents omit returns `Required<…>`, so that it cannot omit one itself. */
-type Executors = { readonly [Name in Answering]: (body: BodyOf<Name>) => Promise<ResultOf<Name>> };
+type Executors = { readonly [Name in Answering]: (body: CommandBodyOf<Name>) => Promise<ResultOf<Name>> };
 
 /** Carries out one command. Rejects with CommandFailure. */
 export type Execute = (body: CommandBody) => Promise<Carried>;
@@ -66,7 +66,7 @@ export function createExecute({
   const lastServices = createLastServices();
   const listed = async ({
     known = null,
-  }: BodyOf<'ReadCluster'>): Promise<Required<ResultOf<'ReadCluster'>>> => {
+  }: CommandBodyOf<'ReadCluster'>): Promise<Required<ResultOf<'ReadCluster'>>> => {
     const { nodes, ...cluster } = await readCluster(engine);
     lastRead.list(nodes);
     return { ...cluster, ...changedNodes(nodes, known) };
@@ -115,7 +115,7 @@ export function createExecute({
     UpdateService: (body) => updateService(engine, body, serviceRules),
     UpdateSwarm: (body) => updateSwarm(engine, body),
   };
-  const dispatch = <Name extends Answering>(kind: Name, body: BodyOf<Name>): Promise<ResultOf<Name>> =>
+  const dispatch = <Name extends Answering>(kind: Name, body: CommandBodyOf<Name>): Promise<ResultOf<Name>> =>
     executors[kind](body);
   return async (body) => {
     if (body.kind === 'UpdateNode') return updateNode(engine, body, lastRead);

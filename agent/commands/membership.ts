@@ -1,7 +1,7 @@
 // Carries out what changes this host's own membership: init, join, leave, unlock.
 
 import { setTimeout as delay } from 'node:timers/promises';
-import type { BodyOf } from '../../protocol/commands.ts';
+import type { CommandBodyOf } from '../../protocol/commands.ts';
 import type { ResultOf } from '../../protocol/results.ts';
 import type { Engine } from '../engine/engine.ts';
 import type { EngineInfo } from '../engine/engine-shapes.ts';
@@ -11,7 +11,10 @@ const settleIntervalMs = 100;
 const settleAttempts = 100;
 
 /** POST /swarm/init. Answers the ids of the new node and cluster, once /info shows both. */
-export async function initSwarm(engine: Engine, body: BodyOf<'InitSwarm'>): Promise<ResultOf<'InitSwarm'>> {
+export async function initSwarm(
+  engine: Engine,
+  body: CommandBodyOf<'InitSwarm'>,
+): Promise<ResultOf<'InitSwarm'>> {
   await requireNoSwarm(engine);
   const nodeId = await engine.initSwarm({
     ListenAddr: body.listenAddr,
@@ -28,7 +31,10 @@ export async function initSwarm(engine: Engine, body: BodyOf<'InitSwarm'>): Prom
 }
 
 /** POST /swarm/join. The engine's answer names no node: it is read from /info. */
-export async function joinSwarm(engine: Engine, body: BodyOf<'JoinSwarm'>): Promise<ResultOf<'JoinSwarm'>> {
+export async function joinSwarm(
+  engine: Engine,
+  body: CommandBodyOf<'JoinSwarm'>,
+): Promise<ResultOf<'JoinSwarm'>> {
   await requireNoSwarm(engine);
   await engine.joinSwarm({
     ListenAddr: body.listenAddr,
@@ -44,7 +50,7 @@ export async function joinSwarm(engine: Engine, body: BodyOf<'JoinSwarm'>): Prom
 /** POST /swarm/leave, of the membership named and no other. A pending or locked host has no node id: the empty one. */
 export async function leaveSwarm(
   engine: Engine,
-  body: BodyOf<'LeaveSwarm'>,
+  body: CommandBodyOf<'LeaveSwarm'>,
 ): Promise<ResultOf<'LeaveSwarm'>> {
   const { Swarm: swarm } = await engine.info();
   if (swarm.LocalNodeState === 'inactive') return { left: true };
@@ -70,7 +76,7 @@ export async function leaveSwarm(
  */
 export async function recoverSwarm(
   engine: Engine,
-  body: BodyOf<'RecoverSwarm'>,
+  body: CommandBodyOf<'RecoverSwarm'>,
 ): Promise<ResultOf<'RecoverSwarm'>> {
   const { Swarm: swarm } = await engine.info();
   if (swarm.NodeID !== body.nodeId) {
@@ -107,7 +113,7 @@ function explainLocked(error: unknown): never {
 /** POST /swarm/unlock. An engine that is not locked, or no longer: nothing is sent to it. */
 export async function unlockSwarm(
   engine: Engine,
-  { unlockKey }: BodyOf<'UnlockSwarm'>,
+  { unlockKey }: CommandBodyOf<'UnlockSwarm'>,
 ): Promise<ResultOf<'UnlockSwarm'>> {
   const { LocalNodeState: state } = (await engine.info()).Swarm;
   if (state !== 'locked') return { unlocked: false };

@@ -1,7 +1,7 @@
 // Carries out what a manager does with the swarm's networks: list them with who is attached, create one, remove one.
 
 import type * as z from 'zod/mini';
-import type { BodyOf } from '../../protocol/commands.ts';
+import type { CommandBodyOf } from '../../protocol/commands.ts';
 import type { AttachedService, Network } from '../../protocol/results/networks.ts';
 import type { ResultOf } from '../../protocol/results.ts';
 import type { Engine } from '../engine/engine.ts';
@@ -16,7 +16,7 @@ type EngineService = z.infer<typeof attachedServicesShape>[number];
 /** GET /networks of the swarm, and of its services what they are attached to. */
 export async function readNetworks(
   engine: Engine,
-  { withoutServices }: BodyOf<'ReadNetworks'>,
+  { withoutServices }: CommandBodyOf<'ReadNetworks'>,
 ): Promise<ResultOf<'ReadNetworks'>> {
   const [networks, services] = await Promise.all([
     swarmNetworks(engine),
@@ -28,7 +28,7 @@ export async function readNetworks(
 /** POST /networks/create. */
 export async function createNetwork(
   engine: Engine,
-  body: BodyOf<'CreateNetwork'>,
+  body: CommandBodyOf<'CreateNetwork'>,
   rules: ServiceRules,
 ): Promise<ResultOf<'CreateNetwork'>> {
   // Engines before 25.0 check for a network with the same name only on request.
@@ -62,7 +62,7 @@ export async function createNetwork(
 /** DELETE /networks/{id}. A network that is gone: done. */
 export async function removeNetwork(
   engine: Engine,
-  body: BodyOf<'RemoveNetwork'>,
+  body: CommandBodyOf<'RemoveNetwork'>,
 ): Promise<ResultOf<'RemoveNetwork'>> {
   try {
     await engine.removeNetwork(body.network);

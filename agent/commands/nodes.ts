@@ -1,6 +1,6 @@
 // Carries out what a manager does to nodes: change one, remove one, list its tasks.
 
-import type { BodyOf } from '../../protocol/commands.ts';
+import type { CommandBodyOf } from '../../protocol/commands.ts';
 import type { ResultOf } from '../../protocol/results.ts';
 import type { Engine, EngineNode } from '../engine/engine.ts';
 import type { LastRead } from '../engine/last-read.ts';
@@ -16,7 +16,7 @@ import { CommandFailure, removed } from './failure.ts';
  */
 export async function updateNode(
   engine: Engine,
-  body: BodyOf<'UpdateNode'>,
+  body: CommandBodyOf<'UpdateNode'>,
   lastRead: LastRead,
 ): Promise<Carried<'UpdateNode'>> {
   const last = lastRead.take(body.node);
@@ -44,7 +44,7 @@ export async function updateNode(
 /** DELETE /nodes/{id}. A node that is gone: done. */
 export async function removeNode(
   engine: Engine,
-  body: BodyOf<'RemoveNode'>,
+  body: CommandBodyOf<'RemoveNode'>,
 ): Promise<ResultOf<'RemoveNode'>> {
   return await removed('NODE_NOT_FOUND', async () =>
     engine.removeNode((await nodeOf(engine, body.node)).ID, body.force),
@@ -52,7 +52,10 @@ export async function removeNode(
 }
 
 /** GET /tasks of one node. */
-export async function readTasks(engine: Engine, body: BodyOf<'ReadTasks'>): Promise<ResultOf<'ReadTasks'>> {
+export async function readTasks(
+  engine: Engine,
+  body: CommandBodyOf<'ReadTasks'>,
+): Promise<ResultOf<'ReadTasks'>> {
   return { tasks: await engine.tasksOf(body.node) };
 }
 
@@ -63,7 +66,7 @@ async function nodeOf(engine: Engine, id: string): Promise<EngineNode> {
   return node;
 }
 
-function wantedSpec({ Spec: spec }: EngineNode, body: BodyOf<'UpdateNode'>): object | undefined {
+function wantedSpec({ Spec: spec }: EngineNode, body: CommandBodyOf<'UpdateNode'>): object | undefined {
   const labels = new Map(Object.entries(spec.Labels));
   for (const key of body.removeLabels) labels.delete(key);
   for (const { key, value } of body.setLabels) labels.set(key, value);

@@ -1,6 +1,6 @@
 // Preflight on this host: answering probes of its ports, and sending probes to those of others.
 
-import type { BodyOf } from '../../protocol/commands.ts';
+import type { CommandBodyOf } from '../../protocol/commands.ts';
 import type { ResultOf } from '../../protocol/results.ts';
 import { readInterfaceMtus } from '../observe/interface-mtu.ts';
 import type { ProbeListener } from './probe-listen.ts';
@@ -9,14 +9,14 @@ import { sendProbes } from './probe-send.ts';
 /** Opens the ports for a moment; also tells this host's clock and MTUs, which are asked for at the same time. */
 export async function answerProbes(
   listener: ProbeListener,
-  body: BodyOf<'AnswerProbes'>,
+  body: CommandBodyOf<'AnswerProbes'>,
 ): Promise<ResultOf<'AnswerProbes'>> {
   const points = await listener.answer(body);
   return { points, interfaces: readInterfaceMtus(), clockMs: Date.now() };
 }
 
 /** What came of each probe, in the order of the command. */
-export async function probePorts(body: BodyOf<'SendProbes'>): Promise<ResultOf<'SendProbes'>> {
+export async function probePorts(body: CommandBodyOf<'SendProbes'>): Promise<ResultOf<'SendProbes'>> {
   const probes = body.probes.map((probe) => ({ ...probe, source: probe.source ?? null }));
   return { outcomes: await sendProbes({ nonce: body.nonce, probes, timeoutMs: body.timeoutMs }) };
 }

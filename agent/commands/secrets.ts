@@ -1,6 +1,6 @@
 // Carries out what a manager does with secrets and configs: list them with who uses them, create one, remove one.
 
-import type { BodyOf } from '../../protocol/commands.ts';
+import type { CommandBodyOf } from '../../protocol/commands.ts';
 import type { ResultOf } from '../../protocol/results.ts';
 import type { Engine, Kept } from '../engine/engine.ts';
 import { CommandFailure, removed } from './failure.ts';
@@ -9,7 +9,7 @@ import { CommandFailure, removed } from './failure.ts';
 export async function readKept(
   engine: Engine,
   kind: Kept,
-  { withoutServices }: BodyOf<'ReadSecrets'> | BodyOf<'ReadConfigs'>,
+  { withoutServices }: CommandBodyOf<'ReadSecrets'> | CommandBodyOf<'ReadConfigs'>,
 ): Promise<ResultOf<'ReadSecrets' | 'ReadConfigs'>> {
   const [kept, services] = await Promise.all([
     engine.kept(kind),
@@ -39,7 +39,7 @@ export async function readKept(
 export async function createKept(
   engine: Engine,
   kind: Kept,
-  body: BodyOf<'CreateSecret'> | BodyOf<'CreateConfig'>,
+  body: CommandBodyOf<'CreateSecret'> | CommandBodyOf<'CreateConfig'>,
 ): Promise<ResultOf<'CreateSecret' | 'CreateConfig'>> {
   const { ID } = await engine.createKept(kind, {
     Name: body.name,
@@ -54,7 +54,7 @@ export async function createKept(
 export async function updateKept(
   engine: Engine,
   kind: Kept,
-  body: BodyOf<'UpdateSecret'> | BodyOf<'UpdateConfig'>,
+  body: CommandBodyOf<'UpdateSecret'> | CommandBodyOf<'UpdateConfig'>,
 ): Promise<ResultOf<'UpdateSecret' | 'UpdateConfig'>> {
   const found = (await engine.kept(kind)).find(({ ID }) => ID === body.id);
   if (!found) throw new CommandFailure('FAILED', 'NOT_FOUND', `${kind.slice(0, -1)} ${body.id} not found`);
@@ -69,7 +69,7 @@ export async function updateKept(
 export async function compareKept(
   engine: Engine,
   kind: Kept,
-  { id, spec, value }: BodyOf<'CompareSecret'> | BodyOf<'CompareConfig'>,
+  { id, spec, value }: CommandBodyOf<'CompareSecret'> | CommandBodyOf<'CompareConfig'>,
 ): Promise<ResultOf<'CompareSecret' | 'CompareConfig'>> {
   try {
     await engine.updateKept(kind, id, 0, { ...spec, Data: value });

@@ -1,6 +1,6 @@
 // Tells what of the services and their tasks is other than the server has it: little, wherever little changes.
 
-import type { BodyOf } from '../../protocol/commands.ts';
+import type { CommandBodyOf } from '../../protocol/commands.ts';
 import type { ResultOf } from '../../protocol/results.ts';
 import type { Engine, EngineService } from '../engine/engine.ts';
 import { hasCode } from './failure.ts';
@@ -16,7 +16,7 @@ function markOf({ Version, ServiceStatus, UpdateStatus }: EngineService): string
 /** Services whose marks are not `known`, with their marks, and which of those that were asked for are gone. */
 export function changedServices(
   found: readonly EngineService[],
-  { ids, known }: Pick<BodyOf<'ReadServices'>, 'ids' | 'known'>,
+  { ids, known }: Pick<CommandBodyOf<'ReadServices'>, 'ids' | 'known'>,
 ): { services: EngineService[]; marks: Record<string, string>; gone: string[] } {
   const asked = ids && new Set(ids);
   // The engine takes each id as the beginning of one.
@@ -33,7 +33,7 @@ export function changedServices(
 /** GET /tasks of several services; one that is gone has none. */
 export async function readServiceTasks(
   engine: Engine,
-  { services, known }: BodyOf<'ReadServiceTasks'>,
+  { services, known }: CommandBodyOf<'ReadServiceTasks'>,
 ): Promise<ResultOf<'ReadServiceTasks'>> {
   const all = new Map<string, EngineTask[]>(services.map((id) => [id, []]));
   for (const task of await tasksOf(engine, services)) all.get(task.ServiceID ?? '')?.push(task);

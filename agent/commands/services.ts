@@ -1,7 +1,7 @@
 // Carries out what a manager does to services: list, create, change, roll back, remove.
 
 import { isDeepStrictEqual } from 'node:util';
-import type { BodyOf } from '../../protocol/commands.ts';
+import type { CommandBodyOf } from '../../protocol/commands.ts';
 import type { ServiceAnnotations, ServiceWriteResult } from '../../protocol/results/services.ts';
 import type { ResultOf } from '../../protocol/results.ts';
 import { type Json, valueAt } from '../../shared/json.ts';
@@ -21,7 +21,7 @@ import { normalizeService, type ServiceRules } from './service-rules.ts';
 /** GET /services and, for one service, its tasks and the ids of those that its present spec made. */
 export async function readServices(
   engine: Engine,
-  body: BodyOf<'ReadServices'>,
+  body: CommandBodyOf<'ReadServices'>,
   rules: ServiceRules,
   lastServices: LastServices,
 ): Promise<Required<ResultOf<'ReadServices'>>> {
@@ -64,7 +64,10 @@ function withEnv(spec: Json, env: readonly string[] | null | undefined): Json {
 }
 
 /** GET /distribution/{image}/json. Docker leaves out what is no platform, and the variants of arm. */
-export async function readImage(engine: Engine, body: BodyOf<'ReadImage'>): Promise<ResultOf<'ReadImage'>> {
+export async function readImage(
+  engine: Engine,
+  body: CommandBodyOf<'ReadImage'>,
+): Promise<ResultOf<'ReadImage'>> {
   const { Descriptor, Platforms } = await engine.distribution(body.image, body.registryAuth);
   const platforms = (Platforms ?? []).map(
     ({ architecture, os }): ResultOf<'ReadImage'>['platforms'][number] => ({
@@ -81,7 +84,7 @@ const refusedLogin = /unauthorized|incorrect username|denied|forbidden|failed wi
 /** POST /auth: the engine logs in, and keeps nothing of it. */
 export async function checkRegistryLogin(
   engine: Engine,
-  { registry, username, password }: BodyOf<'CheckRegistryLogin'>,
+  { registry, username, password }: CommandBodyOf<'CheckRegistryLogin'>,
 ): Promise<ResultOf<'CheckRegistryLogin'>> {
   try {
     await engine.logIn({ username, password, serveraddress: registry });
@@ -95,7 +98,7 @@ export async function checkRegistryLogin(
 /** POST /services/create. */
 export async function createService(
   engine: Engine,
-  body: BodyOf<'CreateService'>,
+  body: CommandBodyOf<'CreateService'>,
   rules: ServiceRules,
 ): Promise<ResultOf<'CreateService'>> {
   const wanted = await withReferences(engine, withEnv(normalizeService(body.spec), body.env));
@@ -111,7 +114,7 @@ export async function createService(
  */
 export async function updateService(
   engine: Engine,
-  body: BodyOf<'UpdateService'>,
+  body: CommandBodyOf<'UpdateService'>,
   rules: ServiceRules,
 ): Promise<ServiceWriteResult> {
   const change = await withReferences(engine, normalizeService(body.change));
@@ -134,7 +137,7 @@ export async function updateService(
  */
 export async function replaceService(
   engine: Engine,
-  body: BodyOf<'ReplaceService'>,
+  body: CommandBodyOf<'ReplaceService'>,
   rules: ServiceRules,
   lastServices: LastServices,
 ): Promise<ServiceWriteResult> {
@@ -152,7 +155,7 @@ async function checkAndWrite(
   engine: Engine,
   rules: ServiceRules,
   { service, spec, attempts }: { service: EngineService; spec: Json; attempts: number },
-  body: BodyOf<'UpdateService'> | BodyOf<'ReplaceService'>,
+  body: CommandBodyOf<'UpdateService'> | CommandBodyOf<'ReplaceService'>,
 ): Promise<ServiceWriteResult> {
   if (changesHostAccess(service.Spec, spec))
     rules.check(spec, await hostNetworksOf(engine, [spec]), body, service.Spec);
@@ -185,7 +188,7 @@ async function writeSpec(
  */
 export async function rollBackService(
   engine: Engine,
-  body: BodyOf<'RollBackService'>,
+  body: CommandBodyOf<'RollBackService'>,
   rules: ServiceRules,
 ): Promise<ServiceWriteResult> {
   return await writing(engine, body.service, async (service, attempts) => {
@@ -213,7 +216,7 @@ export async function rollBackService(
 /** DELETE /services/{id}. A service that is gone: done. */
 export async function removeService(
   engine: Engine,
-  body: BodyOf<'RemoveService'>,
+  body: CommandBodyOf<'RemoveService'>,
 ): Promise<ResultOf<'RemoveService'>> {
   return await removed('SERVICE_NOT_FOUND', async () =>
     engine.removeService((await serviceOf(engine, body.service)).ID),

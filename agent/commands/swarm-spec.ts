@@ -1,7 +1,7 @@
 // Carries out what changes the swarm's own spec: its settings, the rotation of the unlock key and of the CA.
 
 import { isDeepStrictEqual } from 'node:util';
-import type { BodyOf } from '../../protocol/commands.ts';
+import type { CommandBodyOf } from '../../protocol/commands.ts';
 import type { ResultOf } from '../../protocol/results.ts';
 import type { Engine } from '../engine/engine.ts';
 import { partOf, type SwarmWrite, writeSwarm } from '../engine/write-swarm.ts';
@@ -16,7 +16,7 @@ type Wanted = readonly [section: string, name: string, value: number | boolean |
 /** Changes what is given and nothing else. Answers what each value was, and the digest of a new unlock key. */
 export async function updateSwarm(
   engine: Engine,
-  body: BodyOf<'UpdateSwarm'>,
+  body: CommandBodyOf<'UpdateSwarm'>,
 ): Promise<ResultOf<'UpdateSwarm'>> {
   let changes: ResultOf<'UpdateSwarm'>['changes'] = [];
   const attempts = await writeSwarm(engine, ({ Spec }): SwarmWrite | null => {
@@ -46,7 +46,7 @@ export async function updateSwarm(
   );
 }
 
-function wantedOf(body: BodyOf<'UpdateSwarm'>): Wanted[] {
+function wantedOf(body: CommandBodyOf<'UpdateSwarm'>): Wanted[] {
   const seconds = (value: number | null | undefined): number | null =>
     value == null ? null : value * secondNs;
   const all: readonly (readonly [string, string, Wanted[2] | null | undefined])[] = [

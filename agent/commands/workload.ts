@@ -1,6 +1,6 @@
 // What runs: services and tasks of the cluster as far as placement goes, and the containers of this host's own engine.
 
-import type { BodyOf } from '../../protocol/commands.ts';
+import type { CommandBodyOf } from '../../protocol/commands.ts';
 import type { ResultOf } from '../../protocol/results.ts';
 import type { Engine } from '../engine/engine.ts';
 
@@ -58,7 +58,7 @@ async function endOf(engine: Engine, task: string): Promise<{ outOfMemory: boole
  */
 export async function readContainers(
   engine: Engine,
-  body: BodyOf<'ReadContainers'>,
+  body: CommandBodyOf<'ReadContainers'>,
 ): Promise<Required<ResultOf<'ReadContainers'>>> {
   const running = await engine.containers();
   const outOfMemory: string[] = [];

@@ -2,7 +2,7 @@
 
 import { appendFileSync, closeSync, existsSync, fsyncSync, openSync, readFileSync, writeSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { headText } from '../../protocol/head-text.ts';
+import { formatAuditHead } from '../../protocol/head-text.ts';
 import { type SignedHead, signedHead } from '../../protocol/messages.ts';
 import { parseJson } from '../../shared/json.ts';
 import { isSigned } from '../../shared/signature.ts';
@@ -44,7 +44,8 @@ export function openHeads({ folder, serverKey }: { folder: string; serverKey: ()
     all: (): readonly SignedHead[] => heads,
     /** On the disk when it returns; throws when the disk refuses. */
     receive: (head: SignedHead): Received => {
-      if (!isSigned(serverKey() ?? '', headText(head), head.signature)) return { refused: head, by: null };
+      if (!isSigned(serverKey() ?? '', formatAuditHead(head), head.signature))
+        return { refused: head, by: null };
       const own = heads.filter(({ generation }) => generation === head.generation);
       const same = own.find(({ seq }) => seq === head.seq);
       if (same?.hash === head.hash) return { kept: same };

@@ -2,7 +2,7 @@
 
 import { EventEmitter } from 'node:events';
 import type { AuditHead as Row } from '../../prisma/generated/client.ts';
-import { headText } from '../../protocol/head-text.ts';
+import { formatAuditHead } from '../../protocol/head-text.ts';
 import type { SignedHead } from '../../protocol/messages.ts';
 import { system } from './actor.ts';
 import type { Audited } from './audited.ts';
@@ -61,7 +61,7 @@ export const createHeads = async ({
         });
         if (!record || record.seq <= (newest?.seq ?? 0)) return null;
         const content = { server, generation, ...record, at: clock.now().toISOString() };
-        const head = { ...content, signature: sign(headText(content)) };
+        const head = { ...content, signature: sign(formatAuditHead(content)) };
         const { server: _, ...row } = head;
         await tx.auditHead.create({ data: { ...row, at: new Date(row.at) } });
         return head;

@@ -1,7 +1,7 @@
 // Verifies the history: its chain, the heads that the server signed, and those that others kept.
 import { setImmediate } from 'node:timers/promises';
 import type { PrismaClient } from '../../prisma/generated/client.ts';
-import { headText } from '../../protocol/head-text.ts';
+import { formatAuditHead } from '../../protocol/head-text.ts';
 import type { SignedHead } from '../../protocol/messages.ts';
 import { isSigned } from '../../shared/signature.ts';
 import type { PreparedRead } from '../platform/database/prepared-sql.ts';
@@ -69,7 +69,7 @@ export const createVerifyAudit =
         take: pageSize,
       });
       const heads = rows.map((row) => headOf(server, row));
-      const forged = heads.find((head) => !isSigned(publicKey, headText(head), head.signature));
+      const forged = heads.find((head) => !isSigned(publicKey, formatAuditHead(head), head.signature));
       if (forged) fault ??= { seq: forged.seq, message: 'its signed head has an invalid signature' };
       for (const compared of await compareHeads(sql, generation, heads))
         fault ??= faultOf(compared, 'the server’s signed head');

@@ -16,8 +16,8 @@ import { type CommonInput, extractSecrets, hashInput, parseInput } from './input
 import type { Operation } from './operation.ts';
 import { createOperationRunner, type OperationRunner } from './run-operation.ts';
 import { createOperationStore } from './store.ts';
-import { judged } from './verdict.ts';
-import { whileStored } from './while-stored.ts';
+import { validateOperation } from './verdict.ts';
+import { failIfDatabaseStalls } from './while-stored.ts';
 
 /**
  * The response to a mutation: the current state of the operation, and a secret that is returned only this
@@ -149,7 +149,7 @@ export const createOperations = ({
     const found = await store.findByKey(operation.actor.id, operation.action, operation.idempotencyKey);
     if (!found) return null;
     if (clock.now().getTime() - found.startedAt.getTime() > keyLifetimeMs) {
-      await store.forgetKey(found.id);
+      await store.releaseKey(found.id);
       return null;
     }
     if (found.inputHash !== operation.inputHash && found.inputHash !== hashInput(input, null))
@@ -239,7 +239,7 @@ export const createOperations = ({
     const resolved = await resolve(action, actionInput, requester, operation);
     if (resolved && action.isReachable) await waitForAgents(operation);
     if (common.dryRun) {
-      const refusal = resolved ? await judged(trace, action, operation) : null;
+      const refusal = resolved ? await validateOperation(trace, action, operation) : null;
       if (refusal) Object.assign(operation, toRefusedFields(refusal));
       else if (resolved) Object.assign(operation, { state: 'SUCCEEDED', endedAt: clock.now() });
       return { operation, secret: null };
@@ -300,7 +300,8 @@ export const createOperations = ({
       requester: Requester,
       name: string,
       input: Record<string, unknown>,
-    ): Promise<OperationResponse> => whileStored(auditDeps.db, () => perform(requester, name, input)),
+    ): Promise<OperationResponse> =>
+      failIfDatabaseStalls(auditDeps.db, () => perform(requester, name, input)),
     /**
      * Ends an open operation early.
      * @throws Failure NOT_CANCELLABLE

@@ -15,9 +15,9 @@ import { type ActiveOperation, cancelActiveOperation } from './live.ts';
 import { createLocks } from './locks.ts';
 import type { Operation } from './operation.ts';
 import { createRun, OperationStoppedError, toReportedFailure } from './run.ts';
-import { createSaving } from './save-operation.ts';
+import { createOperationSaving } from './save-operation.ts';
 import type { OperationStore } from './store.ts';
-import { judged, rightsLost } from './verdict.ts';
+import { permissionLost, validateOperation } from './verdict.ts';
 import { waitFor } from './wait.ts';
 
 /** `waitMs` is how long the operation may wait for its locks. The other fields are documented in `Run`. */
@@ -83,7 +83,7 @@ export const createOperationRunner = ({
   setMaxListeners(0, stopping.signal);
   const runs = new Set<Promise<unknown>>();
 
-  const { createSaver, keep } = createSaving({ store, stopping: stopping.signal, clock, log });
+  const { createSaver, persist } = createOperationSaving({ store, stopping: stopping.signal, clock, log });
 
   const acquireLocks = async (
     { operation }: ActiveOperation,
@@ -102,8 +102,8 @@ export const createOperationRunner = ({
 
   const findRefusal = (action: AnyAction, operation: Operation): Promise<Failure | null> =>
     authorize(operation.actor, action.permission, operation.clusterId)
-      ? judged(trace, action, operation)
-      : Promise.resolve(rightsLost());
+      ? validateOperation(trace, action, operation)
+      : Promise.resolve(permissionLost());
 
   /**
    * Cancels the earlier operations that this action interrupts.
@@ -163,9 +163,9 @@ export const createOperationRunner = ({
       // The validated plan and targets must be stored before the first command is sent, because a restart
       // resumes from them.
       const { plan, targets } = active.lastSaved;
-      if (action.writesServerData) await keep(active);
+      if (action.writesServerData) await persist(active);
       else if (!isDeepStrictEqual([plan, targets], [operation.plan, operation.targets])) {
-        recorded = keep(active);
+        recorded = persist(active);
         recorded.catch(() => undefined);
       } else void active.save();
     }
@@ -180,7 +180,7 @@ export const createOperationRunner = ({
       cancel: cancel.signal,
       save: () => void active.save(),
       acquireLocks: (names, waitMs) => acquireLocks(active, names, waitMs),
-      persist: () => keep(active),
+      persist: () => persist(active),
       recordSecretRead: () => store.record(operation, { phase: 'SECRET_READ' }),
       secrets: options.secrets,
       trace,
@@ -308,7 +308,7 @@ export const createOperationRunner = ({
       if (!active || active.isFinishing)
         throw new Failure('NOT_CANCELLABLE', `operation ${id} has already ended`, 'check its state');
       change(active.operation.plan);
-      await keep(active);
+      await persist(active);
     },
     /**
      * Returns the unfinished operations in order of arrival, in their current rather than their last saved

@@ -1,4 +1,5 @@
-// When an operation is saved: its progress now and then, what must not be lost at once, and its outcome, written once.
+// Decides when an operation is saved: progress is debounced, state that must not be lost is written
+// immediately, and the outcome is written once.
 import { setTimeout as delay } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import type { Clock } from '../../shared/clock.ts';
@@ -11,13 +12,15 @@ import { OperationStoppedError } from './run.ts';
 import type { OperationStore } from './store.ts';
 
 const recordRetryMs = 500;
-/** How often it is tried to store what has to be stored before anybody goes on. */
-const keepTries = 10;
-/** Most changes take less than this from step to step: each save of progress is a write that their outcome waits for. */
-const progressMs = 100;
+/** The number of attempts to store state that the operation cannot continue without. */
+const maxPersistAttempts = 10;
+/**
+ * Most steps take less than this. Debouncing helps because the outcome has to wait for every progress write.
+ */
+const progressDebounceMs = 100;
 
-/** @param stopping aborted when the server stops: nothing is saved any more. */
-export const createSaving = ({
+/** @param stopping is aborted when the server stops. Nothing is saved after that. */
+export const createOperationSaving = ({
   store,
   stopping,
   clock,
@@ -29,58 +32,61 @@ export const createSaving = ({
   log: Log;
 }) => {
   /**
-   * One save at a time; what changes meanwhile is written by the next. Progress waits a moment for more of it, and for the
-   * outcome, which holds it too, and so does the beginning, which its first command tells as well. Another state is written
-   * at once, also when progress is waiting.
+   * Runs one save at a time; changes during a save are written by the next one. Progress is debounced,
+   * because later progress or the outcome includes it. So is the change from QUEUED to RUNNING, which the
+   * first command also implies. Any other state change is written immediately, even during a debounce.
    */
-  const createSaver = (live: Omit<ActiveOperation, 'save'>) => {
-    const { operation } = live;
-    const mayWait = (): boolean =>
-      operation.state === live.lastSaved.state ||
-      (operation.state === 'RUNNING' && live.lastSaved.state === 'QUEUED');
-    let wanted = false;
+  const createSaver = (active: Omit<ActiveOperation, 'save'>) => {
+    const { operation } = active;
+    const canDebounce = (): boolean =>
+      operation.state === active.lastSaved.state ||
+      (operation.state === 'RUNNING' && active.lastSaved.state === 'QUEUED');
+    let isDirty = false;
     let saving: Promise<void> | null = null;
-    let hurry = (): void => undefined;
-    const more = (): Promise<void> =>
+    let endDebounce = (): void => undefined;
+    const debounce = (): Promise<void> =>
       new Promise((resolve) => {
-        const timer = setTimeout(resolve, progressMs);
-        hurry = () => {
+        const timer = setTimeout(resolve, progressDebounceMs);
+        endDebounce = () => {
           clearTimeout(timer);
           resolve();
         };
       });
     const write = async (ended: boolean, unsaved: Operation | null = null): Promise<void> => {
-      await live.recorded;
-      const copy = structuredClone(operation);
-      await store.save(copy, { previous: live.lastSaved, unsaved, ended });
-      live.lastSaved = copy;
+      await active.recorded;
+      const snapshot = structuredClone(operation);
+      await store.save(snapshot, { previous: active.lastSaved, unsaved, ended });
+      active.lastSaved = snapshot;
     };
     const save = (now = false): Promise<void> => {
-      wanted = true;
+      isDirty = true;
       saving ??= (async () => {
-        while (wanted && !stopping.aborted) {
-          if (mayWait()) await more();
-          if (!wanted || stopping.aborted) break;
-          wanted = false;
+        while (isDirty && !stopping.aborted) {
+          if (canDebounce()) await debounce();
+          if (!isDirty || stopping.aborted) break;
+          isDirty = false;
           await write(false).catch((error: unknown) =>
             log.warn({ err: error, operation: operation.id }, 'progress not saved'),
           );
         }
-        // At once: what is wanted after this begins a new one.
+        // Reset synchronously, so that a later `save` starts a new loop.
         saving = null;
       })();
-      if (now || !mayWait()) hurry();
+      if (now || !canDebounce()) endDebounce();
       return saving;
     };
-    /** The final state is told only with its outcome: nothing is saved between the two. */
-    const close = async (ending: OperationOutcome): Promise<void> => {
-      wanted = false;
-      hurry();
+    /**
+     * Writes the final state together with the outcome record. No progress is saved in between, so the state
+     * never appears without its outcome.
+     */
+    const close = async (outcome: OperationOutcome): Promise<void> => {
+      isDirty = false;
+      endDebounce();
       await saving;
-      await live.recorded;
-      live.isFinishing = true;
-      const unsaved = operation.state === live.lastSaved.state ? null : structuredClone(operation);
-      Object.assign(operation, ending, { endedAt: clock.now() });
+      await active.recorded;
+      active.isFinishing = true;
+      const unsaved = operation.state === active.lastSaved.state ? null : structuredClone(operation);
+      Object.assign(operation, outcome, { endedAt: clock.now() });
       for (;;) {
         if (stopping.aborted) throw new OperationStoppedError();
         try {
@@ -98,14 +104,14 @@ export const createSaving = ({
     return { save, close };
   };
 
-  /** Until it is stored as it stands: that it has begun, its plan and locks too. */
-  const keep = async (live: ActiveOperation): Promise<void> => {
-    const { operation, save } = live;
+  /** Saves until the stored operation has the current plan and locks, and shows whether it has started. */
+  const keep = async (active: ActiveOperation): Promise<void> => {
+    const { operation, save } = active;
     const isStored = (): boolean =>
-      (live.lastSaved.state === 'QUEUED') === (operation.state === 'QUEUED') &&
-      isDeepStrictEqual(live.lastSaved.plan, operation.plan) &&
-      isDeepStrictEqual(live.lastSaved.locks, operation.locks);
-    for (let tried = 0; tried < keepTries; tried += 1) {
+      (active.lastSaved.state === 'QUEUED') === (operation.state === 'QUEUED') &&
+      isDeepStrictEqual(active.lastSaved.plan, operation.plan) &&
+      isDeepStrictEqual(active.lastSaved.locks, operation.locks);
+    for (let attempt = 0; attempt < maxPersistAttempts; attempt += 1) {
       await save(true);
       if (isStored()) return;
       stopping.throwIfAborted();
@@ -118,5 +124,5 @@ export const createSaving = ({
     );
   };
 
-  return { createSaver, keep };
+  return { createSaver, persist: keep };
 };

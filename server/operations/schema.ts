@@ -1,4 +1,4 @@
-// Operations in GraphQL: the type, its page, its live feed, and how a mutation becomes one.
+// The GraphQL schema for operations: types, queries, subscriptions and mutation helpers.
 import './schema/enums.ts';
 import './schema/impact.ts';
 import './schema/next-step.ts';

@@ -1,4 +1,4 @@
-// sealAudit: takes the older part of the history out of the database, into sealed files.
+// The sealAudit action, which moves older audit records from the database into sealed files.
 import * as z from 'zod';
 import type { SealHistory } from '../audit/seal-history.ts';
 import { Failure } from '../platform/failure.ts';
@@ -20,7 +20,7 @@ export const sealAuditAction = (sealHistory: SealHistory) =>
         locks: ['audit'],
       };
     },
-    // Run again from the top it goes on: what is sealed is not sealed again, only deleted.
+    // This is safe to run again after a restart: records that are already sealed are only deleted.
     execute: (run, { upTo }) =>
       run.forEachTarget(
         async () =>

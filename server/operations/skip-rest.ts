@@ -1,4 +1,4 @@
-// Skips targets: one whose work was cancelled, and those that have not begun after one that failed.
+// Marks targets as skipped after a cancellation or after another target failed.
 import type { Run } from './action.ts';
 import type { Target } from './operation.ts';
 
@@ -12,14 +12,18 @@ export const skipTarget = (
 };
 
 /**
- * Skips all that have not begun: they may rest on one that failed. Each says which one, or that it was cancelled.
- * @param left how things stand with a target that was left as it was.
+ * Skips all targets that have not started, because they may depend on a failed one. Each message names the
+ * failed target or the cancellation.
+ * @param describeState describes the state that a skipped target remains in.
  */
-export const skipRest = ({ operation }: Pick<Run, 'operation'>, left?: (target: Target) => string): void => {
+export const skipPendingTargets = (
+  { operation }: Pick<Run, 'operation'>,
+  describeState?: (target: Target) => string,
+): void => {
   const failed = operation.targets.find(({ state }) => state === 'FAILED' || state === 'UNKNOWN');
   for (const target of operation.targets) {
     if (target.state !== 'PENDING') continue;
-    const why = failed ? `did not begin, because ${failed.name} failed` : 'cancelled before it began';
-    skipTarget(target, left ? `${why}; ${left(target)}` : why, failed && 'NOT_BEGUN');
+    const reason = failed ? `did not begin, because ${failed.name} failed` : 'cancelled before it began';
+    skipTarget(target, describeState ? `${reason}; ${describeState(target)}` : reason, failed && 'NOT_BEGUN');
   }
 };

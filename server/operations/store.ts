@@ -1,4 +1,4 @@
-// The operations' table, and the events that tell of it. Every change of an operation passes here.
+// Stores operations and emits their events. Every change to an operation goes through this store.
 
 import { openStates } from '../../shared/operation-states.ts';
 import type { Audited } from '../audit/audited.ts';
@@ -13,16 +13,19 @@ import { redactOperation } from './redact-operation.ts';
 
 export type OperationStore = ReturnType<typeof createOperationStore>;
 
-/** The store gets snapshots, and gets each of them again as `previous` of the next save. */
+/** Caches redaction, because each snapshot is passed again as `previous` in the next save. */
 const redactedSnapshots = new WeakMap<Operation, Operation>();
-const redacted = (snapshot: Operation): Operation => {
+const redactSnapshot = (snapshot: Operation): Operation => {
   const result = redactedSnapshots.get(snapshot) ?? redactOperation(snapshot);
   redactedSnapshots.set(snapshot, result);
   return result;
 };
 
-/** With more targets, each part of a save takes tens of milliseconds, so other callers get a turn in between. */
-const manyTargets = 500;
+/**
+ * Above this number of targets, each part of a save takes tens of milliseconds, so the save yields to the
+ * event loop in between.
+ */
+const largeTargetCount = 500;
 
 const emitOperation = (
   emit: Emit,
@@ -30,15 +33,15 @@ const emitOperation = (
   operation: Operation,
   before: Operation | null,
 ): Promise<void> => {
-  const old = before?.state ?? null;
+  const oldState = before?.state ?? null;
   return emit({
     topic: 'OPERATION',
     kind,
     clusterId: operation.clusterId,
     subjectId: operation.id,
-    before: before && toOperationScalars(redacted(before)),
-    after: toOperationScalars(redacted(operation)),
-    changes: old === operation.state ? [] : [{ path: 'state', old, new: operation.state }],
+    before: before && toOperationScalars(redactSnapshot(before)),
+    after: toOperationScalars(redactSnapshot(operation)),
+    changes: oldState === operation.state ? [] : [{ path: 'state', old: oldState, new: operation.state }],
     operationId: operation.id,
   });
 };
@@ -50,10 +53,10 @@ export const createOperationStore = ({
   clock,
   onEnd,
 }: Audited & {
-  /** Hears of each operation once its outcome is on record. */
+  /** Called for each operation once its outcome is recorded. */
   onEnd: (operation: Operation) => void;
 }) => {
-  const told = (operation: Operation): Omit<AuditEntry, 'phase'> => ({
+  const toAuditEntry = (operation: Operation): Omit<AuditEntry, 'phase'> => ({
     action: operation.action,
     actor: operation.actor,
     clusterId: operation.clusterId,
@@ -64,12 +67,12 @@ export const createOperationStore = ({
     operationId: operation.id,
   });
 
-  const intent = (tx: Transaction, emit: Emit, operation: Operation) =>
-    audit.append(tx, emit, { ...told(operation), phase: 'INTENT', input: operation.input });
+  const appendIntent = (tx: Transaction, emit: Emit, operation: Operation) =>
+    audit.append(tx, emit, { ...toAuditEntry(operation), phase: 'INTENT', input: operation.input });
 
-  const outcome = (tx: Transaction, emit: Emit, operation: Operation) =>
+  const appendOutcome = (tx: Transaction, emit: Emit, operation: Operation) =>
     audit.append(tx, emit, {
-      ...told(operation),
+      ...toAuditEntry(operation),
       phase: 'OUTCOME',
       outcome: operation.state,
       changes: operation.changes,
@@ -78,23 +81,24 @@ export const createOperationStore = ({
     });
 
   return {
-    /** Intent and operation, durable together before anything is done. */
+    /** Stores the operation and its intent in one transaction, before anything is changed. */
     open: async (operation: Operation): Promise<void> => {
       await failpoint('audit.beforeIntent');
       await events.transact(async (tx, emit) => {
-        tx.$sql.insert('Operation', toOperationRow(redacted(operation)));
-        await intent(tx, emit, operation);
+        tx.$sql.insert('Operation', toOperationRow(redactSnapshot(operation)));
+        await appendIntent(tx, emit, operation);
         await emitOperation(emit, 'ADDED', operation, null);
-        if (operation.endedAt) await outcome(tx, emit, operation);
+        if (operation.endedAt) await appendOutcome(tx, emit, operation);
         await failpoint('audit.intentWritten');
       });
       if (operation.endedAt) onEnd(operation);
       await failpoint('audit.afterIntent');
     },
     /**
-     * The operation as it stands now.
-     * @param unsaved as it was in between, in a state that was too short to be saved: subscribers hear of it, too.
-     * @param ended with its outcome.
+     * Saves the current state of the operation.
+     * @param unsaved an intermediate state that was too brief to be saved. Subscribers still receive an event
+     * for it.
+     * @param ended true to record the outcome as well.
      */
     save: async (
       operation: Operation,
@@ -102,23 +106,23 @@ export const createOperationStore = ({
     ): Promise<void> => {
       await failpoint(ended ? 'audit.beforeOutcome' : 'operation.beforeSave');
       const write = async (tx: Transaction, emit: Emit): Promise<void> => {
-        const isLarge = operation.targets.length > manyTargets;
+        const isLarge = operation.targets.length > largeTargetCount;
         if (isLarge) await yieldToEventLoop();
         tx.$sql.update(
           'Operation',
           operation.id,
-          toOperationRow(redacted(operation)),
-          toOperationRow(redacted(previous)),
+          toOperationRow(redactSnapshot(operation)),
+          toOperationRow(redactSnapshot(previous)),
         );
         if (isLarge) await yieldToEventLoop();
         if (unsaved) await emitOperation(emit, 'UPDATED', unsaved, previous);
         await emitOperation(emit, 'UPDATED', operation, unsaved ?? previous);
         if (!ended) return;
         if (isLarge) await yieldToEventLoop();
-        await outcome(tx, emit, operation);
+        await appendOutcome(tx, emit, operation);
         await failpoint('audit.outcomeWritten');
       };
-      // Committed together with what was seen of the change.
+      // This write shares a commit with the observations of the change.
       await events.transact(write, undefined, true);
       if (!ended) return;
       onEnd(operation);
@@ -127,7 +131,9 @@ export const createOperationStore = ({
     /** @throws Failure AUDIT_UNAVAILABLE */
     record: async (operation: Operation, { phase }: Pick<AuditEntry, 'phase'>): Promise<void> => {
       await events
-        .transact(async (tx, emit) => void (await audit.append(tx, emit, { ...told(operation), phase })))
+        .transact(
+          async (tx, emit) => void (await audit.append(tx, emit, { ...toAuditEntry(operation), phase })),
+        )
         .catch(refuseUnrecorded('the change, so it did nothing'));
       await failpoint('secret.recorded');
     },
@@ -139,8 +145,8 @@ export const createOperationStore = ({
       const row = await db.read.operation.findFirst({ where: { actorId, action, idempotencyKey } });
       return row && fromOperationRow(row);
     },
-    /** An idempotency key is free again after 24 hours. */
-    forgetKey: (id: string): Promise<void> =>
+    /** Frees the operation's idempotency key for reuse. Keys expire after 24 hours. */
+    releaseKey: (id: string): Promise<void> =>
       events.transact(
         async (tx) => void (await tx.operation.update({ where: { id }, data: { idempotencyKey: null } })),
       ),

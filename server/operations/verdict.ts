@@ -1,27 +1,34 @@
-// What stands in the way of an operation.
+// Validates an operation and checks its guards.
 import { Failure } from '../platform/failure.ts';
 import type { Trace } from '../platform/trace.ts';
 import type { AnyAction, ValidationResult } from './action.ts';
 import type { Guard, GuardName, Operation } from './operation.ts';
 
-/** @throws Failure for the safety checks that failed and are not overridden. */
+/** @throws Failure if a safety check failed and is not overridden. */
 export const checkGuards = (
   { guards = [] }: ValidationResult,
   { overrides }: { overrides: readonly GuardName[] },
 ): void => {
-  const standing = guards.filter(({ guard }) => !overrides.includes(guard));
-  const first = standing[0];
+  const blocking = guards.filter(({ guard }) => !overrides.includes(guard));
+  const first = blocking[0];
   if (!first) return;
-  const names = [...new Set(standing.map(({ guard }) => guard))].join(', ');
+  const names = [...new Set(blocking.map(({ guard }) => guard))].join(', ');
   throw new Failure(
     first.guard,
-    standing.map(({ message }) => message).join('; '),
+    blocking.map(({ message }) => message).join('; '),
     `to do it anyway, use override: [${names}] with a reason`,
   );
 };
 
-/** Judges on fresh state; the operation carries the guards, warnings and impact. @returns why it is refused, or null. */
-export const judged = (trace: Trace, action: AnyAction, operation: Operation): Promise<Failure | null> =>
+/**
+ * Validates against fresh state and sets the operation's guards, warnings and impact.
+ * @returns the refusal, or null.
+ */
+export const validateOperation = (
+  trace: Trace,
+  action: AnyAction,
+  operation: Operation,
+): Promise<Failure | null> =>
   trace('judge', {}, async (span) => {
     try {
       const {
@@ -39,17 +46,17 @@ export const judged = (trace: Trace, action: AnyAction, operation: Operation): P
     }
   });
 
-/** Each guard once, with what it says each time that it trips. */
-export const together = (guards: readonly Guard[]): Guard[] =>
+/** Merges guards of the same name into one, joining their distinct messages. */
+export const mergeGuards = (guards: readonly Guard[]): Guard[] =>
   [...new Set(guards.map(({ guard }) => guard))].map((guard) => ({
     guard,
-    message: [...new Set(guards.filter((each) => each.guard === guard).map(({ message }) => message))].join(
+    message: [...new Set(guards.filter((other) => other.guard === guard).map(({ message }) => message))].join(
       '; ',
     ),
   }));
 
-/** For one whose requester could do this when it was queued. */
-export const rightsLost = (): Failure =>
+/** The failure for a requester who lost the permission while the operation was queued. */
+export const permissionLost = (): Failure =>
   new Failure(
     'NOT_FOUND',
     'the object does not exist, or you may not see it',

@@ -1,61 +1,63 @@
-// Waiting for a state of the world: asked again and again, since no engine tells when it is reached.
+// Polling helpers. Engines do not report when a desired state is reached, so operations poll for it.
 import type { Clock } from '../../shared/clock.ts';
 import { type Failure, ignoreFailure } from '../platform/failure.ts';
 import type { Run } from './action.ts';
 
-/** When the time is over that callers give in seconds. Agents and engines have ten real ones (`Clock.patienceMs`). */
-export const deadlineOf = (clock: Clock, from: Date, seconds: number): Date =>
+/**
+ * Converts a caller's timeout in seconds to a deadline. Agents and engines get at least ten real seconds (see
+ * `Clock.workTimeoutMs`).
+ */
+export const computeDeadline = (clock: Clock, from: Date, seconds: number): Date =>
   new Date(from.getTime() + clock.workTimeoutMs(seconds * 1_000));
 
 /**
- * Asks until the answer is not null, or the time is over.
- * @param by whose clock it goes by, and whose signal ends it: a run, for one.
- * @param limit until when, or for how long: at least `timeoutMs`, see `Clock.patienceMs`. `intervalMs`: between the end of
- * one question and the next, by default 100.
- * @returns the answer, or null when time ran out.
- * @throws the signal's reason when it is aborted; whatever `ask` throws.
+ * Polls until the result is not null. The first argument, usually a `Run`, provides the clock and the abort
+ * signal.
+ * @param limit a deadline, or a minimum timeout (see `Clock.workTimeoutMs`).
+ * @param intervalMs the delay between polls, 100 by default.
+ * @returns the result, or null on timeout.
+ * @throws the signal's reason if it is aborted, and anything that `poll` throws.
  */
 export const waitFor = async <T>(
   { clock, signal }: { clock: Clock; signal?: AbortSignal },
-  ask: () => Promise<T | null>,
+  poll: () => Promise<T | null>,
   { intervalMs = 100, ...limit }: { intervalMs?: number } & ({ timeoutMs: number } | { deadline: Date }),
 ): Promise<T | null> => {
-  const leftMs =
+  const remainingMs =
     'deadline' in limit
       ? limit.deadline.getTime() - clock.now().getTime()
       : clock.workTimeoutMs(limit.timeoutMs);
-  const until = clock.monotonicMs() + leftMs;
+  const endMs = clock.monotonicMs() + remainingMs;
   for (;;) {
     signal?.throwIfAborted();
-    const answer = await ask();
-    if (answer !== null) return answer;
-    if (clock.monotonicMs() >= until) return null;
+    const result = await poll();
+    if (result !== null) return result;
+    if (clock.monotonicMs() >= endMs) return null;
     await clock.delay(intervalMs, signal);
   }
 };
 
 /**
- * Waits until a look shows what the operation wanted, and records when that look began.
- * @param look answers nothing, or fails, while it is not so yet.
- * @param late the failure when the time is over.
+ * Waits until a read shows the desired state, and records when that read started.
+ * @param read returns a falsy value or throws a Failure until the state is reached.
  */
-export const untilSeen = async <T>(
+export const waitUntilObserved = async <T>(
   run: Run,
-  look: () => Promise<T | null | undefined | false | ''>,
-  late: () => Failure,
+  read: () => Promise<T | null | undefined | false | ''>,
+  createTimeoutFailure: () => Failure,
   { timeoutMs = 30_000, intervalMs }: { timeoutMs?: number; intervalMs?: number } = {},
 ): Promise<T> => {
-  let began = run.clock.now();
-  const seen = await waitFor(
+  let readStartedAt = run.clock.now();
+  const observed = await waitFor(
     run,
     async () => {
-      began = run.clock.now();
-      return (await look().catch(ignoreFailure)) || null;
+      readStartedAt = run.clock.now();
+      return (await read().catch(ignoreFailure)) || null;
     },
     { timeoutMs, intervalMs },
   );
-  if (seen === null) throw late();
+  if (observed === null) throw createTimeoutFailure();
   run.setUnknown(false);
-  run.observed(began);
-  return seen;
+  run.observed(readStartedAt);
+  return observed;
 };

@@ -8,7 +8,7 @@ import { expect, test } from 'vitest';
 import { BadConfig, flags, readConfig } from '../../agent/config.ts';
 import { lockFolder } from '../../agent/folder-lock.ts';
 import { readUsage } from '../../agent/usage.ts';
-import { allowedNames, groups } from '../../protocol/allow.ts';
+import { allowedNames, allowGroups } from '../../protocol/allow.ts';
 
 const base = { SKEP_AGENT_SERVER: 'wss://server:4000/agent' };
 const read = (environment: Record<string, string>, args: string[] = []) =>
@@ -25,7 +25,7 @@ test('defaults', () => {
     interfaces: null,
     logLevel: 'info',
   });
-  const named = ['services', 'update', 'exec'].flatMap((group) => groups.get(group) ?? []);
+  const named = ['services', 'update', 'exec'].flatMap((group) => allowGroups.get(group) ?? []);
   const off = named.filter((name) => !/^ReadService/.test(name));
   expect([...read({}).allow].sort()).toEqual(allowedNames.filter((name) => !off.includes(name)).sort());
 });
@@ -33,7 +33,7 @@ test('defaults', () => {
 test('services are changed only where that is named, and what reaches into hosts apart', () => {
   const services = read({ SKEP_AGENT_ALLOW: 'services' });
   expect(services.allow).toContain('UpdateService');
-  expect([...services.allow].sort()).toEqual([...(groups.get('services') ?? [])].sort());
+  expect([...services.allow].sort()).toEqual([...(allowGroups.get('services') ?? [])].sort());
   expect(services.allowsPrivileged).toBe(false);
   const privileged = read({ SKEP_AGENT_ALLOW: 'services:privileged' });
   expect([privileged.allow, privileged.allowsPrivileged]).toEqual([services.allow, true]);

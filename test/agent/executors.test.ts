@@ -11,7 +11,7 @@ import { callEngine } from '../../lab/engines/engine-http.ts';
 import { createLab, labFolder, ownPrefix } from '../../lab/engines/lab.ts';
 import type { LabHost } from '../../lab/host.ts';
 import { createWorld } from '../../lab/simulated/world.ts';
-import type { BodyOf, CommandBody } from '../../protocol/commands.ts';
+import type { CommandBody, CommandBodyOf } from '../../protocol/commands.ts';
 import { until } from '../support/until.ts';
 
 interface Rig {
@@ -74,14 +74,17 @@ describe.each([
     if (execute === undefined) throw new Error(`no host ${host}`);
     return execute(body).then(({ result }) => ({ ...result }));
   };
-  const update = (node: string, change: Partial<BodyOf<'UpdateNode'>>): Promise<Record<string, unknown>> =>
+  const update = (
+    node: string,
+    change: Partial<CommandBodyOf<'UpdateNode'>>,
+  ): Promise<Record<string, unknown>> =>
     run(0, { kind: 'UpdateNode', node, setLabels: [], removeLabels: [], ...change });
   const readNode = async (id: string): Promise<Record<string, unknown>> => {
     const { nodes } = await run(0, { kind: 'ReadCluster' });
     const found = Array.isArray(nodes) ? nodes.find((node) => node.ID === id) : undefined;
     return found ?? {};
   };
-  const initBody = (host: number): BodyOf<'InitSwarm'> => ({
+  const initBody = (host: number): CommandBodyOf<'InitSwarm'> => ({
     kind: 'InitSwarm',
     advertiseAddr: addresses[host] ?? '',
     listenAddr: '0.0.0.0:2377',
@@ -89,7 +92,7 @@ describe.each([
   });
   const joinBody = async (host: number, role: 'worker' | 'manager', token?: string) => {
     const read = await run(0, { kind: 'ReadJoinToken', role });
-    const body: BodyOf<'JoinSwarm'> = {
+    const body: CommandBodyOf<'JoinSwarm'> = {
       kind: 'JoinSwarm',
       token: token ?? String(read.token),
       remoteAddrs: [String(read.address)],

@@ -1,6 +1,6 @@
 // Checks a history line by line, without a server and without a database: chain, seals, signed heads, heads of agents.
 
-import { headText } from '../../../protocol/head-text.ts';
+import { formatAuditHead } from '../../../protocol/head-text.ts';
 import type { SignedHead } from '../../../protocol/messages.ts';
 import { isSigned } from '../../../shared/signature.ts';
 import { type ChainedContent, hashOf } from '../chain.ts';
@@ -113,7 +113,7 @@ export const createCheck = ({
   const takeHead = (head: SignedHead): void => {
     signedHeads += 1;
     lastHead = Math.max(lastHead, head.seq);
-    if (key !== null && !isSigned(key, headText(head), head.signature))
+    if (key !== null && !isSigned(key, formatAuditHead(head), head.signature))
       fault(head.seq, 'its signed head has an invalid signature');
     if (previous?.seq === head.seq && previous.hash !== head.hash)
       fault(head.seq, 'the server’s signed head has another hash for it');
@@ -167,7 +167,7 @@ export const createCheck = ({
       let [contradicted, branched, notReached] = [0, 0, 0];
       const contradict = (one: { head: SignedHead; from: string }, what: string): void => {
         const { head, from } = one;
-        if (key !== null && !isSigned(key, headText(head), head.signature))
+        if (key !== null && !isSigned(key, formatAuditHead(head), head.signature))
           return void notes.push(`${from}: the server did not sign its head of record ${head.seq}`);
         if (
           generation !== null &&

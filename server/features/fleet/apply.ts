@@ -6,7 +6,7 @@ import { hints } from '../../../shared/hints.ts';
 import { scrub } from '../../../shared/secrets.ts';
 import { type Authorize, defineAction, type Run } from '../../operations/action.ts';
 import type { Operation, Target } from '../../operations/operation.ts';
-import { skipRest } from '../../operations/skip-rest.ts';
+import { skipPendingTargets } from '../../operations/skip-rest.ts';
 import { Failure } from '../../platform/failure.ts';
 import {
   type ApplyFleetDeps,
@@ -90,7 +90,7 @@ const executeSteps = async (deps: ApplyFleetDeps, run: Run, plan: ApplyPlan): Pr
     await Promise.all(Array.from({ length: maxParallelSteps }, runWorker));
     first = end;
   }
-  skipRest(run);
+  skipPendingTargets(run);
 };
 
 export const applyFleetAction = (deps: ApplyFleetDeps) => {

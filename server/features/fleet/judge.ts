@@ -3,7 +3,7 @@
 import type { ValidationResult } from '../../operations/action.ts';
 import { type Guard, guardNames, type Operation, type Warning } from '../../operations/operation.ts';
 import type { Operations } from '../../operations/operations.ts';
-import { together } from '../../operations/verdict.ts';
+import { mergeGuards } from '../../operations/verdict.ts';
 import { Failure } from '../../platform/failure.ts';
 import { getRequester } from './child.ts';
 import type { Difference, FleetPlan, FleetStep } from './fleet-plan.ts';
@@ -93,7 +93,7 @@ export const validateSteps = async (
         failure.hint,
       );
   }
-  const result = { guards: together(guards), warnings };
+  const result = { guards: mergeGuards(guards), warnings };
   if (refusal === null) return result;
   // A refused operation still reports all guards and warnings.
   Object.assign(operation, result);

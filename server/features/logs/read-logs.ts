@@ -1,5 +1,5 @@
 // Logs of many tasks as one: read where each ran, merged by time, and followed to the tasks that take their places.
-import { leastWindow } from '../../../protocol/channel.ts';
+import { minWindowSize } from '../../../protocol/channel.ts';
 import type { LogPosition } from '../../../protocol/streams.ts';
 import { Failure, toFailureInfo } from '../../platform/failure.ts';
 import { type LogCursor, writeCursor } from './cursor.ts';
@@ -57,7 +57,7 @@ export const createReadLogs = (deps: TaskDeps & TaskLogDeps): ReadLogs => {
         tell({ code: 'ENGINE_TIMEOUT', message: `node ${node} does not answer`, node, taskId: id }),
     });
     const add = (tasks: readonly PlacedTask[]): void => {
-      const window = Math.min(maxWindow, Math.max(leastWindow, Math.floor(heldSize / tasks.length)));
+      const window = Math.min(maxWindow, Math.max(minWindowSize, Math.floor(heldSize / tasks.length)));
       for (const task of tasks) {
         if (known.has(task.id)) continue;
         known.add(task.id);

@@ -4,7 +4,7 @@
 import { hints } from '../../../shared/hints.ts';
 import { offline, whySilent } from '../../hosts/host.ts';
 import type { Run } from '../../operations/action.ts';
-import { deadlineOf, waitFor } from '../../operations/wait.ts';
+import { computeDeadline, waitFor } from '../../operations/wait.ts';
 import { catchFailure, Failure } from '../../platform/failure.ts';
 import { isReachable } from '../../swarm/clusters/health/quorum.ts';
 import type { MaintenanceDeps } from './parts.ts';
@@ -70,7 +70,7 @@ export const awaitBack = (
 ): Promise<boolean> =>
   run.step('back', nodeId, async (tell) => {
     const from = new Date(work.wentOn?.at ?? work.since);
-    const deadline = deadlineOf(run.clock, from, plan.backDeadlineSeconds);
+    const deadline = computeDeadline(run.clock, from, plan.backDeadlineSeconds);
     let why = 'it was not checked';
     const seen = await waitFor<Date | 'cancelled'>(
       run,

@@ -4,7 +4,7 @@
 import type { Run } from '../../operations/action.ts';
 import type { Target } from '../../operations/operation.ts';
 import { skipTarget } from '../../operations/skip-rest.ts';
-import { deadlineOf } from '../../operations/wait.ts';
+import { computeDeadline } from '../../operations/wait.ts';
 import { setAvailability } from '../../swarm/nodes/availability.ts';
 import { awaitEmpty, restore } from '../../swarm/nodes/empty.ts';
 import { presentNodes } from '../../swarm/nodes/plan.ts';
@@ -32,7 +32,7 @@ const drain = (
       tell('it was Down, so its tasks already run elsewhere');
       return true;
     }
-    const deadline = deadlineOf(run.clock, new Date(work.since), plan.drainDeadlineSeconds);
+    const deadline = computeDeadline(run.clock, new Date(work.since), plan.drainDeadlineSeconds);
     const emptied = await awaitEmpty(deps, run, clusterId, nodeId, deadline, (left) => {
       if (left > 0) tell(`${left} tasks are left`);
     });

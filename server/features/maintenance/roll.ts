@@ -2,8 +2,8 @@
 // https://docs.docker.com/engine/swarm/admin_guide/#maintain-the-quorum-of-managers
 import { defineAction, type Run } from '../../operations/action.ts';
 import type { Target } from '../../operations/operation.ts';
-import { skipRest } from '../../operations/skip-rest.ts';
-import { together } from '../../operations/verdict.ts';
+import { skipPendingTargets } from '../../operations/skip-rest.ts';
+import { mergeGuards } from '../../operations/verdict.ts';
 import { quorumNow, quorumOf } from '../../swarm/clusters/health/quorum.ts';
 import { presentNodes } from '../../swarm/nodes/plan.ts';
 import { impactOf } from '../../swarm/nodes/role-rules.ts';
@@ -57,7 +57,7 @@ const roll = async (deps: MaintenanceDeps, run: Run, plan: Plan): Promise<void> 
       if (turn === null) break;
       await start(turn);
     }
-    skipRest(run);
+    skipPendingTargets(run);
   } finally {
     await Promise.allSettled(works);
   }
@@ -82,7 +82,7 @@ export const rollMaintenanceAction = (deps: MaintenanceDeps) =>
       const { managers: all, reachable } = before;
       return {
         impact: impactOf(before, quorumOf(all, managers.length > 0 ? reachable - 1 : reachable)),
-        guards: together(
+        guards: mergeGuards(
           targets.flatMap((node) => [
             ...deps.guards.validate(operation, nodes, [node]),
             ...judgeTolerance(nodes, node),

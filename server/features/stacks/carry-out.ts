@@ -8,8 +8,8 @@ import type { Finding } from '../../../shared/spec-policy/finding.ts';
 import type { Made, MadeFile, Stack } from '../../../stack-file/stack.ts';
 import type { Run } from '../../operations/action.ts';
 import type { Operation, Target } from '../../operations/operation.ts';
-import { skipRest } from '../../operations/skip-rest.ts';
-import { deadlineOf } from '../../operations/wait.ts';
+import { skipPendingTargets } from '../../operations/skip-rest.ts';
+import { computeDeadline } from '../../operations/wait.ts';
 import { Failure, ignoreFailure } from '../../platform/failure.ts';
 import { startInSlices } from '../../platform/time-slices.ts';
 import { requiredAllowances } from '../../swarm/clusters/object-rules/host-access.ts';
@@ -117,7 +117,7 @@ export const awaitTasks = async (
 ): Promise<void> => {
   const serviceId = target.id ?? '';
   if (plan.detach) return run.skip('converge', serviceId, 'the caller does not wait for tasks');
-  const deadline = deadlineOf(run.clock, run.operation.startedAt, plan.deadlineSeconds);
+  const deadline = computeDeadline(run.clock, run.operation.startedAt, plan.deadlineSeconds);
   const expected = { clusterId: plan.clusterId, serviceId, deadline, known, earlier, unchanged };
   await run.step('converge', serviceId, (tell) =>
     converge(parts.services, run, target, expected, tell, (done, total) => told(serviceId, done, total)),
@@ -246,7 +246,7 @@ const deploy = async (context: Context, stack: Stack): Promise<void> => {
       ),
     );
   }
-  if (hasFailed(run.operation)) return skipRest(run);
+  if (hasFailed(run.operation)) return skipPendingTargets(run);
   const services = targets.filter(({ kind }) => kind === 'SERVICE');
   const [desired, current] = [byName(stack.services), byName(present.services)];
   const steps = byName(context.steps.filter(({ kind }) => kind === 'SERVICE'));

@@ -1,7 +1,7 @@
 // rollbackStack: takes the last deployment of a stack back, service by service, as --rollback-on-failure does.
 import * as z from 'zod';
 import type { Action } from '../../operations/action.ts';
-import { skipRest } from '../../operations/skip-rest.ts';
+import { skipPendingTargets } from '../../operations/skip-rest.ts';
 import type { Database } from '../../platform/database/database.ts';
 import { Failure } from '../../platform/failure.ts';
 import { findWritableCluster, getWritableCluster } from '../../swarm/clusters/find.ts';
@@ -100,7 +100,7 @@ export const rollbackStackAction = (deps: StacksDeps & { db: Database }): Action
         await restoreOne(limited, run, plan, done, one, { told: (now, all) => sum(done.id, now, all) });
       });
     await Promise.all(targets.filter(isService).map(restore));
-    if (targets.some(({ state }) => state === 'FAILED' || state === 'UNKNOWN')) skipRest(run);
+    if (targets.some(({ state }) => state === 'FAILED' || state === 'UNKNOWN')) skipPendingTargets(run);
     for (const target of targets) await restore(target);
     run.observed(deps.clock.now());
   },

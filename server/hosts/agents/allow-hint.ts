@@ -1,11 +1,17 @@
 // What to type so that an agent carries out more than it does: the whole value of SKEP_AGENT_ALLOW, which replaces the old one.
-import { engineControl, groups, offByDefault, privileged, readingServices } from '../../../protocol/allow.ts';
+import {
+  allowGroups,
+  engineControlGrant,
+  groupsOffByDefault,
+  privilegedGrant,
+  serviceReadCommands,
+} from '../../../protocol/allow.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { Host } from '../host.ts';
 
 /** By name. */
-const names = [...groups.keys()];
-const commandsOf = (group: string): readonly string[] | undefined => groups.get(group);
+const names = [...allowGroups.keys()];
+const commandsOf = (group: string): readonly string[] | undefined => allowGroups.get(group);
 
 const groupOf = (name: string): string => names.find((group) => commandsOf(group)?.includes(name)) ?? name;
 
@@ -18,15 +24,20 @@ export const allowValue = (allow: readonly string[], lacking: readonly string[])
   const onlyReads = allow.every((name) => name.startsWith('Read'));
   const words = [...allow, ...lacking.map((name) => (onlyReads ? name : groupOf(name)))];
   const held = new Set(words.flatMap((word) => commandsOf(word) ?? [word]));
-  const right = [engineControl, privileged].find((name) => held.has(name));
+  const right = [engineControlGrant, privilegedGrant].find((name) => held.has(name));
   const whole = names.filter((group) => commandsOf(group)?.every((each) => held.has(each)));
-  const isOff = (group: string): boolean => offByDefault.has(group);
+  const isOff = (group: string): boolean => groupsOffByDefault.has(group);
   const isDefault = names.every((group) => isOff(group) || whole.includes(group));
   // An agent of before reading services was allowed by default does not hold them.
-  const inDefault = isDefault ? allow.filter((name) => readingServices.some((each) => each === name)) : [];
+  const inDefault = isDefault
+    ? allow.filter((name) => serviceReadCommands.some((each) => each === name))
+    : [];
   const single = [...held].filter(
     (name) =>
-      !whole.includes(groupOf(name)) && !inDefault.includes(name) && name !== right && name !== privileged,
+      !whole.includes(groupOf(name)) &&
+      !inDefault.includes(name) &&
+      name !== right &&
+      name !== privilegedGrant,
   );
   const rest = isDefault ? ['default'] : whole.filter((group) => !isOff(group));
   const more = whole

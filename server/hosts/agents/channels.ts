@@ -1,5 +1,10 @@
 // Channels to agents (protocol/channel.ts): opened here, and what comes over each finds its way to who opened it.
-import { type Channel, type ChannelMessage, createChannel, leastWindow } from '../../../protocol/channel.ts';
+import {
+  type Channel,
+  type ChannelMessage,
+  createChannel,
+  minWindowSize,
+} from '../../../protocol/channel.ts';
 import type { ServerChannel, StreamBody, StreamName } from '../../../protocol/streams.ts';
 import { Failure, isFailureCode } from '../../platform/failure.ts';
 import { uuidv7 } from '../../platform/ids.ts';
@@ -35,7 +40,7 @@ const purposes: Readonly<Record<StreamName, string>> = {
 export const createChannels = (links: Links): Channels => {
   const open = new WeakMap<Link, Map<string, Channel>>();
   return {
-    open: (host, body, window = leastWindow) => {
+    open: (host, body, window = minWindowSize) => {
       const link = links.of(host.id);
       if (!link?.isHeard())
         throw new Failure('HOST_OFFLINE', `the agent of ${host.name} is not connected`, 'start the agent');

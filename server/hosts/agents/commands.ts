@@ -6,7 +6,7 @@ import {
   type CommandBody,
   type CommandName,
   type NamedCommand,
-  openArguments,
+  omitSecretArguments,
   redactArguments,
   redactCommandError,
 } from '../../../protocol/commands.ts';
@@ -292,7 +292,7 @@ export const createCommands = ({
       if (earlier?.endedAt) return parse(resultOf(earlier));
       if (earlier) {
         // Earlier versions hashed the arguments with the values of driver options.
-        const hashes = [args.argsHash, told(body, openArguments(body)).argsHash];
+        const hashes = [args.argsHash, told(body, omitSecretArguments(body)).argsHash];
         return hashes.includes(earlier.argsHash) ? send(earlier.hostId, earlier.id) : parse(otherThanBefore);
       }
       if (isMasked) throw optionsLost();

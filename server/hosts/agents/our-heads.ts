@@ -1,6 +1,6 @@
 // Whether a head of the history that an agent shows is one that this server signed.
 import { LRUCache } from 'lru-cache';
-import { headText } from '../../../protocol/head-text.ts';
+import { formatAuditHead } from '../../../protocol/head-text.ts';
 import type { SignedHead } from '../../../protocol/messages.ts';
 import { isSigned } from '../../../shared/signature.ts';
 import type { ServerIdentity } from './server-identity.ts';
@@ -15,7 +15,7 @@ export const createIsOurHead = ({ id, publicKey }: ServerIdentity): IsOurHead =>
   const known = new LRUCache<string, true>({ max: maxKnown });
   return (head) => {
     if (head.server !== id) return false;
-    const text = headText(head);
+    const text = formatAuditHead(head);
     const key = `${text}\n${head.signature}`;
     if (known.has(key)) return true;
     const isOurs = isSigned(publicKey, text, head.signature);

@@ -1,14 +1,14 @@
 // Ports between hosts, asked of both ends: one agent answers for a few seconds while the others send.
 
 import { randomBytes } from 'node:crypto';
-import type { BodyOf } from '../../../protocol/commands.ts';
+import type { CommandBodyOf } from '../../../protocol/commands.ts';
 import type { InterfaceMtu, ListeningPoint, ProbeOutcome } from '../../../protocol/results/probes.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { Commands } from '../agents/commands.ts';
 import type { Hosts } from '../registry.ts';
 
 /** A port of a host that a preflight asks about. */
-type ProbePoint = BodyOf<'AnswerProbes'>['points'][number];
+type ProbePoint = CommandBodyOf<'AnswerProbes'>['points'][number];
 
 /** One end of a probe. */
 export type ProbeEnd = {

@@ -1,7 +1,7 @@
 // The live feed of hosts.
 
 import { builder } from '../../graphql/builder.ts';
-import { type ChangeEvent, ChangeEventRef, changeSubscription } from '../../operations/schema/events.ts';
+import { addChangeSubscription, type ChangeEvent, ChangeEventRef } from '../../operations/schema/events.ts';
 import type { HostScalars } from '../host.ts';
 import { HostStatusEnum } from './enums.ts';
 import { HostFilter, hostMatches } from './filter.ts';
@@ -29,7 +29,7 @@ const HostEvent = builder
     }),
   });
 
-changeSubscription('hostChanged', {
+addChangeSubscription('hostChanged', {
   type: HostEvent,
   topic: 'HOST',
   permission: 'host:read',

@@ -1,4 +1,4 @@
-// The field that leads from a record to its operation.
+// Adds the field that links an audit record to its operation.
 
 import { AuditRecordRef } from '../../audit/schema/record.ts';
 import { builder, guarded } from '../../graphql/builder.ts';

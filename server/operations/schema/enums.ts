@@ -1,4 +1,4 @@
-// Enums of operations and events.
+// GraphQL enums for operations and events.
 
 import { finalStates, openStates } from '../../../shared/operation-states.ts';
 import { builder } from '../../graphql/builder.ts';

@@ -1,4 +1,4 @@
-// What every event tells, and the live feed of operations.
+// Defines the `Event` interface, a helper for change subscriptions, and the `operationChanged` subscription.
 
 import type { ArgBuilder, InputFieldMap, InputShapeFromFields, ObjectRef } from '@pothos/core';
 import { redact } from '../../../shared/redact.ts';
@@ -12,7 +12,7 @@ import { EventKindEnum } from './enums.ts';
 import { OperationFilter, operationMatches } from './filter.ts';
 import { OperationRef } from './operation.ts';
 
-/** What every event tells, whatever it is of. */
+/** The fields that all events have in common. */
 export type ChangeEvent = {
   cursor: string;
   at: Date;
@@ -38,11 +38,14 @@ export const ChangeEventRef = builder.interfaceRef<ChangeEvent>('Event').impleme
   }),
 });
 
-/** The event of a stream's item, and what it is of. @throws the Failure that ended the stream. */
-export const changeEvent = <Of>(
+/**
+ * Converts a stream item to an event. `of` is the changed object.
+ * @throws the Failure that ended the stream.
+ */
+export const toChangeEvent = <Subject>(
   item: EventOrFailure,
   { events }: Context,
-): ChangeEvent & { subjectId: string; clusterId: string | null; of: Of } => {
+): ChangeEvent & { subjectId: string; clusterId: string | null; of: Subject } => {
   const { seq, at, kind, subjectId, clusterId, after, changes, operationId } = eventOf(item);
   return {
     cursor: events.cursorOf(seq),
@@ -52,17 +55,17 @@ export const changeEvent = <Of>(
     clusterId,
     changes,
     operationId,
-    of: after as Of,
+    of: after as Subject,
   };
 };
 
 type Types = typeof builder.$inferSchemaTypes;
 
 /**
- * A subscription to the events of a topic: `name(…args, after: String): Event!`.
- * @param matches asked of the thing before and after the change: one of the two suffices.
+ * Adds a subscription to the events of a topic: `name(…args, after: String): Event!`.
+ * @param matches is applied to the object before and after the change. One match is enough.
  */
-export const changeSubscription = <Scalars, Args extends InputFieldMap>(
+export const addChangeSubscription = <Scalars, Args extends InputFieldMap>(
   name: string,
   {
     type,
@@ -71,7 +74,7 @@ export const changeSubscription = <Scalars, Args extends InputFieldMap>(
     description,
     args,
     matches,
-    resolve = (item, context) => changeEvent<Scalars>(item, context),
+    resolve = (item, context) => toChangeEvent<Scalars>(item, context),
   }: {
     type: ObjectRef<Types, ChangeEvent & { of: Scalars }>;
     topic: Topic;
@@ -79,7 +82,7 @@ export const changeSubscription = <Scalars, Args extends InputFieldMap>(
     description: string;
     args: (arg: ArgBuilder<Types>) => Args;
     matches: (scalars: Scalars, args: InputShapeFromFields<Args>) => boolean;
-    /** Of an event that tells more, or less, than others. */
+    /** Overrides the resolver, for events that expose more or less than the default. */
     resolve?: (item: EventOrFailure, context: Context) => object;
   },
 ): void =>
@@ -88,12 +91,12 @@ export const changeSubscription = <Scalars, Args extends InputFieldMap>(
       type,
       ...guarded(permission, description),
       args: { ...args(t.arg), after: t.arg.string() },
-      subscribe: (_: unknown, { after, ...given }: { after?: string | null }, context: Context) =>
+      subscribe: (_: unknown, { after, ...filterArgs }: { after?: string | null }, context: Context) =>
         changeStream(context, {
           topic,
           permission,
           after,
-          matches: (scalars: Scalars) => matches(scalars, given as InputShapeFromFields<Args>),
+          matches: (scalars: Scalars) => matches(scalars, filterArgs as InputShapeFromFields<Args>),
         }),
       resolve: (item: EventOrFailure, _: unknown, context: Context) => resolve(item, context),
     } as never),
@@ -107,7 +110,7 @@ const OperationEvent = builder.objectRef<ChangeEvent & { of: Operation }>('Opera
   }),
 });
 
-changeSubscription('operationChanged', {
+addChangeSubscription('operationChanged', {
   type: OperationEvent,
   topic: 'OPERATION',
   permission: 'operation:read',

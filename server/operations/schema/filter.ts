@@ -1,4 +1,4 @@
-// The filter of operations, as an input and as a rule.
+// The `OperationFilter` input type and its predicate.
 
 import { isOpen } from '../../../shared/operation-states.ts';
 import { builder } from '../../graphql/builder.ts';

@@ -1,4 +1,4 @@
-// What an operation means in numbers.
+// The `Impact` type: the expected effect of an operation in numbers.
 import { builder } from '../../graphql/builder.ts';
 import type { Impact } from '../operation.ts';
 

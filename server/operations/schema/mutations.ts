@@ -1,4 +1,4 @@
-// Mutations that belong to no other slice: of the history and of operations themselves.
+// Mutations for the audit log and for operations themselves, which belong to no other slice.
 import { operationMutation } from './operation-mutation.ts';
 
 operationMutation('sealAudit', {

@@ -1,4 +1,4 @@
-// What to do next about something that is wrong.
+// The `NextStep` type: a suggested fix for a problem.
 import { builder } from '../../graphql/builder.ts';
 import type { NextStep } from '../next-step.ts';
 

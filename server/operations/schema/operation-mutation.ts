@@ -1,4 +1,4 @@
-// How a mutation becomes an operation: its input, its field, its call.
+// Helpers that expose an action as a GraphQL mutation.
 
 import type { FieldMap } from '@pothos/core';
 import { builder, type guarded } from '../../graphql/builder.ts';
@@ -11,11 +11,14 @@ type Types = typeof builder.$inferSchemaTypes;
 export type InputFields = PothosSchemaTypes.InputFieldBuilder<Types, 'InputObject'>;
 type Permission = Parameters<typeof guarded>[0];
 
-/** How a mutation is answered. `secret`: what its action returned; null until it has succeeded, and on a retry. */
-export type Answered<Secret> = { operation: Operation; secret: Secret | null };
+/**
+ * The result of a mutation. `secret` is the action's return value. It is null until the operation succeeds,
+ * and on a retry.
+ */
+export type MutationResult<Secret> = { operation: Operation; secret: Secret | null };
 
-/** An input type with the fields that every mutation has beside its own. */
-const actionInput = <Fields extends object>(name: string, fields: (t: InputFields) => Fields) =>
+/** Defines an input type with the action's fields plus those that all mutations share. */
+const defineActionInput = <Fields extends object>(name: string, fields: (t: InputFields) => Fields) =>
   builder.inputType(name, {
     fields: (t: InputFields) =>
       ({
@@ -34,15 +37,15 @@ const actionInput = <Fields extends object>(name: string, fields: (t: InputField
       }) as never,
   });
 
-type Mutation = { permission: Permission; description: string; fields: (t: InputFields) => object };
+type MutationOptions = { permission: Permission; description: string; fields: (t: InputFields) => object };
 
 const addMutation = (
   name: string,
-  { permission, description, fields }: Mutation,
+  { permission, description, fields }: MutationOptions,
   type: object,
-  answerOf: (answered: Answered<never>) => object,
+  toResponse: (result: MutationResult<never>) => object,
 ): void => {
-  const input = actionInput(`${name.charAt(0).toUpperCase()}${name.slice(1)}Input`, fields);
+  const input = defineActionInput(`${name.charAt(0).toUpperCase()}${name.slice(1)}Input`, fields);
   builder.mutationField(name, (t) =>
     t.field({
       type,
@@ -50,28 +53,33 @@ const addMutation = (
       args: { input: t.arg({ type: input, required: true }) },
       resolve: async (_: unknown, args: { input: object }, { operations, requester }: Context) => {
         const { operation, secret } = await operations.perform(requester, name, { ...args.input });
-        return answerOf({ operation: asOwnResponse(operation), secret } as Answered<never>);
+        return toResponse({ operation: asOwnResponse(operation), secret } as MutationResult<never>);
       },
     } as never),
   );
 };
 
-/** The mutation of an action: `name(input: NameInput!): Operation!`. */
-export const operationMutation = (name: string, mutation: Mutation): void =>
+/** Adds the mutation for an action: `name(input: NameInput!): Operation!`. */
+export const operationMutation = (name: string, mutation: MutationOptions): void =>
   addMutation(name, mutation, OperationRef, ({ operation }) => operation);
 
-/** The same for an action that answers more: `name(input: NameInput!): NamePayload!`, with these fields beside `operation`. */
+/**
+ * Adds the mutation for an action that returns extra data: `name(input: NameInput!): NamePayload!`. The
+ * payload has `operation` and the fields from `payload`.
+ */
 export const payloadMutation = <Secret>(
   name: string,
   {
     payload,
     ...mutation
-  }: Mutation & { payload: (t: PothosSchemaTypes.ObjectFieldBuilder<Types, Answered<Secret>>) => FieldMap },
+  }: MutationOptions & {
+    payload: (t: PothosSchemaTypes.ObjectFieldBuilder<Types, MutationResult<Secret>>) => FieldMap;
+  },
 ): void => {
   const type = builder
-    .objectRef<Answered<Secret>>(`${name.charAt(0).toUpperCase()}${name.slice(1)}Payload`)
+    .objectRef<MutationResult<Secret>>(`${name.charAt(0).toUpperCase()}${name.slice(1)}Payload`)
     .implement({
       fields: (t) => ({ operation: t.expose('operation', { type: OperationRef }), ...payload(t) }),
     });
-  addMutation(name, mutation, type, (answered) => answered);
+  addMutation(name, mutation, type, (result) => result);
 };

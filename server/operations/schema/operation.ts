@@ -1,4 +1,4 @@
-// An operation and its parts: targets, steps, guards, warnings, progress.
+// The `Operation` type with its targets, steps, guards, warnings and progress.
 
 import { redact } from '../../../shared/redact.ts';
 import { ActorRef, AuditRecordRef, FailureRef } from '../../audit/schema/record.ts';

@@ -1,4 +1,4 @@
-// Queries of operations.
+// The `operations` and `operation` queries.
 import type { Operation as Row } from '../../../prisma/generated/client.ts';
 import { finalStates, openStates } from '../../../shared/operation-states.ts';
 import { builder, guarded, keysetArgs } from '../../graphql/builder.ts';
@@ -62,10 +62,10 @@ builder.queryFields((t) => ({
     ...guarded('operation:read', 'One operation. Null if it does not exist or you may not see it.'),
     args: { id: t.arg.id({ required: true }) },
     resolve: async (_, { id }, { operations, holders, requester }) => {
-      const found = await operations.find(id);
+      const operation = await operations.find(id);
       const { actor } = requester;
-      if (!found || !holders.authorize(actor, 'operation:read', found.clusterId)) return null;
-      return holders.stacksOf(actor) === null || found.actor.id === actor.id ? found : null;
+      if (!operation || !holders.authorize(actor, 'operation:read', operation.clusterId)) return null;
+      return holders.stacksOf(actor) === null || operation.actor.id === actor.id ? operation : null;
     },
   }),
 }));

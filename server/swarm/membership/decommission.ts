@@ -7,7 +7,7 @@ import { defineAction, type Run, type ValidationResult } from '../../operations/
 import { optional } from '../../operations/input.ts';
 import type { Operation, Target } from '../../operations/operation.ts';
 import { skipTarget } from '../../operations/skip-rest.ts';
-import { deadlineOf } from '../../operations/wait.ts';
+import { computeDeadline } from '../../operations/wait.ts';
 import { Failure, needsPermission } from '../../platform/failure.ts';
 import { isFormerManager } from '../clusters/cluster.ts';
 import type { Availability, NodeObservation } from '../clusters/observe/observation.ts';
@@ -139,7 +139,7 @@ export const decommissionNodesAction = (deps: MembershipDeps & DrainDeps) => {
       ? 'CANCELLED'
       : await run.step('drain', id, async () => {
           if (node.availability !== 'DRAIN') await setAvailability(deps, run, plan.clusterId, id, 'DRAIN');
-          const deadline = deadlineOf(clock, new Date(since), plan.deadlineSeconds);
+          const deadline = computeDeadline(clock, new Date(since), plan.deadlineSeconds);
           return awaitEmpty(deps, run, plan.clusterId, id, deadline, told);
         });
     if (emptied === 'EMPTY' && !run.cancel.aborted) return true;

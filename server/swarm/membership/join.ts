@@ -18,7 +18,7 @@ import {
 } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import type { Guard, Warning } from '../../operations/operation.ts';
-import { untilSeen } from '../../operations/wait.ts';
+import { waitUntilObserved } from '../../operations/wait.ts';
 import { Failure, ignoreFailure } from '../../platform/failure.ts';
 import {
   checkAddressIsLocal,
@@ -195,7 +195,7 @@ export const joinHostsAction = (deps: MembershipDeps) => {
       workTimeoutMs: joinPatienceMs,
     });
     if (outcome === 'DONE') return result.nodeId;
-    return untilSeen(
+    return waitUntilObserved(
       run,
       async () => {
         await read.fresh(plan.cluster).catch(ignoreFailure);
@@ -219,7 +219,7 @@ export const joinHostsAction = (deps: MembershipDeps) => {
   };
 
   const appeared = (run: Run, plan: Plan, hostId: string, nodeId: string) =>
-    untilSeen(
+    waitUntilObserved(
       run,
       async () => {
         const node = (await read.fresh(plan.cluster)).nodes.find(({ id }) => id === nodeId);

@@ -9,7 +9,7 @@ import { defineAction, type Run, type ValidationResult } from '../../operations/
 import { optional } from '../../operations/input.ts';
 import type { Target } from '../../operations/operation.ts';
 import { checkGuards } from '../../operations/verdict.ts';
-import { untilSeen } from '../../operations/wait.ts';
+import { waitUntilObserved } from '../../operations/wait.ts';
 import { Failure, needsPermission } from '../../platform/failure.ts';
 import type { Cluster } from '../clusters/cluster.ts';
 import { checkWritable } from '../clusters/find.ts';
@@ -77,7 +77,7 @@ export const leaveOne = async (
       step: `leave:${hostId}`,
       body: { kind: 'LeaveSwarm', nodeId, force },
     });
-    await untilSeen(
+    await waitUntilObserved(
       run,
       async () => deps.hosts.find(hostId)?.report?.swarm?.localState === 'INACTIVE',
       () => new Failure('OUTCOME_UNKNOWN', 'the host did not leave in time', 'check the host: skep host ls'),
@@ -94,7 +94,7 @@ export const awaitDown = async (
   nodeId: string,
 ): Promise<void> => {
   await run.step('await down', nodeId, async () => {
-    await untilSeen(
+    await waitUntilObserved(
       run,
       async () => {
         const node = (await deps.read.fresh(clusterId)).nodes.find(({ id }) => id === nodeId);

@@ -7,7 +7,7 @@ import { changeHost } from '../../hosts/agents/commands.ts';
 import type { Host } from '../../hosts/host.ts';
 import { defineAction, type Run, type ValidationResult } from '../../operations/action.ts';
 import type { Guard, Warning } from '../../operations/operation.ts';
-import { untilSeen } from '../../operations/wait.ts';
+import { waitUntilObserved } from '../../operations/wait.ts';
 import { Failure } from '../../platform/failure.ts';
 import { checkAddressIsLocal, defaultListenAddr, joinAddressFields } from '../clusters/actions/init.ts';
 import { rotationsOf } from '../clusters/changes/ca-rotation.ts';
@@ -166,7 +166,7 @@ export const recoverClusterAction = (deps: MembershipDeps) => {
     );
 
   const observe = (run: Run, plan: Plan, unknown: boolean) =>
-    untilSeen(
+    waitUntilObserved(
       run,
       async () => {
         const { nodes } = await read.through(plan.cluster, findHost(hosts, plan.host, null));

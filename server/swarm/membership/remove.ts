@@ -8,7 +8,7 @@ import { defineAction, type Run, type ValidationResult } from '../../operations/
 import { optional } from '../../operations/input.ts';
 import type { Warning } from '../../operations/operation.ts';
 import { checkGuards } from '../../operations/verdict.ts';
-import { untilSeen } from '../../operations/wait.ts';
+import { waitUntilObserved } from '../../operations/wait.ts';
 import { Failure } from '../../platform/failure.ts';
 import { isFormerManager } from '../clusters/cluster.ts';
 import { changeThroughManager } from '../clusters/managers/change-through-manager.ts';
@@ -77,7 +77,7 @@ export const removeOne = async (
     ),
   );
   await run.step('observe', nodeId, async () => {
-    await untilSeen(
+    await waitUntilObserved(
       run,
       async () => !(await deps.read.fresh(clusterId)).nodes.some(({ id }) => id === nodeId),
       () =>

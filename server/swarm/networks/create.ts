@@ -12,7 +12,7 @@ import type { Hosts } from '../../hosts/registry.ts';
 import { type Authorize, defineAction, type Run } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import type { Warning } from '../../operations/operation.ts';
-import { untilSeen } from '../../operations/wait.ts';
+import { waitUntilObserved } from '../../operations/wait.ts';
 import { diffValues } from '../../platform/changes.ts';
 import { Failure, nameTaken } from '../../platform/failure.ts';
 import {
@@ -185,7 +185,7 @@ export const createNetworkAction = (deps: NetworkDeps) => {
   const { clusters, scopeOf } = deps;
 
   const observe = async (run: Run, plan: Plan, networkId: string | null): Promise<Network> => {
-    const seen = await untilSeen(
+    const seen = await waitUntilObserved(
       run,
       async () => {
         const { networks } = await readNetworks(deps, plan.cluster, true);

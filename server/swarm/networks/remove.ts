@@ -2,7 +2,7 @@
 
 import * as z from 'zod';
 import { defineAction } from '../../operations/action.ts';
-import { untilSeen } from '../../operations/wait.ts';
+import { waitUntilObserved } from '../../operations/wait.ts';
 import { Failure } from '../../platform/failure.ts';
 import { findWritableCluster, getWritableCluster } from '../clusters/find.ts';
 import { changeThroughManager } from '../clusters/managers/change-through-manager.ts';
@@ -57,7 +57,7 @@ export const removeNetworkAction = (deps: ObjectDeps) =>
           changeThroughManager(deps, run, cluster, { step: 'remove', body }, tell),
         );
         await run.step('observe', networkId, async () => {
-          await untilSeen(
+          await waitUntilObserved(
             run,
             async () =>
               !(await readNetworks(deps, cluster, true)).networks.some(({ id }) => id === networkId),

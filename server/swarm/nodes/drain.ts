@@ -7,7 +7,7 @@ import { optional } from '../../operations/input.ts';
 import type { Target } from '../../operations/operation.ts';
 import { skipTarget } from '../../operations/skip-rest.ts';
 import { checkGuards } from '../../operations/verdict.ts';
-import { deadlineOf } from '../../operations/wait.ts';
+import { computeDeadline } from '../../operations/wait.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { Availability } from '../clusters/observe/observation.ts';
 import { setAvailability } from './availability.ts';
@@ -59,7 +59,7 @@ export const drainNodesAction = (deps: DrainDeps) => {
   ): Promise<void> => {
     const { clusterId } = plan;
     const earlier = plan.earlier[nodeId] ?? 'ACTIVE';
-    const deadline = deadlineOf(clock, run.operation.startedAt, plan.deadlineSeconds);
+    const deadline = computeDeadline(clock, run.operation.startedAt, plan.deadlineSeconds);
     const state = await change.readForChange(clusterId);
     const [node] = presentNodes(state, [nodeId]);
     const begun = run.resumed && node?.availability === 'DRAIN';

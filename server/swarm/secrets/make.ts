@@ -2,7 +2,7 @@
 import type { Completion } from '../../hosts/agents/commands.ts';
 import type { Run } from '../../operations/action.ts';
 import type { Target } from '../../operations/operation.ts';
-import { untilSeen } from '../../operations/wait.ts';
+import { waitUntilObserved } from '../../operations/wait.ts';
 import { Failure, interrupted } from '../../platform/failure.ts';
 import { changeThroughManager } from '../clusters/managers/change-through-manager.ts';
 import type { ObjectDeps } from '../clusters/managers/query-manager.ts';
@@ -29,7 +29,7 @@ const observe = async (
   id: string | null,
 ): Promise<Kept> => {
   const { one, all } = keptKinds[kind];
-  const seen = await untilSeen(
+  const seen = await waitUntilObserved(
     run,
     async () =>
       (await readKept(deps, kind, cluster, true)).kept.find((each) =>

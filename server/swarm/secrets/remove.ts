@@ -3,7 +3,7 @@
 import * as z from 'zod';
 import type { CommandBody } from '../../../protocol/commands.ts';
 import { defineAction, type Run } from '../../operations/action.ts';
-import { untilSeen } from '../../operations/wait.ts';
+import { waitUntilObserved } from '../../operations/wait.ts';
 import { Failure } from '../../platform/failure.ts';
 import { findWritableCluster, getWritableCluster } from '../clusters/find.ts';
 import { changeThroughManager } from '../clusters/managers/change-through-manager.ts';
@@ -33,7 +33,7 @@ export const dropKept = async (
     changeThroughManager(deps, run, cluster, { step: 'remove', body }, tell),
   );
   await run.step('observe', id, async () => {
-    await untilSeen(
+    await waitUntilObserved(
       run,
       async () => !(await readKept(deps, kind, cluster, true)).kept.some((each) => each.id === id),
       () => new Failure('OUTCOME_UNKNOWN', `the ${one} still exists`, `list ${all}, then decide`),

@@ -1,10 +1,10 @@
 // One change of a service that is there: the command, what came of it, and the reads until it has converged.
-import type { BodyOf } from '../../../protocol/commands.ts';
+import type { CommandBodyOf } from '../../../protocol/commands.ts';
 import { hasPlacement } from '../../../shared/spec-policy/placement.ts';
 import { type CommandResult, failureOf } from '../../hosts/agents/commands.ts';
 import type { Run } from '../../operations/action.ts';
 import type { Target } from '../../operations/operation.ts';
-import { deadlineOf } from '../../operations/wait.ts';
+import { computeDeadline } from '../../operations/wait.ts';
 import { diffValues } from '../../platform/changes.ts';
 import type { Change as SeenChange } from '../../platform/events/event.ts';
 import { Failure } from '../../platform/failure.ts';
@@ -24,7 +24,7 @@ export type Change = {
   deadlineSeconds: number;
   /** Names the command's step: the same in the next run. */
   step: string;
-  body: BodyOf<'UpdateService'> | BodyOf<'RollBackService'>;
+  body: CommandBodyOf<'UpdateService'> | CommandBodyOf<'RollBackService'>;
   /** What the agent must allow for an update, as checked. Undefined in plans of earlier versions. */
   allowances?: readonly string[] | undefined;
   rollingBack?: boolean;
@@ -110,7 +110,7 @@ export const changeService = async (
       {
         clusterId,
         serviceId,
-        deadline: deadlineOf(run.clock, run.operation.startedAt, deadlineSeconds),
+        deadline: computeDeadline(run.clock, run.operation.startedAt, deadlineSeconds),
         // After a restart nobody knows which of them are new.
         known: new Set(run.resumed ? [] : wasRunning.map(({ id }) => id)),
         earlier: new Set(run.resumed ? [] : before.tasks.map(({ id }) => id)),

@@ -7,7 +7,7 @@ import { withPlacement } from '../../../shared/spec-policy/placement.ts';
 import { failureOf } from '../../hosts/agents/commands.ts';
 import { defineAction, type Run } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
-import { deadlineOf, waitFor } from '../../operations/wait.ts';
+import { computeDeadline, waitFor } from '../../operations/wait.ts';
 import { diffValues } from '../../platform/changes.ts';
 import { interrupted } from '../../platform/failure.ts';
 import { findWritableCluster, getWritableCluster } from '../clusters/find.ts';
@@ -225,7 +225,7 @@ export const createServiceAction = (deps: ServicesDeps) => {
             {
               clusterId: plan.clusterId,
               serviceId,
-              deadline: deadlineOf(run.clock, run.operation.startedAt, plan.deadlineSeconds),
+              deadline: computeDeadline(run.clock, run.operation.startedAt, plan.deadlineSeconds),
               known: new Set(),
               earlier: new Set(),
               detach: plan.detach ?? false,

@@ -2,8 +2,8 @@
 
 import type { Run } from '../../operations/action.ts';
 import type { Target } from '../../operations/operation.ts';
-import { skipRest } from '../../operations/skip-rest.ts';
-import { deadlineOf } from '../../operations/wait.ts';
+import { skipPendingTargets } from '../../operations/skip-rest.ts';
+import { computeDeadline } from '../../operations/wait.ts';
 import { Failure, ignoreFailure } from '../../platform/failure.ts';
 import type { ObjectDeps } from '../clusters/managers/query-manager.ts';
 import { listServiceNames } from '../clusters/object-rules/visible-names.ts';
@@ -73,7 +73,7 @@ export const moveOver = async (
       return;
     }
     const isBegun = run.operation.steps.some(({ name, target: id }) => name === 'update' && id === serviceId);
-    if (!isBegun && deadlineOf(run.clock, run.operation.startedAt, deadlineSeconds) <= deps.clock.now())
+    if (!isBegun && computeDeadline(run.clock, run.operation.startedAt, deadlineSeconds) <= deps.clock.now())
       throw new Failure('NOT_BEGUN', 'the deadline has passed', 'use a longer deadlineSeconds');
     await changeService(
       deps,
@@ -133,7 +133,7 @@ export const moveOver = async (
     if (hasFailed || (run.cancel.aborted && target.state === 'PENDING')) break;
     await run.runTarget(target, (one) => (one.kind === 'SERVICE' ? told(move(one)) : removeOld()));
   }
-  skipRest(run, ({ kind: of, id }) => {
+  skipPendingTargets(run, ({ kind: of, id }) => {
     if (of === 'SERVICE') return `it still uses ${old.name}`;
     return id === old.id ? 'it is kept' : 'it was not made';
   });

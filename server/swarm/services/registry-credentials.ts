@@ -4,7 +4,7 @@ import { loginKey, registryName, registryOf } from '../../../stack-file/registry
 import { defineAction, type Run } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import type { Target } from '../../operations/operation.ts';
-import { skipRest } from '../../operations/skip-rest.ts';
+import { skipPendingTargets } from '../../operations/skip-rest.ts';
 import { Failure, ignoreFailure, needsPermission } from '../../platform/failure.ts';
 import { findCluster } from '../clusters/find.ts';
 import { changeThroughManager } from '../clusters/managers/change-through-manager.ts';
@@ -156,7 +156,7 @@ export const saveRegistryCredentialsAction = (deps: RegistryDeps) =>
           );
           run.changed(name, [{ path: 'username', old: before?.username ?? null, new: username }]);
         });
-      if (own?.state !== 'SUCCEEDED') return skipRest(run);
+      if (own?.state !== 'SUCCEEDED') return skipPendingTargets(run);
       for (const service of services) await run.runTarget(service, (one) => renew(deps, run, clusterId, one));
       if (!plan.updateServices)
         await warnOfOld(deps, run, plan, 'until you update them. To do that now, use updateServices');

@@ -4,7 +4,7 @@ import * as z from 'zod';
 import { failureOf } from '../../hosts/agents/commands.ts';
 import { defineAction } from '../../operations/action.ts';
 import { skipTarget } from '../../operations/skip-rest.ts';
-import { deadlineOf, waitFor } from '../../operations/wait.ts';
+import { computeDeadline, waitFor } from '../../operations/wait.ts';
 import { diffValues } from '../../platform/changes.ts';
 import { Failure, ignoreFailure } from '../../platform/failure.ts';
 import { getWritableCluster } from '../clusters/find.ts';
@@ -54,7 +54,7 @@ export const removeServiceAction = (deps: RemoveDeps) =>
           if (result.outcome === 'UNKNOWN' && (await deps.services.one(clusterId, serviceId)))
             throw failureOf(result);
         });
-        const deadline = deadlineOf(run.clock, run.operation.startedAt, deadlineSeconds);
+        const deadline = computeDeadline(run.clock, run.operation.startedAt, deadlineSeconds);
         const total = before?.tasks.filter(hasNotEnded).length ?? 0;
         const gone = await run.step('observe', serviceId, (tell) =>
           waitFor(

@@ -3,10 +3,10 @@
 import { builder } from '../../../graphql/builder.ts';
 import { eventOf } from '../../../graphql/event-stream.ts';
 import {
+  addChangeSubscription,
   type ChangeEvent,
   ChangeEventRef,
-  changeEvent,
-  changeSubscription,
+  toChangeEvent,
 } from '../../../operations/schema/events.ts';
 import type { DeclarationEventPayload } from '../declarations.ts';
 import { findNewDifferences } from '../drift.ts';
@@ -43,7 +43,7 @@ const DriftEvent = builder.objectRef<Told>('DriftEvent').implement({
   }),
 });
 
-changeSubscription('driftChanged', {
+addChangeSubscription('driftChanged', {
   type: DriftEvent,
   topic: 'FLEET',
   permission: 'cluster:read',
@@ -53,7 +53,7 @@ changeSubscription('driftChanged', {
   resolve: (item, context) => {
     const before = eventOf(item).before as DeclarationEventPayload | null;
     return {
-      ...changeEvent<DeclarationEventPayload>(item, context),
+      ...toChangeEvent<DeclarationEventPayload>(item, context),
       before: before?.drift.differences ?? [],
     };
   },

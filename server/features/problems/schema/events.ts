@@ -1,6 +1,10 @@
 // The live feed of problems.
 import { builder } from '../../../graphql/builder.ts';
-import { type ChangeEvent, ChangeEventRef, changeSubscription } from '../../../operations/schema/events.ts';
+import {
+  addChangeSubscription,
+  type ChangeEvent,
+  ChangeEventRef,
+} from '../../../operations/schema/events.ts';
 import type { Problem } from '../problem.ts';
 import { ProblemRef } from './problem.ts';
 
@@ -10,7 +14,7 @@ const ProblemEvent = builder.objectRef<ChangeEvent & { of: Problem }>('ProblemEv
   fields: (t) => ({ problem: t.expose('of', { type: ProblemRef }) }),
 });
 
-changeSubscription('problemChanged', {
+addChangeSubscription('problemChanged', {
   type: ProblemEvent,
   topic: 'PROBLEM',
   permission: 'cluster:read',

@@ -2,7 +2,7 @@
 
 import type { builder } from '../../../graphql/builder.ts';
 import {
-  type Answered,
+  type MutationResult,
   operationMutation,
   payloadMutation,
 } from '../../../operations/schema/operation-mutation.ts';
@@ -11,7 +11,10 @@ import { WebhookDeliveryRef } from './delivery.ts';
 import { AlarmKindEnum } from './enums.ts';
 import { WebhookRef } from './webhook-ref.ts';
 
-type PayloadFields = PothosSchemaTypes.ObjectFieldBuilder<typeof builder.$inferSchemaTypes, Answered<Shown>>;
+type PayloadFields = PothosSchemaTypes.ObjectFieldBuilder<
+  typeof builder.$inferSchemaTypes,
+  MutationResult<Shown>
+>;
 
 const shown = (t: PayloadFields) => ({
   webhook: t.field({

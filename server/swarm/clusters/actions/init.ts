@@ -14,7 +14,7 @@ import type { Hosts } from '../../../hosts/registry.ts';
 import { defineAction } from '../../../operations/action.ts';
 import { optional } from '../../../operations/input.ts';
 import type { Guard } from '../../../operations/operation.ts';
-import { untilSeen } from '../../../operations/wait.ts';
+import { waitUntilObserved } from '../../../operations/wait.ts';
 import { Failure, nameTaken } from '../../../platform/failure.ts';
 import { type Discover, nameOf } from '../observe/discover.ts';
 import type { SpecDeps } from './write-swarm-spec.ts';
@@ -152,7 +152,7 @@ export const initClusterAction = ({
           const created = await run.step('init', hostId, async () => {
             await changeHost(commands, { run, hostId, step: 'init', body: { kind: 'InitSwarm', ...args } });
             // The host's report decides the result, even after an unknown outcome.
-            return untilSeen(
+            return waitUntilObserved(
               run,
               async () => {
                 const swarm = hosts.find(hostId)?.report?.swarm;
@@ -186,7 +186,7 @@ export const initClusterAction = ({
                 caDigest: created.caDigest,
               });
             await hosts.change(hostId, { membership: { nodeId, clusterId } }, run.operation.id);
-            await untilSeen(
+            await waitUntilObserved(
               run,
               async () => {
                 const { nodes } = await read.fresh(clusterId);

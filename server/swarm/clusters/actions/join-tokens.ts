@@ -6,7 +6,7 @@ import type { ResultOf } from '../../../../protocol/results.ts';
 import type { ScopeOf } from '../../../hosts/actions.ts';
 import { defineAction, type Run } from '../../../operations/action.ts';
 import { assertCallerPresent, runSingleTarget } from '../../../operations/answer.ts';
-import { untilSeen } from '../../../operations/wait.ts';
+import { waitUntilObserved } from '../../../operations/wait.ts';
 import { Failure } from '../../../platform/failure.ts';
 import { anyValue } from '../changes/attribution.ts';
 import type { TokenRole } from '../cluster.ts';
@@ -99,7 +99,7 @@ export const rotateJoinTokenAction = (deps: SpecDeps) =>
           return outcome === 'DONE' ? result.digest : null;
         });
         await run.step('observe', target.id, async () => {
-          await untilSeen(
+          await waitUntilObserved(
             run,
             async () => {
               const current = (await deps.read.fresh(id)).swarm.tokens[role];

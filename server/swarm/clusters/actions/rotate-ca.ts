@@ -6,7 +6,7 @@ import * as z from 'zod';
 import { defineAction, type Run } from '../../../operations/action.ts';
 import { optional } from '../../../operations/input.ts';
 import type { Warning } from '../../../operations/operation.ts';
-import { deadlineOf, waitFor } from '../../../operations/wait.ts';
+import { computeDeadline, waitFor } from '../../../operations/wait.ts';
 import { Failure, ignoreFailure } from '../../../platform/failure.ts';
 import { anyValue } from '../changes/attribution.ts';
 import { rotationsOf, withoutNewCertificate } from '../changes/ca-rotation.ts';
@@ -142,7 +142,7 @@ export const rotateCaAction = (deps: SpecDeps) =>
               missing = reportProgress(run, state, setDetail);
               return state.swarm.rootRotationInProgress ? null : state;
             },
-            { deadline: deadlineOf(run.clock, begun, deadlineSeconds), intervalMs: pollMs },
+            { deadline: computeDeadline(run.clock, begun, deadlineSeconds), intervalMs: pollMs },
           ),
         );
         if (result === 'cancelled') {

@@ -4,7 +4,7 @@ import * as z from 'zod';
 import { defineAction } from '../../../operations/action.ts';
 import { assertCallerPresent, runSingleTarget } from '../../../operations/answer.ts';
 import type { Warning } from '../../../operations/operation.ts';
-import { untilSeen } from '../../../operations/wait.ts';
+import { waitUntilObserved } from '../../../operations/wait.ts';
 import { Failure } from '../../../platform/failure.ts';
 import { anyValue } from '../changes/attribution.ts';
 import { findCluster } from '../find.ts';
@@ -113,7 +113,7 @@ export const rotateUnlockKeyAction = (deps: SpecDeps) =>
         );
         await run.step('observe', id, async () => {
           const expected = result?.unlockKeyDigest;
-          await untilSeen(
+          await waitUntilObserved(
             run,
             async () => {
               const current = (await deps.read.fresh(id)).swarm.unlockKeyDigest;

@@ -4,7 +4,7 @@
 import * as z from 'zod';
 import { defineAction } from '../../../operations/action.ts';
 import { optional } from '../../../operations/input.ts';
-import { untilSeen } from '../../../operations/wait.ts';
+import { waitUntilObserved } from '../../../operations/wait.ts';
 import { Failure } from '../../../platform/failure.ts';
 import { anyValue } from '../changes/attribution.ts';
 import { findCluster } from '../find.ts';
@@ -95,7 +95,7 @@ export const updateClusterAction = (deps: SpecDeps) =>
           ]),
         );
         await run.step('observe', id, async () => {
-          await untilSeen(
+          await waitUntilObserved(
             run,
             async () => hasSettings((await deps.read.fresh(id)).swarm.spec, desired),
             () =>

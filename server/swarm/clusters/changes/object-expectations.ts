@@ -1,6 +1,6 @@
 // What a command to a swarm's services, networks, secrets and configs will be seen to change, and is the operation's own.
 
-import type { BodyOf, CommandBody, CommandName } from '../../../../protocol/commands.ts';
+import type { CommandBody, CommandBodyOf, CommandName } from '../../../../protocol/commands.ts';
 import type { Expectation } from '../../../hosts/agents/commands.ts';
 import { anyValue } from './attribution.ts';
 
@@ -10,7 +10,7 @@ export const objectPath = (kind: string, part: string): string => `object.${kind
 /** `subject`: an id; of what is made the name, since its id is not known before. `parts`: keys of what people set. */
 type Effect = { kind: string; subject: string; parts: readonly string[] };
 
-const effects: { readonly [Name in CommandName]?: (body: BodyOf<Name>) => Effect } = {
+const effects: { readonly [Name in CommandName]?: (body: CommandBodyOf<Name>) => Effect } = {
   CreateService: ({ spec }) => ({ kind: 'SERVICE', subject: String(spec.Name), parts: ['added'] }),
   UpdateService: ({ service, env, before }) => ({
     kind: 'SERVICE',

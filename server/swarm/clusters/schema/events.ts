@@ -1,7 +1,11 @@
 // The live feed of clusters.
 
 import { builder } from '../../../graphql/builder.ts';
-import { type ChangeEvent, ChangeEventRef, changeSubscription } from '../../../operations/schema/events.ts';
+import {
+  addChangeSubscription,
+  type ChangeEvent,
+  ChangeEventRef,
+} from '../../../operations/schema/events.ts';
 import type { ClusterScalars } from '../cluster.ts';
 import { ClusterRef } from './cluster.ts';
 import { ClusterStateEnum } from './enums.ts';
@@ -34,7 +38,7 @@ const ClusterEvent = builder.objectRef<ChangeEvent & { of: ClusterScalars }>('Cl
   }),
 });
 
-changeSubscription('clusterChanged', {
+addChangeSubscription('clusterChanged', {
   type: ClusterEvent,
   topic: 'CLUSTER',
   permission: 'cluster:read',

@@ -3,10 +3,10 @@
 import { builder, guarded } from '../../../graphql/builder.ts';
 import { pageSize } from '../../../graphql/pagination.ts';
 import {
+  addChangeSubscription,
   type ChangeEvent,
   ChangeEventRef,
-  changeEvent,
-  changeSubscription,
+  toChangeEvent,
 } from '../../../operations/schema/events.ts';
 import { pastEvents } from '../../../platform/events/past-events.ts';
 import type { ObservedNode } from '../../clusters/cluster.ts';
@@ -46,11 +46,11 @@ builder.objectField(NodeRef, 'events', (t) =>
         })
       )
         .filter((event) => event.clusterId === clusterId)
-        .map((event) => changeEvent<ObservedNode & Filtered>(event, context)),
+        .map((event) => toChangeEvent<ObservedNode & Filtered>(event, context)),
   }),
 );
 
-changeSubscription('nodeChanged', {
+addChangeSubscription('nodeChanged', {
   type: NodeEvent,
   topic: 'NODE',
   permission: 'cluster:read',

@@ -1,7 +1,11 @@
 // The live feeds of networks, secrets and configs: what came, went or got other labels.
 
 import { builder } from '../../../graphql/builder.ts';
-import { type ChangeEvent, ChangeEventRef, changeSubscription } from '../../../operations/schema/events.ts';
+import {
+  addChangeSubscription,
+  type ChangeEvent,
+  ChangeEventRef,
+} from '../../../operations/schema/events.ts';
 import { LabelRef, labelsOf } from '../../nodes/schema/node.ts';
 import type { ObjectKind, Told } from '../object.ts';
 
@@ -22,7 +26,7 @@ const feed = (name: 'Network' | 'Secret' | 'Config', description: string): void 
       }),
     }),
   });
-  changeSubscription(`${word}Changed`, {
+  addChangeSubscription(`${word}Changed`, {
     type: EventType,
     topic,
     permission: 'cluster:read',

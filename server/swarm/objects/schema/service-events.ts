@@ -1,7 +1,11 @@
 // The live feed of services.
 
 import { builder } from '../../../graphql/builder.ts';
-import { type ChangeEvent, ChangeEventRef, changeSubscription } from '../../../operations/schema/events.ts';
+import {
+  addChangeSubscription,
+  type ChangeEvent,
+  ChangeEventRef,
+} from '../../../operations/schema/events.ts';
 import { ServiceFilterInput, serviceMatches } from '../../services/schema/queries.ts';
 import { ServiceRef, type ServiceView } from '../../services/schema/swarm-service.ts';
 import type { Told } from '../object.ts';
@@ -36,7 +40,7 @@ const ServiceEvent = builder.objectRef<ChangeEvent & { of: Told }>('ServiceEvent
   }),
 });
 
-changeSubscription('serviceChanged', {
+addChangeSubscription('serviceChanged', {
   type: ServiceEvent,
   topic: 'SERVICE',
   permission: 'cluster:read',
