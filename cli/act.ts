@@ -5,8 +5,8 @@ import { CliError } from './complaint.ts';
 import { type ExitStatus, exitStatusFromError, exitStatusFromOperation } from './exit-codes.ts';
 import { followOperation, isServerUnreachable, waitBeforeRetry } from './follow.ts';
 import type { Guard, OperationFieldsFragment, TypedDocumentString } from './generated/documents.ts';
-import { createProgress } from './progress.ts';
-import { describeDryRun, describeTrouble, printWarnings } from './report.ts';
+import { createProgressReporter } from './progress.ts';
+import { describeDryRun, describeFailure, printWarnings } from './report.ts';
 import type { Session } from './session.ts';
 
 /** The options that every action accepts. */
@@ -79,7 +79,7 @@ export const performAction = async <Input extends CommonInput, Payload extends M
       idempotencyKey,
       waitSeconds,
     } as unknown as Input;
-    const [payload] = Object.values(await session.ask(document, { input }));
+    const [payload] = Object.values(await session.request(document, { input }));
     if (payload === undefined) throw new CliError('failed', 'INTERNAL', 'The server returned no operation.');
     return payload;
   };
@@ -99,7 +99,7 @@ export const performAction = async <Input extends CommonInput, Payload extends M
   // The same idempotency key refers to the same operation, so repeating the request only reads it.
   const fetchOperation = async (): Promise<OperationFieldsFragment> => getOperation(await send(0));
 
-  const progress = createProgress(session);
+  const progress = createProgressReporter(session);
   let latest: OperationFieldsFragment | null = null;
   const interrupted = new Promise<'interrupted'>((resolve) => {
     if (session.signal.aborted) resolve('interrupted');
@@ -209,7 +209,7 @@ export const reportResult = <Payload>(
     if (operation.dryRun) session.out(describeDryRun(operation));
     else for (const line of lines(operation, payload)) session.out(line);
   }
-  if (status !== 'succeeded') session.err(describeTrouble(operation));
+  if (status !== 'succeeded') session.err(describeFailure(operation));
   return status;
 };
 
@@ -254,7 +254,7 @@ export const runInSequence = async (
 };
 
 const toPartialFailure = (error: unknown): unknown => {
-  const { name, message, code = 'INTERNAL', hint = null, ending: status } = error as Partial<CliError>;
+  const { name, message, code = 'INTERNAL', hint = null, exitStatus: status } = error as Partial<CliError>;
   const finished = name === 'SkepError' ? exitStatusFromError(code) : status;
   return finished !== undefined && unchangedStatuses.includes(finished)
     ? new CliError('failed', code, message ?? '', hint)

@@ -4,11 +4,11 @@ import type { ActionOptions } from './act.ts';
 import { usageError } from './complaint.ts';
 import { type ExitStatus, exitCodes } from './exit-codes.ts';
 import { openSession, type Session } from './session.ts';
-import { type Given, resolveSettings } from './settings.ts';
-import { asText, collect, parseDuration, parseWord } from './values.ts';
+import { resolveSettings, type ServerOptions } from './settings.ts';
+import { asText, collect, parseDuration, parseEnum } from './values.ts';
 
 /** The options of every command that calls a server. */
-type CommonOptions = Given & { format?: string; quiet?: boolean };
+type CommonOptions = ServerOptions & { format?: string; quiet?: boolean };
 
 export type CommandHandler<Options> = (
   session: Session,
@@ -36,7 +36,7 @@ export const guards = [
 
 const parseGuards = (text: string, previous: string[] | undefined): string[] => [
   ...(previous ?? []),
-  ...text.split(',').map(parseWord(...guards)),
+  ...text.split(',').map(parseEnum(...guards)),
 ];
 
 /** @param supportsTemplate whether the command accepts a Go template, as in the Docker CLI */
@@ -64,8 +64,8 @@ export const addServerOptions = (command: Command): Command =>
     .option('--on <host>', 'host that self refers to; default: the leader');
 
 /** Returns the options that came before the command. The same options after the command take precedence. */
-export const getRootOptions = (command: Command): Given =>
-  command.parent ? getRootOptions(command.parent) : command.opts<Given>();
+export const getRootOptions = (command: Command): ServerOptions =>
+  command.parent ? getRootOptions(command.parent) : command.opts<ServerOptions>();
 
 const addCommonOptions = (command: Command, template: boolean, short: boolean): void => {
   command

@@ -3,14 +3,14 @@ import type { ExitStatus } from './exit-codes.ts';
 
 /** An error that the CLI itself detects. main.ts prints it. */
 export class CliError extends Error {
-  readonly ending: ExitStatus;
+  readonly exitStatus: ExitStatus;
   readonly code: string;
   readonly hint: string | null;
 
   constructor(exitStatus: ExitStatus, code: string, message: string, hint: string | null = null) {
     super(message);
     this.name = 'Complaint';
-    this.ending = exitStatus;
+    this.exitStatus = exitStatus;
     this.code = code;
     this.hint = hint;
   }

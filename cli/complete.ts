@@ -10,7 +10,7 @@ import {
   NodeNamesDocument,
   WebhookNamesDocument,
 } from './generated/documents.ts';
-import { kebab } from './report.ts';
+import { toKebabCase } from './report.ts';
 import { openSession, type Session } from './session.ts';
 import { resolveSettings } from './settings.ts';
 
@@ -20,17 +20,19 @@ const timeoutMs = 1_500;
 const fixedValues: Record<string, readonly string[]> = {
   availability: ['active', 'pause', 'drain'],
   format: ['table', 'json'],
-  override: guards.map(kebab),
+  override: guards.map(toKebabCase),
 };
 
 /** Fetches names, keyed by the argument or option that accepts them. */
 const nameFetchers: Record<string, (session: Session) => Promise<string[]>> = {
   node: async (session) =>
-    (await session.ask(NodeNamesDocument, {})).nodes.edges.map(({ node }) => node.hostname),
+    (await session.request(NodeNamesDocument, {})).nodes.edges.map(({ node }) => node.hostname),
   host: async (session) =>
-    (await session.ask(HostNamesDocument, {})).hosts.edges.map(({ node }) => node.name),
-  cluster: async (session) => (await session.ask(ClusterNamesDocument, {})).clusters.map(({ name }) => name),
-  webhook: async (session) => (await session.ask(WebhookNamesDocument, {})).webhooks.map(({ name }) => name),
+    (await session.request(HostNamesDocument, {})).hosts.edges.map(({ node }) => node.name),
+  cluster: async (session) =>
+    (await session.request(ClusterNamesDocument, {})).clusters.map(({ name }) => name),
+  webhook: async (session) =>
+    (await session.request(WebhookNamesDocument, {})).webhooks.map(({ name }) => name),
 };
 const kindByOption: Record<string, string> = { host: 'host', on: 'host', cluster: 'cluster', node: 'node' };
 

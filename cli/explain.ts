@@ -2,10 +2,10 @@
 import { CommanderError } from 'commander';
 import { CliError } from './complaint.ts';
 import { type ExitStatus, exitStatusFromError } from './exit-codes.ts';
-import { inOwnWords } from './own-words.ts';
-import { scrub } from './scrub.ts';
+import { toCliWording } from './own-words.ts';
+import { scrubSecrets } from './scrub.ts';
 
-export const printError = (text: string): void => void process.stderr.write(`${scrub(text)}\n`);
+export const printError = (text: string): void => void process.stderr.write(`${scrubSecrets(text)}\n`);
 
 /**
  * An error thrown by the client. It is recognized by name, because the client is loaded only when a server is
@@ -72,7 +72,7 @@ export const reportError = (error: unknown): ExitStatus => {
   if (error instanceof CliError) {
     printError(`Error: ${error.code}: ${error.message}`);
     if (error.hint) printError(`Hint: ${error.hint}`);
-    return error.ending;
+    return error.exitStatus;
   }
   const { name, message, code = 'INTERNAL', hint, requestId } = error as ClientError;
   if (name === 'SkepUnreachable') {
@@ -90,13 +90,13 @@ export const reportError = (error: unknown): ExitStatus => {
     return 'unreachable';
   }
   if (name === 'SkepError') {
-    printError(`Error: ${code}: ${inOwnWords(message)}`);
+    printError(`Error: ${code}: ${toCliWording(message)}`);
     // The API's own hint is about an HTTP header, which does not help a CLI user.
     if (code === 'UNAUTHENTICATED')
       printError(
         'Hint: The key may be wrong, expired or revoked. See where it comes from: skep context show. To get in without a key, run this on the server: skep-server sign-in-link',
       );
-    else if (hint) printError(`Hint: ${inOwnWords(hint)}`);
+    else if (hint) printError(`Hint: ${toCliWording(hint)}`);
     // The CLI's queries are valid for the server version that it was built with, so this server has another
     // version.
     if (isSchemaMismatch(message)) {

@@ -8,7 +8,7 @@ import {
   type WebhookFieldsFragment,
   WebhooksDocument,
 } from './generated/documents.ts';
-import { allOf } from './pages.ts';
+import { fetchAllPages } from './pages.ts';
 import type { Session } from './session.ts';
 
 type NamedCluster = { id: string; name: string; state: string };
@@ -68,7 +68,7 @@ export const noClusterHint =
  * @throws CliError if there is none, or several and none is selected
  */
 export const resolveCluster = async (session: Session, nameOrId?: string): Promise<NamedCluster> => {
-  const { clusters } = await session.ask(ClusterNamesDocument, {});
+  const { clusters } = await session.request(ClusterNamesDocument, {});
   const name = nameOrId ?? session.settings.cluster;
   if (name !== null)
     return pickByName(clusters, name, (cluster) => [cluster.name], 'cluster', 'skep cluster ls');
@@ -89,14 +89,14 @@ export const resolveCluster = async (session: Session, nameOrId?: string): Promi
  */
 export const resolveClusterOrNull = async (session: Session): Promise<NamedCluster | null> => {
   if (session.settings.cluster !== null) return resolveCluster(session);
-  const { clusters } = await session.ask(ClusterNamesDocument, {});
+  const { clusters } = await session.request(ClusterNamesDocument, {});
   const [only, second] = clusters.filter(({ state }) => state !== 'DISSOLVED');
   return only && !second ? only : null;
 };
 
 export const resolveWebhook = async (session: Session, name: string): Promise<WebhookFieldsFragment> =>
   pickByName(
-    (await session.ask(WebhooksDocument, {})).webhooks,
+    (await session.request(WebhooksDocument, {})).webhooks,
     name,
     (webhook) => [webhook.name],
     'webhook',
@@ -119,7 +119,7 @@ export const getHostAddress = ({ swarm, addresses }: HostFieldsFragment): string
   null;
 
 export const fetchAllHosts = (session: Session): Promise<HostFieldsFragment[]> =>
-  allOf(async (after) => (await session.ask(HostsDocument, { filter: null, after })).hosts);
+  fetchAllPages(async (after) => (await session.request(HostsDocument, { filter: null, after })).hosts);
 
 const pickHost = (hosts: readonly HostFieldsFragment[], name: string): HostFieldsFragment =>
   pickByName(
@@ -174,7 +174,7 @@ export const resolveSelfNodeId = async (session: Session): Promise<string> => {
     return host.node.id;
   }
   const { id, name } = await resolveCluster(session);
-  const { nodes } = await session.ask(NodesDocument, { filter: { clusters: [id] } });
+  const { nodes } = await session.request(NodesDocument, { filter: { clusters: [id] } });
   const leader = nodes.edges.find(({ node }) => node.managerStatus?.leader);
   if (!leader)
     throw new CliError(

@@ -4,9 +4,9 @@ import type {
   FleetDifferenceFieldsFragment,
   PlanFleetQuery,
 } from './generated/documents.ts';
-import { targetInWords } from './own-words.ts';
-import { ago, capitalised, shownValue, tableOf } from './print.ts';
-import { inOneLine } from './printable.ts';
+import { formatTargetName } from './own-words.ts';
+import { capitalize, formatTable, formatTimeAgo, formatValue } from './print.ts';
+import { toSingleLine } from './printable.ts';
 
 export type FleetPlan = NonNullable<PlanFleetQuery['planFleet']>;
 type Difference = FleetDifferenceFieldsFragment;
@@ -19,21 +19,21 @@ const isSameDifference = (
 
 /** For a missing object, prints only "present" instead of listing all of its declared fields. */
 const formatDeclared = ({ path, declared }: Difference): string =>
-  path === '' ? 'present' : shownValue(declared);
+  path === '' ? 'present' : formatValue(declared);
 
 const toRow = (difference: Difference): string[] => [
-  capitalised(difference.kind),
+  capitalize(difference.kind),
   difference.name,
   difference.path,
   formatDeclared(difference),
-  shownValue(difference.actual),
+  formatValue(difference.actual),
 ];
 
 const headings = ['KIND', 'NAME', 'WHAT', 'DECLARED', 'ACTUAL'];
 const unchangeableLabel = 'none: remove it first';
 
 export const formatQuietDifference = ({ kind, name, path }: Difference): string =>
-  inOneLine([kind.toLowerCase(), name, path].join(' ').trimEnd());
+  toSingleLine([kind.toLowerCase(), name, path].join(' ').trimEnd());
 
 export const formatFleetPlan = ({ inSync, differences, steps, undeclared }: FleetPlan): string => {
   const formatStep = (difference: Difference): string => {
@@ -46,22 +46,22 @@ export const formatFleetPlan = ({ inSync, differences, steps, undeclared }: Flee
   const sections = inSync
     ? ['The swarm matches the document.']
     : [
-        tableOf(
+        formatTable(
           [...headings, 'STEP'],
           differences.map((difference) => [...toRow(difference), formatStep(difference)]),
         ),
-        tableOf(
+        formatTable(
           ['STEP', 'WHAT HAPPENS', 'PERMISSION'],
           steps.map(({ position, mutation, name, permission }) => [
             String(position),
-            targetInWords(`${mutation} ${name}`),
+            formatTargetName(`${mutation} ${name}`),
             permission,
           ]),
         ),
       ];
   if (undeclared.length > 0) {
-    const rows = undeclared.map(({ kind, name }) => [capitalised(kind), name]);
-    sections.push(`Not in the document (left unchanged):\n${tableOf(['KIND', 'NAME'], rows)}`);
+    const rows = undeclared.map(({ kind, name }) => [capitalize(kind), name]);
+    sections.push(`Not in the document (left unchanged):\n${formatTable(['KIND', 'NAME'], rows)}`);
   }
   return sections.join('\n\n');
 };
@@ -69,12 +69,12 @@ export const formatFleetPlan = ({ inSync, differences, steps, undeclared }: Flee
 export const formatFleet = (cluster: string, fleet: Fleet): string =>
   [
     `Cluster:\t${cluster}`,
-    `Applied:\t${ago(fleet.appliedAt)} by ${fleet.actor.name}${fleet.operation ? ` (operation ${fleet.operation.id})` : ''}`,
-    `Checked:\t${fleet.checkedAt === null ? 'not since the server started' : ago(fleet.checkedAt)}`,
+    `Applied:\t${formatTimeAgo(fleet.appliedAt)} by ${fleet.actor.name}${fleet.operation ? ` (operation ${fleet.operation.id})` : ''}`,
+    `Checked:\t${fleet.checkedAt === null ? 'not since the server started' : formatTimeAgo(fleet.checkedAt)}`,
     ...(fleet.failure
       ? [`Error:\t\tthe last check failed: ${fleet.failure.message} (${fleet.failure.code})`]
       : []),
     ...(fleet.drift.length === 0
       ? ['Drift:\t\tnone']
-      : [`Drift:\t\tsince ${fleet.driftSince ?? ''}`, '', tableOf(headings, fleet.drift.map(toRow))]),
+      : [`Drift:\t\tsince ${fleet.driftSince ?? ''}`, '', formatTable(headings, fleet.drift.map(toRow))]),
   ].join('\n');

@@ -6,7 +6,7 @@ import { isObject } from '../shared/json.ts';
 import { composeDocuments, measureExpansion } from '../stack-file/bounded-yaml.ts';
 import { createFleetBudget, fleetLimits } from '../stack-file/limits.ts';
 import type { FleetStackInput } from './generated/documents.ts';
-import { readSource } from './stack-source.ts';
+import { readStackSource } from './stack-source.ts';
 
 /** Returns no stacks for an invalid document, because the server reports its errors with line numbers. */
 const findStacks = (document: string): { name: string; files: string[] }[] => {
@@ -41,7 +41,7 @@ export const readFleetStacks = (
   const folder = path === '-' ? process.cwd() : dirname(resolve(path));
   return findStacks(document).map(({ name, files }) => ({
     stack: name,
-    ...readSource(
+    ...readStackSource(
       name,
       files.map((file) => resolve(folder, file)),
       env,

@@ -58,12 +58,12 @@ async function* watchOperation(
   signal: AbortSignal,
 ): AsyncGenerator<OperationFieldsFragment> {
   // The cursor is read before the operation, so that no step is missed in between.
-  const { eventCursor } = await session.ask(EventCursorDocument, {});
-  const { operation } = await session.ask(OperationByIdDocument, { id });
+  const { eventCursor } = await session.request(EventCursorDocument, {});
+  const { operation } = await session.request(OperationByIdDocument, { id });
   if (!operation) throw notFoundError(`There is no operation ${id}.`, 'List operations: skep op ls');
   yield operation;
   if (isFinal(operation.state)) return;
-  const events = session.listen(
+  const events = session.subscribe(
     OperationChangedDocument,
     { filter: { action: operation.action } },
     {

@@ -3,7 +3,7 @@ import type { ExitState } from './command.ts';
 import { toExitCode } from './command.ts';
 import type { ExitStatus } from './exit-codes.ts';
 import { printError, reportError } from './explain.ts';
-import { withPlainFlags } from './plain-flags.ts';
+import { normalizeBooleanFlags } from './plain-flags.ts';
 import { createProgram } from './program.ts';
 
 const interrupt = new AbortController();
@@ -27,7 +27,7 @@ const run = async (): Promise<ExitStatus> => {
     if (process.argv[2] === 'complete' && process.argv[3] === '--') {
       const { complete } = await import('./complete.ts');
       await complete(program, process.argv.slice(4), process.env);
-    } else await program.parseAsync(withPlainFlags(program, process.argv));
+    } else await program.parseAsync(normalizeBooleanFlags(program, process.argv));
     return exit.status;
   } catch (error) {
     return reportError(error);

@@ -1,8 +1,8 @@
 // Formats the status of a rolling maintenance for the terminal.
 import type { MaintenanceByIdQuery } from './generated/documents.ts';
-import { inOwnWords } from './own-words.ts';
-import { capitalised, tableOf } from './print.ts';
-import { describeTrouble } from './report.ts';
+import { toCliWording } from './own-words.ts';
+import { capitalize, formatTable } from './print.ts';
+import { describeFailure } from './report.ts';
 
 export type MaintenanceOperation = NonNullable<MaintenanceByIdQuery['operation']>;
 
@@ -18,17 +18,17 @@ export const formatMaintenance = (operation: MaintenanceOperation): string => {
   const { id, state, reason, cluster, progress, maintenance, targets, steps, failure } = operation;
   /** Returns the detail of a target's unfinished step. Null selects the steps that have no target. */
   const getCurrentDetail = (target: string | null): string =>
-    inOwnWords(steps.findLast((step) => step.target === target && step.endedAt === null)?.detail ?? '');
+    toCliWording(steps.findLast((step) => step.target === target && step.endedAt === null)?.detail ?? '');
   const rows = targets.map((target) => {
     const startedNode = maintenance?.nodes.find((node) => node.id === target.id);
     return [
       target.id ?? '',
       target.name,
-      capitalised(target.state),
-      startedNode ? capitalised(startedNode.phase) : '',
-      startedNode ? capitalised(startedNode.earlier) : '',
+      capitalize(target.state),
+      startedNode ? capitalize(startedNode.phase) : '',
+      startedNode ? capitalize(startedNode.earlier) : '',
       target.failure
-        ? `${target.failure.code}: ${inOwnWords(target.failure.message)}`
+        ? `${target.failure.code}: ${toCliWording(target.failure.message)}`
         : getCurrentDetail(target.id),
     ];
   });
@@ -43,10 +43,10 @@ export const formatMaintenance = (operation: MaintenanceOperation): string => {
     ...(maintenance?.pausedBy ? [`Paused by:\t${maintenance.pausedBy}`] : []),
     ...(nextNodeDetail === '' ? [] : [`Next node:\t${nextNodeDetail}`]),
     '',
-    tableOf(['NODE ID', 'NODE', 'STATE', 'PHASE', 'RETURNS TO', 'NOW'], rows),
+    formatTable(['NODE ID', 'NODE', 'STATE', 'PHASE', 'RETURNS TO', 'NOW'], rows),
     ...(getWaitingNodeIds(operation).length > 0
       ? ['', `Nodes are waiting for your go-ahead: skep maintenance proceed --operation ${id}`]
       : []),
-    ...(failure ? ['', describeTrouble(operation)] : []),
+    ...(failure ? ['', describeFailure(operation)] : []),
   ].join('\n');
 };

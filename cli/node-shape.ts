@@ -1,18 +1,18 @@
-// A node in the two forms of `docker node inspect`: the engine's JSON, and the page for people.
+// Formats a node in the two forms of `docker node inspect`: the engine's JSON and the --pretty output.
 import type { NodeFieldsFragment } from './generated/documents.ts';
-import { capitalised, inBytes } from './print.ts';
+import { capitalize, formatBytes } from './print.ts';
 
-const mapOf = (labels: readonly { key: string; value: string }[]): Record<string, string> =>
+const toLabelMap = (labels: readonly { key: string; value: string }[]): Record<string, string> =>
   Object.fromEntries(labels.map(({ key, value }) => [key, value]));
 
-/** As GET /nodes/{id} has it, of what Skep knows. */
-export const dockerNode = (node: NodeFieldsFragment): object => ({
+/** Builds the response of GET /nodes/{id} from the fields that Skep has. */
+export const toDockerNode = (node: NodeFieldsFragment): object => ({
   ID: node.id,
   Version: { Index: node.version },
   CreatedAt: node.joinedAt,
   UpdatedAt: node.updatedAt,
   Spec: {
-    Labels: mapOf(node.labels),
+    Labels: toLabelMap(node.labels),
     Role: node.role.toLowerCase(),
     Availability: node.availability.toLowerCase(),
   },
@@ -25,7 +25,7 @@ export const dockerNode = (node: NodeFieldsFragment): object => ({
     },
     Engine: {
       EngineVersion: node.engineVersion,
-      ...(node.engineLabels.length > 0 ? { Labels: mapOf(node.engineLabels) } : {}),
+      ...(node.engineLabels.length > 0 ? { Labels: toLabelMap(node.engineLabels) } : {}),
       Plugins: node.plugins.map(({ type, name }) => ({ Type: type, Name: name })),
     },
     ...(node.tlsInfo
@@ -54,43 +54,43 @@ export const dockerNode = (node: NodeFieldsFragment): object => ({
     : {}),
 });
 
-/** Docker's time: `2016-11-26 05:34:11.095 +0000 utc`. */
-const inDockersTime = (time: string): string =>
+/** Formats a time as Docker does: `2016-11-26 05:34:11.095 +0000 utc`. */
+const formatDockerTime = (time: string): string =>
   `${new Date(time).toISOString().replace('T', ' ').replace('Z', '')} +0000 utc`;
 
-const labelLines = (title: string, labels: readonly { key: string; value: string }[]): string[] =>
+const formatLabelLines = (title: string, labels: readonly { key: string; value: string }[]): string[] =>
   labels.length === 0
     ? []
     : [`${title}:`, ...labels.map(({ key, value }) => ` - ${key}${value === '' ? '' : `=${value}`}`)];
 
-const pluginLines = (plugins: NodeFieldsFragment['plugins']): string[] => {
+const formatPluginLines = (plugins: NodeFieldsFragment['plugins']): string[] => {
   const types = [...new Set(plugins.map(({ type }) => type))].sort();
-  const of = (type: string): string =>
+  const formatNames = (type: string): string =>
     plugins
       .filter((plugin) => plugin.type === type)
       .map(({ name }) => name)
       .sort()
       .join(', ');
-  return types.length === 0 ? [] : ['Plugins:', ...types.map((type) => ` ${type}:\t\t${of(type)}`)];
+  return types.length === 0 ? [] : ['Plugins:', ...types.map((type) => ` ${type}:\t\t${formatNames(type)}`)];
 };
 
-/** As `docker node inspect --pretty` lays it out. */
-export const prettyNode = (node: NodeFieldsFragment): string =>
+/** Uses the layout of `docker node inspect --pretty`. */
+export const formatPrettyNode = (node: NodeFieldsFragment): string =>
   [
     `ID:\t\t\t${node.id}`,
-    ...labelLines('Labels', node.labels),
+    ...formatLabelLines('Labels', node.labels),
     `Hostname:              \t${node.hostname}`,
-    `Joined at:             \t${inDockersTime(node.joinedAt)}`,
+    `Joined at:             \t${formatDockerTime(node.joinedAt)}`,
     'Status:',
-    ` State:\t\t\t${capitalised(node.status.state)}`,
+    ` State:\t\t\t${capitalize(node.status.state)}`,
     ...(node.status.message ? [` Message:              \t${node.status.message}`] : []),
-    ` Availability:         \t${capitalised(node.availability)}`,
+    ` Availability:         \t${capitalize(node.availability)}`,
     ...(node.status.address ? [` Address:\t\t${node.status.address}`] : []),
     ...(node.managerStatus
       ? [
           'Manager Status:',
           ` Address:\t\t${node.managerStatus.address}`,
-          ` Raft Status:\t\t${capitalised(node.managerStatus.reachability)}`,
+          ` Raft Status:\t\t${capitalize(node.managerStatus.reachability)}`,
           ` Leader:\t\t${node.managerStatus.leader ? 'Yes' : 'No'}`,
         ]
       : []),
@@ -99,10 +99,10 @@ export const prettyNode = (node: NodeFieldsFragment): string =>
     ` Architecture:\t\t${node.platform.architecture}`,
     'Resources:',
     ` CPUs:\t\t\t${node.resources.cpus}`,
-    ` Memory:\t\t${inBytes(node.resources.memoryBytes).replace(' ', '')}`,
-    ...pluginLines(node.plugins),
+    ` Memory:\t\t${formatBytes(node.resources.memoryBytes).replace(' ', '')}`,
+    ...formatPluginLines(node.plugins),
     `Engine Version:\t\t${node.engineVersion}`,
-    ...labelLines('Engine Labels', node.engineLabels),
+    ...formatLabelLines('Engine Labels', node.engineLabels),
     ...(node.tlsInfo
       ? [
           'TLS Info:',

@@ -1,4 +1,4 @@
-// Keeps commands working with servers of earlier versions. Only this file reads facts from the text of their messages.
+// Keeps commands working with older servers. This is the only file that parses the text of their messages.
 
 /** Fields that `skep` can do without. No other field that it selects may have one of these names. */
 const newerFields = ['waitReason', 'childOperationId', 'groupKey', 'summary'];
@@ -15,11 +15,11 @@ export const withoutNewerFields = (document: string): string =>
     .filter((line) => !newerFields.includes(line.trim()))
     .join('\n');
 
-/** Stands in for `OperationStep.waitReason`. The detail is `0 of 2 tasks run: REASON`. */
+/** A fallback for `OperationStep.waitReason`. The detail has the form `0 of 2 tasks run: REASON`. */
 export const parseOlderServerWaitReason = (detail: string): string | null =>
   /^[^:]*: (.+)$/s.exec(detail)?.[1] ?? null;
 
-/** Stands in for `ReadinessFinding.groupKey`. */
+/** A fallback for `ReadinessFinding.groupKey`. */
 export const deriveOlderServerGroupKey = (message: string, hostName: string): string =>
   message.replace(`host ${hostName} `, 'host ');
 

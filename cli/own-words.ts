@@ -1,9 +1,9 @@
-// The server speaks of mutations and their inputs; whoever types `skep` is told its commands and flags.
+// Rewrites server messages, which name mutations and their inputs, to name CLI commands and flags instead.
 import { hints } from '../shared/hints.ts';
 import { rewriteOlderServerHint } from './older-server.ts';
 
-/** The command of each mutation; null: there is none. */
-export const commandsOfMutations: Readonly<Record<string, string | null>> = {
+/** The CLI command for each mutation, or null if it has none. */
+export const commandByMutation: Readonly<Record<string, string | null>> = {
   adoptCluster: 'cluster adopt',
   applyFleet: 'fleet apply',
   cancelOperation: 'op cancel',
@@ -77,44 +77,47 @@ export const commandsOfMutations: Readonly<Record<string, string | null>> = {
   updateWebhook: 'webhook update',
 };
 
-/** `role: WORKER` is an argument here, `hosts: ["x"]` is `--host x`, `enabled: true` is `--enable`. */
-const flagOf = (text: string): string => {
+/**
+ * Converts an input to its CLI form: `role: WORKER` is `worker`, `hosts: ["x"]` is `--host x`, `enabled:
+ * true` is `--enable`.
+ */
+const toCliArgument = (text: string): string => {
   const [key = '', value = ''] = text.split(/:\s*/);
-  const plain = value.replace(/[["\]]/g, '');
-  if (key === 'role') return plain.toLowerCase();
+  const unquoted = value.replace(/[["\]]/g, '');
+  if (key === 'role') return unquoted.toLowerCase();
   const flag = { hosts: 'host', enabled: 'enable' }[key] ?? key;
-  return plain === 'true' ? `--${flag}` : `--${flag} ${plain}`;
+  return unquoted === 'true' ? `--${flag}` : `--${flag} ${unquoted}`;
 };
 
 /** Input fields that messages name, with their flags. */
-const flagsOfInputs: Readonly<Record<string, string>> = {
+const flagByInputField: Readonly<Record<string, string>> = {
   waitSeconds: '--wait',
   updateServices: '--update-services',
 };
 
-/** A name from the schema, with the input that may follow a mutation: `updateWebhook(enabled: true)`. */
-const apiName = new RegExp(
-  `\\b(${Object.keys({ ...commandsOfMutations, ...flagsOfInputs }).join('|')})\\b(?:\\((\\w+: [^)]*)\\))?`,
+/** Matches a name from the schema and the optional input after a mutation: `updateWebhook(enabled: true)`. */
+const apiNamePattern = new RegExp(
+  `\\b(${Object.keys({ ...commandByMutation, ...flagByInputField }).join('|')})\\b(?:\\((\\w+: [^)]*)\\))?`,
   'g',
 );
 
 /** Names in the schema never change, so this works with any wording around them. */
 const replaceApiNames = (text: string): string =>
-  text.replace(apiName, (whole, name: string, input?: string) => {
-    const command = commandsOfMutations[name];
+  text.replace(apiNamePattern, (match, name: string, input?: string) => {
+    const command = commandByMutation[name];
     // `preflight` is also an English word.
-    if (!command || command === name) return flagsOfInputs[name] ?? whole;
-    return ['skep', command, ...(input ? [flagOf(input)] : [])].join(' ');
+    if (!command || command === name) return flagByInputField[name] ?? match;
+    return ['skep', command, ...(input ? [toCliArgument(input)] : [])].join(' ');
   });
 
 const cliHints = new Map<string, string>(Object.values(hints).map(({ api, cli }) => [api, cli]));
 
-/** Translates a text of the server into the commands and flags of `skep`. */
-export const inOwnWords = (text: string): string =>
+/** Rewrites a server message to use the commands and flags of `skep`. */
+export const toCliWording = (text: string): string =>
   cliHints.get(text) ?? replaceApiNames(rewriteOlderServerHint(text));
 
-/** What a step of a fleet document does, before the name of what it does it to. */
-const stepsInWords: Readonly<Record<string, string>> = {
+/** The label for each kind of fleet step, printed before the name of its target. */
+const stepLabels: Readonly<Record<string, string>> = {
   initCluster: 'create swarm',
   joinHosts: 'join',
   updateNodeLabels: 'set labels of',
@@ -128,12 +131,15 @@ const stepsInWords: Readonly<Record<string, string>> = {
   scaleService: 'scale service',
 };
 
-/** Those of an operation in a column: a stack has many. */
-export const targetsInWords = (targets: readonly { name: string }[]): string => {
-  const names = targets.map(({ name }) => targetInWords(name));
+/** Formats an operation's targets for a table cell. Long lists, such as those of a stack, are abbreviated. */
+export const formatTargets = (targets: readonly { name: string }[]): string => {
+  const names = targets.map(({ name }) => formatTargetName(name));
   return names.length > 5 ? `${names.slice(0, 3).join(',')} and ${names.length - 3} more` : names.join(',');
 };
 
-/** @param name of a target: of `fleet apply` it begins with a mutation, `drainNodes web-2`. @returns `drain web-2` */
-export const targetInWords = (name: string): string =>
-  name.replace(/^(\w+)(?= )/, (word) => stepsInWords[word] ?? word);
+/**
+ * @param name a target name. For `fleet apply` it starts with a mutation, as in `drainNodes web-2`.
+ * @returns `drain web-2`
+ */
+export const formatTargetName = (name: string): string =>
+  name.replace(/^(\w+)(?= )/, (word) => stepLabels[word] ?? word);

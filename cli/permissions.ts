@@ -1,10 +1,10 @@
-// Permissions of a key or an account, as they are typed.
+// Resolves the permissions that the user typed for a key or an account.
 import { ViewerDocument } from './generated/documents.ts';
 import type { Session } from './session.ts';
 
-/** `all` means all that the caller has: an admin's role lacks some. */
-export const permissionsMeant = async (
+/** `all` expands to the caller's own permissions, because even the admin role lacks some. */
+export const resolvePermissions = async (
   session: Session,
-  given: string[] | undefined,
+  permissions: string[] | undefined,
 ): Promise<string[] | undefined> =>
-  given?.includes('all') ? (await session.ask(ViewerDocument, {})).viewer.permissions : given;
+  permissions?.includes('all') ? (await session.request(ViewerDocument, {})).viewer.permissions : permissions;

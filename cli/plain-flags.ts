@@ -1,20 +1,27 @@
-// `--prune=true` and `--no-healthcheck=false`, as docker also takes them: commander knows these flags without a value alone.
+// Supports `--prune=true` and `--no-healthcheck=false` like the Docker CLI. Commander accepts boolean flags
+// only without a value.
 import type { Command } from 'commander';
 
-const commandsIn = (command: Command): Command[] => [command, ...command.commands.flatMap(commandsIn)];
+const flattenCommands = (command: Command): Command[] => [
+  command,
+  ...command.commands.flatMap(flattenCommands),
+];
 
-/** The other arguments. What is switched off is set in the commands that have such a flag. */
-export const withPlainFlags = (program: Command, args: readonly string[]): string[] => {
-  const commands = commandsIn(program);
+/**
+ * Returns the arguments with `--flag=true` shortened to `--flag`. Each `--flag=false` is removed and set
+ * directly on the commands that have the flag.
+ */
+export const normalizeBooleanFlags = (program: Command, args: readonly string[]): string[] => {
+  const commands = flattenCommands(program);
   return args.flatMap((arg) => {
     const [, flag = '', value] = /^(--[\w-]+)=(true|false)$/.exec(arg) ?? [];
-    const named = commands.flatMap((command) =>
+    const matches = commands.flatMap((command) =>
       command.options.filter(({ long }) => long === flag).map((option) => ({ command, option })),
     );
-    if (named.length === 0 || !named.every(({ option }) => !option.required && !option.optional))
+    if (matches.length === 0 || !matches.every(({ option }) => !option.required && !option.optional))
       return [arg];
     if (value === 'true') return [flag];
-    for (const { command, option } of named)
+    for (const { command, option } of matches)
       command.setOptionValueWithSource(option.attributeName(), option.negate, 'cli');
     return [];
   });

@@ -1,51 +1,54 @@
-// What the client needs of fetch, over node:http: Node's own fetch takes as long to load as all the rest of the command.
+// The subset of fetch that the client needs, built on node:http. Node's own fetch takes as long to load as
+// the rest of the command.
 import type { Agent, ClientRequest, IncomingMessage, RequestOptions } from 'node:http';
 
-type Asked = { method: string; headers: Record<string, string>; body: string; signal: AbortSignal };
-type Answer = { status: number; text(): Promise<string> };
+type PostOptions = { method: string; headers: Record<string, string>; body: string; signal: AbortSignal };
+type PostResponse = { status: number; text(): Promise<string> };
 
-const textOf = async (response: IncomingMessage): Promise<string> => {
+const readBody = async (response: IncomingMessage): Promise<string> => {
   response.setEncoding('utf8');
   let text = '';
   for await (const chunk of response) text += chunk;
   return text;
 };
 
-/** As long as Node's own fetch waits for a connection. */
+/** The same connect timeout as Node's own fetch. */
 export const connectTimeoutMs = 10_000;
 
-/** It has the code of Node's own fetch, by which the client knows that nothing was sent. */
+/** Uses the error code of Node's own fetch, from which the client knows that nothing was sent. */
 export const createConnectTimeout = (): Error =>
   Object.assign(new Error('no connection in time'), { code: 'UND_ERR_CONNECT_TIMEOUT' });
 
-type Request = (
+type RequestFunction = (
   url: URL,
   options: RequestOptions,
-  onAnswer: (answer: IncomingMessage) => void,
+  onResponse: (response: IncomingMessage) => void,
 ) => ClientRequest;
 
-const requestOf = async (url: URL): Promise<Request> =>
+const loadRequestFunction = async (url: URL): Promise<RequestFunction> =>
   url.protocol === 'https:' ? (await import('node:https')).request : (await import('node:http')).request;
 
-/** @param agent enforces its own connect timeout; undefined: Node's global agent. */
+/** @param agent enforces its own connect timeout. If it is undefined, Node's global agent is used. */
 export const post = async (
   address: string,
-  { method, headers, body, signal }: Asked,
+  { method, headers, body, signal }: PostOptions,
   agent: Agent | undefined,
-): Promise<Answer> => {
+): Promise<PostResponse> => {
   const url = new URL(address);
-  const request = await requestOf(url);
+  const request = await loadRequestFunction(url);
   return new Promise((resolve, reject) => {
-    const length = { 'content-length': String(Buffer.byteLength(body)) };
-    const sent = request(url, { method, headers: { ...headers, ...length }, signal, agent }, (response) =>
-      resolve({ status: response.statusCode ?? 0, text: () => textOf(response) }),
+    const lengthHeader = { 'content-length': String(Buffer.byteLength(body)) };
+    const outgoing = request(
+      url,
+      { method, headers: { ...headers, ...lengthHeader }, signal, agent },
+      (response) => resolve({ status: response.statusCode ?? 0, text: () => readBody(response) }),
     );
     const timer = agent
       ? undefined
-      : setTimeout(() => sent.destroy(createConnectTimeout()), connectTimeoutMs);
-    sent
+      : setTimeout(() => outgoing.destroy(createConnectTimeout()), connectTimeoutMs);
+    outgoing
       .once('socket', (socket) => {
-        // One that was kept is connected already.
+        // A reused keep-alive socket is already connected.
         if (socket.connecting) socket.once('connect', () => clearTimeout(timer));
         else clearTimeout(timer);
       })

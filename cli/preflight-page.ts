@@ -1,29 +1,32 @@
-// What a preflight found, for people: the hosts, the matrix, what to do.
+// Formats a preflight result for the terminal: the hosts, the connectivity matrix and the findings.
 
 import type { ReadinessFieldsFragment } from './generated/documents.ts';
 import { deriveOlderServerGroupKey } from './older-server.ts';
-import { tableOf } from './print.ts';
-import { inOneLine } from './printable.ts';
+import { formatTable } from './print.ts';
+import { toSingleLine } from './printable.ts';
 
 type Link = ReadinessFieldsFragment['links'][number];
 
-/** `7946/udp`; ESP has no port. */
-const wayOf = ({ port, protocol }: Link): string =>
+/** Returns `7946/udp`, or only the protocol for ESP, which has no port. */
+const formatPort = ({ port, protocol }: Link): string =>
   port === null ? protocol.toLowerCase() : `${port}/${protocol.toLowerCase()}`;
 
 const isClosed = ({ result }: Link): boolean => result === 'CLOSED' || result === 'FILTERED';
 
-/** Ways on which no answer came, each in a line. */
-export const closedWays = ({ links }: ReadinessFieldsFragment): string[] =>
-  links.filter(isClosed).map((link) => inOneLine(`${link.from.name} ${link.to.name} ${wayOf(link)}`));
+/** Returns one line for each link that is closed or filtered. */
+export const listClosedLinks = ({ links }: ReadinessFieldsFragment): string[] =>
+  links.filter(isClosed).map((link) => toSingleLine(`${link.from.name} ${link.to.name} ${formatPort(link)}`));
 
-/** Ways by TCP that could not be tested, each in a line: by UDP it is so of every member, whose engine holds the port. */
-export const untestedWays = ({ links }: ReadinessFieldsFragment): string[] =>
+/**
+ * Returns one line for each TCP link that could not be tested. UDP is omitted because it is untestable on
+ * every swarm member, whose engine holds the port.
+ */
+export const listUntestedLinks = ({ links }: ReadinessFieldsFragment): string[] =>
   links
     .filter(({ result, protocol }) => result === 'UNTESTABLE' && protocol === 'TCP')
-    .map((link) => inOneLine(`${link.from.name} ${link.to.name} ${wayOf(link)}`));
+    .map((link) => toSingleLine(`${link.from.name} ${link.to.name} ${formatPort(link)}`));
 
-const clockOf = (aheadMs: number): string => {
+const formatClockOffset = (aheadMs: number): string => {
   const ms = Math.abs(aheadMs);
   const span =
     ms < 1_000
@@ -34,80 +37,80 @@ const clockOf = (aheadMs: number): string => {
   return `${span} ${aheadMs < 0 ? 'behind' : 'ahead'}`;
 };
 
-/** What is closed is not to be overlooked. */
-const cellOf = (link: Link | undefined): string => {
+/** Closed links are printed in uppercase so that they stand out. */
+const formatCell = (link: Link | undefined): string => {
   if (!link) return '';
   return isClosed(link) ? link.result : link.result.toLowerCase();
 };
 
-const matrixOf = (links: readonly Link[]): string => {
-  const ways = [...new Set(links.map(wayOf))];
+const formatMatrix = (links: readonly Link[]): string => {
+  const ports = [...new Set(links.map(formatPort))];
   const directions = new Map<string, Link[]>();
   for (const link of links) {
     const key = `${link.from.id} ${link.to.id}`;
     directions.set(key, [...(directions.get(key) ?? []), link]);
   }
-  return tableOf(
-    ['FROM', 'TO', ...ways],
-    [...directions.values()].map((of) => [
-      of[0]?.from.name ?? '',
-      of[0]?.to.name ?? '',
-      ...ways.map((way) => cellOf(of.find((link) => wayOf(link) === way))),
+  return formatTable(
+    ['FROM', 'TO', ...ports],
+    [...directions.values()].map((directionLinks) => [
+      directionLinks[0]?.from.name ?? '',
+      directionLinks[0]?.to.name ?? '',
+      ...ports.map((port) => formatCell(directionLinks.find((link) => formatPort(link) === port))),
     ]),
   );
 };
 
 type Finding = ReadinessFieldsFragment['findings'][number];
 
-/** Findings that differ only in the host are one, with the names of the other hosts. */
-const findingsOf = ({ hosts, findings }: ReadinessFieldsFragment): string => {
-  const groups = new Map<string, { first: Finding; also: string[] }>();
+/** Findings that differ only in the host are merged into one that lists the other hosts. */
+const formatFindings = ({ hosts, findings }: ReadinessFieldsFragment): string => {
+  const groups = new Map<string, { first: Finding; otherHosts: string[] }>();
   for (const finding of findings) {
     const { severity, code, message, remedy, hostId, groupKey } = finding;
     const host = hosts.find(({ id }) => id !== null && id === hostId)?.name;
     const key = groupKey === undefined && host ? deriveOlderServerGroupKey(message, host) : groupKey;
-    const same = JSON.stringify([severity, code, key ?? message, remedy]);
-    const group = host === undefined ? undefined : groups.get(same);
-    if (group && host !== undefined) group.also.push(host);
-    else groups.set(same, { first: finding, also: [] });
+    const groupId = JSON.stringify([severity, code, key ?? message, remedy]);
+    const group = host === undefined ? undefined : groups.get(groupId);
+    if (group && host !== undefined) group.otherHosts.push(host);
+    else groups.set(groupId, { first: finding, otherHosts: [] });
   }
   return [...groups.values()]
-    .map(({ first: { severity, code, message, remedy }, also }) =>
+    .map(({ first: { severity, code, message, remedy }, otherHosts }) =>
       [
-        `${severity} ${code}: ${inOneLine(message)}`,
-        ...(also.length === 0 ? [] : [`  The same on ${inOneLine(also.join(', '))}`]),
-        ...(remedy === null ? [] : [`  ${inOneLine(remedy)}`]),
+        `${severity} ${code}: ${toSingleLine(message)}`,
+        ...(otherHosts.length === 0 ? [] : [`  The same on ${toSingleLine(otherHosts.join(', '))}`]),
+        ...(remedy === null ? [] : [`  ${toSingleLine(remedy)}`]),
       ].join('\n'),
     )
     .join('\n');
 };
 
-export const preflightPage = (readiness: ReadinessFieldsFragment): string => {
+export const formatPreflight = (readiness: ReadinessFieldsFragment): string => {
   const { hosts, links, findings } = readiness;
   const isBlocked = findings.some(({ severity }) => severity === 'BLOCKS');
-  const parts = [
-    tableOf(
+  const sections = [
+    formatTable(
       ['HOST', 'ADDRESS', 'DATA PATH', 'ENGINE', 'CLOCK', 'MTU'],
       hosts.map(({ name, address, dataPathAddress, engineVersion, clockAheadMs, mtu }) => [
         name,
         address ?? 'none',
         dataPathAddress ?? 'none',
         engineVersion ?? '',
-        clockAheadMs === null ? '' : clockOf(clockAheadMs),
+        clockAheadMs === null ? '' : formatClockOffset(clockAheadMs),
         String(mtu ?? ''),
       ]),
     ),
   ];
-  if (links.length > 0) parts.push(matrixOf(links));
-  if (findings.length > 0) parts.push(findingsOf(readiness));
-  const closed = closedWays(readiness).length;
-  const untested = untestedWays(readiness).length;
-  parts.push(
+  if (links.length > 0) sections.push(formatMatrix(links));
+  if (findings.length > 0) sections.push(formatFindings(readiness));
+  const closed = listClosedLinks(readiness).length;
+  const untested = listUntestedLinks(readiness).length;
+  sections.push(
     [
       isBlocked ? 'Not ready for a swarm: fix the problems marked BLOCKS.' : 'No blocking problems found.',
       ...(closed === 0 ? [] : [`Closed connections: ${closed}.`]),
       ...(untested === 0 ? [] : [`Connections that could not be tested: ${untested}.`]),
     ].join(' '),
   );
-  return parts.join('\n\n');
+  return sections.join('\n\n');
 };

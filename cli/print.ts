@@ -1,16 +1,18 @@
-// Tables in Docker's plain style, and JSON for scripts.
+// Prints tables in Docker's plain style, and JSON for scripts.
 import { renderRowsWithTemplate } from './by-template.ts';
-import { inOneLine } from './printable.ts';
+import { toSingleLine } from './printable.ts';
 import type { Session } from './session.ts';
 
-/** Columns as wide as their widest cell, three spaces apart, no lines, no colours. */
-export const tableOf = (head: readonly string[], told: readonly (readonly string[])[]): string => {
-  const rows = told.map((row) => row.map(inOneLine));
-  const widths = head.map((title, at) => Math.max(title.length, ...rows.map((row) => row[at]?.length ?? 0)));
-  return [head, ...rows]
+/** Each column is as wide as its widest cell. Columns are three spaces apart, without borders or colors. */
+export const formatTable = (headings: readonly string[], rawRows: readonly (readonly string[])[]): string => {
+  const rows = rawRows.map((row) => row.map(toSingleLine));
+  const widths = headings.map((title, index) =>
+    Math.max(title.length, ...rows.map((row) => row[index]?.length ?? 0)),
+  );
+  return [headings, ...rows]
     .map((row) =>
       row
-        .map((cell, at) => cell.padEnd(widths[at] ?? 0))
+        .map((cell, index) => cell.padEnd(widths[index] ?? 0))
         .join('   ')
         .trimEnd(),
     )
@@ -20,42 +22,42 @@ export const tableOf = (head: readonly string[], told: readonly (readonly string
 export type Column<Row> = [title: string, cell: (row: Row) => string];
 
 /**
- * A list in the form that was asked for. With `quiet` the first column of each row, unless told otherwise.
- * @param more fields for templates beside the columns
+ * Prints a list in the selected format. With --quiet it prints the first column of each row by default.
+ * @param getExtraFields returns the template fields that are not columns
  */
 export const printList = <Row>(
   session: Session,
   rows: readonly Row[],
   columns: readonly Column<Row>[],
-  quietly: (row: Row) => string = (row) => columns[0]?.[1](row) ?? '',
-  more: (row: Row) => Readonly<Record<string, unknown>> = () => ({}),
+  formatQuiet: (row: Row) => string = (row) => columns[0]?.[1](row) ?? '',
+  getExtraFields: (row: Row) => Readonly<Record<string, unknown>> = () => ({}),
 ): void => {
   if (session.template !== undefined) {
-    for (const text of renderRowsWithTemplate(session.template, rows, columns, more, tableOf))
+    for (const text of renderRowsWithTemplate(session.template, rows, columns, getExtraFields, formatTable))
       session.out(text);
-  } else if (session.quiet) for (const row of rows) session.out(inOneLine(quietly(row)));
+  } else if (session.quiet) for (const row of rows) session.out(toSingleLine(formatQuiet(row)));
   else if (session.format === 'json') session.out(JSON.stringify(rows, null, 2));
   else
     session.out(
-      tableOf(
+      formatTable(
         columns.map(([title]) => title),
         rows.map((row) => columns.map(([, cell]) => cell(row))),
       ),
     );
 };
 
-/** `READY` as Docker's tables write it: `Ready`. */
-export const capitalised = (word: string): string =>
+/** Formats an enum value as Docker's tables do: `READY` becomes `Ready`. */
+export const capitalize = (word: string): string =>
   word
     .toLowerCase()
     .replaceAll('_', ' ')
     .replace(/^./, (letter) => letter.toUpperCase());
 
-/** `just now`, `5 minutes ago`, in the steps that Docker uses. */
-export const ago = (time: string | null | undefined): string => {
+/** Formats a relative time such as `5 minutes ago`, in the units that Docker uses. */
+export const formatTimeAgo = (time: string | null | undefined): string => {
   if (time === null || time === undefined) return '';
   const seconds = Math.max(0, (Date.now() - new Date(time).getTime()) / 1_000);
-  const steps: [number, string][] = [
+  const units: [number, string][] = [
     [86_400 * 365, 'year'],
     [86_400 * 30, 'month'],
     [86_400 * 7, 'week'],
@@ -64,17 +66,17 @@ export const ago = (time: string | null | undefined): string => {
     [60, 'minute'],
     [1, 'second'],
   ];
-  const [size, unit] = steps.find(([least]) => seconds >= least) ?? [1, 'second'];
+  const [size, unit] = units.find(([unitSeconds]) => seconds >= unitSeconds) ?? [1, 'second'];
   const count = Math.floor(seconds / size);
   return `${count} ${unit}${count === 1 ? '' : 's'} ago`;
 };
 
-/** Binary units, four digits: `7.912 GiB`. */
-export const inBytes = (bytes: number): string => {
-  const names = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB'];
-  const power = bytes < 1 ? 0 : Math.min(Math.floor(Math.log2(bytes) / 10), names.length - 1);
-  return `${Number((bytes / 1_024 ** power).toPrecision(4))} ${names[power]}`;
+/** Uses binary units and four significant digits: `7.912 GiB`. */
+export const formatBytes = (bytes: number): string => {
+  const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB'];
+  const power = bytes < 1 ? 0 : Math.min(Math.floor(Math.log2(bytes) / 10), units.length - 1);
+  return `${Number((bytes / 1_024 ** power).toPrecision(4))} ${units[power]}`;
 };
 
-export const shownValue = (value: unknown): string =>
+export const formatValue = (value: unknown): string =>
   value === null || value === undefined ? 'none' : typeof value === 'string' ? value : JSON.stringify(value);

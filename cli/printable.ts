@@ -1,21 +1,27 @@
-// Names come from whoever named a machine: a terminal shows what is in them, and obeys nothing of it.
+// Escapes control characters in untrusted text, such as host names, so that the terminal displays them
+// instead of interpreting them.
 
-/** C0 and C1 but tab and new line, and what turns the direction of writing. */
-// biome-ignore lint/suspicious/noControlCharactersInRegex: they are what is looked for
-const commands = /[\u0000-\u0008\u000b-\u001f\u007f-\u009f\u061c\u200e\u200f\u202a-\u202e\u2066-\u2069]/g;
+/** Matches C0 and C1 control characters except tab and newline, and the bidirectional text controls. */
+// biome-ignore lint/suspicious/noControlCharactersInRegex: the pattern is meant to match them
+const controlCharacters =
+  /[\u0000-\u0008\u000b-\u001f\u007f-\u009f\u061c\u200e\u200f\u202a-\u202e\u2066-\u2069]/g;
 
-const escaped = (character: string): string => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
+const escapeCharacter = (character: string): string =>
+  `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
 
-/** Each control character as JSON writes it, so that a document in JSON means the same as before. */
-export const printable = (text: string): string => text.replace(commands, escaped);
+/** Uses JSON escapes, so that a JSON document keeps its meaning. */
+export const toPrintable = (text: string): string => text.replace(controlCharacters, escapeCharacter);
 
-/** The same for what stands in one line: a name with another line in it would make up a row. */
-export const inOneLine = (text: string): string =>
-  /^[ -~]*$/.test(text) ? text : printable(text).replace(/[\t\n\u2028\u2029]/g, escaped);
+/** Also escapes tabs and line breaks, because a name that contains a line break could forge a table row. */
+export const toSingleLine = (text: string): string =>
+  /^[ -~]*$/.test(text) ? text : toPrintable(text).replace(/[\t\n\u2028\u2029]/g, escapeCharacter);
 
-// biome-ignore lint/suspicious/noControlCharactersInRegex: it is what is looked for
-const colours = /\u001b\[[\d;:]*m/g;
+// biome-ignore lint/suspicious/noControlCharactersInRegex: the pattern is meant to match the escape character
+const colorCodes = /\u001b\[[\d;:]*m/g;
 
-/** A line that a program wrote: its colours are left out, and all else that a terminal would obey is shown. */
-export const printableLine = (text: string): string =>
-  inOneLine(text.replace(colours, '')).replaceAll('\\u0009', '\t');
+/**
+ * Sanitizes a line of a program's output: removes color codes and escapes all other control characters except
+ * tabs.
+ */
+export const toPrintableLogLine = (text: string): string =>
+  toSingleLine(text.replace(colorCodes, '')).replaceAll('\\u0009', '\t');

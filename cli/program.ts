@@ -1,4 +1,4 @@
-// All commands of `skep`.
+// Builds the Commander program with all commands of `skep`.
 import { Command } from 'commander';
 import { addServerOptions, type CliRuntime } from './command.ts';
 import { addAccount } from './commands/account.ts';
@@ -26,11 +26,11 @@ import { addSwarm } from './commands/swarm.ts';
 import { addVersion, version } from './commands/version.ts';
 import { addWatch } from './commands/watch.ts';
 import { addWebhook } from './commands/webhook.ts';
-import { scrub } from './scrub.ts';
+import { scrubSecrets } from './scrub.ts';
 
-type Add = (setting: CliRuntime, program: Command) => void;
+type AddCommand = (runtime: CliRuntime, program: Command) => void;
 
-const headings: Record<string, Record<string, Add>> = {
+const commandsByHeading: Record<string, Record<string, AddCommand>> = {
   'Docker commands:': {
     swarm: addSwarm,
     node: addNode,
@@ -66,8 +66,8 @@ const headings: Record<string, Record<string, Add>> = {
   },
 };
 
-/** What does the work of docker commands that Skep does not have. */
-const insteadOf: Readonly<Record<string, string>> = {
+/** Alternatives to suggest for Docker commands that Skep does not have. */
+const dockerAlternatives: Readonly<Record<string, string>> = {
   container: 'skep node ps NODE or skep service ps SERVICE',
   events: 'skep audit -f or skep watch nodes',
   info: 'skep cluster ls or skep host ls',
@@ -78,39 +78,42 @@ const insteadOf: Readonly<Record<string, string>> = {
   system: 'skep host df or skep host prune',
 };
 
-/** @param word the first of the command line: where it is a command, no other one is made, which takes longer than it */
-export const createProgram = (setting: CliRuntime, word?: string): Command => {
-  const isCommand = Object.values(headings).some(
-    (groups) => word !== undefined && Object.hasOwn(groups, word),
+/**
+ * @param firstArg the first argument. If it names a command, only that command is created, because creating
+ * all of them takes longer than running one.
+ */
+export const createProgram = (runtime: CliRuntime, firstArg?: string): Command => {
+  const isCommand = Object.values(commandsByHeading).some(
+    (groups) => firstArg !== undefined && Object.hasOwn(groups, firstArg),
   );
-  const only = isCommand && word !== 'help' ? word : undefined;
+  const onlyCommand = isCommand && firstArg !== 'help' ? firstArg : undefined;
   const program = new Command('skep');
   program
     .description('Manage Docker Swarm clusters through a Skep server.')
     .version(version, '-v, --version', 'print the version of skep')
     .enablePositionalOptions();
   addServerOptions(program);
-  for (const [heading, groups] of Object.entries(headings)) {
+  for (const [heading, groups] of Object.entries(commandsByHeading)) {
     program.commandsGroup(heading);
     for (const [name, add] of Object.entries(groups))
-      if (only === undefined || only === name) add(setting, program);
+      if (onlyCommand === undefined || onlyCommand === name) add(runtime, program);
   }
   program.addHelpText(
     'after',
     '\nMore help: skep COMMAND --help, skep help exit-codes, skep help environment',
   );
-  settle(program);
-  if (word !== undefined && Object.hasOwn(insteadOf, word))
-    program.showHelpAfterError(`Hint: Use ${insteadOf[word]}`);
+  configureErrorHandling(program);
+  if (firstArg !== undefined && Object.hasOwn(dockerAlternatives, firstArg))
+    program.showHelpAfterError(`Hint: Use ${dockerAlternatives[firstArg]}`);
   return program;
 };
 
-/** Bad usage comes back as an error, from every command. */
-const settle = (command: Command, words = 'skep'): void => {
+/** Makes every command throw on invalid usage instead of exiting the process. */
+const configureErrorHandling = (command: Command, commandPath = 'skep'): void => {
   command
     .exitOverride()
     .showSuggestionAfterError()
-    .showHelpAfterError(`Hint: See ${words} --help`)
-    .configureOutput({ outputError: (text, write) => write(scrub(text)) });
-  for (const child of command.commands) settle(child, `${words} ${child.name()}`);
+    .showHelpAfterError(`Hint: See ${commandPath} --help`)
+    .configureOutput({ outputError: (text, write) => write(scrubSecrets(text)) });
+  for (const child of command.commands) configureErrorHandling(child, `${commandPath} ${child.name()}`);
 };

@@ -1,43 +1,49 @@
-// How far an operation is: a bar on a terminal, a line for each step elsewhere.
+// Shows an operation's progress: as a bar on a terminal, otherwise as one line per step.
 
 import type { SingleBar } from 'cli-progress';
 import type { OperationFieldsFragment } from './generated/documents.ts';
 import { parseOlderServerWaitReason } from './older-server.ts';
-import { inOwnWords } from './own-words.ts';
+import { toCliWording } from './own-words.ts';
 import type { Session } from './session.ts';
-import { whyQueued } from './why-queued.ts';
+import { explainQueued } from './why-queued.ts';
 
-type Steps = NonNullable<OperationFieldsFragment['progress']>;
+type OperationProgress = NonNullable<OperationFieldsFragment['progress']>;
 
-export type Progress = { show(operation: OperationFieldsFragment): void; end(): void };
+export type ProgressReporter = { show(operation: OperationFieldsFragment): void; end(): void };
 
-/** What the operation waits for: why tasks do not run, or the machine in a maintenance. */
-const reasonOf = ({ steps }: OperationFieldsFragment): string => {
+/**
+ * Describes what the operation is waiting for, such as tasks that are not running or a host under
+ * maintenance.
+ */
+const formatWaitReason = ({ steps }: OperationFieldsFragment): string => {
   const reasons = steps.flatMap(({ name, state, detail, waitReason }) => {
     if (state !== 'RUNNING' || detail === null) return [];
     if (name === 'converge')
       return (waitReason === undefined ? parseOlderServerWaitReason(detail) : waitReason) ?? [];
     if (name === 'await empty') return detail;
-    return name === 'go-ahead' || name === 'back' ? inOwnWords(detail) : [];
+    return name === 'go-ahead' || name === 'back' ? toCliWording(detail) : [];
   });
   return reasons.length > 0 ? `: ${reasons.join('; ')}` : '';
 };
 
-/** So long a change may wait to begin without a word. */
-const queuedMs = 3_000;
+/** How long an operation may stay queued before the CLI prints the reason. */
+const queuedNoticeDelayMs = 3_000;
 
-export const createProgress = (session: Session): Progress => {
+export const createProgressReporter = (session: Session): ProgressReporter => {
   let bar: SingleBar | null = null;
-  let isOver = false;
-  let told = '';
-  let late: NodeJS.Timeout | undefined;
-  const draw = async (operation: OperationFieldsFragment, { done, total, unit }: Steps): Promise<void> => {
-    const { state: word } = operation;
-    const action = inOwnWords(operation.action);
-    const state = `${word}${reasonOf(operation)}`;
+  let hasEnded = false;
+  let lastLine = '';
+  let queuedTimer: NodeJS.Timeout | undefined;
+  const draw = async (
+    operation: OperationFieldsFragment,
+    { done, total, unit }: OperationProgress,
+  ): Promise<void> => {
+    const { state: operationState } = operation;
+    const action = toCliWording(operation.action);
+    const state = `${operationState}${formatWaitReason(operation)}`;
     if (!bar) {
       const { default: cliProgress } = await import('cli-progress');
-      if (isOver || bar) return;
+      if (hasEnded || bar) return;
       bar = new cliProgress.SingleBar({
         format: '{action} [{bar}] {value}/{total} {unit} | {duration_formatted} | {state}',
         hideCursor: true,
@@ -53,26 +59,26 @@ export const createProgress = (session: Session): Progress => {
   return {
     show: (operation) => {
       const { progress, state } = operation;
-      const action = inOwnWords(operation.action);
-      if (session.quiet || isOver) return;
-      if (state !== 'QUEUED') clearTimeout(late);
+      const action = toCliWording(operation.action);
+      if (session.quiet || hasEnded) return;
+      if (state !== 'QUEUED') clearTimeout(queuedTimer);
       else
-        late ??= setTimeout(async () => {
-          const why = await whyQueued(session, operation);
-          if (!isOver) session.err(`${action}: waits: ${why}`);
-        }, queuedMs);
+        queuedTimer ??= setTimeout(async () => {
+          const reason = await explainQueued(session, operation);
+          if (!hasEnded) session.err(`${action}: waits: ${reason}`);
+        }, queuedNoticeDelayMs);
       if (!progress) return;
-      if (session.drawn) {
+      if (session.isTerminal) {
         void draw(operation, progress);
         return;
       }
-      const text = `${action}: ${progress.done} of ${progress.total} ${progress.unit}, ${state}${reasonOf(operation)}`;
-      if (text !== told) session.err(text);
-      told = text;
+      const text = `${action}: ${progress.done} of ${progress.total} ${progress.unit}, ${state}${formatWaitReason(operation)}`;
+      if (text !== lastLine) session.err(text);
+      lastLine = text;
     },
     end: () => {
-      isOver = true;
-      clearTimeout(late);
+      hasEnded = true;
+      clearTimeout(queuedTimer);
       bar?.stop();
     },
   };

@@ -1,30 +1,30 @@
-// How an operation ended, in words.
+// Formats the result of an operation for the terminal.
 import { isOpen } from '../shared/operation-states.ts';
 import type { OperationFieldsFragment } from './generated/documents.ts';
-import { inOwnWords, targetInWords } from './own-words.ts';
-import { capitalised } from './print.ts';
+import { formatTargetName, toCliWording } from './own-words.ts';
+import { capitalize } from './print.ts';
 import type { Session } from './session.ts';
 
-/** `NO_FAULT_TOLERANCE` as it is typed: `no-fault-tolerance`. */
-export const kebab = (word: string): string => word.toLowerCase().replaceAll('_', '-');
+/** Converts an enum value to its command-line form: `NO_FAULT_TOLERANCE` becomes `no-fault-tolerance`. */
+export const toKebabCase = (word: string): string => word.toLowerCase().replaceAll('_', '-');
 
 export const printWarnings = (session: Session, { warnings }: OperationFieldsFragment): void => {
   if (session.quiet) return;
-  for (const { code, message } of warnings) session.err(`Warning: ${inOwnWords(message)} (${code})`);
+  for (const { code, message } of warnings) session.err(`Warning: ${toCliWording(message)} (${code})`);
 };
 
-/** Whether a warning of this code speaks of this target. */
-export const isWarned = ({ warnings }: OperationFieldsFragment, code: string, id: string | null): boolean =>
+/** Whether the operation has a warning with this code for this target. */
+export const hasWarning = ({ warnings }: OperationFieldsFragment, code: string, id: string | null): boolean =>
   warnings.some((warning) => warning.code === code && warning.target === id);
 
-const impactLines = ({ impact }: OperationFieldsFragment): string[] => {
+const formatImpactLines = ({ impact }: OperationFieldsFragment): string[] => {
   if (!impact) return [];
   const lines: string[] = [];
-  const change = (what: string, before: number | null, after: number | null): void => {
-    if (before !== null && after !== null) lines.push(`${what}: ${before} before, ${after} after`);
+  const addChange = (label: string, before: number | null, after: number | null): void => {
+    if (before !== null && after !== null) lines.push(`${label}: ${before} before, ${after} after`);
   };
-  change('Managers', impact.managersBefore, impact.managersAfter);
-  change('Managers that can fail', impact.toleratesBefore, impact.toleratesAfter);
+  addChange('Managers', impact.managersBefore, impact.managersAfter);
+  addChange('Managers that can fail', impact.toleratesBefore, impact.toleratesAfter);
   if (impact.tasksMoving !== null) lines.push(`Tasks to move: ${impact.tasksMoving}`);
   if (impact.servicesWithGap?.length)
     lines.push(`Services with downtime: ${impact.servicesWithGap.join(', ')}`);
@@ -35,23 +35,24 @@ const impactLines = ({ impact }: OperationFieldsFragment): string[] => {
   return lines;
 };
 
-/** Which things are meant: a short name may be the beginning of another one's id. */
-const targetLines = ({ targets }: OperationFieldsFragment): string[] =>
+/** Lists the resolved targets, because a short name can also be a prefix of another object's id. */
+const formatTargetLines = ({ targets }: OperationFieldsFragment): string[] =>
   targets
     .filter(({ id }) => id !== null)
     .map(
-      ({ kind, id, name }) => `${capitalised(kind)}: ${name === id ? id : `${targetInWords(name)} (${id})`}`,
+      ({ kind, id, name }) =>
+        `${capitalize(kind)}: ${name === id ? id : `${formatTargetName(name)} (${id})`}`,
     );
 
 export const describeDryRun = (operation: OperationFieldsFragment): string =>
   [
-    `Dry run: ${inOwnWords(operation.action)} would run. Nothing was changed.`,
-    ...targetLines(operation),
-    ...impactLines(operation),
+    `Dry run: ${toCliWording(operation.action)} would run. Nothing was changed.`,
+    ...formatTargetLines(operation),
+    ...formatImpactLines(operation),
   ].join('\n');
 
-/** What to say of one that did not succeed: code, words, what to do, guards, targets. */
-export const describeTrouble = (operation: OperationFieldsFragment): string => {
+/** Describes an operation that did not succeed: its error code, message, hint, guards and failed targets. */
+export const describeFailure = (operation: OperationFieldsFragment): string => {
   const { id, action, state, failure, guards, targets, dryRun } = operation;
   const lines: string[] = [];
   if (failure) {
@@ -59,21 +60,22 @@ export const describeTrouble = (operation: OperationFieldsFragment): string => {
     // The message would repeat the first of the failures that are listed below.
     const isListed = failure.code === 'PARTIAL' && failed > 0 && failed < targets.length;
     const message = isListed ? `${failed} of ${targets.length} targets failed` : failure.message;
-    lines.push(`Error: ${state} ${failure.code}: ${inOwnWords(message)}`);
-    // Guards say below, in this command's words, how they are overridden.
-    if (failure.hint && guards.length === 0) lines.push(`Hint: ${inOwnWords(failure.hint)}`);
-  } else lines.push(`${inOwnWords(action)} is ${state}`);
-  for (const { guard, message } of guards) lines.push(`Guard ${kebab(guard)}: ${inOwnWords(message)}`);
+    lines.push(`Error: ${state} ${failure.code}: ${toCliWording(message)}`);
+    // For guards, the lines below show how to override them with CLI flags instead.
+    if (failure.hint && guards.length === 0) lines.push(`Hint: ${toCliWording(failure.hint)}`);
+  } else lines.push(`${toCliWording(action)} is ${state}`);
+  for (const { guard, message } of guards)
+    lines.push(`Guard ${toKebabCase(guard)}: ${toCliWording(message)}`);
   if (guards.length > 0) {
-    lines.push(...impactLines(operation));
-    const names = [...new Set(guards.map(({ guard }) => kebab(guard)))].join(',');
+    lines.push(...formatImpactLines(operation));
+    const names = [...new Set(guards.map(({ guard }) => toKebabCase(guard)))].join(',');
     lines.push(`To do it anyway: --override ${names} --reason '…'`);
   }
   if (targets.length > 1 || !failure)
     for (const target of targets)
       if (target.failure)
         lines.push(
-          `${targetInWords(target.name)}: ${target.state} ${target.failure.code}: ${inOwnWords(target.failure.message)}`,
+          `${formatTargetName(target.name)}: ${target.state} ${target.failure.code}: ${toCliWording(target.failure.message)}`,
         );
   if (dryRun) return lines.join('\n');
   if (isOpen(state))

@@ -1,10 +1,10 @@
 // Removes secrets from error output, because a user may have typed one where none belongs.
 import { scrub as scrubKnownFormats } from '../shared/secrets.ts';
-import { printable } from './printable.ts';
+import { toPrintable } from './printable.ts';
 
 /** A truncated or mistyped secret matches no known format, so everything after its prefix is hidden too. */
 const secretPrefix = /\b(skep_(?:key|enr|ticket|session|signin)_|SWMTKN-|SWMKEY-|whsec_)[^\s'"]+/g;
 
 /** Control characters are escaped after the first pass, because they separate the lines of a private key. */
-export const scrub = (text: string): string =>
-  printable(scrubKnownFormats(text)).replace(secretPrefix, '$1…');
+export const scrubSecrets = (text: string): string =>
+  toPrintable(scrubKnownFormats(text)).replace(secretPrefix, '$1…');

@@ -8,10 +8,10 @@ import { createHttpAgent, createTunnelAgent, openTunnel } from '../shared/proxy-
 import { connectTimeoutMs, createConnectTimeout } from './post.ts';
 import { CertificateError, verifyCertificate } from './verify-certificate.ts';
 
-/** As for Node's global agent: an idle socket is closed before the server would close it. */
+/** Like Node's global agent, this closes an idle socket before the server would. */
 const keepAlive = { keepAlive: true, timeout: 5_000 };
 
-/** @param proxy null to connect directly, which is only for `https:`. */
+/** @param proxy null to connect directly, which is supported only for `https:` */
 export const createServerAgent = (
   url: URL,
   {

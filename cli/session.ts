@@ -1,39 +1,39 @@
-// What a command works with: the server, and where its words go.
+// The session that a command runs in: its server connection and its output streams.
 import type { SkepClient, TypedDocument } from '../client/client.ts';
 import { isNewerFieldError, withoutNewerFields } from './older-server.ts';
-import { printable } from './printable.ts';
-import { scrub } from './scrub.ts';
-import { inClear, type Settings } from './settings.ts';
+import { toPrintable } from './printable.ts';
+import { scrubSecrets } from './scrub.ts';
+import { getPlaintextWarning, type Settings } from './settings.ts';
 import { withLargestFiles } from './too-large.ts';
 import { createTransport, type Transport } from './transport.ts';
 
-export type Format = 'table' | 'json';
+export type OutputFormat = 'table' | 'json';
 
 export type Session = {
   settings: Settings;
   transport: Transport;
-  format: Format;
-  /** For each row or thing, in the place of the table. */
+  format: OutputFormat;
+  /** A Go template that is rendered for each row or object instead of the table. */
   template?: string;
-  /** Only ids, names and secrets that were asked for. */
+  /** Prints only ids, names and requested secrets. */
   quiet: boolean;
-  /** Standard error is a terminal: progress may be drawn. */
-  drawn: boolean;
-  /** Ended by Ctrl-C; `interrupted` says so to whoever did not expect the end. */
+  /** Whether standard error is a terminal, where a progress bar can be drawn. */
+  isTerminal: boolean;
+  /** Aborted by Ctrl-C. */
   signal: AbortSignal;
   out(text: string): void;
   err(text: string): void;
-  /** What to do next, for people: not with --quiet, JSON or a template. */
+  /** Prints a suggested next step. It is suppressed with --quiet, JSON or a template. */
   hint(text: string): void;
-  ask<Data, Variables extends object>(
+  request<Data, Variables extends object>(
     document: TypedDocument<Data, Variables>,
     variables: Variables,
   ): Promise<Data>;
-  /** @throws Complaint NO_WEBSOCKET, besides the errors of the client. */
-  listen<Data, Variables extends object>(
+  /** @throws CliError NO_WEBSOCKET, in addition to the client's errors */
+  subscribe<Data, Variables extends object>(
     document: TypedDocument<Data, Variables>,
     variables: Variables,
-    options?: { after?: string; signal?: AbortSignal; mostKept?: number; onLine?(up: boolean): void },
+    options?: { after?: string; signal?: AbortSignal; mostKept?: number; onLine?(connected: boolean): void },
   ): AsyncIterableIterator<Data>;
   close(): Promise<void>;
 };
@@ -42,32 +42,32 @@ export const openSession = (
   settings: Settings,
   { format, template, quiet, signal }: Pick<Session, 'format' | 'template' | 'quiet' | 'signal'>,
 ): Session => {
-  let made: Promise<SkepClient> | undefined;
-  // Loaded when it is needed: `skep --help` opens no connection.
-  const client = (): Promise<SkepClient> => {
-    made ??= (async () => {
+  let clientPromise: Promise<SkepClient> | undefined;
+  // The client is loaded lazily, because `skep --help` needs no connection.
+  const getClient = (): Promise<SkepClient> => {
+    clientPromise ??= (async () => {
       const key = settings.key();
-      const warning = inClear(settings.url);
+      const warning = getPlaintextWarning(settings.url);
       if (warning !== null) process.stderr.write(`${warning}\n`);
       const { createSkepClient } = await import('../client/client.ts');
-      let isTold = false;
+      let hasNotified = false;
       const onWait = (): void => {
-        if (!isTold) err('No server answers. Waiting up to 45 seconds until one takes over …');
-        isTold = true;
+        if (!hasNotified) err('No server answers. Waiting up to 45 seconds until one takes over …');
+        hasNotified = true;
       };
       const { fetch, loadWebSocket } = transport;
       return createSkepClient({ url: settings.url, key, fetch, loadWebSocket, onWait });
     })();
-    return made;
+    return clientPromise;
   };
-  const err = (text: string): void => void process.stderr.write(`${scrub(text)}\n`);
+  const err = (text: string): void => void process.stderr.write(`${scrubSecrets(text)}\n`);
   const transport = createTransport(settings, err);
   let isOlderServer = false;
-  const forServer = <Data, Variables>(
+  const adaptDocument = <Data, Variables>(
     document: TypedDocument<Data, Variables>,
   ): TypedDocument<Data, Variables> & { toString(): string } =>
     isOlderServer ? { toString: () => withoutNewerFields(String(document)) } : document;
-  /** For `catch`: returns if the request is worth repeating for an older server. */
+  /** Rethrows the error unless the request should be repeated for an older server. */
   const detectOlderServer = (error: unknown): void => {
     if (!isNewerFieldError(error)) throw error;
     isOlderServer = true;
@@ -78,18 +78,18 @@ export const openSession = (
     format,
     ...(template !== undefined && { template }),
     quiet,
-    drawn: process.stderr.isTTY === true,
+    isTerminal: process.stderr.isTTY === true,
     signal,
-    out: (text) => void process.stdout.write(`${printable(text)}\n`),
+    out: (text) => void process.stdout.write(`${toPrintable(text)}\n`),
     err,
     hint: (text) => {
       if (!quiet && format === 'table' && template === undefined) err(`Hint: ${text}`);
     },
-    ask: async (document, variables) => {
-      // What was sent of a mutation may be done: whoever sends it says what a Ctrl-C means.
+    request: async (document, variables) => {
+      // A mutation may take effect once it is sent, so it is not aborted here. Its caller handles Ctrl-C.
       const isMutation = String(document).trimStart().startsWith('mutation');
       const send = async () =>
-        (await client()).request(forServer(document), variables, isMutation ? {} : { signal });
+        (await getClient()).request(adaptDocument(document), variables, isMutation ? {} : { signal });
       return send()
         .catch((error: unknown) => {
           detectOlderServer(error);
@@ -99,11 +99,11 @@ export const openSession = (
           throw withLargestFiles(error, variables);
         });
     },
-    async *listen(document, variables, options) {
+    async *subscribe(document, variables, options) {
       const { webSocketBlocked } = transport;
-      const ended = AbortSignal.any([options?.signal ?? signal, webSocketBlocked]);
+      const stopSignal = AbortSignal.any([options?.signal ?? signal, webSocketBlocked]);
       const subscribe = async () =>
-        (await client()).subscribe(forServer(document), variables, { ...options, signal: ended });
+        (await getClient()).subscribe(adaptDocument(document), variables, { ...options, signal: stopSignal });
       try {
         yield* await subscribe();
       } catch (error) {
@@ -113,8 +113,8 @@ export const openSession = (
       webSocketBlocked.throwIfAborted();
     },
     close: async () => {
-      await made?.then(
-        (opened) => opened.close(),
+      await clientPromise?.then(
+        (client) => client.close(),
         () => undefined,
       );
     },

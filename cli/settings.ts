@@ -1,35 +1,46 @@
-// Which server is asked, with which key, about which cluster, and which host is meant by `self`.
+// Resolves the server, the API key, the cluster and the host that `self` refers to.
 import { CliError, usageError } from './complaint.ts';
 import { type Context, getContext, readContexts } from './contexts.ts';
 import { parsePins, requireTlsForPins } from './pins.ts';
 import { readKey } from './values.ts';
 
-/** As given on the command line. */
-export type Given = { context?: string; server?: string; keyFile?: string; cluster?: string; on?: string };
+/** The server options from the command line. */
+export type ServerOptions = {
+  context?: string;
+  server?: string;
+  keyFile?: string;
+  cluster?: string;
+  on?: string;
+};
 
 export type Settings = {
-  /** Of GraphQL. Several are separated by commas. */
+  /** The GraphQL URL. Several are separated by commas. */
   url: string;
-  /** Of the certificates that are trusted. Empty: those that a known CA has signed. */
+  /**
+   * The pins of the trusted certificates. If there are none, certificates signed by a known CA are trusted.
+   */
   pins: readonly string[];
   key(): string;
-  /** Where the key is from, in words. */
-  keyFrom: string;
+  /** A description of where the key comes from. */
+  keySource: string;
   cluster: string | null;
   on: string | null;
 };
 
-/** Where a server listens when nobody says otherwise. */
+/** The address on which a server listens by default. */
 const defaultServer = 'http://127.0.0.1:4000';
 
-/** The addresses of GraphQL, separated by commas like the given ones. @throws Complaint BAD_USAGE */
-export const graphqlUrl = (servers: string): string =>
+/**
+ * Converts comma-separated server addresses to comma-separated GraphQL URLs.
+ * @throws CliError BAD_USAGE
+ */
+export const toGraphqlUrls = (servers: string): string =>
   servers
     .split(',')
-    .map((server) => oneUrl(server.trim()))
+    .map((server) => toGraphqlUrl(server.trim()))
     .join();
 
-const oneUrl = (server: string): string => {
+const toGraphqlUrl = (server: string): string => {
   const text = /^\w+:\/\//.test(server) ? server : `https://${server}`;
   if (!URL.canParse(text))
     throw usageError(`'${server}' is not a valid server URL.`, 'Example: https://skep.example.org');
@@ -44,52 +55,53 @@ const oneUrl = (server: string): string => {
   return url.href;
 };
 
-/** A warning when others on the network could read the key; null: they cannot. */
-export const inClear = (urls: string): string | null => {
-  const open = urls
+/** Returns a warning if others on the network could read the key, otherwise null. */
+export const getPlaintextWarning = (urls: string): string | null => {
+  const insecureUrl = urls
     .split(',')
     .map((url) => new URL(url))
     .find(
       ({ protocol, hostname }) =>
         protocol === 'http:' && !/^(127(\.\d+){3}|localhost|\[::1\])$/.test(hostname),
     );
-  return open
-    ? `Warning: The connection to ${open.host} has no TLS. Others on the network can read the key (NOT_ENCRYPTED)`
+  return insecureUrl
+    ? `Warning: The connection to ${insecureUrl.host} has no TLS. Others on the network can read the key (NOT_ENCRYPTED)`
     : null;
 };
 
-const present = (value: string | undefined): string | undefined => (value === '' ? undefined : value);
+const nonEmpty = (value: string | undefined): string | undefined => (value === '' ? undefined : value);
 
 /**
- * A server and its key come from the same place, so that no key reaches a server that it is not for: options, then
- * --context, then SKEP_SERVER with SKEP_KEY or SKEP_KEY_FILE, then SKEP_CONTEXT, then the context in use.
+ * A server and its key come from the same source, so that a key is never sent to the wrong server. The
+ * precedence is: options, --context, SKEP_SERVER with SKEP_KEY or SKEP_KEY_FILE, SKEP_CONTEXT, the current
+ * context.
  */
-export const resolveSettings = (given: Given, env: NodeJS.ProcessEnv): Settings => {
-  const ofEnv = present(env.SKEP_SERVER);
-  const name = given.context ?? (ofEnv === undefined ? present(env.SKEP_CONTEXT) : undefined);
+export const resolveSettings = (options: ServerOptions, env: NodeJS.ProcessEnv): Settings => {
+  const envServer = nonEmpty(env.SKEP_SERVER);
+  const name = options.context ?? (envServer === undefined ? nonEmpty(env.SKEP_CONTEXT) : undefined);
   let context: Context | null = null;
-  let named = name;
-  if (given.server === undefined) {
+  let contextName = name;
+  if (options.server === undefined) {
     if (name !== undefined) context = getContext(readContexts(env), name);
     else if (
-      ofEnv === undefined &&
-      present(env.SKEP_KEY) === undefined &&
-      present(env.SKEP_KEY_FILE) === undefined
+      envServer === undefined &&
+      nonEmpty(env.SKEP_KEY) === undefined &&
+      nonEmpty(env.SKEP_KEY_FILE) === undefined
     ) {
-      const all = readContexts(env);
-      if (all.current !== null) {
-        named = all.current;
-        context = getContext(all, all.current);
+      const stored = readContexts(env);
+      if (stored.current !== null) {
+        contextName = stored.current;
+        context = getContext(stored, stored.current);
       }
     }
-  } else if (given.context !== undefined) throw usageError('Use either --server or --context, not both.');
-  const sources: readonly [string, string | undefined, (given: string) => string][] = [
-    ['--key-file', given.keyFile, readKey],
-    [`the context ${named}`, context?.key, (key) => key],
-    ['SKEP_KEY', present(env.SKEP_KEY), (key) => key.trim()],
-    ['SKEP_KEY_FILE', present(env.SKEP_KEY_FILE), readKey],
+  } else if (options.context !== undefined) throw usageError('Use either --server or --context, not both.');
+  const sources: readonly [string, string | undefined, (options: string) => string][] = [
+    ['--key-file', options.keyFile, readKey],
+    [`the context ${contextName}`, context?.key, (key) => key],
+    ['SKEP_KEY', nonEmpty(env.SKEP_KEY), (key) => key.trim()],
+    ['SKEP_KEY_FILE', nonEmpty(env.SKEP_KEY_FILE), readKey],
   ];
-  const [from, source, read] = sources.find(([, value]) => value !== undefined) ?? [];
+  const [keySource, source, read] = sources.find(([, value]) => value !== undefined) ?? [];
   const key = (): string => {
     if (source !== undefined && read) return read(source);
     throw new CliError(
@@ -99,16 +111,16 @@ export const resolveSettings = (given: Given, env: NodeJS.ProcessEnv): Settings 
       'Run skep context create NAME --server URL < KEY_FILE, or set SKEP_KEY_FILE',
     );
   };
-  const url = graphqlUrl(given.server ?? context?.server ?? ofEnv ?? defaultServer);
-  const pinOfEnv = present(env.SKEP_SERVER_PIN);
-  const pins = context?.pins ?? parsePins(pinOfEnv === undefined ? [] : [pinOfEnv]);
+  const url = toGraphqlUrls(options.server ?? context?.server ?? envServer ?? defaultServer);
+  const envPin = nonEmpty(env.SKEP_SERVER_PIN);
+  const pins = context?.pins ?? parsePins(envPin === undefined ? [] : [envPin]);
   requireTlsForPins(url, pins);
   return {
     url,
     pins,
     key,
-    keyFrom: from ?? 'nowhere',
-    cluster: given.cluster ?? present(env.SKEP_CLUSTER) ?? context?.cluster ?? null,
-    on: given.on ?? present(env.SKEP_ON) ?? context?.on ?? null,
+    keySource: keySource ?? 'nowhere',
+    cluster: options.cluster ?? nonEmpty(env.SKEP_CLUSTER) ?? context?.cluster ?? null,
+    on: options.on ?? nonEmpty(env.SKEP_ON) ?? context?.on ?? null,
   };
 };

@@ -1,35 +1,40 @@
-// What a deployment would do, as a table, with what is wrong below it.
+// Formats a stack deployment plan as a table, followed by its problems.
 import type { PlanStackQuery, StackStepFieldsFragment } from './generated/documents.ts';
-import { shownValue, tableOf } from './print.ts';
-import { inOneLine } from './printable.ts';
+import { formatTable, formatValue } from './print.ts';
+import { toSingleLine } from './printable.ts';
 
 type Plan = NonNullable<PlanStackQuery['planStack']>;
 
-const placeOf = ({ file, line }: StackStepFieldsFragment): string => (file === null ? '' : `${file}:${line}`);
+const formatLocation = ({ file, line }: StackStepFieldsFragment): string =>
+  file === null ? '' : `${file}:${line}`;
 
-const nameIn = (item: unknown): unknown => {
+const getItemName = (item: unknown): unknown => {
   const { SecretName, ConfigName, Target } = Object(item);
   return SecretName ?? ConfigName ?? Target;
 };
 
-/** Of a list of secrets, mounts and the like only what differs, by name where that says it. */
-const shownChange = (old: unknown, now: unknown): string => {
+/**
+ * For lists such as secrets and mounts, shows only the names of the items that differ, if the names identify
+ * the change.
+ */
+const formatChange = (before: unknown, after: unknown): string => {
   const missingIn = (list: unknown, other: unknown): unknown[] => {
-    const known = new Set(Array.isArray(other) ? other.map((item) => JSON.stringify(item)) : []);
-    return Array.isArray(list) ? list.filter((item) => !known.has(JSON.stringify(item))) : [];
+    const otherItems = new Set(Array.isArray(other) ? other.map((item) => JSON.stringify(item)) : []);
+    return Array.isArray(list) ? list.filter((item) => !otherItems.has(JSON.stringify(item))) : [];
   };
-  const sides = [missingIn(old, now), missingIn(now, old)];
-  const names = sides.map((items) => items.map(nameIn).join(', '));
-  const areNamed = sides.flat().length > 0 && sides.flat().every((item) => typeof nameIn(item) === 'string');
-  if (!areNamed || names[0] === names[1]) return `${shownValue(old)} → ${shownValue(now)}`;
+  const sides = [missingIn(before, after), missingIn(after, before)];
+  const names = sides.map((items) => items.map(getItemName).join(', '));
+  const areNamed =
+    sides.flat().length > 0 && sides.flat().every((item) => typeof getItemName(item) === 'string');
+  if (!areNamed || names[0] === names[1]) return `${formatValue(before)} → ${formatValue(after)}`;
   return names.map((name) => name || 'none').join(' → ');
 };
 
-const changesOf = ({ changes, restarts, action }: StackStepFieldsFragment): string =>
+const formatChanges = ({ changes, restarts, action }: StackStepFieldsFragment): string =>
   [
     ...(action === 'UPDATE' || action === 'CREATE'
-      ? changes.map(({ path, old, new: now }) =>
-          old === 'hidden' || now === 'hidden' ? path : `${path}: ${shownChange(old, now)}`,
+      ? changes.map(({ path, old, new: after }) =>
+          old === 'hidden' || after === 'hidden' ? path : `${path}: ${formatChange(old, after)}`,
         )
       : []),
     ...(restarts > 0
@@ -37,27 +42,30 @@ const changesOf = ({ changes, restarts, action }: StackStepFieldsFragment): stri
       : []),
   ].join('; ');
 
-const troublesOf = (step: StackStepFieldsFragment): string[] => [
-  ...step.problems.map((text) => `Error: ${placeOf(step)}: ${text}`),
-  ...(step.waits === null ? [] : [`Warning: ${placeOf(step)}: ${step.name}: ${step.waits}`]),
+const formatProblems = (step: StackStepFieldsFragment): string[] => [
+  ...step.problems.map((text) => `Error: ${formatLocation(step)}: ${text}`),
+  ...(step.waits === null ? [] : [`Warning: ${formatLocation(step)}: ${step.name}: ${step.waits}`]),
 ];
 
-export const isDoable = ({ steps }: Plan): boolean => steps.every(({ problems }) => problems.length === 0);
+export const isDeployable = ({ steps }: Plan): boolean =>
+  steps.every(({ problems }) => problems.length === 0);
 
-export const planPage = ({ steps }: Plan): string => {
+export const formatStackPlan = ({ steps }: Plan): string => {
   const rows = steps.map((step) => [
     step.action.toLowerCase(),
     step.kind.toLowerCase(),
     step.name,
-    placeOf(step),
-    changesOf(step),
+    formatLocation(step),
+    formatChanges(step),
   ]);
-  const troubles = steps.flatMap(troublesOf).map(inOneLine);
+  const problemLines = steps.flatMap(formatProblems).map(toSingleLine);
   return [
-    tableOf(['ACTION', 'KIND', 'NAME', 'LINE', 'CHANGES'], rows),
-    ...(troubles.length > 0 ? ['', ...troubles] : []),
+    formatTable(['ACTION', 'KIND', 'NAME', 'LINE', 'CHANGES'], rows),
+    ...(problemLines.length > 0 ? ['', ...problemLines] : []),
   ].join('\n');
 };
 
-export const warningLines = ({ warnings }: Pick<Plan, 'warnings'>): string[] =>
-  warnings.map(({ file, line, path, message }) => inOneLine(`Warning: ${file}:${line}: ${path}: ${message}`));
+export const formatStackWarnings = ({ warnings }: Pick<Plan, 'warnings'>): string[] =>
+  warnings.map(({ file, line, path, message }) =>
+    toSingleLine(`Warning: ${file}:${line}: ${path}: ${message}`),
+  );

@@ -1,4 +1,5 @@
-// What a deployment needs of this machine: the stack files, and of all other files and variables only what they ask for.
+// Collects the local inputs of a deployment: the stack files, and only the files and variables that they
+// reference.
 import { readFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { type Loaded, load } from '../stack-file/load.ts';
@@ -8,11 +9,11 @@ import { CliError, usageError } from './complaint.ts';
 import type { DeployStackInput } from './generated/documents.ts';
 import { readDocument } from './values.ts';
 
-export type Source = Required<Pick<DeployStackInput, 'files' | 'attachments' | 'variables' | 'folder'>>;
-/** What is sent, and the images that the services have. */
-export type ReadHere = { source: Source; images: string[] };
+export type StackSource = Required<Pick<DeployStackInput, 'files' | 'attachments' | 'variables' | 'folder'>>;
+/** The source to send to the server, and the images of its services. */
+export type LocalStack = { source: StackSource; images: string[] };
 
-const filesAt = (paths: readonly string[]): { name: string; text: string }[] => {
+const readStackFiles = (paths: readonly string[]): { name: string; text: string }[] => {
   if (paths.length === 0)
     throw usageError(
       'Name a stack file: --compose-file FILE.',
@@ -21,41 +22,48 @@ const filesAt = (paths: readonly string[]): { name: string; text: string }[] => 
   return paths.map((path) => ({ name: path === '-' ? 'standard input' : path, text: readDocument(path) }));
 };
 
-/** Relative paths begin at the first file, also those of the others. */
-const folderOf = ([first = '-', ...others]: readonly string[]): string =>
+/** Relative paths in all files resolve against the folder of the first file. */
+const getBaseFolder = ([first = '-', ...others]: readonly string[]): string =>
   first === '-' && others.length === 0 ? process.cwd() : dirname(resolve(first));
 
-const complained = <T>(work: () => T): T => {
+const withStackFileErrors = <T>(run: () => T): T => {
   try {
-    return work();
+    return run();
   } catch (error) {
     if (!(error instanceof StackFileError)) throw error;
     throw new CliError('usage', 'BAD_STACK_FILE', error.message);
   }
 };
 
-const reasons: Record<string, string> = {
+const messageByErrno: Record<string, string> = {
   ENOENT: 'no such file',
   EACCES: 'permission denied',
   EISDIR: 'is a folder',
 };
 
-const read = (path: string): Uint8Array => {
+const readAttachment = (path: string): Uint8Array => {
   try {
     return readFileSync(path);
   } catch (error) {
     const { code = '', message } = error as NodeJS.ErrnoException;
-    throw new Error(reasons[code] ?? message);
+    throw new Error(messageByErrno[code] ?? message);
   }
 };
 
-/** Checks the files here first, so that a mistake is told at once. @throws Complaint BAD_STACK_FILE with the lines */
-export const readSource = (stack: string, paths: readonly string[], env: NodeJS.ProcessEnv): ReadHere => {
-  const files = filesAt(paths);
-  const folder = folderOf(paths);
+/**
+ * Validates the files locally, so that errors are reported immediately.
+ * @throws CliError BAD_STACK_FILE with line numbers
+ */
+export const readStackSource = (
+  stack: string,
+  paths: readonly string[],
+  env: NodeJS.ProcessEnv,
+): LocalStack => {
+  const files = readStackFiles(paths);
+  const folder = getBaseFolder(paths);
   const variables = new Map<string, string>();
   const attachments = new Map<string, Uint8Array>();
-  const { services } = complained(() =>
+  const { services } = withStackFileErrors(() =>
     readStack(stack, files, {
       folder,
       variable: (name) => {
@@ -64,7 +72,7 @@ export const readSource = (stack: string, paths: readonly string[], env: NodeJS.
         return value ?? null;
       },
       read: (path) => {
-        const bytes = attachments.get(path) ?? read(path);
+        const bytes = attachments.get(path) ?? readAttachment(path);
         attachments.set(path, bytes);
         return bytes;
       },
@@ -84,15 +92,15 @@ export const readSource = (stack: string, paths: readonly string[], env: NodeJS.
 };
 
 /** For `stack config`, which needs no server. @param skipInterpolation leaves variables as they are written */
-export const loadFiles = (
+export const loadStackFiles = (
   paths: readonly string[],
   env: NodeJS.ProcessEnv,
   skipInterpolation: boolean,
 ): Loaded =>
-  complained(() =>
+  withStackFileErrors(() =>
     load(
-      filesAt(paths),
-      { folder: folderOf(paths), variable: (name) => env[name] ?? null, read },
+      readStackFiles(paths),
+      { folder: getBaseFolder(paths), variable: (name) => env[name] ?? null, read: readAttachment },
       skipInterpolation,
     ),
   );

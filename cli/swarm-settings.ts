@@ -15,10 +15,10 @@ export type SwarmSettings = {
   taskHistoryLimit?: number;
 };
 
-/** `protocol=cfssl,url=https://…,cacert=FILE`, and options of the protocol. */
+/** Parses `protocol=cfssl,url=https://…,cacert=FILE`. Other fields are options of the protocol. */
 const parseExternalCa = (text: string): ExternalCaInput => {
   const ca: ExternalCaInput & { options: string[] } = { url: '', options: [] };
-  const known: Record<string, (value: string) => void> = {
+  const fieldHandlers: Record<string, (value: string) => void> = {
     protocol: (value) => {
       ca.protocol = value.toLowerCase();
     },
@@ -29,8 +29,8 @@ const parseExternalCa = (text: string): ExternalCaInput => {
       ca.caCertificate = readDocument(value);
     },
   };
-  const option = (value: string, name: string): void => void ca.options.push(`${name}=${value}`);
-  readFields(text, known, () => null, option);
+  const addOption = (value: string, name: string): void => void ca.options.push(`${name}=${value}`);
+  readFields(text, fieldHandlers, () => null, addOption);
   if (ca.url === '')
     throw usageError(`--external-ca ${text} has no url.`, 'Example: protocol=cfssl,url=https://ca');
   return ca;
@@ -68,8 +68,8 @@ export const addSettingFlags = (command: Command): Command =>
       parsedOption('--task-history-limit <count>', 'number of old tasks to keep per replica', parseCount),
     );
 
-/** For updateCluster; null: nothing is to change. */
-export const settingsInput = (
+/** Builds the input of updateCluster, or returns null if no setting changes. */
+export const toSettingsInput = (
   options: SwarmSettings & { autolock?: boolean },
 ): Omit<UpdateClusterInput, 'cluster'> | null => {
   const input = {

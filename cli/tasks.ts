@@ -1,4 +1,4 @@
-// Tasks as `docker service ps` lists them.
+// Lists tasks like `docker service ps`.
 import { resolveSelfNodeId } from './find.ts';
 import {
   type ServiceRowFragment,
@@ -7,94 +7,98 @@ import {
   type TaskFieldsFragment,
 } from './generated/documents.ts';
 import { filterRows, type ListOptions, matchesEnum, startsWith } from './list.ts';
-import { allOf } from './pages.ts';
-import { ago, type Column, capitalised, printList } from './print.ts';
-import { inOneLine } from './printable.ts';
+import { fetchAllPages } from './pages.ts';
+import { type Column, capitalize, formatTimeAgo, printList } from './print.ts';
+import { toSingleLine } from './printable.ts';
 import type { Session } from './session.ts';
 
-/** @param clusters whose services' names are shown */
-export const taskColumns = async (
+/** @param clusters the clusters in which service names are resolved */
+export const createTaskColumns = async (
   session: Session,
   clusters: readonly string[],
   { trunc = true, resolve = true }: ListOptions = {},
 ): Promise<Column<TaskFieldsFragment>[]> => {
   const services = new Map<string, ServiceRowFragment>();
   for (const cluster of clusters)
-    for (const service of await allOf(
-      async (after) => (await session.ask(ServicesDocument, { cluster, after })).services,
+    for (const service of await fetchAllPages(
+      async (after) => (await session.request(ServicesDocument, { cluster, after })).services,
     ))
       services.set(service.id, service);
-  const serviceOf = ({ serviceId }: TaskFieldsFragment): string =>
+  const getServiceName = ({ serviceId }: TaskFieldsFragment): string =>
     serviceId === null ? '' : ((resolve ? services.get(serviceId)?.name : null) ?? serviceId);
-  /** Those that are open on the task's node; ingress ports are of the service. */
-  const portsOf = ({ ports, state }: TaskFieldsFragment): string =>
+  /** Shows only the ports that are open on the task's node. Ingress ports belong to the service. */
+  const formatPorts = ({ ports, state }: TaskFieldsFragment): string =>
     (state === 'RUNNING' ? ports : [])
       .map(({ published, target, protocol }) => `*:${published}->${target}/${protocol.toLowerCase()}`)
       .join(',');
   return [
     ['ID', (task) => (trunc ? task.id.slice(0, 12) : task.id)],
-    ['NAME', (task) => `${serviceOf(task)}.${task.slot ?? task.nodeId ?? ''}`],
+    ['NAME', (task) => `${getServiceName(task)}.${task.slot ?? task.nodeId ?? ''}`],
     ['IMAGE', (task) => (trunc ? (task.image ?? '').replace(/@sha256:.*/, '') : (task.image ?? ''))],
     ['NODE', (task) => (resolve ? task.hostname : task.nodeId) ?? ''],
-    ['DESIRED STATE', (task) => capitalised(task.desiredState)],
-    ['CURRENT STATE', (task) => `${capitalised(task.state)} ${ago(task.updatedAt)}`],
+    ['DESIRED STATE', (task) => capitalize(task.desiredState)],
+    ['CURRENT STATE', (task) => `${capitalize(task.state)} ${formatTimeAgo(task.updatedAt)}`],
     ['ERROR', (task) => task.error ?? ''],
-    ['PORTS', portsOf],
+    ['PORTS', formatPorts],
   ];
 };
 
 const desiredStates = ['RUNNING', 'SHUTDOWN', 'ACCEPTED', 'READY', 'COMPLETE', 'REMOVE'];
 
-/** With docker's filters. @returns those that were shown */
+/**
+ * Prints the tasks that match Docker's filters.
+ * @returns the printed tasks
+ */
 export const printTasks = async <Task extends TaskFieldsFragment>(
   session: Session,
   tasks: readonly Task[],
   clusters: readonly string[],
   options: ListOptions,
 ): Promise<Task[]> => {
-  const columns = await taskColumns(session, clusters, options);
-  const nameOf = columns[1]?.[1] ?? (() => '');
-  // By name, as docker has them; of one name the newest first.
-  const inOrder = tasks.toSorted(
+  const columns = await createTaskColumns(session, clusters, options);
+  const getName = columns[1]?.[1] ?? (() => '');
+  // Sorted by name as in Docker, and newest first within one name.
+  const sorted = tasks.toSorted(
     (a, b) =>
-      nameOf(a).localeCompare(nameOf(b), 'en', { numeric: true }) || b.createdAt.localeCompare(a.createdAt),
+      getName(a).localeCompare(getName(b), 'en', { numeric: true }) || b.createdAt.localeCompare(a.createdAt),
   );
   const self = options.filter?.includes('node=self') ? await resolveSelfNodeId(session) : null;
-  const found = filterRows(inOrder, options.filter, (task) => ({
+  const filtered = filterRows(sorted, options.filter, (task) => ({
     id: startsWith(task.id),
-    name: startsWith(nameOf(task)),
+    name: startsWith(getName(task)),
     node: (text) => [task.nodeId, task.hostname].includes(text === 'self' ? self : text),
     'desired-state': matchesEnum(task.desiredState, desiredStates),
   }));
-  printList(session, found, columns, ({ id }) => id);
-  return found;
+  printList(session, filtered, columns, ({ id }) => id);
+  return filtered;
 };
 
-type Told = NonNullable<NonNullable<ServiceTasksQuery['service']>['tasks']>[number];
+type TaskWithCause = NonNullable<NonNullable<ServiceTasksQuery['service']>['tasks']>[number];
 
-const grouped = <T>(all: readonly T[], keyOf: (one: T) => string): Map<string, T[]> => {
+const groupBy = <T>(items: readonly T[], getKey: (item: T) => string): Map<string, T[]> => {
   const groups = new Map<string, T[]>();
-  for (const one of all) groups.set(keyOf(one), [...(groups.get(keyOf(one)) ?? []), one]);
+  for (const item of items) groups.set(getKey(item), [...(groups.get(getKey(item)) ?? []), item]);
   return groups;
 };
 
-/** Why tasks are missing, and what to do: once for all slots, or nodes, with the same cause. */
-export const causesOf = (tasks: readonly Told[]): string[] => {
-  const slots = grouped(tasks, ({ serviceId, slot, nodeId }) => `${serviceId} ${slot || nodeId}`);
-  const causes = [...slots.values()].flatMap((own) => {
-    const isRunning = own.some(
+/** Explains why tasks are not running and what to do, once for all slots or nodes with the same cause. */
+export const formatTaskCauses = (tasks: readonly TaskWithCause[]): string[] => {
+  const slots = groupBy(tasks, ({ serviceId, slot, nodeId }) => `${serviceId} ${slot || nodeId}`);
+  const causes = [...slots.values()].flatMap((slotTasks) => {
+    const isRunning = slotTasks.some(
       ({ state, desiredState }) => state === 'RUNNING' && desiredState === 'RUNNING',
     );
-    // Beside a task that runs, one that waits keeps an update from its end.
-    if (isRunning && own[0]?.state !== 'PENDING') return [];
-    // One that is started again says nothing of why; one that waits for a node does.
-    const failed = own.find(({ state }) => state === 'FAILED' || state === 'REJECTED');
-    const telling = own[0]?.state === 'PENDING' ? own[0] : (failed ?? own[0]);
-    return telling?.cause ?? [];
+    // A pending task matters even if its slot has a running one, because it blocks an update from finishing.
+    if (isRunning && slotTasks[0]?.state !== 'PENDING') return [];
+    // A restarting task has no cause, so the failed one is used. A task that is waiting for a node has its
+    // own cause.
+    const failed = slotTasks.find(({ state }) => state === 'FAILED' || state === 'REJECTED');
+    const relevantTask = slotTasks[0]?.state === 'PENDING' ? slotTasks[0] : (failed ?? slotTasks[0]);
+    return relevantTask?.cause ?? [];
   });
-  return [...grouped(causes, ({ text }) => text)].flatMap(([text, [first, ...others]]) => {
+  return [...groupBy(causes, ({ text }) => text)].flatMap(([text, [first, ...others]]) => {
     const { text: step, command } = first?.nextStep ?? { text: '', command: null };
     const count = others.length > 0 ? `${others.length + 1} tasks do not run` : 'A task does not run';
-    return ['', `${count}: ${text}.`, `${step}${command ? `: ${command}` : '.'}`].map(inOneLine);
+    return ['', `${count}: ${text}.`, `${step}${command ? `: ${command}` : '.'}`].map(toSingleLine);
   });
 };

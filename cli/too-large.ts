@@ -1,18 +1,19 @@
-// Names the largest files of a request that the server refused for its size. The server cannot: it did not read them.
+// Names the largest files of a request that was rejected as too large. The server cannot do that, because it
+// did not read them.
 import { type FileSize, listLargest } from '../stack-file/limits.ts';
 
-const filesIn = (value: unknown): FileSize[] => {
+const findFiles = (value: unknown): FileSize[] => {
   if (typeof value !== 'object' || value === null) return [];
   const { path, name, content, encoding } = value as Record<string, unknown>;
-  if (typeof content !== 'string') return Object.values(value).flatMap(filesIn);
+  if (typeof content !== 'string') return Object.values(value).flatMap(findFiles);
   return [[String(path ?? name), Buffer.byteLength(content, encoding === 'BASE64' ? 'base64' : 'utf8')]];
 };
 
-/** Adds the files to the message of such an error, and leaves other errors as they are. */
+/** Adds the largest files to the message of an HTTP 413 error. Other errors are returned unchanged. */
 export const withLargestFiles = (error: unknown, variables: object): unknown => {
   // Both the server and a proxy in front of it refuse with this status.
   if (!(error instanceof Error && 'status' in error && error.status === 413)) return error;
-  const files = filesIn(variables);
+  const files = findFiles(variables);
   if (files.length > 0) error.message += `; the largest files are ${listLargest(files)}`;
   return error;
 };

@@ -1,4 +1,4 @@
-// All connections of `skep` to its servers, HTTP and WebSocket, with the same pins and proxy.
+// Creates all HTTP and WebSocket connections of `skep`, with the same pins and proxy.
 import type { Agent } from 'node:http';
 import type { ClientOptions, WebSocket } from 'ws';
 import { findProxy } from '../shared/proxy.ts';
@@ -12,19 +12,22 @@ export type Transport = {
   /** The part of `fetch` that the client uses. */
   fetch: typeof globalThis.fetch;
   loadWebSocket(): Promise<WebSocketClass>;
-  /** The GraphQL URL of the server that answered last; before that, the first one. */
+  /** The GraphQL URL of the server that responded last, or initially the first URL. */
   activeUrl(): string;
-  /** Aborted with the Complaint NO_WEBSOCKET when the server answers HTTP but cannot be reached by WebSocket. */
+  /**
+   * Aborted with the CliError NO_WEBSOCKET when the server responds over HTTP but cannot be reached by
+   * WebSocket.
+   */
   webSocketBlocked: AbortSignal;
 };
 
-/** The server sends it when a proxy has removed the Upgrade header. */
+/** The server sends this status when a proxy has removed the Upgrade header. */
 const upgradeRequired = 426;
 
-/** Statuses with which a proxy or an older server answers a handshake that it takes for a plain request. */
+/** The statuses that a proxy or an older server returns when it treats a handshake as a plain request. */
 const plainRequestStatuses: readonly number[] = [200, 400, 401, 403, 404, 405, 406, 501];
 
-const noWebSocket = (url: URL, status: number): CliError =>
+const noWebSocketError = (url: URL, status: number): CliError =>
   new CliError(
     'unreachable',
     'NO_WEBSOCKET',
@@ -38,7 +41,7 @@ export const createTransport = (
 ): Transport => {
   const addresses = urls.split(',');
   let activeUrl = addresses[0] ?? '';
-  let hasAnswered = false;
+  let hasResponded = false;
   let hasUpgraded = false;
   const blocked = new AbortController();
 
@@ -47,12 +50,13 @@ export const createTransport = (
     if (proxy === null && url.protocol === 'http:') return undefined;
     let hasWarned = false;
     const onUntrusted = ({ code, message }: Error & { code: string }): void => {
-      // The first request to an only server fails with this error. Elsewhere a retry or another server would hide it.
-      if (hasWarned || (addresses.length === 1 && !hasAnswered)) return;
+      // With a single server, the first request fails with this error, so no warning is needed. Otherwise a
+      // retry or another server would hide it.
+      if (hasWarned || (addresses.length === 1 && !hasResponded)) return;
       hasWarned = true;
       warn(`Warning: Not using ${url.host}: ${message} (${code}). See: skep context update --help`);
     };
-    // Loaded late, because TLS is slow to load and a local server needs none.
+    // Imported lazily, because TLS is slow to load and a local server does not need it.
     return (await import('./server-agent.ts')).createServerAgent(url, { proxy, pins, onUntrusted });
   };
   const agents = new Map<string, Promise<Agent | undefined>>();
@@ -65,14 +69,14 @@ export const createTransport = (
 
   const fetch = async (address: string, request: Parameters<typeof post>[1]) => {
     const response = await post(address, request, await getAgent(address));
-    hasAnswered = true;
+    hasResponded = true;
     if (response.status !== 503) activeUrl = address;
     return response;
   };
 
   const loadWebSocket = async (): Promise<WebSocketClass> => {
     const { WebSocket } = await import('ws');
-    // A constructor cannot wait, so the agents of all servers are made first.
+    // A constructor cannot await, so the agents of all servers are created first.
     const agentsByHost = new Map<string, Agent | undefined>();
     for (const address of addresses)
       agentsByHost.set(new URL(address).origin.replace(/^http/, 'ws'), await getAgent(address));
@@ -84,9 +88,10 @@ export const createTransport = (
           hasUpgraded = true;
         });
         this.once('unexpected-response', (_, { statusCode: status = 0 }) => {
-          // Some proxies answer 404 while the server restarts, so other statuses count only before the first success.
+          // Some proxies return 404 while the server restarts, so other statuses count only before the first
+          // successful upgrade.
           if (status === upgradeRequired || (!hasUpgraded && plainRequestStatuses.includes(status)))
-            blocked.abort(noWebSocket(url, status));
+            blocked.abort(noWebSocketError(url, status));
           this.terminate();
         });
       }

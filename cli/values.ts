@@ -1,27 +1,30 @@
-// Values as people type them, in the words of Docker's command line.
+// Parses command-line values in the formats of the Docker CLI, and reads secrets and documents.
 import { readFileSync } from 'node:fs';
 import { isatty } from 'node:tty';
 import { usageError } from './complaint.ts';
 
-const units: Record<string, number> = { ms: 0.001, s: 1, m: 60, h: 3_600, d: 86_400 };
+const secondsPerUnit: Record<string, number> = { ms: 0.001, s: 1, m: 60, h: 3_600, d: 86_400 };
 
 /**
- * A duration in Go's form (`10m`, `1h30m`, `2160h0m0s`), with `d` for days, or a bare number of seconds.
+ * Parses a Go duration (`10m`, `1h30m`, `2160h0m0s`), with `d` for days, or a bare number of seconds.
  *
  * @returns seconds
- * @throws Complaint BAD_USAGE
+ * @throws CliError BAD_USAGE
  */
 export const parseDuration = (text: string): number => {
   if (/^\d+(\.\d+)?$/.test(text)) return Number(text);
   if (!/^(\d+(\.\d+)?(ms|[smhd]))+$/.test(text))
     throw usageError(`'${text}' is not a duration.`, 'Examples: 90s, 10m, 1h30m, 7d');
   return [...text.matchAll(/(\d+(?:\.\d+)?)(ms|[smhd])/g)].reduce(
-    (sum, [, amount, unit]) => sum + Number(amount) * (units[unit ?? 's'] ?? 1),
+    (sum, [, amount, unit]) => sum + Number(amount) * (secondsPerUnit[unit ?? 's'] ?? 1),
     0,
   );
 };
 
-/** A time of day as ISO 8601, or how long ago it is (`2h`). @returns ISO 8601 */
+/**
+ * Parses an ISO 8601 time, or a duration before now (`2h`).
+ * @returns an ISO 8601 time
+ */
 export const parseTime = (text: string): string => {
   if (/^(\d+(\.\d+)?(ms|[smhd]))+$/.test(text))
     return new Date(Date.now() - parseDuration(text) * 1_000).toISOString();
@@ -39,63 +42,69 @@ export const parseCount = (text: string): number => {
   return Number(text);
 };
 
-export const parseCountFromOne = (text: string): number => {
+export const parsePositiveCount = (text: string): number => {
   const count = parseCount(text);
   if (count < 1) throw usageError(`'${text}' is too small; the minimum is 1.`);
   return count;
 };
 
-/** Of CPUs and shares: `0.5`. */
+/** Parses a decimal number such as `0.5`, for CPUs and ratios. */
 export const parseNumber = (text: string): number => {
   if (!/^\d+(\.\d+)?$|^\.\d+$/.test(text)) throw usageError(`'${text}' is not a number.`, 'Examples: 2, 0.5');
   return Number(text);
 };
 
-/** `64m`, `1.5g`, a bare number of bytes. @returns bytes */
+/**
+ * Parses `64m`, `1.5g` or a bare number of bytes.
+ * @returns bytes
+ */
 export const parseBytes = (text: string): number => {
   const [, amount, unit = 'b'] = /^(\d+(?:\.\d+)?)([bkmg])?b?$/i.exec(text) ?? [];
   if (amount === undefined) throw usageError(`'${text}' is not a memory size.`, 'Examples: 64m, 1g');
   return Math.round(Number(amount) * 1_024 ** 'bkmg'.indexOf(unit.toLowerCase()));
 };
 
-/** `key` or `key=value`. */
+/** Parses `key` or `key=value`. */
 export const parseLabel = (text: string): { key: string; value: string } => {
-  const at = text.indexOf('=');
-  return at < 0 ? { key: text, value: '' } : { key: text.slice(0, at), value: text.slice(at + 1) };
+  const separatorIndex = text.indexOf('=');
+  return separatorIndex < 0
+    ? { key: text, value: '' }
+    : { key: text.slice(0, separatorIndex), value: text.slice(separatorIndex + 1) };
 };
 
-/** One of the words, in capitals; case does not count. */
-export const parseWord =
-  <Word extends string>(...words: readonly Word[]) =>
-  (text: string): Word => {
-    const found = words.find((word) => word === text.toUpperCase().replaceAll('-', '_'));
+/** Creates a parser that accepts one of the uppercase choices, ignoring case. */
+export const parseEnum =
+  <Choice extends string>(...choices: readonly Choice[]) =>
+  (text: string): Choice => {
+    const found = choices.find((choice) => choice === text.toUpperCase().replaceAll('-', '_'));
     if (found === undefined)
       throw usageError(
-        `Unknown value '${text}'; use ${new Intl.ListFormat('en-GB', { type: 'disjunction' }).format(words.map((word) => word.toLowerCase().replaceAll('_', '-')))}.`,
+        `Unknown value '${text}'; use ${new Intl.ListFormat('en-GB', { type: 'disjunction' }).format(choices.map((choice) => choice.toLowerCase().replaceAll('_', '-')))}.`,
       );
     return found;
   };
 
-/** For options that may be given more than once. */
+/** Creates a parser for a repeatable option. */
 export const collect =
   <Value>(parse: (text: string) => Value) =>
-  (text: string, earlier: Value[] | undefined): Value[] => [...(earlier ?? []), parse(text)];
+  (text: string, previous: Value[] | undefined): Value[] => [...(previous ?? []), parse(text)];
 
 export const asText = (text: string): string => text;
 
 /**
- * A secret of a file, or of standard input (`-`): it is never an argument, which all users of a machine can see.
+ * Reads a secret from a file or from standard input (`-`). Secrets are never arguments, because all users of
+ * a machine can see those.
  *
- * @throws Complaint BAD_USAGE when there is none
+ * @throws CliError BAD_USAGE if it cannot be read
  */
 export const readSecret = (path: string): Buffer => {
-  // Not `process.stdin`: once that is opened, a pipe whose writer is slow is read as EAGAIN.
+  // This avoids `process.stdin`: once that is opened, reading a pipe with a slow writer fails with EAGAIN.
   if (path === '-' && isatty(0))
     throw usageError('Secrets cannot be typed into a terminal.', 'Use a file, or pipe it: skep … - < FILE');
-  return readWhole(path);
+  return readFileOrStdin(path);
 };
 
-const readWhole = (path: string): Buffer => {
+const readFileOrStdin = (path: string): Buffer => {
   try {
     return readFileSync(path === '-' ? 0 : path);
   } catch (error) {
@@ -104,19 +113,20 @@ const readWhole = (path: string): Buffer => {
 };
 
 /**
- * A text that is no secret: it may be typed. UTF-8, or UTF-16 with its byte order mark, as Windows saves «Unicode».
+ * Reads text that is not secret and may therefore be typed. Accepts UTF-8, or UTF-16 with a byte order mark,
+ * which Windows saves as "Unicode".
  *
- * @throws Complaint BAD_USAGE when there is none, or it is of another encoding: which one cannot be known
+ * @throws CliError BAD_USAGE if it cannot be read or has another encoding, which cannot be detected
  */
 export const readDocument = (path: string): string => {
-  const bytes = readWhole(path);
-  const mark = bytes.length < 2 ? 0 : bytes.readUInt16BE(0);
-  const encoding = mark === 0xfffe ? 'utf-16le' : mark === 0xfeff ? 'utf-16be' : 'utf-8';
+  const bytes = readFileOrStdin(path);
+  const byteOrderMark = bytes.length < 2 ? 0 : bytes.readUInt16BE(0);
+  const encoding = byteOrderMark === 0xfffe ? 'utf-16le' : byteOrderMark === 0xfeff ? 'utf-16be' : 'utf-8';
   try {
     const text = new TextDecoder(encoding, { fatal: true }).decode(bytes);
     if (!text.includes('\0')) return text;
   } catch {
-    // Told below.
+    // The error is thrown below.
   }
   throw usageError(
     `${path} is not UTF-8 text.`,
@@ -124,15 +134,18 @@ export const readDocument = (path: string): string => {
   );
 };
 
-/** The same; on a terminal it is asked for. */
-export const readOrAskKey = async (path: string, question: string): Promise<string> => {
+/** Like `readKey`, but prompts for the key on a terminal. */
+export const readOrPromptKey = async (path: string, question: string): Promise<string> => {
   if (path !== '-' || !isatty(0)) return readKey(path);
   const { promptSecret } = await import('./ask-hidden.ts');
   return (await promptSecret(question)).trim();
 };
 
-/** A password of a file or of standard input, without the end of its line. On a terminal it is asked for; a new one twice. */
-export const readOrAskPassword = async (
+/**
+ * Reads a password from a file or standard input, without the trailing newline. On a terminal it prompts
+ * instead, twice for a new password.
+ */
+export const readOrPromptPassword = async (
   path = '-',
   question = 'Password: ',
   isNew = true,
@@ -147,11 +160,11 @@ export const readOrAskPassword = async (
   return password;
 };
 
-/** A secret as one line of text, such as a key. */
-export const readKey = (path: string, what = 'key'): string => {
+/** Reads a single-line secret, such as a key. */
+export const readKey = (path: string, label = 'key'): string => {
   const key = readSecret(path).toString('utf8').trim();
-  if (key === '') throw usageError(`There is no ${what} in ${path === '-' ? 'standard input' : path}.`);
+  if (key === '') throw usageError(`There is no ${label} in ${path === '-' ? 'standard input' : path}.`);
   if (/\s/.test(key))
-    throw usageError(`There is more than one ${what} in ${path === '-' ? 'standard input' : path}.`);
+    throw usageError(`There is more than one ${label} in ${path === '-' ? 'standard input' : path}.`);
   return key;
 };

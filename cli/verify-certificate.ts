@@ -5,7 +5,7 @@ import { checkServerIdentity, type TLSSocket } from 'node:tls';
 import { computePin } from '../shared/certificate-pin.ts';
 import { splitCertificates } from './pins.ts';
 
-/** `code` is PIN_MISMATCH, or that of OpenSSL. */
+/** `code` is PIN_MISMATCH or an OpenSSL error code. */
 export class CertificateError extends Error {
   override name = 'CertificateError';
   readonly code: string;

@@ -20,18 +20,18 @@ import {
   SetPasswordDocument,
   UpdateAccountDocument,
 } from '../generated/documents.ts';
-import { permissionsMeant } from '../permissions.ts';
-import { ago, type Column, printList } from '../print.ts';
+import { resolvePermissions } from '../permissions.ts';
+import { type Column, formatTimeAgo, printList } from '../print.ts';
 import type { Session } from '../session.ts';
-import { parseWord, readOrAskPassword } from '../values.ts';
+import { parseEnum, readOrPromptPassword } from '../values.ts';
 
 const columns: Column<AccountFieldsFragment>[] = [
   ['NAME', ({ name }) => name],
   ['ROLE', ({ role }) => role.toLowerCase()],
   ['PERMISSIONS', ({ permissions }) => permissions.join(',')],
   ['CLUSTERS', ({ clusters }) => clusters?.join(',') ?? 'all'],
-  ['CREATED', ({ createdAt }) => ago(createdAt)],
-  ['PASSWORD SET', ({ passwordSetAt }) => ago(passwordSetAt)],
+  ['CREATED', ({ createdAt }) => formatTimeAgo(createdAt)],
+  ['PASSWORD SET', ({ passwordSetAt }) => formatTimeAgo(passwordSetAt)],
   ['STATUS', ({ disabledAt }) => (disabledAt ? 'Disabled' : 'Active')],
 ];
 
@@ -40,7 +40,7 @@ type Rights = { role?: Role; permission?: string[]; forCluster?: string[] };
 const addRights = (command: Command): Command =>
   command
     .addOption(
-      parsedOption('--role <role>', 'viewer, operator or admin', parseWord('VIEWER', 'OPERATOR', 'ADMIN')),
+      parsedOption('--role <role>', 'viewer, operator or admin', parseEnum('VIEWER', 'OPERATOR', 'ADMIN')),
     )
     .addOption(
       repeatableOption(
@@ -73,9 +73,9 @@ export const addAccount = (setting: CliRuntime, program: Command): void => {
     (command) => addRights(command).option(...passwordFile),
     async (session, [name = ''], options) => {
       const { role = 'VIEWER', permission, forCluster } = options;
-      const permissions = await permissionsMeant(session, permission);
+      const permissions = await resolvePermissions(session, permission);
       const clusters = await clusterIds(session, forCluster);
-      const password = await readOrAskPassword(options.passwordFile, `Password for ${name}: `);
+      const password = await readOrPromptPassword(options.passwordFile, `Password for ${name}: `);
       const input = { name, role, permissions, clusters, password };
       return runAction(session, CreateAccountDocument, input, options, () => [name]);
     },
@@ -88,7 +88,7 @@ export const addAccount = (setting: CliRuntime, program: Command): void => {
     { summary: 'List accounts', aliases: ['list'], examples: ['account ls'] },
     noOptions,
     async (session) => {
-      const { accounts } = await session.ask(AccountsDocument, {});
+      const { accounts } = await session.request(AccountsDocument, {});
       printList(session, accounts, columns);
       return 'succeeded';
     },
@@ -111,7 +111,7 @@ export const addAccount = (setting: CliRuntime, program: Command): void => {
     async (session, [name = ''], options) => {
       const { role, permission, forCluster, allClusters, disable, enable } = options;
       if (disable && enable) throw usageError('Use --disable or --enable, not both.');
-      const permissions = await permissionsMeant(session, permission);
+      const permissions = await resolvePermissions(session, permission);
       const clusters = await clusterIds(session, forCluster);
       const disabled = disable ? true : enable ? false : undefined;
       const input = { account: name, role, permissions, clusters, allClusters, disabled };
@@ -130,7 +130,7 @@ export const addAccount = (setting: CliRuntime, program: Command): void => {
     },
     (command) => command.option(...passwordFile),
     async (session, [name = ''], options) => {
-      const password = await readOrAskPassword(options.passwordFile, `New password for ${name}: `);
+      const password = await readOrPromptPassword(options.passwordFile, `New password for ${name}: `);
       return runAction(session, SetPasswordDocument, { account: name, password }, options, () => [name]);
     },
   );

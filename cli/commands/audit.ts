@@ -12,9 +12,9 @@ import {
   NodeDetailsDocument,
   VerifyAuditDocument,
 } from '../generated/documents.ts';
-import { targetsInWords } from '../own-words.ts';
-import { type Column, printList, shownValue } from '../print.ts';
-import { inOneLine } from '../printable.ts';
+import { formatTargets } from '../own-words.ts';
+import { type Column, formatValue, printList } from '../print.ts';
+import { toSingleLine } from '../printable.ts';
 import type { Session } from '../session.ts';
 import { parseCount, parseTime } from '../values.ts';
 
@@ -23,25 +23,25 @@ const columns: Column<AuditRecordFieldsFragment>[] = [
   ['AT', ({ at }) => at],
   ['WHO', ({ actor }) => actor.name],
   ['ACTION', ({ action }) => action],
-  ['TARGETS', ({ targets }) => targetsInWords(targets)],
+  ['TARGETS', ({ targets }) => formatTargets(targets)],
   ['PHASE', ({ phase }) => phase],
   ['OUTCOME', ({ outcome, failure }) => [outcome, failure?.code].filter(Boolean).join(' ')],
   [
     'REASON',
     ({ reason, changes }) =>
-      reason ?? changes.map(({ path, new: now }) => `${path}=${shownValue(now)}`).join(', '),
+      reason ?? changes.map(({ path, new: now }) => `${path}=${formatValue(now)}`).join(', '),
   ],
 ];
 
 const inALine = (record: AuditRecordFieldsFragment): string =>
   columns
-    .map(([, cell]) => inOneLine(cell(record)))
+    .map(([, cell]) => toSingleLine(cell(record)))
     .filter((text) => text !== '')
     .join('  ');
 
 /** A node by reference, or by the id of one that is gone. */
 const nodeId = async (session: Session, ref: string, cluster: string | undefined): Promise<string> => {
-  const { node } = await session.ask(NodeDetailsDocument, { ref, cluster });
+  const { node } = await session.request(NodeDetailsDocument, { ref, cluster });
   if (node) return node.id;
   if (/^[a-z\d]{25}$/.test(ref)) return ref;
   throw notFoundError(
@@ -53,7 +53,7 @@ const nodeId = async (session: Session, ref: string, cluster: string | undefined
 /** A key by name where the caller may list keys, else an actor's id. */
 const actorId = async (session: Session, name: string): Promise<string> => {
   if (/^[\da-f-]{36}$/i.test(name)) return name;
-  const { apiKeys } = await session.ask(ApiKeysDocument, {}).catch((error: { code?: string }) => {
+  const { apiKeys } = await session.request(ApiKeysDocument, {}).catch((error: { code?: string }) => {
     if (error.code !== 'FORBIDDEN') throw error;
     return { apiKeys: [] };
   });
@@ -122,9 +122,9 @@ export const addAudit = (setting: CliRuntime, program: Command): void => {
               : undefined,
       };
       const { eventCursor } = options.follow
-        ? await session.ask(EventCursorDocument, {})
+        ? await session.request(EventCursorDocument, {})
         : { eventCursor: undefined };
-      const { auditLog } = await session.ask(AuditLogDocument, { filter, first: options.last ?? 50 });
+      const { auditLog } = await session.request(AuditLogDocument, { filter, first: options.last ?? 50 });
       const records = auditLog.edges.map(({ node: record }) => record).reverse();
       if (eventCursor === undefined) {
         printList(session, records, columns);
@@ -134,7 +134,7 @@ export const addAudit = (setting: CliRuntime, program: Command): void => {
         session.out(session.format === 'json' ? JSON.stringify(record) : inALine(record));
       for (const record of records) show(record);
       let shown = records.at(-1)?.seq ?? 0;
-      for await (const { auditRecorded } of session.listen(
+      for await (const { auditRecorded } of session.subscribe(
         AuditRecordedDocument,
         { filter },
         { after: eventCursor },
@@ -157,7 +157,7 @@ export const addAudit = (setting: CliRuntime, program: Command): void => {
     },
     noOptions,
     async (session) => {
-      const { verifyAudit: verdict } = await session.ask(VerifyAuditDocument, {});
+      const { verifyAudit: verdict } = await session.request(VerifyAuditDocument, {});
       if (session.format === 'json') session.out(JSON.stringify(verdict, null, 2));
       else if (!session.quiet) {
         session.out(`Checked ${verdict.checked} records and ${verdict.signedHeads} signed heads.`);

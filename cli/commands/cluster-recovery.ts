@@ -5,7 +5,7 @@ import { addSubcommand, type CliRuntime, noOptions } from '../command.ts';
 import { notFoundError, usageError } from '../complaint.ts';
 import { resolveCluster, resolveHostsOrSelected } from '../find.ts';
 import { ClusterAdviceDocument, RecoverClusterDocument } from '../generated/documents.ts';
-import { inOwnWords } from '../own-words.ts';
+import { toCliWording } from '../own-words.ts';
 
 type Addresses = { advertiseAddr?: string; listenAddr?: string; dataPathAddr?: string };
 
@@ -22,11 +22,11 @@ export const addClusterRecovery = (setting: CliRuntime, cluster: Command): void 
     noOptions,
     async (session, [ref]) => {
       const { id } = await resolveCluster(session, ref);
-      const { cluster: found } = await session.ask(ClusterAdviceDocument, { id });
+      const { cluster: found } = await session.request(ClusterAdviceDocument, { id });
       if (!found) throw notFoundError(`There is no cluster ${ref ?? id}.`, 'List clusters: skep cluster ls');
       const { advice } = found.quorum;
       if (session.format === 'json') session.out(JSON.stringify(found, null, 2));
-      else if (advice !== null) session.out(inOwnWords(advice));
+      else if (advice !== null) session.out(toCliWording(advice));
       else if (!session.quiet) session.out('Nothing to do: the quorum is fine.');
       return advice === null ? 'succeeded' : 'differs';
     },

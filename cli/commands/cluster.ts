@@ -14,13 +14,13 @@ import {
   ForgetClusterDocument,
   RenameClusterDocument,
 } from '../generated/documents.ts';
-import { inOwnWords } from '../own-words.ts';
-import { ago, type Column, capitalised, printList } from '../print.ts';
+import { toCliWording } from '../own-words.ts';
+import { type Column, capitalize, formatTimeAgo, printList } from '../print.ts';
 import { addClusterRecovery } from './cluster-recovery.ts';
 
 /** Few managers are a choice; services without tasks are not. `skep problems` says more. */
 const stateOf = ({ state, isHealthy }: Pick<ClusterFieldsFragment, 'state' | 'isHealthy'>): string =>
-  state !== 'HEALTHY' && state !== 'AT_RISK' ? capitalised(state) : isHealthy ? 'Healthy' : 'Has problems';
+  state !== 'HEALTHY' && state !== 'AT_RISK' ? capitalize(state) : isHealthy ? 'Healthy' : 'Has problems';
 
 const columns: Column<ClusterFieldsFragment>[] = [
   ['ID', ({ id }) => id],
@@ -29,7 +29,7 @@ const columns: Column<ClusterFieldsFragment>[] = [
   ['NODES', ({ counts }) => `${counts.ready}/${counts.nodes}`],
   ['MANAGERS', ({ quorum }) => `${quorum.reachable}/${quorum.managers}`],
   ['CAN LOSE', ({ quorum }) => (quorum.tolerates < 0 ? 'quorum lost' : String(quorum.tolerates))],
-  ['ADOPTED', ({ adoptedAt }) => (adoptedAt === null ? 'no' : ago(adoptedAt))],
+  ['ADOPTED', ({ adoptedAt }) => (adoptedAt === null ? 'no' : formatTimeAgo(adoptedAt))],
 ];
 
 type Full = NonNullable<ClusterDetailsQuery['cluster']>;
@@ -41,16 +41,16 @@ const page = (cluster: Full): string =>
     `State:\t\t\t${stateOf(cluster)}`,
     `Nodes:\t\t\t${cluster.counts.nodes}, ${cluster.counts.ready} ready, ${cluster.counts.active} active`,
     `Managers:\t\t${cluster.quorum.managers}, ${cluster.quorum.reachable} reachable, ${cluster.quorum.tolerates < 0 ? 'quorum lost' : `${cluster.quorum.tolerates} can fail`}`,
-    ...(cluster.quorum.advice ? [`Advice:\t\t\t${inOwnWords(cluster.quorum.advice)}`] : []),
+    ...(cluster.quorum.advice ? [`Advice:\t\t\t${toCliWording(cluster.quorum.advice)}`] : []),
     `Root CA:\t\t${cluster.caDigest ?? 'unknown'}${cluster.rootRotationInProgress ? ' (rotation in progress)' : ''}`,
     `Autolock:\t\t${cluster.settings?.autolock ? 'on' : 'off'}`,
     ...(cluster.watcher.stale ? [`Out of date:\t\t${cluster.watcher.trouble}`] : []),
     ...cluster.reminders.map(
-      ({ code, message, hint }) => `Reminder:\t\t${message}; ${inOwnWords(hint)} (${code})`,
+      ({ code, message, hint }) => `Reminder:\t\t${message}; ${toCliWording(hint)} (${code})`,
     ),
     ...cluster.cleanup.map(
       ({ kind, advice, node, mutation }) =>
-        `Clean up:\t\t${node?.hostname ?? 'host'}: ${inOwnWords(advice)} (${kind})${node && mutation ? `; skep decommission ${node.id}` : ''}`,
+        `Clean up:\t\t${node?.hostname ?? 'host'}: ${toCliWording(advice)} (${kind})${node && mutation ? `; skep decommission ${node.id}` : ''}`,
     ),
   ].join('\n');
 
@@ -64,7 +64,7 @@ export const addCluster = (setting: CliRuntime, program: Command): void => {
     { summary: 'List clusters', aliases: ['list'], examples: ['cluster ls', 'cluster ls -q'] },
     noOptions,
     async (session) => {
-      const { clusters } = await session.ask(ClustersDocument, {});
+      const { clusters } = await session.request(ClustersDocument, {});
       printList(session, clusters, columns);
       if (clusters.length === 0) session.hint(noClusterHint);
       return 'succeeded';
@@ -83,7 +83,7 @@ export const addCluster = (setting: CliRuntime, program: Command): void => {
     noOptions,
     async (session, [name]) => {
       const { id } = await resolveCluster(session, name);
-      const { cluster: found } = await session.ask(ClusterDetailsDocument, { id });
+      const { cluster: found } = await session.request(ClusterDetailsDocument, { id });
       if (!found) throw notFoundError(`There is no cluster ${name ?? id}.`);
       session.out(session.format === 'json' ? JSON.stringify(found, null, 2) : page(found));
       return 'succeeded';

@@ -14,10 +14,10 @@ import {
 import { printError, reportError } from '../explain.ts';
 import { ViewerDocument } from '../generated/documents.ts';
 import { parsePins, requireTlsForPins } from '../pins.ts';
-import { tableOf } from '../print.ts';
+import { formatTable } from '../print.ts';
 import { openSession } from '../session.ts';
-import { graphqlUrl, resolveSettings } from '../settings.ts';
-import { readOrAskKey } from '../values.ts';
+import { resolveSettings, toGraphqlUrls } from '../settings.ts';
+import { readOrPromptKey } from '../values.ts';
 
 const out = (text: string): void => void process.stdout.write(`${text}\n`);
 
@@ -43,7 +43,7 @@ const tryContext = async (name: string, env: NodeJS.ProcessEnv, retryCommand: st
     signal,
   });
   try {
-    await session.ask(ViewerDocument, {});
+    await session.request(ViewerDocument, {});
   } catch (error) {
     printError(`Warning: Context ${name} is saved, but does not work yet.`);
     if ((error as { code?: unknown }).code === 'UNAUTHENTICATED') {
@@ -85,7 +85,7 @@ const pinOption = (more = '') =>
 
 /** Checked before the key is asked for. @throws Complaint BAD_USAGE */
 const parseTarget = (server: string, pins: readonly string[]): Pick<Context, 'server' | 'pins'> => {
-  const url = graphqlUrl(server);
+  const url = toGraphqlUrls(server);
   requireTlsForPins(url, pins);
   return { server: url, ...(pins.length > 0 && { pins }) };
 };
@@ -119,7 +119,7 @@ export const addContext = ({ env }: CliRuntime, program: Command): void => {
         throw usageError(`Context ${name} already exists.`, 'Add --replace, or remove it: skep context rm');
       const made = {
         ...parseTarget(options.server ?? '', parsePins(options.pin ?? [])),
-        key: await readOrAskKey(options.keyFile ?? '-', 'API key: '),
+        key: await readOrPromptKey(options.keyFile ?? '-', 'API key: '),
         cluster: options.cluster ?? null,
         on: options.on ?? null,
       };
@@ -146,7 +146,7 @@ export const addContext = ({ env }: CliRuntime, program: Command): void => {
       const updated = {
         ...saved,
         ...parseTarget(server ?? saved.server, pins),
-        key: keyFile === undefined ? saved.key : await readOrAskKey(keyFile, 'API key: '),
+        key: keyFile === undefined ? saved.key : await readOrPromptKey(keyFile, 'API key: '),
         cluster: cluster ?? saved.cluster,
         on: on ?? saved.on,
       };
@@ -172,7 +172,7 @@ export const addContext = ({ env }: CliRuntime, program: Command): void => {
       else if (format === 'json') out(JSON.stringify(rows, null, 2));
       else
         out(
-          tableOf(
+          formatTable(
             ['NAME', 'SERVER', 'CLUSTER', 'ON'],
             rows.map(({ name, current, server, cluster, on }) => [
               `${name}${current ? ' *' : ''}`,
@@ -203,18 +203,24 @@ export const addContext = ({ env }: CliRuntime, program: Command): void => {
   ])
     .option('--format <format>', 'output format: table or json')
     .action((name: string | undefined, { format }: { format?: string }) => {
-      const { url, pins, keyFrom, cluster, on } = resolveSettings(
+      const { url, pins, keySource, cluster, on } = resolveSettings(
         name === undefined ? getRootOptions(context) : { context: name },
         env,
       );
       if (format === 'json')
-        out(JSON.stringify({ server: url, pins, keyFrom, cluster, on, file: getContextsPath(env) }, null, 2));
+        out(
+          JSON.stringify(
+            { server: url, pins, keyFrom: keySource, cluster, on, file: getContextsPath(env) },
+            null,
+            2,
+          ),
+        );
       else
         out(
           [
             `Server:\t\t${url}`,
             ...pins.map((pin) => `Pin:\t\t${pin}`),
-            `Key from:\t${keyFrom}`,
+            `Key from:\t${keySource}`,
             `Cluster:\t${cluster ?? 'the only cluster'}`,
             `On:\t\t${on ?? 'the leader'}`,
             `File:\t\t${getContextsPath(env)}`,

@@ -6,7 +6,7 @@ import { addSubcommand, type CliRuntime, repeatableOption } from '../command.ts'
 import { CliError, usageError } from '../complaint.ts';
 import { exitStatusFromError } from '../exit-codes.ts';
 import { resolveCluster } from '../find.ts';
-import { inClear } from '../settings.ts';
+import { getPlaintextWarning } from '../settings.ts';
 import type { Transport } from '../transport.ts';
 
 type Options = {
@@ -176,7 +176,7 @@ export const addExec = (setting: CliRuntime, program: Command): void => {
         throw usageError('Standard input is not a terminal.', 'Leave out -t');
       const { id: cluster } = await resolveCluster(session);
       const { url, key } = session.settings;
-      const warning = inClear(url);
+      const warning = getPlaintextWarning(url);
       if (warning !== null) session.err(warning);
       const socket = await connect(session.transport, key());
       const asked = {

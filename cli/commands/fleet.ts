@@ -11,7 +11,7 @@ import {
   ForgetFleetDocument,
   PlanFleetDocument,
 } from '../generated/documents.ts';
-import { targetInWords } from '../own-words.ts';
+import { formatTargetName } from '../own-words.ts';
 import { readDocument } from '../values.ts';
 
 const fromFile = '- reads standard input';
@@ -37,7 +37,7 @@ export const addFleet = (setting: CliRuntime, program: Command): void => {
     async (session, [file = '']) => {
       const document = readDocument(file);
       const stacks = await stacksOf(document, file);
-      const { planFleet: plan }: { planFleet: FleetPlan | null } = await session.ask(PlanFleetDocument, {
+      const { planFleet: plan }: { planFleet: FleetPlan | null } = await session.request(PlanFleetDocument, {
         document,
         stacks,
       });
@@ -70,7 +70,7 @@ export const addFleet = (setting: CliRuntime, program: Command): void => {
       return runAction(session, ApplyFleetDocument, input, options, ({ targets }) =>
         targets.length === 0 && !session.quiet
           ? ['The swarm already matches the document.']
-          : targets.map(({ name }) => targetInWords(name)),
+          : targets.map(({ name }) => formatTargetName(name)),
       );
     },
   );
@@ -87,7 +87,7 @@ export const addFleet = (setting: CliRuntime, program: Command): void => {
     noOptions,
     async (session, [name]) => {
       const { id } = await resolveCluster(session, name);
-      const { cluster } = await session.ask(ClusterFleetDocument, { cluster: id });
+      const { cluster } = await session.request(ClusterFleetDocument, { cluster: id });
       if (!cluster?.fleet)
         throw notFoundError(
           `No fleet document was applied to ${cluster?.name ?? id}.`,

@@ -3,7 +3,7 @@ import type { Command } from 'commander';
 import { type CliRuntime, formatExamples } from '../command.ts';
 import { usageError } from '../complaint.ts';
 import { exitCodes } from '../exit-codes.ts';
-import { tableOf } from '../print.ts';
+import { formatTable } from '../print.ts';
 
 const environment: readonly (readonly [string, string])[] = [
   [
@@ -23,11 +23,11 @@ const environment: readonly (readonly [string, string])[] = [
 /** Texts by the word that `skep help` takes. */
 export const topics: Record<string, () => string> = {
   'exit-codes': () =>
-    tableOf(
+    formatTable(
       ['CODE', 'NAME', 'MEANING'],
       Object.entries(exitCodes).map(([name, { code, meaning }]) => [String(code), name, meaning]),
     ),
-  environment: () => tableOf(['VARIABLE', 'MEANING'], environment),
+  environment: () => formatTable(['VARIABLE', 'MEANING'], environment),
 };
 
 export const addHelp = (_: CliRuntime, program: Command): void => {

@@ -6,7 +6,7 @@ import { usageError } from '../complaint.ts';
 import { confirm } from '../confirm.ts';
 import { resolveHost, resolveHosts } from '../find.ts';
 import { HostDiskDocument, PruneHostsDocument, type PruneHostsMutation } from '../generated/documents.ts';
-import { inBytes, printList, tableOf } from '../print.ts';
+import { formatBytes, formatTable, printList } from '../print.ts';
 
 type HostPrune = PruneHostsMutation['pruneHosts']['hosts'][number];
 
@@ -19,7 +19,7 @@ const isNothing = ({ containers, images, volumes, buildCacheBytes }: HostPrune):
 
 /** What goes, and what could go as well. */
 const linesOf = (host: HostPrune, name: string): string[] => {
-  const images = host.images.map((image) => `${image.name} (${inBytes(image.bytes)})`);
+  const images = host.images.map((image) => `${image.name} (${formatBytes(image.bytes)})`);
   const { buildCacheBytes: cache, unusedVolumes: unused } = host;
   const known = host.images.reduce((sum, { bytes }) => sum + bytes, 0) + (cache ?? 0);
   const qualifier = host.images.some(({ includesSharedLayers }) => includesSharedLayers)
@@ -29,10 +29,10 @@ const linesOf = (host: HostPrune, name: string): string[] => {
     ...listed('stopped container', host.containers),
     ...listed('image', images),
     ...listed('volume', host.volumes, host.volumes.length === 1 ? ' with its data' : ' with their data'),
-    ...(cache === 0 ? [] : [`  build cache${cache === null ? '' : `: up to ${inBytes(cache)}`}`]),
+    ...(cache === 0 ? [] : [`  build cache${cache === null ? '' : `: up to ${formatBytes(cache)}`}`]),
   ];
   return [
-    `${name}: ${going.length === 0 ? 'nothing to remove' : `frees ${qualifier} ${inBytes(known)}`}`,
+    `${name}: ${going.length === 0 ? 'nothing to remove' : `frees ${qualifier} ${formatBytes(known)}`}`,
     ...going,
     ...(unused.length === 0
       ? []
@@ -52,7 +52,7 @@ export const addHostDisk = (setting: CliRuntime, host: Command): void => {
     noOptions,
     async (session, [ref = '']) => {
       const { id, name } = await resolveHost(session, ref);
-      const disk = (await session.ask(HostDiskDocument, { id })).host?.disk;
+      const disk = (await session.request(HostDiskDocument, { id })).host?.disk;
       if (!disk) throw usageError(`Host ${name} cannot tell what is on its disk.`);
       if (session.format === 'json') {
         session.out(JSON.stringify(disk, null, 2));
@@ -68,16 +68,16 @@ export const addHostDisk = (setting: CliRuntime, host: Command): void => {
         ['TYPE', ([type]) => type],
         ['TOTAL', ([, part]) => String(part.total)],
         ['ACTIVE', ([, part]) => String(part.active)],
-        ['SIZE', ([, part]) => inBytes(part.bytes)],
-        ['RECLAIMABLE', ([, part]) => inBytes(part.reclaimableBytes)],
+        ['SIZE', ([, part]) => formatBytes(part.bytes)],
+        ['RECLAIMABLE', ([, part]) => formatBytes(part.reclaimableBytes)],
       ]);
       if (disk.allVolumes.length > 0 && !session.quiet)
         session.out(
-          `\n${tableOf(
+          `\n${formatTable(
             ['VOLUME', 'SIZE', 'IN USE'],
             disk.allVolumes.map((one) => [
               one.name,
-              one.bytes === null ? '-' : inBytes(one.bytes),
+              one.bytes === null ? '-' : formatBytes(one.bytes),
               one.inUse ? 'yes' : 'no',
             ]),
           )}`,

@@ -15,14 +15,14 @@ import {
   UpdateAgentsDocument,
 } from '../generated/documents.ts';
 import { checkSecretOutput, outputSecret } from '../keep-secret.ts';
-import { ago, type Column, capitalised, printList } from '../print.ts';
-import { parseCountFromOne, parseDuration } from '../values.ts';
+import { type Column, capitalize, formatTimeAgo, printList } from '../print.ts';
+import { parseDuration, parsePositiveCount } from '../values.ts';
 import { addHostDisk } from './host-disk.ts';
 
 const columns: Column<HostFieldsFragment>[] = [
   ['ID', ({ id }) => id],
   ['NAME', ({ name }) => name],
-  ['STATUS', ({ status }) => capitalised(status)],
+  ['STATUS', ({ status }) => capitalize(status)],
   ['ADDRESS', (host) => getHostAddress(host) ?? ''],
   ['ENGINE', ({ engine }) => engine?.version ?? ''],
   [
@@ -32,7 +32,7 @@ const columns: Column<HostFieldsFragment>[] = [
       swarm?.localState === 'ERROR' && swarm.error
         ? `Error: ${swarm.error.split('. ')[0]}`
         : swarm
-          ? capitalised(swarm.localState)
+          ? capitalize(swarm.localState)
           : '',
   ],
   [
@@ -40,7 +40,7 @@ const columns: Column<HostFieldsFragment>[] = [
     ({ node }) => (node ? `${node.hostname} (${node.role.toLowerCase()} of ${node.cluster.name})` : ''),
   ],
   ['AGENT', ({ agentVersion }) => agentVersion ?? ''],
-  ['SEEN', ({ status, lastSeenAt }) => (status === 'CONNECTED' ? 'now' : ago(lastSeenAt))],
+  ['SEEN', ({ status, lastSeenAt }) => (status === 'CONNECTED' ? 'now' : formatTimeAgo(lastSeenAt))],
 ];
 
 /** What the agent dials, of the command that the server tells. */
@@ -71,9 +71,11 @@ export const addHost = (setting: CliRuntime, program: Command): void => {
             `Host ${name} is in quarantine: ${quarantine.message}. If this is the right machine, run: skep host release ${name}`,
           );
       // A server of an earlier version does not have it.
-      const rejected = await session.ask(RejectedAgentsDocument, {}).catch(() => ({ rejectedAgents: [] }));
+      const rejected = await session
+        .request(RejectedAgentsDocument, {})
+        .catch(() => ({ rejectedAgents: [] }));
       for (const { hostname, sourceAddress, message, remedy, at } of rejected.rejectedAgents)
-        session.err(`Rejected ${ago(at)}: ${hostname} (${sourceAddress}): ${message}; ${remedy}`);
+        session.err(`Rejected ${formatTimeAgo(at)}: ${hostname} (${sourceAddress}): ${message}; ${remedy}`);
       return 'succeeded';
     },
   );
@@ -93,7 +95,7 @@ export const addHost = (setting: CliRuntime, program: Command): void => {
     },
     (command) =>
       command
-        .option('--hosts <number>', 'how many hosts can use the line (default 1)', parseCountFromOne)
+        .option('--hosts <number>', 'how many hosts can use the line (default 1)', parsePositiveCount)
         .option('--for <duration>', 'how long the line is valid, such as 8h (default 15m)', parseDuration)
         .addOption(
           repeatableOption(

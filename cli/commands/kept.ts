@@ -22,8 +22,8 @@ import {
   type ListOptions,
   startsWith,
 } from '../list.ts';
-import { allOf } from '../pages.ts';
-import { ago, type Column, printList } from '../print.ts';
+import { fetchAllPages } from '../pages.ts';
+import { type Column, formatTimeAgo, printList } from '../print.ts';
 import type { Session } from '../session.ts';
 import { parseLabel, readSecret } from '../values.ts';
 
@@ -33,16 +33,16 @@ type Label = { key: string; value: string };
 const columns: Column<Kept>[] = [
   ['ID', ({ id }) => id],
   ['NAME', ({ name }) => name],
-  ['CREATED', ({ createdAt }) => ago(createdAt)],
-  ['UPDATED', ({ updatedAt }) => ago(updatedAt)],
+  ['CREATED', ({ createdAt }) => formatTimeAgo(createdAt)],
+  ['UPDATED', ({ updatedAt }) => formatTimeAgo(updatedAt)],
   ['SERVICES', ({ services }) => services.map(({ name }) => name).join(',')],
 ];
 
 const listOf = {
   secret: (session: Session, cluster: string): Promise<Kept[]> =>
-    allOf(async (after) => (await session.ask(SecretsDocument, { cluster, after })).secrets),
+    fetchAllPages(async (after) => (await session.request(SecretsDocument, { cluster, after })).secrets),
   config: (session: Session, cluster: string): Promise<Kept[]> =>
-    allOf(async (after) => (await session.ask(ConfigsDocument, { cluster, after })).configs),
+    fetchAllPages(async (after) => (await session.request(ConfigsDocument, { cluster, after })).configs),
 };
 
 /** As Docker's API has it, without a value. */

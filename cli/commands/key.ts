@@ -19,9 +19,9 @@ import {
   type Role,
 } from '../generated/documents.ts';
 import { checkSecretOutput, outputSecret } from '../keep-secret.ts';
-import { permissionsMeant } from '../permissions.ts';
-import { ago, type Column, printList } from '../print.ts';
-import { parseDuration, parseWord } from '../values.ts';
+import { resolvePermissions } from '../permissions.ts';
+import { type Column, formatTimeAgo, printList } from '../print.ts';
+import { parseDuration, parseEnum } from '../values.ts';
 
 const columns: Column<ApiKeyFieldsFragment>[] = [
   ['ID', ({ id }) => id],
@@ -29,10 +29,10 @@ const columns: Column<ApiKeyFieldsFragment>[] = [
   ['ROLE', ({ role }) => role.toLowerCase()],
   ['CLUSTERS', ({ clusters }) => clusters?.join(',') ?? 'all'],
   ['STACKS', ({ stacks }) => stacks?.join(',') ?? 'all'],
-  ['CREATED', ({ createdAt }) => ago(createdAt)],
-  ['USED', ({ lastUsedAt }) => ago(lastUsedAt)],
+  ['CREATED', ({ createdAt }) => formatTimeAgo(createdAt)],
+  ['USED', ({ lastUsedAt }) => formatTimeAgo(lastUsedAt)],
   ['EXPIRES', ({ expiresAt }) => expiresAt ?? 'never'],
-  ['REVOKED', ({ revokedAt }) => ago(revokedAt)],
+  ['REVOKED', ({ revokedAt }) => formatTimeAgo(revokedAt)],
 ];
 
 export const addKey = (setting: CliRuntime, program: Command): void => {
@@ -65,7 +65,7 @@ export const addKey = (setting: CliRuntime, program: Command): void => {
           parsedOption(
             '--role <role>',
             'role: viewer (default), operator or admin',
-            parseWord('VIEWER', 'OPERATOR', 'ADMIN'),
+            parseEnum('VIEWER', 'OPERATOR', 'ADMIN'),
           ),
         )
         .addOption(
@@ -97,7 +97,7 @@ export const addKey = (setting: CliRuntime, program: Command): void => {
       const clusters =
         forCluster &&
         (await Promise.all(forCluster.map(async (ref) => (await resolveCluster(session, ref)).id)));
-      const permissions = await permissionsMeant(session, permission);
+      const permissions = await resolvePermissions(session, permission);
       const expiresAt =
         expires === undefined ? undefined : new Date(Date.now() + expires * 1_000).toISOString();
       const input = { name, role, clusters, stacks, permissions, expiresAt };
@@ -117,7 +117,7 @@ export const addKey = (setting: CliRuntime, program: Command): void => {
     { summary: 'List API keys', aliases: ['list'], examples: ['key ls'] },
     noOptions,
     async (session) => {
-      const { apiKeys } = await session.ask(ApiKeysDocument, {});
+      const { apiKeys } = await session.request(ApiKeysDocument, {});
       printList(session, apiKeys, columns);
       return 'succeeded';
     },
@@ -134,7 +134,7 @@ export const addKey = (setting: CliRuntime, program: Command): void => {
     },
     noOptions,
     async (session, [ref], options) => {
-      const { apiKeys } = await session.ask(ApiKeysDocument, {});
+      const { apiKeys } = await session.request(ApiKeysDocument, {});
       const found =
         apiKeys.find(({ id }) => id === ref) ??
         apiKeys.find(({ name, revokedAt }) => name === ref && revokedAt === null);

@@ -10,7 +10,7 @@ import {
   type LogLinesSubscription,
   type LogLinesSubscriptionVariables,
 } from '../generated/documents.ts';
-import { inOneLine, printableLine } from '../printable.ts';
+import { toPrintableLogLine, toSingleLine } from '../printable.ts';
 import type { Session } from '../session.ts';
 import { parseCount, parseTime } from '../values.ts';
 
@@ -39,7 +39,7 @@ const parseTail = (text: string): number | undefined => (text === 'all' ? undefi
 const nameOf = ({ task }: Line, { resolve, taskIds, trunc }: Options): string => {
   const [service, node] = resolve ? [task.service, task.node] : [task.serviceId, task.nodeId];
   const id = trunc ? task.id.slice(0, 12) : task.id;
-  return inOneLine(`${service}.${task.slot ?? 0}${taskIds ? `.${id}` : ''}@${node}`);
+  return toSingleLine(`${service}.${task.slot ?? 0}${taskIds ? `.${id}` : ''}@${node}`);
 };
 
 /** A task keeps its name. */
@@ -47,7 +47,7 @@ const createWrite = (options: Options): ((line: Line, isTerminal: boolean) => st
   const names = new Map<string, string>();
   return (line, isTerminal) => {
     const { at, text, task } = line;
-    const shown = isTerminal && !options.raw ? printableLine(text) : text;
+    const shown = isTerminal && !options.raw ? toPrintableLogLine(text) : text;
     const time = options.timestamps ? `${at} ` : '';
     if (options.raw) return `${time}${shown}\n`;
     const name = names.get(task.id) ?? `${nameOf(line, options)}    | `;
@@ -77,7 +77,7 @@ const show = async (
     if (!up && wasUp && !session.signal.aborted) session.err('Connection to the server lost; reconnecting');
     wasUp = up;
   };
-  const batches = session.listen(LogLinesDocument, variables, { after: '', mostKept: maxKept, onLine });
+  const batches = session.subscribe(LogLinesDocument, variables, { after: '', mostKept: maxKept, onLine });
   for await (const { logLines: logs } of batches) {
     if (!logs) break;
     for (const { message } of logs.notices) session.err(`Warning: ${message}`);
@@ -103,7 +103,7 @@ const show = async (
 };
 
 const isService = async (session: Session, cluster: string, id: string): Promise<boolean> =>
-  (await session.ask(IsServiceDocument, { cluster, id })).service !== null;
+  (await session.request(IsServiceDocument, { cluster, id })).service !== null;
 
 const summaries: Record<Kind, string> = {
   service: 'Fetch the logs of a service or task, also of ended tasks while their containers exist',

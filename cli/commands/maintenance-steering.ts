@@ -25,7 +25,7 @@ const theMaintenance = async (
   if (given !== undefined) return given;
   const cluster = await getSelectedClusterId(session);
   const newest = async (filter: { open?: boolean }, first: number): Promise<string[]> => {
-    const { operations } = await session.ask(OperationsDocument, {
+    const { operations } = await session.request(OperationsDocument, {
       filter: { action, cluster, ...filter },
       first,
     });
@@ -57,7 +57,7 @@ export const addMaintenanceSteering = (setting: CliRuntime, maintenance: Command
     noOptions,
     async (session, [given]) => {
       const id = await theMaintenance(session, given, true);
-      const { operation } = await session.ask(MaintenanceByIdDocument, { id });
+      const { operation } = await session.request(MaintenanceByIdDocument, { id });
       if (operation?.action !== action)
         throw notFoundError(
           `There is no rolling maintenance ${id}.`,

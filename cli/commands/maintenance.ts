@@ -18,7 +18,7 @@ import {
   RollMaintenanceDocument,
 } from '../generated/documents.ts';
 import { printList } from '../print.ts';
-import { parseCountFromOne, parseDuration, parseLabel, parseWord } from '../values.ts';
+import { parseDuration, parseEnum, parseLabel, parsePositiveCount } from '../values.ts';
 import { addMaintenanceSteering } from './maintenance-steering.ts';
 
 type Flags = {
@@ -59,7 +59,7 @@ export const addMaintenance = (setting: CliRuntime, program: Command): void => {
           parsedOption(
             '--role <role>',
             'all nodes with this role: manager or worker',
-            parseWord<NodeRole>('MANAGER', 'WORKER'),
+            parseEnum<NodeRole>('MANAGER', 'WORKER'),
           ),
         )
         .addOption(
@@ -73,14 +73,14 @@ export const addMaintenance = (setting: CliRuntime, program: Command): void => {
           parsedOption(
             '--max-unavailable <count>',
             'maximum number of nodes drained at the same time; default 1',
-            parseCountFromOne,
+            parsePositiveCount,
           ),
         )
         .addOption(
           parsedOption(
             '--proceed <on>',
             'what a drained node waits for: go-ahead (skep maintenance proceed), restart (of the machine), hook or none; default: go-ahead, or hook with --hook',
-            parseWord<ProceedOn>('GO_AHEAD', 'RESTART', 'HOOK', 'NONE'),
+            parseEnum<ProceedOn>('GO_AHEAD', 'RESTART', 'HOOK', 'NONE'),
           ),
         )
         .option(
@@ -137,7 +137,7 @@ export const addMaintenance = (setting: CliRuntime, program: Command): void => {
     },
     noOptions,
     async (session) => {
-      const { maintenanceHooks } = await session.ask(MaintenanceHooksDocument, {});
+      const { maintenanceHooks } = await session.request(MaintenanceHooksDocument, {});
       printList(session, maintenanceHooks, [['NAME', (name) => name]]);
       return 'succeeded';
     },

@@ -26,7 +26,7 @@ import {
   type ListOptions,
   startsWith,
 } from '../list.ts';
-import { allOf } from '../pages.ts';
+import { fetchAllPages } from '../pages.ts';
 import { type Column, printList } from '../print.ts';
 import { pairOf } from '../service/flag.ts';
 import type { Session } from '../session.ts';
@@ -41,7 +41,9 @@ const columnsOf = (trunc = true): Column<NetworkWithServicesFragment>[] => [
 
 const list = async (session: Session): Promise<NetworkWithServicesFragment[]> => {
   const { id: cluster } = await resolveCluster(session);
-  return allOf(async (after) => (await session.ask(NetworksDocument, { cluster, after })).networks);
+  return fetchAllPages(
+    async (after) => (await session.request(NetworksDocument, { cluster, after })).networks,
+  );
 };
 
 /** As `docker network inspect` has it, of what Skep knows. */

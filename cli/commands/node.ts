@@ -41,25 +41,27 @@ import {
   type ListOptions,
   startsWith,
 } from '../list.ts';
-import { dockerNode, prettyNode } from '../node-shape.ts';
-import { allOf } from '../pages.ts';
-import { type Column, capitalised, printList } from '../print.ts';
-import { isWarned } from '../report.ts';
+import { formatPrettyNode, toDockerNode } from '../node-shape.ts';
+import { fetchAllPages } from '../pages.ts';
+import { type Column, capitalize, printList } from '../print.ts';
+import { hasWarning } from '../report.ts';
 import type { Session } from '../session.ts';
 import { printTasks } from '../tasks.ts';
-import { parseLabel, parseWord } from '../values.ts';
+import { parseEnum, parseLabel } from '../values.ts';
 import { addLogs } from './logs.ts';
 import { addNodeTop } from './top.ts';
 
 type NodeRow = NodesQuery['nodes']['edges'][number]['node'];
 
 const managerStatus = ({ managerStatus: status }: NodeRow): string =>
-  status === null ? '' : status.leader ? 'Leader' : capitalised(status.reachability);
+  status === null ? '' : status.leader ? 'Leader' : capitalize(status.reachability);
 
 const list = async (session: Session): Promise<NodeRow[]> => {
   const cluster = await getSelectedClusterId(session);
   const clusters = cluster === undefined ? undefined : [cluster];
-  return allOf(async (after) => (await session.ask(NodesDocument, { filter: { clusters }, after })).nodes);
+  return fetchAllPages(
+    async (after) => (await session.request(NodesDocument, { filter: { clusters }, after })).nodes,
+  );
 };
 
 export const addNode = (setting: CliRuntime, program: Command): void => {
@@ -89,8 +91,8 @@ export const addNode = (setting: CliRuntime, program: Command): void => {
       const columns: Column<NodeRow>[] = [
         ['ID', (one) => `${one.id} ${isSelf(one) ? '*' : ' '}`],
         ['HOSTNAME', (one) => one.hostname],
-        ['STATUS', (one) => capitalised(one.status.state)],
-        ['AVAILABILITY', (one) => capitalised(one.availability)],
+        ['STATUS', (one) => capitalize(one.status.state)],
+        ['AVAILABILITY', (one) => capitalize(one.availability)],
         ['MANAGER STATUS', managerStatus],
         ['ENGINE VERSION', (one) => one.engineVersion],
       ];
@@ -122,7 +124,7 @@ export const addNode = (setting: CliRuntime, program: Command): void => {
       const refs = await resolveNodeRefs(session, names);
       const looked = await Promise.all(
         refs.map(async (ref, at) => {
-          const { node: one } = await session.ask(NodeDetailsDocument, { ref, cluster });
+          const { node: one } = await session.request(NodeDetailsDocument, { ref, cluster });
           return one ?? nodeNotFoundError(names[at] ?? ref, cluster);
         }),
       );
@@ -131,9 +133,9 @@ export const addNode = (setting: CliRuntime, program: Command): void => {
           session,
           found,
           { pretty: pretty || format === 'pretty' },
-          dockerNode,
-          prettyNode,
-          dockerNode,
+          toDockerNode,
+          formatPrettyNode,
+          toDockerNode,
         ),
       );
       return 'succeeded';
@@ -153,7 +155,7 @@ export const addNode = (setting: CliRuntime, program: Command): void => {
     async (session, names, options) =>
       runAction(session, PromoteNodesDocument, await toNodesInput(session, names), options, (operation) =>
         operation.targets.map(({ name, id }) =>
-          isWarned(operation, 'ALREADY_MANAGER', id)
+          hasWarning(operation, 'ALREADY_MANAGER', id)
             ? `Node ${name} is already a manager.`
             : `Node ${name} promoted to a manager in the swarm.`,
         ),
@@ -176,7 +178,7 @@ export const addNode = (setting: CliRuntime, program: Command): void => {
     async (session, names, options) =>
       runAction(session, DemoteNodesDocument, await toNodesInput(session, names), options, (operation) =>
         operation.targets.map(({ name, id }) =>
-          isWarned(operation, 'ALREADY_WORKER', id)
+          hasWarning(operation, 'ALREADY_WORKER', id)
             ? `Node ${name} is already a worker.`
             : `Manager ${name} demoted in the swarm.`,
         ),
@@ -206,12 +208,12 @@ export const addNode = (setting: CliRuntime, program: Command): void => {
           parsedOption(
             '--availability <word>',
             'availability: active, pause or drain',
-            parseWord('ACTIVE', 'PAUSE', 'DRAIN'),
+            parseEnum('ACTIVE', 'PAUSE', 'DRAIN'),
           ),
         )
         .addOption(repeatableParsedOption('--label-add <key[=value]>', 'add or update a label', parseLabel))
         .addOption(repeatableOption('--label-rm <key>', 'remove a label'))
-        .addOption(parsedOption('--role <role>', 'role: worker or manager', parseWord('WORKER', 'MANAGER'))),
+        .addOption(parsedOption('--role <role>', 'role: worker or manager', parseEnum('WORKER', 'MANAGER'))),
     async (session, names, options) => {
       const { availability, labelAdd, labelRm, role } = options;
       if (!availability && !labelAdd && !labelRm && !role)
@@ -273,7 +275,8 @@ export const addNode = (setting: CliRuntime, program: Command): void => {
       const looked = [];
       for (const ref of refs)
         looked.push(
-          (await session.ask(NodeTasksDocument, { ref, cluster })).node ?? nodeNotFoundError(ref, cluster),
+          (await session.request(NodeTasksDocument, { ref, cluster })).node ??
+            nodeNotFoundError(ref, cluster),
         );
       await showFound(looked, async (found) => {
         const busy = found.filter(({ tasks }) => tasks?.length);

@@ -14,19 +14,19 @@ import {
   OperationsDocument,
   UndoOperationDocument,
 } from '../generated/documents.ts';
-import { inOwnWords, targetInWords, targetsInWords } from '../own-words.ts';
-import { ago, type Column, printList } from '../print.ts';
-import { createProgress } from '../progress.ts';
-import { describeTrouble } from '../report.ts';
-import { parseCount, parseDuration, parseWord } from '../values.ts';
+import { formatTargetName, formatTargets, toCliWording } from '../own-words.ts';
+import { type Column, formatTimeAgo, printList } from '../print.ts';
+import { createProgressReporter } from '../progress.ts';
+import { describeFailure } from '../report.ts';
+import { parseCount, parseDuration, parseEnum } from '../values.ts';
 
 const columns: Column<OperationFieldsFragment>[] = [
   ['ID', ({ id }) => id],
   ['ACTION', ({ action }) => action],
-  ['TARGETS', ({ targets }) => targetsInWords(targets)],
+  ['TARGETS', ({ targets }) => formatTargets(targets)],
   ['STATE', ({ state, failure }) => (failure ? `${state} ${failure.code}` : state)],
   ['BY', ({ actor }) => actor.name],
-  ['STARTED', ({ startedAt }) => ago(startedAt)],
+  ['STARTED', ({ startedAt }) => formatTimeAgo(startedAt)],
   ['REASON', ({ reason }) => reason ?? ''],
 ];
 
@@ -48,15 +48,16 @@ const page = (operation: OperationFieldsFragment): string =>
     'Targets:',
     ...operation.targets.map(({ kind, name, state, failure }) => {
       // Where the operation failed, what is said of it tells this too.
-      const why = failure && !operation.failure ? ` (${inOwnWords(failure.message)})` : '';
-      return ` ${kind} ${targetInWords(name)}:\t${state}${why}`;
+      const why = failure && !operation.failure ? ` (${toCliWording(failure.message)})` : '';
+      return ` ${kind} ${formatTargetName(name)}:\t${state}${why}`;
     }),
     'Steps:',
     ...operation.steps.map(
-      ({ name, state, detail }) => ` ${name}:\t${state}${detail === null ? '' : ` (${inOwnWords(detail)})`}`,
+      ({ name, state, detail }) =>
+        ` ${name}:\t${state}${detail === null ? '' : ` (${toCliWording(detail)})`}`,
     ),
     ...operation.warnings.map(({ code, message }) => `Warning:\t${message} (${code})`),
-    ...(operation.failure ? [describeTrouble(operation)] : []),
+    ...(operation.failure ? [describeFailure(operation)] : []),
   ].join('\n');
 
 export const addOperation = (setting: CliRuntime, program: Command): void => {
@@ -79,7 +80,7 @@ export const addOperation = (setting: CliRuntime, program: Command): void => {
           parsedOption(
             '--state <state>',
             'only in this state',
-            parseWord(
+            parseEnum(
               'QUEUED',
               'RUNNING',
               'UNKNOWN',
@@ -98,7 +99,7 @@ export const addOperation = (setting: CliRuntime, program: Command): void => {
     async (session, _, { open, action, state, last = 20 }) => {
       const cluster = await getSelectedClusterId(session);
       const filter = { open, action, state: state && [state], cluster };
-      const { operations } = await session.ask(OperationsDocument, { filter, first: last });
+      const { operations } = await session.request(OperationsDocument, { filter, first: last });
       printList(
         session,
         operations.edges.map(({ node }) => node),
@@ -118,7 +119,7 @@ export const addOperation = (setting: CliRuntime, program: Command): void => {
     },
     noOptions,
     async (session, [id = '']) => {
-      const { operation } = await session.ask(OperationByIdDocument, { id });
+      const { operation } = await session.request(OperationByIdDocument, { id });
       if (!operation) throw notFoundError(`There is no operation ${id}.`, 'List operations: skep op ls');
       session.out(session.format === 'json' ? JSON.stringify(operation, null, 2) : page(operation));
       return 'succeeded';
@@ -175,7 +176,7 @@ export const addOperation = (setting: CliRuntime, program: Command): void => {
     (command) => command.addOption(waitOption()),
     async (session, [id = ''], { wait }) => {
       const late = wait === undefined ? [] : [AbortSignal.timeout(wait * 1_000)];
-      const progress = createProgress(session);
+      const progress = createProgressReporter(session);
       let seen: OperationFieldsFragment | null = null;
       try {
         for await (const step of followOperation(session, id, {

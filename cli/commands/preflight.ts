@@ -10,9 +10,9 @@ import {
   PreflightDocument,
   type PreflightRole,
 } from '../generated/documents.ts';
-import { closedWays, preflightPage, untestedWays } from '../preflight-page.ts';
+import { formatPreflight, listClosedLinks, listUntestedLinks } from '../preflight-page.ts';
 import type { Session } from '../session.ts';
-import { parseCount, parseWord } from '../values.ts';
+import { parseCount, parseEnum } from '../values.ts';
 
 type OfHost = { host: string; address: string };
 
@@ -67,7 +67,7 @@ export const addPreflight = (setting: CliRuntime, program: Command): void => {
           parsedOption(
             '--role <role>',
             'planned role: worker or manager; default: worker if a swarm exists',
-            parseWord('WORKER', 'MANAGER'),
+            parseEnum('WORKER', 'MANAGER'),
           ),
         )
         .addOption(
@@ -108,16 +108,16 @@ export const addPreflight = (setting: CliRuntime, program: Command): void => {
         payload.readiness ??
         (options.dryRun || operation.state !== 'SUCCEEDED'
           ? null
-          : ((await session.ask(OperationReadinessDocument, { id: operation.id })).operation?.readiness ??
+          : ((await session.request(OperationReadinessDocument, { id: operation.id })).operation?.readiness ??
             null));
       const ending = reportResult(session, { operation, payload: { readiness, operation } }, () => {
         if (!readiness) return [];
         return session.quiet
-          ? [...closedWays(readiness), ...untestedWays(readiness)]
-          : [preflightPage(readiness)];
+          ? [...listClosedLinks(readiness), ...listUntestedLinks(readiness)]
+          : [formatPreflight(readiness)];
       });
       if (ending !== 'succeeded' || !readiness) return ending;
-      const isProven = closedWays(readiness).length === 0 && untestedWays(readiness).length === 0;
+      const isProven = listClosedLinks(readiness).length === 0 && listUntestedLinks(readiness).length === 0;
       return readiness.ready && isProven ? 'succeeded' : 'differs';
     },
   );

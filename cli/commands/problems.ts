@@ -7,21 +7,21 @@ import {
   type ProblemFieldsFragment,
   ProblemsDocument,
 } from '../generated/documents.ts';
-import { ago, tableOf } from '../print.ts';
-import { inOneLine } from '../printable.ts';
+import { formatTable, formatTimeAgo } from '../print.ts';
+import { toSingleLine } from '../printable.ts';
 import type { Session } from '../session.ts';
 
 const sentence = (text: string): string => text.replace(/^./, (letter) => letter.toUpperCase());
 
 /** A row for each, and below it the cause and the next step: the command has a line of its own, to be copied. */
 const listed = (problems: readonly ProblemFieldsFragment[]): string => {
-  const [head = '', ...rows] = tableOf(
+  const [head = '', ...rows] = formatTable(
     ['SEVERITY', 'PROBLEM', 'SINCE'],
-    problems.map(({ severity, what, since }) => [severity.toLowerCase(), what, ago(since)]),
+    problems.map(({ severity, what, since }) => [severity.toLowerCase(), what, formatTimeAgo(since)]),
   ).split('\n');
   const below = problems.map(({ cause, nextStep: { text, command } }) =>
     [`${sentence(cause)}.`, `${text}${command ? ':' : '.'}`, ...(command ? [`  ${command}`] : [])].map(
-      (line) => `           ${inOneLine(line)}`,
+      (line) => `           ${toSingleLine(line)}`,
     ),
   );
   return [head, ...rows.flatMap((row, at) => [row, ...(below[at] ?? [])])].join('\n');
@@ -30,7 +30,7 @@ const listed = (problems: readonly ProblemFieldsFragment[]): string => {
 const words = { ADDED: 'new', UPDATED: 'changed', REMOVED: 'over' } as const;
 
 const watch = async (session: Session, cluster: string | undefined, after: string): Promise<void> => {
-  for await (const { problemChanged: event } of session.listen(
+  for await (const { problemChanged: event } of session.subscribe(
     ProblemChangedDocument,
     { cluster },
     { after },
@@ -43,7 +43,7 @@ const watch = async (session: Session, cluster: string | undefined, after: strin
     session.out(
       session.format === 'json'
         ? JSON.stringify(event)
-        : inOneLine(`${event.at} ${words[event.kind]} ${severity.toLowerCase()} ${what}${why}`),
+        : toSingleLine(`${event.at} ${words[event.kind]} ${severity.toLowerCase()} ${what}${why}`),
     );
   }
 };
@@ -60,8 +60,8 @@ export const addProblems = (setting: CliRuntime, program: Command): void => {
     (command) => command.option('--watch', 'also show changes, until Ctrl-C'),
     async (session, _, options) => {
       const cluster = await getSelectedClusterId(session);
-      const { problems, eventCursor } = await session.ask(ProblemsDocument, { cluster });
-      if (session.quiet) for (const { id } of problems) session.out(inOneLine(id));
+      const { problems, eventCursor } = await session.request(ProblemsDocument, { cluster });
+      if (session.quiet) for (const { id } of problems) session.out(toSingleLine(id));
       else if (session.format === 'json') session.out(JSON.stringify(problems, null, 2));
       else session.out(problems.length === 0 ? 'No problems.' : listed(problems));
       if (options.watch) await watch(session, cluster, eventCursor);

@@ -10,13 +10,13 @@ import {
   RemoveRegistryCredentialsDocument,
   SaveRegistryCredentialsDocument,
 } from '../generated/documents.ts';
-import { ago, type Column, printList } from '../print.ts';
-import { readOrAskPassword } from '../values.ts';
+import { type Column, formatTimeAgo, printList } from '../print.ts';
+import { readOrPromptPassword } from '../values.ts';
 
 const columns: Column<RegistryCredentialsQuery['registryCredentials'][number]>[] = [
   ['REGISTRY', ({ registry }) => registry],
   ['USERNAME', ({ username }) => username],
-  ['SAVED', ({ savedAt }) => ago(savedAt)],
+  ['SAVED', ({ savedAt }) => formatTimeAgo(savedAt)],
 ];
 
 export const addRegistry = (setting: CliRuntime, program: Command): void => {
@@ -30,7 +30,7 @@ export const addRegistry = (setting: CliRuntime, program: Command): void => {
     noOptions,
     async (session) => {
       const { id: cluster } = await resolveCluster(session);
-      const { registryCredentials } = await session.ask(RegistryCredentialsDocument, { cluster });
+      const { registryCredentials } = await session.request(RegistryCredentialsDocument, { cluster });
       printList(session, registryCredentials, columns, (row) => row.registry);
       return 'succeeded';
     },
@@ -65,7 +65,7 @@ export const addRegistry = (setting: CliRuntime, program: Command): void => {
         );
       if (username === undefined) throw usageError('--username is required.');
       const { id: cluster } = await resolveCluster(session);
-      const password = await readOrAskPassword('-', 'Password: ', false);
+      const password = await readOrPromptPassword('-', 'Password: ', false);
       if (password === '') throw usageError('There is no password in standard input.');
       const input = { cluster, registry: name, username, password, updateServices };
       return runAction(session, SaveRegistryCredentialsDocument, input, options, ({ targets }) => [

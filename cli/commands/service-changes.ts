@@ -12,7 +12,7 @@ import {
   ServiceInDockerDocument,
   UpdateServiceDocument,
 } from '../generated/documents.ts';
-import { registryCredentials } from '../registry-auth.ts';
+import { readRegistryCredentials } from '../registry-auth.ts';
 import { container } from '../service/draft.ts';
 import { environmentOf } from '../service/environment.ts';
 import { withNetworkIds } from '../service/network-ids.ts';
@@ -42,7 +42,9 @@ const addImageFlags = (command: Command): Command =>
 /** What the server needs beside the name of the image. */
 const ofImage = (setting: CliRuntime, session: Session, image: string, options: Options) => ({
   resolveImage: options.resolveImage === false ? false : undefined,
-  credentials: options.withRegistryAuth ? registryCredentials([image], setting.env, session.err) : undefined,
+  credentials: options.withRegistryAuth
+    ? readRegistryCredentials([image], setting.env, session.err)
+    : undefined,
 });
 
 const warnTo =
@@ -99,7 +101,7 @@ const addCreate = (setting: CliRuntime, service: Command): void => {
 
 /** As docker has it now. @throws Complaint when there is none */
 const readSpecification = async (session: Session, cluster: string, name: string): Promise<Json> => {
-  const { service } = await session.ask(ServiceInDockerDocument, { cluster, id: name });
+  const { service } = await session.request(ServiceInDockerDocument, { cluster, id: name });
   const found = valueAt(service?.docker, 'Spec');
   if (!isObject(found)) throw notFoundError(`There is no service ${name}.`, 'List services: skep service ls');
   return found;

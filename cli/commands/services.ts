@@ -24,14 +24,14 @@ import {
   matchesEnum,
   startsWith,
 } from '../list.ts';
-import { allOf } from '../pages.ts';
+import { fetchAllPages } from '../pages.ts';
 import { type Column, printList } from '../print.ts';
 import { networkNames, withNames } from '../service/network-ids.ts';
 import { prettyService } from '../service/pretty.ts';
 import { publishedPorts } from '../service/published-ports.ts';
 import { withDefaults } from '../service/with-defaults.ts';
 import type { Session } from '../session.ts';
-import { causesOf, printTasks } from '../tasks.ts';
+import { formatTaskCauses, printTasks } from '../tasks.ts';
 import { parseCount } from '../values.ts';
 import { addLogs } from './logs.ts';
 import { addServiceChanges, addWaitingFlags } from './service-changes.ts';
@@ -103,8 +103,8 @@ export const addService = (setting: CliRuntime, program: Command): void => {
       let isStale = false;
       // The table has none, and they may be most of the answer.
       const labels = filter !== undefined || session.format === 'json';
-      const services = await allOf(async (after) => {
-        const page = (await session.ask(ServicesDocument, { cluster, after, labels })).services;
+      const services = await fetchAllPages(async (after) => {
+        const page = (await session.request(ServicesDocument, { cluster, after, labels })).services;
         isStale ||= page?.stale ?? false;
         return page;
       });
@@ -128,13 +128,13 @@ export const addService = (setting: CliRuntime, program: Command): void => {
       const { id: cluster, name } = await resolveCluster(session);
       const looked = [];
       for (const id of names)
-        looked.push((await session.ask(ServiceTasksDocument, { cluster, id })).service ?? noService(id));
+        looked.push((await session.request(ServiceTasksDocument, { cluster, id })).service ?? noService(id));
       await showFound(looked, async (services) => {
         if (services.some(({ stale }) => stale)) warnStale(session, name);
         const tasks = services.flatMap((one) => one.tasks ?? []);
         const found = await printTasks(session, tasks, [cluster], options);
         const isPlain = !session.quiet && session.format !== 'json' && session.template === undefined;
-        if (isPlain) for (const line of causesOf(found)) session.err(line);
+        if (isPlain) for (const line of formatTaskCauses(found)) session.err(line);
       });
       return 'succeeded';
     },
@@ -154,7 +154,9 @@ export const addService = (setting: CliRuntime, program: Command): void => {
       const { id: cluster } = await resolveCluster(session);
       const looked = [];
       for (const id of names)
-        looked.push((await session.ask(ServiceDetailsDocument, { cluster, id })).service ?? noService(id));
+        looked.push(
+          (await session.request(ServiceDetailsDocument, { cluster, id })).service ?? noService(id),
+        );
       const networks = options.pretty ? await networkNames(session, cluster) : new Map<string, string>();
       await showFound(looked, (found) =>
         printInspected(

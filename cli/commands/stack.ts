@@ -26,7 +26,7 @@ import { addTaskFlags, type ListOptions } from '../list.ts';
 import { type Column, printList } from '../print.ts';
 import type { Session } from '../session.ts';
 import { printTasks } from '../tasks.ts';
-import { parseDuration, parseWord } from '../values.ts';
+import { parseDuration, parseEnum } from '../values.ts';
 import { addLogs } from './logs.ts';
 import { addServiceFilter, printServices } from './services.ts';
 
@@ -56,7 +56,7 @@ const stackColumns: Column<{ name: string; services: ServiceRowFragment[] }>[] =
 
 const stacksIn = async (session: Session) => {
   const { id: cluster } = await resolveCluster(session);
-  return { cluster, stacks: (await session.ask(StacksDocument, { cluster })).stacks ?? [] };
+  return { cluster, stacks: (await session.request(StacksDocument, { cluster })).stacks ?? [] };
 };
 
 const addDeploy = (setting: CliRuntime, stack: Command): void => {
@@ -80,7 +80,7 @@ const addDeploy = (setting: CliRuntime, stack: Command): void => {
           parsedOption(
             '--resolve-image <when>',
             'ask registries for the digests of images: always (default), changed or never',
-            parseWord('ALWAYS', 'CHANGED', 'NEVER'),
+            parseEnum('ALWAYS', 'CHANGED', 'NEVER'),
           ),
         )
         .option('--with-registry-auth', 'send your docker logins for the registries of the images')
@@ -91,30 +91,30 @@ const addDeploy = (setting: CliRuntime, stack: Command): void => {
       // Asked for while the files are read; a mistake in them is told first.
       const asked = resolveCluster(session);
       asked.catch(() => undefined);
-      const { readSource } = await import('../stack-source.ts');
-      const { source, images } = readSource(name, (options.composeFile ?? []).flat(), setting.env);
+      const { readStackSource } = await import('../stack-source.ts');
+      const { source, images } = readStackSource(name, (options.composeFile ?? []).flat(), setting.env);
       const { id: cluster } = await asked;
-      const { registryCredentials } = await import('../registry-auth.ts');
+      const { readRegistryCredentials } = await import('../registry-auth.ts');
       const input = {
         cluster,
         stack: name,
         prune: options.prune,
         resolveImage: options.resolveImage,
         credentials: options.withRegistryAuth
-          ? registryCredentials(images, setting.env, session.err)
+          ? readRegistryCredentials(images, setting.env, session.err)
           : undefined,
         ...source,
       };
       if (options.dryRun) {
-        const { planStack: plan } = await session.ask(PlanStackDocument, { input });
+        const { planStack: plan } = await session.request(PlanStackDocument, { input });
         if (!plan) throw notFoundError(`There is no cluster ${cluster}.`, 'List clusters: skep cluster ls');
-        const { isDoable, planPage, warningLines } = await import('../stack-page.ts');
+        const { isDeployable, formatStackPlan, formatStackWarnings } = await import('../stack-page.ts');
         if (session.format === 'json') session.out(JSON.stringify(plan, null, 2));
         else {
-          if (!session.quiet) for (const line of warningLines(plan)) session.err(line);
-          session.out(planPage(plan));
+          if (!session.quiet) for (const line of formatStackWarnings(plan)) session.err(line);
+          session.out(formatStackPlan(plan));
         }
-        return isDoable(plan) ? 'succeeded' : 'refused';
+        return isDeployable(plan) ? 'succeeded' : 'refused';
       }
       const { detach, rollbackOnFailure, deadline: deadlineSeconds } = options;
       const own = { ...input, detach, rollbackOnFailure, deadlineSeconds };
@@ -216,7 +216,7 @@ export const addStack = (setting: CliRuntime, program: Command): void => {
     addTaskFlags,
     async (session, [name = ''], options) => {
       const { id: cluster } = await resolveCluster(session);
-      const found = (await session.ask(StackTasksDocument, { cluster })).stacks?.find(
+      const found = (await session.request(StackTasksDocument, { cluster })).stacks?.find(
         (one) => one.name === name,
       );
       if (!found) throw notFoundError(`Nothing found in stack: ${name}`, 'List stacks: skep stack ls');
@@ -237,11 +237,11 @@ export const addStack = (setting: CliRuntime, program: Command): void => {
       const { composeFile = [], skipInterpolation = false } = config.opts<
         Files & { skipInterpolation?: boolean }
       >();
-      const { loadFiles } = await import('../stack-source.ts');
+      const { loadStackFiles } = await import('../stack-source.ts');
       const { configText } = await import('../../stack-file/config-text.ts');
-      const { warningLines } = await import('../stack-page.ts');
-      const loaded = loadFiles(composeFile.flat(), setting.env, skipInterpolation);
-      for (const line of warningLines(loaded)) process.stderr.write(`${line}\n`);
+      const { formatStackWarnings } = await import('../stack-page.ts');
+      const loaded = loadStackFiles(composeFile.flat(), setting.env, skipInterpolation);
+      for (const line of formatStackWarnings(loaded)) process.stderr.write(`${line}\n`);
       process.stdout.write(configText(loaded));
     });
 };

@@ -13,11 +13,11 @@ import {
   UpdateClusterDocument,
 } from '../generated/documents.ts';
 import type { Session } from '../session.ts';
-import { addCaFlags, addSettingFlags, type SwarmSettings, settingsInput } from '../swarm-settings.ts';
-import { parseDuration, parseWord, readKey } from '../values.ts';
+import { addCaFlags, addSettingFlags, type SwarmSettings, toSettingsInput } from '../swarm-settings.ts';
+import { parseDuration, parseEnum, readKey } from '../values.ts';
 
 const rootCa = async (session: Session, cluster: string): Promise<string> => {
-  const { nodes } = await session.ask(RootCaDocument, { cluster });
+  const { nodes } = await session.request(RootCaDocument, { cluster });
   const root = nodes.edges.map(({ node }) => node.tlsInfo?.trustRoot).find(Boolean);
   if (!root) throw notFoundError('No manager tells the root CA.');
   return root;
@@ -39,11 +39,11 @@ export const addSwarmUpkeep = (setting: CliRuntime, swarm: Command): void => {
         parsedOption(
           '--autolock [yes]',
           'lock managers after a restart: true or false',
-          (text) => parseWord('TRUE', 'FALSE')(text) === 'TRUE',
+          (text) => parseEnum('TRUE', 'FALSE')(text) === 'TRUE',
         ).preset('true'),
       ),
     async (session, _, options) => {
-      const settings = settingsInput(options);
+      const settings = toSettingsInput(options);
       if (!settings) throw usageError('Nothing to change.', 'List the settings: skep swarm update --help');
       const cluster = (await resolveCluster(session)).id;
       // As docker has it: one without a certificate signs with the root CA of the swarm.
@@ -76,7 +76,7 @@ export const addSwarmUpkeep = (setting: CliRuntime, swarm: Command): void => {
         .option('--ca-key <file>', 'not supported: Skep does not carry the key of a CA')
         .addOption(parsedOption('--deadline <duration>', 'time limit for the nodes', parseDuration)),
     async (session, _, { detach, ...options }) => {
-      const settings = settingsInput(options);
+      const settings = toSettingsInput(options);
       const { caCert, caKey, externalCa } = options;
       // Docker takes an external CA here only with --ca-cert.
       if (caCert !== undefined || caKey !== undefined || externalCa !== undefined)

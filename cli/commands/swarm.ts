@@ -23,10 +23,10 @@ import {
   SetNodeAvailabilityDocument,
   UpdateClusterDocument,
 } from '../generated/documents.ts';
-import { isWarned } from '../report.ts';
+import { hasWarning } from '../report.ts';
 import type { Session } from '../session.ts';
-import { addSettingFlags, type SwarmSettings, settingsInput } from '../swarm-settings.ts';
-import { asText, parseCount, parseLabel, parseWord } from '../values.ts';
+import { addSettingFlags, type SwarmSettings, toSettingsInput } from '../swarm-settings.ts';
+import { asText, parseCount, parseEnum, parseLabel } from '../values.ts';
 import { addSwarmUpkeep } from './swarm-upkeep.ts';
 
 /** Where a swarm is to begin: the host that was named, or the one that has the address. */
@@ -106,7 +106,7 @@ export const addSwarm = (setting: CliRuntime, program: Command): void => {
           parsedOption(
             '--availability <word>',
             'availability: active, pause or drain',
-            parseWord('ACTIVE', 'PAUSE', 'DRAIN'),
+            parseEnum('ACTIVE', 'PAUSE', 'DRAIN'),
           ),
         )
         .option('--force-new-cluster', 'not supported: use skep cluster recover'),
@@ -138,7 +138,7 @@ export const addSwarm = (setting: CliRuntime, program: Command): void => {
       const isMade = node !== '';
       const cluster = isMade ? (await resolveHost(session, host.id)).node?.cluster.id : undefined;
       const { autolock: _locked, ...more } = options;
-      const settings = settingsInput(more);
+      const settings = toSettingsInput(more);
       const { availability } = options;
       // Docker has no place for them in its request, or Skep has an action of its own.
       if (cluster && settings) {
@@ -191,13 +191,13 @@ export const addSwarm = (setting: CliRuntime, program: Command): void => {
       command
         .addOption(repeatableOption('--host <host>', 'host to add; may be repeated'))
         .addOption(
-          parsedOption('--role <role>', 'role: worker (default) or manager', parseWord('WORKER', 'MANAGER')),
+          parsedOption('--role <role>', 'role: worker (default) or manager', parseEnum('WORKER', 'MANAGER')),
         )
         .addOption(
           parsedOption(
             '--availability <word>',
             'availability: active, pause or drain',
-            parseWord('ACTIVE', 'PAUSE', 'DRAIN'),
+            parseEnum('ACTIVE', 'PAUSE', 'DRAIN'),
           ),
         )
         .option('--advertise-addr <address>', 'advertised address')
@@ -227,7 +227,7 @@ export const addSwarm = (setting: CliRuntime, program: Command): void => {
       return runAction(session, JoinHostsDocument, input, options, (operation) =>
         hosts.map(({ id, name }) => {
           const who = hosts.length > 1 ? name : 'This node';
-          return isWarned(operation, 'ALREADY_MEMBER', id)
+          return hasWarning(operation, 'ALREADY_MEMBER', id)
             ? `${who} is already part of the swarm.`
             : `${who} joined a swarm as a ${(role ?? 'WORKER').toLowerCase()}.`;
         }),
@@ -246,7 +246,7 @@ export const addSwarm = (setting: CliRuntime, program: Command): void => {
     },
     (command) => command.option('--rotate', 'rotate the token first; the old one stops working'),
     async (session, [word = ''], options) => {
-      const role = parseWord('WORKER', 'MANAGER')(word);
+      const role = parseEnum('WORKER', 'MANAGER')(word);
       const cluster = (await resolveCluster(session)).id;
       const tellToken = async () => {
         const done = await performAction(session, RevealJoinTokenDocument, { cluster, role }, options, {

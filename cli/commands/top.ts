@@ -9,10 +9,10 @@ import {
   ServicesTopDocument,
   TasksTopDocument,
 } from '../generated/documents.ts';
-import { allOf } from '../pages.ts';
-import { type Column, inBytes, printList } from '../print.ts';
+import { fetchAllPages } from '../pages.ts';
+import { type Column, formatBytes, printList } from '../print.ts';
 import type { Session } from '../session.ts';
-import { parseWord } from '../values.ts';
+import { parseEnum } from '../values.ts';
 
 const againMs = 2_000;
 const clearScreen = '\x1b[H\x1b[2J\x1b[3J';
@@ -22,9 +22,9 @@ type Amount = number | null | undefined;
 const share = (part: Amount, whole: Amount): number | null =>
   part == null || !whole ? null : (part / whole) * 100;
 const percent = (amount: Amount): string => (amount == null ? '-' : `${amount.toFixed(1)}%`);
-const bytes = (amount: Amount): string => (amount == null ? '-' : inBytes(amount));
+const bytes = (amount: Amount): string => (amount == null ? '-' : formatBytes(amount));
 const partOf = (part: Amount, whole: Amount): string =>
-  part == null ? '-' : whole == null ? inBytes(part) : `${inBytes(part)} / ${inBytes(whole)}`;
+  part == null ? '-' : whole == null ? formatBytes(part) : `${formatBytes(part)} / ${formatBytes(whole)}`;
 
 /** Unknown amounts come last, equal ones by name. */
 const sorted = <Row>(
@@ -94,7 +94,7 @@ export const addNodeTop = (setting: CliRuntime, node: Command): void => {
         parsedOption(
           '--sort <column>',
           'cpu, memory, disk, network or name (default cpu)',
-          parseWord('CPU', 'MEMORY', 'DISK', 'NETWORK', 'NAME'),
+          parseEnum('CPU', 'MEMORY', 'DISK', 'NETWORK', 'NAME'),
         ),
       ),
     async (session, _, { sort = 'CPU', stream }) => {
@@ -102,7 +102,9 @@ export const addNodeTop = (setting: CliRuntime, node: Command): void => {
       const filter = cluster === undefined ? undefined : { clusters: [cluster] };
       return show(session, stream, columns, async () =>
         sorted(
-          await allOf(async (after) => (await session.ask(NodesTopDocument, { filter, after })).nodes),
+          await fetchAllPages(
+            async (after) => (await session.request(NodesTopDocument, { filter, after })).nodes,
+          ),
           amounts[sort],
           ({ hostname }) => hostname,
         ),
@@ -144,13 +146,13 @@ export const addServiceTop = (setting: CliRuntime, service: Command): void => {
         parsedOption(
           '--sort <column>',
           'cpu, memory or name (default cpu)',
-          parseWord('CPU', 'MEMORY', 'NAME'),
+          parseEnum('CPU', 'MEMORY', 'NAME'),
         ),
       ),
     async (session, names, { sort = 'CPU', stream }) => {
       const { id: cluster } = await resolveCluster(session);
       const tasksOf = async (id: string) => {
-        const { service: found } = await session.ask(TasksTopDocument, { cluster, id });
+        const { service: found } = await session.request(TasksTopDocument, { cluster, id });
         if (!found) throw notFoundError(`There is no service ${id}.`, 'List services: skep service ls');
         return (found.tasks ?? [])
           .filter(({ state }) => state === 'RUNNING')
@@ -174,8 +176,8 @@ export const addServiceTop = (setting: CliRuntime, service: Command): void => {
         ],
         async () =>
           sorted(
-            await allOf(
-              async (after) => (await session.ask(ServicesTopDocument, { cluster, after })).services,
+            await fetchAllPages(
+              async (after) => (await session.request(ServicesTopDocument, { cluster, after })).services,
             ),
             ofUsed[sort],
             ({ name }) => name,

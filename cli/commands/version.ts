@@ -20,11 +20,11 @@ export const addVersion = (setting: CliRuntime, program: Command): void => {
       // Also when the server does not answer.
       if (session.format !== 'json') session.out(`skep ${version}, Node ${process.version}`);
       const own = { skep: version, node: process.version, server: session.settings.url };
-      const hasKey = session.settings.keyFrom !== 'nowhere';
+      const hasKey = session.settings.keySource !== 'nowhere';
       if (!client && !hasKey)
         session.err('Server: not asked, because no API key is set: skep context create NAME --server URL');
       const { viewer, serverVersion } =
-        client || !hasKey ? { viewer: null, serverVersion: null } : await session.ask(ViewerDocument, {});
+        client || !hasKey ? { viewer: null, serverVersion: null } : await session.request(ViewerDocument, {});
       if (session.format === 'json')
         session.out(JSON.stringify({ ...own, serverVersion, signedInAs: viewer?.name ?? null }, null, 2));
       else if (viewer)

@@ -8,10 +8,10 @@ import {
   NodeChangedDocument,
   OperationChangedDocument,
 } from '../generated/documents.ts';
-import { shownValue } from '../print.ts';
-import { inOneLine } from '../printable.ts';
+import { formatValue } from '../print.ts';
+import { toSingleLine } from '../printable.ts';
 import type { Session } from '../session.ts';
-import { parseCountFromOne, parseWord } from '../values.ts';
+import { parseEnum, parsePositiveCount } from '../values.ts';
 
 type Change = { path: string; old: unknown; new: unknown };
 type By = { action: string; reason: string | null; actor: { name: string } } | null;
@@ -37,12 +37,12 @@ async function* eventsOf(
   switch (topic) {
     case 'NODES': {
       const filter = cluster === undefined ? undefined : { clusters: [cluster] };
-      for await (const { nodeChanged: event } of session.listen(NodeChangedDocument, { filter }, options))
+      for await (const { nodeChanged: event } of session.subscribe(NodeChangedDocument, { filter }, options))
         yield { ...event, what: `node ${event.node.hostname}`, by: event.operation, event };
       return;
     }
     case 'HOSTS':
-      for await (const { hostChanged: event } of session.listen(
+      for await (const { hostChanged: event } of session.subscribe(
         HostChangedDocument,
         { filter: { cluster } },
         options,
@@ -51,7 +51,7 @@ async function* eventsOf(
       return;
     case 'CLUSTERS': {
       const filter = cluster === undefined ? undefined : { ids: [cluster] };
-      for await (const { clusterChanged: event } of session.listen(
+      for await (const { clusterChanged: event } of session.subscribe(
         ClusterChangedDocument,
         { filter },
         options,
@@ -60,7 +60,7 @@ async function* eventsOf(
       return;
     }
     case 'OPERATIONS':
-      for await (const { operationChanged: event } of session.listen(
+      for await (const { operationChanged: event } of session.subscribe(
         OperationChangedDocument,
         { filter: { cluster } },
         options,
@@ -76,10 +76,10 @@ async function* eventsOf(
 
 const inALine = ({ at, kind, what, changes, by }: Seen): string => {
   const told = changes
-    .map(({ path, old, new: now }) => `${path}: ${shownValue(old)} → ${shownValue(now)}`)
+    .map(({ path, old, new: now }) => `${path}: ${formatValue(old)} → ${formatValue(now)}`)
     .join(', ');
   const who = by ? ` (${by.action} by ${by.actor.name}${by.reason ? `: ${by.reason}` : ''})` : '';
-  return inOneLine(`${at} ${kind.toLowerCase()} ${what}${told === '' ? '' : ` ${told}`}${who}`);
+  return toSingleLine(`${at} ${kind.toLowerCase()} ${what}${told === '' ? '' : ` ${told}`}${who}`);
 };
 
 export const addWatch = (setting: CliRuntime, program: Command): void => {
@@ -94,9 +94,9 @@ export const addWatch = (setting: CliRuntime, program: Command): void => {
     (command) =>
       command
         .option('--after <cursor>', 'start after this event; default: now')
-        .addOption(parsedOption('--count <count>', 'stop after this many events', parseCountFromOne)),
+        .addOption(parsedOption('--count <count>', 'stop after this many events', parsePositiveCount)),
     async (session, [word], { after, count = Number.POSITIVE_INFINITY }) => {
-      const topic = parseWord(...topics)(word ?? 'nodes');
+      const topic = parseEnum(...topics)(word ?? 'nodes');
       const cluster = await getSelectedClusterId(session);
       let left = count;
       let cursor = after;

@@ -16,20 +16,20 @@ import {
   TestWebhookDocument,
   type WebhookDeliveryState,
 } from '../generated/documents.ts';
-import { ago, type Column, capitalised, printList } from '../print.ts';
-import { parseCountFromOne, parseWord } from '../values.ts';
+import { type Column, capitalize, formatTimeAgo, printList } from '../print.ts';
+import { parseEnum, parsePositiveCount } from '../values.ts';
 
 type Attempt = DeliveryFieldsFragment['attempts'][number];
 
 /** The status, or why there was none. */
 const outcomeOf = (attempt: Attempt | undefined): string =>
-  attempt ? String(attempt.status ?? capitalised(attempt.error ?? '')) : '';
+  attempt ? String(attempt.status ?? capitalize(attempt.error ?? '')) : '';
 
 const columns: Column<DeliveryFieldsFragment>[] = [
   ['ID', ({ id }) => id],
   ['TYPE', ({ type }) => type],
-  ['STATE', ({ state }) => capitalised(state)],
-  ['CREATED', ({ createdAt }) => ago(createdAt)],
+  ['STATE', ({ state }) => capitalize(state)],
+  ['CREATED', ({ createdAt }) => formatTimeAgo(createdAt)],
   ['ATTEMPTS', ({ attempts }) => String(attempts.length)],
   ['LAST ANSWER', ({ attempts }) => outcomeOf(attempts.at(-1))],
   ['NEXT', ({ nextAttemptAt }) => nextAttemptAt ?? ''],
@@ -72,19 +72,19 @@ export const addWebhookDeliveries = (setting: CliRuntime, webhook: Command): voi
           repeatableParsedOption(
             '--state <state>',
             'only deliveries in this state: pending, failed or succeeded; may be repeated',
-            parseWord('PENDING', 'FAILED', 'SUCCEEDED'),
+            parseEnum('PENDING', 'FAILED', 'SUCCEEDED'),
           ),
         )
         .addOption(
           parsedOption(
             '-n, --last <count>',
             'number of deliveries, at most 100; default 20',
-            parseCountFromOne,
+            parsePositiveCount,
           ),
         ),
     async (session, [ref = ''], { state, last = 20 }) => {
       const { id } = await resolveWebhook(session, ref);
-      const { webhook: found } = await session.ask(DeliveriesDocument, { id, first: last, state });
+      const { webhook: found } = await session.request(DeliveriesDocument, { id, first: last, state });
       printList(session, found?.deliveries.edges.map(({ node }) => node) ?? [], columns);
       return 'succeeded';
     },

@@ -21,10 +21,10 @@ import {
   WebhooksDocument,
 } from '../generated/documents.ts';
 import { checkSecretOutput, outputSecret } from '../keep-secret.ts';
-import { ago, type Column, capitalised, printList } from '../print.ts';
-import { kebab } from '../report.ts';
+import { type Column, capitalize, formatTimeAgo, printList } from '../print.ts';
+import { toKebabCase } from '../report.ts';
 import type { Session } from '../session.ts';
-import { parseDuration, parseWord, readKey } from '../values.ts';
+import { parseDuration, parseEnum, readKey } from '../values.ts';
 import { addWebhookDeliveries } from './webhook-deliveries.ts';
 
 /** All that --alarm takes. */
@@ -44,14 +44,14 @@ const columns: Column<WebhookFieldsFragment>[] = [
   ['ID', ({ id }) => id],
   ['NAME', ({ name }) => name],
   ['HOST', ({ host }) => host],
-  ['ALARMS', ({ alarms }) => alarms.map(kebab).join(',')],
+  ['ALARMS', ({ alarms }) => alarms.map(toKebabCase).join(',')],
   ['CLUSTERS', ({ clusters }) => clusters?.join(',') ?? 'all'],
-  ['CREATED', ({ createdAt }) => ago(createdAt)],
-  ['FAILING', ({ failingSince }) => (failingSince === null ? 'no' : `since ${ago(failingSince)}`)],
+  ['CREATED', ({ createdAt }) => formatTimeAgo(createdAt)],
+  ['FAILING', ({ failingSince }) => (failingSince === null ? 'no' : `since ${formatTimeAgo(failingSince)}`)],
   [
     'STATE',
     ({ disabledAt, disabledReason }) =>
-      disabledAt === null ? 'Enabled' : `Disabled (${capitalised(disabledReason ?? '')})`,
+      disabledAt === null ? 'Enabled' : `Disabled (${capitalize(disabledReason ?? '')})`,
   ],
 ];
 
@@ -59,14 +59,14 @@ type Flags = { urlFile?: string; alarm?: AlarmKind[]; forCluster?: string[] };
 
 const parseAlarms = (text: string, earlier: AlarmKind[] | undefined): AlarmKind[] => [
   ...(earlier ?? []),
-  ...text.split(',').map(parseWord(...alarmKinds)),
+  ...text.split(',').map(parseEnum(...alarmKinds)),
 ];
 
 const withFlags = (command: Command): Command =>
   command
     .option('--url-file <file>', 'file with the webhook URL; - reads standard input')
     .addOption(
-      new Option('--alarm <kind,…>', `alarms to send: ${alarmKinds.map(kebab).join(', ')}`).argParser(
+      new Option('--alarm <kind,…>', `alarms to send: ${alarmKinds.map(toKebabCase).join(', ')}`).argParser(
         parseAlarms,
       ),
     )
@@ -104,7 +104,7 @@ export const addWebhook = (setting: CliRuntime, program: Command): void => {
     },
     noOptions,
     async (session) => {
-      const { webhooks } = await session.ask(WebhooksDocument, {});
+      const { webhooks } = await session.request(WebhooksDocument, {});
       printList(session, webhooks, columns);
       return 'succeeded';
     },

@@ -2,7 +2,7 @@
 
 import type { Json } from '../../shared/json.ts';
 import { NetworksDocument } from '../generated/documents.ts';
-import { allOf } from '../pages.ts';
+import { fetchAllPages } from '../pages.ts';
 import type { Session } from '../session.ts';
 import type { Given } from './flag.ts';
 
@@ -11,8 +11,8 @@ const flags = ['network', 'network-add', 'network-rm'];
 /** A name that is unknown stays: the managers may know it. */
 export const withNetworkIds = async (session: Session, cluster: string, given: Given): Promise<Given> => {
   if (!flags.some((name) => given.has(name))) return given;
-  const all = await allOf(
-    async (after) => (await session.ask(NetworksDocument, { cluster, after })).networks,
+  const all = await fetchAllPages(
+    async (after) => (await session.request(NetworksDocument, { cluster, after })).networks,
   );
   const idOf = (name: string): string =>
     all.find((network) => network.id === name || network.name === name)?.id ?? name;
@@ -24,8 +24,8 @@ export const withNetworkIds = async (session: Session, cluster: string, given: G
 };
 
 export const networkNames = async (session: Session, cluster: string): Promise<Map<string, string>> => {
-  const all = await allOf(
-    async (after) => (await session.ask(NetworksDocument, { cluster, after })).networks,
+  const all = await fetchAllPages(
+    async (after) => (await session.request(NetworksDocument, { cluster, after })).networks,
   );
   return new Map(all.map(({ id, name }) => [id, name]));
 };

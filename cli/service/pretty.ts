@@ -3,7 +3,7 @@
 import { isObject, type Json, valueAt } from '../../shared/json.ts';
 import { durationText } from '../../stack-file/form.ts';
 import { formatGoValue } from '../go-text.ts';
-import { ago, inBytes } from '../print.ts';
+import { formatBytes, formatTimeAgo } from '../print.ts';
 
 type Line = string | false | undefined | null;
 
@@ -50,7 +50,7 @@ const mode = (found: unknown): Line[] => {
 const amounts = (title: string, found: unknown): Line[] =>
   part(` ${title}`, [
     row('  CPU', valueAt(found, 'NanoCPUs'), (cpus: number) => String(cpus / 1e9)),
-    row('  Memory', valueAt(found, 'MemoryBytes'), (bytes: number) => inBytes(bytes).replace(' ', '')),
+    row('  Memory', valueAt(found, 'MemoryBytes'), (bytes: number) => formatBytes(bytes).replace(' ', '')),
     row('  PIDs', valueAt(found, 'Pids')),
   ]);
 
@@ -78,8 +78,8 @@ export const prettyService = (service: Json): string => {
     ...mode(at('Spec.Mode')),
     ...part('UpdateStatus', [
       row(' State', valueAt(status, 'State')),
-      row(' Started', valueAt(status, 'StartedAt'), ago),
-      row(' Completed', valueAt(status, 'CompletedAt'), ago),
+      row(' Started', valueAt(status, 'StartedAt'), formatTimeAgo),
+      row(' Completed', valueAt(status, 'CompletedAt'), formatTimeAgo),
       row(' Message', valueAt(status, 'Message')),
     ]),
     'Placement:',

@@ -1,7 +1,7 @@
 // How people name machines, and that `skep` says which one is meant: names of Skep, other letter case, domains, slips.
 import { readFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { commandsOfMutations, inOwnWords } from '../../cli/own-words.ts';
+import { commandByMutation, toCliWording } from '../../cli/own-words.ts';
 import { createProgram } from '../../cli/program.ts';
 import { at } from '../support/at.ts';
 import { changeNode, readNode } from '../support/docker.ts';
@@ -96,13 +96,13 @@ describe('the server’s words', () => {
   ];
 
   it('have a command for each mutation that has one', () => {
-    expect(mutations.map(([, name]) => name).toSorted()).toEqual(Object.keys(commandsOfMutations).toSorted());
+    expect(mutations.map(([, name]) => name).toSorted()).toEqual(Object.keys(commandByMutation).toSorted());
     const program = createProgram({
       exit: { status: 'succeeded' },
       signal: new AbortController().signal,
       env: {},
     });
-    for (const line of Object.values(commandsOfMutations)) {
+    for (const line of Object.values(commandByMutation)) {
       if (line === null) continue;
       const [first, second] = line.split(' ');
       const group = program.commands.find((command) => command.name() === first);
@@ -129,5 +129,5 @@ describe('the server’s words', () => {
     ],
     ['turn it on with updateCluster(autolock: true)', 'turn it on with skep swarm update --autolock'],
     ['a preflight says more', 'a preflight says more'],
-  ])('%s', (said, told) => expect(inOwnWords(said)).toBe(told));
+  ])('%s', (said, told) => expect(toCliWording(said)).toBe(told));
 });

@@ -8,7 +8,7 @@ import { useServer } from 'graphql-ws/use/ws';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { WebSocketServer } from 'ws';
 import { OperationByIdDocument, OperationChangedDocument } from '../../cli/generated/documents.ts';
-import { createProgress } from '../../cli/progress.ts';
+import { createProgressReporter } from '../../cli/progress.ts';
 import { openSession, type Session } from '../../cli/session.ts';
 
 const schema = buildSchema(
@@ -60,7 +60,7 @@ afterAll(async () => {
 const connect = (): Session => {
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/graphql`;
   const session = openSession(
-    { url, pins: [], key: () => 'key', keyFrom: 'the test', cluster: null, on: null },
+    { url, pins: [], key: () => 'key', keySource: 'the test', cluster: null, on: null },
     { format: 'table', quiet: false, signal: new AbortController().signal },
   );
   onTestFinished(() => session.close());
@@ -69,15 +69,15 @@ const connect = (): Session => {
 
 it('reads an operation and shows why it waits', async () => {
   const session = connect();
-  const { operation: received } = await session.ask(OperationByIdDocument, { id: 'op_1' });
+  const { operation: received } = await session.request(OperationByIdDocument, { id: 'op_1' });
   const lines: string[] = [];
-  const progress = createProgress({ ...session, drawn: false, err: (line) => lines.push(line) });
+  const progress = createProgressReporter({ ...session, isTerminal: false, err: (line) => lines.push(line) });
   if (received) progress.show(received);
   expect(lines).toEqual(['skep service create: 0 of 2 tasks, RUNNING: no suitable node']);
 });
 
 it('subscribes to operations', async () => {
-  const events = connect().listen(OperationChangedDocument, {});
+  const events = connect().subscribe(OperationChangedDocument, {});
   expect((await events.next()).value).toMatchObject({ operationChanged: { operation: { id: 'op_1' } } });
   await events.return?.();
 });

@@ -1,7 +1,7 @@
 // What a preflight found, as people read it: what is closed stands out.
 import { expect, it } from 'vitest';
 import type { ReadinessFieldsFragment } from '../../cli/generated/documents.ts';
-import { closedWays, preflightPage } from '../../cli/preflight-page.ts';
+import { formatPreflight, listClosedLinks } from '../../cli/preflight-page.ts';
 
 const end = (name: string) => ({ id: `host_${name}`, name });
 const link = (
@@ -50,11 +50,11 @@ const readiness: ReadinessFieldsFragment = {
 };
 
 it('lists the closed ways', () => {
-  expect(closedWays(readiness)).toEqual(['a b 2377/tcp', 'a b 7946/udp']);
+  expect(listClosedLinks(readiness)).toEqual(['a b 2377/tcp', 'a b 7946/udp']);
 });
 
 it('is a table of hosts, the matrix, and what to do', () => {
-  expect(preflightPage(readiness)).toBe(
+  expect(formatPreflight(readiness)).toBe(
     `HOST   ADDRESS    DATA PATH   ENGINE   CLOCK          MTU
 a      10.0.0.1   10.0.0.1    28.5.1   12 ms behind   1500
 b      none       10.0.0.1    28.5.1                  1500
@@ -83,7 +83,7 @@ it.each([
     groupKey: groupKey as string,
     message: `the kernel of host ${name} has no IPVS`,
   }));
-  expect(preflightPage({ ...readiness, findings })).toContain(
+  expect(formatPreflight({ ...readiness, findings })).toContain(
     '\n\nWARNS KERNEL_LACKS: the kernel of host a has no IPVS\n  The same on b\n  load the module\n\n',
   );
 });

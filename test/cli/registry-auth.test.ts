@@ -3,7 +3,7 @@ import { chmodSync, mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { registryCredentials } from '../../cli/registry-auth.ts';
+import { readRegistryCredentials } from '../../cli/registry-auth.ts';
 
 const login = (text: string) => ({ auth: Buffer.from(text).toString('base64') });
 
@@ -11,7 +11,9 @@ const read = (config: object | string, images: string[], env: NodeJS.ProcessEnv 
   const folder = mkdtempSync(join(tmpdir(), 'skep-docker-'));
   writeFileSync(join(folder, 'config.json'), typeof config === 'string' ? config : JSON.stringify(config));
   const warnings: string[] = [];
-  const found = registryCredentials(images, { DOCKER_CONFIG: folder, ...env }, (line) => warnings.push(line));
+  const found = readRegistryCredentials(images, { DOCKER_CONFIG: folder, ...env }, (line) =>
+    warnings.push(line),
+  );
   // Go's URL encoding wants the end filled up.
   expect(found.every(({ auth }) => auth.length % 4 === 0)).toBe(true);
   const logins = found.map(({ registry, auth }) => [

@@ -1,6 +1,6 @@
 // No secret stands in what the command line says about trouble: the shapes that the server knows, and slips of them.
 import { expect, it } from 'vitest';
-import { scrub } from '../../cli/scrub.ts';
+import { scrubSecrets } from '../../cli/scrub.ts';
 import { secretShapes } from '../../shared/secrets.ts';
 
 const half = 'Zm9vYmFyLXF1eGZvb2JhLWJhcnF1eC1mb29iYXI';
@@ -30,8 +30,8 @@ it('has an example of every secret format', () => {
 
 it.each([...whole, ...slips])('shows nothing of %j', (secret) => {
   for (const text of [secret, `the host "${secret}" is not there`, `#${secret} and more`]) {
-    expect(scrub(text)).not.toContain(half);
-    expect(scrub(text).length).toBeGreaterThan(0);
+    expect(scrubSecrets(text)).not.toContain(half);
+    expect(scrubSecrets(text).length).toBeGreaterThan(0);
   }
-  expect(scrub(`before '${secret}' after`)).toMatch(/^before .* after$/s);
+  expect(scrubSecrets(`before '${secret}' after`)).toMatch(/^before .* after$/s);
 });

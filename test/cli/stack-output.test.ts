@@ -1,6 +1,6 @@
 // The plan of a deployment as `skep stack deploy --dry-run` prints it.
 import { expect, it } from 'vitest';
-import { planPage } from '../../cli/stack-page.ts';
+import { formatStackPlan } from '../../cli/stack-page.ts';
 
 const secret = (name: string, file: string) => ({ File: { Name: file, Mode: 292 }, SecretName: name });
 
@@ -11,7 +11,7 @@ it('names only the secrets that differ', () => {
     { path: 'Configs', old: null, new: [{ ConfigName: 'shop_site' }] },
     { path: 'Args', old: ['a', 'b'], new: ['b', 'a'] },
   ];
-  const page = planPage({
+  const page = formatStackPlan({
     steps: [
       {
         action: 'UPDATE',

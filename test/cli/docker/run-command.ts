@@ -1,7 +1,7 @@
 // Types command lines: `skep` inside this process, which is faster than a hundred processes, and docker's own client.
 import { spawn } from 'node:child_process';
 import type { ExitState } from '../../../cli/command.ts';
-import { withPlainFlags } from '../../../cli/plain-flags.ts';
+import { normalizeBooleanFlags } from '../../../cli/plain-flags.ts';
 import { createProgram } from '../../../cli/program.ts';
 
 export type Typed = { out: string; failure: string | null };
@@ -28,7 +28,7 @@ export const typeSkep = async (line: string, env: NodeJS.ProcessEnv): Promise<Ty
     return true;
   };
   try {
-    await program.parseAsync(withPlainFlags(program, args));
+    await program.parseAsync(normalizeBooleanFlags(program, args));
     const isDone =
       outcome.status === 'succeeded' || (outcome.status === 'open' && args.includes('--no-wait'));
     return { out: told.out, failure: isDone ? null : `${outcome.status}: ${told.err}` };
