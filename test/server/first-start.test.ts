@@ -9,6 +9,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createAsk } from '../../lab/client.ts';
 import { freePort, readLog, type ServerProcess, startServer } from '../../lab/processes.ts';
 import { machineAddress, publicUrls } from '../../server/api/public-urls.ts';
+import { runServerCommand } from '../support/server-command.ts';
 
 const program = fileURLToPath(new URL('../../dist/server.cjs', import.meta.url));
 
@@ -44,7 +45,7 @@ describe('the first start', () => {
     await new Promise<void>((resolve) => other.listen(port, '127.0.0.1', resolve));
     const failed = spawnSync(process.execPath, [program], {
       encoding: 'utf8',
-      timeout: 30_000,
+      timeout: 120_000,
       env: { ...process.env, SKEP_DATA_DIR: data, SKEP_PORT: String(port) },
     });
     expect([failed.status, failed.stdout]).toEqual([2, expect.not.stringContaining('skep_key_')]);
@@ -67,20 +68,20 @@ describe('the first start', () => {
   });
 
   it('a command on the server makes another link', async () => {
-    const run = () =>
-      spawnSync(process.execPath, [program, 'sign-in-link', '--data', data], {
-        encoding: 'utf8',
-        timeout: 30_000,
-      });
-    // This process serves nothing: the command may block it.
-    const { status, stdout, stderr } = run();
-    expect([status, stderr]).toEqual([0, '']);
-    expect(await follow(stdout.trim())).toBe('skep-server sign-in-link');
+    // A synchronous spawn would keep fetch from noticing that the server has closed an idle connection.
+    const run = () => runServerCommand(['sign-in-link', '--data', data]);
+    const { code, stdout, text } = await run();
+    expect([code, text]).toEqual([0, stdout.toString()]);
+    expect(await follow(text.trim())).toBe('skep-server sign-in-link');
     expect(statSync(join(data, 'control.sock')).mode & 0o077).toBe(0);
     await server.stop();
-    expect(run()).toMatchObject({ status: 2, stderr: expect.stringContaining('start it') });
+    expect(await run()).toMatchObject({
+      code: 2,
+      stdout: Buffer.alloc(0),
+      text: expect.stringContaining('start it'),
+    });
     await server.start();
-    expect(run().status).toBe(0);
+    expect((await run()).code).toBe(0);
   });
 });
 

@@ -44,12 +44,15 @@ export const startServerInside = async ({
   port,
   env = {},
   slowReaderLimits,
+  hasRealTimeouts = false,
   web = join(dist, 'web'),
 }: {
   dir: string;
   port?: number;
   env?: NodeJS.ProcessEnv;
   slowReaderLimits?: SlowReaderLimits;
+  /** On a fast clock, waits for work keep their full length in real time instead of ten seconds. */
+  hasRealTimeouts?: boolean;
   /** Folder of the console; null: none. */
   web?: string | null;
 }): Promise<ServerInside> => {
@@ -74,7 +77,10 @@ export const startServerInside = async ({
       ...env,
     });
     const log = createLog({ level: config.logLevel, destination: { write: writeLog } });
-    freezable = createFreezableClock(clockOf(config.clockSpeed, log));
+    const clock = clockOf(config.clockSpeed, log);
+    freezable = createFreezableClock(
+      hasRealTimeouts ? { ...clock, patienceMs: (ms) => clock.patienceMs(ms, ms) } : clock,
+    );
     app = await createApp({
       config,
       clock: freezable.clock,

@@ -5,6 +5,7 @@ import { at } from '../../../support/at.ts';
 import { callDocker } from '../../../support/docker.ts';
 import { type EngineApi, engineOf } from '../../../support/engine-api.ts';
 import { type EngineDoor, openEngineDoor } from '../../../support/engine-door.ts';
+import { startServerInside } from '../../../support/inside.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { obedient } from '../../../support/services.ts';
 import { type System, startSystem } from '../../../support/system.ts';
@@ -37,6 +38,8 @@ describe('a stack', () => {
     system = await startSystem({
       engines: { kind: 'simulated', version: '29.0', speed: 10 },
       hosts: 1,
+      // A queued deployment waits for a whole other one, which can take more than ten seconds.
+      launch: (options) => startServerInside({ ...options, hasRealTimeouts: true }),
       through: async (url, host) => {
         door = await openEngineDoor(host);
         return url;
@@ -324,8 +327,8 @@ describe('a stack', () => {
     const one = source(file('', `  one: {image: bb:1, entrypoint: ${command}}`), 'fourth');
     const two = source(file('', `  two: {image: bb:1, entrypoint: ${command}}`), 'fifth');
     const [first, second] = await Promise.all([
-      perform('deployStack', one),
-      perform('deployStack', { ...two, prune: true }),
+      perform('deployStack', { ...one, waitSeconds: 120 }),
+      perform('deployStack', { ...two, prune: true, waitSeconds: 120 }),
     ]);
     for (const each of [first, second]) expect(each).toMatchObject({ state: 'SUCCEEDED', failure: null });
     const [earlier, later] = [first, second].sort((a, b) => (a.endedAt < b.endedAt ? -1 : 1));
