@@ -1,9 +1,10 @@
 // Preloaded into a server process so that a test can freeze its clock: see frozen-clock.ts.
 const { existsSync } = require('node:fs');
 
-const file = process.env.TEST_FROZEN_CLOCK_FILE;
+const file = process.env.TEST_FROZEN_CLOCK_FILE ?? '';
 const readDate = Date.now;
 const readMonotonic = performance.now.bind(performance);
+/** @type {{ date: number, monotonic: number } | null} */
 let frozen = null;
 let hasTicked = false;
 
@@ -13,14 +14,15 @@ const readFrozen = () => {
   return frozen;
 };
 Date.now = () => {
-  if (!readFrozen()) return readDate();
+  const time = readFrozen();
+  if (!time) return readDate();
   if (!hasTicked) {
-    frozen.date = Math.min(frozen.date + 1, readDate());
+    time.date = Math.min(time.date + 1, readDate());
     hasTicked = true;
     setImmediate(() => {
       hasTicked = false;
     });
   }
-  return frozen.date;
+  return time.date;
 };
 performance.now = () => readFrozen()?.monotonic ?? readMonotonic();
