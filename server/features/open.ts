@@ -12,11 +12,11 @@ import type { ClusterDeps } from '../swarm/clusters/deps.ts';
 import type { Swarm } from '../swarm/open.ts';
 import { createDeclarations } from './fleet/declarations.ts';
 import { createFleetPlanner } from './fleet/plan.ts';
-import { createWatchDrift } from './fleet/watch.ts';
+import { createDriftWatcher } from './fleet/watch.ts';
 import { createReadLogs } from './logs/read-logs.ts';
 import { createRecordAccess } from './logs/record-access.ts';
-import { createAway } from './maintenance/away.ts';
-import { createHooks } from './maintenance/hooks.ts';
+import { trackEngineOutages } from './maintenance/away.ts';
+import { createMaintenanceHooks } from './maintenance/hooks.ts';
 import { createParsers } from './parsers.ts';
 import { createProblems } from './problems/watch.ts';
 import { createUsage } from './usage/usage.ts';
@@ -43,7 +43,7 @@ export const openFeatures = async ({
 }: Audited &
   Pick<ClusterDeps, 'hosts' | 'commands' | 'scopeOf'> & {
     config: WebhookSettings & {
-      maintenanceHooks: Parameters<typeof createHooks>[0]['addresses'];
+      maintenanceHooks: Parameters<typeof createMaintenanceHooks>[0]['addresses'];
       maintenanceHookSeconds: number;
       driftIntervalMs: number;
       agentUrls: readonly string[];
@@ -106,11 +106,11 @@ export const openFeatures = async ({
     planFleet,
     usage,
     problems,
-    hooks: createHooks({
+    hooks: createMaintenanceHooks({
       addresses: config.maintenanceHooks,
       timeoutSeconds: config.maintenanceHookSeconds,
     }),
-    away: createAway(hosts),
+    engineOutages: trackEngineOutages(hosts),
     ...webhooks,
     /** Reports whether the latest change could be written to the audit log. */
     recorded: (succeeded: boolean): void => {
@@ -122,7 +122,7 @@ export const openFeatures = async ({
      * @returns a function that stops them.
      */
     watch: async (operations: Operations): Promise<() => Promise<unknown>> => {
-      const drift = createWatchDrift({
+      const drift = createDriftWatcher({
         declarations,
         clusters,
         operations,

@@ -112,7 +112,7 @@ export type ActionDeps = AccountDeps &
     workload: ReadWorkload;
     state: SwarmState;
     hooks: MaintenanceDeps['hooks'];
-    away: MaintenanceDeps['away'];
+    engineOutages: MaintenanceDeps['engineOutages'];
     tasksOf: ReadWorkload['ofNode'];
     dataPathPortOf: (clusterId: string) => number | null;
     parseStack: ParseStack;

@@ -103,7 +103,7 @@ export const wireOperations = ({
     planFleet: features.planFleet,
     declarations: features.declarations,
     hooks: features.hooks,
-    away: features.away,
+    engineOutages: features.engineOutages,
     webhooks: features.webhooks,
     deliveries: features.deliveries,
     deliver: features.deliver,

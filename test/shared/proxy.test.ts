@@ -11,7 +11,7 @@ import { text } from 'node:stream/consumers';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { freePort } from '../../lab/processes.ts';
 import { openCertificate } from '../../server/api/certificate.ts';
-import { createHooks } from '../../server/features/maintenance/hooks.ts';
+import { createMaintenanceHooks } from '../../server/features/maintenance/hooks.ts';
 import { createPost } from '../../server/features/webhooks/post.ts';
 import { findProxy } from '../../shared/proxy.ts';
 import { createTunnelAgent } from '../../shared/proxy-tunnel.ts';
@@ -119,7 +119,7 @@ describe('requests of the server', () => {
       ['reboot', `http://127.0.0.1:${port}/`],
       ['refused', `http://127.0.0.1:${await freePort()}/`],
     ]);
-    const hooks = createHooks({ addresses, timeoutSeconds: 20 });
+    const hooks = createMaintenanceHooks({ addresses, timeoutSeconds: 20 });
     const call = {
       operation: 'o',
       cluster: 'c',

@@ -19,9 +19,9 @@ import {
 import { getRequester } from './child.ts';
 import type { FleetStep } from './fleet-plan.ts';
 import { validateSteps } from './judge.ts';
-import { readStackFiles, stackFilesInput } from './stack-files.ts';
+import { parseStackFiles, stackFilesInputSchema } from './stack-files.ts';
 
-const inputSchema = z.object({ document: z.string().min(1), stacks: stackFilesInput });
+const inputSchema = z.object({ document: z.string().min(1), stacks: stackFilesInputSchema });
 
 /**
  * Returns the ids of the child operations that an applyFleet has started, in order. Other operations have
@@ -115,7 +115,7 @@ export const applyFleetAction = (deps: ApplyFleetDeps) => {
         );
       if (!planFleet.canResolveCluster(parsed, requester))
         throw new Failure('NOT_FOUND', `no cluster ${parsed.cluster}`, hints.listClusters.api);
-      const files = readStackFiles(stacks);
+      const files = parseStackFiles(stacks);
       const { clusterId, steps } = await planFleet.plan(parsed, requester, files);
       assertPermissions(deps, requester.actor, clusterId, steps);
       const plan: ApplyPlan = { document, clusterId, keys: steps.map(({ key }) => key), begun: {} };

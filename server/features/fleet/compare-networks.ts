@@ -11,9 +11,9 @@ const sortedLabels = (labels: readonly (readonly [string, string])[]): Record<st
 const isDeclared = ({ input }: NetworkEntry, field: string): boolean => input[field] != null;
 
 /** Returns the network's subnets, with null for the fields that the document leaves unset. */
-const toComparableSubnets = ({ wanted }: NetworkEntry, network: Network): unknown[] =>
+const toComparableSubnets = ({ desired }: NetworkEntry, network: Network): unknown[] =>
   network.subnets.map((actual) => {
-    const declared = wanted.subnets.find(({ subnet }) => subnet === actual.subnet);
+    const declared = desired.subnets.find(({ subnet }) => subnet === actual.subnet);
     return {
       subnet: actual.subnet,
       gateway: declared && declared.gateway === null ? null : actual.gateway,
@@ -25,18 +25,18 @@ const serializeUnordered = (list: readonly unknown[]): string =>
   JSON.stringify(list.map((item) => JSON.stringify(item)).sort());
 
 const findDifferingFields = (entry: NetworkEntry, network: Network) => {
-  const { wanted } = entry;
+  const { desired } = entry;
   const differing = (['attachable', 'encrypted', 'internal', 'ipv6'] as const)
-    .filter((flag) => isDeclared(entry, flag) && network[flag] !== wanted[flag])
+    .filter((flag) => isDeclared(entry, flag) && network[flag] !== desired[flag])
     .map((flag) => ({
       path: flag as string,
-      declared: wanted[flag] as unknown,
+      declared: desired[flag] as unknown,
       actual: network[flag] as unknown,
     }));
   const actual = toComparableSubnets(entry, network);
-  if (wanted.subnets.length > 0 && serializeUnordered(actual) !== serializeUnordered(wanted.subnets))
-    differing.push({ path: 'subnets', declared: wanted.subnets, actual: network.subnets });
-  const labels = sortedLabels(wanted.labels.map(({ key, value }) => [key, value]));
+  if (desired.subnets.length > 0 && serializeUnordered(actual) !== serializeUnordered(desired.subnets))
+    differing.push({ path: 'subnets', declared: desired.subnets, actual: network.subnets });
+  const labels = sortedLabels(desired.labels.map(({ key, value }) => [key, value]));
   const actualLabels = sortedLabels(Object.entries(network.labels));
   if (isDeclared(entry, 'labels') && JSON.stringify(labels) !== JSON.stringify(actualLabels))
     differing.push({ path: 'labels', declared: labels, actual: actualLabels });

@@ -10,11 +10,11 @@ import { type ComparedField, compareServiceFields } from './service-parts.ts';
 export type ServiceComparison = { entry: ServiceEntry; service: Service | null; differences: Difference[] };
 
 const findDifferingFields = (
-  { wanted }: ServiceEntry,
+  { desired }: ServiceEntry,
   service: Service,
   networks: readonly Network[],
 ): ComparedField[] => {
-  const { mode, ...fields } = wanted;
+  const { mode, ...fields } = desired;
   return [
     ...(mode === null ? [] : [{ path: 'mode', declared: mode, actual: service.mode }]),
     ...compareServiceFields(fields, service, networks),

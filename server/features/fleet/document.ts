@@ -30,7 +30,7 @@ export type NetworkEntry = {
   /** The raw input for createNetwork, without the cluster. */
   input: Record<string, unknown>;
   /** The same input, parsed by the schema of createNetwork. */
-  wanted: z.infer<typeof createNetworkParts>;
+  desired: z.infer<typeof createNetworkParts>;
 };
 
 export type ServiceEntry = {
@@ -39,7 +39,7 @@ export type ServiceEntry = {
   /** The raw input for createService, without the cluster. */
   input: Record<string, unknown>;
   /** The same input, parsed by the schema of createService. Null fields are left unchanged. */
-  wanted: Given & { mode: 'REPLICATED' | 'GLOBAL' | null };
+  desired: Given & { mode: 'REPLICATED' | 'GLOBAL' | null };
 };
 
 /** The content of the files is sent with each request, because it may hold secrets. */

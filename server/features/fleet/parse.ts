@@ -10,27 +10,27 @@ import {
   type JsonSchema,
   labelListFields,
 } from './document-shape.ts';
-import { type Path, type Read, readText, wrongAt } from './text.ts';
+import { type DocumentPath, invalidValueAt, type ParsedYaml, parseYaml } from './text.ts';
 
-const unknownKeyFailure = (source: Read, path: Path, allowed: readonly string[]): Failure =>
+const unknownKeyFailure = (source: ParsedYaml, path: DocumentPath, allowed: readonly string[]): Failure =>
   path[0] === 'services' && path.length === 3 && path[2] === 'env'
-    ? wrongAt(
+    ? invalidValueAt(
         source,
         path,
         'environment variables can be secrets, and Skep stores the fleet document',
         'use secrets or configs, or set env with updateService; applyFleet does not change it',
       )
-    : wrongAt(source, path, 'is not a known key', `use ${allowed.join(', ')}`);
+    : invalidValueAt(source, path, 'is not a known key', `use ${allowed.join(', ')}`);
 
 /**
  * Returns the value with enum values spelled as the mutations expect.
  * @throws Failure for an unknown key.
  */
 const normalizeValue = (
-  source: Read,
+  source: ParsedYaml,
   schema: JsonSchema | undefined,
   value: unknown,
-  path: Path,
+  path: DocumentPath,
 ): unknown => {
   const variants = schema?.anyOf ?? (schema ? [schema] : []);
   if (Array.isArray(value)) {
@@ -44,7 +44,7 @@ const normalizeValue = (
         const at = [...path, key];
         if (properties && !Object.hasOwn(properties, key))
           throw unknownKeyFailure(source, at, Object.keys(properties));
-        if (key === '__proto__') throw wrongAt(source, at, 'is not a valid key');
+        if (key === '__proto__') throw invalidValueAt(source, at, 'is not a valid key');
         return [key, normalizeValue(source, properties?.[key], child, at)];
       }),
     );
@@ -55,14 +55,14 @@ const normalizeValue = (
 };
 
 /** Converts labels that are written as a map to the list that mutations accept. */
-const withLabelLists = (source: Read, entry: unknown, path: Path): unknown => {
+const withLabelLists = (source: ParsedYaml, entry: unknown, path: DocumentPath): unknown => {
   if (!isObject(entry)) return entry;
   const lists = labelListFields.flatMap((name) => {
     const map = entry[name];
     if (!isObject(map)) return [];
     const list = Object.entries(map).map(([key, value]) => {
       if (typeof value !== 'string')
-        throw wrongAt(source, [...path, name, key], 'must be text; put it in quotes');
+        throw invalidValueAt(source, [...path, name, key], 'must be text; put it in quotes');
       return { key, value };
     });
     return [[name, list]];
@@ -71,7 +71,7 @@ const withLabelLists = (source: Read, entry: unknown, path: Path): unknown => {
 };
 
 /** Converts networks or services to the input of createNetwork or createService. */
-const toMutationInputs = (source: Read, value: Json, name: string): unknown =>
+const toMutationInputs = (source: ParsedYaml, value: Json, name: string): unknown =>
   Array.isArray(value[name])
     ? value[name].map((entry: unknown, index) => withLabelLists(source, entry, [name, index]))
     : value[name];
@@ -84,18 +84,18 @@ const assertUtf8 = (text: string): void => {
   const damagedAt = text.search(/[\uFFFD\0]/);
   if (damagedAt < 0) return;
   const before = text.slice(0, damagedAt).split('\n');
-  throw wrongAt(
-    { lineOf: () => before.length },
+  throw invalidValueAt(
+    { getLine: () => before.length },
     [],
     `the letter after '${before.at(-1)?.slice(-20)}' is damaged, because the file has another encoding`,
     'save it as UTF-8',
   );
 };
 
-const assertVersion = (source: Read): void => {
+const assertVersion = (source: ParsedYaml): void => {
   const version = isObject(source.value) ? source.value.skepFleet : undefined;
   if (version === documentVersion) return;
-  throw wrongAt(
+  throw invalidValueAt(
     source,
     version === undefined ? [] : ['skepFleet'],
     version === undefined ? 'has no skepFleet' : 'is not a supported version',
@@ -103,18 +103,22 @@ const assertVersion = (source: Read): void => {
   );
 };
 
-const assertUniqueNames = (source: Read, list: string, names: readonly string[]): void => {
+const assertUniqueNames = (source: ParsedYaml, list: string, names: readonly string[]): void => {
   for (const [index, name] of names.entries()) {
     const first = names.indexOf(name);
     if (first < index)
-      throw wrongAt(source, [list, index], `repeats ${name} from line ${source.lineOf([list, first])}`);
+      throw invalidValueAt(
+        source,
+        [list, index],
+        `repeats ${name} from line ${source.getLine([list, first])}`,
+      );
   }
 };
 
 /** @throws Failure BAD_USER_INPUT with the line and the path */
 export const parseDocument = (text: string): FleetDocument => {
   assertUtf8(text);
-  const source = readText(text);
+  const source = parseYaml(text);
   assertVersion(source);
   const normalized = normalizeValue(source, getDocumentJsonSchema(), source.value, []) as Json;
   const networks = toMutationInputs(source, normalized, 'networks');
@@ -123,7 +127,7 @@ export const parseDocument = (text: string): FleetDocument => {
   if (!parsed.success) {
     const issue = parsed.error.issues[0];
     const isUnquoted = /expected string, received (number|boolean)/.test(issue?.message ?? '');
-    throw wrongAt(
+    throw invalidValueAt(
       source,
       (issue?.path ?? []).map((part) => (typeof part === 'symbol' ? String(part) : part)),
       isUnquoted ? 'must be text; put it in quotes' : (issue?.message ?? 'is not valid'),
@@ -137,7 +141,7 @@ export const parseDocument = (text: string): FleetDocument => {
       lists[list].map(({ name }) => name),
     );
   if (!nodes.some(({ role }) => role === 'MANAGER'))
-    throw wrongAt(
+    throw invalidValueAt(
       source,
       ['nodes'],
       'must have at least one manager',
@@ -151,7 +155,7 @@ export const parseDocument = (text: string): FleetDocument => {
       const all = Object.entries(labels ?? {});
       return {
         ...entry,
-        line: source.lineOf(['nodes', index]),
+        line: source.getLine(['nodes', index]),
         match: match && { name: match.name, engineLabels: match.engineLabels ?? {} },
         labels: all.flatMap(([key, value]) => (value === null ? [] : [{ key, value }])),
         withoutLabels: all.flatMap(([key, value]) => (value === null ? [key] : [])),
@@ -159,21 +163,21 @@ export const parseDocument = (text: string): FleetDocument => {
     }),
     networks: lists.networks.map(
       (desired, index): NetworkEntry => ({
-        line: source.lineOf(['networks', index]),
+        line: source.getLine(['networks', index]),
         name: desired.name,
         input: toList(networks)[index] ?? {},
-        wanted: desired,
+        desired,
       }),
     ),
     services: lists.services.map(({ deadlineSeconds: _, name, ...desired }, index): ServiceEntry => {
       const input = toList(services)[index] ?? {};
       return {
-        line: source.lineOf(['services', index]),
+        line: source.getLine(['services', index]),
         name,
         input,
-        wanted: { ...desired, mode: input.mode == null ? null : desired.mode },
+        desired: { ...desired, mode: input.mode == null ? null : desired.mode },
       };
     }),
-    stacks: lists.stacks.map((entry, index) => ({ ...entry, line: source.lineOf(['stacks', index]) })),
+    stacks: lists.stacks.map((entry, index) => ({ ...entry, line: source.getLine(['stacks', index]) })),
   };
 };

@@ -8,9 +8,9 @@ import { compareServices } from './compare-services.ts';
 import { type DeclaredHost, resolveDeclaredHosts } from './declared-hosts.ts';
 import type { FleetDocument } from './document.ts';
 import type { Difference, FleetPlan, FleetPlanner, FleetStep, UndeclaredObject } from './fleet-plan.ts';
-import { clusterNamed, type FleetDeps, type FleetState, readFleet } from './state.ts';
-import { initStep, nodeSteps } from './steps-of-nodes.ts';
-import { networkSteps, serviceSteps, stackSteps } from './steps-of-objects.ts';
+import { type FleetDeps, type FleetState, findFleetCluster, readFleetState } from './state.ts';
+import { buildInitStep, buildNodeSteps } from './steps-of-nodes.ts';
+import { buildNetworkSteps, buildServiceSteps, buildStackSteps } from './steps-of-objects.ts';
 
 /**
  * initCluster accepts neither labels nor an availability, so these remain as differences of the first node.
@@ -58,7 +58,7 @@ export const compareFleet = (document: FleetDocument, state: FleetState): FleetP
     actual: null,
     changeable: founder !== null,
   };
-  const firstStep = founder && initStep(document, founder, missingCluster);
+  const firstStep = founder && buildInitStep(document, founder, missingCluster);
   const completed = nodeComparisons.map((comparison) =>
     comparison === founder
       ? { ...comparison, differences: [...comparison.differences, ...getFounderDifferences(comparison)] }
@@ -78,10 +78,10 @@ export const compareFleet = (document: FleetDocument, state: FleetState): FleetP
     cluster || firstStep
       ? [
           ...(firstStep ? [firstStep] : []),
-          ...nodeSteps(state, completed, completedFounder),
-          ...networkSteps(clusterId, networkComparisons),
-          ...serviceSteps(clusterId, serviceComparisons),
-          ...stackSteps(clusterId, stacks),
+          ...buildNodeSteps(state, completed, completedFounder),
+          ...buildNetworkSteps(clusterId, networkComparisons),
+          ...buildServiceSteps(clusterId, serviceComparisons),
+          ...buildStackSteps(clusterId, stacks),
         ].sort((a, b) => a.stage - b.stage)
       : [];
   const isDeclaredStack = (name: string | null | undefined): boolean =>
@@ -124,8 +124,8 @@ export const createFleetPlanner = (deps: FleetDeps, parseFleet: FleetPlanner['pa
       return document;
     },
     getCached: (text) => documents.get(text) ?? null,
-    canResolveCluster: ({ cluster }, requester) => clusterNamed(deps, cluster, requester) !== undefined,
+    canResolveCluster: ({ cluster }, requester) => findFleetCluster(deps, cluster, requester) !== undefined,
     plan: async (document, requester, files = null) =>
-      compareFleet(document, await readFleet(deps, document, requester, files)),
+      compareFleet(document, await readFleetState(deps, document, requester, files)),
   };
 };

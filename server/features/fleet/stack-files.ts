@@ -1,24 +1,24 @@
-// The files of the stacks that a fleet document names. They come with the request and are stored nowhere.
+// Parses the files of the stacks in a fleet document. They are sent with the request and never stored.
 import * as z from 'zod';
 import { Failure } from '../../platform/failure.ts';
 import { type Source, sourceInput, stackName } from '../stacks/source.ts';
 
-const shape = z.object({ stack: stackName, ...sourceInput });
+const stackFilesSchema = z.object({ stack: stackName, ...sourceInput });
 
-/** By the name of the stack. `input`: as the caller gave them, for deployStack. */
+/** The files by stack name. `input` is the caller's raw input, which is passed on to deployStack. */
 export type StackFiles = ReadonlyMap<string, { input: Record<string, unknown>; source: Source }>;
 
-/** One text, since it holds secrets: an operation keeps nothing of it. */
-export const stackFilesInput = z
+/** The files may hold secrets, so they become a single string that the operation does not store. */
+export const stackFilesInputSchema = z
   .array(z.record(z.string(), z.unknown()))
   .nullish()
   .transform((all) => JSON.stringify(all ?? []));
 
 /** @throws Failure BAD_USER_INPUT */
-export const readStackFiles = (text: string): StackFiles =>
+export const parseStackFiles = (text: string): StackFiles =>
   new Map(
     (JSON.parse(text) as Record<string, unknown>[]).map((input) => {
-      const { data, error } = shape.safeParse(input);
+      const { data, error } = stackFilesSchema.safeParse(input);
       if (data) return [data.stack, { input, source: data }];
       const [issue] = error.issues;
       throw new Failure('BAD_USER_INPUT', `input.stacks.${issue?.path.join('.')} ${issue?.message}`);

@@ -1,4 +1,4 @@
-// What is there of what a fleet document speaks of: read live, in the caller's scope.
+// Reads the live state that a fleet document is compared with, limited to the caller's scope.
 
 import type { Network } from '../../../protocol/results/networks.ts';
 import { hints } from '../../../shared/hints.ts';
@@ -19,12 +19,12 @@ import type { FleetDocument } from './document.ts';
 import type { StackFiles } from './stack-files.ts';
 
 export type FleetState = {
-  /** Null: it is not there yet. */
+  /** Null if the cluster does not exist yet. */
   cluster: Pick<Cluster, 'id' | 'name'> | null;
   nodes: readonly NodeObservation[];
-  /** Those that may be named, by name. */
+  /** The hosts that the document may reference, sorted by name. */
   hosts: readonly Host[];
-  /** Null: not read, since the document speaks of none. */
+  /** Null if they were not read, because the document does not need them. */
   networks: readonly Network[] | null;
   services: readonly Service[] | null;
   stacks: readonly StackComparison[];
@@ -32,58 +32,67 @@ export type FleetState = {
 
 export type FleetDeps = StacksDeps & { read: ReadCluster; parseStack: ParseStack };
 
-/** Docker's ids: nobody calls a cluster so. */
-const isId = (ref: string): boolean => /^[a-z0-9]{25}$/.test(ref);
+/** Matches the format of Docker's ids, which is unlikely to be a cluster name. */
+const isDockerId = (ref: string): boolean => /^[a-z0-9]{25}$/.test(ref);
 
-/** In any letter case: DEMO is no second cluster beside demo. Null: to be made; undefined: an id that is unknown or out of scope. */
-export const clusterNamed = (
+/**
+ * Falls back to a case-insensitive match, so that DEMO does not create a second cluster next to demo.
+ * @returns null if the cluster must be created, or undefined for an id that is unknown or out of scope.
+ */
+export const findFleetCluster = (
   { clusters, scopeOf }: Pick<FleetDeps, 'clusters' | 'scopeOf'>,
   ref: string,
   requester: Requester,
 ): Cluster | null | undefined => {
-  const present = listClustersInScope(clusters, scopeOf(requester)).filter(({ dissolvedAt }) => !dissolvedAt);
-  const found = present.find(({ id }) => id === ref) ?? present.find(({ name }) => name === ref);
+  const activeClusters = listClustersInScope(clusters, scopeOf(requester)).filter(
+    ({ dissolvedAt }) => !dissolvedAt,
+  );
+  const found =
+    activeClusters.find(({ id }) => id === ref) ?? activeClusters.find(({ name }) => name === ref);
   if (found) return found;
-  const alike = present.filter(({ name }) => name.toLowerCase() === ref.toLowerCase());
-  if (alike.length > 1)
+  const caseInsensitiveMatches = activeClusters.filter(
+    ({ name }) => name.toLowerCase() === ref.toLowerCase(),
+  );
+  if (caseInsensitiveMatches.length > 1)
     throw new Failure(
       'AMBIGUOUS_REFERENCE',
-      `${ref} matches several clusters: ${alike.map(({ id, name }) => `${name} (${id})`).join(', ')}`,
+      `${ref} matches several clusters: ${caseInsensitiveMatches.map(({ id, name }) => `${name} (${id})`).join(', ')}`,
       'use the exact name or the id',
     );
-  return alike[0] ?? (isId(ref) ? undefined : null);
+  return caseInsensitiveMatches[0] ?? (isDockerId(ref) ? undefined : null);
 };
 
-/** @throws Failure CLUSTER_UNREACHABLE, NO_LEADER, NOT_ALLOWED …, of the first read that fails */
-export const readFleet = async (
+/** @throws Failure of the first read that fails, such as CLUSTER_UNREACHABLE, NO_LEADER or NOT_ALLOWED. */
+export const readFleetState = async (
   deps: FleetDeps,
   document: FleetDocument,
   requester: Requester,
   files: StackFiles | null,
 ): Promise<FleetState> => {
-  const cluster = clusterNamed(deps, document.cluster, requester);
+  const cluster = findFleetCluster(deps, document.cluster, requester);
   if (cluster === undefined)
     throw new Failure('NOT_FOUND', `no cluster ${document.cluster}`, hints.listClusters.api);
   const scope = deps.scopeOf(requester);
-  const hosts = () => deps.hosts.sorted().filter((host) => host.status !== 'REVOKED' && inScope(host, scope));
-  const stacksOf = (services: readonly Service[] | null): Promise<StackComparison[]> =>
+  const listHosts = () =>
+    deps.hosts.sorted().filter((host) => host.status !== 'REVOKED' && inScope(host, scope));
+  const compareDeclaredStacks = (services: readonly Service[] | null): Promise<StackComparison[]> =>
     compareStacks(deps, requester, cluster?.id ?? null, document.stacks, services ?? [], files);
   if (!cluster)
     return {
       cluster: null,
       nodes: [],
-      hosts: hosts(),
+      hosts: listHosts(),
       networks: null,
       services: null,
-      stacks: await stacksOf(null),
+      stacks: await compareDeclaredStacks(null),
     };
-  const withNetworks =
-    document.networks.length > 0 || document.services.some(({ wanted }) => wanted.networks !== null);
+  const needsNetworks =
+    document.networks.length > 0 || document.services.some(({ desired }) => desired.networks !== null);
   const [{ nodes }, networks, services] = await Promise.all([
     deps.read.fresh(cluster.id),
-    withNetworks ? readNetworks(deps, cluster.id) : null,
+    needsNetworks ? readNetworks(deps, cluster.id) : null,
     document.services.length + document.stacks.length > 0 ? deps.services.all(cluster.id) : null,
   ]);
-  const stacks = await stacksOf(services);
-  return { cluster, nodes, hosts: hosts(), networks: networks?.networks ?? null, services, stacks };
+  const stacks = await compareDeclaredStacks(services);
+  return { cluster, nodes, hosts: listHosts(), networks: networks?.networks ?? null, services, stacks };
 };

@@ -1,21 +1,21 @@
-// The steps that make hosts the nodes that they are declared to be.
+// Builds the steps that join hosts and give nodes their declared role, availability and labels.
 import type { Availability, NodeRole } from '../../swarm/clusters/observe/observation.ts';
 import type { NodeComparison } from './compare-nodes.ts';
 import type { FleetDocument } from './document.ts';
 import { type Difference, type FleetStep, stepStages } from './fleet-plan.ts';
 import type { FleetState } from './state.ts';
 
-type Joining = NodeComparison & { node: null };
-const isJoining = (work: NodeComparison): work is Joining => work.node === null;
+type JoiningHost = NodeComparison & { node: null };
+const isJoining = (comparison: NodeComparison): comparison is JoiningHost => comparison.node === null;
 
-const addressesOf = ({ entry }: NodeComparison) => ({
+const getAddresses = ({ entry }: NodeComparison) => ({
   advertiseAddr: entry.advertiseAddr,
   listenAddr: entry.listenAddr,
   dataPathAddr: entry.dataPathAddr,
 });
 
-/** `initCluster` on the first manager of the document. */
-export const initStep = (
+/** Builds the `initCluster` step for the document's first manager. */
+export const buildInitStep = (
   document: FleetDocument,
   founder: NodeComparison,
   cluster: Difference,
@@ -24,7 +24,7 @@ export const initStep = (
   stage: stepStages.init,
   mutation: 'initCluster',
   permission: 'cluster:init',
-  input: { host: founder.host.id, name: document.cluster, ...addressesOf(founder), ...document.init },
+  input: { host: founder.host.id, name: document.cluster, ...getAddresses(founder), ...document.init },
   kind: 'CLUSTER',
   id: null,
   name: document.cluster,
@@ -32,18 +32,18 @@ export const initStep = (
   differences: [cluster, ...founder.differences],
 });
 
-const joinStep = (
+const buildJoinStep = (
   clusterId: string | null,
   joining: readonly NodeComparison[],
   role: NodeRole,
   availability: Availability,
 ): FleetStep[] => {
-  const some = joining.filter(({ entry }) => entry.role === role && entry.availability === availability);
-  if (some.length === 0) return [];
-  const word = availability === 'ACTIVE' ? '' : `:${availability.toLowerCase()}`;
+  const selected = joining.filter(({ entry }) => entry.role === role && entry.availability === availability);
+  if (selected.length === 0) return [];
+  const keySuffix = availability === 'ACTIVE' ? '' : `:${availability.toLowerCase()}`;
   return [
     {
-      key: `join-${role.toLowerCase()}s${word}`,
+      key: `join-${role.toLowerCase()}s${keySuffix}`,
       stage: role === 'MANAGER' ? stepStages.joinManagers : stepStages.joinWorkers,
       mutation: 'joinHosts',
       permission: 'host:join',
@@ -51,101 +51,108 @@ const joinStep = (
         cluster: clusterId,
         role,
         availability,
-        hosts: some.map((work) => ({
-          host: work.host.id,
-          ...addressesOf(work),
-          labels: work.entry.labels,
+        hosts: selected.map((comparison) => ({
+          host: comparison.host.id,
+          ...getAddresses(comparison),
+          labels: comparison.entry.labels,
         })),
       },
       kind: 'HOST',
-      id: some.length === 1 ? (some[0]?.host.id ?? null) : null,
-      name: some.map(({ host }) => host.name).join(', '),
+      id: selected.length === 1 ? (selected[0]?.host.id ?? null) : null,
+      name: selected.map(({ host }) => host.name).join(', '),
       ready: clusterId !== null,
-      differences: some.flatMap(({ differences }) => differences),
+      differences: selected.flatMap(({ differences }) => differences),
     },
   ];
 };
 
-/** A step for the nodes that differ at these paths; one that is not there yet is named by its host. */
-const nodesStep = (
+/**
+ * Builds one step for the nodes that differ at the matching paths. A node that does not exist yet is
+ * identified by its host's id.
+ */
+const buildNodesStep = (
   { cluster }: FleetState,
-  works: readonly NodeComparison[],
-  isPath: (path: string) => boolean,
+  comparisons: readonly NodeComparison[],
+  matchesPath: (path: string) => boolean,
   step: Pick<FleetStep, 'key' | 'stage' | 'mutation' | 'permission'>,
-  more: Record<string, unknown> = {},
+  extraInput: Record<string, unknown> = {},
 ): FleetStep[] => {
-  const differencesOf = (work: NodeComparison): Difference[] =>
-    work.differences.filter(({ kind, path }) => kind === 'NODE' && isPath(path));
-  const some = works.filter((work) => differencesOf(work).length > 0);
-  if (some.length === 0) return [];
+  const selectDifferences = (comparison: NodeComparison): Difference[] =>
+    comparison.differences.filter(({ kind, path }) => kind === 'NODE' && matchesPath(path));
+  const selected = comparisons.filter((comparison) => selectDifferences(comparison).length > 0);
+  if (selected.length === 0) return [];
   return [
     {
       ...step,
       input: {
         cluster: cluster?.id ?? null,
-        nodes: some.map(({ node, host }) => node?.id ?? host.id),
-        ...more,
+        nodes: selected.map(({ node, host }) => node?.id ?? host.id),
+        ...extraInput,
       },
       kind: 'NODE',
-      id: some.length === 1 ? (some[0]?.node?.id ?? null) : null,
-      name: some.map(({ host }) => host.name).join(', '),
-      ready: cluster !== null && some.every(({ node }) => node !== null),
-      differences: some.flatMap(differencesOf),
+      id: selected.length === 1 ? (selected[0]?.node?.id ?? null) : null,
+      name: selected.map(({ host }) => host.name).join(', '),
+      ready: cluster !== null && selected.every(({ node }) => node !== null),
+      differences: selected.flatMap(selectDifferences),
     },
   ];
 };
 
-const labelSteps = (state: FleetState, works: readonly NodeComparison[]): FleetStep[] =>
-  works.flatMap((work) => {
+const buildLabelSteps = (state: FleetState, comparisons: readonly NodeComparison[]): FleetStep[] =>
+  comparisons.flatMap((comparison) => {
     const differs = (key: string): boolean =>
-      work.differences.some(({ kind, path }) => kind === 'NODE' && path === `labels.${key}`);
-    return nodesStep(
+      comparison.differences.some(({ kind, path }) => kind === 'NODE' && path === `labels.${key}`);
+    return buildNodesStep(
       state,
-      [work],
+      [comparison],
       (path) => path.startsWith('labels.'),
       {
-        key: `labels:${work.host.name}`,
+        key: `labels:${comparison.host.name}`,
         stage: stepStages.labels,
         mutation: 'updateNodeLabels',
         permission: 'node:label',
       },
       {
-        set: work.entry.labels.filter(({ key }) => differs(key)),
-        remove: work.entry.withoutLabels.filter(differs),
+        set: comparison.entry.labels.filter(({ key }) => differs(key)),
+        remove: comparison.entry.withoutLabels.filter(differs),
       },
     );
   });
 
-const roleStep = (state: FleetState, works: readonly NodeComparison[], role: NodeRole): FleetStep[] => {
-  const up = role === 'MANAGER';
-  return nodesStep(
+const buildRoleStep = (
+  state: FleetState,
+  comparisons: readonly NodeComparison[],
+  role: NodeRole,
+): FleetStep[] => {
+  const isPromotion = role === 'MANAGER';
+  return buildNodesStep(
     state,
-    works.filter(({ entry }) => entry.role === role),
+    comparisons.filter(({ entry }) => entry.role === role),
     (path) => path === 'role',
     {
-      key: up ? 'promote' : 'demote',
-      stage: up ? stepStages.promote : stepStages.demote,
-      mutation: up ? 'promoteNodes' : 'demoteNodes',
-      permission: up ? 'node:promote' : 'node:demote',
+      key: isPromotion ? 'promote' : 'demote',
+      stage: isPromotion ? stepStages.promote : stepStages.demote,
+      mutation: isPromotion ? 'promoteNodes' : 'demoteNodes',
+      permission: isPromotion ? 'node:promote' : 'node:demote',
     },
   );
 };
 
-/** Nodes are drained by drainNodes: one after the other, each until it is empty. */
-const availabilityStep = (
+/** Draining uses drainNodes, which drains one node at a time and waits until it is empty. */
+const buildAvailabilityStep = (
   state: FleetState,
-  works: readonly NodeComparison[],
+  comparisons: readonly NodeComparison[],
   availability: Availability,
 ): FleetStep[] => {
-  const word = availability.toLowerCase() as Lowercase<Availability>;
+  const stageName = availability.toLowerCase() as Lowercase<Availability>;
   const isDrain = availability === 'DRAIN';
-  return nodesStep(
+  return buildNodesStep(
     state,
-    works.filter(({ entry }) => entry.availability === availability),
+    comparisons.filter(({ entry }) => entry.availability === availability),
     (path) => path === 'availability',
     {
-      key: `availability:${word}`,
-      stage: stepStages[word],
+      key: `availability:${stageName}`,
+      stage: stepStages[stageName],
       mutation: isDrain ? 'drainNodes' : 'setNodeAvailability',
       permission: 'node:availability',
     },
@@ -153,24 +160,26 @@ const availabilityStep = (
   );
 };
 
-/** @param founder the host on which the cluster is made; it is in `works`, too. */
-export const nodeSteps = (
+/** @param founder the host on which the cluster is created. It is also in `comparisons`. */
+export const buildNodeSteps = (
   state: FleetState,
-  works: readonly NodeComparison[],
+  comparisons: readonly NodeComparison[],
   founder: NodeComparison | null,
 ): FleetStep[] => {
   const clusterId = state.cluster?.id ?? null;
-  const joining = works.filter((work) => isJoining(work) && work !== founder);
-  const join = (role: NodeRole): FleetStep[] =>
-    (['ACTIVE', 'PAUSE', 'DRAIN'] as const).flatMap((each) => joinStep(clusterId, joining, role, each));
+  const joining = comparisons.filter((comparison) => isJoining(comparison) && comparison !== founder);
+  const buildJoinSteps = (role: NodeRole): FleetStep[] =>
+    (['ACTIVE', 'PAUSE', 'DRAIN'] as const).flatMap((availability) =>
+      buildJoinStep(clusterId, joining, role, availability),
+    );
   return [
-    ...join('MANAGER'),
-    ...join('WORKER'),
-    ...labelSteps(state, works),
-    ...availabilityStep(state, works, 'ACTIVE'),
-    ...roleStep(state, works, 'MANAGER'),
-    ...roleStep(state, works, 'WORKER'),
-    ...availabilityStep(state, works, 'PAUSE'),
-    ...availabilityStep(state, works, 'DRAIN'),
+    ...buildJoinSteps('MANAGER'),
+    ...buildJoinSteps('WORKER'),
+    ...buildLabelSteps(state, comparisons),
+    ...buildAvailabilityStep(state, comparisons, 'ACTIVE'),
+    ...buildRoleStep(state, comparisons, 'MANAGER'),
+    ...buildRoleStep(state, comparisons, 'WORKER'),
+    ...buildAvailabilityStep(state, comparisons, 'PAUSE'),
+    ...buildAvailabilityStep(state, comparisons, 'DRAIN'),
   ];
 };

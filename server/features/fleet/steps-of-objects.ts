@@ -1,11 +1,14 @@
-// The steps that make networks, services and stacks, and change them.
+// Builds the steps that create or update networks, services and stacks.
 import type { NetworkComparison } from './compare-networks.ts';
 import type { ServiceComparison } from './compare-services.ts';
 import type { StackComparison } from './compare-stacks.ts';
 import { type FleetStep, stepStages } from './fleet-plan.ts';
 
-export const networkSteps = (clusterId: string | null, works: readonly NetworkComparison[]): FleetStep[] =>
-  works.flatMap(({ entry, network, differences }) =>
+export const buildNetworkSteps = (
+  clusterId: string | null,
+  comparisons: readonly NetworkComparison[],
+): FleetStep[] =>
+  comparisons.flatMap(({ entry, network, differences }) =>
     network
       ? []
       : [
@@ -24,54 +27,63 @@ export const networkSteps = (clusterId: string | null, works: readonly NetworkCo
         ],
   );
 
-/** What of the input the differences are about, by its first word: an object is given whole, and Docker keeps the rest. */
-const changedInput = ({ entry, differences }: ServiceComparison): Record<string, unknown> => {
+/**
+ * Picks the top-level input fields that differ. A nested object is sent in full, and the other fields stay
+ * unchanged.
+ */
+const pickChangedInput = ({ entry, differences }: ServiceComparison): Record<string, unknown> => {
   const changed = new Set(
     differences.filter(({ changeable }) => changeable).map(({ path }) => path.split('.', 1)[0]),
   );
-  return Object.fromEntries(Object.entries(entry.input).filter(([part]) => changed.has(part)));
+  return Object.fromEntries(Object.entries(entry.input).filter(([field]) => changed.has(field)));
 };
 
-const changeOf = (
+const selectMutation = (
   clusterId: string | null,
-  work: ServiceComparison,
+  comparison: ServiceComparison,
 ): Pick<FleetStep, 'mutation' | 'input'> => {
-  const { entry, service } = work;
+  const { entry, service } = comparison;
   if (!service) return { mutation: 'createService', input: { cluster: clusterId, ...entry.input } };
   const { deadlineSeconds = null } = entry.input;
-  const { replicas, ...parts } = changedInput(work);
-  if (Object.keys(parts).length === 0)
+  const { replicas, ...otherFields } = pickChangedInput(comparison);
+  if (Object.keys(otherFields).length === 0)
     return {
       mutation: 'scaleService',
       input: { cluster: clusterId, services: [{ service: service.id, replicas }], deadlineSeconds },
     };
   return {
     mutation: 'updateService',
-    input: { cluster: clusterId, service: service.id, ...changedInput(work), deadlineSeconds },
+    input: { cluster: clusterId, service: service.id, ...pickChangedInput(comparison), deadlineSeconds },
   };
 };
 
-export const serviceSteps = (clusterId: string | null, works: readonly ServiceComparison[]): FleetStep[] =>
-  works.flatMap((work) => {
-    const differences = work.differences.filter(({ changeable }) => changeable);
+export const buildServiceSteps = (
+  clusterId: string | null,
+  comparisons: readonly ServiceComparison[],
+): FleetStep[] =>
+  comparisons.flatMap((comparison) => {
+    const differences = comparison.differences.filter(({ changeable }) => changeable);
     if (differences.length === 0) return [];
     return [
       {
-        key: `service:${work.entry.name}`,
+        key: `service:${comparison.entry.name}`,
         stage: stepStages.services,
-        ...changeOf(clusterId, work),
+        ...selectMutation(clusterId, comparison),
         permission: 'service:write' as const,
         kind: 'SERVICE' as const,
-        id: work.service?.id ?? null,
-        name: work.entry.name,
+        id: comparison.service?.id ?? null,
+        name: comparison.entry.name,
         ready: clusterId !== null,
         differences,
       },
     ];
   });
 
-export const stackSteps = (clusterId: string | null, works: readonly StackComparison[]): FleetStep[] =>
-  works.flatMap(({ entry: { name }, input, differences }) =>
+export const buildStackSteps = (
+  clusterId: string | null,
+  comparisons: readonly StackComparison[],
+): FleetStep[] =>
+  comparisons.flatMap(({ entry: { name }, input, differences }) =>
     differences.length === 0
       ? []
       : [

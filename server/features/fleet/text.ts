@@ -1,58 +1,63 @@
-// The text of a fleet document, as plain values and with the line of each. YAML 1.2, of which JSON is a part.
+// Parses the text of a fleet document into plain values, with the line of each. The format is YAML 1.2, a
+// superset of JSON.
 import { type Document, isCollection, isMap, isPair, isScalar, LineCounter, visit } from 'yaml';
 import { composeDocuments, measureExpansion } from '../../../stack-file/bounded-yaml.ts';
 import { createFleetBudget, fleetLimits, LimitError } from '../../../stack-file/limits.ts';
 import { Failure } from '../../platform/failure.ts';
 
-export type Path = readonly (string | number)[];
+export type DocumentPath = readonly (string | number)[];
 
-/** An alias stands for what was written once; more of them than a person writes are a bomb. */
+/** Limits alias expansion. More aliases than a handwritten document needs indicate a YAML bomb. */
 const maxAliases = 100;
 
-export const pathText = (path: Path): string =>
+export const formatPath = (path: DocumentPath): string =>
   path.reduce<string>(
-    (text, part) => (typeof part === 'number' ? `${text}[${part}]` : text === '' ? part : `${text}.${part}`),
+    (text, segment) =>
+      typeof segment === 'number' ? `${text}[${segment}]` : text === '' ? segment : `${text}.${segment}`,
     '',
   );
 
-export type Read = {
+export type ParsedYaml = {
   value: unknown;
-  /** Of the value, or of what is nearest around it. */
-  lineOf(path: Path): number;
+  /** Returns the line of the value, or of its nearest existing ancestor. */
+  getLine(path: DocumentPath): number;
 };
 
-const refusal = (message: string, hint: string | null = null): Failure =>
+const invalidDocument = (message: string, hint: string | null = null): Failure =>
   new Failure('BAD_USER_INPUT', `document: ${message}`, hint);
 
-/** What stands at a path is not as it should be. */
-export const wrongAt = (
-  read: Pick<Read, 'lineOf'>,
-  path: Path,
-  what: string,
+/** Creates the failure for an invalid value at a path. */
+export const invalidValueAt = (
+  source: Pick<ParsedYaml, 'getLine'>,
+  path: DocumentPath,
+  message: string,
   hint: string | null = null,
 ): Failure =>
-  refusal(`line ${read.lineOf(path)}${path.length > 0 ? `, ${pathText(path)}` : ''}: ${what}`, hint);
+  invalidDocument(
+    `line ${source.getLine(path)}${path.length > 0 ? `, ${formatPath(path)}` : ''}: ${message}`,
+    hint,
+  );
 
-const textOf = (key: unknown): string => String(isScalar(key) ? key.value : key);
+const keyToString = (key: unknown): string => String(isScalar(key) ? key.value : key);
 
-/** Where a key of a map stands again; null: nowhere. */
-const keyTwice = (parsed: Document.Parsed): number | null => {
-  let at: number | null = null;
+/** Returns the offset of the first duplicate key in a mapping, or null. */
+const findDuplicateKey = (parsed: Document.Parsed): number | null => {
+  let offset: number | null = null;
   visit(parsed, {
     Map: (_, { items }) => {
-      const known = new Set<string>();
+      const seenKeys = new Set<string>();
       for (const { key } of items) {
-        const text = textOf(key);
-        if (known.has(text)) {
-          at = (isScalar(key) ? key.range?.[0] : null) ?? 0;
+        const text = keyToString(key);
+        if (seenKeys.has(text)) {
+          offset = (isScalar(key) ? key.range?.[0] : null) ?? 0;
           return visit.BREAK;
         }
-        known.add(text);
+        seenKeys.add(text);
       }
       return undefined;
     },
   });
-  return at;
+  return offset;
 };
 
 /**
@@ -72,67 +77,75 @@ const findCollectionKey = (parsed: Document.Parsed): number | null => {
 };
 
 const compose = (text: string, lines: LineCounter): Document.Parsed => {
-  // The composer’s own look at each pair of keys takes seconds for some thousands of them.
+  // The library's own duplicate check compares every pair of keys, which takes seconds for a few thousand
+  // keys.
   const options = { strict: true, uniqueKeys: false, logLevel: 'error' } as const;
-  const [parsed, another] = composeDocuments(text, options, { maxDocuments: 2, onNewLine: lines.addNewLine });
-  if (!parsed) throw refusal('it is empty');
-  if (another)
-    throw refusal(
-      `line ${lines.linePos(another.range[0]).line}: a second document begins here`,
+  const [parsed, secondDocument] = composeDocuments(text, options, {
+    maxDocuments: 2,
+    onNewLine: lines.addNewLine,
+  });
+  if (!parsed) throw invalidDocument('it is empty');
+  if (secondDocument)
+    throw invalidDocument(
+      `line ${lines.linePos(secondDocument.range[0]).line}: a second document begins here`,
       'send one document',
     );
   return parsed;
 };
 
 /** @throws Failure BAD_USER_INPUT with the line */
-export const readText = (text: string): Read => {
+export const parseYaml = (text: string): ParsedYaml => {
   if (text.length > fleetLimits.fileCharacters)
-    throw refusal(`it has ${text.length} characters`, `use at most ${fleetLimits.fileCharacters}`);
+    throw invalidDocument(`it has ${text.length} characters`, `use at most ${fleetLimits.fileCharacters}`);
   const lines = new LineCounter();
   try {
     const parsed = compose(text, lines);
-    // A tag that is not of YAML’s core is a warning to the parser.
-    const wrong = parsed.errors[0] ?? parsed.warnings[0];
-    if (wrong)
-      throw refusal(`line ${lines.linePos(wrong.pos[0]).line}: ${wrong.message}`, 'use YAML 1.2 or JSON');
+    // The parser reports a tag outside YAML's core schema only as a warning.
+    const problem = parsed.errors[0] ?? parsed.warnings[0];
+    if (problem)
+      throw invalidDocument(
+        `line ${lines.linePos(problem.pos[0]).line}: ${problem.message}`,
+        'use YAML 1.2 or JSON',
+      );
     measureExpansion(parsed.contents, createFleetBudget());
     const collectionKey = findCollectionKey(parsed);
     if (collectionKey !== null)
-      throw refusal(
+      throw invalidDocument(
         `line ${lines.linePos(collectionKey).line}: a key must be text, not a list or mapping`,
         'put a template such as {{.Task.Slot}} in quotes',
       );
-    const again = keyTwice(parsed);
-    if (again !== null) throw refusal(`line ${lines.linePos(again).line}: duplicate key`);
-    const lineOf = (path: Path): number => {
+    const duplicateKey = findDuplicateKey(parsed);
+    if (duplicateKey !== null)
+      throw invalidDocument(`line ${lines.linePos(duplicateKey).line}: duplicate key`);
+    const lineOf = (path: DocumentPath): number => {
       let node: unknown = parsed.contents;
-      let at = 0;
-      for (const part of path) {
+      let offset = 0;
+      for (const segment of path) {
         if (!isCollection(node)) break;
         const item: unknown = isMap(node)
-          ? node.items.find(({ key }) => textOf(key) === String(part))
-          : node.items[Number(part)];
+          ? node.items.find(({ key }) => keyToString(key) === String(segment))
+          : node.items[Number(segment)];
         if (item === undefined) break;
-        const named = isPair(item) ? item.key : item;
-        const range = isScalar(named) || isCollection(named) ? named.range : null;
-        at = range?.[0] ?? at;
+        const located = isPair(item) ? item.key : item;
+        const range = isScalar(located) || isCollection(located) ? located.range : null;
+        offset = range?.[0] ?? offset;
         node = isPair(item) ? item.value : item;
       }
-      return lines.linePos(at).line;
+      return lines.linePos(offset).line;
     };
-    return { value: parsed.toJS({ maxAliasCount: maxAliases }), lineOf };
+    return { value: parsed.toJS({ maxAliasCount: maxAliases }), getLine: lineOf };
   } catch (error) {
     if (error instanceof Failure) throw error;
     if (error instanceof LimitError)
-      throw refusal(`line ${lines.linePos(error.offset).line}: ${error.message}`);
+      throw invalidDocument(`line ${lines.linePos(error.offset).line}: ${error.message}`);
     if (error instanceof ReferenceError && /alias count/.test(error.message))
-      throw refusal(
+      throw invalidDocument(
         `it has too many aliases; the limit is ${maxAliases} for each anchor`,
         'write it without aliases',
       );
     // The library finds an unknown anchor or a wrong merge only while it converts the document.
     if (error instanceof Error && /^(Unresolved alias|Merge sources)/.test(error.message))
-      throw refusal(error.message, 'use YAML 1.2 or JSON');
+      throw invalidDocument(error.message, 'use YAML 1.2 or JSON');
     throw error;
   }
 };

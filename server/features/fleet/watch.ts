@@ -1,4 +1,5 @@
-// The watch of drift: holds each declared cluster against its document, and tells what differs. It never changes anything.
+// Watches for drift: compares each declared cluster with its document and records the differences. It never
+// changes the cluster.
 
 import { system } from '../../audit/actor.ts';
 import type { Operations } from '../../operations/operations.ts';
@@ -9,24 +10,24 @@ import type { ClusterDeps } from '../../swarm/clusters/deps.ts';
 import type { Declarations } from './declarations.ts';
 import type { FleetPlanner } from './fleet-plan.ts';
 
-export type WatchDrift = {
-  /** Resolves when nothing of it is under way any more. */
+export type DriftWatcher = {
+  /** Resolves when all running checks have finished. */
   stop(): Promise<void>;
 };
 
-/** Changes come in bursts; one look answers them all. */
+/** Changes arrive in bursts, and one check covers a whole burst. */
 const debounceMs = 50;
 const requester = { actor: system, requestId: 'drift', sourceAddress: null };
 
-/** Of what a document can say about nodes; a node that is unchanged keeps its identity. */
+/** Compares what a document can declare about nodes. An unchanged node keeps its object identity. */
 const isSameSwarm = (a: Cluster, b: Cluster): boolean =>
   a.nodes.size === b.nodes.size &&
   a.name === b.name &&
   [...a.nodes].every(([id, node]) => b.nodes.get(id) === node) &&
   JSON.stringify(a.swarm) === JSON.stringify(b.swarm);
 
-/** @param intervalMs between two looks without a change that was seen. */
-export const createWatchDrift = ({
+/** @param intervalMs the time between checks when no change is observed. */
+export const createDriftWatcher = ({
   declarations,
   clusters,
   operations,
@@ -39,35 +40,40 @@ export const createWatchDrift = ({
   declarations: Declarations;
   operations: Operations;
   planFleet: FleetPlanner;
-  /** Tells of clusters whose services, networks, secrets or configs changed. */
+  /** Subscribes to changes of a cluster's services, networks, secrets or configs. */
   onObjects: (listener: (clusterId: string) => void) => void;
   intervalMs: number;
-}): WatchDrift => {
+}): DriftWatcher => {
   const stopping = new AbortController();
   const wakeSignals = new Map<string, WakeSignal>();
-  const seen = new Map<string, Cluster>();
+  const lastObserved = new Map<string, Cluster>();
   const loops = new Set<Promise<void>>();
-  let turn: Promise<unknown> = Promise.resolve();
+  let queue: Promise<unknown> = Promise.resolve();
 
-  /** What is on its way to another document is no drift from the one before. */
-  const isApplied = (clusterId: string): boolean =>
+  /** While a new document is being applied, differences from the previous one are not drift. */
+  const isBeingApplied = (clusterId: string): boolean =>
     operations
       .listOpen()
-      .some((one) => one.action === 'applyFleet' && one.clusterId === clusterId && one.state !== 'QUEUED');
+      .some(
+        (operation) =>
+          operation.action === 'applyFleet' &&
+          operation.clusterId === clusterId &&
+          operation.state !== 'QUEUED',
+      );
 
-  const look = async (clusterId: string): Promise<void> => {
+  const checkDrift = async (clusterId: string): Promise<void> => {
     const declaration = declarations.find(clusterId);
     const cluster = clusters.find(clusterId);
     if (!declaration || stopping.signal.aborted) return;
     if (!cluster || cluster.dissolvedAt) return declarations.forget(clusterId, null);
-    if (isApplied(clusterId)) return;
-    const began = clock.now();
+    if (isBeingApplied(clusterId)) return;
+    const startedAt = clock.now();
     try {
-      // By its id: somebody may have renamed it since.
+      // Use the id, because the cluster may have been renamed.
       const document = { ...(await planFleet.parse(declaration.document)), cluster: clusterId };
       const { differences } = await planFleet.plan(document, requester);
-      if (stopping.signal.aborted || isApplied(clusterId)) return;
-      await declarations.recordDrift(clusterId, declaration.operationId, differences, began);
+      if (stopping.signal.aborted || isBeingApplied(clusterId)) return;
+      await declarations.recordDrift(clusterId, declaration.operationId, differences, startedAt);
     } catch (error) {
       if (stopping.signal.aborted) return;
       const failure = error instanceof Error ? error : new Error(String(error));
@@ -77,48 +83,48 @@ export const createWatchDrift = ({
     }
   };
 
-  /** One at a time over all clusters: each reads all of one from its managers. */
-  const lookInTurn = (clusterId: string): Promise<void> => {
-    const mine = turn.then(() => look(clusterId));
-    turn = mine.catch(() => undefined);
-    return mine;
+  /** Checks run one at a time across all clusters, because each reads a whole cluster from its managers. */
+  const enqueueCheck = (clusterId: string): Promise<void> => {
+    const check = queue.then(() => checkDrift(clusterId));
+    queue = check.catch(() => undefined);
+    return check;
   };
 
   const watch = async (clusterId: string, wakeSignal: WakeSignal): Promise<void> => {
     while (!stopping.signal.aborted && declarations.find(clusterId)) {
-      // Listening before looking: what changes meanwhile is looked at again.
-      const hint = wakeSignal.wait(intervalMs, stopping.signal);
-      await lookInTurn(clusterId).catch((error: unknown) =>
+      // Wait for the signal before checking, so that a change during the check triggers another one.
+      const wakeUp = wakeSignal.wait(intervalMs, stopping.signal);
+      await enqueueCheck(clusterId).catch((error: unknown) =>
         log.error({ err: error, cluster: clusterId }, 'drift could not be kept'),
       );
-      if ((await hint) === 'woken') await clock.delay(debounceMs);
+      if ((await wakeUp) === 'woken') await clock.delay(debounceMs);
     }
   };
 
-  const begin = (clusterId: string): void => {
-    const known = wakeSignals.get(clusterId);
-    known?.wake();
-    if (known || stopping.signal.aborted) return;
+  const startWatching = (clusterId: string): void => {
+    const existing = wakeSignals.get(clusterId);
+    existing?.wake();
+    if (existing || stopping.signal.aborted) return;
     const wakeSignal = createWakeSignal(clock);
     wakeSignals.set(clusterId, wakeSignal);
     const loop = watch(clusterId, wakeSignal).finally(() => {
       wakeSignals.delete(clusterId);
       loops.delete(loop);
-      // Declared again in the moment in which it ended.
-      if (declarations.find(clusterId)) begin(clusterId);
+      // The cluster may have been declared again just as the loop ended.
+      if (declarations.find(clusterId)) startWatching(clusterId);
     });
     loops.add(loop);
   };
 
-  for (const { clusterId } of declarations.list()) begin(clusterId);
-  declarations.onDeclared(begin);
+  for (const { clusterId } of declarations.list()) startWatching(clusterId);
+  declarations.onDeclared(startWatching);
   onObjects((id) => wakeSignals.get(id)?.wake());
   clusters.onForgotten((id) => wakeSignals.get(id)?.wake());
   clusters.onChange((cluster) => {
     const wakeSignal = wakeSignals.get(cluster.id);
     if (!wakeSignal) return;
-    const before = seen.get(cluster.id);
-    seen.set(cluster.id, cluster);
+    const before = lastObserved.get(cluster.id);
+    lastObserved.set(cluster.id, cluster);
     if (!before || before.dissolvedAt !== cluster.dissolvedAt || !isSameSwarm(before, cluster))
       wakeSignal.wake();
   });

@@ -1,4 +1,4 @@
-// Which tasks are meant by a task, a service, a stack or a node, and where each ran.
+// Resolves a reference to a task, service, stack or node to its tasks and the nodes where they ran.
 
 import type { Clock } from '../../../shared/clock.ts';
 import { Failure } from '../../platform/failure.ts';
@@ -8,8 +8,11 @@ import { hasNotEnded, type Task } from '../../swarm/nodes/tasks.ts';
 import type { ReadServices } from '../../swarm/services/read.ts';
 import type { SwarmState } from '../../swarm/services/state.ts';
 
-/** One of the four; the node by its id. `stacks`: those that the caller is limited to; null: none. */
-export type Selection = {
+/**
+ * A node is referenced by its id. `stacks` lists the stacks that the caller is limited to, or is null if
+ * there is no limit.
+ */
+export type LogSelection = {
   kind: 'TASK' | 'SERVICE' | 'STACK' | 'NODE';
   ref: string;
   stacks: readonly string[] | null;
@@ -19,84 +22,96 @@ export type Selection = {
 export type PlacedTask = {
   id: string;
   serviceId: string;
-  /** `web`; its id where the service is gone. */
+  /** The service's name, or its id if the service was removed. */
   service: string;
   slot: number | null;
   nodeId: string;
-  /** Hostname of the node. */
+  /** The hostname of the node. */
   node: string;
   createdAt: Date;
   isRunning: boolean;
 };
 
-export type TaskDeps = { clusters: Clusters; services: ReadServices; state: SwarmState; clock: Clock };
+export type TaskFinderDeps = { clusters: Clusters; services: ReadServices; state: SwarmState; clock: Clock };
 
-export type FindTasks = {
-  /** Newest first. Where no manager answers, as they were read last. @throws Failure NOT_FOUND, or of reading services */
-  now(clusterId: string, selection: Selection): Promise<PlacedTask[]>;
-  /** As they were read last. */
-  known(clusterId: string, selection: Selection): PlacedTask[];
+export type TaskFinder = {
+  /**
+   * Returns the tasks, newest first. Falls back to the cached state if no manager responds.
+   * @throws Failure NOT_FOUND, or the failure of reading services.
+   */
+  find(clusterId: string, selection: LogSelection): Promise<PlacedTask[]>;
+  /** Returns the tasks from the cached state. */
+  findCached(clusterId: string, selection: LogSelection): PlacedTask[];
 };
 
-/** Before there is a container; a rejected task never had one that ran. */
-const withoutContainer = ['NEW', 'ALLOCATED', 'PENDING', 'ASSIGNED', 'ACCEPTED', 'PREPARING', 'REJECTED'];
+/** The states before a container exists. A rejected task never had a running one. */
+const statesWithoutContainer = [
+  'NEW',
+  'ALLOCATED',
+  'PENDING',
+  'ASSIGNED',
+  'ACCEPTED',
+  'PREPARING',
+  'REJECTED',
+];
 
-const hints: Record<Selection['kind'], string> = {
+const hints: Record<LogSelection['kind'], string> = {
   TASK: 'list the tasks of a service: skep service ps SERVICE',
   SERVICE: 'list services: skep service ls',
   STACK: 'list services: skep service ls',
   NODE: 'list nodes: skep node ls',
 };
 
-/** After a start of the server its agents come back, and the clusters are read. */
-const readWithinMs = 10_000;
+/** After the server starts, agents need time to reconnect before the clusters can be read. */
+const initialReadTimeoutMs = 10_000;
 
-/** `web.1` is the task of that slot that runs, or the newest one. */
-const slotOf = (ref: string): { service: string; slot: number } | null => {
+/** `web.1` refers to the running task of that slot, or else the newest one. */
+const parseSlotRef = (ref: string): { service: string; slot: number } | null => {
   const [, service, slot] = /^(.+)\.(\d+)$/.exec(ref) ?? [];
   return service === undefined ? null : { service, slot: Number(slot) };
 };
-const newestOf = (tasks: readonly Task[], slot: number): Task[] => {
-  const own = tasks
+const findCurrentTask = (tasks: readonly Task[], slot: number): Task[] => {
+  const slotTasks = tasks
     .filter((task) => task.slot === slot)
     .sort((a, b) => b.createdAt.localeCompare(a.createdAt));
-  return [own.find(hasNotEnded) ?? own[0]].filter((task) => task !== undefined);
+  return [slotTasks.find(hasNotEnded) ?? slotTasks[0]].filter((task) => task !== undefined);
 };
 
-export const createFindTasks = ({ clusters, services, state, clock }: TaskDeps): FindTasks => {
-  /** Null: there is no such thing. */
-  const select = (clusterId: string, { kind, ref, stacks }: Selection): readonly Task[] | null => {
-    const isSeen = ({ serviceId }: Task): boolean => {
+export const createTaskFinder = ({ clusters, services, state, clock }: TaskFinderDeps): TaskFinder => {
+  /** Returns null if the referenced object does not exist. */
+  const select = (clusterId: string, { kind, ref, stacks }: LogSelection): readonly Task[] | null => {
+    const isVisible = ({ serviceId }: Task): boolean => {
       const service = serviceId === null ? null : state.service(clusterId, serviceId);
       return stacks === null || (service != null && isInStacks(stacks, service));
     };
-    if (kind === 'NODE') return state.tasks(clusterId).filter((task) => task.nodeId === ref && isSeen(task));
+    if (kind === 'NODE')
+      return state.tasks(clusterId).filter((task) => task.nodeId === ref && isVisible(task));
     if (kind === 'STACK') {
       const members = state
         .services(clusterId)
         .filter((service) => stackNamed(service) === ref && isInStacks(stacks, service));
       return members.length === 0 ? null : members.flatMap(({ id }) => state.tasks(clusterId, id));
     }
-    const slot = kind === 'TASK' ? slotOf(ref) : null;
-    const named = state.service(clusterId, slot?.service ?? ref);
-    const service = named && isInStacks(stacks, named) ? named : null;
+    const slot = kind === 'TASK' ? parseSlotRef(ref) : null;
+    const referenced = state.service(clusterId, slot?.service ?? ref);
+    const service = referenced && isInStacks(stacks, referenced) ? referenced : null;
     if (kind === 'SERVICE') return service && state.tasks(clusterId, service.id);
-    // The number of a slot is no beginning of an id.
-    if (slot) return service && newestOf(state.tasks(clusterId, service.id), slot.slot);
-    // A full name ends with the id.
+    // A slot number must not be treated as an id prefix.
+    if (slot) return service && findCurrentTask(state.tasks(clusterId, service.id), slot.slot);
+    // A full task name ends with the id.
     const id = ref.split('.').at(-1) ?? ref;
-    const found = state.tasks(clusterId).filter((task) => task.id.startsWith(id) && isSeen(task));
+    const found = state.tasks(clusterId).filter((task) => task.id.startsWith(id) && isVisible(task));
     if (found.length > 1)
       throw new Failure('AMBIGUOUS_REFERENCE', `${ref} fits ${found.length} tasks`, 'use the full id');
     return found.length === 0 ? null : found;
   };
 
-  const place = (clusterId: string, tasks: readonly Task[]): PlacedTask[] =>
+  const toPlacedTasks = (clusterId: string, tasks: readonly Task[]): PlacedTask[] =>
     tasks
       .flatMap((task): PlacedTask[] => {
         const { id, slot, nodeId, createdAt } = task;
         const serviceId = task.serviceId ?? '';
-        if (nodeId === null || withoutContainer.includes(task.state)) return [];
+        if (nodeId === null || statesWithoutContainer.includes(task.state)) return [];
         const service = state.service(clusterId, serviceId)?.name ?? serviceId;
         const node = clusters.find(clusterId)?.nodes.get(nodeId)?.hostname ?? nodeId;
         const isRunning = hasNotEnded(task);
@@ -105,34 +120,34 @@ export const createFindTasks = ({ clusters, services, state, clock }: TaskDeps):
       .sort((a, b) => b.createdAt.getTime() - a.createdAt.getTime());
 
   return {
-    now: async (clusterId, selection) => {
+    find: async (clusterId, selection) => {
       const { kind, ref } = selection;
-      const service = kind === 'SERVICE' ? ref : kind === 'TASK' ? slotOf(ref)?.service : undefined;
-      const isKnown = (): boolean => state.readAt(clusterId).tasks !== null;
-      for (let waited = 0; ; waited += 100) {
+      const service = kind === 'SERVICE' ? ref : kind === 'TASK' ? parseSlotRef(ref)?.service : undefined;
+      const hasCachedTasks = (): boolean => state.readAt(clusterId).tasks !== null;
+      for (let waitedMs = 0; ; waitedMs += 100) {
         try {
-          // What is read is known from then on.
+          // The read updates the cached state.
           if (service !== undefined) await services.one(clusterId, service);
-          else if (!isKnown())
+          else if (!hasCachedTasks())
             throw new Failure('CLUSTER_UNREACHABLE', 'the tasks of this cluster could not be read yet');
           break;
         } catch (error) {
           if (!(error instanceof Failure)) throw error;
-          // Without a leader logs are worth most, and where the tasks are is still known.
-          if (isKnown()) break;
-          if (error.code !== 'CLUSTER_UNREACHABLE' || waited >= clock.workTimeoutMs(readWithinMs))
+          // Logs matter most when there is no leader, and the cache still knows where the tasks are.
+          if (hasCachedTasks()) break;
+          if (error.code !== 'CLUSTER_UNREACHABLE' || waitedMs >= clock.workTimeoutMs(initialReadTimeoutMs))
             throw error;
           await clock.delay(100);
         }
       }
       const tasks = select(clusterId, selection);
-      const named = state.service(clusterId, ref);
-      if (tasks === null && kind === 'TASK' && named && isInStacks(selection.stacks, named))
+      const referenced = state.service(clusterId, ref);
+      if (tasks === null && kind === 'TASK' && referenced && isInStacks(selection.stacks, referenced))
         throw new Failure('NOT_FOUND', `${ref} is a service`, `name one of its tasks, such as ${ref}.1`);
       if (tasks === null)
         throw new Failure('NOT_FOUND', `there is no ${kind.toLowerCase()} ${ref}`, hints[kind]);
-      return place(clusterId, tasks);
+      return toPlacedTasks(clusterId, tasks);
     },
-    known: (clusterId, selection) => place(clusterId, select(clusterId, selection) ?? []),
+    findCached: (clusterId, selection) => toPlacedTasks(clusterId, select(clusterId, selection) ?? []),
   };
 };

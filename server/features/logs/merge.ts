@@ -1,65 +1,71 @@
-// Lines of many tasks in one order, that of their times: old ones exactly, new ones as far as waiting a moment goes.
+// Merges the lines of many tasks by time. Past lines are ordered exactly; live lines are ordered within a
+// short buffering delay.
 import type { LogLine } from '../../../protocol/streams.ts';
 import type { Clock } from '../../../shared/clock.ts';
 import { createWakeSignal } from '../../platform/wake-signal.ts';
 
-/** What comes of one task. */
-export type Piece = {
+/** A chunk of one task's log. */
+export type LogChunk = {
   lines: readonly LogLine[];
-  /** Nothing older than what came comes after it: the others need not wait for this one. */
+  /** True once no older lines will follow, so that other tasks need not wait for this one. */
   isLive: boolean;
 };
-export type Entry<Of> = { at: string; stream: 1 | 2; text: string; of: Of };
+export type MergedLine<Origin> = { at: string; stream: 1 | 2; text: string; origin: Origin };
 
-export type Merge<Of> = {
-  add(of: Of, pieces: AsyncIterator<Piece>): void;
-  /** Lets `entries` give what it has now, or nothing. */
+export type LogMerger<Origin> = {
+  add(origin: Origin, chunks: AsyncIterator<LogChunk>): void;
+  /** Makes `entries` yield immediately, even an empty batch. */
   wake(): void;
-  /** Until all have ended and `isOpen` says that no other comes. @throws what a source throws */
-  entries(): AsyncGenerator<Entry<Of>[]>;
+  /**
+   * Yields batches until all sources have ended and `isOpen` returns false.
+   * @throws any error of a source.
+   */
+  entries(): AsyncGenerator<MergedLine<Origin>[]>;
 };
 
-type Source<Of> = {
-  of: Of;
-  pieces: AsyncIterator<Piece>;
+type Source<Origin> = {
+  origin: Origin;
+  chunks: AsyncIterator<LogChunk>;
   lines: LogLine[];
   /** The latest time in `lines`. */
   latest: string;
   state: 'past' | 'live' | 'over';
-  /** When it was asked for more; null: it is not. */
-  askedAt: number | null;
+  /** When the next chunk was requested, or null if no request is pending. */
+  requestedAt: number | null;
 };
 
-/** Of a task that has not told all of its old lines: then the others are shown without it. */
-const patienceMs = 10_000;
-/** New lines of several tasks wait so long for one another, unless there are many. */
+/** How long to wait for a task's past lines before the other tasks continue without it. */
+const backlogTimeoutMs = 10_000;
+/** Live lines of several tasks are buffered this long for ordering, unless many are already waiting. */
 const settleMs = 100;
-const many = 200;
-const maxAtOnce = 1_000;
+const settleLineThreshold = 200;
+const maxBatchSize = 1_000;
 
-/** @param late told of a task that is waited for no longer; its lines still come, out of order. */
-export const createMerge = <Of>({
+/**
+ * @param onTimeout is called for a task that is no longer waited for. Its lines still arrive, out of order.
+ */
+export const createLogMerger = <Origin>({
   clock,
   signal,
   isOpen,
-  late,
+  onTimeout,
 }: {
   clock: Clock;
   signal: AbortSignal;
   isOpen: () => boolean;
-  late: (of: Of) => void;
-}): Merge<Of> => {
-  const sources = new Set<Source<Of>>();
+  onTimeout: (origin: Origin) => void;
+}): LogMerger<Origin> => {
+  const sources = new Set<Source<Origin>>();
   const wakeSignal = createWakeSignal(clock);
-  const longestMs = clock.workTimeoutMs(patienceMs);
+  const timeoutMs = clock.workTimeoutMs(backlogTimeoutMs);
   let failure: { error: unknown } | null = null;
   let isWoken = false;
 
-  const ask = (source: Source<Of>): void => {
-    source.askedAt = clock.monotonicMs();
-    source.pieces.next().then(
+  const requestNextChunk = (source: Source<Origin>): void => {
+    source.requestedAt = clock.monotonicMs();
+    source.chunks.next().then(
       ({ done, value }) => {
-        source.askedAt = null;
+        source.requestedAt = null;
         if (done) source.state = 'over';
         else {
           if (value.isLive) source.state = 'live';
@@ -77,23 +83,23 @@ export const createMerge = <Of>({
     );
   };
 
-  /** Takes what is not later; null: all. */
-  const take = (until: string | null): Entry<Of>[] => {
-    const taken: Entry<Of>[] = [];
+  /** Removes and returns the buffered lines up to `until`, or all of them if it is null. */
+  const take = (until: string | null): MergedLine<Origin>[] => {
+    const taken: MergedLine<Origin>[] = [];
     for (const source of sources) {
-      const { of, lines } = source;
-      const isWhole = until === null || source.latest <= until;
-      const end = isWhole ? lines.length : lines.findIndex(([at]) => at > until);
-      for (const [at, stream, text] of isWhole ? lines : lines.slice(0, end))
-        taken.push({ at, stream, text, of });
-      source.lines = isWhole ? [] : lines.slice(end);
+      const { origin, lines } = source;
+      const takesAll = until === null || source.latest <= until;
+      const end = takesAll ? lines.length : lines.findIndex(([at]) => at > until);
+      for (const [at, stream, text] of takesAll ? lines : lines.slice(0, end))
+        taken.push({ at, stream, text, origin });
+      source.lines = takesAll ? [] : lines.slice(end);
     }
     return taken.sort((a, b) => (a.at < b.at ? -1 : a.at > b.at ? 1 : 0));
   };
 
   return {
-    add: (of, pieces) => {
-      sources.add({ of, pieces, lines: [], latest: '', state: 'past', askedAt: null });
+    add: (origin, chunks) => {
+      sources.add({ origin, chunks, lines: [], latest: '', state: 'past', requestedAt: null });
       wakeSignal.wake();
     },
     wake: () => {
@@ -110,30 +116,31 @@ export const createMerge = <Of>({
         for (const source of sources) {
           if (source.lines.length > 0) continue;
           if (source.state === 'over') sources.delete(source);
-          else if (source.askedAt === null) ask(source);
+          else if (source.requestedAt === null) requestNextChunk(source);
         }
-        const past = [...sources].filter(({ state }) => state === 'past');
-        const silent = past.filter(({ lines }) => lines.length === 0);
+        const readingBacklog = [...sources].filter(({ state }) => state === 'past');
+        const silent = readingBacklog.filter(({ lines }) => lines.length === 0);
         if (silent.length > 0) {
-          const since = Math.min(...silent.map(({ askedAt }) => askedAt ?? clock.monotonicMs()));
-          await wakeSignal.wait(Math.max(1, since + longestMs - clock.monotonicMs()), signal);
+          const since = Math.min(...silent.map(({ requestedAt }) => requestedAt ?? clock.monotonicMs()));
+          await wakeSignal.wait(Math.max(1, since + timeoutMs - clock.monotonicMs()), signal);
           for (const source of silent) {
-            if (source.askedAt === null || clock.monotonicMs() - source.askedAt < longestMs) continue;
+            if (source.requestedAt === null || clock.monotonicMs() - source.requestedAt < timeoutMs) continue;
             source.state = 'live';
-            late(source.of);
+            onTimeout(source.origin);
           }
           continue;
         }
-        const waiting = [...sources].reduce((sum, { lines }) => sum + lines.length, 0);
-        if (waiting === 0) {
+        const bufferedLines = [...sources].reduce((sum, { lines }) => sum + lines.length, 0);
+        if (bufferedLines === 0) {
           if (sources.size === 0 && !isOpen()) return;
           await wakeSignal.wait(60_000, signal);
           continue;
         }
-        if (past.length === 0 && sources.size > 1 && waiting < many) await clock.delay(settleMs, signal);
-        const horizon = past.map(({ latest }) => latest).sort()[0] ?? null;
+        if (readingBacklog.length === 0 && sources.size > 1 && bufferedLines < settleLineThreshold)
+          await clock.delay(settleMs, signal);
+        const horizon = readingBacklog.map(({ latest }) => latest).sort()[0] ?? null;
         const taken = take(horizon);
-        for (let at = 0; at < taken.length; at += maxAtOnce) yield taken.slice(at, at + maxAtOnce);
+        for (let at = 0; at < taken.length; at += maxBatchSize) yield taken.slice(at, at + maxBatchSize);
       }
     },
   };

@@ -1,112 +1,123 @@
-// Logs of many tasks as one: read where each ran, merged by time, and followed to the tasks that take their places.
+// Reads the logs of many tasks as one stream: from the host where each ran, merged by time, and including
+// tasks that replace them later.
 import { minWindowSize } from '../../../protocol/channel.ts';
 import type { LogPosition } from '../../../protocol/streams.ts';
 import { Failure, toFailureInfo } from '../../platform/failure.ts';
-import { type LogCursor, writeCursor } from './cursor.ts';
-import { createFindTasks, type PlacedTask, type Selection, type TaskDeps } from './find-tasks.ts';
-import { createMerge, type Entry } from './merge.ts';
-import { type LogArgs, type Notice, readTaskLog, type TaskLogDeps } from './task-log.ts';
+import { encodeLogCursor, type LogCursor } from './cursor.ts';
+import { createTaskFinder, type LogSelection, type PlacedTask, type TaskFinderDeps } from './find-tasks.ts';
+import { createLogMerger, type MergedLine } from './merge.ts';
+import { type LogArgs, type LogNotice, readTaskLog, type TaskLogDeps } from './task-log.ts';
 
-export type LogEntry = Entry<PlacedTask>;
-export type LogBatch = { lines: LogEntry[]; notices: Notice[]; cursor: string };
-export type Asked = Omit<LogArgs, 'after'> & {
+export type LogEntry = MergedLine<PlacedTask>;
+export type LogBatch = { lines: LogEntry[]; notices: LogNotice[]; cursor: string };
+export type LogQuery = Omit<LogArgs, 'after'> & {
   clusterId: string;
-  selection: Selection;
+  selection: LogSelection;
   after: LogCursor | null;
 };
 
-/** @throws Failure NOT_FOUND, TOO_MANY, and what reading through a manager throws. @param signal ends it */
-export type ReadLogs = (asked: Asked, signal: AbortSignal) => AsyncGenerator<LogBatch>;
+/**
+ * @param signal ends the stream.
+ * @throws Failure NOT_FOUND, TOO_MANY, or the failure of a read through a manager.
+ */
+export type ReadLogs = (query: LogQuery, signal: AbortSignal) => AsyncGenerator<LogBatch>;
 
-/** Held for one slow reader, of all its tasks together; and of one task. */
-const heldSize = 16 * 1024 * 1024;
-const maxWindow = 512 * 1024;
+/** The buffer limits for one slow reader: across all its tasks, and per task. */
+const maxBufferedBytes = 16 * 1024 * 1024;
+const maxWindowBytes = 512 * 1024;
 const maxTasks = 500;
-const maxOpen = 2_000;
+const maxOpenLogs = 2_000;
 
-export const createReadLogs = (deps: TaskDeps & TaskLogDeps): ReadLogs => {
+export const createReadLogs = (deps: TaskFinderDeps & TaskLogDeps): ReadLogs => {
   const { clock } = deps;
-  const findTasks = createFindTasks(deps);
-  let open = 0;
+  const taskFinder = createTaskFinder(deps);
+  let openLogCount = 0;
 
   return async function* read({ clusterId, selection, after, ...args }, signal) {
-    const ended = new AbortController();
-    const stop = (): void => ended.abort();
+    const controller = new AbortController();
+    const stop = (): void => controller.abort();
     signal.addEventListener('abort', stop, { once: true });
     if (signal.aborted) stop();
-    const began = after?.began ?? clock.now().getTime();
+    const startedAt = after?.startedAt ?? clock.now().getTime();
     const positions = new Map<string, LogPosition>(after?.positions);
-    const known = new Set<string>();
-    const told = new Set<string>();
-    let notices: Notice[] = [];
-    let opened = 0;
+    const addedTaskIds = new Set<string>();
+    const reportedNotices = new Set<string>();
+    let notices: LogNotice[] = [];
+    let openedByRequest = 0;
 
-    const tell = (notice: Notice): void => {
+    const addNotice = (notice: LogNotice): void => {
       const text = JSON.stringify(notice);
-      if (told.has(text)) return;
-      told.add(text);
+      if (reportedNotices.has(text)) return;
+      reportedNotices.add(text);
       notices.push(notice);
       merge.wake();
     };
     const follows = args.follow && selection.kind !== 'TASK';
-    const merge = createMerge<PlacedTask>({
+    const merge = createLogMerger<PlacedTask>({
       clock,
-      signal: ended.signal,
+      signal: controller.signal,
       isOpen: () => follows,
-      late: ({ node, id }) =>
-        tell({ code: 'ENGINE_TIMEOUT', message: `node ${node} does not answer`, node, taskId: id }),
+      onTimeout: ({ node, id }) =>
+        addNotice({ code: 'ENGINE_TIMEOUT', message: `node ${node} does not answer`, node, taskId: id }),
     });
-    const add = (tasks: readonly PlacedTask[]): void => {
-      const window = Math.min(maxWindow, Math.max(minWindowSize, Math.floor(heldSize / tasks.length)));
+    const addTasks = (tasks: readonly PlacedTask[]): void => {
+      const window = Math.min(
+        maxWindowBytes,
+        Math.max(minWindowSize, Math.floor(maxBufferedBytes / tasks.length)),
+      );
       for (const task of tasks) {
-        if (known.has(task.id)) continue;
-        known.add(task.id);
-        if (open >= maxOpen)
-          throw new Failure('TOO_MANY', `${maxOpen} logs are being read already`, 'end some of them first');
-        open += 1;
-        opened += 1;
-        const isNew = task.createdAt.getTime() > began;
-        const own = { ...args, after: positions.get(task.id) ?? null, ...(isNew ? { tail: null } : {}) };
-        merge.add(task, readTaskLog(deps, task, own, tell, ended.signal, window));
+        if (addedTaskIds.has(task.id)) continue;
+        addedTaskIds.add(task.id);
+        if (openLogCount >= maxOpenLogs)
+          throw new Failure(
+            'TOO_MANY',
+            `${maxOpenLogs} logs are being read already`,
+            'end some of them first',
+          );
+        openLogCount += 1;
+        openedByRequest += 1;
+        const isNew = task.createdAt.getTime() > startedAt;
+        const taskArgs = { ...args, after: positions.get(task.id) ?? null, ...(isNew ? { tail: null } : {}) };
+        merge.add(task, readTaskLog(deps, task, taskArgs, addNotice, controller.signal, window));
       }
     };
-    // As they are read for everybody: a subscriber asks no manager again and again.
-    const forget = !follows
+    // New tasks come from the shared state, so that a subscriber does not poll the managers.
+    const unsubscribe = !follows
       ? () => undefined
-      : deps.state.onChange((changed) => {
-          if (changed !== clusterId) return;
+      : deps.state.onChange((changedClusterId) => {
+          if (changedClusterId !== clusterId) return;
           try {
-            add(findTasks.known(clusterId, selection));
+            addTasks(taskFinder.findCached(clusterId, selection));
           } catch (error) {
             const { code, message } = toFailureInfo(error);
-            tell({ code, message: `new tasks are not shown: ${message}`, node: '', taskId: null });
+            addNotice({ code, message: `new tasks are not shown: ${message}`, node: '', taskId: null });
           }
         });
 
     try {
-      const tasks = await findTasks.now(clusterId, selection);
+      const tasks = await taskFinder.find(clusterId, selection);
       if (tasks.length > maxTasks)
-        tell({
+        addNotice({
           code: 'TOO_MANY',
           message: `only the newest ${maxTasks} of ${tasks.length} tasks are shown`,
           node: '',
           taskId: null,
         });
-      for (const { id } of tasks.slice(maxTasks)) known.add(id);
-      add(tasks.slice(0, maxTasks));
+      for (const { id } of tasks.slice(maxTasks)) addedTaskIds.add(id);
+      addTasks(tasks.slice(0, maxTasks));
       for await (const lines of merge.entries()) {
-        for (const { at, of } of lines) {
-          const before = positions.get(of.id);
-          positions.set(of.id, { at, count: before?.at === at ? before.count + 1 : 1 });
+        for (const { at, origin } of lines) {
+          const before = positions.get(origin.id);
+          positions.set(origin.id, { at, count: before?.at === at ? before.count + 1 : 1 });
         }
-        const batch = { lines, notices, cursor: writeCursor({ began, positions }) };
+        const batch = { lines, notices, cursor: encodeLogCursor({ startedAt, positions }) };
         notices = [];
         yield batch;
       }
-      if (notices.length > 0) yield { lines: [], notices, cursor: writeCursor({ began, positions }) };
+      if (notices.length > 0) yield { lines: [], notices, cursor: encodeLogCursor({ startedAt, positions }) };
     } finally {
-      open -= opened;
-      forget();
+      openLogCount -= openedByRequest;
+      unsubscribe();
       signal.removeEventListener('abort', stop);
       stop();
     }

@@ -1,11 +1,12 @@
-// Reading logs is recorded before anything is shown: once for each reading, however many pages and reconnections it has.
+// Writes an audit record before any log line is shown: one per read, regardless of its pages and
+// reconnections.
 
 import type { Requester } from '../../audit/actor.ts';
 import type { Audited } from '../../audit/audited.ts';
 import type { AuditTarget } from '../../audit/record.ts';
 import { Failure } from '../../platform/failure.ts';
 
-export type Access = {
+export type AuditedAccess = {
   action: string;
   clusterId: string;
   target: AuditTarget;
@@ -14,14 +15,14 @@ export type Access = {
 };
 
 export type RecordAccess = {
-  /** @throws Failure AUDIT_UNAVAILABLE: nothing may be shown. */
-  (requester: Requester, access: Access): Promise<void>;
-  /** The same, unless it was recorded in the last hour: for who goes on with a cursor. */
-  again(requester: Requester, access: Access): Promise<void>;
+  /** @throws Failure AUDIT_UNAVAILABLE, in which case nothing may be shown. */
+  (requester: Requester, access: AuditedAccess): Promise<void>;
+  /** Records the access unless it was recorded in the last hour. Used when a caller resumes from a cursor. */
+  unlessRecent(requester: Requester, access: AuditedAccess): Promise<void>;
 };
 
-const sameReadingMs = 3_600_000;
-const maxKnown = 10_000;
+const dedupeWindowMs = 3_600_000;
+const maxTrackedAccesses = 10_000;
 
 export const createRecordAccess = ({
   events,
@@ -29,12 +30,12 @@ export const createRecordAccess = ({
   clock,
   log,
 }: Pick<Audited, 'events' | 'audit' | 'clock' | 'log'>): RecordAccess => {
-  /** When each was recorded last, the oldest first. */
-  const known = new Map<string, number>();
-  const keyOf = ({ actor }: Requester, { action, clusterId, target }: Access): string =>
+  /** When each access was last recorded, oldest first. */
+  const lastRecordedAt = new Map<string, number>();
+  const toKey = ({ actor }: Requester, { action, clusterId, target }: AuditedAccess): string =>
     JSON.stringify([actor.id, action, clusterId, target.kind, target.id ?? target.name]);
 
-  const record = async (requester: Requester, access: Access): Promise<void> => {
+  const record = async (requester: Requester, access: AuditedAccess): Promise<void> => {
     const { target, ...rest } = access;
     try {
       await events.transact(async (tx, emit) => {
@@ -48,15 +49,15 @@ export const createRecordAccess = ({
         'check the server’s disk, then try again',
       );
     }
-    const key = keyOf(requester, access);
-    known.delete(key);
-    known.set(key, clock.monotonicMs());
-    const [oldest] = known.keys();
-    if (known.size > maxKnown && oldest !== undefined) known.delete(oldest);
+    const key = toKey(requester, access);
+    lastRecordedAt.delete(key);
+    lastRecordedAt.set(key, clock.monotonicMs());
+    const [oldest] = lastRecordedAt.keys();
+    if (lastRecordedAt.size > maxTrackedAccesses && oldest !== undefined) lastRecordedAt.delete(oldest);
   };
-  const again = async (requester: Requester, access: Access): Promise<void> => {
-    const at = known.get(keyOf(requester, access));
-    if (at === undefined || clock.monotonicMs() - at > sameReadingMs) await record(requester, access);
+  const unlessRecent = async (requester: Requester, access: AuditedAccess): Promise<void> => {
+    const at = lastRecordedAt.get(toKey(requester, access));
+    if (at === undefined || clock.monotonicMs() - at > dedupeWindowMs) await record(requester, access);
   };
-  return Object.assign(record, { again });
+  return Object.assign(record, { unlessRecent });
 };

@@ -1,4 +1,4 @@
-// The schema of logs.
+// The GraphQL schema for logs.
 import './schema/logs.ts';
 import './schema/queries.ts';
 import './schema/subscription.ts';

@@ -1,43 +1,48 @@
-// What a drained node waits for: somebody's word, a hook's answer, or that its engine was seen to go away.
+// Waits for a drained node's go-ahead: a user's confirmation, a hook's response, or an observed restart of
+// its engine.
 import type { Run } from '../../operations/action.ts';
 import { waitFor } from '../../operations/wait.ts';
 import { catchFailure, Failure, ignoreFailure } from '../../platform/failure.ts';
 import type { MaintenanceDeps } from './parts.ts';
-import type { Plan, Work } from './plan.ts';
+import type { MaintenancePlan, NodeMaintenance } from './plan.ts';
 import { whyNeeded } from './rule.ts';
 
-const lookEveryMs = 250;
+const pollIntervalMs = 250;
 
-/** The signs that a machine or its engine was stopped, by a read of the managers and by what its agent reported. */
-const seenAway = async (
-  { read, hosts, away }: MaintenanceDeps,
-  { clusterId }: Plan,
+/**
+ * Returns evidence that the machine or its engine was stopped, from the agent's reports or a read of the
+ * managers, or null.
+ */
+const detectRestart = async (
+  { read, hosts, engineOutages }: MaintenanceDeps,
+  { clusterId }: MaintenancePlan,
   nodeId: string,
-  work: Work,
+  work: NodeMaintenance,
 ): Promise<string | null> => {
   const host = hosts.ofMember(nodeId);
   const bootId = host?.report?.bootId ?? null;
   if (work.bootId !== null && bootId !== null && bootId !== work.bootId) return 'its machine restarted';
-  if (host && away.since(host.id, new Date(work.since))) return 'its agent reported that its engine was away';
+  if (host && engineOutages.hasOutageSince(host.id, new Date(work.since)))
+    return 'its agent reported that its engine was away';
   const state = await read.fresh(clusterId).catch(ignoreFailure);
   const node = state?.nodes.find(({ id }) => id === nodeId);
-  // After an election every node is UNKNOWN for a moment: only Down is a sign.
+  // After an election every node is briefly UNKNOWN, so only DOWN counts.
   if (node?.status.state === 'DOWN') return 'the managers saw it Down';
   if (node?.managerStatus?.reachability === 'UNREACHABLE') return 'the managers saw it unreachable';
   return null;
 };
 
 /**
- * The drain took its time, and another manager may have died meanwhile: the hook, which will stop this one, is not called
- * before quorum holds without it.
- * @returns false: cancelled.
+ * Another manager may have failed during the drain. The hook will stop this node, so it is not called until
+ * quorum holds without the node.
+ * @returns false if cancelled.
  */
-const stillSpared = async (
+const waitForSpareQuorum = async (
   { read }: MaintenanceDeps,
   run: Run,
-  { clusterId }: Plan,
+  { clusterId }: MaintenancePlan,
   nodeId: string,
-  tell: (detail: string) => void,
+  report: (detail: string) => void,
 ): Promise<boolean> => {
   await waitFor<true>(
     run,
@@ -45,16 +50,16 @@ const stillSpared = async (
       if (run.cancel.aborted) return true;
       const state = await read.fresh(clusterId).catch(catchFailure);
       if (state instanceof Failure) {
-        tell(`the hook is not called yet: ${state.message}`);
+        report(`the hook is not called yet: ${state.message}`);
         return null;
       }
       const node = state.nodes.find(({ id }) => id === nodeId);
-      const why = node ? whyNeeded(state.nodes, node) : null;
-      if (why === null) return true;
-      tell(`the hook is not called yet: ${why}`);
+      const reason = node ? whyNeeded(state.nodes, node) : null;
+      if (reason === null) return true;
+      report(`the hook is not called yet: ${reason}`);
       return null;
     },
-    { timeoutMs: Number.POSITIVE_INFINITY, intervalMs: lookEveryMs },
+    { timeoutMs: Number.POSITIVE_INFINITY, intervalMs: pollIntervalMs },
   );
   return !run.cancel.aborted;
 };
@@ -62,7 +67,7 @@ const stillSpared = async (
 const callHook = async (
   deps: MaintenanceDeps,
   run: Run,
-  plan: Plan,
+  plan: MaintenancePlan,
   nodeId: string,
   name: string,
 ): Promise<string | null> => {
@@ -77,9 +82,9 @@ const callHook = async (
     node: { id: nodeId, hostname: name, role },
     host: host && { id: host.id, name: host.name },
   };
-  const either = AbortSignal.any([run.signal, run.cancel]);
+  const signal = AbortSignal.any([run.signal, run.cancel]);
   try {
-    const status = await deps.hooks.call(hook, `${run.operation.id}:${nodeId}`, call, either);
+    const status = await deps.hooks.call(hook, `${run.operation.id}:${nodeId}`, call, signal);
     return `hook ${hook} answered ${status}`;
   } catch (error) {
     run.signal.throwIfAborted();
@@ -89,43 +94,43 @@ const callHook = async (
 };
 
 /**
- * Waits as long as it takes.
- * @returns why it goes on; null: cancelled.
+ * Waits without a timeout.
+ * @returns the reason for proceeding, or null if cancelled.
  * @throws Failure HOOK_FAILED
  */
 export const awaitGoAhead = (
   deps: MaintenanceDeps,
   run: Run,
-  plan: Plan,
+  plan: MaintenancePlan,
   nodeId: string,
-  { name, work }: { name: string; work: Work },
+  { name, work }: { name: string; work: NodeMaintenance },
 ): Promise<string | null> =>
   run.step(
     'go-ahead',
     nodeId,
-    async (tell) => {
+    async (report) => {
       if (work.wentOn) return work.wentOn.why;
       if (plan.proceed === 'NONE') return 'no go-ahead needed';
       if (plan.proceed === 'HOOK') {
-        if (!(await stillSpared(deps, run, plan, nodeId, tell))) return null;
-        tell(`hook ${plan.hook} was called for ${name}`);
+        if (!(await waitForSpareQuorum(deps, run, plan, nodeId, report))) return null;
+        report(`hook ${plan.hook} was called for ${name}`);
         return callHook(deps, run, plan, nodeId, name);
       }
-      tell(
+      report(
         plan.proceed === 'GO_AHEAD'
           ? `${name} is drained; when its maintenance is done, run: skep maintenance proceed ${name}`
           : `${name} is drained and continues after a restart of its engine, or after proceedMaintenance${run.resumed ? '; restarts while this server was down do not count' : ''}`,
       );
-      const end = await waitFor<string>(
+      const result = await waitFor<string>(
         run,
         async () => {
           if (run.cancel.aborted) return 'cancelled';
           if (work.wentOn) return work.wentOn.why;
-          return plan.proceed === 'RESTART' ? seenAway(deps, plan, nodeId, work) : null;
+          return plan.proceed === 'RESTART' ? detectRestart(deps, plan, nodeId, work) : null;
         },
-        { timeoutMs: Number.POSITIVE_INFINITY, intervalMs: lookEveryMs },
+        { timeoutMs: Number.POSITIVE_INFINITY, intervalMs: pollIntervalMs },
       );
-      return run.cancel.aborted ? null : end;
+      return run.cancel.aborted ? null : result;
     },
-    (why) => why ?? 'cancelled',
+    (reason) => reason ?? 'cancelled',
   );

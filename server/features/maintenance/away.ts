@@ -1,23 +1,23 @@
-// When engines were last seen not to answer, as their own agents report it: an engine that is started anew within a
-// second shows nowhere else.
+// Tracks when each agent last reported its engine as unreachable. An engine that restarts within a second
+// leaves no other trace.
 import { getEngineError } from '../../hosts/engine-error.ts';
 import type { Hosts } from '../../hosts/registry.ts';
 
-export type Away = {
-  /** Whether the host's agent has reported since then that its engine does not answer. */
-  since(hostId: string, moment: Date): boolean;
+export type EngineOutages = {
+  /** Whether the host's agent has reported its engine as unreachable since that time. */
+  hasOutageSince(hostId: string, time: Date): boolean;
 };
 
-/** An agent that is not connected tells nothing: the server itself, or the network, may be what was away. */
-export const createAway = (hosts: Hosts): Away => {
-  const last = new Map<string, Date>();
+/** A disconnected agent does not count, because the server or the network may have been down instead. */
+export const trackEngineOutages = (hosts: Hosts): EngineOutages => {
+  const lastOutageAt = new Map<string, Date>();
   hosts.onChange(({ id, report, lastSeenAt }, before) => {
-    // The report, not the connection, has to be new: an agent that comes back is not an engine that went away.
+    // Only a new report counts: an agent that reconnects does not imply an engine outage.
     if (report === null || report === before?.report || !lastSeenAt) return;
-    // One that only took too long was not stopped.
+    // An engine that only timed out was not stopped.
     if (getEngineError(report)?.code !== 'ENGINE_UNREACHABLE') return;
-    last.set(id, lastSeenAt);
+    lastOutageAt.set(id, lastSeenAt);
   });
-  hosts.onRemove((id) => last.delete(id));
-  return { since: (hostId, moment) => (last.get(hostId)?.getTime() ?? 0) >= moment.getTime() };
+  hosts.onRemove((id) => lastOutageAt.delete(id));
+  return { hasOutageSince: (hostId, time) => (lastOutageAt.get(hostId)?.getTime() ?? 0) >= time.getTime() };
 };

@@ -1,20 +1,21 @@
-// The HTTP hooks that the server's configuration names. A caller knows names, never addresses; nor does any record.
+// Calls the HTTP hooks from the server's configuration. Callers and records see only their names, never their
+// addresses.
 import { ProxyError } from '../../../shared/proxy.ts';
 import { Failure } from '../../platform/failure.ts';
 import { fetchWithProxy } from '../../platform/proxy-fetch.ts';
 
-/** What a hook is told. */
-export type HookCall = {
+/** The request body of a hook. */
+export type HookPayload = {
   operation: string;
   cluster: string;
   node: { id: string; hostname: string; role: string };
-  /** Its host in Skep; null: none is enrolled. */
+  /** The node's host in Skep, or null if none is enrolled. */
   host: { id: string; name: string } | null;
 };
 
-export type Hooks = ReturnType<typeof createHooks>;
+export type MaintenanceHooks = ReturnType<typeof createMaintenanceHooks>;
 
-export const createHooks = ({
+export const createMaintenanceHooks = ({
   addresses,
   timeoutSeconds,
 }: {
@@ -23,35 +24,44 @@ export const createHooks = ({
 }) => ({
   names: [...addresses.keys()],
   /**
-   * Posts the call as JSON and waits for the answer.
-   * @param key the same each time that the same call is made, also after a restart: `Idempotency-Key`.
-   * @returns the HTTP status, 2xx.
-   * @throws Failure HOOK_FAILED for any other status, no answer in time, or no connection; `signal`'s reason.
+   * Posts the payload as JSON and waits for the response.
+   * @param idempotencyKey is sent as `Idempotency-Key`, and stays the same when the call is repeated, even
+   * after a restart.
+   * @returns the 2xx HTTP status.
+   * @throws Failure HOOK_FAILED for any other status, a timeout or a connection error; the reason of `signal`
+   * if it aborts.
    */
-  call: async (name: string, key: string, call: HookCall, signal: AbortSignal): Promise<number> => {
+  call: async (
+    name: string,
+    idempotencyKey: string,
+    call: HookPayload,
+    signal: AbortSignal,
+  ): Promise<number> => {
     const address = addresses.get(name);
-    const failed = (why: string): Failure =>
+    const hookFailure = (reason: string): Failure =>
       new Failure(
         'HOOK_FAILED',
-        `hook ${name} ${why}; ${call.node.hostname} stays in drain`,
+        `hook ${name} ${reason}; ${call.node.hostname} stays in drain`,
         `check the hook, then run: skep node update --availability active ${call.node.hostname}; or start the maintenance again`,
       );
-    if (address === undefined) throw failed('is no longer in the server’s configuration');
-    const late = AbortSignal.timeout(timeoutSeconds * 1_000);
+    if (address === undefined) throw hookFailure('is no longer in the server’s configuration');
+    const timeout = AbortSignal.timeout(timeoutSeconds * 1_000);
     const response = await fetchWithProxy(address, {
       method: 'POST',
-      headers: { 'content-type': 'application/json', 'idempotency-key': key },
+      headers: { 'content-type': 'application/json', 'idempotency-key': idempotencyKey },
       body: JSON.stringify(call),
       redirect: 'manual',
-      signal: AbortSignal.any([signal, late]),
+      signal: AbortSignal.any([signal, timeout]),
     }).catch(({ cause }: Error) => {
       signal.throwIfAborted();
-      if (cause instanceof ProxyError) throw failed(`could not be reached: ${cause.message}`);
-      // Other errors may name the address.
-      throw failed(late.aborted ? `did not answer within ${timeoutSeconds} seconds` : 'could not be reached');
+      if (cause instanceof ProxyError) throw hookFailure(`could not be reached: ${cause.message}`);
+      // Other error messages may contain the address.
+      throw hookFailure(
+        timeout.aborted ? `did not answer within ${timeoutSeconds} seconds` : 'could not be reached',
+      );
     });
     await response.body?.cancel().catch(() => undefined);
-    if (!response.ok) throw failed(`answered ${response.status}`);
+    if (!response.ok) throw hookFailure(`answered ${response.status}`);
     return response.status;
   },
 });

@@ -1,5 +1,5 @@
-// One node's maintenance: drained, let go on, seen back, and given its availability back. Each phase is stored before it
-// is begun, so that after a restart it goes on in the one that it was in.
+// Maintains one node: drains it, waits for the go-ahead and its recovery, then restores its availability.
+// Each phase is stored before it starts, so that the same phase resumes after a server restart.
 
 import type { Run } from '../../operations/action.ts';
 import type { Target } from '../../operations/operation.ts';
@@ -8,73 +8,75 @@ import { computeDeadline } from '../../operations/wait.ts';
 import { setAvailability } from '../../swarm/nodes/availability.ts';
 import { awaitEmpty, restore } from '../../swarm/nodes/empty.ts';
 import { presentNodes } from '../../swarm/nodes/plan.ts';
-import { awaitBack } from './await-back.ts';
+import { waitForRecovery } from './await-back.ts';
 import { awaitGoAhead } from './await-go-ahead.ts';
 import type { MaintenanceDeps } from './parts.ts';
-import type { Phase, Plan, Work } from './plan.ts';
+import type { MaintenancePhase, MaintenancePlan, NodeMaintenance } from './plan.ts';
 
-/** What was observed of a node's beginning, and is stored before anything is done to it. */
-export type Begin = { nodeId: string; work: Work; drained: () => void };
+/** A node whose maintenance starts. Its observed state, `work`, is stored before the node is changed. */
+export type NodeStart = { nodeId: string; work: NodeMaintenance; onDrained: () => void };
 
-/** @returns false: cancelled. */
+/** @returns false if cancelled. */
 const drain = (
   deps: MaintenanceDeps,
   run: Run,
-  plan: Plan,
-  { nodeId, work, drained }: Begin,
+  plan: MaintenancePlan,
+  { nodeId, work, onDrained }: NodeStart,
 ): Promise<boolean> =>
-  run.step('drain', nodeId, async (tell) => {
+  run.step('drain', nodeId, async (report) => {
     const { clusterId } = plan;
     const [node] = presentNodes(await deps.change.readForChange(clusterId), [nodeId]);
     if (node?.availability !== 'DRAIN') await setAvailability(deps, run, clusterId, nodeId, 'DRAIN');
-    drained();
+    onDrained();
     if (work.wasDown) {
-      tell('it was Down, so its tasks already run elsewhere');
+      report('it was Down, so its tasks already run elsewhere');
       return true;
     }
     const deadline = computeDeadline(run.clock, new Date(work.since), plan.drainDeadlineSeconds);
-    const emptied = await awaitEmpty(deps, run, clusterId, nodeId, deadline, (left) => {
-      if (left > 0) tell(`${left} tasks are left`);
+    const emptied = await awaitEmpty(deps, run, clusterId, nodeId, deadline, (remaining) => {
+      if (remaining > 0) report(`${remaining} tasks are left`);
     });
     return emptied === 'EMPTY';
   });
 
 /**
- * Carries one node through its maintenance, from the phase in which it is.
- * @throws Failure DRAIN_DEADLINE, HOOK_FAILED, NOT_BACK, and what a change of a node throws: it stays in drain.
+ * Runs one node's maintenance from its current phase.
+ * @throws Failure DRAIN_DEADLINE, HOOK_FAILED, NOT_BACK, or the failure of a node update. The node then stays
+ * drained.
  */
-export const maintainOne = async (
+export const maintainNode = async (
   deps: MaintenanceDeps,
   run: Run,
-  plan: Plan,
+  plan: MaintenancePlan,
   target: Target,
-  begin: Begin,
+  start: NodeStart,
 ): Promise<void> => {
-  const { nodeId, work, drained } = begin;
-  const enter = async (phase: Phase): Promise<void> => {
+  const { nodeId, work, onDrained } = start;
+  const enterPhase = async (phase: MaintenancePhase): Promise<void> => {
     work.phase = phase;
     await run.persist();
   };
-  const giveBack = async (): Promise<void> => {
+  const cancelAndRestore = async (): Promise<void> => {
     if (work.earlier !== 'DRAIN') await restore(deps, run, plan.clusterId, nodeId, work.earlier);
     skipTarget(target, `cancelled; ${target.name} is ${work.earlier} again`);
   };
   await run.persist();
   if (work.phase === 'DRAIN') {
-    if (run.cancel.aborted || !(await drain(deps, run, plan, begin))) return giveBack();
+    if (run.cancel.aborted || !(await drain(deps, run, plan, start))) return cancelAndRestore();
     work.bootId = deps.hosts.ofMember(nodeId)?.report?.bootId ?? null;
-    await enter('GO_AHEAD');
+    await enterPhase('GO_AHEAD');
   }
-  drained();
+  onDrained();
   if (work.phase === 'GO_AHEAD') {
-    const why = await awaitGoAhead(deps, run, plan, nodeId, { name: target.name, work });
-    if (why === null) return giveBack();
-    work.wentOn ??= { at: deps.clock.now().toISOString(), why };
-    await enter('BACK');
+    const reason = await awaitGoAhead(deps, run, plan, nodeId, { name: target.name, work });
+    if (reason === null) return cancelAndRestore();
+    work.wentOn ??= { at: deps.clock.now().toISOString(), why: reason };
+    await enterPhase('BACK');
   }
   if (work.phase === 'BACK') {
-    if (!(await awaitBack(deps, run, plan, nodeId, { name: target.name, work }))) return giveBack();
-    await enter('ACTIVATE');
+    if (!(await waitForRecovery(deps, run, plan, nodeId, { name: target.name, work })))
+      return cancelAndRestore();
+    await enterPhase('ACTIVATE');
   }
   if (work.earlier === 'DRAIN') {
     run.skip('activate', nodeId, `${target.name} was already in drain`);

@@ -1,8 +1,9 @@
-// What a rolling maintenance is made with.
+// The dependencies of a rolling maintenance.
 
 import type { MembershipDeps } from '../../swarm/membership/join.ts';
 import type { DrainDeps } from '../../swarm/nodes/drain.ts';
-import type { Away } from './away.ts';
-import type { Hooks } from './hooks.ts';
+import type { EngineOutages } from './away.ts';
+import type { MaintenanceHooks } from './hooks.ts';
 
-export type MaintenanceDeps = DrainDeps & MembershipDeps & { hooks: Hooks; away: Away };
+export type MaintenanceDeps = DrainDeps &
+  MembershipDeps & { hooks: MaintenanceHooks; engineOutages: EngineOutages };

@@ -1,4 +1,5 @@
-// What a rolling maintenance is asked for, and what it keeps of each node, so that a restarted server goes on.
+// The input of a rolling maintenance, and the state that it stores per node so that it can resume after a
+// server restart.
 
 import * as z from 'zod';
 import { optional } from '../../operations/input.ts';
@@ -9,20 +10,20 @@ import { nodesInput } from '../../swarm/nodes/plan.ts';
 export const proceedKinds = ['GO_AHEAD', 'HOOK', 'RESTART', 'NONE'] as const;
 export type ProceedOn = (typeof proceedKinds)[number];
 
-export const phases = ['DRAIN', 'GO_AHEAD', 'BACK', 'ACTIVATE'] as const;
-export type Phase = (typeof phases)[number];
+export const maintenancePhases = ['DRAIN', 'GO_AHEAD', 'BACK', 'ACTIVATE'] as const;
+export type MaintenancePhase = (typeof maintenancePhases)[number];
 
-const seconds = (byDefault: number) => optional(z.number().int().min(1).max(86_400), byDefault);
+const secondsSchema = (defaultValue: number) => optional(z.number().int().min(1).max(86_400), defaultValue);
 
-const label = z.object({
+const labelSchema = z.object({
   key: z.string().min(1).max(255),
   value: optional(z.string().max(4_096), ''),
 });
 
-const selector = z
+const selectorSchema = z
   .object({
     role: z.enum(['MANAGER', 'WORKER']).nullish(),
-    labels: optional(z.array(label).max(50), []),
+    labels: optional(z.array(labelSchema).max(50), []),
     all: z.boolean().nullish(),
   })
   .refine(
@@ -33,18 +34,18 @@ const selector = z
     ({ role, labels, all }) => all !== true || (role == null && labels.length === 0),
     'cannot have all together with a role or labels',
   );
-export type Selector = z.infer<typeof selector>;
+export type NodeSelector = z.infer<typeof selectorSchema>;
 
-export const input = z
+export const maintenanceInputSchema = z
   .object({
     cluster: z.string().min(1),
     nodes: nodesInput.shape.nodes.nullish(),
-    selector: selector.nullish(),
+    selector: selectorSchema.nullish(),
     maxUnavailable: optional(z.number().int().min(1).max(100), 1),
     proceed: optional(z.enum(proceedKinds), 'GO_AHEAD'),
     hook: z.string().min(1).max(50).nullish(),
-    drainDeadlineSeconds: seconds(600),
-    backDeadlineSeconds: seconds(3_600),
+    drainDeadlineSeconds: secondsSchema(600),
+    backDeadlineSeconds: secondsSchema(3_600),
   })
   .refine(({ nodes, selector: selected }) => (nodes == null) !== (selected == null), {
     message: 'must have either nodes or a selector',
@@ -54,25 +55,28 @@ export const input = z
     message: 'is required with proceed: HOOK, and not allowed otherwise',
     path: ['hook'],
   });
-export type Input = z.infer<typeof input>;
+export type MaintenanceInput = z.infer<typeof maintenanceInputSchema>;
 
-/** One node in maintenance, or after it. Times are ISO 8601. */
-export type Work = {
-  phase: Phase;
-  /** What it gets back at the end. */
+/** The stored state of a node during or after its maintenance. Times are ISO 8601. */
+export type NodeMaintenance = {
+  phase: MaintenancePhase;
+  /** The node's previous availability, which is restored at the end. */
   earlier: Availability;
-  /** Its drain was begun then. */
+  /** When the drain started. */
   since: string;
-  /** It was found Down, so that nothing there could be waited for. */
+  /** The node was already Down, so the drain does not wait for its tasks. */
   wasDown: boolean;
   isManager: boolean;
-  /** Of its host as the wait began; another one since: the machine was restarted. */
+  /**
+   * The host's boot id when the wait for the go-ahead started. A different id means that the machine
+   * restarted.
+   */
   bootId: string | null;
-  /** When and by whom it was let go on, or was seen to go away; null: not yet. */
+  /** When and why the node proceeded: a go-ahead or an observed restart. Null while it waits. */
   wentOn: { at: string; why: string } | null;
 };
 
-export type Plan = {
+export type MaintenancePlan = {
   clusterId: string;
   nodeIds: string[];
   maxUnavailable: number;
@@ -80,8 +84,8 @@ export type Plan = {
   hook: string | null;
   drainDeadlineSeconds: number;
   backDeadlineSeconds: number;
-  /** By whom no further node is begun; null: nobody paused it. */
+  /** Who paused the maintenance and when, or null. No further node is started while it is paused. */
   paused: { at: string; by: string } | null;
-  /** By node id: those that were begun. */
-  works: Record<string, Work>;
+  /** The state of each started node, by node id. */
+  works: Record<string, NodeMaintenance>;
 };

@@ -7,9 +7,9 @@ import { mergeGuards } from '../../operations/verdict.ts';
 import { quorumNow, quorumOf } from '../../swarm/clusters/health/quorum.ts';
 import { presentNodes } from '../../swarm/nodes/plan.ts';
 import { impactOf } from '../../swarm/nodes/role-rules.ts';
-import { maintainOne } from './maintain.ts';
+import { maintainNode } from './maintain.ts';
 import type { MaintenanceDeps } from './parts.ts';
-import { input, type Plan } from './plan.ts';
+import { type MaintenancePlan, maintenanceInputSchema } from './plan.ts';
 import { isUnavailable, judgeTolerance, warnOfTolerance, whyNever } from './rule.ts';
 import { selectNodes } from './select.ts';
 import { awaitTurn, resumedTurn, type Turn } from './turn.ts';
@@ -18,7 +18,7 @@ import { awaitTurn, resumedTurn, type Turn } from './turn.ts';
  * Carries out several at once. The next turn is looked for once the node of the turn before is seen in drain, or has
  * ended: until then that one holds the lock by which no other drain of the cluster is judged on what is about to change.
  */
-const roll = async (deps: MaintenanceDeps, run: Run, plan: Plan): Promise<void> => {
+const roll = async (deps: MaintenanceDeps, run: Run, plan: MaintenancePlan): Promise<void> => {
   const works: Promise<void>[] = [];
   const tellProgress = (): void => {
     const { targets } = run.operation;
@@ -29,11 +29,13 @@ const roll = async (deps: MaintenanceDeps, run: Run, plan: Plan): Promise<void> 
   const start = ({ target, begin, release }: Turn): Promise<void> =>
     new Promise((resolve) => {
       const drained = (): void => {
-        begin.drained();
+        begin.onDrained();
         resolve();
       };
       const work = run
-        .runTarget(target, (one: Target) => maintainOne(deps, run, plan, one, { ...begin, drained }))
+        .runTarget(target, (one: Target) =>
+          maintainNode(deps, run, plan, one, { ...begin, onDrained: drained }),
+        )
         .finally(() => {
           drained();
           release();
@@ -68,7 +70,7 @@ export const rollMaintenanceAction = (deps: MaintenanceDeps) =>
   defineAction({
     name: 'rollMaintenance',
     permission: 'maintenance:run',
-    input,
+    input: maintenanceInputSchema,
     namedTargets: ({ nodes }) => (nodes ?? []).map((name) => ({ kind: 'NODE', name })),
     resolve: async (asked, requester) => selectNodes(deps, asked, requester),
     isReachable: ({ clusterId }) => deps.change.reachable(clusterId),

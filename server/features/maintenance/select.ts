@@ -6,17 +6,17 @@ import { Failure } from '../../platform/failure.ts';
 import type { ObservedNode } from '../../swarm/clusters/cluster.ts';
 import { findCluster } from '../../swarm/clusters/find.ts';
 import type { MaintenanceDeps } from './parts.ts';
-import type { Input, Plan, Selector } from './plan.ts';
+import type { MaintenanceInput, MaintenancePlan, NodeSelector } from './plan.ts';
 
-const fits = ({ role, labels }: Selector, node: ObservedNode): boolean =>
+const fits = ({ role, labels }: NodeSelector, node: ObservedNode): boolean =>
   (role == null || node.role === role) && labels.every(({ key, value }) => node.labels[key] === value);
 
 /** @throws Failure NOT_FOUND: the cluster, a node, the hook, or nothing is selected. */
 export const selectNodes = (
   { find, clusters, scopeOf, hooks }: MaintenanceDeps,
-  input: Input,
+  input: MaintenanceInput,
   requester: Requester,
-): ResolvedAction<Plan> => {
+): ResolvedAction<MaintenancePlan> => {
   const { nodes: refs, selector, hook } = input;
   const cluster = findCluster(clusters, input.cluster, scopeOf, requester);
   const nodes = refs

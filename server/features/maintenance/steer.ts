@@ -8,7 +8,7 @@ import type { Operation } from '../../operations/operation.ts';
 import type { Operations } from '../../operations/operations.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { MaintenanceDeps } from './parts.ts';
-import type { Plan, Work } from './plan.ts';
+import type { MaintenancePlan, NodeMaintenance } from './plan.ts';
 
 const permission = 'maintenance:run';
 
@@ -18,8 +18,8 @@ export type SteerDeps = Pick<MaintenanceDeps, 'find' | 'clock' | 'authorize'> & 
 };
 
 /** The plan of a rolling maintenance; of one that is open, the very one that its act goes by. */
-export const planOf = ({ action, plan }: Pick<Operation, 'action' | 'plan'>): Plan | null =>
-  action === 'rollMaintenance' && plan != null ? (plan as Plan) : null;
+export const planOf = ({ action, plan }: Pick<Operation, 'action' | 'plan'>): MaintenancePlan | null =>
+  action === 'rollMaintenance' && plan != null ? (plan as MaintenancePlan) : null;
 
 const findMaintenance = async (
   { operations, authorize }: SteerDeps,
@@ -40,7 +40,7 @@ const openMaintenance = async ({ operations }: SteerDeps, id: string): Promise<O
   return found;
 };
 
-const waits = ({ proceed, works }: Plan, id: string): boolean =>
+const waits = ({ proceed, works }: MaintenancePlan, id: string): boolean =>
   (proceed === 'GO_AHEAD' || proceed === 'RESTART') &&
   works[id]?.phase === 'GO_AHEAD' &&
   works[id]?.wentOn === null;
@@ -53,7 +53,7 @@ const steerInput = z.object({ operation: z.string().min(1) });
 const steerAction = (
   name: string,
   deps: SteerDeps,
-  change: (plan: Plan, said: { at: string; by: string }) => void,
+  change: (plan: MaintenancePlan, said: { at: string; by: string }) => void,
 ) =>
   defineAction({
     name,
@@ -76,7 +76,7 @@ const steerAction = (
         const by = run.operation.actor.name ?? run.operation.actor.id ?? 'somebody';
         await deps
           .operations()
-          .amend(id, (plan) => change(plan as Plan, { at: deps.clock.now().toISOString(), by }));
+          .amend(id, (plan) => change(plan as MaintenancePlan, { at: deps.clock.now().toISOString(), by }));
       }),
   });
 
@@ -95,7 +95,7 @@ const proceedInput = steerInput.extend({
   nodes: z.array(z.string().trim().min(1)).min(1, 'must name at least one node').max(1_000).nullish(),
 });
 
-const letGoOn = (work: Work | undefined, said: { at: string; by: string }): void => {
+const letGoOn = (work: NodeMaintenance | undefined, said: { at: string; by: string }): void => {
   if (work?.phase === 'GO_AHEAD') work.wentOn ??= { at: said.at, why: `${said.by} gave the go-ahead` };
 };
 
@@ -149,7 +149,7 @@ export const proceedMaintenanceAction = (deps: SteerDeps) =>
         await deps
           .operations()
           .amend(id, (plan) =>
-            letGoOn((plan as Plan).works[nodeId], { at: deps.clock.now().toISOString(), by }),
+            letGoOn((plan as MaintenancePlan).works[nodeId], { at: deps.clock.now().toISOString(), by }),
           );
       }),
   });

@@ -8,9 +8,9 @@ import { waitFor } from '../../operations/wait.ts';
 import { Failure } from '../../platform/failure.ts';
 import { isMember } from '../../swarm/clusters/health/quorum.ts';
 import type { NodeObservation } from '../../swarm/clusters/observe/observation.ts';
-import type { Begin } from './maintain.ts';
+import type { NodeStart } from './maintain.ts';
 import type { MaintenanceDeps } from './parts.ts';
-import type { Plan, Work } from './plan.ts';
+import type { MaintenancePlan, NodeMaintenance } from './plan.ts';
 import { inTurn, judgeTolerance, whyWait } from './rule.ts';
 
 const lookEveryMs = 500;
@@ -18,7 +18,7 @@ const lookEveryMs = 500;
 const lockMs = 2_000;
 
 /** A node whose turn it is. `release` gives its locks back. */
-export type Turn = { target: Target; begin: Begin; release: () => void };
+export type Turn = { target: Target; begin: NodeStart; release: () => void };
 
 const availabilityLock = (clusterId: string): string => `availability:${clusterId}`;
 /** While one of its managers may be stopped, nobody changes who the managers are. */
@@ -32,7 +32,13 @@ const isEnding = ({ cancel, operation }: Run): boolean =>
   cancel.aborted || operation.targets.some(({ state }) => state === 'FAILED' || state === 'UNKNOWN');
 
 /** Of one that was in work before a restart: its locks are the operation's still. */
-export const resumedTurn = async (run: Run, plan: Plan, target: Target, nodeId: string, work: Work) => {
+export const resumedTurn = async (
+  run: Run,
+  plan: MaintenancePlan,
+  target: Target,
+  nodeId: string,
+  work: NodeMaintenance,
+) => {
   const own = run.operation.locks.filter(
     (name) => name === `node:${nodeId}` || (work.isManager && name === `role:${plan.clusterId}`),
   );
@@ -41,7 +47,7 @@ export const resumedTurn = async (run: Run, plan: Plan, target: Target, nodeId: 
     run.operation.locks.filter((name) => name === availabilityLock(plan.clusterId)),
     lockMs,
   );
-  return { target, begin: { nodeId, work, drained }, release } satisfies Turn;
+  return { target, begin: { nodeId, work, onDrained: drained }, release } satisfies Turn;
 };
 
 /** Ids of the nodes that are in work. */
@@ -52,7 +58,7 @@ const working = ({ operation }: Run): ReadonlySet<string> =>
 const whyNotNow = (
   { guards }: MaintenanceDeps,
   run: Run,
-  plan: Plan,
+  plan: MaintenancePlan,
   nodes: readonly NodeObservation[],
   next: NodeObservation,
 ): string | null => {
@@ -73,7 +79,7 @@ type Look = Turn | 'END' | (string & {});
 const takeLocks = async (
   deps: MaintenanceDeps,
   run: Run,
-  plan: Plan,
+  plan: MaintenancePlan,
   next: NodeObservation,
   target: Target,
 ): Promise<Look> => {
@@ -98,7 +104,7 @@ const takeLocks = async (
       letGo();
       return why ?? 'it was paused or has ended';
     }
-    const work: Work = {
+    const work: NodeMaintenance = {
       phase: 'DRAIN',
       earlier: node.availability,
       since: deps.clock.now().toISOString(),
@@ -108,14 +114,14 @@ const takeLocks = async (
       wentOn: null,
     };
     plan.works[node.id] = work;
-    return { target, begin: { nodeId: node.id, work, drained }, release };
+    return { target, begin: { nodeId: node.id, work, onDrained: drained }, release };
   } catch (error) {
     letGo();
     throw error;
   }
 };
 
-const lookFor = async (deps: MaintenanceDeps, run: Run, plan: Plan): Promise<Look> => {
+const lookFor = async (deps: MaintenanceDeps, run: Run, plan: MaintenancePlan): Promise<Look> => {
   const pending = run.operation.targets.filter(({ state }) => state === 'PENDING');
   if (pending.length === 0 || isEnding(run)) return 'END';
   if (plan.paused) return `paused by ${plan.paused.by}; to continue, run resumeMaintenance`;
@@ -145,7 +151,11 @@ const gonePending = async (run: Run, target: Target): Promise<Look> => {
  * Waits until a further node may be taken. What it waits for stands in a step.
  * @returns null: none is left to begin, or none is to be begun any more.
  */
-export const awaitTurn = async (deps: MaintenanceDeps, run: Run, plan: Plan): Promise<Turn | null> => {
+export const awaitTurn = async (
+  deps: MaintenanceDeps,
+  run: Run,
+  plan: MaintenancePlan,
+): Promise<Turn | null> => {
   const first = await lookFor(deps, run, plan);
   if (typeof first !== 'string') return first;
   if (first === 'END') return null;

@@ -7,7 +7,7 @@ import { type Channels, channelFailure } from '../../hosts/agents/channels.ts';
 import { Failure, needsPermission } from '../../platform/failure.ts';
 import type { ClusterDeps } from '../../swarm/clusters/deps.ts';
 import { findCluster } from '../../swarm/clusters/find.ts';
-import { createFindTasks, type TaskDeps } from '../logs/find-tasks.ts';
+import { createTaskFinder, type TaskFinderDeps } from '../logs/find-tasks.ts';
 import type { RecordAccess } from '../logs/record-access.ts';
 import type { ShellRequest } from './shell-request.ts';
 
@@ -28,19 +28,19 @@ export const createOpenShell = ({
   hosts,
   recordAccess,
   ...parts
-}: TaskDeps &
+}: TaskFinderDeps &
   Pick<ClusterDeps, 'scopeOf' | 'hosts'> & {
     holders: Holders;
     channels: Channels;
     recordAccess: RecordAccess;
   }): OpenShell => {
-  const findTasks = createFindTasks(parts);
+  const findTasks = createTaskFinder(parts);
   return async (requester, { cluster, task: ref, reason, ...asked }) => {
     const { id: clusterId } = findCluster(parts.clusters, cluster, scopeOf, requester);
     const may = (permission: 'task:exec' | 'service:privileged' | 'service:engine'): boolean =>
       holders.authorize(requester.actor, permission, clusterId);
     if (!may('task:exec')) throw needsPermission('exec', 'task:exec');
-    const [task] = await findTasks.now(clusterId, {
+    const [task] = await findTasks.find(clusterId, {
       kind: 'TASK',
       ref,
       stacks: holders.stacksOf(requester.actor),

@@ -1,4 +1,4 @@
-// What a cluster was declared to be, and what differs from it now.
+// The GraphQL type for a cluster's declaration and its current drift.
 
 import { ActorRef, FailureRef } from '../../../audit/schema/record.ts';
 import { builder, guarded } from '../../../graphql/builder.ts';

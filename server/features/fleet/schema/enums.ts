@@ -1,4 +1,4 @@
-// Enums of the declared fleet.
+// GraphQL enums for fleet documents.
 import { builder } from '../../../graphql/builder.ts';
 import type { FleetKind } from '../fleet-plan.ts';
 

@@ -1,4 +1,4 @@
-// The live feed of drift.
+// The subscription for drift changes.
 
 import { builder } from '../../../graphql/builder.ts';
 import { eventOf } from '../../../graphql/event-stream.ts';
@@ -13,13 +13,13 @@ import { findNewDifferences } from '../drift.ts';
 import type { Difference } from '../fleet-plan.ts';
 import { FleetDifferenceRef } from './fleet-plan.ts';
 
-type Told = ChangeEvent & {
+type DriftEventPayload = ChangeEvent & {
   clusterId: string | null;
   of: DeclarationEventPayload;
   before: readonly Difference[];
 };
 
-const DriftEvent = builder.objectRef<Told>('DriftEvent').implement({
+const DriftEvent = builder.objectRef<DriftEventPayload>('DriftEvent').implement({
   interfaces: [ChangeEventRef],
   description:
     'ADDED: a fleet document was applied for the first time. UPDATED: the differences changed, or a document was applied again. REMOVED: the document was forgotten, or the cluster is gone.',

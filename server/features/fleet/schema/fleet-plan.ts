@@ -1,4 +1,4 @@
-// A plan of a fleet document, with its differences and steps.
+// GraphQL types for a fleet plan, its differences and its steps.
 import { builder } from '../../../graphql/builder.ts';
 import type { Difference, FleetPlan, FleetStep, UndeclaredObject } from '../fleet-plan.ts';
 import { FleetKindEnum } from './enums.ts';
@@ -77,7 +77,7 @@ export const FleetPlanRef = builder.objectRef<FleetPlan>('FleetPlan').implement(
       type: [FleetStepRef],
       description:
         'What applyFleet would do, in this order: create the cluster, join managers, join workers, set labels, activate nodes, promote, demote, networks, services, pause and drain nodes. Safety checks run only when you apply.',
-      resolve: ({ steps }) => steps.map((step, at) => ({ ...step, position: at + 1 })),
+      resolve: ({ steps }) => steps.map((step, index) => ({ ...step, position: index + 1 })),
     }),
     undeclared: t.expose('undeclared', {
       type: [FleetUndeclaredRef],

@@ -1,4 +1,4 @@
-// Mutations of declared fleets, and the operations that an apply is made of.
+// The fleet mutations, and the field that lists the child operations of an apply.
 import { builder, guarded } from '../../../graphql/builder.ts';
 import { OperationRef } from '../../../operations/schema/operation.ts';
 import { operationMutation } from '../../../operations/schema/operation-mutation.ts';

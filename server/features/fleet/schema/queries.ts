@@ -1,7 +1,7 @@
-// Queries of the declared fleet.
+// The planFleet query.
 import { builder, guarded } from '../../../graphql/builder.ts';
 import { FleetStackInput } from '../../stacks/schema/inputs.ts';
-import { readStackFiles } from '../stack-files.ts';
+import { parseStackFiles } from '../stack-files.ts';
 import { FleetPlanRef } from './fleet-plan.ts';
 
 builder.queryFields((t) => ({
@@ -25,7 +25,7 @@ builder.queryFields((t) => ({
     },
     resolve: async (_, { document: text, stacks }, { planFleet, requester }) => {
       const document = await planFleet.parse(text);
-      const files = stacks ? readStackFiles(JSON.stringify(stacks)) : null;
+      const files = stacks ? parseStackFiles(JSON.stringify(stacks)) : null;
       return planFleet.canResolveCluster(document, requester)
         ? planFleet.plan(document, requester, files)
         : null;

@@ -1,12 +1,12 @@
-// Lines of logs, and how it is said whose are meant.
+// GraphQL types for log lines, and the arguments that select whose logs are read.
 import { type Arg, builder } from '../../../graphql/builder.ts';
 import type { Context } from '../../../graphql/context.ts';
 import { Failure } from '../../../platform/failure.ts';
 import { findCluster, listClustersInScope } from '../../../swarm/clusters/find.ts';
-import type { PlacedTask, Selection } from '../find-tasks.ts';
-import type { Asked, LogEntry } from '../read-logs.ts';
-import type { Access } from '../record-access.ts';
-import type { Notice } from '../task-log.ts';
+import type { LogSelection, PlacedTask } from '../find-tasks.ts';
+import type { LogEntry, LogQuery } from '../read-logs.ts';
+import type { AuditedAccess } from '../record-access.ts';
+import type { LogNotice } from '../task-log.ts';
 
 const StreamEnum = builder.enumType('LogStream', {
   description: 'A task with a terminal writes everything to STDOUT.',
@@ -34,11 +34,11 @@ export const LogLineRef = builder.objectRef<LogEntry>('LogLine').implement({
       description:
         'As written, without the end of line. It can hold control characters; bytes that are not UTF-8 are replaced. Lines over 2 MiB are split.',
     }),
-    task: t.field({ type: LogTaskRef, resolve: ({ of }) => of }),
+    task: t.field({ type: LogTaskRef, resolve: ({ origin }) => origin }),
   }),
 });
 
-export const LogNoticeRef = builder.objectRef<Notice>('LogNotice').implement({
+export const LogNoticeRef = builder.objectRef<LogNotice>('LogNotice').implement({
   description: 'Why lines are missing, for example because a node does not answer.',
   fields: (t) => ({
     code: t.exposeString('code', {
@@ -49,8 +49,8 @@ export const LogNoticeRef = builder.objectRef<Notice>('LogNotice').implement({
   }),
 });
 
-/** Exactly one of the four is given. */
-export const selectionArgs = (arg: Arg) => ({
+/** Exactly one of `service`, `task`, `stack` and `node` must be set. */
+export const logSelectionArgs = (arg: Arg) => ({
   cluster: arg.id({ required: true }),
   service: arg.string({ description: 'Id or exact name.' }),
   task: arg.string({
@@ -66,7 +66,7 @@ export const selectionArgs = (arg: Arg) => ({
   }),
 });
 
-type Given = {
+type SelectionArgs = {
   cluster: string;
   service?: string | null | undefined;
   task?: string | null | undefined;
@@ -78,41 +78,41 @@ type Given = {
   details?: boolean | null | undefined;
 };
 
-const longestText = 1_000;
-/** As the engine writes times. */
-const momentOf = (date: Date | null | undefined): string | null =>
+const maxContainsLength = 1_000;
+/** Formats a time as the engine does, with nanoseconds. */
+const toEngineTimestamp = (date: Date | null | undefined): string | null =>
   date ? `${date.toISOString().slice(0, 23)}000000Z` : null;
 
-/** Whether the caller sees the cluster. */
-export const isVisible = ({ clusters, scopeOf, requester }: Context, cluster: string): boolean =>
+/** Whether the cluster is in the caller's scope. */
+export const isClusterVisible = ({ clusters, scopeOf, requester }: Context, cluster: string): boolean =>
   listClustersInScope(clusters, scopeOf(requester)).some(({ id }) => id === cluster);
 
 /** @throws Failure NOT_FOUND, AMBIGUOUS_REFERENCE, BAD_USER_INPUT, FORBIDDEN */
-export const askedOf = (
+export const toLogQuery = (
   context: Context,
-  given: Given,
-): { asked: Omit<Asked, 'after' | 'tail' | 'follow'>; access: Access } => {
+  args: SelectionArgs,
+): { query: Omit<LogQuery, 'after' | 'tail' | 'follow'>; access: AuditedAccess } => {
   const { clusters, scopeOf, requester, findNodes, holders } = context;
-  const { id: clusterId } = findCluster(clusters, given.cluster, scopeOf, requester);
-  const { service, task, stack, node, contains } = given;
-  const named = Object.entries({ service, task, stack, node }).filter(([, ref]) => ref != null);
-  const [[kind, ref] = ['', ''], second] = named;
+  const { id: clusterId } = findCluster(clusters, args.cluster, scopeOf, requester);
+  const { service, task, stack, node, contains } = args;
+  const selectors = Object.entries({ service, task, stack, node }).filter(([, ref]) => ref != null);
+  const [[kind, ref] = ['', ''], second] = selectors;
   if (!ref || second) throw new Failure('BAD_USER_INPUT', 'name one service, task, stack or node');
-  if ((contains?.length ?? 0) > longestText)
-    throw new Failure('BAD_USER_INPUT', `contains has more than ${longestText} characters`);
-  const selection: Selection = {
-    kind: kind.toUpperCase() as Selection['kind'],
+  if ((contains?.length ?? 0) > maxContainsLength)
+    throw new Failure('BAD_USER_INPUT', `contains has more than ${maxContainsLength} characters`);
+  const selection: LogSelection = {
+    kind: kind.toUpperCase() as LogSelection['kind'],
     ref: kind === 'node' ? findNodes.one(ref, clusterId, requester).node.id : ref,
     stacks: holders.stacksOf(requester.actor),
   };
   return {
-    asked: {
+    query: {
       clusterId,
       selection,
-      since: momentOf(given.since),
-      until: momentOf(given.until),
+      since: toEngineTimestamp(args.since),
+      until: toEngineTimestamp(args.until),
       contains: contains || null,
-      details: given.details ?? false,
+      details: args.details ?? false,
     },
     access: { action: 'readLogs', clusterId, target: { kind: selection.kind, id: null, name: ref } },
   };

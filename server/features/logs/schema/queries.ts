@@ -1,12 +1,12 @@
-// The query for past lines, a page at a time from the newest back.
+// The query for past log lines, paginated from newest to oldest.
 import { builder, guarded } from '../../../graphql/builder.ts';
 import { pageSize } from '../../../graphql/pagination.ts';
 import { Failure } from '../../../platform/failure.ts';
 import type { LogEntry } from '../read-logs.ts';
-import type { Notice } from '../task-log.ts';
-import { askedOf, isVisible, LogLineRef, LogNoticeRef, selectionArgs } from './logs.ts';
+import type { LogNotice } from '../task-log.ts';
+import { isClusterVisible, LogLineRef, LogNoticeRef, logSelectionArgs, toLogQuery } from './logs.ts';
 
-type Page = { lines: readonly LogEntry[]; notices: readonly Notice[]; before: string | null };
+type Page = { lines: readonly LogEntry[]; notices: readonly LogNotice[]; before: string | null };
 
 const LogPage = builder.objectRef<Page>('LogPage').implement({
   description: 'Past lines in the order of their times.',
@@ -20,7 +20,7 @@ const LogPage = builder.objectRef<Page>('LogPage').implement({
   }),
 });
 
-const isMoment = (text: string): boolean => /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{9}Z$/.test(text);
+const isEngineTimestamp = (text: string): boolean => /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{9}Z$/.test(text);
 
 builder.queryField('logs', (t) =>
   t.field({
@@ -32,36 +32,39 @@ builder.queryField('logs', (t) =>
     ),
     extensions: { cost: 500 },
     args: {
-      ...selectionArgs(t.arg),
+      ...logSelectionArgs(t.arg),
       last: t.arg.int({ defaultValue: 200 }),
       before: t.arg.string({ description: 'Only lines before those of this page.' }),
     },
-    resolve: async (_, { last, before, ...given }, context): Promise<Page | null> => {
-      if (!isVisible(context, given.cluster)) return null;
+    resolve: async (_, { last, before, ...args }, context): Promise<Page | null> => {
+      if (!isClusterVisible(context, args.cluster)) return null;
       const size = pageSize('last', last ?? 200, 1_000);
-      if (before != null && !isMoment(before))
+      if (before != null && !isEngineTimestamp(before))
         throw new Failure('BAD_USER_INPUT', 'this cursor does not belong to logs', 'use before from a page');
-      const { asked, access } = askedOf(context, given);
-      await (before == null ? context.recordAccess : context.recordAccess.again)(context.requester, access);
-      const until = [asked.until, before].filter((at) => at != null).sort()[0] ?? null;
-      const wanted = { ...asked, until, tail: size, follow: false, after: null };
+      const { query, access } = toLogQuery(context, args);
+      await (before == null ? context.recordAccess : context.recordAccess.unlessRecent)(
+        context.requester,
+        access,
+      );
+      const until = [query.until, before].filter((at) => at != null).sort()[0] ?? null;
+      const pageQuery = { ...query, until, tail: size, follow: false, after: null };
       let lines: LogEntry[] = [];
-      const notices: Notice[] = [];
+      const notices: LogNotice[] = [];
       let isFull = false;
-      for await (const batch of context.readLogs(wanted, new AbortController().signal)) {
+      for await (const batch of context.readLogs(pageQuery, new AbortController().signal)) {
         notices.push(...batch.notices);
         lines.push(...batch.lines);
         isFull ||= lines.length >= size;
-        if (lines.length > 10 * size) lines = newest(lines, size);
+        if (lines.length > 10 * size) lines = takeNewest(lines, size);
       }
-      lines = newest(lines, size);
+      lines = takeNewest(lines, size);
       return { lines, notices, before: isFull ? (lines[0]?.at ?? null) : null };
     },
   }),
 );
 
-/** Lines of one time stay together: the next page ends before it. */
-const newest = (lines: LogEntry[], size: number): LogEntry[] => {
+/** Lines with the same timestamp stay on one page, because the next page ends before that timestamp. */
+const takeNewest = (lines: LogEntry[], size: number): LogEntry[] => {
   let from = Math.max(0, lines.length - size);
   while (from > 0 && lines[from - 1]?.at === lines[from]?.at) from -= 1;
   return lines.slice(from);

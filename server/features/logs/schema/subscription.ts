@@ -1,12 +1,13 @@
-// The subscription for lines as they are written, or for many past ones: as fast as the subscriber takes them.
+// The subscription for live log lines or large ranges of past ones. It sends only as fast as the subscriber
+// reads.
 
 import { onAccessEnd } from '../../../graphql/access-end.ts';
 import { builder, guarded } from '../../../graphql/builder.ts';
 import type { Context } from '../../../graphql/context.ts';
 import { Failure } from '../../../platform/failure.ts';
-import { readCursor } from '../cursor.ts';
-import type { Asked, LogBatch } from '../read-logs.ts';
-import { askedOf, isVisible, LogLineRef, LogNoticeRef, selectionArgs } from './logs.ts';
+import { decodeLogCursor } from '../cursor.ts';
+import type { LogBatch, LogQuery } from '../read-logs.ts';
+import { isClusterVisible, LogLineRef, LogNoticeRef, logSelectionArgs, toLogQuery } from './logs.ts';
 
 const LogBatchRef = builder.objectRef<LogBatch>('LogBatch').implement({
   description: 'Lines that came together, at most 1,000.',
@@ -17,32 +18,39 @@ const LogBatchRef = builder.objectRef<LogBatch>('LogBatch').implement({
   }),
 });
 
-/** A failure is the last item: why there is no more. Null: the caller sees no such cluster. */
+/**
+ * A failure is the last item and explains why the stream ended. Null means that the cluster is not visible to
+ * the caller.
+ */
 type Item = LogBatch | Failure | null;
 
-async function* nothing(): AsyncGenerator<Item> {
+async function* yieldNull(): AsyncGenerator<Item> {
   yield null;
 }
 
-async function* read(context: Context, asked: Asked, ended: AbortController): AsyncGenerator<Item> {
+async function* streamBatches(
+  context: Context,
+  query: LogQuery,
+  controller: AbortController,
+): AsyncGenerator<Item> {
   const { holders, requester } = context;
-  let isOver = false;
-  const forget = onAccessEnd(context, context, () => {
-    isOver = true;
-    ended.abort();
+  let hasAccessEnded = false;
+  const unsubscribe = onAccessEnd(context, context, () => {
+    hasAccessEnded = true;
+    controller.abort();
   });
   try {
-    for await (const batch of context.readLogs(asked, ended.signal)) {
-      if (!holders.authorize(requester.actor, 'log:read', asked.clusterId))
+    for await (const batch of context.readLogs(query, controller.signal)) {
+      if (!holders.authorize(requester.actor, 'log:read', query.clusterId))
         throw new Failure('FORBIDDEN', 'you no longer have the permission log:read', 'ask an admin');
       yield batch;
     }
-    if (isOver) yield new Failure('UNAUTHENTICATED', 'the key or session has ended', 'sign in again');
+    if (hasAccessEnded) yield new Failure('UNAUTHENTICATED', 'the key or session has ended', 'sign in again');
   } catch (error) {
     if (!(error instanceof Failure)) throw error;
     yield error;
   } finally {
-    forget();
+    unsubscribe();
   }
 }
 
@@ -55,27 +63,27 @@ builder.subscriptionField('logLines', (t) =>
       'Lines of a service, task, stack or node, merged by time, many per message: first past ones, then new ones as they are written, also of tasks that start later. Reading continues after a lost connection to an agent; notices name nodes that do not answer. Each reading is recorded in the audit log. Null if the cluster does not exist or you may not see it.',
     ),
     args: {
-      ...selectionArgs(t.arg),
+      ...logSelectionArgs(t.arg),
       tail: t.arg.int({ description: 'Number of past lines of each task. Default: all.' }),
       follow: t.arg.boolean({ description: 'Continue with new lines. Default true.' }),
       after: t.arg.string({ description: 'Cursor of a batch. `tail` does not apply again.' }),
     },
-    subscribe: async (_, { tail, follow, after, ...given }, context: Context) => {
-      if (!isVisible(context, given.cluster)) return nothing();
+    subscribe: async (_, { tail, follow, after, ...args }, context: Context) => {
+      if (!isClusterVisible(context, args.cluster)) return yieldNull();
       if (tail != null && (tail < 0 || tail > 1_000_000))
         throw new Failure('BAD_USER_INPUT', 'tail must be between 0 and 1,000,000', 'leave it out for all');
-      const { asked, access } = askedOf(context, given);
-      const cursor = after ? readCursor(after) : null;
-      await (cursor ? context.recordAccess.again : context.recordAccess)(context.requester, access);
-      const ended = new AbortController();
-      const items = read(
+      const { query, access } = toLogQuery(context, args);
+      const cursor = after ? decodeLogCursor(after) : null;
+      await (cursor ? context.recordAccess.unlessRecent : context.recordAccess)(context.requester, access);
+      const controller = new AbortController();
+      const items = streamBatches(
         context,
-        { ...asked, tail: tail ?? null, follow: follow ?? true, after: cursor },
-        ended,
+        { ...query, tail: tail ?? null, follow: follow ?? true, after: cursor },
+        controller,
       );
-      // A generator's own return() waits for the item that it is waiting for.
+      // Abort first, because a generator's return() waits for the pending next().
       const end = (): Promise<IteratorResult<Item>> => {
-        ended.abort();
+        controller.abort();
         return items.return(undefined);
       };
       const iterator: AsyncIterableIterator<Item> = {

@@ -1,6 +1,6 @@
 // Enums of rolling maintenance.
 import { builder } from '../../../graphql/builder.ts';
-import { phases, proceedKinds } from '../plan.ts';
+import { maintenancePhases, proceedKinds } from '../plan.ts';
 
 export const ProceedOnEnum = builder.enumType('ProceedOn', {
   description:
@@ -10,5 +10,5 @@ export const ProceedOnEnum = builder.enumType('ProceedOn', {
 export const MaintenancePhaseEnum = builder.enumType('MaintenancePhase', {
   description:
     'DRAIN: its tasks move away. GO_AHEAD: it waits for you, the hook or a restart. BACK: Skep waits until host and node are back. ACTIVATE: it gets its earlier availability back. More values may be added.',
-  values: phases,
+  values: maintenancePhases,
 });

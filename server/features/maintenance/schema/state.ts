@@ -2,11 +2,11 @@
 import { builder, guarded } from '../../../graphql/builder.ts';
 import { OperationRef } from '../../../operations/schema/operation.ts';
 import { AvailabilityEnum } from '../../../swarm/nodes/schema/enums.ts';
-import type { Plan, Work } from '../plan.ts';
+import type { MaintenancePlan, NodeMaintenance } from '../plan.ts';
 import { planOf } from '../steer.ts';
 import { MaintenancePhaseEnum } from './enums.ts';
 
-const MaintenanceNode = builder.objectRef<Work & { id: string }>('MaintenanceNode').implement({
+const MaintenanceNode = builder.objectRef<NodeMaintenance & { id: string }>('MaintenanceNode').implement({
   description: 'A node whose maintenance has begun. The operation’s `targets` show its result.',
   fields: (t) => ({
     id: t.exposeID('id', { description: 'Id of the node.' }),
@@ -23,7 +23,7 @@ const MaintenanceNode = builder.objectRef<Work & { id: string }>('MaintenanceNod
   }),
 });
 
-const MaintenanceRef = builder.objectRef<Plan>('Maintenance').implement({
+const MaintenanceRef = builder.objectRef<MaintenancePlan>('Maintenance').implement({
   description: 'Progress of a rolling maintenance. Survives a restart of the server.',
   fields: (t) => ({
     maxUnavailable: t.exposeInt('maxUnavailable'),

@@ -31,9 +31,9 @@ const engine = {
 } as unknown as Engine;
 
 /** As GET /services shows what the agent writes for it. */
-const serviceOf = async ({ wanted }: ServiceEntry): Promise<Service> => {
-  const Mode = wanted.mode === 'GLOBAL' ? { Global: {} } : { Replicated: { Replicas: 1 } };
-  const Spec = withChange({ Name: 'web', Mode }, await withReferences(engine, changeOf(wanted)));
+const serviceOf = async ({ desired }: ServiceEntry): Promise<Service> => {
+  const Mode = desired.mode === 'GLOBAL' ? { Global: {} } : { Replicated: { Replicas: 1 } };
+  const Spec = withChange({ Name: 'web', Mode }, await withReferences(engine, changeOf(desired)));
   const at = '2026-01-01T00:00:00Z';
   return engineService.parse({ ID: 's', Version: { Index: 1 }, CreatedAt: at, UpdatedAt: at, Spec });
 };

@@ -173,7 +173,7 @@ describe('a fleet document', () => {
       updateConfig: { order: 'STOP_FIRST', failureAction: 'ROLLBACK' },
       networks: ['backend'],
     });
-    expect(services[0]?.wanted).toMatchObject({ mode: null, command: null, replicas: 2 });
+    expect(services[0]?.desired).toMatchObject({ mode: null, command: null, replicas: 2 });
   });
 
   it('may be JSON, and says the same', () => {
