@@ -50,7 +50,7 @@ export const ActionDialog = ({
   /** Whether the fields in `children` are filled in. */
   isComplete?: boolean;
   /** Derives a safer alternative from the dry run's result. */
-  getAlternative?: (verdict: LiveOperation) => SaferAlternative | null;
+  getAlternative?: (dryRun: LiveOperation) => SaferAlternative | null;
   /** Called after the operation has started and the dialog has closed. */
   onStart?: (operation: LiveOperation) => void;
   onClose: () => void;
@@ -59,7 +59,7 @@ export const ActionDialog = ({
   const [confirmation, setConfirmation] = useState('');
   const [overridden, setOverridden] = useState<Guard[]>([]);
   /** The latest dry run result, with the key of the input that produced it. */
-  const [lastDryRun, setLastDryRun] = useState<{ key: string; verdict: LiveOperation } | null>(null);
+  const [lastDryRun, setLastDryRun] = useState<{ key: string; dryRun: LiveOperation } | null>(null);
   const [errors, setErrors] = useState<readonly ApiError[]>([]);
   const [isBusy, setBusy] = useState(false);
   /** Why the form could not be submitted. */
@@ -78,8 +78,8 @@ export const ActionDialog = ({
     const timer = setTimeout(async () => {
       try {
         const { key } = latestAction.current;
-        const verdict = await latestAction.current.run({ dryRun: true });
-        if (!isStale) setLastDryRun({ key, verdict });
+        const dryRun = await latestAction.current.run({ dryRun: true });
+        if (!isStale) setLastDryRun({ key, dryRun });
       } catch (error) {
         if (isStale) return;
         setLastDryRun(null);
@@ -93,16 +93,16 @@ export const ActionDialog = ({
   }, [action.key, isComplete, permissionError]);
 
   // A stale result stays visible until the new one arrives, but does not allow submitting.
-  const displayedDryRun = lastDryRun?.verdict ?? null;
-  const verdict = lastDryRun?.key === action.key ? lastDryRun.verdict : null;
-  const isChecking = permissionError === null && isComplete && verdict === null && errors.length === 0;
+  const displayedDryRun = lastDryRun?.dryRun ?? null;
+  const dryRun = lastDryRun?.key === action.key ? lastDryRun.dryRun : null;
+  const isChecking = permissionError === null && isComplete && dryRun === null && errors.length === 0;
   const findSubmitError = (): string | null => {
     if (permissionError !== null) return permissionError;
     if (!isComplete) return 'Fill in the fields above first.';
-    if (verdict === null) return 'Skep could not check what this does.';
-    const isAllowed = verdict.state === 'SUCCEEDED';
-    if (!isAllowed && !isOverridable(verdict)) return 'This is not possible now.';
-    if (!isAllowed && !verdict.guards.every(({ guard }) => overridden.includes(guard)))
+    if (dryRun === null) return 'Skep could not check what this does.';
+    const isAllowed = dryRun.state === 'SUCCEEDED';
+    if (!isAllowed && !isOverridable(dryRun)) return 'This is not possible now.';
+    if (!isAllowed && !dryRun.guards.every(({ guard }) => overridden.includes(guard)))
       return 'Confirm the warnings first.';
     return action.confirm && confirmation !== action.confirm ? `Type ${action.confirm} to confirm.` : null;
   };
@@ -182,7 +182,7 @@ export const ActionDialog = ({
           <Button
             type="submit"
             look="main"
-            isRisky={Boolean(action.confirm) || Boolean(verdict?.guards.length)}
+            isRisky={Boolean(action.confirm) || Boolean(dryRun?.guards.length)}
             isBusy={isBusy || isChecking}
           >
             {action.title}

@@ -3,7 +3,7 @@ import { useEffect } from 'react';
 import { Link } from 'wouter';
 import { isFinal } from '../../../shared/operation-states.ts';
 import { OperationProgressDocument } from '../../generated/documents.ts';
-import { actionText, capital } from '../activity/verbs.ts';
+import { capitalize, describeAction } from '../activity/verbs.ts';
 import { useLiveQuery } from '../live/live.tsx';
 import type { LiveOperation } from '../live/store.ts';
 import { showMessage } from '../ui/message.tsx';
@@ -22,10 +22,10 @@ export const OperationMessage = ({ operation: started }: { operation: LiveOperat
   }, [state]);
   const text =
     state === 'SUCCEEDED'
-      ? `${capital(actionText(action, targets, 'done'))}.`
+      ? `${capitalize(describeAction(action, targets, 'done'))}.`
       : hasEnded
-        ? `Could not ${actionText(action, targets, 'base')}: ${failure?.message ?? 'it was cancelled'}.`
-        : `${capital(actionText(action, targets, 'doing'))}${
+        ? `Could not ${describeAction(action, targets, 'base')}: ${failure?.message ?? 'it was cancelled'}.`
+        : `${capitalize(describeAction(action, targets, 'doing'))}${
             progress ? `: ${progress.done} of ${progress.total} ${progress.unit}` : ' …'
           }`;
   return (

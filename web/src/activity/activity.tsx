@@ -15,14 +15,14 @@ import { Page } from '../ui/page.tsx';
 import { useAddressPart } from '../ui/use-address-part.ts';
 import { ActiveOperationRow, AuditRecordRow } from './history-row.tsx';
 import { describeRecord } from './rows.tsx';
-import { type HistoryRecord, useHistory } from './use-history.ts';
+import { type AuditRecord, useAuditLog } from './use-history.ts';
 import { VerifyDialog } from './verify-dialog.tsx';
 
 type RecordGroup = {
   id: string;
   title: string;
   phases?: readonly AuditPhase[];
-  includes?: (record: HistoryRecord) => boolean;
+  includes?: (record: AuditRecord) => boolean;
 };
 
 /** Signing in and out changes nothing, so those records appear in the Access group. */
@@ -55,7 +55,7 @@ const toAuditFilter = (search: URLSearchParams, { phases }: RecordGroup): AuditF
   };
 };
 
-const getSearchText = (record: HistoryRecord): string =>
+const getSearchText = (record: AuditRecord): string =>
   [
     ...[record.actor.name, describeRecord(record), record.reason, record.action],
     ...record.targets.map(({ name }) => name),
@@ -79,7 +79,7 @@ export default () => {
   const checkPermission = usePermission();
   const openDialog = useDialog();
   const group = groups.find(({ id }) => id === groupId) ?? defaultGroup;
-  const { records, end, errors, isReading, more, reload } = useHistory(toAuditFilter(search, group));
+  const { records, nextCursor, errors, isLoading, more, reload } = useAuditLog(toAuditFilter(search, group));
   const running = useLiveQuery(
     RunningDocument,
     { cluster: search.get('cluster') },
@@ -91,8 +91,8 @@ export default () => {
       (group.includes?.(record) ?? true) && (text.trim() === '' || matches(getSearchText(record), text)),
   );
   useEffect(() => {
-    if (!isReading && visibleRecords.length < minVisibleRows && records.length < maxAutoLoadedRecords) more();
-  }, [isReading, visibleRecords.length, records.length, more]);
+    if (!isLoading && visibleRecords.length < minVisibleRows && records.length < maxAutoLoadedRecords) more();
+  }, [isLoading, visibleRecords.length, records.length, more]);
   const activeOperations = isSearching || search.has('target') ? [] : (running.data?.operations.edges ?? []);
   const activeFilters = filterParams.filter((name) => name !== 'cluster' && search.has(name));
   const oldest = records.at(-1);
@@ -170,13 +170,13 @@ export default () => {
           );
         })}
       </div>
-      {isReading && records.length === 0 && <Loading what="the history" />}
-      {!isReading && visibleRecords.length === 0 && errors.length === 0 && (
+      {isLoading && records.length === 0 && <Loading what="the history" />}
+      {!isLoading && visibleRecords.length === 0 && errors.length === 0 && (
         <Empty title={isSearching ? 'Nothing matches' : 'Nothing was done yet'} />
       )}
-      {end !== null && (
+      {nextCursor !== null && (
         <p className="more">
-          <Button onClick={more} isBusy={isReading}>
+          <Button onClick={more} isBusy={isLoading}>
             {isSearching ? 'Search further back' : 'Show more'}
           </Button>{' '}
           {isSearching && oldest && (

@@ -8,9 +8,9 @@ import { duration } from '../ui/words.ts';
 import { BeforeAfter } from './before-after.tsx';
 import { describeRecord } from './rows.tsx';
 import { formatActor } from './sentence.ts';
-import { mayUndo, UndoButton } from './undo.tsx';
-import type { HistoryRecord } from './use-history.ts';
-import { actionText, capital } from './verbs.ts';
+import { canUndo, UndoButton } from './undo.tsx';
+import type { AuditRecord } from './use-history.ts';
+import { capitalize, describeAction } from './verbs.ts';
 
 const ExpandableRow = ({
   at,
@@ -55,16 +55,16 @@ const outcomeStates: Readonly<Record<string, readonly [StateName, string]>> = {
   UNRESOLVED: ['warn', 'Unknown'],
 };
 
-const RecordState = ({ record: { phase, outcome } }: { record: HistoryRecord }) => {
+const RecordState = ({ record: { phase, outcome } }: { record: AuditRecord }) => {
   const [is, text] = outcomeStates[outcome ?? ''] ?? [];
   if (is) return <State is={is}>{text}</State>;
   if (phase === 'DENIED') return <State is="off">Denied</State>;
   return <span className="quiet">{phase === 'OBSERVED' ? 'Seen' : 'Done'}</span>;
 };
 
-export const AuditRecordRow = ({ record }: { record: HistoryRecord }) => {
+export const AuditRecordRow = ({ record }: { record: AuditRecord }) => {
   const { seq, at, reason, actor, outcome, failure, operationId, durationMs } = record;
-  const summary = capital(describeRecord({ ...record, failure: null }));
+  const summary = capitalize(describeRecord({ ...record, failure: null }));
   const hasExecuted = outcome === 'SUCCEEDED' || outcome === 'FAILED';
   return (
     <ExpandableRow
@@ -82,7 +82,7 @@ export const AuditRecordRow = ({ record }: { record: HistoryRecord }) => {
       )}
       <BeforeAfter done={record} />
       <div className="acts">
-        {hasExecuted && operationId && mayUndo(record) && (
+        {hasExecuted && operationId && canUndo(record) && (
           <UndoButton
             id={operationId}
             what={`This undoes what ${formatActor(actor)} did: ${describeRecord(record)}.`}
@@ -103,7 +103,7 @@ export const ActiveOperationRow = ({ running }: { running: RunningOperationParts
     <ExpandableRow
       id={id}
       at={startedAt}
-      summary={capital(actionText(action, targets, 'doing'))}
+      summary={capitalize(describeAction(action, targets, 'doing'))}
       reason={reason}
       actorLabel={formatActor(actor)}
       state={<State is="busy">{progress ? `${progress.done} of ${progress.total}` : 'In progress'}</State>}

@@ -6,7 +6,7 @@ import { Strip } from '../ui/notice.tsx';
 import { Progress } from '../ui/progress.tsx';
 import { formatActor } from './sentence.ts';
 import { StopButton } from './stop.tsx';
-import { actionText, capital } from './verbs.ts';
+import { capitalize, describeAction } from './verbs.ts';
 
 type Target = RunningOperationPartsFragment['targets'][number];
 
@@ -28,7 +28,7 @@ export const formatStartedBy = ({ actor, reason }: RunningOperationPartsFragment
 
 export const ActiveOperationBanner = ({ operation }: { operation: RunningOperationPartsFragment }) => {
   const { id, action, targets, progress } = operation;
-  const summary = capital(actionText(action, targets, 'doing'));
+  const summary = capitalize(describeAction(action, targets, 'doing'));
   return (
     <Strip
       title={progress ? `${summary}: ${progress.done} of ${progress.total} ${progress.unit}` : summary}

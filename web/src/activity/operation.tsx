@@ -18,8 +18,8 @@ import { BeforeAfter } from './before-after.tsx';
 import { ChangeRow } from './rows.tsx';
 import { describeChanges, formatActor } from './sentence.ts';
 import { StopButton } from './stop.tsx';
-import { mayUndo, UndoButton } from './undo.tsx';
-import { actionText, capital } from './verbs.ts';
+import { canUndo, UndoButton } from './undo.tsx';
+import { capitalize, describeAction } from './verbs.ts';
 
 type Operation = NonNullable<OperationPageQuery['operation']>;
 
@@ -39,10 +39,10 @@ export const formatOperationTitle = ({
   state,
   targets,
 }: Pick<Operation, 'action' | 'state' | 'targets'>): string => {
-  if (state === 'SUCCEEDED') return capital(actionText(action, targets, 'done'));
+  if (state === 'SUCCEEDED') return capitalize(describeAction(action, targets, 'done'));
   return isFinal(state)
-    ? `Tried to ${actionText(action, targets, 'base')}`
-    : capital(actionText(action, targets, 'doing'));
+    ? `Tried to ${describeAction(action, targets, 'base')}`
+    : capitalize(describeAction(action, targets, 'doing'));
 };
 
 /**
@@ -75,7 +75,7 @@ const Steps = ({ operation: { action, steps, targets } }: { operation: Operation
               at={endedAt ?? startedAt}
               end={<State is={toStateName(state)}>{words(state)}</State>}
             >
-              {capital(stepWords(name))}
+              {capitalize(stepWords(name))}
               {subject && !name.endsWith(`:${subject}`) && ` ${subject}`}
               {detail && (
                 <StepDetail detail={detail} childOperationId={state === 'FAILED' ? null : childOperationId} />
@@ -91,10 +91,10 @@ const Steps = ({ operation: { action, steps, targets } }: { operation: Operation
 const OperationButtons = ({ operation }: { operation: Operation }) => {
   const { id, action, targets, state, actor } = operation;
   if (isFinal(state))
-    return mayUndo(operation) && (state === 'SUCCEEDED' || state === 'FAILED') ? (
+    return canUndo(operation) && (state === 'SUCCEEDED' || state === 'FAILED') ? (
       <UndoButton
         id={id}
-        what={`This undoes what ${formatActor(actor)} did: ${actionText(action, targets, 'done')}.`}
+        what={`This undoes what ${formatActor(actor)} did: ${describeAction(action, targets, 'done')}.`}
       />
     ) : null;
   return <StopButton operation={operation} />;
@@ -109,7 +109,7 @@ const OperationChanges = ({ id }: { id: string }) => {
   return (
     <Section
       title="What changed"
-      text={outcome && capital(describeChanges(outcome))}
+      text={outcome && capitalize(describeChanges(outcome))}
       end={records.map(({ seq }) => (
         <span key={seq}>
           {' '}
@@ -150,7 +150,7 @@ export const OperationPage = ({ id }: { id: string }) => {
       path={path}
       text={
         <>
-          <State is={toStateName(state)}>{capital(words(state))}</State>
+          <State is={toStateName(state)}>{capitalize(words(state))}</State>
           {progress && `, ${progress.done} of ${progress.total} ${progress.unit}`}. By {formatActor(actor)},{' '}
           <When at={startedAt} />
           {durationMs !== null && `, took ${duration(durationMs)}`}

@@ -5,7 +5,7 @@ import type { AuditRecordPartsFragment, RunningOperationPartsFragment } from '..
 import { State } from '../ui/state.tsx';
 import { When } from '../ui/time.tsx';
 import { describeChanges, formatActor } from './sentence.ts';
-import { actionText } from './verbs.ts';
+import { describeAction } from './verbs.ts';
 
 export const ChangeRow = ({
   at,
@@ -40,7 +40,7 @@ export const RunningRow = ({ running }: { running: RunningOperationPartsFragment
       reason={reason}
       end={<State is="busy">{progress ? `${progress.done} of ${progress.total}` : 'In progress'}</State>}
     >
-      {formatActor(actor)} is <Link href={`/activity/${id}`}>{actionText(action, targets, 'doing')}</Link>
+      {formatActor(actor)} is <Link href={`/activity/${id}`}>{describeAction(action, targets, 'doing')}</Link>
     </ChangeRow>
   );
 };
@@ -51,7 +51,7 @@ const lowercaseFirst = (text: string): string => text.charAt(0).toLowerCase() + 
 export const describeRecord = (record: AuditRecordPartsFragment): string => {
   const { action, targets, outcome, failure } = record;
   if (outcome === null || outcome === 'SUCCEEDED') return describeChanges(record);
-  return `tried to ${actionText(action, targets, 'base')}${failure ? `, but ${lowercaseFirst(failure.message)}` : ''}`;
+  return `tried to ${describeAction(action, targets, 'base')}${failure ? `, but ${lowercaseFirst(failure.message)}` : ''}`;
 };
 
 export const CompletedRow = ({ record }: { record: AuditRecordPartsFragment }) => {

@@ -1,6 +1,6 @@
 // Describes an action's changes in prose, without field names: `removed the label disk=ssd from w-1 and w-2`.
 import { list, plural } from '../ui/words.ts';
-import { actionText, targetNames } from './verbs.ts';
+import { describeAction, formatTargetNames } from './verbs.ts';
 
 type Target = { kind: string; id: string | null; name: string };
 export type Change = { path: string; old: unknown; new: unknown };
@@ -50,7 +50,7 @@ const describeLabelChanges = (fieldChanges: readonly FieldChange[]): string[] =>
     );
     const byNames = new Map<string, string[]>();
     for (const [label, targets] of byLabel) {
-      const names = targetNames(targets);
+      const names = formatTargetNames(targets);
       byNames.set(names, [...(byNames.get(names) ?? []), label]);
     }
     return [...byNames].map(
@@ -76,7 +76,7 @@ const describeLabelChanges = (fieldChanges: readonly FieldChange[]): string[] =>
         ({ field, old, new: newValue }) =>
           `changed the label ${field.slice('labels.'.length)} from ${String(old)} to ${String(newValue)} on `,
       ),
-    ].map(([text, targets]) => text + targetNames(targets)),
+    ].map(([text, targets]) => text + formatTargetNames(targets)),
   ];
 };
 
@@ -111,12 +111,12 @@ const describeValueChange = (change: FieldChange): string | null => {
 export const describeChanges = (completed: CompletedAction): string => {
   const fieldChanges = toFieldChanges(completed);
   const values = [...groupTargetsByText(fieldChanges, describeValueChange)].map(([text, targets]) =>
-    text.replace('{}', () => targetNames(targets)),
+    text.replace('{}', () => formatTargetNames(targets)),
   );
   const phrases = [...values, ...describeLabelChanges(fieldChanges)];
   return phrases.length > 0 && phrases.length < 3
     ? phrases.join(' and ')
-    : actionText(completed.action, completed.targets, 'done');
+    : describeAction(completed.action, completed.targets, 'done');
 };
 
 /** Returns the actor's display name. Docker does not report who made a change through other tools. */

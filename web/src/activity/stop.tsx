@@ -6,7 +6,7 @@ import { useAsk } from '../live/live.tsx';
 import { usePermission } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
-import { actionText } from './verbs.ts';
+import { describeAction } from './verbs.ts';
 
 export const StopButton = ({
   operation: { id, action, targets },
@@ -21,7 +21,7 @@ export const StopButton = ({
     { id },
     {
       title: 'Stop',
-      subject: actionText(action, targets, 'doing'),
+      subject: describeAction(action, targets, 'doing'),
       meaning: 'Skep stops at the next safe point and restores what it can.',
       permission: 'operation:cancel',
     },

@@ -1,4 +1,4 @@
-// Undoing an action: what comes back, and what does not.
+// The button and dialog that undo an operation. The dialog lists what is restored and what is not.
 import { useState } from 'react';
 import { UndoOperationDocument } from '../../generated/documents.ts';
 import type { Action } from '../actions/action.ts';
@@ -9,13 +9,21 @@ import { Button } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
 import { Mark } from '../ui/state.tsx';
 
-/** Whose changes can be undone. */
-const kinds: ReadonlySet<string> = new Set(['NODE', 'SERVICE', 'NETWORK', 'STACK', 'CLUSTER']);
+/** The kinds of targets whose changes can be undone. */
+const undoableKinds: ReadonlySet<string> = new Set(['NODE', 'SERVICE', 'NETWORK', 'STACK', 'CLUSTER']);
 
-export const mayUndo = ({ targets }: { targets: readonly { kind: string }[] }): boolean =>
-  targets.some(({ kind }) => kinds.has(kind));
+export const canUndo = ({ targets }: { targets: readonly { kind: string }[] }): boolean =>
+  targets.some(({ kind }) => undoableKinds.has(kind));
 
-const Lines = ({ title, lines, is }: { title: string; lines: readonly string[]; is: 'done' | 'warn' }) =>
+const PlanSection = ({
+  title,
+  lines,
+  is,
+}: {
+  title: string;
+  lines: readonly string[];
+  is: 'done' | 'warn';
+}) =>
   lines.length > 0 && (
     <div>
       <h3>{title}</h3>
@@ -30,7 +38,15 @@ const Lines = ({ title, lines, is }: { title: string; lines: readonly string[]; 
     </div>
   );
 
-const UndoDialog = ({ id, what, onClose }: { id: string; what: string; onClose: () => void }) => {
+const UndoDialog = ({
+  id,
+  description,
+  onClose,
+}: {
+  id: string;
+  description: string;
+  onClose: () => void;
+}) => {
   const ask = useAsk();
   const [plan, setPlan] = useState<{ restored: readonly string[]; notRestored: readonly string[] } | null>(
     null,
@@ -38,12 +54,12 @@ const UndoDialog = ({ id, what, onClose }: { id: string; what: string; onClose: 
   const action: Action = {
     title: 'Undo',
     subject: 'this',
-    meaning: what,
+    meaning: description,
     permission: 'operation:undo',
     key: id,
-    run: async (asked) => {
-      const { undoOperation } = await ask(UndoOperationDocument, { input: { id, ...asked } });
-      if (asked.dryRun) setPlan(undoOperation);
+    run: async (args) => {
+      const { undoOperation } = await ask(UndoOperationDocument, { input: { id, ...args } });
+      if (args.dryRun) setPlan(undoOperation);
       return undoOperation.operation;
     },
   };
@@ -51,23 +67,23 @@ const UndoDialog = ({ id, what, onClose }: { id: string; what: string; onClose: 
     <ActionDialog action={action} onClose={onClose}>
       {plan && (
         <>
-          <Lines title="Comes back" lines={plan.restored} is="done" />
-          <Lines title="Does not come back" lines={plan.notRestored} is="warn" />
+          <PlanSection title="Comes back" lines={plan.restored} is="done" />
+          <PlanSection title="Does not come back" lines={plan.notRestored} is="warn" />
         </>
       )}
     </ActionDialog>
   );
 };
 
-/** @param what what it undoes, as a sentence */
-export const UndoButton = ({ id, what }: { id: string; what: string }) => {
-  const open = useDialog();
-  const whyNot = usePermission()('operation:undo');
+/** @param description a sentence that describes what is undone. */
+export const UndoButton = ({ id, description }: { id: string; description: string }) => {
+  const openDialog = useDialog();
+  const permissionError = usePermission()('operation:undo');
   return (
     <Button
       icon="undo"
-      whyNot={whyNot}
-      onClick={() => open((close) => <UndoDialog id={id} what={what} onClose={close} />)}
+      whyNot={permissionError}
+      onClick={() => openDialog((close) => <UndoDialog id={id} description={description} onClose={close} />)}
     >
       Undo this
     </Button>

@@ -1,74 +1,82 @@
-// The history, newest first, page after page. New records appear at the top by themselves.
+// Loads the audit log page by page, newest first. New records are prepended automatically.
 import { useCallback, useEffect, useRef, useState } from 'react';
 import { type AuditFilter, HistoryDocument, type HistoryQuery } from '../../generated/documents.ts';
 import { useLive } from '../live/live.tsx';
 import { type ApiError, request } from '../live/transport.ts';
 
-export type HistoryRecord = HistoryQuery['auditLog']['edges'][number]['node'];
+export type AuditRecord = HistoryQuery['auditLog']['edges'][number]['node'];
 
-type Seen = {
-  records: readonly HistoryRecord[];
-  /** Where the next page begins; null: there is none. */
-  end: string | null;
+type AuditLogState = {
+  records: readonly AuditRecord[];
+  /** The cursor of the next page, or null if there is none. */
+  nextCursor: string | null;
   errors: readonly ApiError[];
-  isReading: boolean;
+  isLoading: boolean;
 };
 
-const nothing: Seen = { records: [], end: null, errors: [], isReading: true };
+const initialState: AuditLogState = { records: [], nextCursor: null, errors: [], isLoading: true };
 
-/** Milliseconds that events are gathered for. */
-const gatherMs = 300;
+/** The debounce delay between an audit event and the refetch. */
+const debounceMs = 300;
 
-export const useHistory = (filter: AuditFilter): Seen & { more: () => void; reload: () => void } => {
-  const [seen, setSeen] = useState<Seen>(nothing);
+export const useAuditLog = (
+  filter: AuditFilter,
+): AuditLogState & { more: () => void; reload: () => void } => {
+  const [state, setState] = useState<AuditLogState>(initialState);
   const key = JSON.stringify(filter);
-  /** Answers to an earlier filter are thrown away. */
-  const current = useRef(key);
-  current.current = key;
-  const read = useCallback(
-    async (after: string | null, merge: (known: Seen, page: Seen) => Seen): Promise<void> => {
-      setSeen((known) => ({ ...known, isReading: true }));
+  /** Responses for an earlier filter are discarded. */
+  const currentKey = useRef(key);
+  currentKey.current = key;
+  const fetchPage = useCallback(
+    async (
+      after: string | null,
+      merge: (previous: AuditLogState, page: AuditLogState) => AuditLogState,
+    ): Promise<void> => {
+      setState((previous) => ({ ...previous, isLoading: true }));
       const { data, errors } = await request(HistoryDocument, {
         filter: JSON.parse(key) as AuditFilter,
         after,
       });
-      if (current.current !== key) return;
+      if (currentKey.current !== key) return;
       const page = data?.auditLog;
-      if (!page) return setSeen((known) => ({ ...known, errors, isReading: false }));
+      if (!page) return setState((previous) => ({ ...previous, errors, isLoading: false }));
       const { hasNextPage, endCursor } = page.pageInfo;
       const records = page.edges.map(({ node }) => node);
       const next = { records, end: hasNextPage ? endCursor : null, errors, isReading: false };
-      setSeen((known) => merge(known, next));
+      setState((previous) => merge(previous, next));
     },
     [key],
   );
-  const reload = useCallback(() => void read(null, (_, page) => page), [read]);
+  const reload = useCallback(() => void fetchPage(null, (_, page) => page), [fetchPage]);
   useEffect(() => {
-    setSeen(nothing);
+    setState(initialState);
     reload();
   }, [reload]);
   const tick = useLive(({ ticks }) => ticks.audit);
-  const first = useRef(tick);
+  const handledTick = useRef(tick);
   useEffect(() => {
-    if (first.current === tick) return;
+    if (handledTick.current === tick) return;
     const timer = setTimeout(() => {
-      first.current = tick;
-      void read(null, (known, page) => {
-        const newest = known.records[0]?.seq ?? 0;
-        const fresh = page.records.filter(({ seq }) => seq > newest);
-        // More came than one page holds.
-        if (fresh.length === page.records.length) return page;
-        return { ...known, records: [...fresh, ...known.records], errors: [], isReading: false };
+      handledTick.current = tick;
+      void fetchPage(null, (previous, page) => {
+        const newestSeq = previous.records[0]?.seq ?? 0;
+        const newRecords = page.records.filter(({ seq }) => seq > newestSeq);
+        // There may be more new records than fit on one page, so the page replaces the list.
+        if (newRecords.length === page.records.length) return page;
+        return { ...previous, records: [...newRecords, ...previous.records], errors: [], isLoading: false };
       });
-    }, gatherMs);
+    }, debounceMs);
     return () => clearTimeout(timer);
-  }, [tick, read]);
+  }, [tick, fetchPage]);
   const more = useCallback(() => {
-    if (seen.end === null || seen.isReading) return;
-    void read(seen.end, (known, page) => {
-      const oldest = known.records.at(-1)?.seq ?? Number.POSITIVE_INFINITY;
-      return { ...page, records: [...known.records, ...page.records.filter(({ seq }) => seq < oldest)] };
+    if (state.nextCursor === null || state.isLoading) return;
+    void fetchPage(state.nextCursor, (previous, page) => {
+      const oldestSeq = previous.records.at(-1)?.seq ?? Number.POSITIVE_INFINITY;
+      return {
+        ...page,
+        records: [...previous.records, ...page.records.filter(({ seq }) => seq < oldestSeq)],
+      };
     });
-  }, [read, seen.end, seen.isReading]);
-  return { ...seen, more, reload };
+  }, [fetchPage, state.nextCursor, state.isLoading]);
+  return { ...state, more, reload };
 };

@@ -1,7 +1,10 @@
-// Actions in words: `Draining w-1`, `Drained w-1`, `platform drained w-1`.
+// Describes actions in prose: `Draining w-1`, `Drained w-1`, `platform drained w-1`.
 import { names, words } from '../ui/words.ts';
 
-/** Infinitive, present participle, past; then what follows the names, or a text with `{}` for them. */
+/**
+ * The infinitive, present participle and past tense, then an optional object in which `{}` stands for the
+ * target names.
+ */
 type Verb = readonly [base: string, doing: string, done: string, what?: string];
 
 const verbs: Readonly<Record<string, Verb>> = {
@@ -76,7 +79,7 @@ const verbs: Readonly<Record<string, Verb>> = {
   updateNodeLabels: ['change', 'changing', 'changed', 'the labels of {}'],
   updateService: ['update', 'updating', 'updated'],
   updateWebhook: ['change', 'changing', 'changed', 'the webhook {}'],
-  // Seen by Skep, not done through it.
+  // Events that Skep observed but that were not run as operations.
   auditContradicted: ['contradict', 'contradicting', 'contradicted', 'the history'],
   auditSealed: ['sign', 'signing', 'signed', 'old parts of the history'],
   authenticate: ['connect', 'connecting', 'connected', ''],
@@ -102,48 +105,48 @@ const verbs: Readonly<Record<string, Verb>> = {
   webhookDisabled: ['switch off', 'switching off', 'switched off', 'the webhook {}'],
 };
 
-/** `networkAdded`, `serviceChanged` and the like. */
-const observed = { Added: 'created', Changed: 'changed', Removed: 'removed' } as const;
-const ofObject = /^(service|network|secret|config)(Added|Changed|Removed)$/;
+/** Verbs for observed changes such as `networkAdded` and `serviceChanged`. */
+const observedVerbs = { Added: 'created', Changed: 'changed', Removed: 'removed' } as const;
+const objectChangePattern = /^(service|network|secret|config)(Added|Changed|Removed)$/;
 
-/** What a group of targets is called when there are many. */
-const things: Readonly<Record<string, string>> = { API_KEY: 'key', JOIN_TOKEN: 'join token' };
+/** The noun used to count targets of a kind, where it differs from the kind's name. */
+const kindLabels: Readonly<Record<string, string>> = { API_KEY: 'key', JOIN_TOKEN: 'join token' };
 
 type Target = { kind: string; name: string };
 
-/** The names, or how many there are. */
-export const targetNames = (targets: readonly Target[]): string => {
-  // Others, such as the enrolment of a host, only explain the first.
+/** Lists the targets' names, or their count if there are many. */
+export const formatTargetNames = (targets: readonly Target[]): string => {
+  // Targets of other kinds, such as a host's enrolment, only add context to the first.
   const kind = targets[0]?.kind ?? 'NODE';
   return names(
     targets.filter((target) => target.kind === kind).map(({ name }) => name),
-    things[kind] ?? words(kind),
+    kindLabels[kind] ?? words(kind),
   );
 };
 
-const ofStack = /^(deploy|rollback|remove)Stack$/;
+const stackActionPattern = /^(deploy|rollback|remove)Stack$/;
 
-/** `shop`, of `shop_web` and `shop_default`. */
-export const stackOf = (targets: readonly Target[]): string => {
+/** Returns the stack target's name, or else the common prefix: `shop` for `shop_web` and `shop_default`. */
+export const inferStackName = (targets: readonly Target[]): string => {
   const [first, ...others] = targets.map(({ name }) => name);
   const stack = targets.find(({ kind }) => kind === 'STACK')?.name;
   if (stack !== undefined || first === undefined) return stack ?? 'a stack';
   let length = first.length;
   for (const name of others) while (!name.startsWith(first.slice(0, length))) length -= 1;
-  return first.slice(0, Math.max(0, first.lastIndexOf('_', length - 1))) || targetNames(targets);
+  return first.slice(0, Math.max(0, first.lastIndexOf('_', length - 1))) || formatTargetNames(targets);
 };
 
-export type Tense = 'base' | 'doing' | 'done';
+export type VerbTense = 'base' | 'doing' | 'done';
 
-/** `drained w-1`. An action that it does not know is told by its name. */
-export const actionText = (action: string, targets: readonly Target[], tense: Tense): string => {
-  const [, object, change] = ofObject.exec(action) ?? [];
+/** Returns text such as `drained w-1`. An unknown action is described by its name. */
+export const describeAction = (action: string, targets: readonly Target[], tense: VerbTense): string => {
+  const [, object, change] = objectChangePattern.exec(action) ?? [];
   if (object !== undefined)
-    return `${observed[change as keyof typeof observed]} the ${object} ${targetNames(targets)}`;
-  const [base, doing, done, what = '{}'] = verbs[action] ?? ['run', 'running', 'ran', `${action} on {}`];
+    return `${observedVerbs[change as keyof typeof observedVerbs]} the ${object} ${formatTargetNames(targets)}`;
+  const [base, doing, done, template = '{}'] = verbs[action] ?? ['run', 'running', 'ran', `${action} on {}`];
   const verb = { base, doing, done }[tense];
-  const names = ofStack.test(action) ? stackOf(targets) : targetNames(targets);
-  return `${verb} ${what.replace('{}', () => names)}`.trim();
+  const names = stackActionPattern.test(action) ? inferStackName(targets) : formatTargetNames(targets);
+  return `${verb} ${template.replace('{}', () => names)}`.trim();
 };
 
-export const capital = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
+export const capitalize = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);

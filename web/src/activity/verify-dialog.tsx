@@ -1,4 +1,5 @@
-// Whether the history is complete and unchanged. The server reads all of it, so only on request.
+// A dialog that verifies that the audit log is complete and unchanged. The server reads the entire log, so
+// this runs only on request.
 import { useEffect, useState } from 'react';
 import { VerifyAuditDocument, type VerifyAuditQuery } from '../../generated/documents.ts';
 import { useAsk } from '../live/live.tsx';
@@ -9,9 +10,13 @@ import { Errors } from '../ui/notice.tsx';
 import { Mark, State } from '../ui/state.tsx';
 import { plural } from '../ui/words.ts';
 
-type Verified = VerifyAuditQuery['verifyAudit'];
+type Verification = VerifyAuditQuery['verifyAudit'];
 
-const Result = ({ result: { ok, checked, signedHeads, fault, head, witnesses } }: { result: Verified }) => (
+const VerificationResult = ({
+  result: { ok, checked, signedHeads, fault, head, witnesses },
+}: {
+  result: Verification;
+}) => (
   <div className="checks" data-verified={ok}>
     <div className="check">
       <Mark is={ok ? 'done' : 'bad'} />
@@ -41,7 +46,7 @@ const Result = ({ result: { ok, checked, signedHeads, fault, head, witnesses } }
 
 export const VerifyDialog = ({ onClose }: { onClose: () => void }) => {
   const ask = useAsk();
-  const [result, setResult] = useState<Verified | null>(null);
+  const [result, setResult] = useState<Verification | null>(null);
   const [errors, setErrors] = useState<readonly ApiError[]>([]);
   useEffect(() => {
     const verify = async (): Promise<void> => {
@@ -62,7 +67,11 @@ export const VerifyDialog = ({ onClose }: { onClose: () => void }) => {
       foot={<Button onClick={onClose}>Close</Button>}
     >
       <Errors errors={errors} />
-      {result ? <Result result={result} /> : errors.length === 0 && <State is="busy">Checking</State>}
+      {result ? (
+        <VerificationResult result={result} />
+      ) : (
+        errors.length === 0 && <State is="busy">Checking</State>
+      )}
     </Dialog>
   );
 };

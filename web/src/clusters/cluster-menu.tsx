@@ -1,4 +1,4 @@
-// What can be done with a whole cluster.
+// The menu of actions on a cluster, with their dialogs.
 
 import { useState } from 'react';
 import {
@@ -8,18 +8,18 @@ import {
 } from '../../generated/documents.ts';
 import { createAction } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
-import type { ClusterSeen } from '../frame/situation.tsx';
+import type { ClusterSummary } from '../frame/situation.tsx';
 import { useAsk } from '../live/live.tsx';
 import { usePermission } from '../session/viewer.tsx';
 import { useDialog } from '../ui/dialog.tsx';
 import { Choice, TextField } from '../ui/field.tsx';
 import { Menu } from '../ui/menu.tsx';
 import { JoinCommandDialog } from './join-command-dialog.tsx';
-import { type Role, roles } from './roles.ts';
+import { type Role, roleChoices } from './roles.ts';
 
-type Props = { cluster: ClusterSeen; onClose: () => void };
+type ClusterDialogProps = { cluster: ClusterSummary; onClose: () => void };
 
-export const AdoptDialog = ({ cluster: { id, name }, onClose }: Props) => {
+export const AdoptDialog = ({ cluster: { id, name }, onClose }: ClusterDialogProps) => {
   const action = createAction(
     useAsk(),
     AdoptClusterDocument,
@@ -35,12 +35,12 @@ export const AdoptDialog = ({ cluster: { id, name }, onClose }: Props) => {
   return <ActionDialog action={action} onClose={onClose} />;
 };
 
-const RenameDialog = ({ cluster: { id, name }, onClose }: Props) => {
-  const [next, setNext] = useState(name);
+const RenameDialog = ({ cluster: { id, name }, onClose }: ClusterDialogProps) => {
+  const [newName, setNewName] = useState(name);
   const action = createAction(
     useAsk(),
     RenameClusterDocument,
-    { cluster: id, name: next.trim() },
+    { cluster: id, name: newName.trim() },
     {
       title: 'Rename',
       subject: name,
@@ -48,15 +48,15 @@ const RenameDialog = ({ cluster: { id, name }, onClose }: Props) => {
       permission: 'cluster:update',
     },
   );
-  const isComplete = next.trim() !== '' && next.trim() !== name;
+  const isComplete = newName.trim() !== '' && newName.trim() !== name;
   return (
     <ActionDialog action={action} onClose={onClose} isComplete={isComplete}>
-      <TextField label="Name" value={next} onChange={setNext} required data-focus />
+      <TextField label="Name" value={newName} onChange={setNewName} required data-focus />
     </ActionDialog>
   );
 };
 
-const RotateTokenDialog = ({ cluster: { id, name }, onClose }: Props) => {
+const RotateTokenDialog = ({ cluster: { id, name }, onClose }: ClusterDialogProps) => {
   const [role, setRole] = useState<Role>('WORKER');
   const action = createAction(
     useAsk(),
@@ -71,27 +71,27 @@ const RotateTokenDialog = ({ cluster: { id, name }, onClose }: Props) => {
   );
   return (
     <ActionDialog action={action} onClose={onClose}>
-      <Choice label="Role" value={role} choices={roles} onChange={setRole} />
+      <Choice label="Role" value={role} choices={roleChoices} onChange={setRole} />
     </ActionDialog>
   );
 };
 
-const acts = [
+const menuActions = [
   { title: 'Show join command', permission: 'secret:reveal', Content: JoinCommandDialog },
   { title: 'Rotate join token', permission: 'secret:rotate', Content: RotateTokenDialog },
   { title: 'Rename', permission: 'cluster:update', Content: RenameDialog },
 ];
 
-export const ClusterMenu = ({ cluster }: { cluster: ClusterSeen }) => {
-  const permission = usePermission();
-  const open = useDialog();
+export const ClusterMenu = ({ cluster }: { cluster: ClusterSummary }) => {
+  const checkPermission = usePermission();
+  const openDialog = useDialog();
   return (
     <Menu
       label={`Actions for ${cluster.name}`}
-      items={acts.map(({ title, permission: needed, Content }) => ({
+      items={menuActions.map(({ title, permission: requiredPermission, Content }) => ({
         title,
-        whyNot: permission(needed),
-        onChoose: () => open((close) => <Content cluster={cluster} onClose={close} />),
+        whyNot: checkPermission(requiredPermission),
+        onChoose: () => openDialog((close) => <Content cluster={cluster} onClose={close} />),
       }))}
     />
   );

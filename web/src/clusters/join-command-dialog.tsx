@@ -1,7 +1,8 @@
-// `docker swarm join …` for a machine without an agent. Reading the token is recorded.
+// Shows the `docker swarm join …` command for a machine without an agent. Revealing the token is recorded in
+// the audit log.
 import { useState } from 'react';
 import { JoinTokensDocument, RevealJoinTokenDocument } from '../../generated/documents.ts';
-import type { ClusterSeen } from '../frame/situation.tsx';
+import type { ClusterSummary } from '../frame/situation.tsx';
 import { useAsk, useLiveQuery } from '../live/live.tsx';
 import { type ApiError, RequestError } from '../live/transport.ts';
 import { Button } from '../ui/button.tsx';
@@ -10,17 +11,17 @@ import { Choice, ReasonField } from '../ui/field.tsx';
 import { Errors } from '../ui/notice.tsx';
 import { Paste } from '../ui/paste.tsx';
 import { Span } from '../ui/time.tsx';
-import { type Role, roles } from './roles.ts';
+import { type Role, roleChoices } from './roles.ts';
 
-export const JoinCommandDialog = ({ cluster, onClose }: { cluster: ClusterSeen; onClose: () => void }) => {
+export const JoinCommandDialog = ({ cluster, onClose }: { cluster: ClusterSummary; onClose: () => void }) => {
   const ask = useAsk();
   const [role, setRole] = useState<Role>('WORKER');
   const [reason, setReason] = useState('');
   const [command, setCommand] = useState<string | null>(null);
   const [errors, setErrors] = useState<readonly ApiError[]>([]);
   const { data } = useLiveQuery(JoinTokensDocument, { cluster: cluster.id }, { topics: [] });
-  const token = data?.cluster?.joinTokens.find((each) => each.role === role);
-  const read = async (): Promise<void> => {
+  const token = data?.cluster?.joinTokens.find((joinToken) => joinToken.role === role);
+  const revealCommand = async (): Promise<void> => {
     try {
       const { revealJoinToken } = await ask(RevealJoinTokenDocument, {
         input: { cluster: cluster.id, role, reason },
@@ -37,7 +38,7 @@ export const JoinCommandDialog = ({ cluster, onClose }: { cluster: ClusterSeen; 
     <Dialog
       title={`Join command for ${cluster.name}`}
       text="For machines without an agent. Anyone who has this command can join until you rotate the token."
-      onSubmit={() => void read()}
+      onSubmit={() => void revealCommand()}
       onClose={onClose}
       foot={
         <>
@@ -53,7 +54,7 @@ export const JoinCommandDialog = ({ cluster, onClose }: { cluster: ClusterSeen; 
       <Choice
         label="Role"
         value={role}
-        choices={roles}
+        choices={roleChoices}
         onChange={(next) => {
           setRole(next);
           setCommand(null);

@@ -1,9 +1,9 @@
-// The two roles that a host may join as.
+// The roles in which a host can join a swarm.
 import type { NodeRole } from '../../generated/documents.ts';
 
 export type Role = NodeRole;
 
-export const roles: readonly (readonly [Role, string])[] = [
+export const roleChoices: readonly (readonly [Role, string])[] = [
   ['WORKER', 'Worker'],
   ['MANAGER', 'Manager'],
 ];

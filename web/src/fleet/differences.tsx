@@ -1,18 +1,18 @@
-// What is expected beside what is.
+// A table that compares the values declared in a fleet document with the actual ones.
 import type { FleetDifferenceFieldsFragment } from '../../generated/documents.ts';
 import { type Column, Table } from '../ui/table.tsx';
 import { words } from '../ui/words.ts';
 
-type Row = FleetDifferenceFieldsFragment & { key: string };
+type DifferenceRow = FleetDifferenceFieldsFragment & { key: string };
 
-const shown = (value: unknown, none: string) =>
+const renderValue = (value: unknown, placeholder: string) =>
   value === null || value === undefined ? (
-    <span className="quiet">{none}</span>
+    <span className="quiet">{placeholder}</span>
   ) : (
     <code>{typeof value === 'string' ? value : JSON.stringify(value)}</code>
   );
 
-const columns: readonly Column<Row & { id: string }>[] = [
+const columns: readonly Column<DifferenceRow & { id: string }>[] = [
   {
     title: 'What',
     cell: ({ kind, name, path, changeable }) => (
@@ -22,11 +22,11 @@ const columns: readonly Column<Row & { id: string }>[] = [
       </>
     ),
   },
-  { title: 'Expected', cell: ({ declared }) => shown(declared, 'none') },
-  { title: 'Actual', cell: ({ actual }) => shown(actual, 'missing') },
+  { title: 'Expected', cell: ({ declared }) => renderValue(declared, 'none') },
+  { title: 'Actual', cell: ({ actual }) => renderValue(actual, 'missing') },
 ];
 
-export const Differences = ({
+export const FleetDifferences = ({
   differences,
   label,
 }: {
@@ -35,9 +35,9 @@ export const Differences = ({
 }) => (
   <Table
     label={label}
-    items={differences.map((each) => {
-      const key = `${each.kind} ${each.name} ${each.path}`;
-      return { ...each, key, id: key };
+    items={differences.map((difference) => {
+      const key = `${difference.kind} ${difference.name} ${difference.path}`;
+      return { ...difference, key, id: key };
     })}
     columns={columns}
     isDense={false}

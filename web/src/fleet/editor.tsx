@@ -1,4 +1,4 @@
-// A fleet document: what it would change, and applying it.
+// An editor for a fleet document that previews its changes and applies it.
 import '../style/activity.css';
 import '../style/form.css';
 import { useState } from 'react';
@@ -13,12 +13,12 @@ import { useDialog } from '../ui/dialog.tsx';
 import { Errors } from '../ui/notice.tsx';
 import { Section } from '../ui/page.tsx';
 import { plural } from '../ui/words.ts';
-import { type Plan, PlanView, stepText } from './plan.tsx';
+import { describePlanStep, type FleetPlan, FleetPlanView } from './plan.tsx';
 
-/** Characters that the server takes. */
-const longest = 131_072;
+/** The server's limit, in characters. */
+const maxDocumentLength = 131_072;
 
-const example = `skepFleet: 1
+const exampleDocument = `skepFleet: 1
 cluster: production
 nodes:
   - host: alpha
@@ -31,7 +31,7 @@ const ApplyDialog = ({
   onClose,
 }: {
   text: string;
-  plan: Plan;
+  plan: FleetPlan;
   onClose: () => void;
 }) => {
   const action = createAction(
@@ -52,7 +52,7 @@ const ApplyDialog = ({
       ) : (
         <ol className="checks">
           {steps.map((step) => (
-            <li key={step.key}>{stepText(step)}</li>
+            <li key={step.key}>{describePlanStep(step)}</li>
           ))}
         </ol>
       )}
@@ -60,19 +60,19 @@ const ApplyDialog = ({
   );
 };
 
-export const Editor = ({ text, onChange }: { text: string; onChange: (text: string) => void }) => {
+export const FleetEditor = ({ text, onChange }: { text: string; onChange: (text: string) => void }) => {
   const ask = useAsk();
-  const open = useDialog();
-  const permission = usePermission();
-  const [planned, setPlanned] = useState<{ text: string; plan: Plan | null } | null>(null);
+  const openDialog = useDialog();
+  const checkPermission = usePermission();
+  const [lastPlan, setLastPlan] = useState<{ text: string; plan: FleetPlan | null } | null>(null);
   const [errors, setErrors] = useState<readonly ApiError[]>([]);
   const [isBusy, setBusy] = useState(false);
-  const plan = async (): Promise<void> => {
+  const loadPlan = async (): Promise<void> => {
     setBusy(true);
     setErrors([]);
-    setPlanned(null);
+    setLastPlan(null);
     try {
-      setPlanned({ text, plan: (await ask(PlanFleetDocument, { document: text })).planFleet });
+      setLastPlan({ text, plan: (await ask(PlanFleetDocument, { document: text })).planFleet });
     } catch (error) {
       if (!(error instanceof RequestError)) throw error;
       setErrors(error.errors);
@@ -80,20 +80,23 @@ export const Editor = ({ text, onChange }: { text: string; onChange: (text: stri
       setBusy(false);
     }
   };
-  /** Of this very text: what was not seen is not applied. */
-  const current = planned?.text === text ? planned.plan : null;
-  const whyNotPlan =
-    permission('cluster:read') ??
-    permission('host:read') ??
+  /**
+   * A plan counts only for the exact text that produced it, so the user cannot apply changes without
+   * reviewing them.
+   */
+  const currentPlan = lastPlan?.text === text ? lastPlan.plan : null;
+  const planDisabledReason =
+    checkPermission('cluster:read') ??
+    checkPermission('host:read') ??
     (text.trim() === '' ? 'Enter a document first' : null) ??
-    (text.length > longest ? `Too long: at most ${longest} characters` : null);
+    (text.length > maxDocumentLength ? `Too long: at most ${maxDocumentLength} characters` : null);
   return (
     <Section title="Fleet document" text="Nodes, networks and services in YAML or JSON, without secrets">
       <div className="group">
         <textarea
           className="mono"
           aria-label="Fleet document"
-          placeholder={example}
+          placeholder={exampleDocument}
           rows={14}
           spellCheck={false}
           value={text}
@@ -101,18 +104,19 @@ export const Editor = ({ text, onChange }: { text: string; onChange: (text: stri
         />
         <div className="acts">
           <Button
-            look={current ? undefined : 'main'}
+            look={currentPlan ? undefined : 'main'}
             isBusy={isBusy}
-            whyNot={whyNotPlan}
-            onClick={() => void plan()}
+            whyNot={planDisabledReason}
+            onClick={() => void loadPlan()}
           >
             Show differences
           </Button>
           <Button
-            look={current ? 'main' : undefined}
-            whyNot={permission('fleet:apply') ?? (current ? null : 'Show the differences first')}
+            look={currentPlan ? 'main' : undefined}
+            whyNot={checkPermission('fleet:apply') ?? (currentPlan ? null : 'Show the differences first')}
             onClick={() =>
-              current && open((close) => <ApplyDialog text={text} plan={current} onClose={close} />)
+              currentPlan &&
+              openDialog((close) => <ApplyDialog text={text} plan={currentPlan} onClose={close} />)
             }
           >
             Apply
@@ -128,11 +132,11 @@ export const Editor = ({ text, onChange }: { text: string; onChange: (text: stri
           </label>
         </div>
         <Errors errors={errors} />
-        {planned && !current && planned.plan && (
+        {lastPlan && !currentPlan && lastPlan.plan && (
           <p className="quiet">The document has changed. Show the differences again.</p>
         )}
-        {planned && !planned.plan && <p>There is no cluster with this id, or you cannot see it.</p>}
-        {current && <PlanView plan={current} />}
+        {lastPlan && !lastPlan.plan && <p>There is no cluster with this id, or you cannot see it.</p>}
+        {currentPlan && <FleetPlanView plan={currentPlan} />}
       </div>
     </Section>
   );

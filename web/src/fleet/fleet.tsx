@@ -1,4 +1,4 @@
-// Fleet documents: how a cluster should be, and what differs from it by now.
+// The Fleet page: each cluster's declared state and its current drift from that state.
 import { useState } from 'react';
 import { Link } from 'wouter';
 import {
@@ -20,22 +20,22 @@ import { Page, Section } from '../ui/page.tsx';
 import { State } from '../ui/state.tsx';
 import { Span, When } from '../ui/time.tsx';
 import { plural, words } from '../ui/words.ts';
-import { Differences } from './differences.tsx';
-import { Editor } from './editor.tsx';
+import { FleetDifferences } from './differences.tsx';
+import { FleetEditor } from './editor.tsx';
 
-/** No event says that a cluster was checked and nothing had changed. */
-const checkedSeconds = 30;
-const kept = 'skep-fleet-document';
+/** The page polls because no event is emitted when a check finds that nothing has changed. */
+const pollSeconds = 30;
+const draftStorageKey = 'skep-fleet-document';
 
-const Cluster = ({
+const ClusterSection = ({
   cluster: { id, name, fleet },
   onEdit,
 }: {
   cluster: DeclarationsQuery['clusters'][number];
   onEdit: (text: string) => void;
 }) => {
-  const open = useDialog();
-  const whyNot = usePermission()('fleet:apply');
+  const openDialog = useDialog();
+  const permissionError = usePermission()('fleet:apply');
   const forget = createAction(
     useAsk(),
     ForgetFleetDocument,
@@ -62,8 +62,8 @@ const Cluster = ({
         <span className="acts">
           <Button onClick={() => onEdit(fleet.document)}>Edit</Button>
           <Button
-            whyNot={whyNot}
-            onClick={() => open((close) => <ActionDialog action={forget} onClose={close} />)}
+            whyNot={permissionError}
+            onClick={() => openDialog((close) => <ActionDialog action={forget} onClose={close} />)}
           >
             Forget
           </Button>
@@ -91,7 +91,7 @@ const Cluster = ({
           <p>{failure.message}</p>
         </div>
       )}
-      {drift.length > 0 && <Differences differences={drift} label={`Differences of ${name}`} />}
+      {drift.length > 0 && <FleetDifferences differences={drift} label={`Differences of ${name}`} />}
       <p className="quiet after">
         Applied by {formatActor(fleet.actor)}, <When at={fleet.appliedAt} />
         {fleet.checkedAt && (
@@ -105,14 +105,14 @@ const Cluster = ({
   );
 };
 
-const Past = () => {
+const PastApplications = () => {
   const { data } = useLiveQuery(FleetApplicationsDocument, { first: 10 }, { topics: ['operation'] });
-  const past = data?.operations.edges ?? [];
-  if (past.length === 0) return null;
+  const applications = data?.operations.edges ?? [];
+  if (applications.length === 0) return null;
   return (
     <Section title="Applied before" end={<Link href="/activity?action=applyFleet">All</Link>}>
       <ul className="lately">
-        {past.map(({ node: { id, startedAt, state, actor, reason, children, cluster } }) => (
+        {applications.map(({ node: { id, startedAt, state, actor, reason, children, cluster } }) => (
           <ChangeRow
             key={id}
             at={startedAt}
@@ -129,33 +129,33 @@ const Past = () => {
 };
 
 export default () => {
-  // What was typed survives a look at another page.
-  const [text, setText] = useState(() => sessionStorage.getItem(kept) ?? '');
-  const change = (next: string): void => {
-    sessionStorage.setItem(kept, next);
+  // The draft is stored so that it survives navigating to another page.
+  const [text, setText] = useState(() => sessionStorage.getItem(draftStorageKey) ?? '');
+  const updateDraft = (next: string): void => {
+    sessionStorage.setItem(draftStorageKey, next);
     setText(next);
   };
   const { data, errors, loading, reload } = useLiveQuery(
     DeclarationsDocument,
     {},
-    { topics: ['drift'], everySeconds: checkedSeconds },
+    { topics: ['drift'], everySeconds: pollSeconds },
   );
   return (
     <Page title="Fleet" text="Describe how clusters should be. Skep shows what differs, and applies it.">
-      <Editor text={text} onChange={change} />
+      <FleetEditor text={text} onChange={updateDraft} />
       <Errors errors={errors} onRetry={reload} />
       {loading && <Loading what="fleet documents" />}
       {data?.clusters.map((cluster) => (
-        <Cluster
+        <ClusterSection
           key={cluster.id}
           cluster={cluster}
           onEdit={(next) => {
-            change(next);
+            updateDraft(next);
             window.scrollTo({ top: 0 });
           }}
         />
       ))}
-      <Past />
+      <PastApplications />
     </Page>
   );
 };

@@ -1,19 +1,20 @@
-// What a fleet document would change: its steps in order, what cannot be changed, and what it does not name.
+// Shows a fleet document's plan: its steps in order, the differences that cannot be fixed, and the objects
+// that it does not declare.
 import type { PlanFleetQuery } from '../../generated/documents.ts';
-import { actionText, capital } from '../activity/verbs.ts';
+import { capitalize, describeAction } from '../activity/verbs.ts';
 import { usePermission } from '../session/viewer.tsx';
 import { Mark } from '../ui/state.tsx';
 import { plural, words } from '../ui/words.ts';
-import { Differences } from './differences.tsx';
+import { FleetDifferences } from './differences.tsx';
 
-export type Plan = NonNullable<PlanFleetQuery['planFleet']>;
+export type FleetPlan = NonNullable<PlanFleetQuery['planFleet']>;
 
-export const stepText = ({ mutation, kind, name }: Plan['steps'][number]): string =>
-  capital(actionText(mutation, [{ kind, name }], 'base'));
+export const describePlanStep = ({ mutation, kind, name }: FleetPlan['steps'][number]): string =>
+  capitalize(describeAction(mutation, [{ kind, name }], 'base'));
 
-export const PlanView = ({ plan: { inSync, steps, differences, undeclared } }: { plan: Plan }) => {
-  const permission = usePermission();
-  const fixed = differences.filter(({ changeable }) => !changeable);
+export const FleetPlanView = ({ plan: { inSync, steps, differences, undeclared } }: { plan: FleetPlan }) => {
+  const checkPermission = usePermission();
+  const unchangeable = differences.filter(({ changeable }) => !changeable);
   const kinds = [...new Set(undeclared.map(({ kind }) => kind))];
   return (
     <div className="group" data-in-sync={inSync}>
@@ -23,28 +24,28 @@ export const PlanView = ({ plan: { inSync, steps, differences, undeclared } }: {
           <span>The cluster matches this document. There is nothing to do.</span>
         </div>
       )}
-      {fixed.length > 0 && (
+      {unchangeable.length > 0 && (
         <div className="warning bad">
-          <b>{plural(fixed.length, 'difference')} that Skep cannot fix</b>
+          <b>{plural(unchangeable.length, 'difference')} that Skep cannot fix</b>
           <p>
             Docker cannot change an existing network or the mode of a service. Remove these objects, and apply
             the document again.
           </p>
-          <Differences differences={fixed} label="Differences that Skep cannot fix" />
+          <FleetDifferences differences={unchangeable} label="Differences that Skep cannot fix" />
         </div>
       )}
       {steps.map((step) => (
         <details key={step.key} className="open" data-step={step.key}>
           <summary>
-            <b>{stepText(step)}</b>
-            <span className={permission(step.permission) ? 'bad' : 'quiet'}>
-              {permission(step.permission)
+            <b>{describePlanStep(step)}</b>
+            <span className={checkPermission(step.permission) ? 'bad' : 'quiet'}>
+              {checkPermission(step.permission)
                 ? `You do not have ${step.permission}`
                 : plural(step.differences.length, 'difference')}
             </span>
           </summary>
           <div>
-            <Differences differences={step.differences} label={stepText(step)} />
+            <FleetDifferences differences={step.differences} label={describePlanStep(step)} />
           </div>
         </details>
       ))}
@@ -53,8 +54,8 @@ export const PlanView = ({ plan: { inSync, steps, differences, undeclared } }: {
           Not in the document, and left as they are:{' '}
           {kinds
             .map((kind) => {
-              const all = undeclared.filter((each) => each.kind === kind).map(({ name }) => name);
-              return `${plural(all.length, words(kind))} (${all.join(', ')})`;
+              const names = undeclared.filter((item) => item.kind === kind).map(({ name }) => name);
+              return `${plural(names.length, words(kind))} (${names.join(', ')})`;
             })
             .join('; ')}
           .

@@ -1,29 +1,34 @@
-// The cluster that pages show: from the address, otherwise the last one, otherwise the worst.
+// Selects the current cluster: the one in the URL, else the last selected one, else the one with the worst
+// problems.
 import { useEffect } from 'react';
 import { useLocation, useSearchParams } from 'wouter';
-import { type ClusterSeen, useSituation } from './situation.tsx';
+import { type ClusterSummary, useSituation } from './situation.tsx';
 
-const remembered = 'skep-cluster';
+const storageKey = 'skep-cluster';
 
-/** `/services/CLUSTER/web`. */
-const inPath = /^\/(?:(?:services|networks|stacks)\/([^/]+)\/.|deploy\/([^/]+))/;
+/** Extracts the cluster from paths such as `/services/CLUSTER/web`. */
+const clusterPathPattern = /^\/(?:(?:services|networks|stacks)\/([^/]+)\/.|deploy\/([^/]+))/;
 
-/** @returns null: there is none, or it is not known yet. */
-export const useCluster = (): ClusterSeen | null => {
+/** @returns null if there is no cluster or the clusters are still loading. */
+export const useCluster = (): ClusterSummary | null => {
   const { clusters } = useSituation();
   const [path] = useLocation();
   const [search] = useSearchParams();
-  const wanted = inPath.exec(path)?.slice(1).find(Boolean) ?? search.get('cluster');
-  const find = (id: string | null) => clusters.find((each) => each.id === id || each.name === id);
-  const cluster = find(wanted) ?? find(sessionStorage.getItem(remembered)) ?? clusters[0] ?? null;
+  const requested = clusterPathPattern.exec(path)?.slice(1).find(Boolean) ?? search.get('cluster');
+  const findCluster = (id: string | null) =>
+    clusters.find((candidate) => candidate.id === id || candidate.name === id);
+  const cluster =
+    findCluster(requested) ?? findCluster(sessionStorage.getItem(storageKey)) ?? clusters[0] ?? null;
   const id = cluster?.id;
   useEffect(() => {
-    if (id !== undefined && wanted !== null) sessionStorage.setItem(remembered, id);
-  }, [id, wanted]);
+    if (id !== undefined && requested !== null) sessionStorage.setItem(storageKey, id);
+  }, [id, requested]);
   return cluster;
 };
 
-/** The address of a list for one cluster. With a single cluster there is nothing to say. */
+/**
+ * Returns a function that adds the cluster to a page's URL. With a single cluster, the parameter is omitted.
+ */
 export const useClusterHref = (): ((path: string, cluster?: string) => string) => {
   const { clusters } = useSituation();
   const current = useCluster();

@@ -1,11 +1,11 @@
-// Whether the data on the screen is live. If not, the page says since when it is old.
+// Tracks whether the displayed data is live. If it is not, a banner shows when the connection was lost.
 import { useEffect, useState } from 'react';
 import { useLive } from '../live/live.tsx';
 import { useWebSocketBlocked } from '../live/websocket-blocked.ts';
 import { Strip } from '../ui/notice.tsx';
 
-/** Short breaks are not worth a word. */
-const silentMs = 5_000;
+/** Interruptions shorter than this are not reported. */
+const gracePeriodMs = 5_000;
 
 export const useConnection = (): {
   state: 'connecting' | 'live' | 'reconnecting';
@@ -14,19 +14,19 @@ export const useConnection = (): {
   text: string;
 } => {
   const { state, since } = useLive((live) => live.link);
-  const [, draw] = useState(0);
+  const [, forceRender] = useState(0);
   useEffect(() => {
     if (state !== 'reconnecting') return;
-    const waitMs = Math.max(0, since + silentMs - Date.now()) + 20;
-    const timer = setTimeout(() => draw((count) => count + 1), waitMs);
+    const waitMs = Math.max(0, since + gracePeriodMs - Date.now()) + 20;
+    const timer = setTimeout(() => forceRender((count) => count + 1), waitMs);
     return () => clearTimeout(timer);
   }, [state, since]);
-  const isStale = state === 'reconnecting' && Date.now() - since >= silentMs;
+  const isStale = state === 'reconnecting' && Date.now() - since >= gracePeriodMs;
   const text = isStale ? 'Not connected' : state === 'connecting' ? 'Connecting' : 'Reconnecting';
   return { state, since, isStale, text };
 };
 
-export const Connection = () => {
+export const ConnectionBanner = () => {
   const { isStale, since } = useConnection();
   const isBlocked = useWebSocketBlocked(isStale);
   if (!isStale) return null;

@@ -1,22 +1,22 @@
-// What a search finds to do: `drain w-12`, `roll back web`, `shell web`.
+// Finds the actions that match a search such as `drain w-12`, `roll back web` or `shell web`.
 import { SearchNodesDocument, SearchServicesDocument } from '../../generated/documents.ts';
 import type { Ask } from '../live/transport.ts';
 import { nodeActions } from '../nodes/node-actions.ts';
 import { serviceActions } from '../services/service-actions.ts';
 import type { StateName } from '../ui/state.tsx';
-import type { ClusterSeen } from './situation.tsx';
+import type { ClusterSummary } from './situation.tsx';
 
-export type Found = {
+export type SearchResult = {
   kind: string;
   name: string;
-  /** A word more, such as an address. */
+  /** Additional detail, such as an address. */
   note?: string;
   state?: StateName;
   href: string;
 };
 
-/** `roll back web`: what it may mean, as an action and what it is done to. */
-const readAction = <Name extends string>(
+/** Parses text such as `roll back web` into the matching actions and their subject. */
+const parseActionQuery = <Name extends string>(
   actions: Readonly<Record<Name, { title: string }>>,
   text: string,
 ): { name: Name; title: string; subject: string }[] => {
@@ -26,16 +26,16 @@ const readAction = <Name extends string>(
     const verb = title.toLowerCase().split(' ');
     const subject = words.slice(verb.length).join(' ');
     // The last word of the verb may be incomplete.
-    const fits = verb.every((word, index) =>
+    const isMatch = verb.every((word, index) =>
       index === verb.length - 1 ? word.startsWith(words[index] ?? ' ') : word === words[index],
     );
-    return fits && subject ? [{ name, title, subject }] : [];
+    return isMatch && subject ? [{ name, title, subject }] : [];
   });
 };
 
-/** `drain w-12`: leads to the node, with the dialog open. */
-const findNodeActions = async (ask: Ask, text: string): Promise<Found[]> => {
-  const actions = readAction(nodeActions, text);
+/** For `drain w-12`, links to the node's page with the action's dialog open. */
+const findNodeActions = async (ask: Ask, text: string): Promise<SearchResult[]> => {
+  const actions = parseActionQuery(nodeActions, text);
   const [first] = actions;
   if (!first) return [];
   const { nodes } = await ask(SearchNodesDocument, { text: first.subject });
@@ -48,12 +48,16 @@ const findNodeActions = async (ask: Ask, text: string): Promise<Found[]> => {
   );
 };
 
-export const hrefOfService = (cluster: string, name: string): string =>
+export const getServiceHref = (cluster: string, name: string): string =>
   `/services/${cluster}/${encodeURIComponent(name)}`;
 
-/** `scale web`. */
-const findServiceActions = async (ask: Ask, { id: cluster }: ClusterSeen, text: string): Promise<Found[]> => {
-  const actions = readAction(serviceActions, text);
+/** For `scale web`, links to the service's page with the action's dialog open. */
+const findServiceActions = async (
+  ask: Ask,
+  { id: cluster }: ClusterSummary,
+  text: string,
+): Promise<SearchResult[]> => {
+  const actions = parseActionQuery(serviceActions, text);
   const [first] = actions;
   if (!first) return [];
   const { services } = await ask(SearchServicesDocument, { cluster, name: first.subject });
@@ -61,17 +65,21 @@ const findServiceActions = async (ask: Ask, { id: cluster }: ClusterSeen, text: 
     actions.map(({ name, title }) => ({
       kind: 'action',
       name: `${title} ${node.name}`,
-      href: `${hrefOfService(cluster, node.name)}?do=${name}`,
+      href: `${getServiceHref(cluster, node.name)}?do=${name}`,
     })),
   );
 };
 
-/** `shell web`: leads to a shell in a task of the service. */
-const findShells = async (ask: Ask, clusters: readonly ClusterSeen[], text: string): Promise<Found[]> => {
-  const asked = /^(?:open )?(?:a )?shell(?: in)?(?: (.*))?$/i.exec(text);
-  if (!asked) return [];
-  const found = clusters.map(async ({ id, name: cluster }) => {
-    const { services } = await ask(SearchServicesDocument, { cluster: id, name: asked[1] ?? null });
+/** For `shell web`, links to a shell in one of the service's tasks. */
+const findShellActions = async (
+  ask: Ask,
+  clusters: readonly ClusterSummary[],
+  text: string,
+): Promise<SearchResult[]> => {
+  const match = /^(?:open )?(?:a )?shell(?: in)?(?: (.*))?$/i.exec(text);
+  if (!match) return [];
+  const searches = clusters.map(async ({ id, name: cluster }) => {
+    const { services } = await ask(SearchServicesDocument, { cluster: id, name: match[1] ?? null });
     return (services?.edges ?? []).map(({ node }) => ({
       kind: 'action',
       name: `Open a shell in ${node.name}`,
@@ -79,12 +87,16 @@ const findShells = async (ask: Ask, clusters: readonly ClusterSeen[], text: stri
       href: `/services/${id}/${encodeURIComponent(node.name)}/shell`,
     }));
   });
-  return (await Promise.all(found)).flat();
+  return (await Promise.all(searches)).flat();
 };
 
-/** Each by itself: one may be refused. */
-export const findActions = (ask: Ask, clusters: readonly ClusterSeen[], text: string): Promise<Found[]>[] => [
+/** Returns separate promises, because one query may be refused while the others succeed. */
+export const findActions = (
+  ask: Ask,
+  clusters: readonly ClusterSummary[],
+  text: string,
+): Promise<SearchResult[]>[] => [
   findNodeActions(ask, text),
   ...clusters.map((cluster) => findServiceActions(ask, cluster, text)),
-  findShells(ask, clusters, text),
+  findShellActions(ask, clusters, text),
 ];

@@ -1,4 +1,4 @@
-// What a search finds: pages and clusters at once, things in the clusters from the server.
+// Produces search results: pages and clusters locally, and the objects in clusters from the server.
 import {
   type LabelFilter,
   SearchConfigsDocument,
@@ -9,26 +9,26 @@ import {
 } from '../../generated/documents.ts';
 import { type Ask, RequestError } from '../live/transport.ts';
 import type { StateName } from '../ui/state.tsx';
-import { type Found, findActions, hrefOfService } from './find-actions.ts';
+import { findActions, getServiceHref, type SearchResult } from './find-actions.ts';
 import { allPages } from './pages.ts';
-import type { ClusterSeen } from './situation.tsx';
+import type { ClusterSummary } from './situation.tsx';
 
-const stateOf = ({ isHealthy, watcher }: ClusterSeen): StateName =>
+const getClusterState = ({ isHealthy, watcher }: ClusterSummary): StateName =>
   watcher.stale ? 'off' : isHealthy ? 'ok' : 'bad';
 
-/** Pages and clusters. */
-export const findHere = (
-  clusters: readonly ClusterSeen[],
-  hrefOf: (path: string, cluster?: string) => string,
-): Found[] => [
+/** Returns the results that need no request: clusters, pages and fixed actions. */
+export const getLocalResults = (
+  clusters: readonly ClusterSummary[],
+  getHref: (path: string, cluster?: string) => string,
+): SearchResult[] => [
   ...(clusters.length > 1 ? [{ kind: 'cluster', name: 'All clusters', href: '/' }] : []),
   ...clusters.map((cluster) => ({
     kind: 'cluster',
     name: cluster.name,
-    state: stateOf(cluster),
-    href: hrefOf('/', cluster.id),
+    state: getClusterState(cluster),
+    href: getHref('/', cluster.id),
   })),
-  ...allPages.map(({ title, href }) => ({ kind: 'page', name: title, href: hrefOf(href) })),
+  ...allPages.map(({ title, href }) => ({ kind: 'page', name: title, href: getHref(href) })),
   { kind: 'action', name: 'Add a host', href: '/hosts/add' },
   ...clusters.map(({ id, name }) => ({
     kind: 'action',
@@ -39,15 +39,15 @@ export const findHere = (
 ];
 
 /** @param text part of a name, an address, or a label such as `disk=ssd`. */
-export const findThere = async (
+export const searchServer = async (
   ask: Ask,
-  clusters: readonly ClusterSeen[],
+  clusters: readonly ClusterSummary[],
   text: string,
-): Promise<Found[]> => {
+): Promise<SearchResult[]> => {
   const [key = '', value] = text.split('=', 2);
-  const byLabel = value !== undefined;
-  const nodes = async (wanted: { text: string } | { labels: LabelFilter[] }): Promise<Found[]> => {
-    const { nodes } = await ask(SearchNodesDocument, wanted);
+  const isLabelQuery = value !== undefined;
+  const nodes = async (variables: { text: string } | { labels: LabelFilter[] }): Promise<SearchResult[]> => {
+    const { nodes } = await ask(SearchNodesDocument, variables);
     return nodes.edges.map(({ node: { id, hostname, status, cluster } }) => ({
       kind: 'node',
       name: hostname,
@@ -56,15 +56,15 @@ export const findThere = async (
       href: `/nodes/${id}`,
     }));
   };
-  const hosts = async (): Promise<Found[]> =>
+  const searchHosts = async (): Promise<SearchResult[]> =>
     (await ask(SearchHostsDocument, { text })).hosts.edges.map(({ node: { id, name, status } }) => ({
       kind: 'host',
       name,
       state: status === 'CONNECTED' ? 'ok' : 'bad',
       href: `/hosts/${id}`,
     }));
-  /** And stacks: the names of their services begin with theirs. */
-  const services = async (cluster: ClusterSeen): Promise<Found[]> => {
+  /** This also finds stacks, because a service's name starts with the name of its stack. */
+  const searchServices = async (cluster: ClusterSummary): Promise<SearchResult[]> => {
     const { services: page } = await ask(SearchServicesDocument, { cluster: cluster.id, name: text });
     const found = (page?.edges ?? []).map(({ node }) => node);
     const note = clusters.length > 1 && { note: cluster.name };
@@ -81,12 +81,12 @@ export const findThere = async (
       ...found.map(({ name }) => ({
         kind: 'service',
         name,
-        href: hrefOfService(cluster.id, name),
+        href: getServiceHref(cluster.id, name),
         ...note,
       })),
     ];
   };
-  const secrets = async (cluster: ClusterSeen): Promise<Found[]> =>
+  const searchSecrets = async (cluster: ClusterSummary): Promise<SearchResult[]> =>
     (await ask(SearchSecretsDocument, { cluster: cluster.id, text })).secrets.edges.map(
       ({ node: { name } }) => ({
         kind: 'secret',
@@ -94,7 +94,7 @@ export const findThere = async (
         href: `/secrets?${new URLSearchParams({ cluster: cluster.id, text: name })}`,
       }),
     );
-  const configs = async (cluster: ClusterSeen): Promise<Found[]> =>
+  const searchConfigs = async (cluster: ClusterSummary): Promise<SearchResult[]> =>
     (await ask(SearchConfigsDocument, { cluster: cluster.id, text })).configs.edges.map(
       ({ node: { name } }) => ({
         kind: 'config',
@@ -102,22 +102,22 @@ export const findThere = async (
         href: `/secrets?${new URLSearchParams({ cluster: cluster.id, text: name })}`,
       }),
     );
-  const reads = byLabel
+  const searches = isLabelQuery
     ? [nodes({ labels: [{ key, value }] })]
     : [
         ...findActions(ask, clusters, text),
         nodes({ text }),
         nodes({ labels: [{ key: text }] }),
-        hosts(),
-        ...clusters.flatMap((each) => [services(each), secrets(each), configs(each)]),
+        searchHosts(),
+        ...clusters.flatMap((each) => [searchServices(each), searchSecrets(each), searchConfigs(each)]),
       ];
-  const answers = await Promise.allSettled(reads);
-  const found = answers.flatMap((answer) => {
-    if (answer.status === 'fulfilled') return answer.value;
-    // A cluster that cannot be read, or what the key may not see, hides nothing else.
-    if (answer.reason instanceof RequestError) return [];
-    throw answer.reason;
+  const outcomes = await Promise.allSettled(searches);
+  const found = outcomes.flatMap((outcome) => {
+    if (outcome.status === 'fulfilled') return outcome.value;
+    // An unreadable cluster or a missing permission must not hide the other results.
+    if (outcome.reason instanceof RequestError) return [];
+    throw outcome.reason;
   });
-  // A node may be found by its name and by a label.
+  // Removes duplicates, because a node can match both by name and by label.
   return [...new Map(found.map((each) => [`${each.kind} ${each.href}`, each])).values()];
 };

@@ -1,30 +1,30 @@
-// Around every page: which cluster, where one can go, what is wrong there, and whether the data is live.
+// The layout around every page: cluster selector, navigation with error counts, and connection status.
 import { type ReactNode, useState } from 'react';
 import { Link, useLocation } from 'wouter';
 import { Button } from '../ui/button.tsx';
 import { Hive, Icon } from '../ui/icon.tsx';
 import { plural } from '../ui/words.ts';
 import { useCluster, useClusterHref } from './cluster.ts';
-import { Connection, useConnection } from './connection.tsx';
-import { useKeys } from './keys.ts';
-import { allPages, isAt, type PageLink, pageGroups } from './pages.ts';
+import { ConnectionBanner, useConnection } from './connection.tsx';
+import { useKeyboardShortcuts } from './keys.ts';
+import { allPages, isCurrentPage, type PageLink, pageGroups } from './pages.ts';
 import { Search } from './search.tsx';
 import { useSituation } from './situation.tsx';
-import { switchTheme } from './theme.ts';
+import { toggleTheme } from './theme.ts';
 import { ViewerMenu } from './viewer-menu.tsx';
 
-/** On the bar of a phone. */
-const onPhones = ['/', '/services', '/nodes', '/activity'];
+/** The pages in the tab bar on phones. */
+const phoneTabPaths = ['/', '/services', '/nodes', '/activity'];
 
-/** How many things of this page are broken. */
-const Broken = ({ page: { subject, href } }: { page: PageLink }) => {
+/** Shows how many of the page's objects have errors. */
+const ErrorCountBadge = ({ page: { problemKind, href } }: { page: PageLink }) => {
   const { problems, clusters } = useSituation();
   const cluster = useCluster();
   const count = new Set(
     problems
       .filter(
         ({ severity, clusterId, subject: { kind } }) =>
-          severity === 'ERROR' && kind === subject && (clusterId === null || clusterId === cluster?.id),
+          severity === 'ERROR' && kind === problemKind && (clusterId === null || clusterId === cluster?.id),
       )
       .map((problem) => problem.subject.id),
   ).size;
@@ -41,9 +41,11 @@ const ClusterButton = ({ onOpen }: { onOpen: () => void }) => {
   const [path] = useLocation();
   const cluster = useCluster();
   const connection = useConnection();
-  const isOfAll = clusters.length > 1 && path === '/' && !location.search.includes('cluster=');
-  const name = isOfAll ? 'All clusters' : (cluster?.name ?? 'Skep');
-  const count = isOfAll ? plural(clusters.length, 'cluster') : plural(cluster?.counts.nodes ?? 0, 'node');
+  const isAllClusters = clusters.length > 1 && path === '/' && !location.search.includes('cluster=');
+  const name = isAllClusters ? 'All clusters' : (cluster?.name ?? 'Skep');
+  const count = isAllClusters
+    ? plural(clusters.length, 'cluster')
+    : plural(cluster?.counts.nodes ?? 0, 'node');
   return (
     <button type="button" className="cluster" onClick={onOpen} title="Change the cluster">
       <Hive />
@@ -58,22 +60,26 @@ const ClusterButton = ({ onOpen }: { onOpen: () => void }) => {
   );
 };
 
-const PageItem = ({ page }: { page: PageLink }) => {
+const NavLink = ({ page }: { page: PageLink }) => {
   const [path] = useLocation();
-  const hrefOf = useClusterHref();
+  const getHref = useClusterHref();
   return (
-    <Link href={hrefOf(page.href)} title={page.title} aria-current={isAt(page, path) ? 'page' : undefined}>
+    <Link
+      href={getHref(page.href)}
+      title={page.title}
+      aria-current={isCurrentPage(page, path) ? 'page' : undefined}
+    >
       <Icon name={page.icon} />
       <span>{page.title}</span>
-      {page.subject && <Broken page={page} />}
+      {page.problemKind && <ErrorCountBadge page={page} />}
     </Link>
   );
 };
 
 export const Frame = ({ onSignOut, children }: { onSignOut: () => void; children: ReactNode }) => {
-  /** What the search begins with; null: it is closed. */
+  /** The initial search text, or null while the search is closed. */
   const [search, setSearch] = useState<string | null>(null);
-  useKeys({ onSearch: () => setSearch('') });
+  useKeyboardShortcuts({ onSearch: () => setSearch('') });
   const chooseCluster = () => setSearch('cluster ');
   return (
     <>
@@ -97,7 +103,7 @@ export const Frame = ({ onSignOut, children }: { onSignOut: () => void; children
               <ul key={pages[0]?.href}>
                 {pages.map((page) => (
                   <li key={page.href}>
-                    <PageItem page={page} />
+                    <NavLink page={page} />
                   </li>
                 ))}
               </ul>
@@ -105,26 +111,26 @@ export const Frame = ({ onSignOut, children }: { onSignOut: () => void; children
           </nav>
           <footer>
             <ViewerMenu onSignOut={onSignOut} />
-            <Button look="bare" icon="theme" label="Light or dark" onClick={switchTheme} />
+            <Button look="bare" icon="theme" label="Light or dark" onClick={toggleTheme} />
           </footer>
         </div>
         <main id="main" tabIndex={-1}>
-          <Connection />
+          <ConnectionBanner />
           {children}
         </main>
       </div>
       <nav className="tabsbar" aria-label="Pages, on phones">
         {allPages
-          .filter(({ href }) => onPhones.includes(href))
+          .filter(({ href }) => phoneTabPaths.includes(href))
           .map((page) => (
-            <PageItem key={page.href} page={page} />
+            <NavLink key={page.href} page={page} />
           ))}
         <button type="button" onClick={() => setSearch('page ')}>
           <Icon name="menu" />
           <span>More</span>
         </button>
       </nav>
-      {search !== null && <Search start={search} onClose={() => setSearch(null)} />}
+      {search !== null && <Search initialText={search} onClose={() => setSearch(null)} />}
     </>
   );
 };

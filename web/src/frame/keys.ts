@@ -1,17 +1,18 @@
-// Keys that work on every page: Ctrl K, `/` for the page’s filter, and `g` with the letter of a page.
+// Registers the global shortcuts: Ctrl+K to search, `/` to focus the page's filter, and `g` followed by a
+// page's letter to navigate.
 import { useEffect, useRef } from 'react';
 import { useLocation } from 'wouter';
 import { isForPage } from '../ui/page-keys.ts';
 import { useClusterHref } from './cluster.ts';
 import { allPages } from './pages.ts';
 
-export const useKeys = ({ onSearch }: { onSearch: () => void }): void => {
+export const useKeyboardShortcuts = ({ onSearch }: { onSearch: () => void }): void => {
   const [, go] = useLocation();
   const hrefOf = useClusterHref();
   const latest = useRef({ onSearch, go, hrefOf });
   latest.current = { onSearch, go, hrefOf };
   useEffect(() => {
-    let before = '';
+    let previousKey = '';
     const onKey = (event: KeyboardEvent): void => {
       const { onSearch, go, hrefOf } = latest.current;
       if ((event.ctrlKey || event.metaKey) && event.key.toLowerCase() === 'k') {
@@ -20,8 +21,8 @@ export const useKeys = ({ onSearch }: { onSearch: () => void }): void => {
         return;
       }
       if (!isForPage(event)) return;
-      const page = before === 'g' ? allPages.find(({ key }) => key === event.key) : undefined;
-      before = event.key;
+      const page = previousKey === 'g' ? allPages.find(({ shortcut }) => shortcut === event.key) : undefined;
+      previousKey = event.key;
       if (page) go(hrefOf(page.href));
       else if (event.key === '/')
         document.querySelector<HTMLInputElement>('input[data-page-filter]')?.focus();

@@ -1,4 +1,4 @@
-// Ctrl K: finds pages, clusters, nodes, hosts, services and secrets.
+// The search palette (Ctrl+K). It finds pages, clusters, nodes, hosts, services and secrets.
 import { type KeyboardEvent, useEffect, useId, useLayoutEffect, useRef, useState } from 'react';
 import { useLocation } from 'wouter';
 import { useAsk } from '../live/live.tsx';
@@ -6,67 +6,69 @@ import { matches } from '../ui/filter.tsx';
 import { Icon } from '../ui/icon.tsx';
 import { Mark } from '../ui/state.tsx';
 import { useClusterHref } from './cluster.ts';
-import { findHere, findThere } from './find.ts';
-import type { Found } from './find-actions.ts';
+import { getLocalResults, searchServer } from './find.ts';
+import type { SearchResult } from './find-actions.ts';
 import { useSituation } from './situation.tsx';
 
-/** Milliseconds after the last letter until the server is asked. */
-const restMs = 120;
-const maxShown = 14;
+/** The delay between the last keystroke and the request to the server. */
+const debounceMs = 120;
+const maxResults = 14;
 
-const startsLike = ({ name }: Found, text: string): number =>
+const rankByPrefix = ({ name }: SearchResult, text: string): number =>
   name.toLowerCase().startsWith(text.toLowerCase()) ? 0 : 1;
 
-export const Search = ({ start, onClose }: { start: string; onClose: () => void }) => {
-  const [, go] = useLocation();
+export const Search = ({ initialText, onClose }: { initialText: string; onClose: () => void }) => {
+  const [, navigate] = useLocation();
   const ask = useAsk();
-  const hrefOf = useClusterHref();
+  const getHref = useClusterHref();
   const { clusters } = useSituation();
-  const [text, setText] = useState(start);
-  const [there, setThere] = useState<readonly Found[]>([]);
-  const [at, setAt] = useState(0);
-  const box = useRef<HTMLDialogElement>(null);
+  const [text, setText] = useState(initialText);
+  const [serverResults, setServerResults] = useState<readonly SearchResult[]>([]);
+  const [cursor, setCursor] = useState(0);
+  const dialogRef = useRef<HTMLDialogElement>(null);
   const id = useId();
   useLayoutEffect(() => {
-    const dialog = box.current;
+    const dialog = dialogRef.current;
     dialog?.showModal();
     return () => dialog?.close();
   }, []);
-  const wanted = text.trim();
-  // biome-ignore lint/correctness/useExhaustiveDependencies: only another text asks again
+  const query = text.trim();
+  // biome-ignore lint/correctness/useExhaustiveDependencies: only a changed query should trigger a new search
   useEffect(() => {
-    if (wanted === '' || text === start) return setThere([]);
-    let isOld = false;
+    if (query === '' || text === initialText) return setServerResults([]);
+    let isStale = false;
     const timer = setTimeout(async () => {
-      const found = await findThere(ask, clusters, wanted);
-      if (!isOld) setThere(found);
-    }, restMs);
+      const results = await searchServer(ask, clusters, query);
+      if (!isStale) setServerResults(results);
+    }, debounceMs);
     return () => {
-      isOld = true;
+      isStale = true;
       clearTimeout(timer);
     };
-  }, [wanted]);
-  const here = findHere(clusters, hrefOf).filter(({ kind, name }) => matches(`${kind} ${name}`, wanted));
-  const found = [...here, ...there]
-    .sort((a, b) => startsLike(a, wanted) - startsLike(b, wanted))
-    .slice(0, maxShown);
-  const chosen = Math.min(at, found.length - 1);
-  const open = (item: Found | undefined): void => {
+  }, [query]);
+  const localResults = getLocalResults(clusters, getHref).filter(({ kind, name }) =>
+    matches(`${kind} ${name}`, query),
+  );
+  const results = [...localResults, ...serverResults]
+    .sort((a, b) => rankByPrefix(a, query) - rankByPrefix(b, query))
+    .slice(0, maxResults);
+  const selectedIndex = Math.min(cursor, results.length - 1);
+  const openResult = (item: SearchResult | undefined): void => {
     if (!item) return;
     onClose();
-    go(item.href);
+    navigate(item.href);
   };
   const onKey = (event: KeyboardEvent): void => {
-    const by = { ArrowDown: 1, ArrowUp: -1 }[event.key];
-    if (by && found.length > 0) setAt((chosen + by + found.length) % found.length);
-    else if (event.key === 'Enter') open(found[chosen]);
+    const offset = { ArrowDown: 1, ArrowUp: -1 }[event.key];
+    if (offset && results.length > 0) setCursor((selectedIndex + offset + results.length) % results.length);
+    else if (event.key === 'Enter') openResult(results[selectedIndex]);
     else return;
     event.preventDefault();
   };
   return (
-    // biome-ignore lint/a11y/useKeyWithClickEvents: Esc closes it too
+    // biome-ignore lint/a11y/useKeyWithClickEvents: Esc also closes the dialog
     <dialog
-      ref={box}
+      ref={dialogRef}
       className="palette"
       aria-label="Search"
       onCancel={(event) => {
@@ -80,27 +82,27 @@ export const Search = ({ start, onClose }: { start: string; onClose: () => void 
           role="combobox"
           aria-expanded="true"
           aria-controls={`${id}found`}
-          aria-activedescendant={found.length > 0 ? `${id}${chosen}` : undefined}
+          aria-activedescendant={results.length > 0 ? `${id}${selectedIndex}` : undefined}
           aria-label="Search"
           placeholder="A name, an address, disk=ssd, or drain w-12"
           autoComplete="off"
           value={text}
           onChange={({ currentTarget: { value } }) => {
             setText(value);
-            setAt(0);
+            setCursor(0);
           }}
           onKeyDown={onKey}
         />
         <div id={`${id}found`} className="found" role="listbox" aria-label="Found">
-          {found.map((item, index) => (
-            // biome-ignore lint/a11y/useKeyWithClickEvents: the field has the keys
+          {results.map((item, index) => (
+            // biome-ignore lint/a11y/useKeyWithClickEvents: the input handles the keyboard
             <div
               key={`${item.kind} ${item.href}`}
               id={`${id}${index}`}
               role="option"
               tabIndex={-1}
-              aria-selected={index === chosen}
-              onClick={() => open(item)}
+              aria-selected={index === selectedIndex}
+              onClick={() => openResult(item)}
             >
               {item.state ? <Mark is={item.state} /> : <Icon name="right" />}
               <span>{item.name}</span>
@@ -108,7 +110,7 @@ export const Search = ({ start, onClose }: { start: string; onClose: () => void 
             </div>
           ))}
         </div>
-        {found.length === 0 && <p className="found quiet">Nothing matches.</p>}
+        {results.length === 0 && <p className="found quiet">Nothing matches.</p>}
         <footer>
           <span>
             <kbd>↑</kbd> <kbd>↓</kbd> choose

@@ -1,29 +1,30 @@
-// Light or dark: as the system has it, until one of them is chosen. theme.js sets it before the first paint.
+// The light or dark theme. It follows the system setting until the user chooses one. theme.js applies it
+// before the first paint.
 import { useSyncExternalStore } from 'react';
 
 type Theme = 'light' | 'dark';
 
 const listeners = new Set<() => void>();
-const system = matchMedia('(prefers-color-scheme: dark)');
+const prefersDark = matchMedia('(prefers-color-scheme: dark)');
 
-const current = (): Theme => {
+const getTheme = (): Theme => {
   const { theme } = document.documentElement.dataset;
-  return theme === 'light' || theme === 'dark' ? theme : system.matches ? 'dark' : 'light';
+  return theme === 'light' || theme === 'dark' ? theme : prefersDark.matches ? 'dark' : 'light';
 };
 
-const listen = (listener: () => void): (() => void) => {
+const subscribe = (listener: () => void): (() => void) => {
   listeners.add(listener);
-  system.addEventListener('change', listener);
+  prefersDark.addEventListener('change', listener);
   return () => {
     listeners.delete(listener);
-    system.removeEventListener('change', listener);
+    prefersDark.removeEventListener('change', listener);
   };
 };
 
-export const useTheme = (): Theme => useSyncExternalStore(listen, current);
+export const useTheme = (): Theme => useSyncExternalStore(subscribe, getTheme);
 
-export const switchTheme = (): void => {
-  const next = current() === 'dark' ? 'light' : 'dark';
+export const toggleTheme = (): void => {
+  const next = getTheme() === 'dark' ? 'light' : 'dark';
   document.documentElement.dataset.theme = next;
   localStorage.setItem('skep-theme', next);
   for (const listener of listeners) listener();

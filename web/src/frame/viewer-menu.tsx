@@ -1,4 +1,4 @@
-// Who is signed in, and the way out.
+// A menu that shows the signed-in user and offers to sign out.
 import { signOutEverywhere } from '../session/session.ts';
 import { useViewer } from '../session/viewer.tsx';
 import { Menu } from '../ui/menu.tsx';

@@ -1,4 +1,5 @@
-// Adding hosts: one line to paste; then they appear, are checked, and join.
+// The guide for adding hosts: the user pastes an install command, then the hosts appear, are checked and join
+// a swarm.
 import '../style/guide.css';
 import { type ReactNode, useState } from 'react';
 import { Link } from 'wouter';
@@ -15,11 +16,11 @@ import { bytes, list, plural } from '../ui/words.ts';
 import { CreateSwarmDialog } from './create-swarm-dialog.tsx';
 import { HostChecks } from './host-checks.tsx';
 import { JoinDialog } from './join-dialog.tsx';
-import { type Line, LineForm } from './line-form.tsx';
+import { type InstallCommand, InstallCommandForm } from './line-form.tsx';
 import { Rejected } from './rejected.tsx';
 import { type HostSeen, isFree } from './state.ts';
 
-/** So long after it was added, a host still belongs to what is done here, also after the page was loaded again. */
+/** A host stays in the guide for this long after its enrolment, even if the page is reloaded. */
 const recentMs = 3_600_000;
 
 const Step = ({
@@ -39,7 +40,7 @@ const Step = ({
   </li>
 );
 
-const HostLine = ({ host: { name, engine, node } }: { host: HostSeen }) => (
+const HostStatus = ({ host: { name, engine, node } }: { host: HostSeen }) => (
   <p>
     {node ? (
       <State is="ok">
@@ -55,51 +56,56 @@ const HostLine = ({ host: { name, engine, node } }: { host: HostSeen }) => (
   </p>
 );
 
-const Join = ({ free }: { free: readonly HostSeen[] }) => {
+const JoinButton = ({ hosts: freeHosts }: { hosts: readonly HostSeen[] }) => {
   const cluster = useCluster();
-  const open = useDialog();
-  const [first, ...others] = free;
+  const openDialog = useDialog();
+  const [first, ...others] = freeHosts;
   if (!first) return null;
   if (cluster)
     return (
-      <Button look="main" onClick={() => open((close) => <JoinDialog hosts={free} onClose={close} />)}>
+      <Button
+        look="main"
+        onClick={() => openDialog((close) => <JoinDialog hosts={freeHosts} onClose={close} />)}
+      >
         Join {cluster.name}
       </Button>
     );
   return (
     <Button
       look="main"
-      onClick={() => open((close) => <CreateSwarmDialog hosts={[first, ...others]} onClose={close} />)}
+      onClick={() => openDialog((close) => <CreateSwarmDialog hosts={[first, ...others]} onClose={close} />)}
     >
       Create a swarm
     </Button>
   );
 };
 
-const Waiting = ({ line, count }: { line: Line; count: number }) => (
+const WaitingNotice = ({ command, count }: { command: InstallCommand; count: number }) => (
   <>
     <p>
       <State is="busy">
-        {count === line.hosts ? 'Waiting. This page updates by itself.' : `Waiting for ${count} more.`}
+        {count === command.hosts ? 'Waiting. This page updates by itself.' : `Waiting for ${count} more.`}
       </State>
     </p>
     <p className="quiet">
       Nothing after a minute? Read what the line printed. A machine that Skep knows already is under{' '}
       <Link href="/hosts">Hosts</Link>.
     </p>
-    <Rejected since={line.createdAt} />
+    <Rejected since={command.createdAt} />
   </>
 );
 
 export default () => {
-  const [line, setLine] = useState<Line | null>(null);
-  const [recent] = useState(() => new Date(Date.now() - recentMs).toISOString());
+  const [command, setCommand] = useState<InstallCommand | null>(null);
+  const [recentSince] = useState(() => new Date(Date.now() - recentMs).toISOString());
   const { items } = useLiveList(HostListDocument, {}, ({ hosts }) => hosts, { topics: ['host', 'node'] });
   const cluster = useCluster();
-  const isNew = ({ enrolledAt }: HostSeen): boolean => line !== null && enrolledAt >= line.createdAt;
-  const came = (items ?? []).filter((host) => isNew(host) || (host.enrolledAt >= recent && isFree(host)));
-  const free = came.filter((host) => isFree(host) && host.engine !== null);
-  const missing = line === null ? 0 : line.hosts - came.filter(isNew).length;
+  const isNew = ({ enrolledAt }: HostSeen): boolean => command !== null && enrolledAt >= command.createdAt;
+  const addedHosts = (items ?? []).filter(
+    (host) => isNew(host) || (host.enrolledAt >= recentSince && isFree(host)),
+  );
+  const freeHosts = addedHosts.filter((host) => isFree(host) && host.engine !== null);
+  const missingCount = command === null ? 0 : command.hosts - addedHosts.filter(isNew).length;
   return (
     <Page
       title="Add a host"
@@ -108,14 +114,15 @@ export default () => {
     >
       <ol className="guide">
         <Step number={1} title="Run a line on the machine, as root">
-          {line === null ? (
-            <LineForm onCreate={setLine} />
+          {command === null ? (
+            <InstallCommandForm onCreate={setCommand} />
           ) : (
             <>
-              <Paste text={line.text} label="line to run" />
+              <Paste text={command.text} label="line to run" />
               <p className="quiet">
-                Works {line.hosts === 1 ? 'once' : `on ${line.hosts} machines`}, until{' '}
-                <When at={line.expiresAt} />. It installs the agent, which connects to Skep and opens no port.
+                Works {command.hosts === 1 ? 'once' : `on ${command.hosts} machines`}, until{' '}
+                <When at={command.expiresAt} />. It installs the agent, which connects to Skep and opens no
+                port.
               </p>
             </>
           )}
@@ -123,27 +130,27 @@ export default () => {
         <Step
           number={2}
           title={
-            came.length === 0
+            addedHosts.length === 0
               ? 'Wait for it to appear'
-              : `${list(came.map(({ name }) => name))} ${came.length === 1 ? 'is' : 'are'} here`
+              : `${list(addedHosts.map(({ name }) => name))} ${addedHosts.length === 1 ? 'is' : 'are'} here`
           }
-          isLater={line === null && came.length === 0}
+          isLater={command === null && addedHosts.length === 0}
         >
-          {came.map((host) => (
-            <HostLine key={host.id} host={host} />
+          {addedHosts.map((host) => (
+            <HostStatus key={host.id} host={host} />
           ))}
-          {line !== null && missing > 0 && <Waiting line={line} count={missing} />}
-          {free.length > 0 && <HostChecks hosts={free} cluster={cluster?.id ?? null} />}
+          {command !== null && missingCount > 0 && <WaitingNotice command={command} count={missingCount} />}
+          {freeHosts.length > 0 && <HostChecks hosts={freeHosts} cluster={cluster?.id ?? null} />}
         </Step>
         <Step
           number={3}
           title={cluster ? `Add it to ${cluster.name}` : 'Create a swarm'}
-          isLater={free.length === 0}
+          isLater={freeHosts.length === 0}
         >
-          {free.length > 0 ? (
-            <Join free={free} />
+          {freeHosts.length > 0 ? (
+            <JoinButton hosts={freeHosts} />
           ) : (
-            <p>{came.some(({ node }) => node) ? 'Done.' : 'When it is here.'}</p>
+            <p>{addedHosts.some(({ node }) => node) ? 'Done.' : 'When it is here.'}</p>
           )}
         </Step>
       </ol>

@@ -1,4 +1,5 @@
-// An address of a host: one of its own, or any other text, such as an interface or one with a port.
+// An input that suggests the host's addresses but accepts any text, such as an interface name or an address
+// with a port.
 import { useId } from 'react';
 import { Field } from '../ui/field.tsx';
 import { type HostSeen, ownAddresses } from './state.ts';

@@ -1,4 +1,5 @@
-// A new swarm: the address of its first host, and what can only be set when it is created.
+// The dialog that creates a swarm. It collects the first host's address and the options that can be set only
+// at creation.
 import '../style/form.css';
 import { useState } from 'react';
 import { InitClusterDocument } from '../../generated/documents.ts';
@@ -7,15 +8,15 @@ import { ActionDialog } from '../actions/action-dialog.tsx';
 import { useAsk } from '../live/live.tsx';
 import { Check, TextField } from '../ui/field.tsx';
 import { AddressField } from './address-field.tsx';
-import { createWithOthers, rolesText } from './create-swarm.ts';
+import { createMultiHostSwarmAction, describeHostRoles } from './create-swarm.ts';
 import { DataPathPortField } from './data-path-port-field.tsx';
-import { hostNames } from './host-actions.ts';
+import { formatHostNames } from './host-actions.ts';
 import { type HostSeen, ownAddresses } from './state.ts';
 
-const orNull = (text: string): string | null => text.trim() || null;
-const numberOrNull = (text: string): number | null => (text.trim() === '' ? null : Number(text));
+const trimOrNull = (text: string): string | null => text.trim() || null;
+const parseOptionalNumber = (text: string): number | null => (text.trim() === '' ? null : Number(text));
 
-/** @param hosts the first creates it, the others join */
+/** @param hosts the first host creates the swarm, and the others join it. */
 export const CreateSwarmDialog = ({
   hosts,
   onClose,
@@ -33,31 +34,31 @@ export const CreateSwarmDialog = ({
   const [autolock, setAutolock] = useState(false);
   const [pools, setPools] = useState('');
   const [subnetSize, setSubnetSize] = useState('');
-  const pool = pools.split(/[\s,]+/).filter(Boolean);
-  const create = createAction(
+  const addressPools = pools.split(/[\s,]+/).filter(Boolean);
+  const initAction = createAction(
     ask,
     InitClusterDocument,
     {
       host: host.id,
-      name: orNull(name),
-      advertiseAddr: orNull(advertise),
-      listenAddr: orNull(listen),
-      dataPathAddr: orNull(dataPath),
-      dataPathPort: numberOrNull(dataPort),
+      name: trimOrNull(name),
+      advertiseAddr: trimOrNull(advertise),
+      listenAddr: trimOrNull(listen),
+      dataPathAddr: trimOrNull(dataPath),
+      dataPathPort: parseOptionalNumber(dataPort),
       autolock,
-      defaultAddrPool: pool.length > 0 ? pool : null,
-      subnetSize: pool.length > 0 ? numberOrNull(subnetSize) : null,
+      defaultAddrPool: addressPools.length > 0 ? addressPools : null,
+      subnetSize: addressPools.length > 0 ? parseOptionalNumber(subnetSize) : null,
     },
     {
       title: 'Create swarm',
-      subject: `on ${hostNames(hosts)}`,
-      meaning: others.length === 0 ? 'Other hosts can join then.' : rolesText(hosts),
+      subject: `on ${formatHostNames(hosts)}`,
+      meaning: others.length === 0 ? 'Other hosts can join then.' : describeHostRoles(hosts),
       permission: 'cluster:init',
     },
   );
   return (
     <ActionDialog
-      action={createWithOthers(ask, create, hosts)}
+      action={createMultiHostSwarmAction(ask, initAction, hosts)}
       onClose={onClose}
       isComplete={advertise.trim() !== ''}
     >

@@ -1,67 +1,72 @@
-// A swarm of several hosts in one step: the first creates it, then the others join.
+// Creates a swarm from several hosts in one step: the first host initializes it, then the others join.
 import { JoinHostsDocument, type NodeRole } from '../../generated/documents.ts';
 import type { Action } from '../actions/action.ts';
 import type { Ask } from '../live/transport.ts';
 import { list } from '../ui/words.ts';
 import type { HostSeen } from './state.ts';
 
-/** Of a new swarm: with three managers, one can fail. */
-const managersAmong = (count: number): number => (count < 3 ? 1 : 3);
+/** A new swarm gets three managers if possible, so that one can fail. */
+const getManagerCount = (count: number): number => (count < 3 ? 1 : 3);
 
-const namesOf = (hosts: readonly HostSeen[]): string => list(hosts.map(({ name }) => name));
+const listHostNames = (hosts: readonly HostSeen[]): string => list(hosts.map(({ name }) => name));
 
-/** `a, b and c become managers, so one of them can fail. d becomes a worker.` */
-export const rolesText = (hosts: readonly HostSeen[]): string => {
-  const managers = hosts.slice(0, managersAmong(hosts.length));
+/** Returns text such as `a, b and c become managers, so one of them can fail. d becomes a worker.` */
+export const describeHostRoles = (hosts: readonly HostSeen[]): string => {
+  const managers = hosts.slice(0, getManagerCount(hosts.length));
   const workers = hosts.slice(managers.length);
-  const become = (some: readonly HostSeen[], one: string, many: string): string =>
-    `${namesOf(some)} ${some.length === 1 ? `becomes ${one}` : `become ${many}`}`;
+  const describeRole = (group: readonly HostSeen[], singular: string, plural: string): string =>
+    `${listHostNames(group)} ${group.length === 1 ? `becomes ${singular}` : `become ${plural}`}`;
   return [
-    `${become(managers, 'the manager', 'managers, so one of them can fail')}.`,
-    ...(workers.length > 0 ? [`${become(workers, 'a worker', 'workers')}.`] : []),
+    `${describeRole(managers, 'the manager', 'managers, so one of them can fail')}.`,
+    ...(workers.length > 0 ? [`${describeRole(workers, 'a worker', 'workers')}.`] : []),
   ].join(' ');
 };
 
-/** @param create creates the swarm on the first of the hosts. A host that does not join can be joined later. */
-export const createWithOthers = (ask: Ask, create: Action, hosts: readonly HostSeen[]): Action => {
+/** @param initAction creates the swarm on the first host. A host that fails to join can be joined later. */
+export const createMultiHostSwarmAction = (
+  ask: Ask,
+  initAction: Action,
+  hosts: readonly HostSeen[],
+): Action => {
   const others = hosts.slice(1);
-  if (others.length === 0) return create;
-  const managers = managersAmong(hosts.length) - 1;
+  if (others.length === 0) return initAction;
+  const joiningManagerCount = getManagerCount(hosts.length) - 1;
   const groups: readonly (readonly [NodeRole, readonly HostSeen[]])[] = [
-    ['MANAGER', others.slice(0, managers)],
-    ['WORKER', others.slice(managers)],
+    ['MANAGER', others.slice(0, joiningManagerCount)],
+    ['WORKER', others.slice(joiningManagerCount)],
   ];
   return {
-    ...create,
-    key: `${create.key} ${others.map(({ id }) => id).join(' ')}`,
-    run: async (asked) => {
-      if (asked.dryRun) {
-        const verdict = await create.run(asked);
-        // True of the first host alone.
-        const isOneManager = managers === 0;
-        const warnings = verdict.warnings.filter(({ code }) => isOneManager || code !== 'SINGLE_MANAGER');
-        return { ...verdict, warnings };
+    ...initAction,
+    key: `${initAction.key} ${others.map(({ id }) => id).join(' ')}`,
+    run: async (args) => {
+      if (args.dryRun) {
+        const dryRun = await initAction.run(args);
+        // The dry run covers only the first host, so its single-manager warning is dropped if more managers
+        // will join.
+        const isSingleManager = joiningManagerCount === 0;
+        const warnings = dryRun.warnings.filter(({ code }) => isSingleManager || code !== 'SINGLE_MANAGER');
+        return { ...dryRun, warnings };
       }
-      const created = await create.run({ ...asked, waitSeconds: 60 });
+      const created = await initAction.run({ ...args, waitSeconds: 60 });
       const cluster = created.cluster?.id;
-      let last = created;
+      let lastOperation = created;
       for (const [role, joining] of groups) {
         if (joining.length === 0) continue;
-        if (last.state !== 'SUCCEEDED' || cluster === undefined) break;
+        if (lastOperation.state !== 'SUCCEEDED' || cluster === undefined) break;
         const { act } = await ask(JoinHostsDocument, {
           input: {
             cluster,
             role,
-            reason: asked.reason,
-            idempotencyKey: `${asked.idempotencyKey}-${role}`,
+            reason: args.reason,
+            idempotencyKey: `${args.idempotencyKey}-${role}`,
             hosts: joining.map(({ id }) => ({ host: id })),
-            // The message follows the last one.
+            // The last operation is not awaited, because the progress message tracks it.
             waitSeconds: joining.at(-1) === others.at(-1) ? 0 : 60,
           },
         });
-        last = act;
+        lastOperation = act;
       }
-      return last;
+      return lastOperation;
     },
   };
 };

@@ -1,4 +1,4 @@
-// The UDP port of overlay networks, within the range that Docker accepts.
+// An input for the UDP port of overlay networks, limited to the range that Docker accepts.
 import { TextField } from '../ui/field.tsx';
 
 export const DataPathPortField = ({

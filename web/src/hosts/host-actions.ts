@@ -1,4 +1,4 @@
-// What can be done with hosts, beside creating and joining swarms.
+// Actions on hosts, other than creating and joining swarms.
 import {
   ForgetHostDocument,
   LeaveSwarmDocument,
@@ -11,41 +11,41 @@ import type { Ask } from '../live/transport.ts';
 import { names, plural } from '../ui/words.ts';
 import type { HostSeen } from './state.ts';
 
-export const hostNames = (hosts: readonly HostSeen[]): string =>
+export const formatHostNames = (hosts: readonly HostSeen[]): string =>
   names(
     hosts.map(({ name }) => name),
     'host',
   );
 
-/** What is typed to confirm. */
-const confirmOf = (hosts: readonly HostSeen[]): string | null =>
+/** Returns the text that the user must type to confirm. */
+const getConfirmationText = (hosts: readonly HostSeen[]): string | null =>
   hosts.length === 1 ? (hosts[0]?.hostname ?? hosts[0]?.name ?? null) : plural(hosts.length, 'host');
 
-/** No swarm lists these hosts, so none can agree to let them go. */
+/** Whether no swarm lists any of these hosts, in which case no swarm can approve their leaving. */
 export const isOrphaned = (hosts: readonly HostSeen[]): boolean =>
   hosts.every(({ swarm }) => swarm?.membership === 'ORPHANED');
 
-export const leaveAction = (ask: Ask, hosts: readonly HostSeen[], force: boolean): Action =>
+export const leaveSwarmAction = (ask: Ask, hosts: readonly HostSeen[], force: boolean): Action =>
   createAction(
     ask,
     LeaveSwarmDocument,
     { hosts: hosts.map(({ id }) => id), force },
     {
       title: 'Leave swarm',
-      subject: `with ${hostNames(hosts)}`,
+      subject: `with ${formatHostNames(hosts)}`,
       meaning: force
         ? 'Docker leaves at once. No swarm lists this host.'
         : 'Managers are demoted first. The node stays in the list as Down until you remove it.',
       permission: 'host:leave',
-      confirm: confirmOf(hosts),
+      confirm: getConfirmationText(hosts),
     },
   );
 
-export const renameAction = (ask: Ask, { id, name }: HostSeen, next: string): Action =>
+export const renameHostAction = (ask: Ask, { id, name }: HostSeen, newName: string): Action =>
   createAction(
     ask,
     RenameHostDocument,
-    { id, name: next },
+    { id, name: newName },
     {
       title: 'Rename',
       subject: name,
@@ -54,8 +54,12 @@ export const renameAction = (ask: Ask, { id, name }: HostSeen, next: string): Ac
     },
   );
 
-/** @param engine the new engine that it is bound to; null: the known one */
-export const releaseAction = (ask: Ask, { id, name, quarantine }: HostSeen, engine: string | null): Action =>
+/** @param engine the new engine to bind the host to, or null to keep the current one. */
+export const releaseHostAction = (
+  ask: Ask,
+  { id, name, quarantine }: HostSeen,
+  engine: string | null,
+): Action =>
   createAction(
     ask,
     ReleaseHostDocument,
@@ -71,7 +75,7 @@ export const releaseAction = (ask: Ask, { id, name, quarantine }: HostSeen, engi
     },
   );
 
-export const revokeAction = (ask: Ask, host: HostSeen): Action =>
+export const revokeHostAction = (ask: Ask, host: HostSeen): Action =>
   createAction(
     ask,
     RevokeHostDocument,
@@ -82,11 +86,11 @@ export const revokeAction = (ask: Ask, host: HostSeen): Action =>
       meaning:
         'Skep disconnects the agent and refuses it from now on. Docker and the swarm are not affected. To use the host again, add it again.',
       permission: 'host:update',
-      confirm: confirmOf([host]),
+      confirm: getConfirmationText([host]),
     },
   );
 
-export const forgetAction = (ask: Ask, host: HostSeen): Action =>
+export const forgetHostAction = (ask: Ask, host: HostSeen): Action =>
   createAction(
     ask,
     ForgetHostDocument,
@@ -96,6 +100,6 @@ export const forgetAction = (ask: Ask, host: HostSeen): Action =>
       subject: host.name,
       meaning: 'It disappears from the list. The history keeps its records.',
       permission: 'host:update',
-      confirm: confirmOf([host]),
+      confirm: getConfirmationText([host]),
     },
   );

@@ -1,7 +1,7 @@
-// Whether new hosts can join: ports, clocks and versions, checked as soon as they are here.
+// Runs preflight checks of ports, clocks and versions on new hosts as soon as they appear.
 import { useEffect, useRef, useState } from 'react';
 import { CheckHostsDocument, type CheckHostsMutation } from '../../generated/documents.ts';
-import { capital } from '../activity/verbs.ts';
+import { capitalize } from '../activity/verbs.ts';
 import { useAsk } from '../live/live.tsx';
 import { type ApiError, RequestError } from '../live/transport.ts';
 import { usePermission } from '../session/viewer.tsx';
@@ -10,34 +10,36 @@ import { Mark, State } from '../ui/state.tsx';
 import { list, plural } from '../ui/words.ts';
 import type { HostSeen } from './state.ts';
 
-/** Hosts mostly come several at once. */
-const gatherMs = 1_500;
+/** The check is delayed because hosts usually appear several at a time. */
+const debounceMs = 1_500;
 
 type Readiness = NonNullable<CheckHostsMutation['preflight']['readiness']>;
 
-type Finding = Readiness['findings'][number] & { /** Hosts of which the same is true. */ also: string[] };
+type Finding = Readiness['findings'][number] & {
+  /** The names of other hosts with the same finding. */ otherHosts: string[];
+};
 
-/** What is true of several hosts is said once. */
-const groupFindings = (all: Readiness['findings'], hosts: readonly HostSeen[]): Finding[] => {
+/** Merges findings that are the same for several hosts. */
+const groupFindings = (findings: Readiness['findings'], hosts: readonly HostSeen[]): Finding[] => {
   const groups = new Map<string, Finding>();
-  for (const finding of all) {
+  for (const finding of findings) {
     const name = hosts.find(({ id }) => id === finding.hostId)?.name;
     const text = finding.groupKey ?? finding.message;
-    const same = groups.get(`${finding.code} ${text}`);
-    if (same && name !== undefined) same.also.push(name);
-    else groups.set(`${finding.code} ${text}`, { ...finding, also: [] });
+    const existing = groups.get(`${finding.code} ${text}`);
+    if (existing && name !== undefined) existing.otherHosts.push(name);
+    else groups.set(`${finding.code} ${text}`, { ...finding, otherHosts: [] });
   }
   return [...groups.values()];
 };
 
-const FindingLine = ({ finding: { severity, message, remedy, also } }: { finding: Finding }) => (
+const FindingLine = ({ finding: { severity, message, remedy, otherHosts } }: { finding: Finding }) => (
   <div className="check">
     <Mark is={severity === 'BLOCKS' ? 'bad' : 'warn'} label={severity === 'BLOCKS' ? 'Problem' : 'Warning'} />
     <span>
-      {capital(message)}
-      {also.length > 0 && `. The same on ${list(also)}`}.
+      {capitalize(message)}
+      {otherHosts.length > 0 && `. The same on ${list(otherHosts)}`}.
     </span>
-    {remedy && <small>{capital(remedy)}.</small>}
+    {remedy && <small>{capitalize(remedy)}.</small>}
   </div>
 );
 
@@ -47,32 +49,32 @@ export const HostChecks = ({ hosts, cluster }: { hosts: readonly HostSeen[]; clu
   const [readiness, setReadiness] = useState<Readiness | null>(null);
   const [errors, setErrors] = useState<readonly ApiError[]>([]);
   const ids = hosts.map(({ id }) => id).join(' ');
-  /** Hosts of the last check. Those that have joined since are missing in `hosts`. */
-  const checked = useRef('');
-  // A single host has nothing to be checked against.
-  const isUseful = isAllowed && (cluster !== null || hosts.length > 1);
+  /** The host ids of the last check. Hosts that have joined since then are no longer in `hosts`. */
+  const checkedIds = useRef('');
+  // Without a cluster, a single host has no peer to be checked against.
+  const shouldCheck = isAllowed && (cluster !== null || hosts.length > 1);
   useEffect(() => {
-    if (!isUseful || ids.split(' ').every((id) => checked.current.includes(id))) return;
-    const check = async (): Promise<void> => {
+    if (!shouldCheck || ids.split(' ').every((id) => checkedIds.current.includes(id))) return;
+    const runPreflight = async (): Promise<void> => {
       setReadiness(null);
       setErrors([]);
-      checked.current = ids;
-      const isOld = (): boolean => checked.current !== ids;
+      checkedIds.current = ids;
+      const isStale = (): boolean => checkedIds.current !== ids;
       try {
         const input = { cluster, hosts: ids.split(' ').map((host) => ({ host })), reason: 'new hosts' };
         const { preflight } = await ask(CheckHostsDocument, { input });
-        if (isOld()) return;
+        if (isStale()) return;
         setReadiness(preflight.readiness);
         setErrors(preflight.operation.failure ? [preflight.operation.failure] : []);
       } catch (error) {
         if (!(error instanceof RequestError)) throw error;
-        if (!isOld()) setErrors(error.errors);
+        if (!isStale()) setErrors(error.errors);
       }
     };
-    const timer = setTimeout(check, gatherMs);
+    const timer = setTimeout(runPreflight, debounceMs);
     return () => clearTimeout(timer);
-  }, [ask, cluster, ids, isUseful]);
-  if (!isUseful) return null;
+  }, [ask, cluster, ids, shouldCheck]);
+  if (!shouldCheck) return null;
   if (errors.length > 0) return <Errors errors={errors} />;
   if (!readiness)
     return (
@@ -80,9 +82,9 @@ export const HostChecks = ({ hosts, cluster }: { hosts: readonly HostSeen[]; clu
         <State is="busy">Checking ports, clocks and versions</State>
       </p>
     );
-  const found = groupFindings(readiness.findings, hosts);
-  const blocking = found.filter(({ severity }) => severity === 'BLOCKS');
-  const others = found.filter(({ severity }) => severity !== 'BLOCKS');
+  const findings = groupFindings(readiness.findings, hosts);
+  const blocking = findings.filter(({ severity }) => severity === 'BLOCKS');
+  const warnings = findings.filter(({ severity }) => severity !== 'BLOCKS');
   return (
     <div className="checks">
       {readiness.ready && (
@@ -94,14 +96,15 @@ export const HostChecks = ({ hosts, cluster }: { hosts: readonly HostSeen[]; clu
       {blocking.map((finding) => (
         <FindingLine key={finding.message} finding={finding} />
       ))}
-      {others.length > 0 && (
-        // Ports that could not be tested: that may be why a host does not join.
+      {warnings.length > 0 && (
+        // This starts expanded if ports could not be tested, because that may explain why a host fails to
+        // join.
         <details className="past" open={blocking.length === 0 && !readiness.ready}>
           <summary>
-            {plural(others.length, 'warning')}
+            {plural(warnings.length, 'warning')}
             {readiness.ready && ', but the hosts can join'}
           </summary>
-          {others.map((finding) => (
+          {warnings.map((finding) => (
             <FindingLine key={finding.message} finding={finding} />
           ))}
         </details>

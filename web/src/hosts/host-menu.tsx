@@ -10,37 +10,37 @@ import { Check, Choice, TextField } from '../ui/field.tsx';
 import type { MenuItem } from '../ui/menu.tsx';
 import { CreateSwarmDialog } from './create-swarm-dialog.tsx';
 import {
-  forgetAction,
+  forgetHostAction,
   isOrphaned,
-  leaveAction,
-  releaseAction,
-  renameAction,
-  revokeAction,
+  leaveSwarmAction,
+  releaseHostAction,
+  renameHostAction,
+  revokeHostAction,
 } from './host-actions.ts';
 import { JoinDialog } from './join-dialog.tsx';
 import type { HostSeen } from './state.ts';
 
-type One = { host: HostSeen; onClose: () => void };
+type HostDialogProps = { host: HostSeen; onClose: () => void };
 
 const LeaveDialog = ({ hosts, onClose }: { hosts: readonly HostSeen[]; onClose: () => void }) => {
-  const whyNot = usePermission()('cluster:force');
-  const [force, setForce] = useState(isOrphaned(hosts) && whyNot === null);
+  const permissionError = usePermission()('cluster:force');
+  const [force, setForce] = useState(isOrphaned(hosts) && permissionError === null);
   return (
-    <ActionDialog action={leaveAction(useAsk(), hosts, force)} onClose={onClose}>
-      {isOrphaned(hosts) && whyNot === null && (
+    <ActionDialog action={leaveSwarmAction(useAsk(), hosts, force)} onClose={onClose}>
+      {isOrphaned(hosts) && permissionError === null && (
         <Check label="By force" text="No swarm lists this host any more." isOn={force} onChange={setForce} />
       )}
     </ActionDialog>
   );
 };
 
-const RenameDialog = ({ host, onClose }: One) => {
+const RenameDialog = ({ host, onClose }: HostDialogProps) => {
   const [name, setName] = useState(host.name);
-  const next = name.trim();
+  const newName = name.trim();
   return (
     <ActionDialog
-      action={renameAction(useAsk(), host, next)}
-      isComplete={next !== '' && next !== host.name}
+      action={renameHostAction(useAsk(), host, newName)}
+      isComplete={newName !== '' && newName !== host.name}
       onClose={onClose}
     >
       <TextField label="Name" value={name} onChange={setName} maxLength={100} required data-focus />
@@ -48,11 +48,14 @@ const RenameDialog = ({ host, onClose }: One) => {
   );
 };
 
-const ReleaseDialog = ({ host, onClose }: One) => {
+const ReleaseDialog = ({ host, onClose }: HostDialogProps) => {
   const engine = host.quarantine?.engine ?? null;
   const [binding, setBinding] = useState<'known' | 'new'>('known');
   return (
-    <ActionDialog action={releaseAction(useAsk(), host, binding === 'new' ? engine : null)} onClose={onClose}>
+    <ActionDialog
+      action={releaseHostAction(useAsk(), host, binding === 'new' ? engine : null)}
+      onClose={onClose}
+    >
       {engine && (
         <Choice
           label="Engine"
@@ -70,43 +73,43 @@ const ReleaseDialog = ({ host, onClose }: One) => {
 
 export const useHostMenu = (hosts: readonly HostSeen[]): (MenuItem | null)[] => {
   const ask = useAsk();
-  const open = useDialog();
-  const permission = usePermission();
+  const openDialog = useDialog();
+  const checkPermission = usePermission();
   const { clusters } = useSituation();
   const [host, ...others] = hosts;
   if (!host) return [];
-  const isOne = hosts.length === 1;
-  const all = (is: (each: HostSeen) => boolean): boolean => hosts.every(is);
-  const onlyOne = isOne ? null : 'Select only one host';
+  const isSingleHost = hosts.length === 1;
+  const everyHost = (predicate: (host: HostSeen) => boolean): boolean => hosts.every(predicate);
+  const selectionError = isSingleHost ? null : 'Select only one host';
   return [
     {
       title: 'Join swarm',
       text: 'As a worker or a manager',
       whyNot:
-        permission('host:join') ??
+        checkPermission('host:join') ??
         (clusters.length === 0 ? 'There is no swarm yet. Create one first' : null) ??
-        (all(({ swarm }) => swarm?.membership === 'MEMBER') ? 'In a swarm already' : null),
-      onChoose: () => open((close) => <JoinDialog hosts={hosts} onClose={close} />),
+        (everyHost(({ swarm }) => swarm?.membership === 'MEMBER') ? 'In a swarm already' : null),
+      onChoose: () => openDialog((close) => <JoinDialog hosts={hosts} onClose={close} />),
     },
     {
       title: 'Create swarm',
-      text: isOne ? 'With this host as the first manager' : 'Of these hosts',
+      text: isSingleHost ? 'With this host as the first manager' : 'Of these hosts',
       whyNot:
-        permission('cluster:init') ??
+        checkPermission('cluster:init') ??
         (hosts.some(({ swarm }) => swarm?.membership === 'MEMBER') ? 'In a swarm already' : null),
-      onChoose: () => open((close) => <CreateSwarmDialog hosts={[host, ...others]} onClose={close} />),
+      onChoose: () => openDialog((close) => <CreateSwarmDialog hosts={[host, ...others]} onClose={close} />),
     },
     {
       title: 'Rename',
-      whyNot: permission('host:update') ?? onlyOne,
-      onChoose: () => open((close) => <RenameDialog host={host} onClose={close} />),
+      whyNot: checkPermission('host:update') ?? selectionError,
+      onChoose: () => openDialog((close) => <RenameDialog host={host} onClose={close} />),
     },
     ...(host.quarantine
       ? [
           {
             title: 'Release from quarantine',
-            whyNot: permission('host:enrol') ?? onlyOne,
-            onChoose: () => open((close) => <ReleaseDialog host={host} onClose={close} />),
+            whyNot: checkPermission('host:enrol') ?? selectionError,
+            onChoose: () => openDialog((close) => <ReleaseDialog host={host} onClose={close} />),
           },
         ]
       : []),
@@ -115,26 +118,34 @@ export const useHostMenu = (hosts: readonly HostSeen[]): (MenuItem | null)[] => 
       title: 'Leave swarm',
       isRisky: true,
       whyNot:
-        permission('host:leave') ??
-        (all(({ swarm }) => swarm?.localState === 'INACTIVE') ? 'In no swarm' : null) ??
+        checkPermission('host:leave') ??
+        (everyHost(({ swarm }) => swarm?.localState === 'INACTIVE') ? 'In no swarm' : null) ??
         (() =>
           findActionRefusal(
-            leaveAction(ask, hosts, isOrphaned(hosts) && permission('cluster:force') === null),
+            leaveSwarmAction(ask, hosts, isOrphaned(hosts) && checkPermission('cluster:force') === null),
           )),
-      onChoose: () => open((close) => <LeaveDialog hosts={hosts} onClose={close} />),
+      onChoose: () => openDialog((close) => <LeaveDialog hosts={hosts} onClose={close} />),
     },
     {
       title: 'Revoke',
       text: 'If its key was copied or it is not yours any more',
       isRisky: true,
-      whyNot: permission('host:update') ?? onlyOne ?? (host.status === 'REVOKED' ? 'Revoked already' : null),
-      onChoose: () => open((close) => <ActionDialog action={revokeAction(ask, host)} onClose={close} />),
+      whyNot:
+        checkPermission('host:update') ??
+        selectionError ??
+        (host.status === 'REVOKED' ? 'Revoked already' : null),
+      onChoose: () =>
+        openDialog((close) => <ActionDialog action={revokeHostAction(ask, host)} onClose={close} />),
     },
     {
       title: 'Forget',
       isRisky: true,
-      whyNot: permission('host:update') ?? onlyOne ?? (() => findActionRefusal(forgetAction(ask, host))),
-      onChoose: () => open((close) => <ActionDialog action={forgetAction(ask, host)} onClose={close} />),
+      whyNot:
+        checkPermission('host:update') ??
+        selectionError ??
+        (() => findActionRefusal(forgetHostAction(ask, host))),
+      onChoose: () =>
+        openDialog((close) => <ActionDialog action={forgetHostAction(ask, host)} onClose={close} />),
     },
   ];
 };

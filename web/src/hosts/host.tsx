@@ -1,4 +1,4 @@
-// One host: its agent, its engine, and whether it is in a swarm.
+// The page of a host: its agent, its engine and its swarm membership.
 import { Link } from 'wouter';
 import { HostHistoryDocument, HostPageDocument } from '../../generated/documents.ts';
 import { CompletedRow } from '../activity/rows.tsx';
@@ -19,7 +19,7 @@ import { clusterText, isFree, stateOf } from './state.ts';
 
 const path = [{ title: 'Hosts', href: '/hosts' }];
 
-const History = ({ id }: { id: string }) => {
+const HostHistory = ({ id }: { id: string }) => {
   const { data } = useLiveQuery(HostHistoryDocument, { id }, { topics: ['audit'] });
   const records = data?.auditLog.edges ?? [];
   if (records.length === 0) return null;
@@ -41,7 +41,7 @@ export default ({ id }: { id: string }) => {
     { topics: ['host', 'node'] },
   );
   const { problems } = useSituation();
-  const open = useDialog();
+  const openDialog = useDialog();
   const host = data?.host;
   const menu = useHostMenu(host ? [host] : []);
   if (loading) return <Loading what="the host" />;
@@ -54,16 +54,16 @@ export default ({ id }: { id: string }) => {
         </Link>
       </Page>
     );
-  const [is, state] = stateOf(host);
+  const [stateName, stateText] = stateOf(host);
   const { engine, node, kernel, auditWitness, quarantine } = host;
-  const mine = problems.filter(({ subject }) => subject.id === host.id);
+  const hostProblems = problems.filter(({ subject }) => subject.id === host.id);
   return (
     <Page
       title={host.name}
       path={path}
       text={
         <>
-          <State is={is}>{state}</State>
+          <State is={stateName}>{stateText}</State>
           {host.status === 'DISCONNECTED' && host.lastSeenAt && (
             <>
               {' '}
@@ -86,7 +86,7 @@ export default ({ id }: { id: string }) => {
           {isFree(host) && (
             <Button
               look="main"
-              onClick={() => open((close) => <JoinDialog hosts={[host]} onClose={close} />)}
+              onClick={() => openDialog((close) => <JoinDialog hosts={[host]} onClose={close} />)}
             >
               Join swarm
             </Button>
@@ -95,8 +95,8 @@ export default ({ id }: { id: string }) => {
         </>
       }
     >
-      <ProblemsSection problems={mine} />
-      {quarantine && mine.length === 0 && (
+      <ProblemsSection problems={hostProblems} />
+      {quarantine && hostProblems.length === 0 && (
         <div className="warning bad" role="alert">
           <b>{quarantine.message}</b>
           <p>Skep ignores its agent until you release it.</p>
@@ -125,7 +125,7 @@ export default ({ id }: { id: string }) => {
               }}
             />
           </Section>
-          <History id={id} />
+          <HostHistory id={id} />
         </div>
         <aside>
           <Section title="Agent">
@@ -147,9 +147,9 @@ export default ({ id }: { id: string }) => {
           <details className="past">
             <summary>{plural(host.allow.length, 'command')} that it allows</summary>
             <div className="tags">
-              {host.allow.map((each) => (
-                <span key={each} className="tag">
-                  {each}
+              {host.allow.map((command) => (
+                <span key={command} className="tag">
+                  {command}
                 </span>
               ))}
             </div>

@@ -1,4 +1,4 @@
-// Machines with an agent, whether or not they are in a swarm.
+// The Hosts page. It lists the machines that run an agent, whether or not they are in a swarm.
 import { useMemo, useState } from 'react';
 import { Link } from 'wouter';
 import { HostListDocument } from '../../generated/documents.ts';
@@ -19,11 +19,13 @@ import { JoinDialog } from './join-dialog.tsx';
 import { Rejected } from './rejected.tsx';
 import { clusterText, type HostSeen, isFree, ownAddresses, stateOf } from './state.ts';
 
-const urgency = { bad: 0, warn: 1, busy: 2, off: 4, ok: 3 } as const;
-const urgencyOf = (host: HostSeen): number => urgency[stateOf(host)[0]];
+const urgencyRanks = { bad: 0, warn: 1, busy: 2, off: 4, ok: 3 } as const;
+const getUrgencyRank = (host: HostSeen): number => urgencyRanks[stateOf(host)[0]];
 
-const inOrder = (a: HostSeen, b: HostSeen): number =>
-  urgencyOf(a) - urgencyOf(b) || Number(isFree(b)) - Number(isFree(a)) || compareNames(a.name, b.name);
+const compareHosts = (a: HostSeen, b: HostSeen): number =>
+  getUrgencyRank(a) - getUrgencyRank(b) ||
+  Number(isFree(b)) - Number(isFree(a)) ||
+  compareNames(a.name, b.name);
 
 const columns: readonly Column<HostSeen>[] = [
   {
@@ -37,7 +39,7 @@ const columns: readonly Column<HostSeen>[] = [
       const [is, text] = stateOf(host);
       return <State is={is}>{text}</State>;
     },
-    order: (host) => `${urgencyOf(host)} ${stateOf(host)[1]}`,
+    order: (host) => `${getUrgencyRank(host)} ${stateOf(host)[1]}`,
   },
   {
     title: 'Cluster',
@@ -80,11 +82,11 @@ const columns: readonly Column<HostSeen>[] = [
 ];
 
 const groups: readonly Group<HostSeen>[] = [
-  { id: 'problems', title: 'Problems', has: (host) => urgencyOf(host) < 2 },
+  { id: 'problems', title: 'Problems', has: (host) => getUrgencyRank(host) < 2 },
   { id: 'free', title: 'In no swarm', has: isFree },
 ];
 
-const textOf = (host: HostSeen): string =>
+const getSearchText = (host: HostSeen): string =>
   [
     ...[host.name, host.hostname, host.id, stateOf(host)[1], clusterText(host), host.engine?.operatingSystem],
     ...host.addresses.map(({ address }) => address),
@@ -95,17 +97,17 @@ export default () => {
     topics: ['host', 'node'],
     single: 'host',
   });
-  const hosts = useMemo(() => [...(items ?? [])].sort(inOrder), [items]);
+  const hosts = useMemo(() => [...(items ?? [])].sort(compareHosts), [items]);
   const { shown, filter } = useFilter({
     items: hosts,
-    textOf,
+    textOf: getSearchText,
     groups,
     placeholder: 'Name, address, cluster or state',
   });
   const [selected, setSelected] = useState<ReadonlySet<string>>(new Set());
-  const chosen = hosts.filter(({ id }) => selected.has(id));
-  const open = useDialog();
-  const menu = useHostMenu(chosen);
+  const selectedHosts = hosts.filter(({ id }) => selected.has(id));
+  const openDialog = useDialog();
+  const menu = useHostMenu(selectedHosts);
   return (
     <Page
       title="Hosts"
@@ -137,9 +139,9 @@ export default () => {
           />
         </>
       )}
-      <SelectionBar count={chosen.length} onClear={() => setSelected(new Set())}>
-        {chosen.every(isFree) && (
-          <Button onClick={() => open((close) => <JoinDialog hosts={chosen} onClose={close} />)}>
+      <SelectionBar count={selectedHosts.length} onClear={() => setSelected(new Set())}>
+        {selectedHosts.every(isFree) && (
+          <Button onClick={() => openDialog((close) => <JoinDialog hosts={selectedHosts} onClose={close} />)}>
             Join swarm
           </Button>
         )}

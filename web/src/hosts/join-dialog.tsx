@@ -1,10 +1,10 @@
-// Hosts join a swarm: as what, with which labels, and at which address each is reached.
+// The dialog that joins hosts to a swarm, with their role, labels and advertised addresses.
 import '../style/form.css';
 import { useState } from 'react';
 import { JoinHostsDocument } from '../../generated/documents.ts';
 import { createAction } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
-import { type Role, roles } from '../clusters/roles.ts';
+import { type Role, roleChoices } from '../clusters/roles.ts';
 import { useCluster } from '../frame/cluster.ts';
 import { useSituation } from '../frame/situation.tsx';
 import { useAsk } from '../live/live.tsx';
@@ -13,14 +13,14 @@ import { names } from '../ui/words.ts';
 import { AddressField } from './address-field.tsx';
 import type { HostSeen } from './state.ts';
 
-const availabilities = [
+const availabilityChoices = [
   ['ACTIVE', 'Takes tasks'],
   ['PAUSE', 'Paused'],
   ['DRAIN', 'Drained'],
 ] as const;
 
-/** `zone=a, ssd`, as Docker writes labels. */
-const labelsOf = (text: string): { key: string; value: string }[] =>
+/** Parses labels in Docker's notation, such as `zone=a, ssd`. */
+const parseLabels = (text: string): { key: string; value: string }[] =>
   text
     .split(/[\s,]+/)
     .filter(Boolean)
@@ -33,10 +33,10 @@ export const JoinDialog = ({ hosts, onClose }: { hosts: readonly HostSeen[]; onC
   const { clusters } = useSituation();
   const [cluster, setCluster] = useState(useCluster()?.id ?? '');
   const [role, setRole] = useState<Role>('WORKER');
-  const [availability, setAvailability] = useState<(typeof availabilities)[number][0]>('ACTIVE');
+  const [availability, setAvailability] = useState<(typeof availabilityChoices)[number][0]>('ACTIVE');
   const [labels, setLabels] = useState('');
   const [addresses, setAddresses] = useState<Readonly<Record<string, string>>>({});
-  const isOne = hosts.length === 1;
+  const isSingleHost = hosts.length === 1;
   const action = createAction(
     useAsk(),
     JoinHostsDocument,
@@ -47,7 +47,7 @@ export const JoinDialog = ({ hosts, onClose }: { hosts: readonly HostSeen[]; onC
       hosts: hosts.map(({ id }) => ({
         host: id,
         advertiseAddr: addresses[id]?.trim() || null,
-        labels: labelsOf(labels),
+        labels: parseLabels(labels),
       })),
     },
     {
@@ -58,8 +58,8 @@ export const JoinDialog = ({ hosts, onClose }: { hosts: readonly HostSeen[]; onC
       )}`,
       meaning:
         role === 'WORKER'
-          ? `${isOne ? 'It runs' : 'They run'} tasks. This is what you want for nearly every host.`
-          : `${isOne ? 'It votes and stores' : 'They vote and store'} the state of the swarm, including secrets.`,
+          ? `${isSingleHost ? 'It runs' : 'They run'} tasks. This is what you want for nearly every host.`
+          : `${isSingleHost ? 'It votes and stores' : 'They vote and store'} the state of the swarm, including secrets.`,
       permission: 'host:join',
     },
   );
@@ -77,7 +77,7 @@ export const JoinDialog = ({ hosts, onClose }: { hosts: readonly HostSeen[]; onC
         </Field>
       )}
       <div>
-        <Choice label="Role" value={role} choices={roles} onChange={setRole} />
+        <Choice label="Role" value={role} choices={roleChoices} onChange={setRole} />
       </div>
       <TextField
         label="Labels"
@@ -93,7 +93,7 @@ export const JoinDialog = ({ hosts, onClose }: { hosts: readonly HostSeen[]; onC
             <Choice
               label="Availability"
               value={availability}
-              choices={availabilities}
+              choices={availabilityChoices}
               onChange={setAvailability}
             />
           </div>

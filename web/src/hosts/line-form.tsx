@@ -1,4 +1,5 @@
-// Makes the line that adds hosts: for how many, under which name, and what Skep may do there.
+// A form that creates the install command for new hosts: their number, their name, and what Skep may do on
+// them.
 import { useState } from 'react';
 import { CreateEnrolmentDocument } from '../../generated/documents.ts';
 import { useAsk } from '../live/live.tsx';
@@ -8,18 +9,18 @@ import { Button } from '../ui/button.tsx';
 import { Check, TextField } from '../ui/field.tsx';
 import { Errors } from '../ui/notice.tsx';
 
-export type Line = { text: string; createdAt: string; expiresAt: string; hosts: number };
+export type InstallCommand = { text: string; createdAt: string; expiresAt: string; hosts: number };
 
-/** What agents may be asked to do beside the default. */
-const allowances = [
+/** What agents can be allowed to do in addition to the defaults. */
+const optionalCapabilities = [
   ['update', 'Skep may update the agent'],
   ['services:privileged', 'Services may have extra rights on the host'],
   ['services:engine', 'Services may control Docker, as Traefik and Portainer do'],
 ] as const;
 
-export const LineForm = ({ onCreate }: { onCreate: (line: Line) => void }) => {
+export const InstallCommandForm = ({ onCreate }: { onCreate: (line: InstallCommand) => void }) => {
   const ask = useAsk();
-  const whyNot = usePermission()('host:enrol');
+  const permissionError = usePermission()('host:enrol');
   const [count, setCount] = useState('1');
   const [name, setName] = useState('');
   const [allow, setAllow] = useState<readonly string[]>([]);
@@ -46,7 +47,7 @@ export const LineForm = ({ onCreate }: { onCreate: (line: Line) => void }) => {
       className="group"
       onSubmit={(event) => {
         event.preventDefault();
-        if (whyNot === null) void create();
+        if (permissionError === null) void create();
       }}
     >
       <TextField
@@ -69,19 +70,19 @@ export const LineForm = ({ onCreate }: { onCreate: (line: Line) => void }) => {
             onChange={setName}
             maxLength={100}
           />
-          {allowances.map(([id, text]) => (
+          {optionalCapabilities.map(([id, text]) => (
             <Check
               key={id}
               label={text}
               isOn={allow.includes(id)}
-              onChange={(isOn) => setAllow(isOn ? [...allow, id] : allow.filter((each) => each !== id))}
+              onChange={(isOn) => setAllow(isOn ? [...allow, id] : allow.filter((other) => other !== id))}
             />
           ))}
         </div>
       </details>
       <Errors errors={errors} />
       <div>
-        <Button type="submit" look="main" whyNot={whyNot} isBusy={isBusy}>
+        <Button type="submit" look="main" whyNot={permissionError} isBusy={isBusy}>
           Create the line
         </Button>
       </div>

@@ -1,6 +1,6 @@
 // Machines that tried to connect and were turned away, with what to do.
 import { RejectedDocument } from '../../generated/documents.ts';
-import { capital } from '../activity/verbs.ts';
+import { capitalize } from '../activity/verbs.ts';
 import { useLiveQuery } from '../live/live.tsx';
 import { Section } from '../ui/page.tsx';
 import { Span } from '../ui/time.tsx';
@@ -24,7 +24,7 @@ export const Rejected = ({ since }: { since?: string }) => {
                 </span>
               </h3>
               <p>
-                {capital(message)}. {capital(remedy)}.
+                {capitalize(message)}. {capitalize(remedy)}.
               </p>
             </div>
           </li>

@@ -2,7 +2,7 @@
 import { useRef } from 'react';
 import { RunningDocument } from '../../generated/documents.ts';
 import { formatActor } from '../activity/sentence.ts';
-import { actionText } from '../activity/verbs.ts';
+import { describeAction } from '../activity/verbs.ts';
 import { useSituation } from '../frame/situation.tsx';
 import { useLiveQuery } from '../live/live.tsx';
 
@@ -14,7 +14,7 @@ export const useWhyMoved = (cluster: string): ReadonlyMap<string, string> => {
   for (const { subject, what } of problems) if (subject.kind === 'NODE') reasons.set(subject.name, what);
   for (const { node } of data?.operations.edges ?? []) {
     const { action, actor, targets, reason } = node;
-    const text = `${formatActor(actor)} ${actionText(action, targets, 'done')}${reason ? `: “${reason}”` : ''}`;
+    const text = `${formatActor(actor)} ${describeAction(action, targets, 'done')}${reason ? `: “${reason}”` : ''}`;
     for (const { kind, name } of targets) if (kind === 'NODE') reasons.set(name, text);
   }
   return reasons;

@@ -9,7 +9,7 @@ import {
 } from '../../generated/documents.ts';
 import { createAction } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
-import type { ClusterSeen } from '../frame/situation.tsx';
+import type { ClusterSummary } from '../frame/situation.tsx';
 import { useAsk, useLiveList, useLiveQuery } from '../live/live.tsx';
 import { Check, Choice, Field, TextField } from '../ui/field.tsx';
 import { names, plural } from '../ui/words.ts';
@@ -44,7 +44,7 @@ export const StartDialog = ({
   nodes: given = [],
   onClose,
 }: {
-  cluster: ClusterSeen;
+  cluster: ClusterSummary;
   /** Ids of nodes that are selected already. */
   nodes?: readonly string[];
   onClose: () => void;

@@ -1,7 +1,7 @@
 // The tasks on a node: those that run, and why others do not.
 import { Link } from 'wouter';
 import { NodeTasksDocument, type NodeTasksQuery } from '../../generated/documents.ts';
-import { capital } from '../activity/verbs.ts';
+import { capitalize } from '../activity/verbs.ts';
 import { useLiveQuery } from '../live/live.tsx';
 import { ServiceName } from '../services/columns.tsx';
 import { isPresent, markOf } from '../services/task-state.ts';
@@ -41,7 +41,7 @@ const columns: readonly Column<Row>[] = [
     cell: (task) => (
       <>
         <State is={task.isLost ? 'off' : markOf(task)}>
-          {task.isLost ? 'Not known' : capital(words(task.state))}
+          {task.isLost ? 'Not known' : capitalize(words(task.state))}
         </State>
         {task.error && <small>{task.error}</small>}
       </>

@@ -1,7 +1,7 @@
 // All clusters, the worst first.
 import { Link } from 'wouter';
 import { useClusterHref } from '../frame/cluster.ts';
-import { type ClusterSeen, type ProblemSeen, useSituation } from '../frame/situation.tsx';
+import { type ClusterSummary, type ProblemSummary, useSituation } from '../frame/situation.tsx';
 import { Page, Section } from '../ui/page.tsx';
 import { State, type StateName } from '../ui/state.tsx';
 import { type Column, Table } from '../ui/table.tsx';
@@ -9,7 +9,7 @@ import { plural } from '../ui/words.ts';
 import { Problems } from './problems.tsx';
 import { countText, dateText } from './verdict.ts';
 
-type Row = ClusterSeen & { problems: readonly ProblemSeen[]; href: string };
+type Row = ClusterSummary & { problems: readonly ProblemSummary[]; href: string };
 
 const stateOf = ({ problems, watcher }: Row): readonly [StateName, string] => {
   if (watcher.stale) return ['off', 'Not connected'];

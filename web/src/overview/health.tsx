@@ -7,7 +7,7 @@ import {
   OverviewQuorumDocument,
   OverviewServicesDocument,
 } from '../../generated/documents.ts';
-import type { ClusterSeen } from '../frame/situation.tsx';
+import type { ClusterSummary } from '../frame/situation.tsx';
 import { useLiveList, useLiveQuery } from '../live/live.tsx';
 import { runningText } from '../stacks/state.ts';
 import { compareNames } from '../ui/columns.ts';
@@ -110,7 +110,7 @@ const managersFirst = (a: NodeCell, b: NodeCell): number =>
   Number(b.observedRole === 'MANAGER') - Number(a.observedRole === 'MANAGER') ||
   compareNames(a.hostname, b.hostname);
 
-export const Health = ({ cluster: { id, counts } }: { cluster: ClusterSeen }) => {
+export const Health = ({ cluster: { id, counts } }: { cluster: ClusterSummary }) => {
   const { items, errors, reload } = useLiveList(
     OverviewNodesDocument,
     { cluster: id },

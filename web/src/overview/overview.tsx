@@ -3,7 +3,7 @@ import { useSearchParams } from 'wouter';
 import { RecentChanges } from '../activity/recent.tsx';
 import { AdoptDialog, ClusterMenu } from '../clusters/cluster-menu.tsx';
 import { useCluster } from '../frame/cluster.ts';
-import { type ClusterSeen, useSituation } from '../frame/situation.tsx';
+import { type ClusterSummary, useSituation } from '../frame/situation.tsx';
 import { Button } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
 import { Errors, Loading, Strip } from '../ui/notice.tsx';
@@ -15,7 +15,7 @@ import { Health } from './health.tsx';
 import { Problems, ProblemsSection } from './problems.tsx';
 import { countText, dateText } from './verdict.ts';
 
-const Cluster = ({ cluster }: { cluster: ClusterSeen }) => {
+const Cluster = ({ cluster }: { cluster: ClusterSummary }) => {
   const { problems: all } = useSituation();
   const { id, name, watcher, state } = cluster;
   const open = useDialog();

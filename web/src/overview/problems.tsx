@@ -3,8 +3,8 @@
 import { Link } from 'wouter';
 import { ActionDialog } from '../actions/action-dialog.tsx';
 import { createMutationAction } from '../actions/mutation.ts';
-import { capital } from '../activity/verbs.ts';
-import type { ProblemSeen } from '../frame/situation.tsx';
+import { capitalize } from '../activity/verbs.ts';
+import type { ProblemSummary } from '../frame/situation.tsx';
 import { useAsk } from '../live/live.tsx';
 import { Button, LinkButton } from '../ui/button.tsx';
 import { Dialog, useDialog } from '../ui/dialog.tsx';
@@ -16,7 +16,7 @@ const marks = { ERROR: 'bad', WARNING: 'warn', NOTE: 'off' } as const;
 const marksInWords = { ERROR: 'Problem', WARNING: 'Warning', NOTE: 'Advice' } as const;
 
 /** The page of what has the problem. */
-export const hrefOfSubject = ({ subject: { kind, id, name }, clusterId }: ProblemSeen): string | null => {
+export const hrefOfSubject = ({ subject: { kind, id, name }, clusterId }: ProblemSummary): string | null => {
   if (kind === 'NODE') return `/nodes/${id}`;
   if (kind === 'HOST') return `/hosts/${id}`;
   if (kind === 'SERVICE') return `/services/${clusterId}/${encodeURIComponent(name)}`;
@@ -30,10 +30,10 @@ export const withLocalTimes = (text: string): string =>
   );
 
 /** A text of the server as a sentence. Names keep their first letter. */
-const asSentence = (text: string, { subject }: ProblemSeen): string =>
-  `${text.startsWith(subject.name) ? text : capital(withLocalTimes(text))}${/[.!?”"]$/.test(text) ? '' : '.'}`;
+const asSentence = (text: string, { subject }: ProblemSummary): string =>
+  `${text.startsWith(subject.name) ? text : capitalize(withLocalTimes(text))}${/[.!?”"]$/.test(text) ? '' : '.'}`;
 
-const NextStep = ({ problem, isFirst }: { problem: ProblemSeen; isFirst: boolean }) => {
+const NextStep = ({ problem, isFirst }: { problem: ProblemSummary; isFirst: boolean }) => {
   const { what, nextStep } = problem;
   const { text, command, mutation } = nextStep;
   const ask = useAsk();
@@ -71,10 +71,10 @@ const NextStep = ({ problem, isFirst }: { problem: ProblemSeen; isFirst: boolean
   return href && <LinkButton href={href} look={look}>{`Open ${problem.subject.name}`}</LinkButton>;
 };
 
-const What = ({ problem }: { problem: ProblemSeen }) => {
+const What = ({ problem }: { problem: ProblemSummary }) => {
   const { what, subject } = problem;
   const href = hrefOfSubject(problem);
-  if (!href || !what.startsWith(subject.name)) return capital(what);
+  if (!href || !what.startsWith(subject.name)) return capitalize(what);
   return (
     <>
       <Link href={href}>{subject.name}</Link>
@@ -87,9 +87,9 @@ export const Problems = ({
   problems,
   clusterOf,
 }: {
-  problems: readonly ProblemSeen[];
+  problems: readonly ProblemSummary[];
   /** Names the cluster, where there are problems of several. */
-  clusterOf?: (problem: ProblemSeen) => string | undefined;
+  clusterOf?: (problem: ProblemSummary) => string | undefined;
 }) => (
   <ul className="list">
     {problems.map((problem, index) => {
@@ -120,7 +120,7 @@ export const Problems = ({
 );
 
 /** The problems at the top of a page. Renders nothing if there are none. */
-export const ProblemsSection = ({ problems }: { problems: readonly ProblemSeen[] }) =>
+export const ProblemsSection = ({ problems }: { problems: readonly ProblemSummary[] }) =>
   problems.length > 0 && (
     <section>
       <h2 className="sr">Problems</h2>

@@ -1,9 +1,9 @@
 // The verdict on a cluster: how many problems and warnings it has.
-import type { ProblemSeen } from '../frame/situation.tsx';
+import type { ProblemSummary } from '../frame/situation.tsx';
 import { plural } from '../ui/words.ts';
 
 /** `2 problems, 1 warning`; empty if there is neither. Advice does not count. */
-export const countText = (problems: readonly ProblemSeen[]): string => {
+export const countText = (problems: readonly ProblemSummary[]): string => {
   const count = (wanted: string) => problems.filter(({ severity }) => severity === wanted).length;
   const [errors, warnings] = [count('ERROR'), count('WARNING')];
   return [errors > 0 && plural(errors, 'problem'), warnings > 0 && plural(warnings, 'warning')]

@@ -1,6 +1,6 @@
 // The columns of services, the same in the list of all and on the page of a stack.
 import { Link } from 'wouter';
-import { capital } from '../activity/verbs.ts';
+import { capitalize } from '../activity/verbs.ts';
 import { completedText, type ListedService, stateOf, tasksText, versionOf } from '../stacks/state.ts';
 import { State, type StateName, urgency } from '../ui/state.tsx';
 import type { Column } from '../ui/table.tsx';
@@ -12,7 +12,7 @@ const unknown = <span className="quiet">–</span>;
 /** Other columns already show the name and the number of tasks. */
 const shownStateOf = (service: ListedService): readonly [StateName, string] => {
   const [is, text] = stateOf(service);
-  return [is, capital(service.problem?.summary ?? text)];
+  return [is, capitalize(service.problem?.summary ?? text)];
 };
 
 export const urgencyOf = (service: ListedService): number => urgency[stateOf(service)[0]];

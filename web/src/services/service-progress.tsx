@@ -1,7 +1,7 @@
 // What changes at a service right now, and how far it is. Also an update that stopped.
 import { ServiceProgressDocument } from '../../generated/documents.ts';
 import { formatStartedBy, useActiveOperation } from '../activity/in-progress.tsx';
-import { actionText, capital } from '../activity/verbs.ts';
+import { capitalize, describeAction } from '../activity/verbs.ts';
 import { useLiveQuery } from '../live/live.tsx';
 import { usePermission } from '../session/viewer.tsx';
 import { versionOf } from '../stacks/state.ts';
@@ -55,7 +55,7 @@ export const ServiceProgress = ({
   const shown = title ? progress : (operation?.progress ?? null);
   const what = title
     ? `${title} ${versionOf(service.image)}`
-    : capital(actionText(operation?.action ?? '', operation?.targets ?? [], 'doing'));
+    : capitalize(describeAction(operation?.action ?? '', operation?.targets ?? [], 'doing'));
   return (
     <Strip
       is={isStopped ? 'bad' : 'busy'}

@@ -2,7 +2,7 @@
 import { useMemo } from 'react';
 import { Link } from 'wouter';
 import { ServiceTasksDocument, type ServiceTasksQuery } from '../../generated/documents.ts';
-import { capital } from '../activity/verbs.ts';
+import { capitalize } from '../activity/verbs.ts';
 import { useLiveQuery } from '../live/live.tsx';
 import { withLocalTimes } from '../overview/problems.tsx';
 import { ShellLink } from '../shell/link.tsx';
@@ -49,9 +49,9 @@ const rowsOf = (tasks: readonly Task[], service: string, href: string): Row[] =>
 const hasFailed = (task: Task): boolean => markOf(task) === 'bad';
 
 const whyOf = ({ cause, error, outOfMemory, exitCode, message }: Task): string => {
-  if (cause) return capital(withLocalTimes(cause.text));
+  if (cause) return capitalize(withLocalTimes(cause.text));
   if (outOfMemory) return 'It ran out of memory';
-  return capital(error ?? (exitCode ? `It ended with code ${exitCode}` : (message ?? '')));
+  return capitalize(error ?? (exitCode ? `It ended with code ${exitCode}` : (message ?? '')));
 };
 
 const times = (count: number): string => (count === 1 ? 'once' : plural(count, 'time'));
@@ -105,7 +105,7 @@ const columns: readonly Column<Row>[] = [
     cell: (task) => (
       <State is={markOf(task)}>
         <span className="nowrap">
-          {capital(words(task.state))} <span className="m quiet">{versionOf(task.image)}</span>
+          {capitalize(words(task.state))} <span className="m quiet">{versionOf(task.image)}</span>
         </span>
       </State>
     ),

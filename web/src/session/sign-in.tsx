@@ -1,6 +1,6 @@
 // The page before all others. After it, the browser is where it was.
 import { type ReactNode, useEffect, useState } from 'react';
-import { switchTheme } from '../frame/theme.ts';
+import { toggleTheme } from '../frame/theme.ts';
 import { Button } from '../ui/button.tsx';
 import { TextField } from '../ui/field.tsx';
 import { Hive } from '../ui/icon.tsx';
@@ -91,7 +91,7 @@ export default ({ refusal: earlier, onDone }: { refusal: Refusal | null; onDone:
     <main className="door">
       <header>
         <Hive />
-        <Button look="bare" icon="theme" label="Light or dark" onClick={switchTheme} />
+        <Button look="bare" icon="theme" label="Light or dark" onClick={toggleTheme} />
       </header>
       <div>
         <h1>Sign in to Skep</h1>

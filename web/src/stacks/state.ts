@@ -1,17 +1,17 @@
 // How services and stacks stand, in one word or in what is wrong.
 import type { ServiceListQuery } from '../../generated/documents.ts';
-import type { ProblemSeen } from '../frame/situation.tsx';
+import type { ProblemSummary } from '../frame/situation.tsx';
 import type { StateName } from '../ui/state.tsx';
 
 type Service = NonNullable<ServiceListQuery['services']>['edges'][number]['node'];
-export type ListedService = Service & { problem: ProblemSeen | undefined };
+export type ListedService = Service & { problem: ProblemSummary | undefined };
 type Counts = Pick<Service, 'runningTasks' | 'desiredTasks'>;
 
 /** Each with the worst that is wrong with it. */
 export const withProblems = <Service extends { id: string }>(
   services: readonly Service[],
-  problems: readonly ProblemSeen[],
-): (Service & { problem: ProblemSeen | undefined })[] => {
+  problems: readonly ProblemSummary[],
+): (Service & { problem: ProblemSummary | undefined })[] => {
   // The worst come first, and the last entry of a key counts.
   const problemOf = new Map(
     problems
