@@ -6,12 +6,12 @@ import type { Host } from '../hosts/host.ts';
 import { createIsOwnHost } from '../hosts/own-host.ts';
 import type { Operation } from '../operations/operation.ts';
 import type { Seal } from '../platform/seal.ts';
-import { createPublish } from './clusters/changes/publish.ts';
+import { createClusterPublisher } from './clusters/changes/publish.ts';
 import type { ClusterDeps } from './clusters/deps.ts';
-import { createUnlessLeaderless } from './clusters/health/leaderless.ts';
-import { followLocked } from './clusters/health/locked-managers.ts';
-import { createNoteTrouble, followReports } from './clusters/health/read-errors.ts';
-import { createWatchSplit } from './clusters/health/split-brain.ts';
+import { createLeaderlessGuard } from './clusters/health/leaderless.ts';
+import { trackLockedManagers } from './clusters/health/locked-managers.ts';
+import { createRecordReadError, trackLeaderlessReports } from './clusters/health/read-errors.ts';
+import { createSplitWatcher } from './clusters/health/split-brain.ts';
 import { createManagers } from './clusters/managers/managers.ts';
 import { createReadAgreed } from './clusters/observe/confirmed-read.ts';
 import { createDiscover } from './clusters/observe/discover.ts';
@@ -73,25 +73,25 @@ export const openSwarm = async ({
   const reconnects = createReconnects({ hosts, links, isTakeover, clock });
   const managers = createManagers({ hosts, links, reconnects });
   const listCluster = createListCluster({ commands, links });
-  const publish = createPublish({ clusters, hosts, audit, clock });
-  const noteTrouble = createNoteTrouble({ clusters, clock, log });
-  const read = createReadCluster({ clusters, managers, listCluster, publish, noteTrouble, clock });
+  const publish = createClusterPublisher({ clusters, hosts, audit, clock });
+  const recordReadError = createRecordReadError({ clusters, clock, log });
+  const read = createReadCluster({ clusters, managers, listCluster, publish, recordReadError, clock });
   followMemberships({ hosts, clusters, log });
-  followReports({ hosts, clusters, managers, noteTrouble });
-  followLocked({ hosts, clusters, log });
+  trackLeaderlessReports({ hosts, clusters, managers, recordReadError });
+  trackLockedManagers({ hosts, clusters, log });
   const discover = createDiscover({ clusters, hosts, log });
-  const unlessLeaderless = createUnlessLeaderless({ clusters, hosts, clock });
+  const unlessLeaderless = createLeaderlessGuard({ clusters, hosts, clock });
   const watch = createWatch({
     clusters,
     hosts,
     read,
     unlessLeaderless,
-    noteTrouble,
+    recordReadError,
     clock,
     log,
     intervalMs: config.watchIntervalMs,
   });
-  const watchSplit = createWatchSplit({ clusters, hosts, links, listCluster, read, clock, log });
+  const watchSplit = createSplitWatcher({ clusters, hosts, links, listCluster, read, clock, log });
   const readAgreed = createReadAgreed({ clusters, managers, listCluster, read, clock });
   const kills = createKills();
   const explainKills = createExplainKills({ hosts, links, commands, kills });

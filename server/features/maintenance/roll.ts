@@ -4,7 +4,7 @@ import { defineAction, type Run } from '../../operations/action.ts';
 import type { Target } from '../../operations/operation.ts';
 import { skipPendingTargets } from '../../operations/skip-rest.ts';
 import { mergeGuards } from '../../operations/verdict.ts';
-import { quorumNow, quorumOf } from '../../swarm/clusters/health/quorum.ts';
+import { computeQuorum, getCurrentQuorum } from '../../swarm/clusters/health/quorum.ts';
 import { presentNodes } from '../../swarm/nodes/plan.ts';
 import { impactOf } from '../../swarm/nodes/role-rules.ts';
 import { maintainNode } from './maintain.ts';
@@ -80,10 +80,10 @@ export const rollMaintenanceAction = (deps: MaintenanceDeps) =>
       const never = whyNever(nodes, targets);
       if (never) throw never;
       const managers = targets.filter(({ role }) => role === 'MANAGER');
-      const before = quorumNow(nodes);
+      const before = getCurrentQuorum(nodes);
       const { managers: all, reachable } = before;
       return {
-        impact: impactOf(before, quorumOf(all, managers.length > 0 ? reachable - 1 : reachable)),
+        impact: impactOf(before, computeQuorum(all, managers.length > 0 ? reachable - 1 : reachable)),
         guards: mergeGuards(
           targets.flatMap((node) => [
             ...deps.guards.validate(operation, nodes, [node]),

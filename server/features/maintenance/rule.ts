@@ -2,14 +2,19 @@
 
 import type { Guard, Warning } from '../../operations/operation.ts';
 import { Failure } from '../../platform/failure.ts';
-import { isMember, isReachable, quorumNow, quorumOf } from '../../swarm/clusters/health/quorum.ts';
+import {
+  computeQuorum,
+  getCurrentQuorum,
+  isRaftMember,
+  isReachable,
+} from '../../swarm/clusters/health/quorum.ts';
 import type { NodeObservation } from '../../swarm/clusters/observe/observation.ts';
 
 /** Takes no tasks, or may not be there at all. A paused node is there and goes on with its tasks. */
 export const isUnavailable = ({ availability, status }: NodeObservation): boolean =>
   availability === 'DRAIN' || status.state !== 'READY';
 
-const isManager = (node: NodeObservation): boolean => node.role === 'MANAGER' || isMember(node);
+const isManager = (node: NodeObservation): boolean => node.role === 'MANAGER' || isRaftMember(node);
 const names = (nodes: readonly NodeObservation[]): string => nodes.map(({ hostname }) => hostname).join(', ');
 
 /** Workers, then managers, the leader last: each election is one more moment without a leader. What is out of use already goes first. */
@@ -21,13 +26,13 @@ export const inTurn = (nodes: readonly NodeObservation[]): NodeObservation[] => 
 
 /** One less may be reachable while its engine is stopped; it stays in the raft group. */
 const quorumWhileDown = (nodes: readonly NodeObservation[], node: NodeObservation) => {
-  const { managers, reachable } = quorumNow(nodes);
-  return quorumOf(managers, reachable - (isMember(node) && isReachable(node) ? 1 : 0));
+  const { managers, reachable } = getCurrentQuorum(nodes);
+  return computeQuorum(managers, reachable - (isRaftMember(node) && isReachable(node) ? 1 : 0));
 };
 
 /** Trips when another manager is missing already, and the cluster would tolerate no further loss while this one is down. */
 export const judgeTolerance = (nodes: readonly NodeObservation[], node: NodeObservation): Guard[] => {
-  const missing = nodes.filter((other) => other.id !== node.id && isMember(other) && !isReachable(other));
+  const missing = nodes.filter((other) => other.id !== node.id && isRaftMember(other) && !isReachable(other));
   const { managers, tolerates } = quorumWhileDown(nodes, node);
   return isManager(node) && missing.length > 0 && tolerates < 1
     ? [
@@ -44,9 +49,10 @@ export const warnOfTolerance = (
   nodes: readonly NodeObservation[],
   targets: readonly NodeObservation[],
 ): Warning[] => {
-  const managers = targets.filter((node) => isMember(node) && isReachable(node));
+  const managers = targets.filter((node) => isRaftMember(node) && isReachable(node));
   const [first] = managers;
-  if (!first || quorumNow(nodes).tolerates < 1 || quorumWhileDown(nodes, first).tolerates >= 1) return [];
+  if (!first || getCurrentQuorum(nodes).tolerates < 1 || quorumWhileDown(nodes, first).tolerates >= 1)
+    return [];
   const each = managers.length === 1 ? first.hostname : `one of ${names(managers)}`;
   return [
     {
@@ -62,9 +68,9 @@ export const whyNever = (
   nodes: readonly NodeObservation[],
   targets: readonly NodeObservation[],
 ): Failure | null => {
-  const { managers } = quorumNow(nodes);
+  const { managers } = getCurrentQuorum(nodes);
   const manager = targets.find(isManager);
-  if (!manager || quorumOf(managers, managers).tolerates >= 1) return null;
+  if (!manager || computeQuorum(managers, managers).tolerates >= 1) return null;
   return new Failure(
     'WOULD_LOSE_QUORUM',
     `without ${managers === 1 ? 'the only manager' : `one of ${managers} managers`}, ${manager.hostname}, quorum would be lost`,

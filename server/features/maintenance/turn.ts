@@ -6,7 +6,7 @@ import type { Target } from '../../operations/operation.ts';
 import { checkGuards } from '../../operations/verdict.ts';
 import { waitFor } from '../../operations/wait.ts';
 import { Failure } from '../../platform/failure.ts';
-import { isMember } from '../../swarm/clusters/health/quorum.ts';
+import { isRaftMember } from '../../swarm/clusters/health/quorum.ts';
 import type { NodeObservation } from '../../swarm/clusters/observe/observation.ts';
 import type { NodeStart } from './maintain.ts';
 import type { MaintenanceDeps } from './parts.ts';
@@ -84,7 +84,7 @@ const takeLocks = async (
   target: Target,
 ): Promise<Look> => {
   const { clusterId } = plan;
-  const isManager = next.role === 'MANAGER' || isMember(next);
+  const isManager = next.role === 'MANAGER' || isRaftMember(next);
   const drained = await run.acquireLocks([availabilityLock(clusterId)], lockMs);
   let release = (): void => undefined;
   const letGo = (): void => {
@@ -97,7 +97,7 @@ const takeLocks = async (
     const node = nodes.find(({ id }) => id === next.id);
     if (!node) throw new Failure('NODE_NOT_FOUND', `the cluster no longer has ${target.name}`);
     const why =
-      (node.role === 'MANAGER' || isMember(node)) === isManager
+      (node.role === 'MANAGER' || isRaftMember(node)) === isManager
         ? whyNotNow(deps, run, plan, nodes, node)
         : `the role of ${node.hostname} has just changed`;
     if (why !== null || plan.paused || isEnding(run)) {

@@ -4,9 +4,9 @@ import { sh } from '../../../shared/shell-word.ts';
 import type { Hosts } from '../../hosts/registry.ts';
 import { type NextStep, nextStep } from '../../operations/next-step.ts';
 import { type Cluster, getClusterQuorum, getClusterState } from '../../swarm/clusters/cluster.ts';
-import { adviceFor } from '../../swarm/clusters/health/advice.ts';
-import { awayMajority, managersSeen } from '../../swarm/clusters/health/manager-states.ts';
-import { type ReminderCode, remindersOf } from '../../swarm/clusters/health/reminders.ts';
+import { getClusterAdvice } from '../../swarm/clusters/health/advice.ts';
+import { findOfflineMajority, listManagers } from '../../swarm/clusters/health/manager-states.ts';
+import { getReminders, type ReminderCode } from '../../swarm/clusters/health/reminders.ts';
 import type { WatchedDeclaration } from '../fleet/declarations.ts';
 import type { Fact, ProblemKind, Severity } from './problem.ts';
 
@@ -39,7 +39,7 @@ const ofState = (
   const state = getClusterState(cluster);
   const broken = brokenStates[state];
   const advice = (): { cause: string; next: NextStep } => {
-    const { cause = '', remedy = 'See what each manager needs' } = adviceFor(cluster, hosts) ?? {};
+    const { cause = '', remedy = 'See what each manager needs' } = getClusterAdvice(cluster, hosts) ?? {};
     return {
       cause,
       next: nextStep(remedy, sh`skep cluster advice ${name}`),
@@ -48,8 +48,8 @@ const ofState = (
   // When most managers are lost, a minute can pass before the state is QUORUM_LOST. The leader says it sooner, if it is
   // left, and agents do if it is not.
   const { managers, reachable, tolerates } = getClusterQuorum(cluster);
-  const seen = managersSeen(cluster, hosts);
-  const away = trouble?.leaderlessSince ? awayMajority(seen).length : 0;
+  const seen = listManagers(cluster, hosts);
+  const away = trouble?.leaderlessSince ? findOfflineMajority(seen).length : 0;
   const isLost = away > 0 || (managers >= 3 && tolerates < 0);
   if (broken && !(isLost && broken.graceMs > 0))
     return [
@@ -119,7 +119,7 @@ export const factsOfCluster = (
     clusterId: cluster.id,
     subject: { kind: 'CLUSTER' as const, id: cluster.id, name: cluster.name },
   };
-  const reminders = remindersOf(cluster, hosts, now).map(
+  const reminders = getReminders(cluster, hosts, now).map(
     ({ code, key, title, message, next, since, due }): Fact => ({
       ...fact,
       // Two tokens can be old, and two managers locked.

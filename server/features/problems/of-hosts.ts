@@ -7,7 +7,7 @@ import { clusterOf, type Host } from '../../hosts/host.ts';
 import type { Hosts } from '../../hosts/registry.ts';
 import { type NextStep, nextStep } from '../../operations/next-step.ts';
 import type { Cluster, ObservedNode } from '../../swarm/clusters/cluster.ts';
-import { movedFrom } from '../../swarm/clusters/health/advice.ts';
+import { findAddressChange } from '../../swarm/clusters/health/advice.ts';
 import type { HostUsage } from '../usage/usage.ts';
 import { type Fact, idOf } from './problem.ts';
 
@@ -44,7 +44,7 @@ const whyDown = (node: ObservedNode, host: Host | null): Pick<Fact, 'cause' | 'n
       cause: 'its engine left the swarm',
       next: nextStep('Remove the old node. To have it back, join the host again', sh`skep node rm ${id}`),
     };
-  const moved = movedFrom({ node, host });
+  const moved = findAddressChange({ node, host });
   if (moved)
     return {
       cause: `the other managers expect it at ${moved.old}, but its address is now ${moved.now}`,

@@ -11,7 +11,7 @@ import { Failure } from '../../platform/failure.ts';
 import { mapInSlices } from '../../platform/time-slices.ts';
 import { requireCluster } from '../../swarm/clusters/find.ts';
 import type { ManagerDeps } from '../../swarm/clusters/managers/query-manager.ts';
-import { suitableManagers } from '../../swarm/clusters/managers/suitable-managers.ts';
+import { findSuitableManagers } from '../../swarm/clusters/managers/suitable-managers.ts';
 import { hostAccessFailure, requiredAllowances } from '../../swarm/clusters/object-rules/host-access.ts';
 import { reasonsOf } from '../../swarm/nodes/explain-placement.ts';
 import { needsOf } from '../../swarm/nodes/needs.ts';
@@ -84,7 +84,7 @@ const whyNotAllowed = (
 ): Failure | null => {
   try {
     const command = isThere ? 'ReplaceService' : 'CreateService';
-    suitableManagers(managers, requireCluster(clusters, clusterId), [
+    findSuitableManagers(managers, requireCluster(clusters, clusterId), [
       command,
       ...requiredAllowances(findings),
     ]);

@@ -7,7 +7,7 @@ import type { Action, ResolvedAction } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import { Failure, interrupted } from '../../platform/failure.ts';
 import { findWritableCluster, getWritableCluster } from '../../swarm/clusters/find.ts';
-import { canAskManager } from '../../swarm/clusters/managers/query-manager.ts';
+import { canQueryManager } from '../../swarm/clusters/managers/query-manager.ts';
 import { stackNamed } from '../../swarm/clusters/object-rules/stack-scope.ts';
 import { deadlineInput } from '../../swarm/services/input.ts';
 import { lockOf } from '../../swarm/services/parts.ts';
@@ -130,7 +130,7 @@ export const deployStackAction = (
       return { clusterId, plan, targets, locks: [stackLock(clusterId, name), ...locksOf(targets)] };
     },
     interrupts: isStuck(deps),
-    isReachable: ({ clusterId }) => canAskManager(deps, clusterId),
+    isReachable: ({ clusterId }) => canQueryManager(deps, clusterId),
     validate: async (plan, operation) => {
       const given = held.get(plan);
       if (!given) throw interrupted('the server restarted before this began, and does not store stack files');

@@ -5,7 +5,7 @@ import type { Network } from '../../../protocol/results/networks.ts';
 import { serviceAnnotations } from '../../../protocol/results/services.ts';
 import { hostNetworkDescription } from '../../../shared/spec-policy/classify.ts';
 import { namespaceLabel } from '../../../stack-file/converting.ts';
-import { askManager, type ManagerDeps } from '../../swarm/clusters/managers/query-manager.ts';
+import { type ManagerDeps, queryManager } from '../../swarm/clusters/managers/query-manager.ts';
 import { readNetworks } from '../../swarm/networks/network.ts';
 import { type Kept, readKept } from '../../swarm/secrets/secret-or-config.ts';
 
@@ -50,7 +50,7 @@ export const readServicesOf = async (
   clusterId: string,
   stack: string,
 ): Promise<PresentService[]> => {
-  const { services } = await askManager(deps, clusterId, {
+  const { services } = await queryManager(deps, clusterId, {
     kind: 'ReadServices',
     ofService: null,
     ofStack: stack,

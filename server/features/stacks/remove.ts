@@ -3,7 +3,7 @@ import * as z from 'zod';
 import type { Action } from '../../operations/action.ts';
 import { Failure } from '../../platform/failure.ts';
 import { findWritableCluster, getWritableCluster } from '../../swarm/clusters/find.ts';
-import { canAskManager } from '../../swarm/clusters/managers/query-manager.ts';
+import { canQueryManager } from '../../swarm/clusters/managers/query-manager.ts';
 import { lockOf } from '../../swarm/services/parts.ts';
 import { isStuck } from '../../swarm/services/stuck.ts';
 import { mixedEngines } from '../../swarm/services/warnings.ts';
@@ -49,7 +49,7 @@ export const removeStackAction = (deps: StacksDeps): Action<Input, Plan> => ({
     };
   },
   interrupts: isStuck(deps),
-  isReachable: ({ clusterId }) => canAskManager(deps, clusterId),
+  isReachable: ({ clusterId }) => canQueryManager(deps, clusterId),
   validate: async ({ clusterId }) => ({ warnings: mixedEngines(getWritableCluster(deps, clusterId)) }),
   execute: async (run, { clusterId }) => {
     await run.forEachTarget((target) => removeOne(deps, run, clusterId, target));

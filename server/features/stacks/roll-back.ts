@@ -5,7 +5,7 @@ import { skipPendingTargets } from '../../operations/skip-rest.ts';
 import type { Database } from '../../platform/database/database.ts';
 import { Failure } from '../../platform/failure.ts';
 import { findWritableCluster, getWritableCluster } from '../../swarm/clusters/find.ts';
-import { canAskManager } from '../../swarm/clusters/managers/query-manager.ts';
+import { canQueryManager } from '../../swarm/clusters/managers/query-manager.ts';
 import { assertMayRollBack } from '../../swarm/services/authorize-rollback.ts';
 import { deadlineInput } from '../../swarm/services/input.ts';
 import { lockOf } from '../../swarm/services/parts.ts';
@@ -56,7 +56,7 @@ export const rollbackStackAction = (deps: StacksDeps & { db: Database }): Action
     };
   },
   interrupts: isStuck(deps),
-  isReachable: ({ clusterId }) => canAskManager(deps, clusterId),
+  isReachable: ({ clusterId }) => canQueryManager(deps, clusterId),
   validate: async ({ clusterId, stack, of, done, ...rights }) => {
     const last = await lastDeployment(deps.db, clusterId, stack);
     // A rollback that was earlier in the queue may have restored some of the services.

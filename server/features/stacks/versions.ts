@@ -4,7 +4,7 @@ import { isObject, type Json, valueAt } from '../../../shared/json.ts';
 import type { MadeFile, Stack } from '../../../stack-file/stack.ts';
 import type { Remark } from '../../../stack-file/value.ts';
 import { Failure } from '../../platform/failure.ts';
-import { askManager, type ManagerDeps } from '../../swarm/clusters/managers/query-manager.ts';
+import { type ManagerDeps, queryManager } from '../../swarm/clusters/managers/query-manager.ts';
 import {
   type Kept,
   type KeptKind,
@@ -59,7 +59,7 @@ const isSame = async (
   data: Uint8Array,
 ): Promise<boolean> =>
   (
-    await askManager(parts, clusterId, {
+    await queryManager(parts, clusterId, {
       kind: fileKinds[kind].compare,
       id,
       value: Buffer.from(data).toString('base64'),

@@ -3,7 +3,7 @@ import type { PreparedRead } from '../../platform/database/prepared-sql.ts';
 import { pastEvents } from '../../platform/events/past-events.ts';
 import { toClusterScalars } from '../../swarm/clusters/cluster.ts';
 import type { ClusterDeps } from '../../swarm/clusters/deps.ts';
-import { overdueTokens } from '../../swarm/clusters/health/reminders.ts';
+import { findOverdueTokens } from '../../swarm/clusters/health/reminders.ts';
 import type { Declarations } from '../fleet/declarations.ts';
 import type { ProblemKind } from '../problems/problem.ts';
 import type { Problems } from '../problems/watch.ts';
@@ -147,7 +147,7 @@ const ofTokens = (holds: Conditions, { clusters, names }: World, now: Date): Ste
   const overdue = clusters
     .list()
     .filter(({ dissolvedAt }) => dissolvedAt === null)
-    .flatMap((cluster) => overdueTokens(cluster, now).map((token) => ({ cluster, token })));
+    .flatMap((cluster) => findOverdueTokens(cluster, now).map((token) => ({ cluster, token })));
   const told = (clusterId: string | null, detail: Told['detail']): Told => ({
     cluster: names.cluster(clusterId),
     detail,

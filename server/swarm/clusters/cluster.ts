@@ -1,6 +1,6 @@
 // The cached model of a cluster, and the values that are derived from it for events.
 
-import { type Quorum, quorumNow, quorumOf } from './health/quorum.ts';
+import { computeQuorum, getCurrentQuorum, type Quorum } from './health/quorum.ts';
 import type { NodeObservation, SwarmObservation } from './observe/observation.ts';
 import { isAutolocked } from './settings.ts';
 
@@ -147,8 +147,8 @@ export const nextReadError = (
 export const getClusterQuorum = (cluster: Cluster): Quorum => {
   const members = [...cluster.nodes.values()].filter((node) => !isFormerManager(cluster, node));
   const locked = new Set(cluster.lockedManagers.map(({ nodeId }) => nodeId));
-  const { managers } = quorumNow(members);
-  return quorumOf(managers, quorumNow(members.filter(({ id }) => !locked.has(id))).reachable);
+  const { managers } = getCurrentQuorum(members);
+  return computeQuorum(managers, getCurrentQuorum(members.filter(({ id }) => !locked.has(id))).reachable);
 };
 
 /** Whether so many managers are waiting for the unlock key that the others cannot elect a leader. */

@@ -5,7 +5,7 @@ import type { Requester } from '../../audit/actor.ts';
 import type { ScopeOf } from '../../hosts/actions.ts';
 import { Failure } from '../../platform/failure.ts';
 import { type Cluster, isLockedOut } from './cluster.ts';
-import { howToUnlock } from './health/locked-managers.ts';
+import { formatUnlockHint } from './health/locked-managers.ts';
 import type { Clusters } from './registry.ts';
 
 export const listClustersInScope = (
@@ -101,6 +101,6 @@ export const getWritableCluster = ({ clusters }: { clusters: Clusters }, id: str
   throw new Failure(
     'SWARM_LOCKED',
     `${cluster.name} has no leader: ${names.length} of its managers need the unlock key (${names.join(', ')})`,
-    howToUnlock(names, false),
+    formatUnlockHint(names, false),
   );
 };

@@ -5,10 +5,10 @@ import { clusterOf, type Host } from '../../hosts/host.ts';
 import { defineAction, type Run, type ValidationResult } from '../../operations/action.ts';
 import type { Guard, Warning } from '../../operations/operation.ts';
 import { Failure, ignoreFailure } from '../../platform/failure.ts';
-import { nodeScalars } from '../clusters/changes/publish.ts';
+import { toNodeScalars } from '../clusters/changes/publish.ts';
 import type { Cluster } from '../clusters/cluster.ts';
 import { checkConfirmed, checkWritable, findCluster, requireCluster } from '../clusters/find.ts';
-import { quorumNow, quorumOf } from '../clusters/health/quorum.ts';
+import { computeQuorum, getCurrentQuorum } from '../clusters/health/quorum.ts';
 import { impactOf } from '../nodes/role-rules.ts';
 import type { MembershipDeps } from './join.ts';
 import { leaveOne } from './leave.ts';
@@ -91,8 +91,8 @@ export const dissolveClusterAction = (deps: MembershipDeps) => {
       message: `node ${hostname} (${status.state}) has no connected agent; run on it: docker swarm leave --force`,
       target,
     }));
-    const before = quorumNow([...cluster.nodes.values()]);
-    return { guards, warnings, impact: impactOf(before, quorumOf(0, 0)) };
+    const before = getCurrentQuorum([...cluster.nodes.values()]);
+    return { guards, warnings, impact: impactOf(before, computeQuorum(0, 0)) };
   };
 
   /** Its nodes are gone with it; the history keeps them. */
@@ -107,8 +107,8 @@ export const dissolveClusterAction = (deps: MembershipDeps) => {
             kind: 'REMOVED',
             clusterId,
             subjectId: node.id,
-            before: nodeScalars(node),
-            after: nodeScalars(node),
+            before: toNodeScalars(node),
+            after: toNodeScalars(node),
             changes: [],
             operationId: run.operation.id,
           });

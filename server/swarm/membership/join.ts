@@ -29,7 +29,7 @@ import {
 import { readJoinToken } from '../clusters/actions/join-tokens.ts';
 import { anyValue, joinedPath } from '../clusters/changes/attribution.ts';
 import { findCluster, getWritableCluster } from '../clusters/find.ts';
-import { quorumNow, quorumOf } from '../clusters/health/quorum.ts';
+import { computeQuorum, getCurrentQuorum } from '../clusters/health/quorum.ts';
 import type { ObjectDeps } from '../clusters/managers/query-manager.ts';
 import { membershipOf } from '../clusters/observe/host-membership.ts';
 import type { Availability } from '../clusters/observe/observation.ts';
@@ -147,10 +147,10 @@ const judge = async (
     );
     warnings.push(...[...within, ...firewallFindings(joining.map(({ host }) => host))].map(asWarning));
   }
-  const before = quorumNow(nodes);
+  const before = getCurrentQuorum(nodes);
   const after =
     role === 'MANAGER'
-      ? quorumOf(before.managers + joining.length, before.reachable + joining.length)
+      ? computeQuorum(before.managers + joining.length, before.reachable + joining.length)
       : before;
   if (role === 'MANAGER') warnings.push(...evenOrMany(after));
   return {

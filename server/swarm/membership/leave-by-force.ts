@@ -3,7 +3,7 @@
 import { clusterOf, type Host } from '../../hosts/host.ts';
 import { Failure } from '../../platform/failure.ts';
 import { isFormerManager } from '../clusters/cluster.ts';
-import { managersSeen } from '../clusters/health/manager-states.ts';
+import { listManagers } from '../clusters/health/manager-states.ts';
 import { membershipOf } from '../clusters/observe/host-membership.ts';
 import type { MembershipDeps } from './join.ts';
 
@@ -60,7 +60,7 @@ export const checkByForce = (
   const stays = cluster.split
     ? cluster.split.sides.some((side) => !side.hosts.some((id) => leaving.has(id)))
     : !cluster.trouble?.quorumLost ||
-      managersSeen(cluster, deps.hosts).some(
+      listManagers(cluster, deps.hosts).some(
         ({ host, state }) => state === 'UP' && host && !leaving.has(host.id),
       );
   if (!stays)

@@ -13,7 +13,7 @@ import { waitUntilObserved } from '../../operations/wait.ts';
 import { Failure, needsPermission } from '../../platform/failure.ts';
 import type { Cluster } from '../clusters/cluster.ts';
 import { checkWritable } from '../clusters/find.ts';
-import { isLeaving, isMember } from '../clusters/health/quorum.ts';
+import { isLeavingRaft, isRaftMember } from '../clusters/health/quorum.ts';
 import { nodesLeft } from '../clusters/observe/host-membership.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
 import { parseSwarmSettings } from '../clusters/settings.ts';
@@ -213,8 +213,9 @@ export const leaveSwarmAction = (deps: MembershipDeps) => {
         const node = nodes.find(({ id }) => id === nodeId);
         if (known !== null && node && !nodesLeft(hosts).has(nodeId)) {
           // Those before it took a while: the rule is applied to what is so now, unless it is on its way out already.
-          if (!isLeaving(node)) checkGuards(await weighLeave(known, nodes, new Set([nodeId])), run.operation);
-          if (isMember(node)) await demoteToLeave(deps, run, known, nodeId, hostId);
+          if (!isLeavingRaft(node))
+            checkGuards(await weighLeave(known, nodes, new Set([nodeId])), run.operation);
+          if (isRaftMember(node)) await demoteToLeave(deps, run, known, nodeId, hostId);
         }
         await leaveOne(deps, run, hostId, nodeId);
         if (known !== null && node) await awaitDown(deps, run, known, nodeId);

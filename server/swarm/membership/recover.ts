@@ -10,11 +10,11 @@ import type { Guard, Warning } from '../../operations/operation.ts';
 import { waitUntilObserved } from '../../operations/wait.ts';
 import { Failure } from '../../platform/failure.ts';
 import { checkAddressIsLocal, defaultListenAddr, joinAddressFields } from '../clusters/actions/init.ts';
-import { rotationsOf } from '../clusters/changes/ca-rotation.ts';
+import { getRotationCount } from '../clusters/changes/ca-rotation.ts';
 import type { Cluster } from '../clusters/cluster.ts';
 import { checkConfirmed, checkWritable, findCluster, requireCluster } from '../clusters/find.ts';
-import { isRecoverable, managersSeen } from '../clusters/health/manager-states.ts';
-import { quorumNow, quorumOf } from '../clusters/health/quorum.ts';
+import { isRecoverable, listManagers } from '../clusters/health/manager-states.ts';
+import { computeQuorum, getCurrentQuorum } from '../clusters/health/quorum.ts';
 import { isAutolocked } from '../clusters/settings.ts';
 import { impactOf } from '../nodes/role-rules.ts';
 import type { MembershipDeps } from './join.ts';
@@ -62,7 +62,7 @@ const managerToGoOn = (deps: MembershipDeps, cluster: Cluster, { host: id, nodeI
  */
 const checkAutolock = (cluster: Cluster, host: Host, hosts: MembershipDeps['hosts']): void => {
   if (!isAutolocked(cluster.swarm?.spec)) return;
-  const others = managersSeen(cluster, hosts).filter(({ state }) => state !== 'UP');
+  const others = listManagers(cluster, hosts).filter(({ state }) => state !== 'UP');
   const names = others.map(({ name }) => name).join(', ');
   throw new Failure(
     'AUTOLOCK_ON',
@@ -87,7 +87,7 @@ export const recoverClusterAction = (deps: MembershipDeps) => {
       return null;
     });
     if (state) {
-      const { managers, reachable } = quorumNow(state.nodes);
+      const { managers, reachable } = getCurrentQuorum(state.nodes);
       throw new Failure(
         'HAS_QUORUM',
         `${cluster.name} works: its leader reaches ${reachable} of ${managers} managers`,
@@ -103,9 +103,9 @@ export const recoverClusterAction = (deps: MembershipDeps) => {
   };
 
   const majorityRecoverable = (cluster: Cluster): Guard[] => {
-    const managers = managersSeen(cluster, hosts);
+    const managers = listManagers(cluster, hosts);
     const able = managers.filter(isRecoverable);
-    const { needed } = quorumOf(managers.length, 0);
+    const { needed } = computeQuorum(managers.length, 0);
     if (able.length < needed) return [];
     const down = able.filter(({ state }) => state !== 'UP').map(({ name }) => name);
     return [
@@ -125,7 +125,7 @@ export const recoverClusterAction = (deps: MembershipDeps) => {
       message: 'the latest changes are lost if only the lost managers had them',
       target: cluster.id,
     },
-    ...managersSeen(cluster, hosts)
+    ...listManagers(cluster, hosts)
       .filter(({ node }) => node.id !== nodeId)
       .map(({ name, node }) => ({
         code: 'FORMER_MANAGER',
@@ -141,12 +141,12 @@ export const recoverClusterAction = (deps: MembershipDeps) => {
     const host = managerToGoOn(deps, cluster, plan);
     await checkQuorumLost(cluster);
     checkAutolock(cluster, host, hosts);
-    const managers = managersSeen(cluster, hosts);
+    const managers = listManagers(cluster, hosts);
     const up = managers.filter(({ state }) => state === 'UP').length;
     return {
       guards: [...majorityRecoverable(cluster), ...checkAddressIsLocal(host, plan.advertiseAddr)],
       warnings: warningsOf(cluster, plan.nodeId),
-      impact: impactOf(quorumOf(managers.length, up), quorumOf(1, 1)),
+      impact: impactOf(computeQuorum(managers.length, up), computeQuorum(1, 1)),
     };
   };
 
@@ -221,7 +221,7 @@ export const recoverClusterAction = (deps: MembershipDeps) => {
         const { nodeId, advertiseAddr, listenAddr, dataPathAddr } = plan;
         const cluster = clusters.find(plan.cluster);
         // Another count than the swarm's own would begin a rotation of its CA.
-        const forceRotate = rotationsOf(cluster?.swarm?.spec ?? {});
+        const forceRotate = getRotationCount(cluster?.swarm?.spec ?? {});
         const managers = [...(cluster?.nodes.values() ?? [])]
           .filter(({ managerStatus }) => managerStatus !== null)
           .map(({ id }) => id);

@@ -24,8 +24,8 @@ import {
 } from '../../platform/subnet.ts';
 import { findCluster, getWritableCluster } from '../clusters/find.ts';
 import { changeThroughManager } from '../clusters/managers/change-through-manager.ts';
-import { canAskManager, type ObjectDeps } from '../clusters/managers/query-manager.ts';
-import { suitableManagers } from '../clusters/managers/suitable-managers.ts';
+import { canQueryManager, type ObjectDeps } from '../clusters/managers/query-manager.ts';
+import { findSuitableManagers } from '../clusters/managers/suitable-managers.ts';
 import { authorizeHostAccess, requiredAllowances } from '../clusters/object-rules/host-access.ts';
 import { objectName } from '../clusters/object-rules/object-name.ts';
 import { normalizedInput } from '../clusters/object-rules/spec-input.ts';
@@ -225,12 +225,12 @@ export const createNetworkAction = (deps: NetworkDeps) => {
         locks: [`networks:${asked.cluster}`],
       };
     },
-    isReachable: ({ cluster }) => canAskManager(deps, cluster),
+    isReachable: ({ cluster }) => canQueryManager(deps, cluster),
     validate: async (plan) => {
       const cluster = getWritableCluster(deps, plan.cluster);
       const allowances = authorizeHostAccess(unknownFieldsOf(plan), { ...plan, mayPrivileged: false });
       if (plan.spec)
-        suitableManagers(deps.managers, cluster, ['CreateNetwork', 'ReplaceService', ...allowances]);
+        findSuitableManagers(deps.managers, cluster, ['CreateNetwork', 'ReplaceService', ...allowances]);
       checkFree(plan, (await readNetworks(deps, plan.cluster, true)).networks);
       const { guards, warnings } = judgeKernels(deps, plan);
       return { guards, warnings: [...warnings, ...ofHosts(deps, plan), ...ofIpv6(deps, plan)] };

@@ -2,7 +2,7 @@
 import type { AttachedService, Network } from '../../../protocol/results/networks.ts';
 import type { ResultOf } from '../../../protocol/results.ts';
 import { Failure } from '../../platform/failure.ts';
-import { askManager, type ManagerDeps } from '../clusters/managers/query-manager.ts';
+import { type ManagerDeps, queryManager } from '../clusters/managers/query-manager.ts';
 
 export type Networks = ResultOf<'ReadNetworks'>;
 
@@ -13,7 +13,7 @@ export const readNetworks = async (
   withoutServices = false,
 ): Promise<Networks> => {
   const body = { kind: 'ReadNetworks', withoutServices } as const;
-  const { networks, services } = await askManager(deps, clusterId, body);
+  const { networks, services } = await queryManager(deps, clusterId, body);
   // A targets list may name a network by its name, as whoever made the service wrote it.
   const idOf = (ref: string): string =>
     networks.some(({ id }) => id === ref) ? ref : (networks.find(({ name }) => name === ref)?.id ?? ref);

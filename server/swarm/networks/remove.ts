@@ -6,7 +6,7 @@ import { waitUntilObserved } from '../../operations/wait.ts';
 import { Failure } from '../../platform/failure.ts';
 import { findWritableCluster, getWritableCluster } from '../clusters/find.ts';
 import { changeThroughManager } from '../clusters/managers/change-through-manager.ts';
-import { canAskManager, type ObjectDeps } from '../clusters/managers/query-manager.ts';
+import { canQueryManager, type ObjectDeps } from '../clusters/managers/query-manager.ts';
 import { listServiceNames } from '../clusters/object-rules/visible-names.ts';
 import { attachedTo, findNetwork, readNetworks } from './network.ts';
 
@@ -30,7 +30,7 @@ export const removeNetworkAction = (deps: ObjectDeps) =>
         locks: [`networks:${cluster}`],
       };
     },
-    isReachable: ({ cluster }) => canAskManager(deps, cluster),
+    isReachable: ({ cluster }) => canQueryManager(deps, cluster),
     validate: async ({ cluster, networkId, name }, operation) => {
       getWritableCluster(deps, cluster);
       const { networks, services } = await readNetworks(deps, cluster);

@@ -7,7 +7,7 @@ import { waitFor } from '../../operations/wait.ts';
 import { diffValues } from '../../platform/changes.ts';
 import { Failure, ignoreFailure } from '../../platform/failure.ts';
 import { getWritableCluster, requireCluster } from '../clusters/find.ts';
-import type { UnlessLeaderless } from '../clusters/health/leaderless.ts';
+import type { LeaderlessGuard } from '../clusters/health/leaderless.ts';
 import { changeThroughManager, type ManagerChange } from '../clusters/managers/change-through-manager.ts';
 import type { ManagerDeps } from '../clusters/managers/query-manager.ts';
 import type { ReadAgreed } from '../clusters/observe/confirmed-read.ts';
@@ -82,7 +82,7 @@ export const createChangeNode = ({
 }: ManagerDeps & {
   read: ReadCluster;
   readAgreed: ReadAgreed;
-  unlessLeaderless: UnlessLeaderless;
+  unlessLeaderless: LeaderlessGuard;
   clock: Clock;
 }) => {
   return {

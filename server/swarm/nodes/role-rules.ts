@@ -4,13 +4,13 @@ import type { ValidationResult } from '../../operations/action.ts';
 import type { Guard, Impact, Warning } from '../../operations/operation.ts';
 import { Failure } from '../../platform/failure.ts';
 import {
-  isLeaving,
-  isMember,
+  getCurrentQuorum,
+  getQuorumAfterDemotion,
+  getQuorumAfterPromotion,
+  isLeavingRaft,
+  isRaftMember,
   isReachable,
   type Quorum,
-  quorumNow,
-  quorumWith,
-  quorumWithout,
 } from '../clusters/health/quorum.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
 
@@ -81,8 +81,8 @@ export const judgePromotion = (
       'bring the node back first',
     );
   checkLeader(nodes);
-  const after = quorumWith(nodes, new Set(targets.map(({ id }) => id)));
-  return { guards: [], warnings: evenOrMany(after), impact: impactOf(quorumNow(nodes), after) };
+  const after = getQuorumAfterPromotion(nodes, new Set(targets.map(({ id }) => id)));
+  return { guards: [], warnings: evenOrMany(after), impact: impactOf(getCurrentQuorum(nodes), after) };
 };
 
 /** The unreachable first, for it gives tolerance back; the leader last, for it moves the leadership. */
@@ -105,7 +105,7 @@ const checkQuorum = (
   for (const node of demotionOrder(managers)) {
     gone.add(node.id);
     for (const without of [gone, new Set([...gone, ...leaving.map(({ id }) => id)])]) {
-      const then = quorumWithout(nodes, without);
+      const then = getQuorumAfterDemotion(nodes, without);
       if (then.tolerates < 0)
         throw new Failure(
           'WOULD_LOSE_QUORUM',
@@ -121,18 +121,18 @@ export const judgeDemotion = (
   nodes: readonly NodeObservation[],
   targets: readonly NodeObservation[],
 ): Required<ValidationResult> => {
-  const managers = targets.filter(isMember);
-  const before = quorumNow(nodes);
+  const managers = targets.filter(isRaftMember);
+  const before = getCurrentQuorum(nodes);
   if (managers.length === 0) return { guards: [], warnings: [], impact: impactOf(before, before) };
   checkLeader(nodes);
-  const leaving = nodes.filter(isLeaving);
+  const leaving = nodes.filter(isLeavingRaft);
   const gone = new Set([...managers, ...leaving].map(({ id }) => id));
-  if (!nodes.some((node) => isMember(node) && !gone.has(node.id)))
+  if (!nodes.some((node) => isRaftMember(node) && !gone.has(node.id)))
     throw new Failure('LAST_MANAGER', 'no manager would remain', 'keep one, or dissolve the cluster');
   checkQuorum(nodes, managers, leaving);
-  const after = quorumWithout(nodes, gone);
+  const after = getQuorumAfterDemotion(nodes, gone);
   const guards: Guard[] = [];
-  const meanwhile = quorumWithout(nodes, new Set(managers.map(({ id }) => id)));
+  const meanwhile = getQuorumAfterDemotion(nodes, new Set(managers.map(({ id }) => id)));
   const worst = meanwhile.tolerates < after.tolerates ? meanwhile : after;
   if (before.tolerates >= 1 && worst.tolerates < 1)
     guards.push({

@@ -5,7 +5,7 @@ import type { Target } from '../../operations/operation.ts';
 import { checkGuards } from '../../operations/verdict.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { ClusterDeps } from '../clusters/deps.ts';
-import { isReachable, quorumNow } from '../clusters/health/quorum.ts';
+import { getCurrentQuorum, isReachable } from '../clusters/health/quorum.ts';
 import type { FreshRead, ReadCluster } from '../clusters/observe/read.ts';
 import type { ChangeNode, Watching } from './change.ts';
 import { promotionOrder, type ReadJoinAddresses } from './join-addresses.ts';
@@ -40,7 +40,7 @@ const inOrder = (run: Run, ids: readonly string[]): void => {
 
 /** How the managers stand, for a step. */
 const standing = ({ nodes }: FreshRead): string => {
-  const { managers, reachable } = quorumNow(nodes);
+  const { managers, reachable } = getCurrentQuorum(nodes);
   const leader = nodes.find(({ managerStatus }) => managerStatus?.leader)?.hostname;
   return `${reachable} of ${managers} managers are reachable, ${leader ? `${leader} is the leader` : 'with no leader yet'}`;
 };

@@ -4,7 +4,7 @@ import type { ValidationResult } from '../../operations/action.ts';
 import type { Guard } from '../../operations/operation.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { Cluster } from '../clusters/cluster.ts';
-import { isMember } from '../clusters/health/quorum.ts';
+import { isRaftMember } from '../clusters/health/quorum.ts';
 import type { Managers } from '../clusters/managers/managers.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
 import type { Clusters } from '../clusters/registry.ts';
@@ -32,7 +32,7 @@ export const weighPromotion = async (
 
 /** Whether the agent of a manager that stays is connected: through it Skep sees how it ends. */
 const isSeenWithout = (managers: Managers, cluster: Cluster, leaving: readonly string[]): boolean =>
-  managers.of(cluster).some(({ report }) => !leaving.includes(report?.swarm?.nodeId ?? ''));
+  managers.listConnected(cluster).some(({ report }) => !leaving.includes(report?.swarm?.nodeId ?? ''));
 
 /**
  * After a restart agents come back one by one: a demotion is gone on with when one of those that stay is there. Where no
@@ -44,7 +44,9 @@ export const demotionReachable = async (
 ): Promise<boolean> => {
   const cluster = clusters.find(clusterId);
   if (!cluster) return false;
-  const othersStay = [...cluster.nodes.values()].some((node) => isMember(node) && !nodeIds.includes(node.id));
+  const othersStay = [...cluster.nodes.values()].some(
+    (node) => isRaftMember(node) && !nodeIds.includes(node.id),
+  );
   return (!othersStay || isSeenWithout(managers, cluster, nodeIds)) && change.reachable(clusterId);
 };
 
@@ -56,7 +58,7 @@ export const weighDemotion = async (
   targets: readonly NodeObservation[],
 ): Promise<Required<ValidationResult>> => {
   const verdict = judgeDemotion(nodes, targets);
-  const leaving = targets.filter(isMember);
+  const leaving = targets.filter(isRaftMember);
   const cluster = clusters.find(clusterId);
   if (leaving.length === 0 || !cluster) return verdict;
   const ids = leaving.map(({ id }) => id);

@@ -3,7 +3,7 @@ import type { WorkloadService } from '../../../protocol/results/workload.ts';
 import type { ResultOf } from '../../../protocol/results.ts';
 import type { HostDeps } from '../../hosts/parts.ts';
 import { ignoreFailure } from '../../platform/failure.ts';
-import { askManager, type ManagerDeps } from '../clusters/managers/query-manager.ts';
+import { type ManagerDeps, queryManager } from '../clusters/managers/query-manager.ts';
 import type { ExplainKills } from './out-of-memory.ts';
 import { parseTasks, type Task } from './tasks.ts';
 
@@ -31,12 +31,12 @@ export const createReadWorkload = ({
   return {
     /** @throws Failure CLUSTER_UNREACHABLE, NOT_ALLOWED, or the engine's. */
     ofCluster: async (clusterId: string): Promise<Workload> => {
-      const { services, tasks } = await askManager(parts, clusterId, { kind: 'ReadWorkload' }, previewMs);
+      const { services, tasks } = await queryManager(parts, clusterId, { kind: 'ReadWorkload' }, previewMs);
       return { services, tasks: tasks.map((task) => ({ ...task, state: task.state.toUpperCase() })) };
     },
     /** All tasks that the managers know of the node, ended ones too. @throws Failure as above. */
     ofNode: async (clusterId: string, node: string): Promise<Task[]> => {
-      const { tasks } = await askManager(parts, clusterId, { kind: 'ReadTasks', node });
+      const { tasks } = await queryManager(parts, clusterId, { kind: 'ReadTasks', node });
       return explainKills(parseTasks(tasks));
     },
     /** Null: the node has no connected agent, or its agent may not or could not tell. */

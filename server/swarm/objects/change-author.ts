@@ -1,8 +1,8 @@
 // Whose a difference is: an operation's, the managers' own, or somebody's without Skep.
 
 import type { Change } from '../../platform/events/event.ts';
-import { anyValue, type Explanation } from '../clusters/changes/attribution.ts';
-import { objectPath } from '../clusters/changes/object-expectations.ts';
+import { type Attribution, anyValue } from '../clusters/changes/attribution.ts';
+import { toObjectPath } from '../clusters/changes/object-expectations.ts';
 import { isSetByPeople, type ObjectDifference, partOf } from './compare.ts';
 import type { ObjectKind, Told } from './object.ts';
 
@@ -33,11 +33,11 @@ const isFirstIngress = (kind: ObjectKind, { ingress, name }: Told, clusterIsNew:
 export const authorOf = (
   kind: ObjectKind,
   { type, before, after, changes }: ObjectDifference,
-  explanation: Explanation,
+  explanation: Attribution,
   clusterIsNew: boolean,
 ): ChangeAuthor => {
   const find = (subjectId: string, part: string): string | null =>
-    explanation.operationOf({ subjectId, path: objectPath(kind, part), old: null, new: anyValue });
+    explanation.findOperation({ subjectId, path: toObjectPath(kind, part), old: null, new: anyValue });
   if (type !== 'UPDATED') {
     const operationId = type === 'ADDED' ? find(after.name, 'added') : find(after.id, 'removed');
     const isKnown = operationId !== null || isFirstIngress(kind, after, clusterIsNew);

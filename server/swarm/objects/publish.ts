@@ -4,7 +4,7 @@ import { external } from '../../audit/actor.ts';
 import type { Audited } from '../../audit/audited.ts';
 import type { Transaction } from '../../platform/database/database.ts';
 import { mapInSlices } from '../../platform/time-slices.ts';
-import { explain } from '../clusters/changes/attribution.ts';
+import { loadAttribution } from '../clusters/changes/attribution.ts';
 import type { Clusters } from '../clusters/registry.ts';
 import { authorOf } from './change-author.ts';
 import { compareObjects, type ObjectDifference } from './compare.ts';
@@ -92,7 +92,7 @@ export const createPublishObjects = ({
       async (tx, emit) => {
         store(tx, read, differences);
         if (sight.at === null) return;
-        const explanation = await explain(tx, clusterId, sight.at, read, 'OBJECTS', sight.each);
+        const explanation = await loadAttribution(tx, clusterId, sight.at, read, 'OBJECTS', sight.each);
         await mapInSlices(differences, async (difference) => {
           const { type, before, after, changes } = difference;
           const author = authorOf(kind, difference, explanation, clusterIsNew);

@@ -4,7 +4,7 @@ import type { ResultOf } from '../../../protocol/results.ts';
 import { sh } from '../../../shared/shell-word.ts';
 import { registryOf } from '../../../stack-file/registry.ts';
 import { Failure } from '../../platform/failure.ts';
-import { askManager, type ManagerDeps } from '../clusters/managers/query-manager.ts';
+import { type ManagerDeps, queryManager } from '../clusters/managers/query-manager.ts';
 import { noLogin } from './credentials.ts';
 
 export type RegistryImage = ResultOf<'ReadImage'>;
@@ -69,7 +69,7 @@ export const readImage = async (
   registryAuth: string | null,
 ): Promise<RegistryImage | string> => {
   try {
-    return await askManager(deps, clusterId, { kind: 'ReadImage', image, registryAuth });
+    return await queryManager(deps, clusterId, { kind: 'ReadImage', image, registryAuth });
   } catch (error) {
     if (!(error instanceof Failure)) throw error;
     return whyNoAnswer(registryOf(image), error, registryAuth !== null && registryAuth !== noLogin);

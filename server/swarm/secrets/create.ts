@@ -5,7 +5,7 @@ import { defineAction } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import { Failure } from '../../platform/failure.ts';
 import { findCluster, getWritableCluster } from '../clusters/find.ts';
-import { canAskManager, type ObjectDeps } from '../clusters/managers/query-manager.ts';
+import { canQueryManager, type ObjectDeps } from '../clusters/managers/query-manager.ts';
 import { labelsInput } from '../nodes/labels.ts';
 import { makeKept } from './make.ts';
 import { type KeptKind, keptKinds, keptName, readKept } from './secret-or-config.ts';
@@ -38,7 +38,7 @@ export const createKeptAction = (deps: ObjectDeps, kind: KeptKind) => {
         locks: [`${one}:${cluster}:${name}`],
       };
     },
-    isReachable: ({ cluster }) => canAskManager(deps, cluster),
+    isReachable: ({ cluster }) => canQueryManager(deps, cluster),
     validate: async ({ cluster, name }) => {
       getWritableCluster(deps, cluster);
       const { kept } = await readKept(deps, kind, cluster, true);

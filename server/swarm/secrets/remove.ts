@@ -7,7 +7,7 @@ import { waitUntilObserved } from '../../operations/wait.ts';
 import { Failure } from '../../platform/failure.ts';
 import { findWritableCluster, getWritableCluster } from '../clusters/find.ts';
 import { changeThroughManager } from '../clusters/managers/change-through-manager.ts';
-import { canAskManager, type ObjectDeps } from '../clusters/managers/query-manager.ts';
+import { canQueryManager, type ObjectDeps } from '../clusters/managers/query-manager.ts';
 import { listServiceNames } from '../clusters/object-rules/visible-names.ts';
 import { findKept, type KeptKind, keptKinds, readKept, usersOf } from './secret-or-config.ts';
 
@@ -61,7 +61,7 @@ export const removeKeptAction = (deps: ObjectDeps, kind: KeptKind) => {
         locks: [`${one}:${cluster}:${name}`],
       };
     },
-    isReachable: ({ cluster }) => canAskManager(deps, cluster),
+    isReachable: ({ cluster }) => canQueryManager(deps, cluster),
     validate: async ({ cluster, id, name }, operation) => {
       getWritableCluster(deps, cluster);
       const { kept, services } = await readKept(deps, kind, cluster);

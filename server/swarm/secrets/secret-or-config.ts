@@ -3,7 +3,7 @@ import * as z from 'zod';
 import type { SecretOrConfig, UsingService } from '../../../protocol/results/secrets.ts';
 import type { ResultOf } from '../../../protocol/results.ts';
 import { Failure } from '../../platform/failure.ts';
-import { askManager, type ManagerDeps } from '../clusters/managers/query-manager.ts';
+import { type ManagerDeps, queryManager } from '../clusters/managers/query-manager.ts';
 
 /**
  * `most`: of a value in bytes, as the managers have it: less than 500 KiB and 1,000 KiB (Docker's documents say 500 kB and
@@ -38,7 +38,7 @@ export const readKept = (
   clusterId: string,
   withoutServices = false,
 ): Promise<ResultOf<'ReadSecrets' | 'ReadConfigs'>> =>
-  askManager(deps, clusterId, { kind: keptKinds[kind].read, withoutServices });
+  queryManager(deps, clusterId, { kind: keptKinds[kind].read, withoutServices });
 
 /** Those that use it, by name. */
 export const usersOf = (services: readonly UsingService[], id: string): UsingService[] =>

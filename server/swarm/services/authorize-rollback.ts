@@ -4,7 +4,7 @@ import { classifyService } from '../../../shared/spec-policy/classify.ts';
 import { differsOnlyInPlacement, hasPlacement } from '../../../shared/spec-policy/placement.ts';
 import { Failure } from '../../platform/failure.ts';
 import { requireCluster } from '../clusters/find.ts';
-import { suitableManagers } from '../clusters/managers/suitable-managers.ts';
+import { findSuitableManagers } from '../clusters/managers/suitable-managers.ts';
 import { authorizeHostAccess } from '../clusters/object-rules/host-access.ts';
 import type { ServicesDeps } from './parts.ts';
 import type { ServiceRead } from './read.ts';
@@ -42,5 +42,5 @@ export const assertMayRollBack = (
   rights: Rights,
 ): void => {
   const needs = authorizeRollback(read, rights);
-  suitableManagers(managers, requireCluster(clusters, clusterId), ['RollBackService', ...needs]);
+  findSuitableManagers(managers, requireCluster(clusters, clusterId), ['RollBackService', ...needs]);
 };

@@ -12,7 +12,7 @@ import { diffValues } from '../../platform/changes.ts';
 import { interrupted } from '../../platform/failure.ts';
 import { findWritableCluster, getWritableCluster } from '../clusters/find.ts';
 import { changeThroughManager } from '../clusters/managers/change-through-manager.ts';
-import { suitableManagers } from '../clusters/managers/suitable-managers.ts';
+import { findSuitableManagers } from '../clusters/managers/suitable-managers.ts';
 import { authorizeHostAccess } from '../clusters/object-rules/host-access.ts';
 import { imageInputs, neededFor, registryAuthFor } from '../registries/credentials.ts';
 import { converge } from './converge.ts';
@@ -181,7 +181,7 @@ export const createServiceAction = (deps: ServicesDeps) => {
         await findHostAccess(deps, clusterId, buildSpec(plan, wanted)),
         plan,
       );
-      suitableManagers(managers, cluster, ['CreateService', ...plan.allowances]);
+      findSuitableManagers(managers, cluster, ['CreateService', ...plan.allowances]);
       const unacceptable = await whyUnacceptable(deps, { clusterId, name, given: wanted, before: null });
       if (unacceptable) throw unacceptable;
       const reached = {

@@ -1,7 +1,7 @@
 // Reads what changed of the services and tasks of a cluster, and keeps all of them in memory.
 import type { Clock } from '../../../shared/clock.ts';
 import { mapInSlices } from '../../platform/time-slices.ts';
-import { askManager, type ManagerDeps } from '../clusters/managers/query-manager.ts';
+import { type ManagerDeps, queryManager } from '../clusters/managers/query-manager.ts';
 import type { ExplainKills } from '../nodes/out-of-memory.ts';
 import { parseTasks } from '../nodes/tasks.ts';
 import type { KeepState } from './state.ts';
@@ -63,7 +63,7 @@ export const createReadChanges = ({
     const marks = marksOf(clusterId).tasks;
     const hasTasks = (id: string): boolean => state.tasks(clusterId, id).length > 0;
     const body = { kind: 'ReadServiceTasks', services, known: known(marks, services, hasTasks) } as const;
-    const { tasks: changed, of } = await askManager(parts, clusterId, body);
+    const { tasks: changed, of } = await queryManager(parts, clusterId, body);
     const tasks = parseTasks(changed);
     const ids = new Map(Object.entries(of).map(([id, own]) => [id, own.ids]));
     const kept = state.keepTasks(clusterId, { found: tasks, of: ids, at });
@@ -93,7 +93,7 @@ export const createReadChanges = ({
         ids,
         known: isFirst ? {} : known(marks.services, asked, (id) => state.service(clusterId, id) !== null),
       } as const;
-      const answer = await askManager(parts, clusterId, body);
+      const answer = await queryManager(parts, clusterId, body);
       const found = await mapInSlices(answer.services, (service) => engineService.parse(service));
       const present = new Set(found.map(({ id }) => id));
       const gone = (!isFirst && answer.gone) || asked.filter((id) => !present.has(id));

@@ -10,8 +10,8 @@ import { hostNetworkDescription, networksOf } from '../../../shared/spec-policy/
 import { Failure } from '../../platform/failure.ts';
 import { mapInSlices } from '../../platform/time-slices.ts';
 import { requireCluster } from '../clusters/find.ts';
-import { askManager, type ManagerDeps } from '../clusters/managers/query-manager.ts';
-import { suitableManagers } from '../clusters/managers/suitable-managers.ts';
+import { type ManagerDeps, queryManager } from '../clusters/managers/query-manager.ts';
+import { findSuitableManagers } from '../clusters/managers/suitable-managers.ts';
 import type { ExplainKills } from '../nodes/out-of-memory.ts';
 import { parseTasks, type Task } from '../nodes/tasks.ts';
 import type { StoredSpec } from './privileged.ts';
@@ -66,12 +66,12 @@ export const createReadServices = ({
   clock: Clock;
 }) => {
   const ask = async (clusterId: string, ofService: string | null): Promise<Service[]> => {
-    const { services } = await askManager(parts, clusterId, { kind: 'ReadServices', ofService });
+    const { services } = await queryManager(parts, clusterId, { kind: 'ReadServices', ofService });
     return mapInSlices(services, (service) => engineService.parse(service));
   };
   const one = async (clusterId: string, ref: string): Promise<ServiceRead | null> => {
     const began = clock.now();
-    const response = await askManager(parts, clusterId, { kind: 'ReadServices', ofService: ref });
+    const response = await queryManager(parts, clusterId, { kind: 'ReadServices', ofService: ref });
     const [service] = response.services.map((each) => engineService.parse(each));
     const tasks = parseTasks(response.tasks);
     // Who sees what an operation did, and then asks for the list, finds it there.
@@ -100,7 +100,7 @@ export const createReadServices = ({
     all: (clusterId: string): Promise<Service[]> => ask(clusterId, null),
     /** As the engine has it; null: it is gone. @param withValues of its environment */
     docker: async (clusterId: string, id: string, withValues: boolean): Promise<Json | null> => {
-      const found = await askManager(parts, clusterId, { kind: 'ReadServices', ofService: id });
+      const found = await queryManager(parts, clusterId, { kind: 'ReadServices', ofService: id });
       const [service] = found.services;
       return service ? asInspected(service, withValues) : null;
     },
@@ -111,7 +111,7 @@ export const createReadServices = ({
       const cluster = requireCluster(parts.clusters, clusterId);
       if (!state.readAt(clusterId).services || state.hasFailed(clusterId) || cluster.trouble) return false;
       try {
-        return suitableManagers(parts.managers, cluster, ['ReadServices']).length > 0;
+        return findSuitableManagers(parts.managers, cluster, ['ReadServices']).length > 0;
       } catch (error) {
         if (error instanceof Failure) return false;
         throw error;

@@ -8,7 +8,7 @@ import { skipPendingTargets } from '../../operations/skip-rest.ts';
 import { Failure, ignoreFailure, needsPermission } from '../../platform/failure.ts';
 import { findCluster } from '../clusters/find.ts';
 import { changeThroughManager } from '../clusters/managers/change-through-manager.ts';
-import { askManager, type ManagerDeps } from '../clusters/managers/query-manager.ts';
+import { type ManagerDeps, queryManager } from '../clusters/managers/query-manager.ts';
 import { usesSaved } from '../registries/credentials.ts';
 import { whyNoAnswer } from '../registries/read-image.ts';
 import { lockOf, presentService, type ServicesDeps } from './parts.ts';
@@ -62,7 +62,7 @@ const check = async (
   const body = { kind: 'CheckRegistryLogin', registry: loginKey(registry), username, password } as const;
   let accepted = true;
   try {
-    ({ accepted } = await askManager(deps, clusterId, body));
+    ({ accepted } = await queryManager(deps, clusterId, body));
   } catch (error) {
     if (!(error instanceof Failure)) throw error;
     const message = `saved without a check: ${whyNoAnswer(registry, error, true)}`;

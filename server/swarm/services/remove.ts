@@ -9,7 +9,7 @@ import { diffValues } from '../../platform/changes.ts';
 import { Failure, ignoreFailure } from '../../platform/failure.ts';
 import { getWritableCluster } from '../clusters/find.ts';
 import { changeThroughManager } from '../clusters/managers/change-through-manager.ts';
-import { suitableManagers } from '../clusters/managers/suitable-managers.ts';
+import { findSuitableManagers } from '../clusters/managers/suitable-managers.ts';
 import { hasNotEnded, type Task } from '../nodes/tasks.ts';
 import { deadlineInput, serviceRef } from './input.ts';
 import { presentService, resolveService, type ServicesDeps } from './parts.ts';
@@ -41,7 +41,7 @@ export const removeServiceAction = (deps: RemoveDeps) =>
       const { tasks } = await presentService(deps, plan.clusterId, plan.serviceId, targets);
       // Once the service is gone its tasks are found by their nodes alone.
       plan.nodeIds = [...new Set(tasks.filter(hasNotEnded).flatMap(({ nodeId }) => nodeId ?? []))];
-      suitableManagers(deps.managers, cluster, ['RemoveService']);
+      findSuitableManagers(deps.managers, cluster, ['RemoveService']);
       return { warnings: mixedEngines(cluster) };
     },
     execute: (run, { clusterId, serviceId, deadlineSeconds, nodeIds }) =>

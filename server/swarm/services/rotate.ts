@@ -9,8 +9,8 @@ import { optional } from '../../operations/input.ts';
 import type { Operation } from '../../operations/operation.ts';
 import { Failure, nameTaken, needsPermission } from '../../platform/failure.ts';
 import { findWritableCluster, getWritableCluster } from '../clusters/find.ts';
-import { canAskManager } from '../clusters/managers/query-manager.ts';
-import { suitableManagers } from '../clusters/managers/suitable-managers.ts';
+import { canQueryManager } from '../clusters/managers/query-manager.ts';
+import { findSuitableManagers } from '../clusters/managers/suitable-managers.ts';
 import { authorizeHostAccess } from '../clusters/object-rules/host-access.ts';
 import { createNameFilter, listServiceNames } from '../clusters/object-rules/visible-names.ts';
 import { createCommands } from '../secrets/make.ts';
@@ -70,7 +70,7 @@ export const rotateKeptAction = (deps: ServicesDeps, kind: KeptKind) => {
       listServiceNames(deps, operation, services);
     const { clusterId, old, removeOld } = plan;
     const cluster = getWritableCluster(deps, clusterId);
-    suitableManagers(deps.managers, cluster, [createCommands[kind]]);
+    findSuitableManagers(deps.managers, cluster, [createCommands[kind]]);
     const { kept, services: using } = await readKept(deps, kind, clusterId);
     if (!kept.some(({ id }) => id === old.id))
       throw new Failure('NOT_FOUND', `${one} ${old.name} no longer exists`, `list ${all}`);
@@ -106,7 +106,7 @@ export const rotateKeptAction = (deps: ServicesDeps, kind: KeptKind) => {
     plan.allowances = authorizeHostAccess(findings.flat(), plan);
     plan.privileged = reaching.map(({ id }) => id);
     if (plan.services.length > 0)
-      suitableManagers(deps.managers, cluster, ['UpdateService', ...plan.allowances]);
+      findSuitableManagers(deps.managers, cluster, ['UpdateService', ...plan.allowances]);
     const message = `${namesOf(staying)} is not updated and still uses ${old.name}`;
     return {
       warnings: [
@@ -164,7 +164,7 @@ export const rotateKeptAction = (deps: ServicesDeps, kind: KeptKind) => {
       };
     },
     isReachable: async ({ clusterId }) =>
-      (await canAskManager(deps, clusterId)) && (await deps.services.reachable(clusterId)),
+      (await canQueryManager(deps, clusterId)) && (await deps.services.reachable(clusterId)),
     validate,
     execute: (run, plan) => moveOver(deps, kind, run, plan),
   });

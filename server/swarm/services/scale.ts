@@ -5,7 +5,7 @@ import { defineAction } from '../../operations/action.ts';
 import type { Warning } from '../../operations/operation.ts';
 import { Failure } from '../../platform/failure.ts';
 import { findWritableCluster, getWritableCluster } from '../clusters/find.ts';
-import { suitableManagers } from '../clusters/managers/suitable-managers.ts';
+import { findSuitableManagers } from '../clusters/managers/suitable-managers.ts';
 import { changeService } from './change.ts';
 import { deadlineInput, detachInput, serviceRef } from './input.ts';
 import { changeOf } from './options.ts';
@@ -78,7 +78,7 @@ export const scaleServiceAction = (deps: ServicesDeps) =>
           ),
         );
       }
-      suitableManagers(deps.managers, cluster, ['UpdateService']);
+      findSuitableManagers(deps.managers, cluster, ['UpdateService']);
       return { warnings: [...warnings, ...mixedEngines(cluster)] };
     },
     execute: (run, { clusterId, replicas, deadlineSeconds, detach }) => {

@@ -11,7 +11,7 @@ import { defineAction } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import { Failure, interrupted } from '../../platform/failure.ts';
 import { getWritableCluster } from '../clusters/find.ts';
-import { suitableManagers } from '../clusters/managers/suitable-managers.ts';
+import { findSuitableManagers } from '../clusters/managers/suitable-managers.ts';
 import { authorizeHostAccess } from '../clusters/object-rules/host-access.ts';
 import { noNetworks, readNetworks } from '../networks/network.ts';
 import { imageInputs } from '../registries/credentials.ts';
@@ -156,7 +156,7 @@ export const updateServiceAction = (deps: ServicesDeps) =>
         })),
       ];
       plan.allowances = authorizeHostAccess(findings, plan);
-      suitableManagers(deps.managers, cluster, [
+      findSuitableManagers(deps.managers, cluster, [
         'UpdateService',
         ...(edit ? ['CheckRegistryLogin'] : []),
         ...plan.allowances,

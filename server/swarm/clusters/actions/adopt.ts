@@ -96,7 +96,7 @@ export const forgetClusterAction = (deps: Deps) =>
     name: 'forgetCluster',
     extra: z.object({}),
     validate: async (cluster) => {
-      if (deps.managers.of(cluster).length > 0)
+      if (deps.managers.listConnected(cluster).length > 0)
         throw new Failure(
           'HOST_CONNECTED',
           `agents of managers of ${cluster.name} are still connected, so Skep would find it again at once`,

@@ -12,7 +12,7 @@ import { anyValue } from '../changes/attribution.ts';
 import type { TokenRole } from '../cluster.ts';
 import { findCluster } from '../find.ts';
 import { changeThroughManager } from '../managers/change-through-manager.ts';
-import { askManager, type ManagerDeps } from '../managers/query-manager.ts';
+import { type ManagerDeps, queryManager } from '../managers/query-manager.ts';
 import type { Clusters } from '../registry.ts';
 import { readWritableCluster, type SpecDeps } from './write-swarm-spec.ts';
 
@@ -28,7 +28,7 @@ export const readJoinToken = (
   clusterId: string,
   role: TokenRole,
 ): Promise<ResultOf<'ReadJoinToken'>> =>
-  askManager(deps, clusterId, { kind: 'ReadJoinToken', role: toEngineRole(role) });
+  queryManager(deps, clusterId, { kind: 'ReadJoinToken', role: toEngineRole(role) });
 
 const tokenActionBase = (name: string, permission: string, { clusters, scopeOf }: SpecDeps) => ({
   name,
@@ -69,7 +69,7 @@ export const revealJoinTokenAction = (deps: SpecDeps) =>
     ...tokenActionBase('revealJoinToken', 'secret:reveal', deps),
     validate: async ({ cluster: id }) => {
       const cluster = deps.clusters.find(id);
-      if (cluster) deps.managers.first(cluster);
+      if (cluster) deps.managers.requireFirst(cluster);
     },
     execute: (run, { cluster: id, role }) =>
       runSingleTarget(run, async () => {

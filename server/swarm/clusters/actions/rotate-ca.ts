@@ -9,7 +9,7 @@ import type { Warning } from '../../../operations/operation.ts';
 import { computeDeadline, waitFor } from '../../../operations/wait.ts';
 import { Failure, ignoreFailure } from '../../../platform/failure.ts';
 import { anyValue } from '../changes/attribution.ts';
-import { rotationsOf, withoutNewCertificate } from '../changes/ca-rotation.ts';
+import { findNodesWithOldCertificate, getRotationCount } from '../changes/ca-rotation.ts';
 import type { CaRotation } from '../cluster.ts';
 import { findCluster } from '../find.ts';
 import type { NodeObservation } from '../observe/observation.ts';
@@ -46,7 +46,7 @@ const recordRotation = async ({ clusters, read }: SpecDeps, run: Run, id: string
   const rotation: CaRotation = {
     operationId: run.operation.id,
     from: swarm.caDigest,
-    forceRotate: rotationsOf(swarm.spec) + (isRunning ? 0 : 1),
+    forceRotate: getRotationCount(swarm.spec) + (isRunning ? 0 : 1),
     issuer: isRunning ? swarm.issuer : null,
     to: null,
   };
@@ -63,7 +63,7 @@ const reportProgress = (
   state: FreshRead,
   setDetail: (detail: string) => void,
 ): NodeObservation[] => {
-  const missing = withoutNewCertificate(state);
+  const missing = findNodesWithOldCertificate(state);
   const total = state.nodes.length;
   const done = total - missing.length;
   const blocking = missing.filter(({ status }) => status.state !== 'READY');
@@ -136,7 +136,7 @@ export const rotateCaAction = (deps: SpecDeps) =>
             async () => {
               if (run.cancel.aborted) return 'cancelled' as const;
               const state = await deps.read.fresh(id).catch(ignoreFailure);
-              if (!state || rotationsOf(state.swarm.spec) < forceRotate) return null;
+              if (!state || getRotationCount(state.swarm.spec) < forceRotate) return null;
               run.setUnknown(false);
               hasStarted = true;
               missing = reportProgress(run, state, setDetail);

@@ -9,7 +9,7 @@ import { Failure } from '../../../platform/failure.ts';
 import { anyValue } from '../changes/attribution.ts';
 import { findCluster } from '../find.ts';
 import { isReachable } from '../health/quorum.ts';
-import { askManager, type ManagerDeps } from '../managers/query-manager.ts';
+import { type ManagerDeps, queryManager } from '../managers/query-manager.ts';
 import type { Clusters } from '../registry.ts';
 import { isAutolocked } from '../settings.ts';
 import { readWritableCluster, type SpecDeps, updateSwarmSpec } from './write-swarm-spec.ts';
@@ -22,7 +22,7 @@ type Input = z.infer<typeof inputSchema>;
  * store it.
  */
 export const readUnlockKey = async (deps: ManagerDeps, clusterId: string): Promise<string> =>
-  (await askManager(deps, clusterId, { kind: 'ReadUnlockKey' })).unlockKey;
+  (await queryManager(deps, clusterId, { kind: 'ReadUnlockKey' })).unlockKey;
 
 export const recordUnlockKeyTime = (
   clusters: Clusters,
@@ -66,7 +66,7 @@ export const revealUnlockKeyAction = (deps: SpecDeps) =>
     ...keyActionBase('revealUnlockKey', 'secret:reveal', deps),
     validate: async ({ cluster: id }) => {
       const cluster = deps.clusters.find(id);
-      if (cluster) deps.managers.first(cluster);
+      if (cluster) deps.managers.requireFirst(cluster);
     },
     execute: (run, { cluster: id }) =>
       runSingleTarget(run, async () => {

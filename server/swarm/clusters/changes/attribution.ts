@@ -1,102 +1,115 @@
-// Whose change is it? What operations expected is theirs; what is left was done without Skep (EXTERNAL).
+// Attributes observed changes to the operations that expected them. Any other change was made outside Skep
+// (EXTERNAL).
 
 import type { Transaction } from '../../../platform/database/database.ts';
 import type { Change } from '../../../platform/events/event.ts';
 
-/** A change of a node (subject: its id) or of the swarm itself (subject: the cluster's id). */
-export type SeenChange = Change & { subjectId: string };
+/** A change of a node (the subject is its id) or of the swarm itself (the subject is the cluster's id). */
+export type ObservedChange = Change & { subjectId: string };
 
-/** An effect that nobody heard the answer of may still come this long after its operation ended. */
+/** A command whose response was lost may still take effect this long after its operation ended. */
 const lateEffectMs = 30_000;
-/** Two managers' clocks of one raft log: a read begun this soon after an operation's end may not show it yet. */
+/**
+ * Managers apply the raft log at different times, so a read that starts this soon after an operation ended
+ * may not show its effect yet.
+ */
 const settleMs = 2_000;
-/** Expected, but with a value that is not known before, such as a new token. */
+/** Matches any value. Used where the value is not known in advance, such as a new token. */
 export const anyValue = '*';
-/** Path of an expected join: its subject is the host, since the node's id is not known before. */
+/** The path of an expected join. Its subject is the host, because the node's id is not known in advance. */
 export const joinedPath = 'joined';
 
-export type Explanation = Awaited<ReturnType<typeof explain>>;
+export type Attribution = Awaited<ReturnType<typeof loadAttribution>>;
 
-/** With its operation's state, null where there is none of that id, and the end of it. */
-type Expected = {
+/**
+ * An expectation with the state and end time of its operation. `state` is null if the operation does not
+ * exist.
+ */
+type ExpectationRow = {
   id: number;
   operationId: string;
   subjectId: string;
   path: string;
   valueJson: string;
   createdAt: string;
-  /** Of its commands, of which each has its own expectations; null: one has no answer yet. */
+  /** When the commands that carry this expectation completed, or null if one of them has no result yet. */
   answeredAt: string | null;
   state: string | null;
   endedAt: string | null;
 };
 // A command and its expectations are written at the same moment. Commands are grouped once, because a subquery for each
 // expectation is quadratic in the size of an operation.
-const answers =
+const commandCompletionsSql =
   'SELECT "operationId", "createdAt", CASE WHEN COUNT(*) = COUNT("endedAt") THEN MAX("endedAt") END AS "answeredAt" FROM "Command" WHERE "operationId" IN (SELECT "operationId" FROM "Expectation" WHERE "clusterId" = ? AND "seenAt" IS NULL) GROUP BY "operationId", "createdAt"';
-const unseen = `SELECT e."id", e."operationId", e."subjectId", e."path", e."valueJson", e."createdAt", c."answeredAt", o."state", o."endedAt" FROM "Expectation" e LEFT JOIN "Operation" o ON o."id" = e."operationId" LEFT JOIN (${answers}) c ON c."operationId" = e."operationId" AND c."createdAt" = e."createdAt" WHERE e."clusterId" = ? AND e."seenAt" IS NULL AND (e."path" LIKE 'object.%') = ? ORDER BY e."id"`;
-const markSeen = 'UPDATE "Expectation" SET "seenAt" = ? WHERE "id" = ?';
+const pendingExpectationsSql = `SELECT e."id", e."operationId", e."subjectId", e."path", e."valueJson", e."createdAt", c."answeredAt", o."state", o."endedAt" FROM "Expectation" e LEFT JOIN "Operation" o ON o."id" = e."operationId" LEFT JOIN (${commandCompletionsSql}) c ON c."operationId" = e."operationId" AND c."createdAt" = e."createdAt" WHERE e."clusterId" = ? AND e."seenAt" IS NULL AND (e."path" LIKE 'object.%') = ? ORDER BY e."id"`;
+const markSeenSql = 'UPDATE "Expectation" SET "seenAt" = ? WHERE "id" = ?';
 
 /**
- * @param since when the read before this one began; null: there was none.
- * @param read when it began and had its answer: what was expected later explains nothing of it.
- * @param of whose watcher asks: each settles what is its own.
- * @param each when the last read of single subjects began, where that was later.
+ * Loads the pending expectations of a cluster, to match them against the changes of one read. Expectations
+ * that were created after the read ended are ignored.
+ * @param since when the previous read started, or null if there was none.
+ * @param watcher the calling watcher; each one settles only its own expectations.
+ * @param subjectReadTimes when individual subjects were last read, if later than `since`.
  */
-export const explain = async (
+export const loadAttribution = async (
   tx: Transaction,
   clusterId: string,
   since: Date | null,
   { began, ended }: { began: Date; ended: Date },
-  of: 'NODES' | 'OBJECTS' = 'NODES',
-  each: ReadonlyMap<string, Date> = new Map(),
+  watcher: 'NODES' | 'OBJECTS' = 'NODES',
+  subjectReadTimes: ReadonlyMap<string, Date> = new Map(),
 ) => {
-  const all = await tx.$sql.all<Expected>(unseen, [clusterId, clusterId, of === 'OBJECTS']);
+  const all = await tx.$sql.all<ExpectationRow>(pendingExpectationsSql, [
+    clusterId,
+    clusterId,
+    watcher === 'OBJECTS',
+  ]);
   const rows = all.filter(({ createdAt }) => Date.parse(createdAt) < ended.getTime());
-  const isLive = ({ state, endedAt, subjectId }: Expected): boolean => {
-    const readAt = each.get(subjectId) ?? since;
+  const isActive = ({ state, endedAt, subjectId }: ExpectationRow): boolean => {
+    const readAt = subjectReadTimes.get(subjectId) ?? since;
     if (state === null) return false;
     if (endedAt === null || readAt === null) return true;
     const grace = state === 'SUCCEEDED' ? settleMs : lateEffectMs;
     return Date.parse(endedAt) > readAt.getTime() - grace;
   };
-  const live = rows.filter(isLive);
-  const seen = new Set(rows.filter((row) => !isLive(row)).map(({ id }) => id));
-  const bySubject = new Map<string, Expected[]>();
-  for (const row of live) {
-    const own = bySubject.get(row.subjectId) ?? [];
-    own.push(row);
-    bySubject.set(row.subjectId, own);
+  const active = rows.filter(isActive);
+  const settledIds = new Set(rows.filter((row) => !isActive(row)).map(({ id }) => id));
+  const bySubject = new Map<string, ExpectationRow[]>();
+  for (const row of active) {
+    const subjectRows = bySubject.get(row.subjectId) ?? [];
+    subjectRows.push(row);
+    bySubject.set(row.subjectId, subjectRows);
   }
 
   const match = (subjectId: string, path: string, value: unknown): string | null => {
-    const wanted = JSON.stringify(value);
+    const serialized = JSON.stringify(value);
     const candidates = (bySubject.get(subjectId) ?? []).filter((row) => row.path === path);
-    const fitting = candidates.filter(
-      ({ valueJson }) => valueJson === wanted || valueJson === JSON.stringify(anyValue),
+    const matching = candidates.filter(
+      ({ valueJson }) => valueJson === serialized || valueJson === JSON.stringify(anyValue),
     );
-    // One that has no answer may not have changed anything yet, and is needed for the next read then.
-    const isDone = ({ answeredAt: at }: Expected): boolean =>
+    // A command without a result may not have taken effect yet, so its expectation may be needed for the next
+    // read.
+    const isDone = ({ answeredAt: at }: ExpectationRow): boolean =>
       at !== null && Date.parse(at) <= began.getTime();
-    const found = fitting.findLast(isDone) ?? fitting.at(-1);
+    const found = matching.findLast(isDone) ?? matching.at(-1);
     if (!found) return null;
-    // What came before it on the same value was overtaken between two reads.
-    for (const row of candidates) if (row.id <= found.id) seen.add(row.id);
+    // Earlier expectations for the same path were superseded between two reads.
+    for (const row of candidates) if (row.id <= found.id) settledIds.add(row.id);
     return found.operationId;
   };
 
   return {
-    /** The operation that a change belongs to; null: none. */
-    operationOf: ({ subjectId, path, new: value }: SeenChange): string | null =>
+    /** Returns the id of the operation that expected the change, or null. */
+    findOperation: ({ subjectId, path, new: value }: ObservedChange): string | null =>
       match(subjectId, path, value),
-    /** The operation that lets this host join now. */
-    joinOf: (hostId: string | null): string | null =>
+    /** Returns the id of the operation that is joining this host, or null. */
+    findJoinOperation: (hostId: string | null): string | null =>
       hostId === null ? null : match(hostId, joinedPath, anyValue),
-    /** Whether any host's join is expected: a new node may be its. */
-    joinsOpen: live.some(({ path }) => path === joinedPath),
-    /** Marks what was matched, and what can no longer come. */
+    /** Whether any host is expected to join, in which case a new node may belong to that host. */
+    hasOpenJoins: active.some(({ path }) => path === joinedPath),
+    /** Marks the matched and the expired expectations as seen. */
     settle: (): void => {
-      for (const id of seen) tx.$sql.run(markSeen, [ended, id]);
+      for (const id of settledIds) tx.$sql.run(markSeenSql, [ended, id]);
     },
   };
 };

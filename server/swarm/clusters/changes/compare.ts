@@ -1,4 +1,5 @@
-// Two observations of a cluster, compared: what becomes events, and what of it counts as somebody's change.
+// Compares two observations of a cluster, to find the differences that become events and those that a user
+// caused.
 import { diffValues } from '../../../platform/changes.ts';
 import type { Change } from '../../../platform/events/event.ts';
 import type { Cluster, ObservedNode } from '../cluster.ts';
@@ -9,8 +10,8 @@ export type NodeDifference =
   | { kind: 'UPDATED'; before: ObservedNode; after: ObservedNode; changes: Change[] }
   | { kind: 'REMOVED'; before: ObservedNode; after: ObservedNode; changes: Change[] };
 
-/** Moves with each write and says nothing of its own. */
-const told = ({
+/** Omits the fields that can change without a meaningful change of the node. */
+const toComparable = ({
   version: _,
   updatedAt: __,
   unexplained: ___,
@@ -20,104 +21,126 @@ const told = ({
   ...node
 }: ObservedNode) => node;
 
-/** It has not been written since it became Down, when it is first seen so: then its last write is the latest that it can be. */
-const downSince = (
+/**
+ * For a node that is already Down when first observed, its last update is the latest time at which it can
+ * have gone Down.
+ */
+const getDownSince = (
   before: ObservedNode | undefined,
   { status, updatedAt }: NodeObservation,
 ): string | null =>
   status.state !== 'DOWN' ? null : ((before?.status.state === 'DOWN' ? before.downSince : null) ?? updatedAt);
 
-/** What a person sets: never status, leader, reachability or what the engine says of itself. */
-export const isSetByPeople = ({ path }: Change): boolean =>
+/**
+ * Whether users set this field. They never set status, leader, reachability, or what the engine reports about
+ * itself.
+ */
+export const isUserChange = ({ path }: Change): boolean =>
   path === 'role' || path === 'availability' || path === 'labels' || path.startsWith('labels.');
 
 /**
- * A read through a manager that lags behind does not take anything back: the higher version stands. What no version
- * counts, the place in the raft group, is of the newest read.
- * @param isOld the node was read after this read had begun.
+ * Keeps the higher version, so that a read through a lagging manager reverts nothing. Raft membership is not
+ * versioned and is taken from the latest read.
+ * @param isOld whether the node was read again after this read started.
  */
-const newer = (before: ObservedNode | undefined, seen: NodeObservation, isOld = false): ObservedNode => {
-  if (before && before.version > seen.version)
-    return isOld ? before : { ...before, managerStatus: seen.managerStatus, observedRole: seen.observedRole };
+const mergeObservation = (
+  before: ObservedNode | undefined,
+  observed: NodeObservation,
+  isOld = false,
+): ObservedNode => {
+  if (before && before.version > observed.version)
+    return isOld
+      ? before
+      : { ...before, managerStatus: observed.managerStatus, observedRole: observed.observedRole };
   return {
-    ...seen,
+    ...observed,
     unexplained: before?.unexplained ?? false,
-    downSince: downSince(before, seen),
+    downSince: getDownSince(before, observed),
     hostId: before?.hostId ?? null,
   };
 };
 
-const differenceOf = (old: ObservedNode | undefined, after: ObservedNode): NodeDifference[] => {
+const diffNode = (old: ObservedNode | undefined, after: ObservedNode): NodeDifference[] => {
   if (!old) return [{ kind: 'ADDED', before: null, after, changes: [] }];
-  const changes = diffValues(told(old), told(after));
+  const changes = diffValues(toComparable(old), toComparable(after));
   return changes.length > 0 ? [{ kind: 'UPDATED', before: old, after, changes }] : [];
 };
 
-/** By a node as it is known: the newest observation of it that had no news. Agents send again only what changed. */
-const withoutNews = new WeakMap<ObservedNode, NodeObservation>();
+/**
+ * Maps a cached node to its latest observation that changed nothing. Agents resend only the nodes that
+ * changed.
+ */
+const unchangedObservations = new WeakMap<ObservedNode, NodeObservation>();
 
 /**
- * All nodes of a cluster: who is missing has been removed.
- * @param isOld whether the node was read alone after this list had begun to be read.
+ * Compares the full node list of a cluster. A node that is missing from it has been removed.
+ * @param isOld whether the node was read individually after the read of this list started.
  */
 export const compareNodes = (
   before: Cluster['nodes'],
-  seen: readonly NodeObservation[],
+  observed: readonly NodeObservation[],
   isOld: (nodeId: string) => boolean,
 ) => {
   const nodes = new Map<string, ObservedNode>();
   const differences: NodeDifference[] = [];
-  for (const node of seen) {
+  for (const node of observed) {
     const old = before.get(node.id);
-    if (old && withoutNews.get(old) === node) {
+    if (old && unchangedObservations.get(old) === node) {
       nodes.set(node.id, old);
       continue;
     }
-    const after = newer(old, node, isOld(node.id));
-    const found = differenceOf(old, after);
+    const after = mergeObservation(old, node, isOld(node.id));
+    const found = diffNode(old, after);
     nodes.set(node.id, after);
     differences.push(...found);
-    if (old && old.version === node.version && found.length === 0) withoutNews.set(old, node);
+    if (old && old.version === node.version && found.length === 0) unchangedObservations.set(old, node);
   }
   for (const old of before.values())
     if (!nodes.has(old.id)) differences.push({ kind: 'REMOVED', before: old, after: old, changes: [] });
   return { nodes, differences };
 };
 
-/** Whether a read of this node alone has news: it is known, and was written since it was seen. */
-export const isNews = ({ nodes }: Cluster, { id, version }: NodeObservation): boolean =>
+/** Whether an individually read node is already cached, with a lower version. */
+export const hasNewerVersion = ({ nodes }: Cluster, { id, version }: NodeObservation): boolean =>
   version > (nodes.get(id)?.version ?? Number.POSITIVE_INFINITY);
 
-/** Whether nothing of it is new, or all: a place in the raft group that changed has no version to be ordered by. */
-export const isOrdered = ({ nodes }: Cluster, seen: NodeObservation): boolean => {
-  const old = nodes.get(seen.id);
+/**
+ * Whether the observation can be ordered against the cached node: either its version differs or nothing does.
+ * A change of raft membership has no version to order it by.
+ */
+export const isOrderedByVersion = ({ nodes }: Cluster, observed: NodeObservation): boolean => {
+  const old = nodes.get(observed.id);
   return (
-    old !== undefined && (seen.version !== old.version || differenceOf(old, newer(old, seen)).length === 0)
+    old !== undefined &&
+    (observed.version !== old.version || diffNode(old, mergeObservation(old, observed)).length === 0)
   );
 };
 
-/** Some nodes, read each alone. Nothing is said of the others, nor by one that is not newer than what is known. */
-export const compareSome = (cluster: Cluster, seen: readonly NodeObservation[]) => {
+/**
+ * Compares individually read nodes. Other nodes, and observations that are not newer than the cache, are
+ * ignored.
+ */
+export const compareNodeSubset = (cluster: Cluster, observed: readonly NodeObservation[]) => {
   const nodes = new Map(cluster.nodes);
   const differences: NodeDifference[] = [];
-  for (const node of seen.filter((node) => isNews(cluster, node))) {
+  for (const node of observed.filter((node) => hasNewerVersion(cluster, node))) {
     const old = cluster.nodes.get(node.id);
-    const after = newer(old, node);
+    const after = mergeObservation(old, node);
     nodes.set(node.id, after);
-    differences.push(...differenceOf(old, after));
+    differences.push(...diffNode(old, after));
   }
   return { nodes, differences };
 };
 
-/** What people set of the swarm itself: its spec, its tokens, its unlock key, its CA. */
+/** Compares what users can change on the swarm itself: its spec, tokens, unlock key and CA. */
 export const compareSwarm = (before: Cluster['swarm'], { swarm }: Observation): Change[] => {
   if (!before) return [];
-  const keyIsTold = before.unlockKeyDigest !== undefined && swarm.unlockKeyDigest !== undefined;
-  const part = ({ spec, tokens, caDigest, unlockKeyDigest }: NonNullable<Cluster['swarm']>) => ({
+  const isKeyReported = before.unlockKeyDigest !== undefined && swarm.unlockKeyDigest !== undefined;
+  const pickUserFields = ({ spec, tokens, caDigest, unlockKeyDigest }: NonNullable<Cluster['swarm']>) => ({
     spec,
     joinTokens: tokens,
-    unlockKey: keyIsTold ? unlockKeyDigest : null,
+    unlockKey: isKeyReported ? unlockKeyDigest : null,
     caDigest,
   });
-  return diffValues(part(before), part(swarm));
+  return diffValues(pickUserFields(before), pickUserFields(swarm));
 };

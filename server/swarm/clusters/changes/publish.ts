@@ -1,4 +1,5 @@
-// From a read of a cluster to what the world hears: the projection, node events, cluster events, EXTERNAL records.
+// Publishes a read of a cluster: updates the projection, emits node and cluster events, and writes EXTERNAL
+// audit records.
 import { LRUCache } from 'lru-cache';
 import { external, system } from '../../../audit/actor.ts';
 import type { Transaction } from '../../../platform/database/database.ts';
@@ -6,21 +7,24 @@ import type { Change, Emit } from '../../../platform/events/event.ts';
 import { type CaRotation, type Cluster, isFormerManager, type ObservedNode } from '../cluster.ts';
 import type { ClusterDeps } from '../deps.ts';
 import type { NodeObservation, Observation } from '../observe/observation.ts';
-import { type Explanation, explain } from './attribution.ts';
-import { followRotation, isOfRotation } from './ca-rotation.ts';
+import { type Attribution, loadAttribution } from './attribution.ts';
+import { followRotation, isRotationChange } from './ca-rotation.ts';
 import {
+  compareNodeSubset,
   compareNodes,
-  compareSome,
   compareSwarm,
-  isNews,
-  isOrdered,
-  isSetByPeople,
+  hasNewerVersion,
+  isOrderedByVersion,
+  isUserChange,
   type NodeDifference,
 } from './compare.ts';
-import { secretsSeen } from './secret-times.ts';
+import { updateSecretTimes } from './secret-times.ts';
 
-/** `began`, `ended`: when the read was sent and when its answer came, with what was so at some moment between; `hostId`: whose engine answered. */
-export type Snapshot = {
+/**
+ * `began` and `ended` are when the request was sent and its response arrived; the observation was true at
+ * some point in between. `hostId` is the host whose engine responded.
+ */
+export type ClusterSnapshot = {
   clusterId: string;
   observation: Observation;
   began: Date;
@@ -28,79 +32,101 @@ export type Snapshot = {
   hostId: string;
 };
 
-export type Publish = {
-  list(snapshot: Snapshot): Promise<void>;
-  /** Whether `nodes` can tell of them. False: one is not known yet, or its place in the raft group changed. */
-  canTell(clusterId: string, nodes: readonly NodeObservation[]): boolean;
+export type ClusterPublisher = {
+  list(snapshot: ClusterSnapshot): Promise<void>;
   /**
-   * Nodes that were read each alone, a moment ago: what is newer by its version is published, and nothing is said of the
-   * others. @returns false: only a list can tell.
+   * Whether `nodes` can publish these nodes. It cannot if one is not cached yet or its raft membership
+   * changed.
+   */
+  canPublishNodes(clusterId: string, nodes: readonly NodeObservation[]): boolean;
+  /**
+   * Publishes nodes that were just read individually, if their version is newer. Other nodes are not
+   * affected.
+   * @returns false if a full list is required.
    */
   nodes(clusterId: string, nodes: readonly NodeObservation[]): Promise<boolean>;
 };
 
-/** Whose a node's difference is. `undecided`: a join is open that it may be of. */
-type NodeVerdict = { operationId: string | null; undecided: boolean; external: readonly Change[] };
+/** Who caused a node's difference. `undecided` means that an open join may have caused it. */
+type NodeAttribution = { operationId: string | null; undecided: boolean; external: readonly Change[] };
 
-const never = new Date(0);
-/** How long a node without a name is left out of what is shown. */
-const describeMs = 5_000;
-/** Of nodes that were seen without a name and may never be seen again. */
-const maxUndescribed = 1_000;
+const epoch = new Date(0);
+/** How long a node without a hostname is hidden. */
+const hostnameGraceMs = 5_000;
+/** Bounds the caches of nodes that were observed without a hostname and may never appear again. */
+const maxUnnamedNodes = 1_000;
 
-/** What events tell of a node: all that was seen but its certificate's root, which is the cluster's. */
-export const nodeScalars = (node: ObservedNode): unknown => {
-  const { tlsInfo: _, unexplained: __, hostId: ___, ...told } = node;
-  return told;
+/**
+ * Returns the fields of a node that events carry. The certificate's root is omitted, because it belongs to
+ * the cluster.
+ */
+export const toNodeScalars = (node: ObservedNode): unknown => {
+  const { tlsInfo: _, unexplained: __, hostId: ___, ...scalars } = node;
+  return scalars;
 };
 
-export const createPublish = ({
+export const createClusterPublisher = ({
   clusters,
   hosts,
   audit,
   clock,
-}: Pick<ClusterDeps, 'clusters' | 'hosts' | 'audit' | 'clock'>): Publish => {
-  const hostOf = (nodeId: string): string | null => hosts.ofMember(nodeId)?.id ?? null;
+}: Pick<ClusterDeps, 'clusters' | 'hosts' | 'audit' | 'clock'>): ClusterPublisher => {
+  const findHostId = (nodeId: string): string | null => hosts.ofMember(nodeId)?.id ?? null;
 
-  /** Who was not known when its node was read first: the agent reports it a moment later. */
+  /**
+   * Whether the node has just been matched to a host. The agent can report its node id shortly after the node
+   * is first read.
+   */
   const isNewlyMatched = ({ id, hostId }: ObservedNode): boolean => {
-    const now = hostOf(id);
-    return now !== null && now !== hostId;
+    const hostIdNow = findHostId(id);
+    return hostIdNow !== null && hostIdNow !== hostId;
   };
 
-  /** When nodes were read each alone, until a list is published that was begun later. */
-  const readAlone = new Map<string, Date>();
-  const undescribed = new LRUCache<string, number>({ max: maxUndescribed });
-  /** Left out of the first sight of their cluster for want of a name: nobody's change when they come. */
-  const atFirstSight = new LRUCache<string, true>({ max: maxUndescribed });
-  /** A node is listed a moment before its engine has told its name: it counts from when it has, or soon after. */
-  const described = ({ nodes }: Observation, known: Cluster): NodeObservation[] =>
+  /** When nodes were read individually. An entry is removed once a list that started later is published. */
+  const nodeReadTimes = new Map<string, Date>();
+  const unnamedSince = new LRUCache<string, number>({ max: maxUnnamedNodes });
+  /**
+   * Nodes that the first read of their cluster omitted for lack of a hostname. Their later appearance is not
+   * an external change.
+   */
+  const omittedFromFirstRead = new LRUCache<string, true>({ max: maxUnnamedNodes });
+  /**
+   * Docker lists a node shortly before its engine reports a hostname. The node is included once it has one,
+   * or after the grace period.
+   */
+  const omitUnnamedNodes = ({ nodes }: Observation, cached: Cluster): NodeObservation[] =>
     nodes.filter(({ id, hostname }) => {
-      if (hostname !== '' || known.nodes.has(id)) {
-        undescribed.delete(id);
+      if (hostname !== '' || cached.nodes.has(id)) {
+        unnamedSince.delete(id);
         return true;
       }
-      const since = undescribed.get(id) ?? clock.monotonicMs();
-      undescribed.set(id, since);
-      if (known.swarm === null) atFirstSight.set(id, true);
-      return clock.monotonicMs() - since > describeMs;
+      const since = unnamedSince.get(id) ?? clock.monotonicMs();
+      unnamedSince.set(id, since);
+      if (cached.swarm === null) omittedFromFirstRead.set(id, true);
+      return clock.monotonicMs() - since > hostnameGraceMs;
     });
 
-  const list: Publish['list'] = async ({ clusterId, observation: read, began, ended, hostId }) => {
-    const known = clusters.find(clusterId);
-    if (!known || known.dissolvedAt) return;
-    const observation = { ...read, nodes: described(read, known) };
-    const { differences } = compareNodes(known.nodes, observation.nodes, () => false);
-    const quiet =
-      known.swarm !== null &&
-      // Stored before these were looked at.
-      'trustRoot' in known.swarm &&
-      known.trouble === null &&
+  const publishList: ClusterPublisher['list'] = async ({
+    clusterId,
+    observation: read,
+    began,
+    ended,
+    hostId,
+  }) => {
+    const cached = clusters.find(clusterId);
+    if (!cached || cached.dissolvedAt) return;
+    const observation = { ...read, nodes: omitUnnamedNodes(read, cached) };
+    const { differences } = compareNodes(cached.nodes, observation.nodes, () => false);
+    const isUnchanged =
+      cached.swarm !== null &&
+      // Observations that were stored by older versions lack this field.
+      'trustRoot' in cached.swarm &&
+      cached.trouble === null &&
       differences.length === 0 &&
-      compareSwarm(known.swarm, observation).length === 0 &&
-      known.swarm.version === observation.swarm.version &&
-      ![...known.nodes.values()].some((node) => node.unexplained || isNewlyMatched(node));
-    if (quiet) {
+      compareSwarm(cached.swarm, observation).length === 0 &&
+      cached.swarm.version === observation.swarm.version &&
+      ![...cached.nodes.values()].some((node) => node.unexplained || isNewlyMatched(node));
+    if (isUnchanged) {
       clusters.setLastRead(clusterId, { observedAt: began, watchedThrough: hostId });
       return;
     }
@@ -109,36 +135,46 @@ export const createPublish = ({
     );
   };
 
-  const canTell: Publish['canTell'] = (clusterId, nodes) => {
-    const known = clusters.find(clusterId);
-    return known?.dissolvedAt === null && nodes.every((node) => isOrdered(known, node));
+  const canPublishNodes: ClusterPublisher['canPublishNodes'] = (clusterId, nodes) => {
+    const cached = clusters.find(clusterId);
+    return cached?.dissolvedAt === null && nodes.every((node) => isOrderedByVersion(cached, node));
   };
 
-  const some: Publish['nodes'] = async (clusterId, nodes) => {
-    const known = clusters.find(clusterId);
-    if (!known || !canTell(clusterId, nodes)) return false;
-    if (!nodes.some((node) => isNews(known, node))) return true;
+  const publishNodes: ClusterPublisher['nodes'] = async (clusterId, nodes) => {
+    const cached = clusters.find(clusterId);
+    if (!cached || !canPublishNodes(clusterId, nodes)) return false;
+    if (!nodes.some((node) => hasNewerVersion(cached, node))) return true;
     const seenAt = clock.now();
     await clusters.change(clusterId, async (before, tx, emit) => {
       if (before.dissolvedAt) return null;
-      const seen = compareSome(before, nodes);
-      const explanation = await explain(tx, before.id, before.observedAt, { began: seenAt, ended: seenAt });
-      for (const difference of seen.differences)
-        await tell(tx, emit, before, difference, explainNode(difference, explanation, before), seenAt);
-      explanation.settle();
-      for (const { after } of seen.differences) readAlone.set(after.id, seenAt);
-      return { nodes: seen.nodes };
+      const compared = compareNodeSubset(before, nodes);
+      const attribution = await loadAttribution(tx, before.id, before.observedAt, {
+        began: seenAt,
+        ended: seenAt,
+      });
+      for (const difference of compared.differences)
+        await emitNodeDifference(
+          tx,
+          emit,
+          before,
+          difference,
+          attributeNode(difference, attribution, before),
+          seenAt,
+        );
+      attribution.settle();
+      for (const { after } of compared.differences) nodeReadTimes.set(after.id, seenAt);
+      return { nodes: compared.nodes };
     });
     return true;
   };
 
-  /** The event of a node's difference, and its record when it is nobody's of ours. */
-  async function tell(
+  /** Emits the event for a node's difference, and writes an audit record if no operation caused it. */
+  async function emitNodeDifference(
     tx: Transaction,
     emit: Emit,
     cluster: Cluster,
     difference: NodeDifference,
-    { operationId, external: theirs }: NodeVerdict,
+    { operationId, external: externalChanges }: NodeAttribution,
     seenAt: Date,
   ): Promise<void> {
     const { kind, before, after } = difference;
@@ -147,20 +183,20 @@ export const createPublish = ({
       kind,
       clusterId: cluster.id,
       subjectId: after.id,
-      before: before && nodeScalars(before),
-      after: nodeScalars(after),
+      before: before && toNodeScalars(before),
+      after: toNodeScalars(after),
       changes: difference.changes,
       operationId,
     });
-    if (theirs.length === 0 || cluster.swarm === null) return;
-    await observed(
+    if (externalChanges.length === 0 || cluster.swarm === null) return;
+    await auditExternalChange(
       tx,
       emit,
       cluster,
       `node${kind === 'UPDATED' ? 'Changed' : kind === 'ADDED' ? 'Added' : 'Removed'}`,
       {
         target: { kind: 'NODE', id: after.id, name: after.hostname },
-        changes: kind === 'UPDATED' ? theirs : [],
+        changes: kind === 'UPDATED' ? externalChanges : [],
         input: {
           observedBetween: { from: cluster.observedAt, to: seenAt },
           versions: { from: before?.version ?? null, to: after.version },
@@ -173,45 +209,45 @@ export const createPublish = ({
     before: Cluster,
     tx: Transaction,
     emit: Emit,
-    snapshot: Omit<Snapshot, 'clusterId'>,
+    snapshot: Omit<ClusterSnapshot, 'clusterId'>,
   ): Promise<Partial<Cluster> | null> {
     const { observation, began, ended, hostId } = snapshot;
     if (before.dissolvedAt || (before.observedAt && began < before.observedAt)) return null;
-    const firstSight = before.swarm === null;
-    const isOld = (nodeId: string): boolean => began <= (readAlone.get(nodeId) ?? never);
+    const isFirstRead = before.swarm === null;
+    const isOld = (nodeId: string): boolean => began <= (nodeReadTimes.get(nodeId) ?? epoch);
     const { nodes, differences } = compareNodes(before.nodes, observation.nodes, isOld);
-    const explanation = await explain(tx, before.id, before.observedAt, snapshot);
+    const attribution = await loadAttribution(tx, before.id, before.observedAt, snapshot);
     const interval = { observedBetween: { from: before.observedAt, to: ended } };
 
     for (const difference of differences) {
-      const verdict = explainNode(difference, explanation, before);
+      const nodeAttribution = attributeNode(difference, attribution, before);
       if (difference.kind === 'ADDED')
         nodes.set(difference.after.id, {
           ...difference.after,
-          unexplained: verdict.undecided && !firstSight,
+          unexplained: nodeAttribution.undecided && !isFirstRead,
         });
-      await tell(tx, emit, before, difference, verdict, ended);
+      await emitNodeDifference(tx, emit, before, difference, nodeAttribution, ended);
     }
     for (const node of nodes.values()) {
       if (!node.unexplained) continue;
-      const ours = explanation.joinOf(hostOf(node.id)) !== null;
-      if (!ours && explanation.joinsOpen) continue;
+      const isOurs = attribution.findJoinOperation(findHostId(node.id)) !== null;
+      if (!isOurs && attribution.hasOpenJoins) continue;
       nodes.set(node.id, { ...node, unexplained: false });
-      if (!ours)
-        await observed(tx, emit, before, 'nodeAdded', {
+      if (!isOurs)
+        await auditExternalChange(tx, emit, before, 'nodeAdded', {
           target: { kind: 'NODE', id: node.id, name: node.hostname },
           changes: [],
           input: interval,
         });
     }
-    const followed = followRotation(before, observation.swarm);
+    const rotation = followRotation(before, observation.swarm);
     const swarmChanges = compareSwarm(before.swarm, observation).filter(
       (change) =>
-        explanation.operationOf({ ...change, subjectId: before.id }) === null &&
-        !(followed.ended && isOfRotation(change)),
+        attribution.findOperation({ ...change, subjectId: before.id }) === null &&
+        !(rotation.ended && isRotationChange(change)),
     );
     if (swarmChanges.length > 0)
-      await observed(tx, emit, before, 'swarmChanged', {
+      await auditExternalChange(tx, emit, before, 'swarmChanged', {
         target: { kind: 'CLUSTER', id: before.id, name: before.name },
         changes: swarmChanges,
         input: {
@@ -219,21 +255,21 @@ export const createPublish = ({
           versions: { from: before.swarm?.version ?? null, to: observation.swarm.version },
         },
       });
-    if (followed.ended) await endedLate(tx, emit, before, followed.ended, observation);
-    explanation.settle();
-    for (const id of before.nodes.keys()) if (!isOld(id) || !nodes.has(id)) readAlone.delete(id);
+    if (rotation.ended) await auditLateRotation(tx, emit, before, rotation.ended, observation);
+    attribution.settle();
+    for (const id of before.nodes.keys()) if (!isOld(id) || !nodes.has(id)) nodeReadTimes.delete(id);
     for (const node of nodes.values())
-      if (isNewlyMatched(node)) nodes.set(node.id, { ...node, hostId: hostOf(node.id) });
-    // Unchanged nodes keep their identity, so that only what differs is stored.
+      if (isNewlyMatched(node)) nodes.set(node.id, { ...node, hostId: findHostId(node.id) });
+    // Unchanged nodes keep their object identity, so that only changed nodes are stored.
     for (const [id, node] of before.nodes)
       if (nodes.has(id) && nodes.get(id)?.version === node.version && !differs(node, nodes.get(id)))
         nodes.set(id, node);
     return {
       nodes,
       swarm: observation.swarm,
-      ...secretsSeen(before, observation.swarm, followed.ended !== null, clock.now()),
-      caRotation: followed.caRotation,
-      caDigest: followed.caDigest ?? (before.adoptedAt ? observation.swarm.caDigest : null),
+      ...updateSecretTimes(before, observation.swarm, rotation.ended !== null, clock.now()),
+      caRotation: rotation.caRotation,
+      caDigest: rotation.caDigest ?? (before.adoptedAt ? observation.swarm.caDigest : null),
       observedAt: began,
       watchedThrough: hostId,
       trouble: null,
@@ -244,24 +280,28 @@ export const createPublish = ({
     };
   }
 
-  function explainNode(difference: NodeDifference, explanation: Explanation, cluster: Cluster): NodeVerdict {
+  function attributeNode(
+    difference: NodeDifference,
+    attribution: Attribution,
+    cluster: Cluster,
+  ): NodeAttribution {
     const subjectId = difference.after.id;
     if (difference.kind === 'ADDED') {
       const operationId =
-        explanation.joinOf(hostOf(subjectId)) ??
-        explanation.operationOf({ subjectId, path: 'added', old: null, new: true });
-      if (operationId === null && atFirstSight.delete(subjectId))
+        attribution.findJoinOperation(findHostId(subjectId)) ??
+        attribution.findOperation({ subjectId, path: 'added', old: null, new: true });
+      if (operationId === null && omittedFromFirstRead.delete(subjectId))
         return { operationId, undecided: false, external: [] };
-      const undecided = operationId === null && explanation.joinsOpen;
+      const undecided = operationId === null && attribution.hasOpenJoins;
       return { operationId, undecided, external: operationId === null && !undecided ? [added] : [] };
     }
     if (difference.kind === 'REMOVED') {
-      const operationId = explanation.operationOf({ subjectId, path: 'removed', old: null, new: true });
+      const operationId = attribution.findOperation({ subjectId, path: 'removed', old: null, new: true });
       return { operationId, undecided: false, external: operationId === null ? [removed] : [] };
     }
     let operationId: string | null = null;
-    const externalChanges = difference.changes.filter(isSetByPeople).filter((change) => {
-      const found = explanation.operationOf({ ...change, subjectId });
+    const externalChanges = difference.changes.filter(isUserChange).filter((change) => {
+      const found = attribution.findOperation({ ...change, subjectId });
       operationId = found ?? operationId;
       return found === null;
     });
@@ -272,10 +312,10 @@ export const createPublish = ({
     };
   }
 
-  return { list, canTell, nodes: some };
+  return { list: publishList, canPublishNodes, nodes: publishNodes };
 
-  /** A rotation whose operation did not wait for its end: nobody else would tell of it. */
-  async function endedLate(
+  /** Records a rotation that completed after its operation ended, because nothing else would record it. */
+  async function auditLateRotation(
     tx: Transaction,
     emit: Emit,
     cluster: Cluster,
@@ -290,12 +330,12 @@ export const createPublish = ({
       actor: system,
       clusterId: cluster.id,
       targets: [{ kind: 'CLUSTER', id: cluster.id, name: cluster.name }],
-      changes: compareSwarm(cluster.swarm, observation).filter(isOfRotation),
+      changes: compareSwarm(cluster.swarm, observation).filter(isRotationChange),
       operationId,
     });
   }
 
-  async function observed(
+  async function auditExternalChange(
     tx: Transaction,
     emit: Emit,
     cluster: Cluster,

@@ -1,34 +1,40 @@
-// Since when the join tokens and the unlock key are the ones that they are, as far as was seen.
+// Tracks when the current join tokens and unlock key were first observed.
 import type { Cluster, SecretTimes } from '../cluster.ts';
 import type { SwarmObservation } from '../observe/observation.ts';
 
 type Digest = string | null | undefined;
 
-/** The first sight of a secret and each change of it, whoever made it. `ours`: Skep's own rotation of the root did. */
-const timesAfter = (
+/**
+ * Records the first observation of a secret and every change, whoever made it. `isOurs` means that Skep's own
+ * root CA rotation changed it.
+ */
+const updateTimes = (
   times: SecretTimes,
   before: Digest,
   after: Digest,
-  ours: boolean,
+  isOurs: boolean,
   now: Date,
 ): SecretTimes => {
   if (after == null || after === before) return times;
-  return { ...times, seenAt: now, rotatedAt: ours ? now : times.rotatedAt };
+  return { ...times, seenAt: now, rotatedAt: isOurs ? now : times.rotatedAt };
 };
 
-/** @param rotated a rotation of the root that Skep began has ended with this read: both join tokens are its. */
-export const secretsSeen = (
+/**
+ * @param rotated whether a root CA rotation that Skep started completed with this read, which replaces both
+ * join tokens.
+ */
+export const updateSecretTimes = (
   before: Cluster,
   swarm: SwarmObservation,
   rotated: boolean,
   now: Date,
 ): Pick<Cluster, 'tokens' | 'unlockKey'> => {
-  const { tokens, unlockKey, swarm: seen } = before;
+  const { tokens, unlockKey, swarm: previous } = before;
   return {
     tokens: {
-      WORKER: timesAfter(tokens.WORKER, seen?.tokens.WORKER, swarm.tokens.WORKER, rotated, now),
-      MANAGER: timesAfter(tokens.MANAGER, seen?.tokens.MANAGER, swarm.tokens.MANAGER, rotated, now),
+      WORKER: updateTimes(tokens.WORKER, previous?.tokens.WORKER, swarm.tokens.WORKER, rotated, now),
+      MANAGER: updateTimes(tokens.MANAGER, previous?.tokens.MANAGER, swarm.tokens.MANAGER, rotated, now),
     },
-    unlockKey: timesAfter(unlockKey, seen?.unlockKeyDigest, swarm.unlockKeyDigest, false, now),
+    unlockKey: updateTimes(unlockKey, previous?.unlockKeyDigest, swarm.unlockKeyDigest, false, now),
   };
 };

@@ -1,22 +1,23 @@
-// What an operator should do about a cluster's managers: which are up, how many must come back, and the next step for each.
+// Advises an operator on a cluster's managers: which are up, how many must come back, and the next step for
+// each.
 import { bareAddress, candidateAddresses } from '../../../hosts/addresses.ts';
 import type { Hosts } from '../../../hosts/registry.ts';
 import { type Cluster, getClusterQuorum, getClusterState, type Split } from '../cluster.ts';
 import { isAutolocked } from '../settings.ts';
-import { howToUnlock } from './locked-managers.ts';
+import { formatUnlockHint } from './locked-managers.ts';
 import {
-  awayMajority,
-  formerManagersSeen,
+  findOfflineMajority,
   isRecoverable,
-  type ManagerSeen,
-  managersSeen,
+  listFormerManagers,
+  listManagers,
+  type ObservedManager,
 } from './manager-states.ts';
-import { adviceOf, type Quorum, quorumOf } from './quorum.ts';
+import { computeQuorum, getQuorumAdvice, type Quorum } from './quorum.ts';
 
 export type Advice = {
   /** What is wrong, in one sentence. */
   cause: string;
-  /** The sentences that follow the cause and say what to do. */
+  /** The sentences that follow the cause and explain what to do. */
   remedy?: string;
 };
 
@@ -33,31 +34,34 @@ const joinAdvice = (heading: string, items: readonly Advice[]): Advice => {
   return { cause: `${heading}: ${cause}`, remedy };
 };
 
-const names = (list: readonly { name: string }[]): string => list.map(({ name }) => name).join(', ');
-const inState = (all: readonly ManagerSeen[], state: ManagerSeen['state']): ManagerSeen[] =>
+const formatNames = (list: readonly { name: string }[]): string => list.map(({ name }) => name).join(', ');
+const filterByState = (all: readonly ObservedManager[], state: ObservedManager['state']): ObservedManager[] =>
   all.filter((manager) => manager.state === state);
 
-/** How each group of managers is brought back. */
-const howToBringBack = (managers: readonly ManagerSeen[]): string[] => {
-  const step = (state: ManagerSeen['state'], what: (of: string) => string): string[] => {
-    const some = inState(managers, state);
-    return some.length > 0 ? [what(names(some))] : [];
+/** Lists the recovery step for each group of managers. */
+const listRecoverySteps = (managers: readonly ObservedManager[]): string[] => {
+  const step = (state: ObservedManager['state'], format: (nameList: string) => string): string[] => {
+    const matching = filterByState(managers, state);
+    return matching.length > 0 ? [format(formatNames(matching))] : [];
   };
-  const lockedNames = inState(managers, 'LOCKED').map(({ name }) => name);
+  const lockedNames = filterByState(managers, 'LOCKED').map(({ name }) => name);
   return [
-    ...step('ENGINE_DOWN', (of) => `start the engine of ${of}`),
-    ...step('LOCKED', (of) => `unlock ${of}; ${howToUnlock(lockedNames, false)}`),
-    ...step('AGENT_AWAY', (of) => `check ${of}: no connected agent`),
-    ...step('GONE', (of) => `${of} left the swarm and cannot come back`),
-    ...step('NOT_MANAGER', (of) => `${of} does not work as a manager`),
+    ...step('ENGINE_DOWN', (nameList) => `start the engine of ${nameList}`),
+    ...step('LOCKED', (nameList) => `unlock ${nameList}; ${formatUnlockHint(lockedNames, false)}`),
+    ...step('AGENT_AWAY', (nameList) => `check ${nameList}: no connected agent`),
+    ...step('GONE', (nameList) => `${nameList} left the swarm and cannot come back`),
+    ...step('NOT_MANAGER', (nameList) => `${nameList} does not work as a manager`),
   ];
 };
 
-/** The address that the others expect this manager at, when its host no longer has it, and those that it has. */
-export const movedFrom = ({
+/**
+ * If the host no longer has the address at which the other managers expect it, returns that address and its
+ * current ones.
+ */
+export const findAddressChange = ({
   node,
   host,
-}: Pick<ManagerSeen, 'node' | 'host'>): { old: string; now: string } | null => {
+}: Pick<ObservedManager, 'node' | 'host'>): { old: string; now: string } | null => {
   const old = bareAddress(node.managerStatus?.address ?? '');
   const report = host?.status === 'CONNECTED' ? host.report : null;
   if (old === '' || !report || report.addresses.some(({ address }) => address === old)) return null;
@@ -65,15 +69,15 @@ export const movedFrom = ({
   return now.length === 0 ? null : { old, now: now.join(', ') };
 };
 
-/** Why one manager is missing while the others go on, and what to type. */
-const whyMissing = (manager: ManagerSeen): Advice => {
+/** Explains why one manager is missing from a working cluster, and which command to run. */
+const adviseOnMissingManager = (manager: ObservedManager): Advice => {
   const { name, node, host, state } = manager;
   const remove = `skep decommission ${node.id}`;
   const replace = `run: ${remove}, then: skep swarm join --host ${name} --role manager`;
-  const moved = movedFrom(manager);
+  const moved = findAddressChange(manager);
   switch (state) {
     case 'LOCKED':
-      return { cause: `${name} needs the unlock key; ${howToUnlock([name], true)}` };
+      return { cause: `${name} needs the unlock key; ${formatUnlockHint([name], true)}` };
     case 'ENGINE_DOWN':
       return {
         cause: `the engine of ${name} does not answer: start it, or restart it if it hangs (systemctl restart docker)`,
@@ -111,8 +115,8 @@ const whyMissing = (manager: ManagerSeen): Advice => {
   }
 };
 
-/** Managers that the leader does not reach, or that are locked. */
-const ofMissing = (managers: readonly ManagerSeen[]): Advice | null => {
+/** Covers managers that are locked or that the leader cannot reach. */
+const adviseOnMissingManagers = (managers: readonly ObservedManager[]): Advice | null => {
   const missing = managers.filter(
     ({ node, state }) => node.managerStatus?.reachability !== 'REACHABLE' || state === 'LOCKED',
   );
@@ -120,23 +124,23 @@ const ofMissing = (managers: readonly ManagerSeen[]): Advice | null => {
     ? null
     : joinAdvice(
         `${missing.length} of ${managers.length} managers ${missing.length === 1 ? 'is' : 'are'} missing`,
-        missing.map(whyMissing),
+        missing.map(adviseOnMissingManager),
       );
 };
 
-const upOf = (managers: readonly ManagerSeen[]): string => {
-  const up = inState(managers, 'UP');
-  return `${up.length} of ${managers.length} managers are up (${up.length > 0 ? names(up) : 'none'})`;
+const formatUpCount = (managers: readonly ObservedManager[]): string => {
+  const up = filterByState(managers, 'UP');
+  return `${up.length} of ${managers.length} managers are up (${up.length > 0 ? formatNames(up) : 'none'})`;
 };
 
-const ofLostQuorum = (managers: readonly ManagerSeen[], isLocked: boolean): Advice => {
-  const { needed } = quorumOf(managers.length, 0);
-  const up = inState(managers, 'UP');
-  const back = managers.filter(isRecoverable).length;
+const adviseOnLostQuorum = (managers: readonly ObservedManager[], isLocked: boolean): Advice => {
+  const { needed } = computeQuorum(managers.length, 0);
+  const up = filterByState(managers, 'UP');
+  const recoverable = managers.filter(isRecoverable).length;
   const missing = needed - up.length;
-  const steps = howToBringBack(managers).join('; ');
+  const steps = listRecoverySteps(managers).join('; ');
   const moved = managers.flatMap((manager) => {
-    const addresses = movedFrom(manager);
+    const addresses = findAddressChange(manager);
     return addresses
       ? `${manager.name} is expected at ${addresses.old}, but its address is now ${addresses.now}; give it its old address back`
       : [];
@@ -144,11 +148,11 @@ const ofLostQuorum = (managers: readonly ManagerSeen[], isLocked: boolean): Advi
   if (missing <= 0 && moved.length > 0) return { cause: `quorum is lost: ${moved.join('; ')}` };
   if (missing <= 0)
     return {
-      cause: `quorum is lost although ${upOf(managers)} and only ${needed} are needed: they cannot reach each other`,
+      cause: `quorum is lost although ${formatUpCount(managers)} and only ${needed} are needed: they cannot reach each other`,
       remedy: 'Check the network between them (ports 2377 and 7946)',
     };
-  const lost = `quorum is lost: ${upOf(managers)}, and ${needed} are needed`;
-  if (back >= needed)
+  const lost = `quorum is lost: ${formatUpCount(managers)}, and ${needed} are needed`;
+  if (recoverable >= needed)
     return {
       cause: lost,
       remedy: `Bring back ${missing}: ${steps}. Then the cluster continues by itself, and nothing is lost`,
@@ -156,24 +160,27 @@ const ofLostQuorum = (managers: readonly ManagerSeen[], isLocked: boolean): Advi
   const next = isLocked
     ? 'Autolock is on, so Docker cannot start over with one manager: restore the missing managers from a backup of their /var/lib/docker/swarm'
     : up.length > 0
-      ? `If the others cannot come back, run recoverCluster on ${up.length > 1 ? 'one of ' : ''}${names(up)}: the cluster starts over with one manager and keeps its services`
+      ? `If the others cannot come back, run recoverCluster on ${up.length > 1 ? 'one of ' : ''}${formatNames(up)}: the cluster starts over with one manager and keeps its services`
       : 'Nothing can be recovered without a manager that is up';
   return { cause: `${lost}: ${steps}`, remedy: next };
 };
 
-/** So many are known to be down that the others are too few. One without an agent may be up. */
-const hasNoMajority = (managers: readonly ManagerSeen[]): boolean =>
+/**
+ * Whether so many managers are known to be down that the rest is no majority. A manager without an agent may
+ * be up.
+ */
+const hasNoMajority = (managers: readonly ObservedManager[]): boolean =>
   managers.filter(({ state }) => state === 'UP' || state === 'AGENT_AWAY').length <
-  quorumOf(managers.length, 0).needed;
+  computeQuorum(managers.length, 0).needed;
 
-const ofUnreachable = (managers: readonly ManagerSeen[]): string => {
+const describeUnreachable = (managers: readonly ObservedManager[]): string => {
   if (managers.length === 0) return 'Skep knows no manager of this cluster; start an agent on one';
-  const steps = howToBringBack(managers).join('; ');
-  return `the cluster cannot be read: ${upOf(managers)}${steps === '' ? '; their engines do not answer in time' : `; ${steps}`}`;
+  const steps = listRecoverySteps(managers).join('; ');
+  return `the cluster cannot be read: ${formatUpCount(managers)}${steps === '' ? '; their engines do not answer in time' : `; ${steps}`}`;
 };
 
-/** The guided return of one that was a manager before a recovery. */
-const nextStep = ({ name, host, state, node }: ManagerSeen): Advice => {
+/** Returns the next step for a node that was a manager before a recovery. */
+const adviseOnFormerManager = ({ name, host, state, node }: ObservedManager): Advice => {
   if (host === null)
     return { cause: `${name} has no agent: keep its engine stopped, then run: skep node rm ${node.id}` };
   if (state === 'GONE')
@@ -188,64 +195,67 @@ const nextStep = ({ name, host, state, node }: ManagerSeen): Advice => {
   return { cause: `${name} is back; run: skep swarm leave --force --host ${name}` };
 };
 
-const ofFormer = (former: readonly ManagerSeen[]): Advice =>
-  joinAdvice('old managers from before the recovery, which no longer work', former.map(nextStep));
+const adviseOnFormerManagers = (former: readonly ObservedManager[]): Advice =>
+  joinAdvice(
+    'old managers from before the recovery, which no longer work',
+    former.map(adviseOnFormerManager),
+  );
 
 /**
- * Why before they meet: a manager begun anew has removed the others from its raft group and answers their messages so,
- * upon which they stop and wipe their state (swarmkit, manager/state/raft/raft.go ProcessRaftMessage, transport/peer.go
- * and node/node.go runManager).
+ * The hosts must leave before the two sides can reach each other. A recovered manager has removed the others
+ * from its raft group and responds accordingly, which makes them stop and wipe their state (swarmkit,
+ * manager/state/raft/raft.go ProcessRaftMessage, transport/peer.go and node/node.go runManager).
  */
-const ofSplit = ({ sides }: Split, cluster: Cluster, hosts: Hosts): Advice => {
-  const side = ({ leader, hosts: ids }: Split['sides'][number]): string => {
-    const on = ids.map((id) => hosts.find(id)?.name ?? id).join(', ');
-    return `${on} (leader: ${cluster.nodes.get(leader)?.hostname ?? leader})`;
+const adviseOnSplit = ({ sides }: Split, cluster: Cluster, hosts: Hosts): Advice => {
+  const formatSide = ({ leader, hosts: ids }: Split['sides'][number]): string => {
+    const hostNames = ids.map((id) => hosts.find(id)?.name ?? id).join(', ');
+    return `${hostNames} (leader: ${cluster.nodes.get(leader)?.hostname ?? leader})`;
   };
   return {
-    cause: `two running swarms have this id: ${sides.map(side).join(' and ')}`,
+    cause: `two running swarms have this id: ${sides.map(formatSide).join(' and ')}`,
     remedy:
       'Skep sends no changes. Decide which one is wrong. Keep the two apart until all its hosts have left: skep swarm leave --force --host HOST. If they meet before, a recovered manager removes the others from the raft group',
   };
 };
 
-/** Null: all is well. */
-export const adviceFor = (cluster: Cluster, hosts: Hosts): Advice | null => {
-  const managers = managersSeen(cluster, hosts);
-  const lostQuorum = (): Advice => ofLostQuorum(managers, isAutolocked(cluster.swarm?.spec));
+/** Returns null if nothing needs attention. */
+export const getClusterAdvice = (cluster: Cluster, hosts: Hosts): Advice | null => {
+  const managers = listManagers(cluster, hosts);
+  const lostQuorum = (): Advice => adviseOnLostQuorum(managers, isAutolocked(cluster.swarm?.spec));
   switch (getClusterState(cluster)) {
     case 'DISSOLVED':
       return null;
     case 'SPLIT':
-      return cluster.split && ofSplit(cluster.split, cluster, hosts);
+      return cluster.split && adviseOnSplit(cluster.split, cluster, hosts);
     case 'NO_LEADER':
-      return hasNoMajority(managers) || awayMajority(managers).length > 0
+      return hasNoMajority(managers) || findOfflineMajority(managers).length > 0
         ? lostQuorum()
         : {
-            cause: `the managers have no leader: ${upOf(managers)}`,
+            cause: `the managers have no leader: ${formatUpCount(managers)}`,
             remedy: 'Wait for the election: it takes up to 30 seconds',
           };
     case 'QUORUM_LOST':
       return lostQuorum();
     case 'UNREACHABLE':
-      return { cause: ofUnreachable(managers) };
+      return { cause: describeUnreachable(managers) };
     default: {
-      const former = formerManagersSeen(cluster, hosts);
-      if (former.length > 0) return ofFormer(former);
+      const former = listFormerManagers(cluster, hosts);
+      if (former.length > 0) return adviseOnFormerManagers(former);
       // A leader continues for up to half a minute without a majority, but can change nothing.
       if (hasNoMajority(managers)) return lostQuorum();
-      const cause = adviceOf(getClusterQuorum(cluster));
-      return ofMissing(managers) ?? (cause === null ? null : { cause });
+      const cause = getQuorumAdvice(getClusterQuorum(cluster));
+      return adviseOnMissingManagers(managers) ?? (cause === null ? null : { cause });
     }
   }
 };
 
 /**
- * The quorum as it can be told now. Without a leader nobody counts any more: then those count that are up, and fewer
- * than are needed reach each other.
+ * Returns the best estimate of the current quorum. Without a leader, reachability is not updated, so this
+ * counts the managers that are up, capped below the majority.
  */
-export const quorumSeen = (cluster: Cluster, hosts: Hosts): Quorum => {
+export const getObservedQuorum = (cluster: Cluster, hosts: Hosts): Quorum => {
   const quorum = getClusterQuorum(cluster);
   if (cluster.trouble?.code !== 'NO_LEADER') return quorum;
-  const up = inState(managersSeen(cluster, hosts), 'UP').length;
-  return quorumOf(quorum.managers, Math.min(up, quorum.needed - 1));
+  const up = filterByState(listManagers(cluster, hosts), 'UP').length;
+  return computeQuorum(quorum.managers, Math.min(up, quorum.needed - 1));
 };

@@ -1,20 +1,24 @@
-// What agents tell of each manager that a cluster lists: who could take part in an election, and who could be brought back.
+// Derives the state of each listed manager from its agent's report, to determine which can take part in an
+// election and which can be recovered.
 import type { Host } from '../../../hosts/host.ts';
 import type { Hosts } from '../../../hosts/registry.ts';
 import { type Cluster, isFormerManager, type ObservedNode } from '../cluster.ts';
-import { quorumOf } from './quorum.ts';
+import { computeQuorum } from './quorum.ts';
 
 /**
- * UP: its engine acts as a manager. ENGINE_DOWN: its agent says that the engine does not answer. LOCKED: it waits for its
- * unlock key. AGENT_AWAY: no agent, or none connected; nobody knows. GONE: its host is in no swarm, or is another node.
- * NOT_MANAGER: its engine is no manager, whatever is listed.
+ * - UP: the engine runs as a manager.
+ * - ENGINE_DOWN: the agent reports that the engine does not respond.
+ * - LOCKED: the engine is waiting for the unlock key.
+ * - AGENT_AWAY: no agent is connected, so the state is unknown.
+ * - GONE: the host is in no swarm, or is a different node.
+ * - NOT_MANAGER: the engine is not a manager, although it is listed as one.
  */
 export type ManagerState = 'UP' | 'ENGINE_DOWN' | 'LOCKED' | 'AGENT_AWAY' | 'GONE' | 'NOT_MANAGER';
 
-/** `name`: the host's, or the node's where it has no agent. */
-export type ManagerSeen = { node: ObservedNode; host: Host | null; name: string; state: ManagerState };
+/** `name` is the host's name, or the node's hostname if it has no agent. */
+export type ObservedManager = { node: ObservedNode; host: Host | null; name: string; state: ManagerState };
 
-const stateOf = (node: ObservedNode, host: Host | null): ManagerState => {
+const getManagerState = (node: ObservedNode, host: Host | null): ManagerState => {
   if (host?.status !== 'CONNECTED' || !host.report) return 'AGENT_AWAY';
   const { swarm } = host.report;
   if (!swarm) return 'ENGINE_DOWN';
@@ -23,36 +27,39 @@ const stateOf = (node: ObservedNode, host: Host | null): ManagerState => {
   return swarm.controlAvailable ? 'UP' : 'NOT_MANAGER';
 };
 
-const seen = (nodes: readonly ObservedNode[], hosts: Hosts): ManagerSeen[] =>
+const toObservedManagers = (nodes: readonly ObservedNode[], hosts: Hosts): ObservedManager[] =>
   nodes
     .map((node) => {
       const host = hosts.ofMember(node.id);
-      return { node, host, name: host?.name ?? node.hostname, state: stateOf(node, host) };
+      return { node, host, name: host?.name ?? node.hostname, state: getManagerState(node, host) };
     })
     .sort((a, b) => (a.name < b.name ? -1 : 1));
 
-/** Members of the raft group as it was read last. */
-export const managersSeen = (cluster: Cluster, hosts: Hosts): ManagerSeen[] =>
-  seen(
+/** Lists the members of the raft group as of the last read. */
+export const listManagers = (cluster: Cluster, hosts: Hosts): ObservedManager[] =>
+  toObservedManagers(
     [...cluster.nodes.values()].filter(({ managerStatus }) => managerStatus !== null),
     hosts,
   );
 
-/** Managers that are away, if the others are too few to have a leader; else none. Without an agent one may well be there. */
-export const awayMajority = (all: readonly ManagerSeen[]): readonly ManagerSeen[] => {
-  const away = all.filter(
+/**
+ * Returns the offline managers if the rest are too few to elect a leader, otherwise none. A manager without a
+ * host may be up and does not count as offline.
+ */
+export const findOfflineMajority = (all: readonly ObservedManager[]): readonly ObservedManager[] => {
+  const offline = all.filter(
     ({ host, state }) => state === 'ENGINE_DOWN' || (host !== null && state === 'AGENT_AWAY'),
   );
-  return quorumOf(all.length, all.length - away.length).tolerates < 0 ? away : [];
+  return computeQuorum(all.length, all.length - offline.length).tolerates < 0 ? offline : [];
 };
 
-/** Listed as managers and in no raft group: of the time before a recovery. */
-export const formerManagersSeen = (cluster: Cluster, hosts: Hosts): ManagerSeen[] =>
-  seen(
+/** Lists the nodes that are listed as managers but are in no raft group, left over from before a recovery. */
+export const listFormerManagers = (cluster: Cluster, hosts: Hosts): ObservedManager[] =>
+  toObservedManagers(
     [...cluster.nodes.values()].filter((node) => isFormerManager(cluster, node)),
     hosts,
   );
 
-/** Which of these can come back without losing anything: their engines have but to be started or unlocked. */
-export const isRecoverable = ({ state }: ManagerSeen): boolean =>
+/** Whether the manager can return without data loss: its engine at most needs to be started or unlocked. */
+export const isRecoverable = ({ state }: ObservedManager): boolean =>
   state === 'UP' || state === 'ENGINE_DOWN' || state === 'LOCKED';

@@ -1,5 +1,6 @@
-// The raft rule: how many managers a cluster has, needs and can lose. Pure.
-// Source: https://docs.docker.com/engine/swarm/admin_guide/ (majority of (N/2)+1) and swarmkit manager/role_manager.go.
+// Raft arithmetic: how many managers a cluster has, needs and can lose. All functions are pure. Sources:
+// https://docs.docker.com/engine/swarm/admin_guide/ (majority of (N/2)+1) and swarmkit
+// manager/role_manager.go.
 import type { NodeObservation } from '../observe/observation.ts';
 
 export type Quorum = {
@@ -8,48 +9,48 @@ export type Quorum = {
   reachable: number;
   /** A majority of `managers`. */
   needed: number;
-  /** How many reachable ones can still be lost. Negative: quorum is lost. */
+  /** How many more reachable managers can be lost. Negative if quorum is lost. */
   tolerates: number;
 };
 
-/** What the rule looks at. */
-export type Member = Pick<NodeObservation, 'id' | 'role' | 'managerStatus' | 'status'>;
+/** The fields of a node that affect the quorum. */
+export type QuorumMember = Pick<NodeObservation, 'id' | 'role' | 'managerStatus' | 'status'>;
 
-export const quorumOf = (managers: number, reachable: number): Quorum => {
+export const computeQuorum = (managers: number, reachable: number): Quorum => {
   const needed = managers === 0 ? 0 : Math.floor(managers / 2) + 1;
   return { managers, reachable, needed, tolerates: reachable - needed };
 };
 
 /**
- * In the raft group, or on the way into it: a promotion counts from when it is wished for. Who is listed as a manager, is
- * in no raft group and not there either was one before the cluster was begun anew (recoverCluster).
+ * Whether the node is in the raft group or joining it; a promotion counts from when it is requested. A listed
+ * manager that is in no raft group and not Ready is left over from before recoverCluster.
  */
-export const isMember = ({ role, managerStatus, status }: Member): boolean =>
+export const isRaftMember = ({ role, managerStatus, status }: QuorumMember): boolean =>
   managerStatus !== null || (role === 'MANAGER' && status.state === 'READY');
-/** On the way out of it: its demotion is wished for, and the managers have not carried it out yet. */
-export const isLeaving = ({ role, managerStatus }: Member): boolean =>
+/** Whether the node's demotion has been requested but the managers have not applied it yet. */
+export const isLeavingRaft = ({ role, managerStatus }: QuorumMember): boolean =>
   managerStatus !== null && role === 'WORKER';
-export const isReachable = ({ managerStatus }: Member): boolean =>
+export const isReachable = ({ managerStatus }: QuorumMember): boolean =>
   managerStatus?.reachability === 'REACHABLE';
 
-export const quorumNow = (nodes: readonly Member[]): Quorum => {
-  const members = nodes.filter(isMember);
-  return quorumOf(members.length, members.filter(isReachable).length);
+export const getCurrentQuorum = (nodes: readonly QuorumMember[]): Quorum => {
+  const members = nodes.filter(isRaftMember);
+  return computeQuorum(members.length, members.filter(isReachable).length);
 };
 
-/** After the given managers have become workers. */
-export const quorumWithout = (nodes: readonly Member[], ids: ReadonlySet<string>): Quorum =>
-  quorumNow(nodes.filter(({ id }) => !ids.has(id)));
+/** Returns the quorum after these managers have become workers. */
+export const getQuorumAfterDemotion = (nodes: readonly QuorumMember[], ids: ReadonlySet<string>): Quorum =>
+  getCurrentQuorum(nodes.filter(({ id }) => !ids.has(id)));
 
-/** After the given workers have become reachable managers. */
-export const quorumWith = (nodes: readonly Member[], ids: ReadonlySet<string>): Quorum => {
-  const now = quorumNow(nodes);
-  const added = nodes.filter((node) => ids.has(node.id) && !isMember(node)).length;
-  return quorumOf(now.managers + added, now.reachable + added);
+/** Returns the quorum after these workers have become reachable managers. */
+export const getQuorumAfterPromotion = (nodes: readonly QuorumMember[], ids: ReadonlySet<string>): Quorum => {
+  const current = getCurrentQuorum(nodes);
+  const added = nodes.filter((node) => ids.has(node.id) && !isRaftMember(node)).length;
+  return computeQuorum(current.managers + added, current.reachable + added);
 };
 
-/** What an operator should know of it, or null when all is well. */
-export const adviceOf = ({ managers, reachable, needed, tolerates }: Quorum): string | null => {
+/** Returns a warning for the operator, or null if the quorum is healthy. */
+export const getQuorumAdvice = ({ managers, reachable, needed, tolerates }: Quorum): string | null => {
   if (managers === 0) return null;
   if (tolerates < 0)
     return `quorum is lost: ${reachable} of ${managers} managers are reachable, but ${needed} are needed`;

@@ -1,14 +1,14 @@
-// What should be done about a cluster some day soon, or was forgotten: old tokens, expiring certificates, keys that nobody
-// has, managers that do not tolerate a failure. Pure: the time is an argument.
+// Computes a cluster's maintenance reminders: old tokens, expiring certificates, unsaved keys, and manager
+// counts that tolerate too few failures. All functions are pure and take the time as an argument.
 import { X509Certificate } from 'node:crypto';
 import { sh } from '../../../../shared/shell-word.ts';
 import type { Hosts } from '../../../hosts/registry.ts';
 import { formatNextStep, type NextStep, nextStep } from '../../../operations/next-step.ts';
-import { withoutNewCertificate } from '../changes/ca-rotation.ts';
+import { findNodesWithOldCertificate } from '../changes/ca-rotation.ts';
 import type { Cluster, TokenRole } from '../cluster.ts';
 import type { NodeObservation } from '../observe/observation.ts';
-import { managersSeen } from './manager-states.ts';
-import { quorumOf } from './quorum.ts';
+import { listManagers } from './manager-states.ts';
+import { computeQuorum } from './quorum.ts';
 
 export const reminderCodes = {
   JOIN_TOKEN_OLD: 'A join token is at least six months old.',
@@ -24,32 +24,38 @@ export type ReminderCode = keyof typeof reminderCodes;
 
 export type Reminder = {
   code: ReminderCode;
-  /** Tells reminders with the same code apart. It is a part of stored problem ids, so a value never changes. */
+  /**
+   * Distinguishes reminders with the same code. It is part of stored problem ids, so a value must never
+   * change.
+   */
   key: string;
   /** The message without its consequences. */
   title: string;
   message: string;
   next: NextStep;
-  /** The same in one line. */
+  /** `next` formatted as one line. */
   hint: string;
-  /** Since when it is so; null: not known. */
+  /** When the condition started, or null if unknown. */
   since: Date | null;
-  /** When it is to be done at the latest; past: overdue. Null: as soon as it can be. */
+  /** The deadline, which is in the past if overdue. Null means as soon as possible. */
   due: Date | null;
 };
 
 /** Docker advises to rotate join tokens at least every six months (docs.docker.com, manage nodes in a swarm). */
-const tokenMonths = 6;
+const maxTokenAgeMonths = 6;
 const rootNoticeMs = 90 * 24 * 3_600_000;
 
-const monthsAfter = (date: Date, months: number): Date => {
+const addMonths = (date: Date, months: number): Date => {
   const after = new Date(date);
   after.setUTCMonth(after.getUTCMonth() + months);
   return after;
 };
 
-/** Join tokens that should have been rotated by now: since when each is the one that it is, and when it was due. */
-export const overdueTokens = (
+/**
+ * Returns the join tokens that are overdue for rotation, each with the time since which it has been in use
+ * and its due date.
+ */
+export const findOverdueTokens = (
   { tokens, createdAt, swarm }: Cluster,
   now: Date,
 ): { role: TokenRole; since: Date; due: Date }[] =>
@@ -57,23 +63,23 @@ export const overdueTokens = (
     ? []
     : (['WORKER', 'MANAGER'] as const satisfies readonly TokenRole[]).flatMap((role) => {
         const since = tokens[role].seenAt ?? tokens[role].rotatedAt ?? createdAt;
-        const due = monthsAfter(since, tokenMonths);
+        const due = addMonths(since, maxTokenAgeMonths);
         return now < due ? [] : [{ role, since, due }];
       });
 
-type Told = Omit<Reminder, 'hint'>;
+type ReminderDraft = Omit<Reminder, 'hint'>;
 
 /** @param rest continues the title, with its own punctuation. */
-const wording = (title: string, rest = ''): Pick<Reminder, 'title' | 'message'> => ({
+const toTitleAndMessage = (title: string, rest = ''): Pick<Reminder, 'title' | 'message'> => ({
   title,
   message: `${title}${rest}`,
 });
 
-const ofTokens = (cluster: Cluster, now: Date): Told[] =>
-  overdueTokens(cluster, now).map(({ role, since, due }) => ({
+const getTokenReminders = (cluster: Cluster, now: Date): ReminderDraft[] =>
+  findOverdueTokens(cluster, now).map(({ role, since, due }) => ({
     code: 'JOIN_TOKEN_OLD',
     key: role.toLowerCase(),
-    ...wording(`the ${role.toLowerCase()} join token is at least six months old`),
+    ...toTitleAndMessage(`the ${role.toLowerCase()} join token is at least six months old`),
     next: nextStep(
       'Rotate it; members are not affected',
       `skep swarm join-token --rotate ${role.toLowerCase()}`,
@@ -86,31 +92,31 @@ const ofTokens = (cluster: Cluster, now: Date): Told[] =>
     due,
   }));
 
-/** By the swarm as it was read: it is asked for after every change of a node. */
+/** Cached per swarm observation, because the expiry is needed after every node change. */
 const expiries = new WeakMap<object, Date | null>();
-const expiryOf = (swarm: Cluster['swarm']): Date | null => {
+const getRootExpiry = (swarm: Cluster['swarm']): Date | null => {
   if (!swarm?.trustRoot) return null;
-  const known = expiries.get(swarm);
-  if (known !== undefined) return known;
+  const cached = expiries.get(swarm);
+  if (cached !== undefined) return cached;
   let expiry: Date | null = null;
   try {
     expiry = new Date(new X509Certificate(swarm.trustRoot).validTo);
   } catch {
-    // It is not known.
+    // The certificate cannot be parsed, so its expiry is unknown.
   }
   expiries.set(swarm, expiry);
   return expiry;
 };
 
-const ofRoot = ({ id, swarm }: Cluster, now: Date): Told[] => {
-  const due = expiryOf(swarm);
+const getRootReminders = ({ id, swarm }: Cluster, now: Date): ReminderDraft[] => {
+  const due = getRootExpiry(swarm);
   return due === null || due.getTime() - now.getTime() > rootNoticeMs
     ? []
     : [
         {
           code: 'ROOT_CERTIFICATE_EXPIRES',
           key: '--rotate',
-          ...wording(
+          ...toTitleAndMessage(
             `the root certificate ${due < now ? 'expired' : 'expires'} on ${due.toISOString().slice(0, 10)}`,
             '; without it, no node can join or renew its certificate',
           ),
@@ -124,19 +130,20 @@ const ofRoot = ({ id, swarm }: Cluster, now: Date): Told[] => {
       ];
 };
 
-const ofRotation = ({ swarm, nodes }: Cluster): Told[] => {
+const getRotationReminders = ({ swarm, nodes }: Cluster): ReminderDraft[] => {
   if (!swarm?.rootRotationInProgress) return [];
-  const waits: NodeObservation[] = withoutNewCertificate({ swarm, nodes: [...nodes.values()] }).filter(
-    ({ status }) => status.state !== 'READY',
-  );
-  return waits.length === 0
+  const blocking: NodeObservation[] = findNodesWithOldCertificate({
+    swarm,
+    nodes: [...nodes.values()],
+  }).filter(({ status }) => status.state !== 'READY');
+  return blocking.length === 0
     ? []
     : [
         {
           code: 'CA_ROTATION_BLOCKED',
           key: 'ls',
-          ...wording(
-            `the rotation of the root CA waits for ${waits.map(({ hostname, status }) => `${hostname} (${status.state})`).join(', ')}`,
+          ...toTitleAndMessage(
+            `the rotation of the root CA waits for ${blocking.map(({ hostname, status }) => `${hostname} (${status.state})`).join(', ')}`,
           ),
           next: nextStep(
             'Bring these nodes back or remove them; the rotation then continues',
@@ -148,14 +155,14 @@ const ofRotation = ({ swarm, nodes }: Cluster): Told[] => {
       ];
 };
 
-const ofUnlockKey = ({ swarm, unlockKey: { revealedAt, seenAt } }: Cluster): Told[] =>
+const getUnlockKeyReminders = ({ swarm, unlockKey: { revealedAt, seenAt } }: Cluster): ReminderDraft[] =>
   !swarm?.unlockKeyDigest || (revealedAt !== null && (seenAt === null || revealedAt >= seenAt))
     ? []
     : [
         {
           code: 'UNLOCK_KEY_NOT_KEPT',
           key: 'unlock-key',
-          ...wording(
+          ...toTitleAndMessage(
             'autolock is on, but the current unlock key was never fetched through Skep',
             '; without it, managers cannot start again',
           ),
@@ -165,18 +172,18 @@ const ofUnlockKey = ({ swarm, unlockKey: { revealedAt, seenAt } }: Cluster): Tol
         },
       ];
 
-const ofManagers = (cluster: Cluster, hosts: Hosts): Told[] => {
-  const managers = managersSeen(cluster, hosts);
-  const { tolerates } = quorumOf(managers.length, managers.length);
-  const now = { since: null, due: null };
+const getManagerReminders = (cluster: Cluster, hosts: Hosts): ReminderDraft[] => {
+  const managers = listManagers(cluster, hosts);
+  const { tolerates } = computeQuorum(managers.length, managers.length);
+  const undated = { since: null, due: null };
   return [
     ...managers
       .filter(({ state }) => state === 'LOCKED')
       .map(({ name, host }) => ({
-        ...now,
+        ...undated,
         code: 'MANAGER_LOCKED' as const,
         key: name,
-        ...wording(`${name} needs its unlock key and does not work as a manager until then`),
+        ...toTitleAndMessage(`${name} needs its unlock key and does not work as a manager until then`),
         next: nextStep(
           'Unlock it',
           sh`skep swarm unlock --host ${name}`,
@@ -186,10 +193,10 @@ const ofManagers = (cluster: Cluster, hosts: Hosts): Told[] => {
     ...(managers.length === 1
       ? [
           {
-            ...now,
+            ...undated,
             code: 'SINGLE_MANAGER' as const,
             key: 'node',
-            ...wording('there is only one manager', '; if you lose it, you lose the cluster'),
+            ...toTitleAndMessage('there is only one manager', '; if you lose it, you lose the cluster'),
             next: nextStep('Promote two more nodes', 'skep node promote NODE NODE'),
           },
         ]
@@ -197,10 +204,10 @@ const ofManagers = (cluster: Cluster, hosts: Hosts): Told[] => {
     ...(managers.length > 0 && managers.length % 2 === 0
       ? [
           {
-            ...now,
+            ...undated,
             code: 'EVEN_MANAGERS' as const,
             key: 'node',
-            ...wording(
+            ...toTitleAndMessage(
               `${managers.length} managers tolerate the loss of ${tolerates}`,
               `, the same as ${managers.length - 1}`,
             ),
@@ -211,14 +218,14 @@ const ofManagers = (cluster: Cluster, hosts: Hosts): Told[] => {
   ];
 };
 
-/** @param now so that a test can be in seven months. */
-export const remindersOf = (cluster: Cluster, hosts: Hosts, now: Date): Reminder[] =>
+/** @param now is an argument so that tests can use a date months ahead. */
+export const getReminders = (cluster: Cluster, hosts: Hosts, now: Date): Reminder[] =>
   cluster.dissolvedAt
     ? []
     : [
-        ...ofManagers(cluster, hosts),
-        ...ofRotation(cluster),
-        ...ofUnlockKey(cluster),
-        ...ofRoot(cluster, now),
-        ...ofTokens(cluster, now),
-      ].map((told) => ({ ...told, hint: formatNextStep(told.next) }));
+        ...getManagerReminders(cluster, hosts),
+        ...getRotationReminders(cluster),
+        ...getUnlockKeyReminders(cluster),
+        ...getRootReminders(cluster, now),
+        ...getTokenReminders(cluster, now),
+      ].map((draft) => ({ ...draft, hint: formatNextStep(draft.next) }));

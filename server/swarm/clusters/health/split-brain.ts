@@ -1,36 +1,38 @@
-// Two live swarms with one id: a backup restored beside the original, or a cut-off manager that was begun anew.
-// Told by asking every engine that claims to manage the cluster, and comparing what they say at the same time.
+// Detects two running swarms with the same id, such as a backup that was restored next to the original, or a
+// partitioned manager that was recovered. It queries all engines that claim to manage the cluster at the same
+// time and compares their responses.
 
 import type { Host } from '../../../hosts/host.ts';
 import type { Cluster, SplitSide } from '../cluster.ts';
 import type { ClusterDeps } from '../deps.ts';
 import type { ReadCluster } from '../observe/read.ts';
 import type { ListCluster } from '../observe/read-from-host.ts';
-import { isReachable, quorumNow } from './quorum.ts';
+import { getCurrentQuorum, isReachable } from './quorum.ts';
 
-/** What one engine says of its raft group. */
-export type View = { hostId: string; nodeId: string; leader: string; managers: readonly string[] };
+/** One engine's view of its raft group. */
+export type RaftView = { hostId: string; nodeId: string; leader: string; managers: readonly string[] };
 
-/** Between two comparisons, and while they contradict each other. */
-const compareMs = 10_000;
-const suspectMs = 3_000;
+/** The interval between comparisons, and the shorter one that applies while views conflict. */
+const compareIntervalMs = 10_000;
+const suspectIntervalMs = 3_000;
 /**
- * A manager that has just been demoted, or lost its leader, says what it knew for up to 17 seconds (measured), but then
- * it does not count a majority as reachable. A contradiction that stands this long, this often, is no such moment.
+ * A manager that was just demoted or lost its leader reports stale data for up to 17 seconds (measured), but
+ * does not count a majority as reachable during that time. A conflict that lasts this long and is observed
+ * this often is not transient.
  */
-const standsMs = 10_000;
-const standsTimes = 3;
-const answerMs = 8_000;
+const minConflictMs = 10_000;
+const minConflictCount = 3;
+const responseTimeoutMs = 8_000;
 
-/** Those that say the same; two hosts that claim to be one node never do. */
-export const sidesOf = (views: readonly View[]): SplitSide[] => {
-  const sides = new Map<string, View[]>();
+/** Groups identical views. Two hosts that claim to be the same node are never on the same side. */
+export const groupIntoSides = (views: readonly RaftView[]): SplitSide[] => {
+  const sides = new Map<string, RaftView[]>();
   for (const view of [...views].sort((a, b) => (a.hostId < b.hostId ? -1 : 1))) {
-    const said = `${view.leader} ${view.managers.join(',')}`;
-    const twins = [...sides.entries()].filter(
-      ([key, side]) => key.startsWith(said) && side.some(({ nodeId }) => nodeId === view.nodeId),
+    const viewKey = `${view.leader} ${view.managers.join(',')}`;
+    const duplicates = [...sides.entries()].filter(
+      ([key, side]) => key.startsWith(viewKey) && side.some(({ nodeId }) => nodeId === view.nodeId),
     );
-    const key = twins.length > 0 ? `${said} ${view.hostId}` : said;
+    const key = duplicates.length > 0 ? `${viewKey} ${view.hostId}` : viewKey;
     sides.set(key, [...(sides.get(key) ?? []), view]);
   }
   return [...sides.values()].flatMap(([first, ...others]) =>
@@ -46,9 +48,9 @@ export const sidesOf = (views: readonly View[]): SplitSide[] => {
   );
 };
 
-export type WatchSplit = { stop(): void };
+export type SplitWatcher = { stop(): void };
 
-export const createWatchSplit = ({
+export const createSplitWatcher = ({
   clusters,
   hosts,
   links,
@@ -59,21 +61,21 @@ export const createWatchSplit = ({
 }: Pick<ClusterDeps, 'clusters' | 'hosts' | 'links' | 'clock' | 'log'> & {
   listCluster: ListCluster;
   read: ReadCluster;
-}): WatchSplit => {
+}): SplitWatcher => {
   const stopping = new AbortController();
   const suspicions = new Map<string, { key: string; times: number; since: number }>();
 
-  const claims = (cluster: Cluster, host: Host): boolean => {
+  const claimsToManage = (cluster: Cluster, host: Host): boolean => {
     const swarm = host.report?.swarm;
     return links.of(host.id) !== null && swarm?.controlAvailable === true && swarm.clusterId === cluster.id;
   };
 
-  /** Null: it did not answer, or not as one that leads a majority or follows such a one. */
-  const view = async (cluster: Cluster, host: Host): Promise<View | null> => {
-    const { swarm, nodes } = await listCluster(host.id, answerMs);
+  /** Returns null unless the engine is, or follows, a leader that has a majority. */
+  const readView = async (cluster: Cluster, host: Host): Promise<RaftView | null> => {
+    const { swarm, nodes } = await listCluster(host.id, responseTimeoutMs);
     const group = nodes.filter(({ managerStatus }) => managerStatus !== null);
     const leader = group.find((node) => node.managerStatus?.leader && isReachable(node));
-    if (swarm.id !== cluster.id || !leader || quorumNow(group).tolerates < 0) return null;
+    if (swarm.id !== cluster.id || !leader || getCurrentQuorum(group).tolerates < 0) return null;
     return {
       hostId: host.id,
       nodeId: host.report?.swarm?.nodeId ?? '',
@@ -82,8 +84,11 @@ export const createWatchSplit = ({
     };
   };
 
-  /** It can no longer be of a second swarm: it is of none, of another one, or no manager. */
-  const hasYielded = (cluster: Cluster, hostId: string): boolean => {
+  /**
+   * Whether the host can no longer manage a second swarm: it is in no swarm, in a different one, or not a
+   * manager.
+   */
+  const hasLeftSplit = (cluster: Cluster, hostId: string): boolean => {
     const host = hosts.find(hostId);
     if (!host || host.revokedAt) return true;
     const swarm = links.of(hostId) ? host.report?.swarm : null;
@@ -91,7 +96,7 @@ export const createWatchSplit = ({
     return !swarm.controlAvailable || (swarm.clusterId !== null && swarm.clusterId !== cluster.id);
   };
 
-  /** The side that is left is the cluster from now on, whatever was seen of the other. */
+  /** The remaining side becomes the cluster, regardless of what was observed on the other side. */
   const heal = async (cluster: Cluster, side: SplitSide): Promise<void> => {
     await clusters.change(cluster.id, ({ nodes }) => ({
       split: null,
@@ -102,12 +107,12 @@ export const createWatchSplit = ({
     if (host) await read.through(cluster.id, host);
   };
 
-  const judge = async (cluster: Cluster, sides: readonly SplitSide[]): Promise<void> => {
+  const updateSplit = async (cluster: Cluster, sides: readonly SplitSide[]): Promise<void> => {
     if (cluster.split) {
       const [only] = sides;
       const others = cluster.split.sides.flatMap((side) => side.hosts);
-      const yielded = others.every((id) => only?.hosts.includes(id) || hasYielded(cluster, id));
-      if (only && sides.length === 1 && yielded) await heal(cluster, only);
+      const haveOthersLeft = others.every((id) => only?.hosts.includes(id) || hasLeftSplit(cluster, id));
+      if (only && sides.length === 1 && haveOthersLeft) await heal(cluster, only);
       return;
     }
     const key = sides.map((side) => side.hosts.join(',')).join(' | ');
@@ -120,13 +125,13 @@ export const createWatchSplit = ({
     const suspicion =
       before?.key === key ? { ...before, times: before.times + 1 } : { key, times: 1, since: now };
     suspicions.set(cluster.id, suspicion);
-    if (suspicion.times < standsTimes || now - suspicion.since < standsMs) return;
+    if (suspicion.times < minConflictCount || now - suspicion.since < minConflictMs) return;
     suspicions.delete(cluster.id);
     log.error({ cluster: cluster.id, sides }, 'two live swarms have one id');
     await clusters.change(cluster.id, (now) => ({
       split: {
         since: clock.now().toISOString(),
-        // What is shown of the cluster is of the first.
+        // Skep displays the first side, so the side that it currently reads comes first.
         sides: [...sides].sort(
           (a, b) =>
             Number(b.hosts.includes(now.watchedThrough ?? '')) -
@@ -137,15 +142,15 @@ export const createWatchSplit = ({
   };
 
   const compare = async (cluster: Cluster): Promise<void> => {
-    const asked = hosts.controllers().filter((host) => !host.revokedAt && claims(cluster, host));
-    if (asked.length < 2 && !cluster.split) {
+    const claimants = hosts.controllers().filter((host) => !host.revokedAt && claimsToManage(cluster, host));
+    if (claimants.length < 2 && !cluster.split) {
       suspicions.delete(cluster.id);
       return;
     }
-    const views = await Promise.all(asked.map((host) => view(cluster, host).catch(() => null)));
+    const views = await Promise.all(claimants.map((host) => readView(cluster, host).catch(() => null)));
     const current = clusters.find(cluster.id);
     if (current && !current.dissolvedAt)
-      await judge(current, sidesOf(views.filter((found) => found !== null)));
+      await updateSplit(current, groupIntoSides(views.filter((found) => found !== null)));
   };
 
   const loop = async (): Promise<void> => {
@@ -161,7 +166,7 @@ export const createWatchSplit = ({
         ),
       );
       const isUrgent = suspicions.size > 0 || clusters.list().some(({ split }) => split !== null);
-      await clock.delay(isUrgent ? suspectMs : compareMs, stopping.signal);
+      await clock.delay(isUrgent ? suspectIntervalMs : compareIntervalMs, stopping.signal);
     }
   };
   void loop();

@@ -1,4 +1,5 @@
-// The one way to change something through a manager of a cluster, and the one rule for when a command is sent again.
+// Sends a change through one of a cluster's managers. This is the only place that does so, and that decides
+// when a command is retried.
 import type { CommandName, NamedCommand } from '../../../../protocol/commands.ts';
 import { type Completion, type Expectation, failureOf } from '../../../hosts/agents/commands.ts';
 import type { Host } from '../../../hosts/host.ts';
@@ -8,11 +9,11 @@ import { Failure } from '../../../platform/failure.ts';
 import { expectObjects } from '../changes/object-expectations.ts';
 import { requireCluster } from '../find.ts';
 import type { ManagerDeps } from './query-manager.ts';
-import { suitableManagers } from './suitable-managers.ts';
+import { findSuitableManagers } from './suitable-managers.ts';
 
 /**
- * Said by one manager, or for a moment, and nothing was written: another manager, or a second later, may do it. Whatever
- * may have been written is UNKNOWN, and never sent again.
+ * These errors are transient or specific to one manager, and nothing was written, so a retry may succeed. A
+ * command that may have been written has the outcome UNKNOWN and is never retried.
  */
 const retryableCodes: ReadonlySet<string> = new Set([
   'NOT_MANAGER',
@@ -28,25 +29,25 @@ const retryableCodes: ReadonlySet<string> = new Set([
   'SWARM_LOCKED',
   'NO_SUITABLE_MANAGER',
 ]);
-const retryForMs = 40_000;
-const retryEveryMs = 500;
-/** Engines answer in milliseconds; what is slower than this has a reason. */
-const slowAnswerMs = 2_000;
+const retryTimeoutMs = 40_000;
+const retryIntervalMs = 500;
+/** Engines normally respond in milliseconds, so a slower response is reported with its likely causes. */
+const slowResponseMs = 2_000;
 const slowCauses =
   'the first write after going from one manager to two takes up to 7 seconds, and writes wait while a leader is elected';
 
 export type ManagerChange<Name extends CommandName> = {
-  /** Names the command within its operation: the same in the next run. */
+  /** Identifies the command within its operation. It must be the same when the operation runs again. */
   step: string;
   body: NamedCommand<Name>;
-  /** What the watcher will see of it, where that is no service, network, secret or config. */
+  /** The changes that the watcher will observe. Not needed for services, networks, secrets and configs. */
   expectations?: readonly Expectation[];
-  /** What the agent has to allow beside the command. */
+  /** Entries that the agent must allow in addition to the command. */
   needs?: readonly string[];
 };
 
-/** Counts what was sent: after a restart the same names find what became of it. */
-const nameOf = (step: string, sent: number): string =>
+/** Numbers the commands that were sent, so that their results can be found by name after a restart. */
+const toAttemptName = (step: string, sent: number): string =>
   sent === 0 ? step : `${step.replace(/:1$/, '')}:${sent + 1}`;
 
 const sendUntilAccepted = async <Name extends CommandName>(
@@ -54,30 +55,39 @@ const sendUntilAccepted = async <Name extends CommandName>(
   run: Run,
   clusterId: string,
   { step, body, needs = [], expectations = expectObjects(clusterId, body) }: ManagerChange<Name>,
-  tell: (detail: string) => void,
+  setDetail: (detail: string) => void,
 ): Promise<Completion<Name>> => {
-  const began = run.clock.monotonicMs();
-  const until = began + run.clock.workTimeoutMs(retryForMs);
+  const startedMs = run.clock.monotonicMs();
+  const deadlineMs = startedMs + run.clock.workTimeoutMs(retryTimeoutMs);
   let sent = 0;
-  for (let tried = 0; ; tried += 1) {
+  for (let attempt = 0; ; attempt += 1) {
     const hostId = (): string => {
-      const able = suitableManagers(managers, requireCluster(clusters, clusterId), [body.kind, ...needs]);
-      const free = able.filter((host) => !managers.isAvoided(host));
-      const hosts = free.length > 0 ? free : able;
-      return (hosts[tried % hosts.length] as Host).id;
+      const suitable = findSuitableManagers(managers, requireCluster(clusters, clusterId), [
+        body.kind,
+        ...needs,
+      ]);
+      const preferred = suitable.filter((host) => !managers.isAvoided(host));
+      const hosts = preferred.length > 0 ? preferred : suitable;
+      return (hosts[attempt % hosts.length] as Host).id;
     };
     let failure: Failure;
-    const answered = run.clock.after(slowAnswerMs, () =>
-      tell(`the engine has not answered yet; ${slowCauses}`),
+    const cancelSlowNotice = run.clock.after(slowResponseMs, () =>
+      setDetail(`the engine has not answered yet; ${slowCauses}`),
     );
     try {
-      const result = await commands.carryOut({ run, hostId, step: nameOf(step, sent), body, expectations });
+      const result = await commands.carryOut({
+        run,
+        hostId,
+        step: toAttemptName(step, sent),
+        body,
+        expectations,
+      });
       sent += 1;
       if (result.outcome === 'DONE' || result.outcome === 'UNKNOWN') {
         run.setUnknown(result.outcome === 'UNKNOWN');
-        const tookMs = run.clock.monotonicMs() - began;
-        if (tookMs > slowAnswerMs)
-          tell(`the engine took ${Math.round(tookMs / 1_000)} seconds to answer; ${slowCauses}`);
+        const tookMs = run.clock.monotonicMs() - startedMs;
+        if (tookMs > slowResponseMs)
+          setDetail(`the engine took ${Math.round(tookMs / 1_000)} seconds to answer; ${slowCauses}`);
         return result;
       }
       failure = failureOf(result);
@@ -86,11 +96,11 @@ const sendUntilAccepted = async <Name extends CommandName>(
       if (!(error instanceof Failure)) throw error;
       failure = error;
     } finally {
-      answered();
+      cancelSlowNotice();
     }
-    if (!retryableCodes.has(failure.code) || run.clock.monotonicMs() > until) throw failure;
-    tell(`sent again: ${failure.message}`);
-    await run.clock.delay(retryEveryMs, run.signal);
+    if (!retryableCodes.has(failure.code) || run.clock.monotonicMs() > deadlineMs) throw failure;
+    setDetail(`sent again: ${failure.message}`);
+    await run.clock.delay(retryIntervalMs, run.signal);
     run.signal.throwIfAborted();
   }
 };
@@ -99,20 +109,20 @@ const sendUntilAccepted = async <Name extends CommandName>(
 export type LimitedChanges = { limitChanges?: ConcurrencyLimit };
 
 /**
- * Sends it until a manager has taken it, or has refused it for good.
- * @returns DONE, or UNKNOWN: whether it took effect is not known, so only a read can tell.
- * @throws Failure what the engine or the agent refused it with, and those of `suitableManagers`.
+ * Retries until a manager accepts the command or rejects it permanently.
+ * @returns DONE, or UNKNOWN if only a read can determine whether it took effect.
+ * @throws Failure from the engine, the agent, or the selection of a manager.
  */
 export const changeThroughManager = <Name extends CommandName>(
   deps: ManagerDeps & LimitedChanges,
   run: Run,
   clusterId: string,
   change: ManagerChange<Name>,
-  tell: (detail: string) => void = () => {},
+  setDetail: (detail: string) => void = () => {},
 ): Promise<Completion<Name>> => {
   const send = async (): Promise<Completion<Name>> => {
     run.signal.throwIfAborted();
-    return sendUntilAccepted(deps, run, clusterId, change, tell);
+    return sendUntilAccepted(deps, run, clusterId, change, setDetail);
   };
   return deps.limitChanges ? deps.limitChanges(send) : send();
 };

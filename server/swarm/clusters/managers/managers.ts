@@ -1,4 +1,5 @@
-// Which agents can speak for a cluster: those of its managers, trusted, connected, the leader's first.
+// Selects the agents that can represent a cluster: those of its trusted, connected managers, the leader
+// first.
 
 import type { Links } from '../../../hosts/agents/agent-connections.ts';
 import type { Reconnects } from '../../../hosts/agents/reconnects.ts';
@@ -6,12 +7,12 @@ import type { Host } from '../../../hosts/host.ts';
 import type { Hosts } from '../../../hosts/registry.ts';
 import { Failure } from '../../../platform/failure.ts';
 import { type Cluster, isFormerManager } from '../cluster.ts';
-import { howToUnlock } from '../health/locked-managers.ts';
+import { formatUnlockHint } from '../health/locked-managers.ts';
 
 export type Managers = ReturnType<typeof createManagers>;
 
-/** A manager without a leader does not say of which cluster it is: then what it was counts. */
-const speaksFor = (cluster: Cluster, { report, membership }: Host): boolean => {
+/** A manager without a leader does not report its cluster id, so its last known membership is used. */
+const managesCluster = (cluster: Cluster, { report, membership }: Host): boolean => {
   const swarm = report?.swarm;
   if (!swarm?.controlAvailable) return false;
   if (swarm.clusterId !== null) return swarm.clusterId === cluster.id;
@@ -19,9 +20,10 @@ const speaksFor = (cluster: Cluster, { report, membership }: Host): boolean => {
 };
 
 /**
- * Trusted: Skep made it a member, or a trusted manager listed its NodeID as a manager. Who was a manager before the
- * cluster was begun anew is listed as one and is none: two of them can be a second swarm with its id. A cluster that is
- * only discovered is read through whoever reported it: nothing is ever sent to it.
+ * A host is trusted if Skep made it a member, or if a trusted manager listed its NodeID as a manager.
+ * Managers from before a recovery are still listed but are not trusted, because two of them can form a second
+ * swarm with the same id. A cluster that is not adopted is read through any host that reported it, because no
+ * change is ever sent to it.
  */
 const isTrusted = (cluster: Cluster, host: Host): boolean => {
   const nodeId = host.report?.swarm?.nodeId;
@@ -32,8 +34,8 @@ const isTrusted = (cluster: Cluster, host: Host): boolean => {
   return node.role === 'MANAGER' || host.membership?.nodeId === nodeId;
 };
 
-/** While two live swarms have its id, one of them is read. */
-const isOfOtherSide = ({ split }: Cluster, { id }: Host): boolean =>
+/** While two running swarms have the cluster's id, only the first side is read. */
+const isOnOtherSide = ({ split }: Cluster, { id }: Host): boolean =>
   split?.sides.slice(1).some(({ hosts }) => hosts.includes(id)) ?? false;
 
 export const createManagers = ({
@@ -46,14 +48,14 @@ export const createManagers = ({
   reconnects: Reconnects;
 }) => {
   const avoided = new Map<string, number>();
-  const of = (cluster: Cluster): readonly Host[] => {
+  const listConnected = (cluster: Cluster): readonly Host[] => {
     const found = hosts.controllers().filter((host) => {
       return (
         links.of(host.id) !== null &&
         !host.revokedAt &&
-        speaksFor(cluster, host) &&
+        managesCluster(cluster, host) &&
         isTrusted(cluster, host) &&
-        !isOfOtherSide(cluster, host)
+        !isOnOtherSide(cluster, host)
       );
     });
     const rank = (host: Host): number => {
@@ -65,52 +67,59 @@ export const createManagers = ({
     return found.sort((a, b) => rank(a) - rank(b) || (a.id < b.id ? -1 : 1));
   };
   return {
-    /** Connected managers of the cluster, the leader first. Empty: none. */
-    of,
-    /** Just after the server's start: resolves when a manager's agent is back. Null when there is nothing to wait for. */
+    /** Returns the cluster's connected managers, the leader first. */
+    listConnected,
+    /**
+     * Right after the server starts, resolves when a manager's agent has reconnected. Returns null if there
+     * is nothing to wait for.
+     */
     whenReconnected: (cluster: Cluster): Promise<void> | null => {
-      const isManager = (host: Host): boolean => speaksFor(cluster, host);
-      const hasManager = (): boolean => of(cluster).length > 0;
+      const isManager = (host: Host): boolean => managesCluster(cluster, host);
+      const hasManager = (): boolean => listConnected(cluster).length > 0;
       return reconnects.isPending(isManager) && !hasManager()
         ? reconnects.waitFor(isManager, hasManager)
         : null;
     },
-    /** Whether the host's engine is one that is avoided now. */
+    /** Whether the host's node is currently avoided (see `avoid`). */
     isAvoided: ({ report }: Host): boolean => avoided.has(report?.swarm?.nodeId ?? ''),
-    /** @throws Failure when there is none: SWARM_LOCKED when some wait for their key, otherwise CLUSTER_UNREACHABLE. */
-    first: (cluster: Cluster): Host => {
-      const host = of(cluster)[0];
+    /**
+     * Returns the preferred manager.
+     * @throws Failure if there is none: SWARM_LOCKED if some are waiting for the unlock key, otherwise
+     * CLUSTER_UNREACHABLE.
+     */
+    requireFirst: (cluster: Cluster): Host => {
+      const host = listConnected(cluster)[0];
       if (host) return host;
-      const silent = hosts
+      const connected = hosts
         .list()
         .filter(({ id, membership }) => membership?.clusterId === cluster.id && links.of(id) !== null);
-      const locked = silent.filter(({ report }) => report?.swarm?.localState === 'LOCKED');
+      const locked = connected.filter(({ report }) => report?.swarm?.localState === 'LOCKED');
       if (locked.length > 0)
         throw new Failure(
           'SWARM_LOCKED',
           `managers of ${cluster.name} need the unlock key: ${locked.map(({ name }) => name).join(', ')}; no other manager answers`,
-          howToUnlock(
+          formatUnlockHint(
             locked.map(({ name }) => name),
             false,
           ),
         );
       throw new Failure(
         'CLUSTER_UNREACHABLE',
-        silent.length > 0
+        connected.length > 0
           ? `no manager’s engine in ${cluster.name} answers its agent`
           : `no manager of ${cluster.name} has a connected agent`,
         'check the managers’ engines and agents, or wait until they are back',
       );
     },
     /**
-     * Until the returned function is called, this node's engine speaks for its cluster only where no other can: a manager
-     * that is being demoted answers with what it knew, hangs, or refuses, for up to 8 seconds.
+     * Makes this node the last choice until the returned function is called. A manager that is being demoted
+     * returns stale data, hangs or refuses requests for up to 8 seconds.
      */
     avoid: (nodeId: string): (() => void) => {
       avoided.set(nodeId, (avoided.get(nodeId) ?? 0) + 1);
       return () => {
-        const left = (avoided.get(nodeId) ?? 1) - 1;
-        if (left > 0) avoided.set(nodeId, left);
+        const remaining = (avoided.get(nodeId) ?? 1) - 1;
+        if (remaining > 0) avoided.set(nodeId, remaining);
         else avoided.delete(nodeId);
       };
     },

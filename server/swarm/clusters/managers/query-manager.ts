@@ -1,4 +1,5 @@
-// The one way to ask a manager of a cluster: the leader first, and the next one too when it refuses or keeps silent.
+// Queries a cluster's managers: the leader first, then the next manager if one fails or is slow. All queries
+// to managers go through this module.
 
 import type { CommandName, NamedCommand } from '../../../../protocol/commands.ts';
 import type { ResultOf } from '../../../../protocol/results.ts';
@@ -10,41 +11,50 @@ import type { ClusterDeps } from '../deps.ts';
 import { requireCluster } from '../find.ts';
 import { explainLeaderless } from '../health/read-errors.ts';
 import type { VisibilityDeps } from '../object-rules/visible-names.ts';
-import { suitableManagers } from './suitable-managers.ts';
+import { findSuitableManagers } from './suitable-managers.ts';
 
 export type ManagerDeps = Pick<ClusterDeps, 'clusters' | 'managers' | 'commands'>;
-/** What actions of a cluster's objects (networks, secrets, configs) are made of. */
+/** Dependencies of actions on a cluster's objects (networks, secrets, configs). */
 export type ObjectDeps = ManagerDeps & VisibilityDeps & { scopeOf: ScopeOf; clock: Clock };
 
-/** How long a manager may be silent before the next one is asked as well: a hung one must not blind us. */
-const patienceMs = 2_000;
-/** Tells more of a cluster than that some host could not be asked; yet a manager that is cut off says it too. */
+/**
+ * How long to wait for a manager before also querying the next one, so that a hung manager does not block
+ * reads.
+ */
+const hedgeDelayMs = 2_000;
+/**
+ * This error is more informative than an unreachable host, but it is not conclusive: a partitioned manager
+ * reports it too.
+ */
 const isLeaderless = (error: unknown): boolean => error instanceof Failure && error.code === 'NO_LEADER';
 
-/** The first answer. @throws when none answers: what the last one threw, or that there is no leader where one said so. */
-const firstAnswer = <T>(hosts: readonly Host[], ask: (host: Host) => Promise<T>): Promise<T> =>
+/**
+ * Returns the first successful response.
+ * @throws if all hosts fail: NO_LEADER if any of them reported it, otherwise the last error.
+ */
+const getFirstResponse = <T>(hosts: readonly Host[], query: (host: Host) => Promise<T>): Promise<T> =>
   new Promise((resolve, reject) => {
-    let asked = 0;
-    let refused = 0;
-    let said: unknown = null;
+    let nextIndex = 0;
+    let failedCount = 0;
+    let lastError: unknown = null;
     let timer: NodeJS.Timeout | undefined;
     const end = (settle: () => void): void => {
       clearTimeout(timer);
-      asked = hosts.length;
+      nextIndex = hosts.length;
       settle();
     };
     const next = (): void => {
       clearTimeout(timer);
-      const host = hosts[asked];
+      const host = hosts[nextIndex];
       if (host === undefined) return;
-      asked += 1;
-      timer = setTimeout(next, patienceMs);
-      ask(host).then(
-        (answer) => end(() => resolve(answer)),
+      nextIndex += 1;
+      timer = setTimeout(next, hedgeDelayMs);
+      query(host).then(
+        (response) => end(() => resolve(response)),
         (error: unknown) => {
-          refused += 1;
-          if (!isLeaderless(said)) said = error;
-          if (!(error instanceof Failure) || refused === hosts.length) end(() => reject(said));
+          failedCount += 1;
+          if (!isLeaderless(lastError)) lastError = error;
+          if (!(error instanceof Failure) || failedCount === hosts.length) end(() => reject(lastError));
           else next();
         },
       );
@@ -53,37 +63,41 @@ const firstAnswer = <T>(hosts: readonly Host[], ask: (host: Host) => Promise<T>)
   });
 
 /**
- * What `ask` answers for the first manager that answers.
- * @throws Failure NOT_FOUND, CLUSTER_UNREACHABLE, SWARM_LOCKED, NO_SUITABLE_MANAGER, NOT_ALLOWED, or the engine's.
+ * Returns the result of `query` from the first manager that responds.
+ * @throws Failure NOT_FOUND, CLUSTER_UNREACHABLE, SWARM_LOCKED, NO_SUITABLE_MANAGER, NOT_ALLOWED, or the
+ * engine's error.
  */
-export const askEach = async <T>(
+export const queryWithFailover = async <T>(
   { clusters, managers }: Omit<ManagerDeps, 'commands'>,
   clusterId: string,
   command: CommandName,
-  ask: (host: Host) => Promise<T>,
+  query: (host: Host) => Promise<T>,
 ): Promise<T> => {
   const reconnecting = managers.whenReconnected(requireCluster(clusters, clusterId));
   if (reconnecting) await reconnecting;
-  const hosts = suitableManagers(managers, requireCluster(clusters, clusterId), [command]);
-  return firstAnswer(hosts, ask).catch((error: unknown) => {
+  const hosts = findSuitableManagers(managers, requireCluster(clusters, clusterId), [command]);
+  return getFirstResponse(hosts, query).catch((error: unknown) => {
     throw explainLeaderless(requireCluster(clusters, clusterId), error);
   });
 };
 
-/** A read begun now. @throws Failure as `askEach`. */
-export const askManager = <Name extends CommandName>(
+/**
+ * Sends a read command, without caching.
+ * @throws Failure from `queryWithFailover`.
+ */
+export const queryManager = <Name extends CommandName>(
   deps: ManagerDeps,
   clusterId: string,
   body: NamedCommand<Name>,
   timeoutMs?: number,
 ): Promise<ResultOf<Name>> =>
-  askEach(deps, clusterId, body.kind, ({ id }) => deps.commands.read(id, body, timeoutMs));
+  queryWithFailover(deps, clusterId, body.kind, ({ id }) => deps.commands.read(id, body, timeoutMs));
 
-/** Whether there is a manager to ask: what an operation that goes on after a restart waits for. */
-export const canAskManager = async (
+/** Whether a manager is connected. An operation that resumes after a restart waits for this. */
+export const canQueryManager = async (
   { clusters, managers }: ManagerDeps,
   clusterId: string,
 ): Promise<boolean> => {
   const cluster = clusters.find(clusterId);
-  return cluster !== null && managers.of(cluster).length > 0;
+  return cluster !== null && managers.listConnected(cluster).length > 0;
 };

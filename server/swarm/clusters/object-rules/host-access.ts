@@ -9,9 +9,9 @@ export const requiredAllowances = (findings: readonly Finding[]): string[] => [
   ...(findings.some(({ level }) => level === 'engine') ? ['services:engine'] : []),
 ];
 
-/** Null if the caller's rights cover all findings. */
-export const hostAccessFailure = (findings: readonly Finding[], rights: Rights): Failure | null => {
-  const denial = findDenial(findings, rights);
+/** Returns null if the caller's permissions cover all findings. */
+export const hostAccessFailure = (findings: readonly Finding[], permissions: Rights): Failure | null => {
+  const denial = findDenial(findings, permissions);
   if (denial === null) return null;
   if (denial.level === 'invalid')
     return new Failure('NOT_ALLOWED', denial.summary, 'use an absolute path, or the mount type volume');
@@ -29,8 +29,8 @@ export const hostAccessFailure = (findings: readonly Finding[], rights: Rights):
 };
 
 /** @returns the entries that the agent must allow. @throws Failure FORBIDDEN, NOT_ALLOWED */
-export const authorizeHostAccess = (findings: readonly Finding[], rights: Rights): string[] => {
-  const failure = hostAccessFailure(findings, rights);
+export const authorizeHostAccess = (findings: readonly Finding[], permissions: Rights): string[] => {
+  const failure = hostAccessFailure(findings, permissions);
   if (failure) throw failure;
   return requiredAllowances(findings);
 };

@@ -50,7 +50,7 @@ export const createReadAgreed = ({
         'wait for the election, then try again',
       );
     const cluster = clusters.find(clusterId);
-    const second = cluster && managers.of(cluster).find(({ id }) => id !== state.hostId);
+    const second = cluster && managers.listConnected(cluster).find(({ id }) => id !== state.hostId);
     const nodes = second && (await asked(second, clusterId));
     if (!nodes || managersIn(nodes) === managersIn(state.nodes)) return null;
     return new Failure(

@@ -3,12 +3,12 @@ import type { Host } from '../../../hosts/host.ts';
 import { DatabaseError } from '../../../platform/database/database-error.ts';
 import { Failure } from '../../../platform/failure.ts';
 import { createReadCoalescer } from '../../../platform/shared-reads.ts';
-import type { Publish } from '../changes/publish.ts';
+import type { ClusterPublisher } from '../changes/publish.ts';
 import type { Cluster } from '../cluster.ts';
 import type { ClusterDeps } from '../deps.ts';
 import { requireCluster } from '../find.ts';
-import type { NoteTrouble } from '../health/read-errors.ts';
-import { askEach } from '../managers/query-manager.ts';
+import type { RecordReadError } from '../health/read-errors.ts';
+import { queryWithFailover } from '../managers/query-manager.ts';
 import { type NodeObservation, nodeObservation, type Observation } from './observation.ts';
 import type { ListCluster } from './read-from-host.ts';
 
@@ -32,12 +32,12 @@ export const createReadCluster = ({
   managers,
   listCluster,
   publish,
-  noteTrouble,
+  recordReadError,
   clock,
 }: Pick<ClusterDeps, 'clusters' | 'managers' | 'clock'> & {
   listCluster: ListCluster;
-  publish: Publish;
-  noteTrouble: NoteTrouble;
+  publish: ClusterPublisher;
+  recordReadError: RecordReadError;
 }) => {
   const share = createReadCoalescer(1);
   let paused = false;
@@ -70,11 +70,11 @@ export const createReadCluster = ({
 
   const readThroughAny = async (cluster: Cluster): Promise<Answered> => {
     try {
-      return await askEach({ clusters, managers }, cluster.id, 'ReadCluster', (host) =>
+      return await queryWithFailover({ clusters, managers }, cluster.id, 'ReadCluster', (host) =>
         readThrough(cluster, host),
       );
     } catch (error) {
-      if (!paused && error instanceof Failure) await noteTrouble(cluster.id, error);
+      if (!paused && error instanceof Failure) await recordReadError(cluster.id, error);
       throw error;
     }
   };
@@ -114,7 +114,8 @@ export const createReadCluster = ({
      */
     seen: async (clusterId: string, hostId: string, nodes: readonly unknown[]): Promise<boolean> => {
       const cluster = clusters.find(clusterId);
-      if (paused || !cluster || !managers.of(cluster).some(({ id }) => id === hostId)) return false;
+      if (paused || !cluster || !managers.listConnected(cluster).some(({ id }) => id === hostId))
+        return false;
       const { data } = nodeObservation.array().safeParse(nodes);
       return data !== undefined && publishSome(clusterId, data);
     },
@@ -127,7 +128,7 @@ export const createReadCluster = ({
       if (node?.id !== nodeId) return null;
       const at = clock.now();
       if (paused) return { node, at };
-      if (!publish.canTell(clusterId, [node])) return null;
+      if (!publish.canPublishNodes(clusterId, [node])) return null;
       void publishSome(clusterId, [node]).then((isTold) => {
         // The database failed: the next read publishes it.
         if (!isTold) return fresh(clusterId).catch(() => undefined);

@@ -3,8 +3,8 @@ import type { Notice } from '../../../../protocol/messages.ts';
 import { Failure } from '../../../platform/failure.ts';
 import { createWakeSignal, type WakeSignal } from '../../../platform/wake-signal.ts';
 import type { ClusterDeps } from '../deps.ts';
-import type { UnlessLeaderless } from '../health/leaderless.ts';
-import type { NoteTrouble } from '../health/read-errors.ts';
+import type { LeaderlessGuard } from '../health/leaderless.ts';
+import type { RecordReadError } from '../health/read-errors.ts';
 import type { ReadCluster } from './read.ts';
 
 export type Watch = ReturnType<typeof createWatch>;
@@ -20,14 +20,14 @@ export const createWatch = ({
   hosts,
   read,
   unlessLeaderless,
-  noteTrouble,
+  recordReadError,
   intervalMs,
   clock,
   log,
 }: Pick<ClusterDeps, 'clusters' | 'hosts' | 'clock' | 'log'> & {
   read: ReadCluster;
-  unlessLeaderless: UnlessLeaderless;
-  noteTrouble: NoteTrouble;
+  unlessLeaderless: LeaderlessGuard;
+  recordReadError: RecordReadError;
   intervalMs: number;
 }) => {
   const stopping = new AbortController();
@@ -41,7 +41,7 @@ export const createWatch = ({
       const reading = read.fresh(clusterId);
       // Long before the read itself fails, which notes its trouble too.
       unlessLeaderless(clusterId, reading).catch((error: unknown) => {
-        if (error instanceof Failure && error.code === 'NO_LEADER') void noteTrouble(clusterId, error);
+        if (error instanceof Failure && error.code === 'NO_LEADER') void recordReadError(clusterId, error);
       });
       await reading.catch((error: unknown) => {
         if (!(error instanceof Failure))

@@ -2,8 +2,8 @@
 import { builder } from '../../../graphql/builder.ts';
 import { ofProjection } from '../../../graphql/projection.ts';
 import { type Cluster, getClusterState } from '../cluster.ts';
-import { adviceFor, formatAdvice, quorumSeen } from '../health/advice.ts';
-import { remindersOf } from '../health/reminders.ts';
+import { formatAdvice, getClusterAdvice, getObservedQuorum } from '../health/advice.ts';
+import { getReminders } from '../health/reminders.ts';
 import { parseSwarmSettings } from '../settings.ts';
 import { ClusterStateEnum } from './enums.ts';
 import { JoinTokenRef } from './join-token.ts';
@@ -72,8 +72,8 @@ export const ClusterRef = builder.objectRef<Cluster>('Cluster').implement({
     quorum: t.field({
       type: QuorumRef,
       resolve: (cluster, _, { hosts }) => {
-        const advice = adviceFor(cluster, hosts);
-        return { quorum: quorumSeen(cluster, hosts), advice: advice && formatAdvice(advice) };
+        const advice = getClusterAdvice(cluster, hosts);
+        return { quorum: getObservedQuorum(cluster, hosts), advice: advice && formatAdvice(advice) };
       },
     }),
     joinTokens: t.field({
@@ -97,7 +97,7 @@ export const ClusterRef = builder.objectRef<Cluster>('Cluster').implement({
       type: [ReminderRef],
       description:
         'Things to take care of: join tokens older than six months, a root certificate near its end, an unsaved unlock key, locked managers, or a number of managers that tolerates no failure.',
-      resolve: (cluster, _, { hosts, clock }) => remindersOf(cluster, hosts, clock.now()),
+      resolve: (cluster, _, { hosts, clock }) => getReminders(cluster, hosts, clock.now()),
     }),
     rootRotationInProgress: t.boolean({ resolve: ({ swarm }) => swarm?.rootRotationInProgress ?? false }),
     watcher: t.field({ type: WatcherRef, resolve: (cluster) => cluster }),

@@ -5,7 +5,7 @@ import { factsOfCluster } from '../../../../server/features/problems/of-clusters
 import { idOf } from '../../../../server/features/problems/problem.ts';
 import type { Hosts } from '../../../../server/hosts/registry.ts';
 import type { Cluster, ObservedNode } from '../../../../server/swarm/clusters/cluster.ts';
-import { remindersOf } from '../../../../server/swarm/clusters/health/reminders.ts';
+import { getReminders } from '../../../../server/swarm/clusters/health/reminders.ts';
 
 const start = new Date('2026-01-15T00:00:00Z');
 const later = ({ months = 0, days = 0, years = 0 }): Date => {
@@ -78,7 +78,7 @@ const cluster: Cluster = {
   split: null,
 };
 const codes = (of: Partial<Cluster>, now: Date): string[] =>
-  remindersOf({ ...cluster, ...of }, noHosts, now).map(({ code }) => code);
+  getReminders({ ...cluster, ...of }, noHosts, now).map(({ code }) => code);
 
 it('a cluster where all is well reminds of nothing, for six months', () => {
   expect(codes({}, start)).toEqual([]);
@@ -89,7 +89,7 @@ it('a cluster where all is well reminds of nothing, for six months', () => {
 
 it('in seven months both tokens are old; one that was rotated meanwhile is not', () => {
   const now = later({ months: 7 });
-  const [first, second] = remindersOf(cluster, noHosts, now);
+  const [first, second] = getReminders(cluster, noHosts, now);
   expect([first, second]).toMatchObject([
     { code: 'JOIN_TOKEN_OLD', message: expect.stringContaining('worker'), since: start },
     { code: 'JOIN_TOKEN_OLD', message: expect.stringContaining('manager'), due: later({ months: 6 }) },
@@ -112,7 +112,7 @@ it('the root certificate, valid for twenty years, is told of in its last ninety 
   const at = (days: number) => new Date(made.getTime() + (20 * 365.25 + days) * 86_400_000);
   expect(codes(rotated(at(-100)), at(-100))).toEqual([]);
   expect(codes(rotated(at(-80)), at(-80))).toEqual(['ROOT_CERTIFICATE_EXPIRES']);
-  const [over] = remindersOf({ ...cluster, ...rotated(at(10)) }, noHosts, at(10));
+  const [over] = getReminders({ ...cluster, ...rotated(at(10)) }, noHosts, at(10));
   expect(over).toMatchObject({
     code: 'ROOT_CERTIFICATE_EXPIRES',
     message: expect.stringContaining('expired on'),
@@ -135,7 +135,7 @@ it('managers that tolerate no failure, and one that is locked', () => {
   expect(codes({ nodes: new Map([node('a'), node('b')]) }, start)).toEqual(['EVEN_MANAGERS']);
   const host = { id: 'h', name: 'c', status: 'CONNECTED', report: { swarm: { localState: 'LOCKED' } } };
   const hosts = { ofMember: (id: string) => (id === 'c' ? host : null) } as unknown as Hosts;
-  expect(remindersOf(cluster, hosts, start)).toMatchObject([
+  expect(getReminders(cluster, hosts, start)).toMatchObject([
     {
       code: 'MANAGER_LOCKED',
       hint: 'Unlock it: skep swarm unlock --host c',
@@ -149,7 +149,7 @@ it('a rotation of the root that a node which is Down keeps open', () => {
   const down = { state: 'DOWN', message: '', address: '' } as const;
   const nodes = new Map([node('a'), node('b'), node('c', { tlsInfo: old, status: down })]);
   const rotating = { ...swarm, rootRotationInProgress: true };
-  expect(remindersOf({ ...cluster, nodes, swarm: rotating }, noHosts, start)).toMatchObject([
+  expect(getReminders({ ...cluster, nodes, swarm: rotating }, noHosts, start)).toMatchObject([
     { code: 'CA_ROTATION_BLOCKED', message: expect.stringContaining('c (DOWN)') },
   ]);
   expect(codes({ nodes, swarm }, start)).toEqual([]);

@@ -1,6 +1,6 @@
 // Two live swarms with one id: recognised, no change is sent to either, and one of them is left by force.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { sidesOf } from '../../../../server/swarm/clusters/health/split-brain.ts';
+import { groupIntoSides } from '../../../../server/swarm/clusters/health/split-brain.ts';
 import { at } from '../../../support/at.ts';
 import { effects } from '../../../support/commands.ts';
 import { engineOf } from '../../../support/engine-api.ts';
@@ -20,18 +20,20 @@ describe('what managers say of their group, compared', () => {
   });
 
   it('is one side when all say the same', () => {
-    expect(sidesOf([view('1', 'a', 'a', ['a', 'b']), view('2', 'b', 'a', ['a', 'b'])])).toHaveLength(1);
+    expect(groupIntoSides([view('1', 'a', 'a', ['a', 'b']), view('2', 'b', 'a', ['a', 'b'])])).toHaveLength(
+      1,
+    );
   });
 
   it('is two when they follow different leaders or count different managers', () => {
-    const apart = sidesOf([view('1', 'a', 'a', ['a']), view('2', 'b', 'b', ['a', 'b', 'c'])]);
+    const apart = groupIntoSides([view('1', 'a', 'a', ['a']), view('2', 'b', 'b', ['a', 'b', 'c'])]);
     expect(apart.map(({ hosts }) => hosts)).toEqual([['1'], ['2']]);
-    const restored = sidesOf([view('1', 'a', 'a', ['a']), view('2', 'b', 'a', ['a', 'b', 'c'])]);
+    const restored = groupIntoSides([view('1', 'a', 'a', ['a']), view('2', 'b', 'a', ['a', 'b', 'c'])]);
     expect(restored).toHaveLength(2);
   });
 
   it('is two when two hosts claim to be one node', () => {
-    const twins = sidesOf([view('1', 'a', 'a', ['a']), view('2', 'a', 'a', ['a'])]);
+    const twins = groupIntoSides([view('1', 'a', 'a', ['a']), view('2', 'a', 'a', ['a'])]);
     expect(twins.map(({ hosts }) => hosts)).toEqual([['1'], ['2']]);
   });
 });

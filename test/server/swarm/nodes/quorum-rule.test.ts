@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest';
 import type { ValidationResult } from '../../../../server/operations/action.ts';
 import { type GuardName, guardNames } from '../../../../server/operations/operation.ts';
 import { checkGuards } from '../../../../server/operations/verdict.ts';
-import { isReachable, quorumOf } from '../../../../server/swarm/clusters/health/quorum.ts';
+import { computeQuorum, isReachable } from '../../../../server/swarm/clusters/health/quorum.ts';
 import type { NodeObservation } from '../../../../server/swarm/clusters/observe/observation.ts';
 import { demotionOrder, judgeDemotion, judgePromotion } from '../../../../server/swarm/nodes/role-rules.ts';
 
@@ -40,7 +40,7 @@ const observed = ({ nodes, leader }: Model): NodeObservation[] =>
 const toleratesOf = (nodes: readonly ModelNode[]): number => {
   const members = nodes.filter(({ inRaft }) => inRaft);
   if (members.length === 0) return -1;
-  return quorumOf(members.length, members.filter(({ up }) => up).length).tolerates;
+  return computeQuorum(members.length, members.filter(({ up }) => up).length).tolerates;
 };
 /** Has a majority now, and when the demotions that others have asked for are carried out. */
 const isSafe = ({ nodes }: Model): boolean =>
