@@ -1,35 +1,41 @@
-// Subscribers in a process of their own, and what they have been sent so far.
+// Runs subscribers in a separate process and counts the frames that they receive.
 import { until } from '../test/support/until.ts';
-import type { Context } from './measure.ts';
+import type { MeasureContext } from './measure.ts';
 import { startPeer } from './peer.ts';
 import type { Subscribing } from './peers/subscribers.ts';
 
 type Counts = { ready: number; frames: number; sample: string };
 
-export type Audience = {
-  /** Does something, and waits until so many more frames have arrived. @returns the first frame ever received. */
-  hears(frames: number, work: () => Promise<void>): Promise<string>;
+export type SubscriberGroup = {
+  /**
+   * Runs `work`, then waits until `frames` more frames have arrived.
+   * @returns the first frame ever received.
+   */
+  waitForFrames(frames: number, work: () => Promise<void>): Promise<string>;
 };
 
-/** Starts them, and waits until all have subscribed. */
-export const startAudience = async (context: Context, subscribing: Subscribing): Promise<Audience> => {
-  const { port } = await startPeer(context, 'subscribers', subscribing);
-  const ask = async (): Promise<Counts> => (await fetch(`http://127.0.0.1:${port}/`)).json();
-  await until(async () => (await ask()).ready === subscribing.count, 'all have subscribed', 120_000);
-  let heard = 0;
+/** Starts the subscribers and waits until all of them have subscribed. */
+export const startSubscribers = async (
+  context: MeasureContext,
+  options: Subscribing,
+): Promise<SubscriberGroup> => {
+  const { port } = await startPeer(context, 'subscribers', options);
+  const fetchCounts = async (): Promise<Counts> => (await fetch(`http://127.0.0.1:${port}/`)).json();
+  await until(async () => (await fetchCounts()).ready === options.count, 'all have subscribed', 120_000);
+  let expectedFrames = 0;
   return {
-    hears: async (frames, work) => {
+    waitForFrames: async (frames, work) => {
       await work();
-      heard += frames;
+      expectedFrames += frames;
       const last = await until(
         async () => {
-          const counts = await ask();
-          return counts.frames >= heard ? counts : null;
+          const counts = await fetchCounts();
+          return counts.frames >= expectedFrames ? counts : null;
         },
         'all have been told',
         60_000,
       );
-      if (last.frames !== heard) throw new Error(`${last.frames} frames, and not ${heard}`);
+      if (last.frames !== expectedFrames) throw new Error(`${last.frames} frames, and not ${expectedFrames}`);
       return last.sample;
     },
   };

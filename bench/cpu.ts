@@ -1,8 +1,8 @@
-// What a running process has used, from the kernel's books.
+// Reads the CPU and memory usage of a running process from /proc.
 import { readdirSync, readFileSync } from 'node:fs';
 
-/** The tasks of a process that is gone meanwhile count nothing. */
-const readOrNothing = (path: string): string => {
+/** A thread that has exited in the meantime counts as zero. */
+const readFileOrEmpty = (path: string): string => {
   try {
     return readFileSync(path, 'utf8');
   } catch {
@@ -11,25 +11,29 @@ const readOrNothing = (path: string): string => {
 };
 
 /**
- * CPU time that the threads of a process have used so far, in milliseconds, to the nanosecond. Node's threads live as
- * long as their process; one that ended would be missing.
- * @throws Error when there is no such process.
+ * Returns the CPU time that the threads of a process have used so far, in milliseconds with nanosecond
+ * precision. Threads that have exited are not counted, but Node's threads live as long as their process.
+ * @throws Error if the process does not exist.
  */
-export const cpuMs = (pid: number): number =>
+export const readCpuMs = (pid: number): number =>
   readdirSync(`/proc/${pid}/task`)
-    .map((task) => Number(readOrNothing(`/proc/${pid}/task/${task}/schedstat`).split(' ', 1)[0]))
+    .map((task) => Number(readFileOrEmpty(`/proc/${pid}/task/${task}/schedstat`).split(' ', 1)[0]))
     .reduce((sum, ns) => sum + ns / 1e6, 0);
 
-/** What the process has in memory now, in kB. `pssKb` shares out what several processes have in common. */
-export const memoryOf = (pid: number): { rssKb: number; pssKb: number } => {
+/**
+ * Returns the current memory usage of a process in kB. `pssKb` divides shared memory among the processes that
+ * use it.
+ */
+export const readMemoryUsage = (pid: number): { rssKb: number; pssKb: number } => {
   const text = readFileSync(`/proc/${pid}/smaps_rollup`, 'utf8');
-  const field = (name: string): number => Number(new RegExp(`^${name}:\\s+(\\d+) kB`, 'm').exec(text)?.[1]);
-  return { rssKb: field('Rss'), pssKb: field('Pss') };
+  const readField = (name: string): number =>
+    Number(new RegExp(`^${name}:\\s+(\\d+) kB`, 'm').exec(text)?.[1]);
+  return { rssKb: readField('Rss'), pssKb: readField('Pss') };
 };
 
-/** Runs `work` and gives the CPU time that the process used meanwhile, in milliseconds. */
-export const cpuMsDuring = async (pid: number, work: () => Promise<void>): Promise<number> => {
-  const before = cpuMs(pid);
+/** Runs `work` and returns the CPU time that the process used in the meantime, in milliseconds. */
+export const measureCpuMs = async (pid: number, work: () => Promise<void>): Promise<number> => {
+  const before = readCpuMs(pid);
   await work();
-  return cpuMs(pid) - before;
+  return readCpuMs(pid) - before;
 };

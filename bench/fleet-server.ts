@@ -1,28 +1,34 @@
-// The built server with a fleet of hosts that are enrolled, and the process that plays their agents.
+// Starts the built server with a fleet of enrolled hosts, and a process that simulates their agents.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type ServerProcess, startServer } from '../lab/processes.ts';
 import { type FleetHostText, fleetTextOf, seedFleet } from '../test/support/fleet.ts';
-import type { Context } from './measure.ts';
+import type { MeasureContext } from './measure.ts';
 import { type Peer, startPeer } from './peer.ts';
 
-/** Tells the process of a fleet what to do. @throws Error with what it says when it could not. */
-export const tellFleet = async <Answer = null>({ port }: Peer, what: 'dial' | 'cut'): Promise<Answer> => {
-  const answer = await fetch(`http://127.0.0.1:${port}/${what}`, { method: 'POST' });
-  const text = await answer.text();
-  if (answer.status !== 200) throw new Error(`${what}: ${text}`);
+/**
+ * Sends a command to the fleet process.
+ * @throws Error with the response text if the command fails.
+ */
+export const sendFleetCommand = async <Result = null>(
+  { port }: Peer,
+  command: 'dial' | 'cut',
+): Promise<Result> => {
+  const response = await fetch(`http://127.0.0.1:${port}/${command}`, { method: 'POST' });
+  const text = await response.text();
+  if (response.status !== 200) throw new Error(`${command}: ${text}`);
   return JSON.parse(text);
 };
 
-/** Over TCP, as agents dial; none of them is connected yet. */
+/** The fleet uses TCP, like real agents. No agent is connected yet when this returns. */
 export const startFleetServer = async (
-  context: Context,
+  context: MeasureContext,
   count: number,
 ): Promise<{ server: ServerProcess; fleet: Peer; hosts: readonly FleetHostText[] }> => {
   const dir = await context.own(
     async () => mkdtempSync(join(tmpdir(), 'skep-fleet-')),
-    (made) => rmSync(made, { recursive: true, force: true }),
+    (path) => rmSync(path, { recursive: true, force: true }),
   );
   const server = await context.own(
     () => startServer({ dir }),

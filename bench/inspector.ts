@@ -1,13 +1,14 @@
-// Node's inspector over loopback: collects garbage and evaluates an expression in a running process.
+// Connects to Node's inspector over loopback to collect garbage and evaluate expressions in a running
+// process.
 import { readFileSync } from 'node:fs';
 import WebSocket from 'ws';
 import { until } from '../test/support/until.ts';
 
-/** The environment of a process that is to be looked into. */
-export const inspected = { NODE_OPTIONS: '--inspect=127.0.0.1:0' };
+/** The environment variables that enable the inspector in a process. */
+export const inspectorEnv = { NODE_OPTIONS: '--inspect=127.0.0.1:0' };
 
-/** Node prints where its inspector listens; the product has no door for this. */
-const inspectorOf = (logPath: string): Promise<string> =>
+/** Reads the inspector's URL from Node's output, because Skep has no API that exposes it. */
+const waitForInspectorUrl = (logPath: string): Promise<string> =>
   until(
     () =>
       readFileSync(logPath, 'utf8')
@@ -18,38 +19,38 @@ const inspectorOf = (logPath: string): Promise<string> =>
 
 export type Inspector = {
   collectGarbage(): Promise<void>;
-  /** The value of an expression, which must be JSON. */
+  /** Evaluates an expression whose value can be serialized as JSON. */
   evaluate<T>(expression: string): Promise<T>;
   close(): void;
 };
 
-/** @param logPath what a process prints that was started with {@link inspected}. */
+/** @param logPath the log of a process that was started with {@link inspectorEnv}. */
 export const connectInspector = async (logPath: string): Promise<Inspector> => {
-  const socket = new WebSocket(await inspectorOf(logPath), { perMessageDeflate: false });
-  const waiting = new Map<number, (message: { result?: any; error?: unknown }) => void>();
-  let count = 0;
+  const socket = new WebSocket(await waitForInspectorUrl(logPath), { perMessageDeflate: false });
+  const pendingRequests = new Map<number, (message: { result?: any; error?: unknown }) => void>();
+  let lastId = 0;
   await new Promise<void>((resolve, reject) => socket.once('open', resolve).once('error', reject));
   socket.on('message', (data) => {
     const message = JSON.parse(String(data));
-    waiting.get(message.id)?.(message);
-    waiting.delete(message.id);
+    pendingRequests.get(message.id)?.(message);
+    pendingRequests.delete(message.id);
   });
-  const ask = (method: string, params: object = {}): Promise<any> =>
+  const request = (method: string, params: object = {}): Promise<any> =>
     new Promise((resolve, reject) => {
-      count += 1;
-      waiting.set(count, ({ result, error }) =>
+      lastId += 1;
+      pendingRequests.set(lastId, ({ result, error }) =>
         error ? reject(new Error(JSON.stringify(error))) : resolve(result),
       );
-      socket.send(JSON.stringify({ id: count, method, params }));
+      socket.send(JSON.stringify({ id: lastId, method, params }));
     });
   return {
     collectGarbage: async () => {
-      // Twice: what the first one's finalizers let go is gone after the second.
-      await ask('HeapProfiler.collectGarbage');
-      await ask('HeapProfiler.collectGarbage');
+      // The second collection frees what the finalizers of the first one released.
+      await request('HeapProfiler.collectGarbage');
+      await request('HeapProfiler.collectGarbage');
     },
     evaluate: async (expression) => {
-      const { result } = await ask('Runtime.evaluate', {
+      const { result } = await request('Runtime.evaluate', {
         expression: `JSON.stringify(${expression})`,
         returnByValue: true,
       });

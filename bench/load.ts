@@ -1,21 +1,26 @@
-// Load over HTTP: a number of connections that ask one thing after the other.
+// Generates HTTP load over several connections, each of which sends one request at a time.
 import { Agent, request } from 'node:http';
 
-/** A POST that is sent again and again; `body` may be another one each time. */
-export type Shot = { url: string; body: string | (() => string); headers?: Readonly<Record<string, string>> };
+/** A POST request that is sent repeatedly. If `body` is a function, it is called for each request. */
+export type LoadRequest = {
+  url: string;
+  body: string | (() => string);
+  headers?: Readonly<Record<string, string>>;
+};
 
 /**
- * Sends `count` requests over `connections` kept connections, each of which waits for its answer before the next.
- * @returns how long each took, in ms, in the order of their ends.
- * @throws Error at an answer other than 200, or one that `accepts` refuses.
+ * Sends `count` requests over `connections` keep-alive connections. Each connection waits for a response
+ * before it sends its next request.
+ * @returns the duration of each request in ms, in order of completion.
+ * @throws Error if a status is not 200 or `isValidResponse` rejects a body.
  */
-export const load = async (
-  { url, body, headers = {} }: Shot,
+export const runLoad = async (
+  { url, body, headers = {} }: LoadRequest,
   {
     count,
     connections,
-    accepts = () => true,
-  }: { count: number; connections: number; accepts?: (body: string) => boolean },
+    isValidResponse = () => true,
+  }: { count: number; connections: number; isValidResponse?: (body: string) => boolean },
 ): Promise<number[]> => {
   const agent = new Agent({ keepAlive: true, maxSockets: connections });
   const options = {
@@ -27,38 +32,38 @@ export const load = async (
       ...headers,
     },
   };
-  const once = (): Promise<void> =>
+  const sendRequest = (): Promise<void> =>
     new Promise((resolve, reject) => {
       const text = typeof body === 'string' ? body : body();
-      const sized = {
+      const requestOptions = {
         ...options,
         headers: { ...options.headers, 'content-length': Buffer.byteLength(text) },
       };
-      request(url, sized, (response) => {
-        const parts: Buffer[] = [];
-        response.on('data', (part: Buffer) => parts.push(part)).once('error', reject);
+      request(url, requestOptions, (response) => {
+        const chunks: Buffer[] = [];
+        response.on('data', (chunk: Buffer) => chunks.push(chunk)).once('error', reject);
         response.once('end', () => {
-          const answer = Buffer.concat(parts).toString();
-          if (response.statusCode === 200 && accepts(answer)) resolve();
-          else reject(new Error(`${url}: ${response.statusCode} ${answer.slice(0, 300)}`));
+          const responseBody = Buffer.concat(chunks).toString();
+          if (response.statusCode === 200 && isValidResponse(responseBody)) resolve();
+          else reject(new Error(`${url}: ${response.statusCode} ${responseBody.slice(0, 300)}`));
         });
       })
         .once('error', reject)
         .end(text);
     });
-  const tookMs: number[] = [];
-  let begun = 0;
-  const connection = async (): Promise<void> => {
-    while (begun < count) {
-      begun += 1;
-      const began = performance.now();
-      await once();
-      tookMs.push(performance.now() - began);
+  const durationsMs: number[] = [];
+  let startedCount = 0;
+  const runConnection = async (): Promise<void> => {
+    while (startedCount < count) {
+      startedCount += 1;
+      const startedAt = performance.now();
+      await sendRequest();
+      durationsMs.push(performance.now() - startedAt);
     }
   };
   try {
-    await Promise.all(Array.from({ length: connections }, connection));
-    return tookMs;
+    await Promise.all(Array.from({ length: connections }, runConnection));
+    return durationsMs;
   } finally {
     agent.destroy();
   }

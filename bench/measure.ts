@@ -1,52 +1,63 @@
-// What a measure is. One is a file of bench/measures/, listed in bench/measures.ts.
+// Defines the types of a measure (a benchmark). Each measure is a file in bench/measures/ and is listed in
+// bench/measures.ts.
 
-/** One round: the same work on both sides, shortly after each other, in the row's unit. */
+/**
+ * The result of one round, in the row's unit. Skep (`ours`) and the reference do the same work in close
+ * succession.
+ */
 export type Sample = {
   ours: number;
-  /** What it is compared with; with `compare: 'ours'` it is only shown, and 0 where there is nothing. */
+  /** The baseline. With `compare: 'ours'` it is only displayed, and is 0 if there is none. */
   reference: number;
 };
 
-/** One line of the results. */
-export type Row = {
-  /** Unique, in camelCase: what `--only` takes. */
+/** One row of the results table. */
+export type MeasureRow = {
+  /** A unique camelCase id, as accepted by `--only`. */
   id: string;
-  /** What is compared with what, in one line of at most 120 characters, for a reader who knows Skep. */
+  /** Describes the comparison in one line of at most 120 characters, for a reader who knows Skep. */
   what: string;
-  /** Of `ours` and `reference`: `µs CPU/request`, `ms`, `kB`, … */
+  /** The unit of `ours` and `reference`, such as `µs CPU/request`, `ms` or `kB`. */
   unit: string;
   /**
-   * What is held against the goal.
-   * - `ratio`: ours ÷ reference. «At least 4 times less» is a goal of 0.25.
+   * The value that is checked against the goal.
+   * - `ratio`: ours ÷ reference. "At least 4 times less" is a goal of 0.25.
    * - `difference`: ours − reference.
    * - `ours`: ours alone.
    */
   compare: 'ratio' | 'difference' | 'ours';
-  /** The most that it may be. */
+  /** The maximum allowed value. */
   goal: number;
-  /** Shown in one line with the row before it, in the table of bench/README.md. */
+  /** Displays this row on the same line as the previous one in the table of bench/README.md. */
   isInSameLine?: true;
 };
 
-/** What a measure is given. */
-export type Context = {
-  /** How many samples each row wants; 1 when `short`. */
+/** The settings and helpers that a measure receives. */
+export type MeasureContext = {
+  /** The number of samples to take for each row. It is 1 if `short` is set. */
   rounds: number;
-  /** Only to see that it runs: the smallest sizes that still take every path, a few seconds in all. Nothing is judged. */
+  /**
+   * Requests a smoke test: the smallest sizes that still cover every code path, a few seconds in total. Goals
+   * are not checked.
+   */
   short: boolean;
   log(line: string): void;
-  /** Ends the thing when the measure has ended, however it ended; the newest first. */
-  own<T>(start: () => Promise<T>, end: (thing: T) => Promise<void> | void): Promise<T>;
+  /**
+   * Starts a resource and disposes of it when the measure ends, even if it fails. Resources are disposed of
+   * in reverse order.
+   */
+  own<T>(start: () => Promise<T>, dispose: (resource: T) => Promise<void> | void): Promise<T>;
 };
 
-/** A setup with what is measured on it: usually one row, several when they share it. */
+/** A benchmark setup and the rows that are measured on it. Most setups have a single row. */
 export type Measure = {
-  rows: readonly Row[];
-  /** The most rounds, for one that would otherwise take more than a minute. */
-  mostRounds?: number;
+  rows: readonly MeasureRow[];
+  /** Limits the rounds of a measure that would otherwise take more than a minute. */
+  maxRounds?: number;
   /**
-   * Runs it. @returns the samples by row id, one a round.
-   * @throws Error when it could not be measured: reported, and the other measures go on.
+   * Runs the measure.
+   * @returns the samples by row id, one per round.
+   * @throws Error if the measurement fails. The error is reported and the other measures still run.
    */
-  run(context: Context): Promise<Readonly<Record<string, readonly Sample[]>>>;
+  run(context: MeasureContext): Promise<Readonly<Record<string, readonly Sample[]>>>;
 };

@@ -1,4 +1,4 @@
-// All measures: one import and one line each.
+// Lists all measures. Each has one import and one entry.
 import type { Measure } from './measure.ts';
 import { agentTraffic } from './measures/agent-traffic.ts';
 import { agentUsage } from './measures/agent-usage.ts';
@@ -16,7 +16,7 @@ import { stackLimits } from './measures/stack-limits.ts';
 import { storm } from './measures/storm.ts';
 
 export const measures: readonly Measure[] = [
-  // One a line, so that two that are added side by side merge.
+  // Keep one entry per line, so that concurrent additions merge cleanly.
   agentTraffic,
   agentUsage,
   engineToSubscriber,

@@ -1,25 +1,26 @@
-// The other side of a comparison: a program of bench/peers/ in a process of its own.
+// Starts a peer: a program in bench/peers/ that runs in its own process as the other side of a comparison.
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
-import type { Context } from './measure.ts';
+import type { MeasureContext } from './measure.ts';
 
-const endWithParent = new URL('../lab/end-with-parent.mjs', import.meta.url).href;
+const exitWithParentUrl = new URL('../lab/end-with-parent.mjs', import.meta.url).href;
 
-/** A peer that runs. */
+/** A running peer. */
 export type Peer = { pid: number; port: number };
 
 /**
- * Starts `bench/peers/<name>.ts`, which is ended with the measure.
- * @param input what it gets as JSON on its standard input (./peers/begin.ts reads it and says the port).
- * @throws Error when it ends before it has said where it listens.
+ * Starts `bench/peers/<name>.ts`, which is killed when the measure ends.
+ * @param input sent as JSON to the peer's standard input. The peer reads it with `readInput` and prints its
+ * port.
+ * @throws Error if the peer exits before it has printed its port.
  */
-export const startPeer = (context: Context, name: string, input: unknown): Promise<Peer> =>
+export const startPeer = (context: MeasureContext, name: string, input: unknown): Promise<Peer> =>
   context.own(
     () =>
       new Promise<Peer>((resolve, reject) => {
         const program = fileURLToPath(new URL(`./peers/${name}.ts`, import.meta.url));
-        const child = spawn(process.execPath, ['--import', endWithParent, '--import', 'tsx', program], {
+        const child = spawn(process.execPath, ['--import', exitWithParentUrl, '--import', 'tsx', program], {
           stdio: ['pipe', 'pipe', 'inherit'],
         });
         child.once('error', reject);

@@ -1,9 +1,9 @@
-// How results are shown: a table for a terminal, and one for bench/README.md.
+// Formats benchmark results as a table for the terminal or for bench/README.md.
 import { printTable } from '../lab/print-table.ts';
-import type { Result } from './rounds.ts';
+import type { RowResult } from './rounds.ts';
 
-/** Three digits, and no more places than they need: 1,234 · 56.7 · 0.123. */
-const digits = (value: number): string =>
+/** Rounds to three significant digits, but keeps all integer digits: 1,234 · 56.7 · 0.123. */
+const formatNumber = (value: number): string =>
   value.toLocaleString(
     'en',
     Math.abs(value) >= 100 ? { maximumFractionDigits: 0 } : { maximumSignificantDigits: 3 },
@@ -11,47 +11,46 @@ const digits = (value: number): string =>
 
 const signs = { ratio: '×', difference: '+', ours: '' } as const;
 
-const cells = ({ id, what, ours, reference, ratio, spread, goal, holds, unit, compare }: Result) => {
+const toCells = ({ id, what, ours, reference, ratio, spread, goal, holds, unit, compare }: RowResult) => {
   const compared = { ratio, difference: ours - reference, ours }[compare];
-  const show = (value: number) => (compare === 'ratio' ? `${digits(value)} ×` : digits(value));
+  const formatValue = (value: number) =>
+    compare === 'ratio' ? `${formatNumber(value)} ×` : formatNumber(value);
   return {
     id,
     what,
-    ours: `${digits(ours)} ${unit}`,
-    reference: compare === 'ours' && reference === 0 ? '' : digits(reference),
-    compared: `${compare === 'difference' ? signs.difference : ''}${show(compared)}`,
-    spread: `${digits(spread[0])} – ${digits(spread[1])}`,
-    goal: `≤ ${show(goal)}`,
+    ours: `${formatNumber(ours)} ${unit}`,
+    reference: compare === 'ours' && reference === 0 ? '' : formatNumber(reference),
+    compared: `${compare === 'difference' ? signs.difference : ''}${formatValue(compared)}`,
+    spread: `${formatNumber(spread[0])} – ${formatNumber(spread[1])}`,
+    goal: `≤ ${formatValue(goal)}`,
     holds: holds ? 'yes' : 'no',
   };
 };
 
-/** For a terminal. */
-export const printResults = (results: readonly Result[], say: (line: string) => void): void =>
+export const printResults = (results: readonly RowResult[], print: (line: string) => void): void =>
   printTable(
     ['measure', 'ours', 'reference', 'compared', 'spread', 'goal', 'holds'],
     results
-      .map(cells)
+      .map(toCells)
       .map((row) => [row.id, row.ours, row.reference, row.compared, row.spread, row.goal, row.holds]),
-    say,
+    print,
   );
 
-/** Rows of one line. */
-const lines = (results: readonly Result[]): Result[][] => {
-  const all: Result[][] = [];
+/** Groups the results that share a line of the table. */
+const groupByLine = (results: readonly RowResult[]): RowResult[][] => {
+  const groups: RowResult[][] = [];
   for (const result of results)
-    if (result.isInSameLine) all.at(-1)?.push(result);
-    else all.push([result]);
-  return all;
+    if (result.isInSameLine) groups.at(-1)?.push(result);
+    else groups.push([result]);
+  return groups;
 };
 
-/** As Markdown. */
-export const markdownTable = (results: readonly Result[]): string =>
+export const formatMarkdownTable = (results: readonly RowResult[]): string =>
   [
     '| what | Skep | reference | compared | spread | goal | holds |',
     '| --- | --- | --- | --- | --- | --- | --- |',
-    ...lines(results).map((line) => {
-      const rows = line.map(cells);
+    ...groupByLine(results).map((line) => {
+      const rows = line.map(toCells);
       const columns = ['what', 'ours', 'reference', 'compared', 'spread', 'goal', 'holds'] as const;
       return `| ${columns.map((column) => rows.map((row) => row[column]).join('<br>')).join(' | ')} |`;
     }),

@@ -1,56 +1,62 @@
-// bench/results.json, and the table in bench/README.md that is made from it.
+// Reads and writes bench/results.json, and generates the table in bench/README.md from it.
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { fileURLToPath } from 'node:url';
-import { markdownTable } from './print.ts';
-import type { Result } from './rounds.ts';
+import { formatMarkdownTable } from './print.ts';
+import type { RowResult } from './rounds.ts';
 
-/** The newest figures. */
-export type Results = {
-  /** When they were measured last, ISO 8601. */
+/** The latest results, as stored in results.json. */
+export type BenchResults = {
+  /** The time of the last run, in ISO 8601. */
   at: string;
-  /** Version of Node.js. */
+  /** The Node.js version. */
   node: string;
-  /** How many processors there were. */
+  /** The number of processors. */
   cpus: number;
-  measures: readonly Result[];
+  measures: readonly RowResult[];
 };
 
-const file = fileURLToPath(new URL('./results.json', import.meta.url));
-const readme = fileURLToPath(new URL('./README.md', import.meta.url));
+const resultsPath = fileURLToPath(new URL('./results.json', import.meta.url));
+const readmePath = fileURLToPath(new URL('./README.md', import.meta.url));
 
-/** Null: nothing was measured yet. */
-export const readResults = (): Results | null =>
-  existsSync(file) ? JSON.parse(readFileSync(file, 'utf8')) : null;
+/** Returns null if nothing has been measured yet. */
+export const readResults = (): BenchResults | null =>
+  existsSync(resultsPath) ? JSON.parse(readFileSync(resultsPath, 'utf8')) : null;
 
 /**
- * Replaces the rows of the same id and keeps the others.
- * @param ids of all rows that there are, in their order: others are dropped.
+ * Replaces the stored rows that have the same id as a new result, and keeps the others.
+ * @param ids the ids of all existing rows, in order. Rows with other ids are dropped.
  */
-export const writeResults = (fresh: readonly Result[], ids: readonly string[]): Results => {
-  const all = new Map([...(readResults()?.measures ?? []), ...fresh].map((result) => [result.id, result]));
+export const writeResults = (newResults: readonly RowResult[], ids: readonly string[]): BenchResults => {
+  const resultsById = new Map(
+    [...(readResults()?.measures ?? []), ...newResults].map((result) => [result.id, result]),
+  );
   const results = {
     at: new Date().toISOString(),
     node: process.version,
     cpus: availableParallelism(),
-    measures: ids.flatMap((id) => all.get(id) ?? []),
+    measures: ids.flatMap((id) => resultsById.get(id) ?? []),
   };
-  writeFileSync(file, `${JSON.stringify(results, null, 2)}\n`);
+  writeFileSync(resultsPath, `${JSON.stringify(results, null, 2)}\n`);
   return results;
 };
 
-const between = /(<!-- bench: .*? -->\n).*?(<!-- bench end -->)/s;
+const tablePattern = /(<!-- bench: .*? -->\n).*?(<!-- bench end -->)/s;
 
-/** The text of bench/README.md with the table of these results. @throws Error: its markers are missing. */
-export const withTable = (text: string, { at, node, cpus, measures }: Results): string => {
-  if (!between.test(text)) throw new Error('bench/README.md has no markers for the table');
-  const when = `Measured ${at.slice(0, 10)}, Node ${node}, ${cpus} processors.`;
+/**
+ * Returns the text of bench/README.md with a table of these results.
+ * @throws Error if the table markers are missing.
+ */
+export const replaceResultsTable = (text: string, { at, node, cpus, measures }: BenchResults): string => {
+  if (!tablePattern.test(text)) throw new Error('bench/README.md has no markers for the table');
+  const caption = `Measured ${at.slice(0, 10)}, Node ${node}, ${cpus} processors.`;
   return text.replace(
-    between,
-    (_, begin: string, end: string) => `${begin}${when}\n\n${markdownTable(measures)}\n${end}`,
+    tablePattern,
+    (_, startMarker: string, endMarker: string) =>
+      `${startMarker}${caption}\n\n${formatMarkdownTable(measures)}\n${endMarker}`,
   );
 };
 
 /** Writes the table into bench/README.md. */
-export const updateReadme = (results: Results): void =>
-  writeFileSync(readme, withTable(readFileSync(readme, 'utf8'), results));
+export const updateReadme = (results: BenchResults): void =>
+  writeFileSync(readmePath, replaceResultsTable(readFileSync(readmePath, 'utf8'), results));

@@ -1,27 +1,29 @@
-// Rounds of two sides, interleaved, and what is made of their samples.
-import type { Row, Sample } from './measure.ts';
+// Runs the two sides of a comparison in interleaved rounds and summarizes their samples.
+import type { MeasureRow, Sample } from './measure.ts';
 
-/** A row with its figures, as results.json has it. */
-export type Result = {
+/** A row with its measured values, as stored in results.json. */
+export type RowResult = {
   id: string;
   what: string;
-  /** Medians over the rounds. */
+  /** `ours` and `reference` are medians over all rounds. */
   ours: number;
   reference: number;
-  /** Of the medians; 0 when there is no reference. */
+  /** The ratio of the medians, or 0 if there is no reference. */
   ratio: number;
-  /** The least and the most of what is held against the goal, over the rounds: how far to trust it. */
+  /**
+   * The minimum and maximum of the compared value over all rounds, which shows how reliable the result is.
+   */
   spread: readonly [number, number];
   rounds: number;
   goal: number;
   holds: boolean;
   unit: string;
-  compare: Row['compare'];
+  compare: MeasureRow['compare'];
   isInSameLine?: true;
 };
 
-/** Runs both sides in each round, and lets them take turns in who goes first: ours, theirs, theirs, ours, … */
-export const alternate = async <Ours, Reference>(
+/** Runs both sides in each round and alternates which one goes first: ours, reference, reference, ours, … */
+export const runAlternating = async <Ours, Reference>(
   rounds: number,
   { ours, reference }: { ours: () => Promise<Ours>; reference: () => Promise<Reference> },
 ): Promise<{ ours: Ours; reference: Reference }[]> => {
@@ -38,7 +40,7 @@ export const alternate = async <Ours, Reference>(
   return samples;
 };
 
-/** @throws RangeError: there is nothing. */
+/** @throws RangeError if `values` is empty. */
 export const median = (values: readonly number[]): number => {
   const sorted = [...values].sort((a, b) => a - b);
   const [low, high] = [sorted[(sorted.length - 1) >> 1], sorted[sorted.length >> 1]];
@@ -46,28 +48,29 @@ export const median = (values: readonly number[]): number => {
   return (low + high) / 2;
 };
 
-const compared = ({ compare }: Row, { ours, reference }: Sample): number =>
+const getComparedValue = ({ compare }: MeasureRow, { ours, reference }: Sample): number =>
   ({ ratio: ours / reference, difference: ours - reference, ours })[compare];
 
-/** Four digits are more than any of this is exact. */
-const rounded = (value: number): number => (Number.isFinite(value) ? Number(value.toPrecision(4)) : 0);
+/** Four significant digits exceed the precision of any of these measurements. */
+const roundValue = (value: number): number => (Number.isFinite(value) ? Number(value.toPrecision(4)) : 0);
 
-/** @throws RangeError: no samples, or some that are not numbers. */
-export const summarise = (row: Row, samples: readonly Sample[]): Result => {
-  const each = samples.map((sample) => compared(row, sample));
-  if (!each.every(Number.isFinite)) throw new RangeError(`${row.id}: no numbers: ${JSON.stringify(samples)}`);
+/** @throws RangeError if there are no samples, or if a compared value is not finite. */
+export const summarizeSamples = (row: MeasureRow, samples: readonly Sample[]): RowResult => {
+  const comparedValues = samples.map((sample) => getComparedValue(row, sample));
+  if (!comparedValues.every(Number.isFinite))
+    throw new RangeError(`${row.id}: no numbers: ${JSON.stringify(samples)}`);
   const ours = median(samples.map((sample) => sample.ours));
   const reference = median(samples.map((sample) => sample.reference));
   return {
     id: row.id,
     what: row.what,
-    ours: rounded(ours),
-    reference: rounded(reference),
-    ratio: rounded(ours / reference),
-    spread: [rounded(Math.min(...each)), rounded(Math.max(...each))],
+    ours: roundValue(ours),
+    reference: roundValue(reference),
+    ratio: roundValue(ours / reference),
+    spread: [roundValue(Math.min(...comparedValues)), roundValue(Math.max(...comparedValues))],
     rounds: samples.length,
     goal: row.goal,
-    holds: compared(row, { ours, reference }) <= row.goal,
+    holds: getComparedValue(row, { ours, reference }) <= row.goal,
     unit: row.unit,
     compare: row.compare,
     ...(row.isInSameLine && { isInSameLine: true }),

@@ -1,24 +1,24 @@
-// The built server, started for a measure, with a cluster in its projection.
+// Starts the built server for a measure, with a cluster in its projection.
 import type { Ask } from '../lab/client.ts';
 import { callEngine } from '../lab/engines/engine-http.ts';
 import { type System, startSystem } from '../test/support/system.ts';
 import { until } from '../test/support/until.ts';
-import type { Context } from './measure.ts';
+import type { MeasureContext } from './measure.ts';
 
-/** A server with a cluster. */
+/** A running server with one cluster. */
 export type BenchServer = {
   pid: number;
   url: string;
   socketUrl: string;
   adminKey: string;
-  ask: Ask;
-  /** Id of its one cluster. */
+  request: Ask;
+  /** The id of the cluster. */
   cluster: string;
   system: System;
 };
 
-/** Joins machines as somebody does who has no Skep: they need no agent. */
-const joinByHand = async (system: System, count: number): Promise<void> => {
+/** Joins machines directly through the Docker API, so that they need no agent. */
+const joinWithoutAgents = async (system: System, count: number): Promise<void> => {
   const [manager] = system.machines.hosts;
   if (!manager) throw new Error('no host');
   const swarm = JSON.parse((await callEngine(manager.socketPath, { path: '/swarm' })).text);
@@ -29,19 +29,19 @@ const joinByHand = async (system: System, count: number): Promise<void> => {
   };
   for (let joined = 0; joined < count; joined += 1) {
     const { socketPath } = await system.machines.addHost();
-    const answer = await callEngine(socketPath, { method: 'POST', path: '/swarm/join', body });
-    if (answer.status !== 200) throw new Error(`join: ${answer.status} ${answer.text}`);
+    const response = await callEngine(socketPath, { method: 'POST', path: '/swarm/join', body });
+    if (response.status !== 200) throw new Error(`join: ${response.status} ${response.text}`);
   }
 };
 
 /**
- * Starts the built server with a fresh data folder and a cluster of so many nodes on the simulated engine, one of which
- * has an agent; all of it ends with the measure. Once the nodes are seen, the watcher reads again only every minute, so
- * that what is measured is what was asked for.
- * @param env more settings of the server.
+ * Starts the built server with an empty data folder and a simulated cluster of `nodes` nodes, one of which
+ * has an agent. Everything stops when the measure ends. Once the nodes have been observed, the watcher polls
+ * only once a minute, so that polling does not distort the measurement.
+ * @param env additional server settings.
  */
 export const startBenchServer = async (
-  context: Context,
+  context: MeasureContext,
   { nodes, env = {} }: { nodes: number; env?: NodeJS.ProcessEnv },
 ): Promise<BenchServer> => {
   const system = await context.own(
@@ -56,13 +56,13 @@ export const startBenchServer = async (
     (started) => started.stop(),
   );
   const cluster = await system.formSwarm();
-  await joinByHand(system, nodes - 1);
+  await joinWithoutAgents(system, nodes - 1);
   await until(
     async () => {
-      const { nodes: seen } = await system.ask('{ nodes { totalCount edges { node { hostname } } } }');
+      const { nodes: page } = await system.ask('{ nodes { totalCount edges { node { hostname } } } }');
       return (
-        seen.totalCount === nodes &&
-        seen.edges.every(({ node }: { node: { hostname: string } }) => node.hostname !== '')
+        page.totalCount === nodes &&
+        page.edges.every(({ node }: { node: { hostname: string } }) => node.hostname !== '')
       );
     },
     `the projection has ${nodes} nodes`,
@@ -74,7 +74,7 @@ export const startBenchServer = async (
     url: server.url,
     socketUrl: server.socketUrl,
     adminKey: server.adminKey,
-    ask,
+    request: ask,
     cluster,
     system,
   };

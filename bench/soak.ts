@@ -1,44 +1,49 @@
-// `npm run soak -- [--minutes 30] [--hosts 20] [--every 15]`: the built server under a mixed, bounded load for long; is its heap flat?
+// Implements `npm run soak -- [--minutes 30] [--hosts 20] [--every 15]`: runs the built server under a mixed,
+// bounded load for a long time and checks that its heap does not grow.
 import { createWriteStream, mkdirSync, writeFileSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { createLifetime } from '../lab/lifetime.ts';
 import { startSystem } from '../test/support/system.ts';
-import { connectInspector, inspected } from './inspector.ts';
+import { connectInspector, inspectorEnv } from './inspector.ts';
 import { createSoakLoad } from './soak/load.ts';
 import { type Sample, sampleOf } from './soak/sample.ts';
 import { slopeOf } from './soak/slope.ts';
 
-/** What the heap may grow by, in kB a minute, at the upper end of its 95 % confidence. Ten minutes can tell so much. */
+/**
+ * The limit for heap growth in kB per minute, at the upper end of the 95% confidence interval. A ten-minute
+ * run is enough to resolve this rate.
+ */
 const maxGrowthKbPerMinute = 100;
 
 const { values } = parseArgs({
   options: {
     minutes: { type: 'string', default: '30' },
     hosts: { type: 'string', default: '20' },
-    /** Seconds between two samples. */
+    /** The interval between samples, in seconds. */
     every: { type: 'string', default: '15' },
   },
 });
 const minutes = Number(values.minutes);
-const everyMs = Number(values.every) * 1_000;
-const say = (line: string): void => console.log(`soak: ${line}`);
-const folder = fileURLToPath(new URL('.data', import.meta.url));
-const life = createLifetime();
+const intervalMs = Number(values.every) * 1_000;
+const log = (line: string): void => console.log(`soak: ${line}`);
+const outputDir = fileURLToPath(new URL('.data', import.meta.url));
+const lifetime = createLifetime();
 
 const main = async (): Promise<void> => {
-  mkdirSync(folder, { recursive: true });
-  const system = await life.own(
+  mkdirSync(outputDir, { recursive: true });
+  const system = await lifetime.own(
     () =>
       startSystem({
         processes: 'all',
         isInStep: false,
         engines: { kind: 'simulated', version: '28.5', speed: 10 },
         hosts: Number(values.hosts),
-        env: { ...inspected, SKEP_LOG_LEVEL: 'info' },
-        // The second: the first is the manager, and the load stops and starts the last ones.
-        agentEnv: ({ index }) => (index === 2 ? inspected : {}),
+        env: { ...inspectorEnv, SKEP_LOG_LEVEL: 'info' },
+        // Inspect the second agent, because the first host is the manager and the load restarts the last
+        // ones.
+        agentEnv: ({ index }) => (index === 2 ? inspectorEnv : {}),
       }),
     (started) => started.stop(),
   );
@@ -46,27 +51,27 @@ const main = async (): Promise<void> => {
   const agent = system.members[1]?.agent;
   if (!agent) throw new Error('two hosts at least');
   const inspect = async (logPath: string) =>
-    life.own(
+    lifetime.own(
       () => connectInspector(logPath),
       (inspector) => inspector.close(),
     );
   const server = await inspect(system.server.logPath);
   const agentInspector = await inspect(agent.logPath);
   const load = createSoakLoad(system);
-  say('the load begins by filling what has a limit');
+  log('the load begins by filling what has a limit');
   await load.fill();
-  await life.own(
+  await lifetime.own(
     async () => load.begin(),
     () => load.end(),
   );
 
-  const began = performance.now();
-  const name = `${folder}/soak-${new Date().toISOString().replaceAll(':', '-').slice(0, 19)}`;
-  const csv = createWriteStream(`${name}.csv`);
+  const startedAt = performance.now();
+  const outputPath = `${outputDir}/soak-${new Date().toISOString().replaceAll(':', '-').slice(0, 19)}`;
+  const csv = createWriteStream(`${outputPath}.csv`);
   const samples: Sample[] = [];
-  const take = async (): Promise<void> => {
+  const recordSample = async (): Promise<void> => {
     const sample = await sampleOf({
-      minute: (performance.now() - began) / 60_000,
+      minute: (performance.now() - startedAt) / 60_000,
       server,
       agent: agentInspector,
       pid: system.server.pid(),
@@ -77,41 +82,43 @@ const main = async (): Promise<void> => {
     if (samples.length === 0) csv.write(`${Object.keys(sample).join(',')}\n`);
     csv.write(`${Object.values(sample).join(',')}\n`);
     samples.push(sample);
-    if (samples.length % 8 === 1) say(JSON.stringify(sample));
+    if (samples.length % 8 === 1) log(JSON.stringify(sample));
   };
-  while (performance.now() - began < minutes * 60_000) {
-    const next = performance.now() + everyMs;
-    await take();
-    await delay(Math.max(0, next - performance.now()));
+  while (performance.now() - startedAt < minutes * 60_000) {
+    const nextSampleAt = performance.now() + intervalMs;
+    await recordSample();
+    await delay(Math.max(0, nextSampleAt - performance.now()));
   }
-  await take();
+  await recordSample();
   csv.end();
 
-  const counted = samples.filter(({ minute }) => minute >= minutes / 3);
+  const steadySamples = samples.filter(({ minute }) => minute >= minutes / 3);
   const slopes = (['heapUsedKb', 'rssKb', 'agentHeapUsedKb', 'handles', 'fds'] as const).map((field) => ({
     field,
-    ...slopeOf(counted.map((sample) => ({ x: sample.minute, y: sample[field] }))),
+    ...slopeOf(steadySamples.map((sample) => ({ x: sample.minute, y: sample[field] }))),
   }));
   const heap = slopes.find(({ field }) => field === 'heapUsedKb');
   const agentHeap = slopes.find(({ field }) => field === 'agentHeapUsedKb');
-  const isFlat = [heap, agentHeap].every((of) => of && of.most < maxGrowthKbPerMinute);
+  const isFlat = [heap, agentHeap].every((growth) => growth && growth.most < maxGrowthKbPerMinute);
   for (const { field, slope, least, most } of slopes)
-    say(`${field}: ${slope.toFixed(1)} a minute, ${least.toFixed(1)} to ${most.toFixed(1)}`);
+    log(`${field}: ${slope.toFixed(1)} a minute, ${least.toFixed(1)} to ${most.toFixed(1)}`);
   writeFileSync(
-    `${name}.json`,
+    `${outputPath}.json`,
     `${JSON.stringify({ minutes, mostGrowthKbPerMinute: maxGrowthKbPerMinute, isFlat, slopes, counts: load.counts(), errors: load.errors(), samples }, null, 2)}\n`,
   );
-  say(`${isFlat ? 'flat' : 'NOT FLAT'}: at most ${maxGrowthKbPerMinute} kB a minute are borne; ${name}.csv`);
-  for (const [message, times] of load.errors()) say(`unexpected, ${times} times: ${message}`);
+  log(
+    `${isFlat ? 'flat' : 'NOT FLAT'}: at most ${maxGrowthKbPerMinute} kB a minute are borne; ${outputPath}.csv`,
+  );
+  for (const [message, count] of load.errors()) log(`unexpected, ${count} times: ${message}`);
   if (!isFlat) process.exitCode = 1;
 };
 
 for (const signal of ['SIGINT', 'SIGTERM'] as const)
-  process.once(signal, () => void life.end().finally(() => process.exit(1)));
+  process.once(signal, () => void lifetime.end().finally(() => process.exit(1)));
 
 main()
   .catch((error: unknown) => {
-    say(error instanceof Error ? (error.stack ?? error.message) : String(error));
+    log(error instanceof Error ? (error.stack ?? error.message) : String(error));
     process.exitCode = 1;
   })
-  .finally(() => life.end().finally(() => process.exit()));
+  .finally(() => lifetime.end().finally(() => process.exit()));

@@ -1,30 +1,37 @@
-// Three machines in one swarm, with agents: real engines where they can run, simulated ones otherwise, which is said.
+// Starts a swarm of three machines with agents, on real engines where they can run.
 import { Agent } from 'node:http';
 import Docker from 'dockerode';
 import { whyNoRealEngines } from '../lab/machines.ts';
 import { type System, startSystem } from '../test/support/system.ts';
-import type { Context } from './measure.ts';
+import type { MeasureContext } from './measure.ts';
 
 export type ThreeEngines = {
   system: System;
-  /** Ids of the three nodes; the first is the manager. */
+  /** The ids of the three nodes. The first is the manager. */
   nodes: readonly string[];
-  /** The manager's engine, as somebody calls it who has no Skep: dockerode on the unix socket, kept alive. */
+  /**
+   * A direct client of the manager's engine that bypasses Skep: dockerode on the Unix socket, with
+   * keep-alive.
+   */
   docker: Docker;
 };
 
-/** @throws Error where no real engines can run: times of simulated ones say nothing. With `short` they do to see it run. */
-export const startThreeEngines = async (context: Context): Promise<ThreeEngines> => {
-  const why = whyNoRealEngines();
-  if (why !== null && !context.short) throw new Error(`needs real engines: ${why}`);
-  if (why !== null) context.log(`on simulated engines: ${why}`);
+/**
+ * @throws Error if real engines cannot run, because timings of simulated engines are meaningless. A `short`
+ * run falls back to simulated engines and logs why.
+ */
+export const startThreeEngines = async (context: MeasureContext): Promise<ThreeEngines> => {
+  const unavailableReason = whyNoRealEngines();
+  if (unavailableReason !== null && !context.short)
+    throw new Error(`needs real engines: ${unavailableReason}`);
+  if (unavailableReason !== null) context.log(`on simulated engines: ${unavailableReason}`);
   const system = await context.own(
     () =>
       startSystem({
         processes: 'all',
         isInStep: false,
         engines:
-          why === null
+          unavailableReason === null
             ? { kind: 'real', version: '20.10' }
             : { kind: 'simulated', version: '20.10', speed: 50 },
         hosts: 3,
@@ -35,20 +42,28 @@ export const startThreeEngines = async (context: Context): Promise<ThreeEngines>
   const socketPath = system.members[0]?.host.socketPath ?? '';
   const agent = await context.own(
     async () => new Agent({ keepAlive: true }),
-    (made) => made.destroy(),
+    (httpAgent) => httpAgent.destroy(),
   );
-  // The types do not name `agent`, which dockerode hands on.
+  // dockerode passes `agent` through, but its types do not declare it.
   const options = { socketPath, agent };
   const docker = new Docker(options);
-  const listed = (await docker.listNodes()) as { ID: string; Spec: { Role: string } }[];
-  const nodes = listed.sort((a) => (a.Spec.Role === 'manager' ? -1 : 1)).map(({ ID }) => ID);
+  const engineNodes = (await docker.listNodes()) as { ID: string; Spec: { Role: string } }[];
+  const nodes = engineNodes.sort((a) => (a.Spec.Role === 'manager' ? -1 : 1)).map(({ ID }) => ID);
   return { system, nodes, docker };
 };
 
 type EngineNode = { Version: { Index: number }; Spec: { Labels: Record<string, string> } };
 
-/** Sets a label as any script does: reads the node, writes it with the version read, and once more when it was late. */
-export const setLabelBare = async (docker: Docker, id: string, key: string, value: string): Promise<void> => {
+/**
+ * Sets a label as a typical script would: reads the node, updates it with that version, and retries on a
+ * version conflict.
+ */
+export const setLabelWithDocker = async (
+  docker: Docker,
+  id: string,
+  key: string,
+  value: string,
+): Promise<void> => {
   const node = docker.getNode(id);
   for (;;) {
     const { Version, Spec } = (await node.inspect()) as EngineNode;

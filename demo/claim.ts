@@ -1,4 +1,4 @@
-// One demo a checkout: who runs it, and what a killed one left behind.
+// Allows one demo per checkout: records which process runs it, and cleans up after a demo that was killed.
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { z } from 'zod';
@@ -8,14 +8,14 @@ import { identifyProcess } from '../lab/engines/processes.ts';
 
 const claimSchema = z.object({
   pid: z.number(),
-  /** Null where the machine does not tell (it has no /proc). */
+  /** The start time of the process, or null on a system without /proc. */
   startedTicks: z.string().nullable(),
-  /** Outside the checkout, to be removed when the demo is no more. */
+  /** A folder outside the checkout that must be removed after the demo has ended. */
   folder: z.string().nullable(),
 });
 type Claim = z.infer<typeof claimSchema>;
 
-const read = (path: string): Claim | null => {
+const readClaim = (path: string): Claim | null => {
   try {
     return claimSchema.parse(JSON.parse(readFileSync(path, 'utf8')));
   } catch {
@@ -33,36 +33,37 @@ const isAlive = async ({ pid, startedTicks }: Claim): Promise<boolean> => {
   }
 };
 
-/** The right to run the demo of this checkout. */
+/** The lock on running the demo in this checkout. */
 export type DemoClaim = {
-  /** What was swept: the demo before was killed. */
-  swept: boolean;
-  /** Notes a folder outside the checkout that a next start removes if we are killed. */
-  note(folder: string): void;
+  /** True if the previous demo was killed and its leftovers were removed. */
+  removedLeftovers: boolean;
+  /** Records a folder outside the checkout, so that the next start removes it if this process is killed. */
+  registerFolder(folder: string): void;
   release(): void;
 };
 
 /**
- * Claims the checkout's demo, after sweeping what a killed one left: engines, namespaces, mounts, folders.
- * @param path of the claim's file
- * @throws Error when another demo runs here.
+ * Claims the demo of this checkout, after removing the engines, namespaces, mounts and folders that a killed
+ * demo left behind.
+ * @param path the path of the claim file.
+ * @throws Error if another demo is running in this checkout.
  */
 export const claimDemo = async (path: string): Promise<DemoClaim> => {
-  const before = read(path);
-  if (before && (await isAlive(before)))
-    throw new Error(`A demo of this checkout is already running (process ${before.pid}). Stop it first.`);
-  if (before?.folder) rmSync(before.folder, { recursive: true, force: true });
-  const labs =
+  const previous = readClaim(path);
+  if (previous && (await isAlive(previous)))
+    throw new Error(`A demo of this checkout is already running (process ${previous.pid}). Stop it first.`);
+  if (previous?.folder) rmSync(previous.folder, { recursive: true, force: true });
+  const removedLabs =
     process.platform === 'linux' && process.getuid?.() === 0 ? await sweep({ dir: labFolder() }) : [];
   rmSync(path, { force: true });
   mkdirSync(dirname(path), { recursive: true });
   const identity = await identifyProcess(process.pid);
   const claim: Claim = { pid: process.pid, startedTicks: identity?.startedTicks ?? null, folder: null };
-  // `wx`: of two that start at once, one is told so.
+  // With `wx`, one of two demos that start at the same time fails here.
   writeFileSync(path, JSON.stringify(claim), { flag: 'wx' });
   return {
-    swept: before !== null || labs.length > 0,
-    note: (folder) => writeFileSync(path, JSON.stringify({ ...claim, folder })),
+    removedLeftovers: previous !== null || removedLabs.length > 0,
+    registerFolder: (folder) => writeFileSync(path, JSON.stringify({ ...claim, folder })),
     release: () => rmSync(path, { force: true }),
   };
 };

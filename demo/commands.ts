@@ -1,14 +1,18 @@
-// Commands to paste into another terminal: `skep`, and the same API with curl.
+// Builds the commands that the user can paste into another terminal: `skep`, and calls of the same API with
+// curl.
 import { writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import type { DemoSystem } from './system.ts';
 
-/** For a shell, as one word. */
+/** Quotes a string so that a shell treats it as one word. */
 const quote = (word: string): string =>
   /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;
 
-/** @param keyFile demo.json: the key is read from it, so that it stands in no history of a shell. */
-const curl = (url: string, keyFile: string, document: string, accept: string | null): string => {
+/**
+ * @param keyFile the path of demo.json. The command reads the key from it, so that the key stays out of the
+ * shell history.
+ */
+const formatCurlCommand = (url: string, keyFile: string, document: string, accept: string | null): string => {
   const readKey = `node -p ${quote(`JSON.parse(require("fs").readFileSync(${JSON.stringify(keyFile)})).adminKey`)}`;
   return [
     accept === null ? 'curl -sS' : 'curl -sSN',
@@ -20,21 +24,21 @@ const curl = (url: string, keyFile: string, document: string, accept: string | n
   ].join(' ');
 };
 
-/** What can be pasted, with what each does. */
-export type DemoCommand = { what: string; command: string };
+/** A command to paste, with a description of what it does. */
+export type DemoCommand = { description: string; command: string };
 
 /**
- * Four commands that work as they are, as often as wanted.
- * @param cluster null: the demo is idle, no swarm was formed
- * @param cursor from where the subscription tells
+ * Returns four commands that work without editing and can be repeated.
+ * @param cluster null if the demo is idle and has not created a swarm.
+ * @param cursor the position at which the subscription starts.
  */
-export const demoCommands = (
+export const createDemoCommands = (
   { url, hosts }: DemoSystem,
   keyFile: string,
   cluster: string | null,
   cursor: string,
 ): DemoCommand[] => {
-  const text = JSON.stringify;
+  const literal = JSON.stringify;
   const [first] = hosts;
   const name = hosts.at(-1)?.machine.hostname ?? '';
   const documents =
@@ -43,11 +47,11 @@ export const demoCommands = (
           ['A query', '{ hosts { edges { node { id name status swarm { localState } } } } }'],
           [
             'A mutation: create a swarm',
-            `mutation { initCluster(input: { host: ${text(first?.id)}, advertiseAddr: ${text(first?.machine.address)}, reason: "pasted" }) { state failure { code message } } }`,
+            `mutation { initCluster(input: { host: ${literal(first?.id)}, advertiseAddr: ${literal(first?.machine.address)}, reason: "pasted" }) { state failure { code message } } }`,
           ],
           [
             'A subscription: shows past and new changes until Ctrl-C',
-            `subscription { hostChanged(after: ${text(cursor)}) { cursor kind name status changes { path new } } }`,
+            `subscription { hostChanged(after: ${literal(cursor)}) { cursor kind name status changes { path new } } }`,
           ],
         ]
       : [
@@ -57,30 +61,31 @@ export const demoCommands = (
           ],
           [
             'A mutation',
-            `mutation { updateNodeLabels(input: { cluster: ${text(cluster)}, nodes: [${text(name)}], set: [{ key: "pasted", value: "yes" }], reason: "pasted" }) { state failure { code message } } }`,
+            `mutation { updateNodeLabels(input: { cluster: ${literal(cluster)}, nodes: [${literal(name)}], set: [{ key: "pasted", value: "yes" }], reason: "pasted" }) { state failure { code message } } }`,
           ],
           [
             'A subscription: shows past and new changes until Ctrl-C',
-            `subscription { nodeChanged(after: ${text(cursor)}) { cursor kind node { hostname } changes { path old new } } }`,
+            `subscription { nodeChanged(after: ${literal(cursor)}) { cursor kind node { hostname } changes { path old new } } }`,
           ],
         ];
-  const link = [
+  const signInLinkExample = [
     'Create another sign-in link for the console',
     'mutation { createSignInLink(input: { reason: "pasted" }) { link expiresAt } }',
   ];
-  return [...documents, link].map(([what = '', document = ''], at) => ({
-    what,
-    command: curl(url, keyFile, document, at === 2 ? 'text/event-stream' : null),
+  return [...documents, signInLinkExample].map(([description = '', document = ''], index) => ({
+    description,
+    command: formatCurlCommand(url, keyFile, document, index === 2 ? 'text/event-stream' : null),
   }));
 };
 
-const program = resolve(import.meta.dirname, '../dist/skep.cjs');
+const cliPath = resolve(import.meta.dirname, '../dist/skep.cjs');
 
 /**
- * Writes a script that runs this checkout's `skep` against the demo, so that the user's own contexts stay as they are.
- * @param dir the demo's data
- * @param cluster the default cluster; with --keep, the server also knows those of earlier demos
- * @returns the command that makes it `skep` in a shell.
+ * Writes a script that runs this checkout's `skep` against the demo, so that the user's own contexts are not
+ * changed.
+ * @param dir the demo's data folder.
+ * @param cluster the default cluster. With --keep, the server also has the clusters of earlier demos.
+ * @returns the shell command that defines the script as the alias `skep`.
  */
 export const writeSkepScript = ({ url }: DemoSystem, dir: string, cluster: string | null): string => {
   const path = join(dir, 'skep.sh');
@@ -91,6 +96,6 @@ export const writeSkepScript = ({ url }: DemoSystem, dir: string, cluster: strin
   })
     .map(([name, value]) => `${name}=${quote(value)}`)
     .join(' ');
-  writeFileSync(path, `unset SKEP_KEY\n${settings} exec ${quote(process.execPath)} ${quote(program)} "$@"\n`);
+  writeFileSync(path, `unset SKEP_KEY\n${settings} exec ${quote(process.execPath)} ${quote(cliPath)} "$@"\n`);
   return `alias skep=${quote(`sh ${quote(path)}`)}`;
 };

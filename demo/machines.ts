@@ -1,4 +1,4 @@
-// The demo's machines: real engines where they can run, else simulated ones, and why.
+// Starts the demo's machines, with real engines where they can run and simulated ones otherwise.
 import { labFolder, ownPrefix } from '../lab/engines/lab.ts';
 import { prepareEngine, stableVersion } from '../lab/engines/packages.ts';
 import type { Lifetime } from '../lab/lifetime.ts';
@@ -9,19 +9,22 @@ import {
   toSimulatedVersion,
   whyNoRealEngines,
 } from '../lab/machines.ts';
-import { sayWhile } from './progress.ts';
+import { withProgress } from './progress.ts';
 
-const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
+const getErrorMessage = (error: unknown): string => (error instanceof Error ? error.message : String(error));
 
-/** Starts `count` machines that end with the lifetime; says which kind, and why not real ones. */
+/**
+ * Starts `count` machines that stop when the lifetime ends. Prints which kind of engine is used and, for
+ * simulated ones, why.
+ */
 export const startDemoMachines = async ({
   count,
   lifetime,
-  say,
+  print,
 }: {
   count: number;
   lifetime: Lifetime;
-  say: (line: string) => void;
+  print: (line: string) => void;
 }): Promise<Machines> => {
   const start = (engines: EngineKind): Promise<Machines> =>
     lifetime.own(
@@ -31,25 +34,28 @@ export const startDemoMachines = async ({
           count,
           prefix: ownPrefix('d'),
           hostnamePrefix: 'web-',
-          onProgress: say,
+          onProgress: print,
         }),
       (machines) => machines.down(),
     );
-  const simulated = (why: string): Promise<Machines> => {
-    say(`engines: SIMULATED, not real Docker Engines: ${why}`);
+  const startSimulated = (reason: string): Promise<Machines> => {
+    print(`engines: SIMULATED, not real Docker Engines: ${reason}`);
     return start({ kind: 'simulated', version: toSimulatedVersion(stableVersion) });
   };
-  const why = whyNoRealEngines();
-  if (why !== null) return simulated(why);
+  const reason = whyNoRealEngines();
+  if (reason !== null) return startSimulated(reason);
   try {
     await lifetime.own(
-      () => sayWhile(say, () => prepareEngine({ dir: labFolder(), version: stableVersion, onProgress: say })),
+      () =>
+        withProgress(print, () =>
+          prepareEngine({ dir: labFolder(), version: stableVersion, onProgress: print }),
+        ),
       () => undefined,
     );
-    say(`engines: ${count} REAL Docker Engines ${stableVersion}, each in its own namespaces …`);
+    print(`engines: ${count} REAL Docker Engines ${stableVersion}, each in its own namespaces …`);
     return await start({ kind: 'real', version: stableVersion });
   } catch (error) {
     if (lifetime.isEnding()) throw error;
-    return simulated(messageOf(error));
+    return startSimulated(getErrorMessage(error));
   }
 };

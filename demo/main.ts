@@ -1,53 +1,64 @@
-// `npm run demo`: three machines, a swarm formed and managed through the API, and all of it left running until Ctrl-C.
+// Implements `npm run demo`: starts three machines, creates and manages a swarm through the API, and leaves
+// everything running until Ctrl-C.
 import { renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join, relative, resolve } from 'node:path';
 import { createLifetime, type Lifetime } from '../lab/lifetime.ts';
 import { claimDemo } from './claim.ts';
-import { demoCommands, writeSkepScript } from './commands.ts';
-import { type DemoOptions, readOptions, usage } from './options.ts';
+import { createDemoCommands, writeSkepScript } from './commands.ts';
+import { type DemoOptions, parseDemoOptions, usage } from './options.ts';
 import { choosePort } from './port.ts';
-import { playScenario } from './scenario.ts';
+import { runScenario } from './scenario.ts';
 import { type DemoSystem, startDemoSystem } from './system.ts';
 
 const checkout = resolve(import.meta.dirname, '..');
-const data = resolve(process.env.SKEP_DEMO_DATA || join(checkout, 'data'));
-const demoJson = join(data, 'demo.json');
-const say = (line: string): void => console.log(line);
-const shown = (path: string): string => {
-  const short = relative(process.cwd(), path);
-  return short.startsWith('..') ? path : short;
+const dataDir = resolve(process.env.SKEP_DEMO_DATA || join(checkout, 'data'));
+const demoJsonPath = join(dataDir, 'demo.json');
+const print = (line: string): void => console.log(line);
+const toDisplayPath = (path: string): string => {
+  const relativePath = relative(process.cwd(), path);
+  return relativePath.startsWith('..') ? path : relativePath;
 };
 
-/** For scripts that go on from here. Whole at once: they wait for it to appear. */
+/**
+ * Writes demo.json for scripts that use the running demo. The write is atomic, because they wait for the file
+ * to appear.
+ */
 const writeDemoJson = ({ url, console, adminKey, engines, hosts }: DemoSystem): void => {
   const entries = hosts.map(({ id, machine }) => ({
     id,
     hostname: machine.hostname,
     dockerHost: `unix://${machine.socketPath}`,
   }));
-  const part = `${demoJson}.part`;
-  rmSync(part, { force: true });
-  writeFileSync(part, `${JSON.stringify({ url, console, adminKey, engines, hosts: entries }, null, 2)}\n`, {
-    mode: 0o600,
-  });
-  renameSync(part, demoJson);
+  const tempPath = `${demoJsonPath}.part`;
+  rmSync(tempPath, { force: true });
+  writeFileSync(
+    tempPath,
+    `${JSON.stringify({ url, console, adminKey, engines, hosts: entries }, null, 2)}\n`,
+    {
+      mode: 0o600,
+    },
+  );
+  renameSync(tempPath, demoJsonPath);
 };
 
-const invite = async (
+const printNextSteps = async (
   system: DemoSystem,
   dir: string,
   cluster: string | null,
   cursor: string,
 ): Promise<void> => {
-  const { createSignInLink } = await system.ask(
+  const { createSignInLink } = await system.request(
     'mutation { createSignInLink(input: { reason: "the demo invites" }) { link } }',
   );
-  const examples = join(dir, 'curl.txt');
-  const commands = demoCommands(system, demoJson, cluster, cursor);
-  writeFileSync(examples, commands.map(({ what, command }) => `# ${what}\n${command}\n`).join('\n'));
+  const examplesPath = join(dir, 'curl.txt');
+  const commands = createDemoCommands(system, demoJsonPath, cluster, cursor);
+  writeFileSync(
+    examplesPath,
+    commands.map(({ description, command }) => `# ${description}\n${command}\n`).join('\n'),
+  );
   const lines = [
     cluster === null ? 'Ready.' : '\nReady.',
-    `GraphiQL: ${system.url}; curl examples: ${shown(examples)}`,
+    `GraphiQL: ${system.url}; curl examples: ${toDisplayPath(examplesPath)}`,
     'Console (the link works once, for five minutes):',
     `  ${createSignInLink.link}`,
     cluster === null
@@ -56,53 +67,54 @@ const invite = async (
     `  ${writeSkepScript(system, dir, cluster)}`,
     cluster === null ? '  skep host ls' : '  skep problems',
   ];
-  // A script that waits for "Ready." gets the lines after it in the same write.
-  say(lines.join('\n'));
+  // A single write ensures that a script waiting for "Ready." also receives the lines that follow it.
+  print(lines.join('\n'));
 };
 
 const run = async (options: DemoOptions, lifetime: Lifetime): Promise<void> => {
   const claim = await lifetime.own(
-    () => claimDemo(join(data, 'demo.lock')),
+    () => claimDemo(join(dataDir, 'demo.lock')),
     ({ release }) => release(),
   );
-  if (claim.swept) say('removed leftovers of killed demos');
-  const dir = join(data, 'demo');
+  if (claim.removedLeftovers) print('removed leftovers of killed demos');
+  const dir = join(dataDir, 'demo');
   if (!options.keep) rmSync(dir, { recursive: true, force: true, maxRetries: 5 });
   await lifetime.own(
-    async () => rmSync(demoJson, { force: true }),
-    () => rmSync(demoJson, { force: true }),
+    async () => rmSync(demoJsonPath, { force: true }),
+    () => rmSync(demoJsonPath, { force: true }),
   );
-  const port = await choosePort(options.port, claim.swept ? 3_000 : 0, say);
+  const port = await choosePort(options.port, claim.removedLeftovers ? 3_000 : 0, print);
   const system = await startDemoSystem({
     dir,
     count: options.hosts,
     port,
     lifetime,
-    noteFolder: claim.note,
-    say,
+    registerFolder: claim.registerFolder,
+    print,
   });
   writeDemoJson(system);
-  say(`running until Ctrl-C; admin key: ${shown(demoJson)}; logs: ${shown(dir)}\n`);
-  const { eventCursor } = await system.ask('{ eventCursor }');
-  const cluster = options.idle ? null : await playScenario(system, say);
-  await invite(system, dir, cluster, eventCursor);
+  print(`running until Ctrl-C; admin key: ${toDisplayPath(demoJsonPath)}; logs: ${toDisplayPath(dir)}\n`);
+  const { eventCursor } = await system.request('{ eventCursor }');
+  const cluster = options.idle ? null : await runScenario(system, print);
+  await printNextSteps(system, dir, cluster, eventCursor);
 };
 
-/** Ends everything on the first signal, and just this process on the second. */
-const endOnSignals = (lifetime: Lifetime): void => {
-  let firstAt: number | null = null;
+/** Stops everything on the first signal, and exits immediately on the second. */
+const stopOnSignals = (lifetime: Lifetime): void => {
+  let firstSignalAt: number | null = null;
   const onSignal = (signal: NodeJS.Signals): void => {
-    // npm passes a terminal's Ctrl-C on once more: that one is not a second.
-    if (firstAt !== null && performance.now() - firstAt < 500) return;
-    if (firstAt !== null) {
-      say('forced: what is left of engines is removed at the next start');
+    // npm forwards the terminal's Ctrl-C, so it arrives twice. The duplicate must not count as a second
+    // signal.
+    if (firstSignalAt !== null && performance.now() - firstSignalAt < 500) return;
+    if (firstSignalAt !== null) {
+      print('forced: what is left of engines is removed at the next start');
       process.exit(1);
     }
-    firstAt = performance.now();
-    say('\nstopping agents, server and engines … (press Ctrl-C again to force)');
+    firstSignalAt = performance.now();
+    print('\nstopping agents, server and engines … (press Ctrl-C again to force)');
     lifetime.end().then(
       () => {
-        say('stopped');
+        print('stopped');
         process.exit(signal === 'SIGINT' ? 130 : 143);
       },
       (error: unknown) => {
@@ -112,19 +124,19 @@ const endOnSignals = (lifetime: Lifetime): void => {
     );
   };
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, onSignal);
-  // A reader that went away (`npm run demo | head`) is no reason to leave engines behind.
+  // A closed pipe (`npm run demo | head`) must not crash the demo and leave engines behind.
   process.stdout.on('error', () => undefined);
 };
 
 const main = async (): Promise<void> => {
-  const options = readOptions(process.argv.slice(2));
-  if (options.help) return say(usage);
+  const options = parseDemoOptions(process.argv.slice(2));
+  if (options.help) return print(usage);
   const lifetime = createLifetime();
-  endOnSignals(lifetime);
+  stopOnSignals(lifetime);
   try {
     await run(options, lifetime);
   } catch (error) {
-    // While all is ending, whatever was under way fails: the signal's handler has the word.
+    // Work in progress fails during shutdown. The signal handler reports the result and exits.
     if (lifetime.isEnding()) return;
     console.error(`demo: ${error instanceof Error ? error.message : String(error)}`);
     await lifetime.end();

@@ -1,4 +1,4 @@
-// What the demo can be told on the command line.
+// Parses the demo's command-line options.
 import { parseArgs } from 'node:util';
 
 export const usage = `npm run demo -- [options]: create and manage a demo swarm on this machine.
@@ -13,17 +13,17 @@ SKEP_ENGINES=simulated uses simulated engines even if real ones can run.
 SKEP_DEBIAN_MIRROR=URL downloads the engine from that Debian mirror.
 SKEP_DEMO_DATA=FOLDER stores the data and demo.json in FOLDER instead of data/.`;
 
-/** @property port null: 4000, or a free one. */
+/** A null `port` means 4000, or a free port if that is in use. */
 export type DemoOptions = { hosts: number; idle: boolean; port: number | null; keep: boolean; help: boolean };
 
-const wholeNumber = (name: string, text: string, least: number, most: number): number => {
+const parseInteger = (name: string, text: string, min: number, max: number): number => {
   const value = /^\d+$/.test(text) ? Number(text) : Number.NaN;
-  if (value >= least && value <= most) return value;
-  throw new Error(`--${name} must be a whole number from ${least} to ${most}, not '${text}'`);
+  if (value >= min && value <= max) return value;
+  throw new Error(`--${name} must be a whole number from ${min} to ${max}, not '${text}'`);
 };
 
-/** @throws Error with a sentence for the person at the keyboard. */
-export const readOptions = (args: readonly string[]): DemoOptions => {
+/** @throws Error with a message for the user if an option is invalid. */
+export const parseDemoOptions = (args: readonly string[]): DemoOptions => {
   const { values } = parseArgs({
     args: [...args],
     options: {
@@ -35,9 +35,9 @@ export const readOptions = (args: readonly string[]): DemoOptions => {
     },
   });
   return {
-    hosts: wholeNumber('hosts', values.hosts, 1, 50),
+    hosts: parseInteger('hosts', values.hosts, 1, 50),
     idle: values.idle,
-    port: values.port === undefined ? null : wholeNumber('port', values.port, 1, 65_535),
+    port: values.port === undefined ? null : parseInteger('port', values.port, 1, 65_535),
     keep: values.keep,
     help: values.help,
   };

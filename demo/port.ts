@@ -1,4 +1,4 @@
-// The port of the demo's server.
+// Chooses the port of the demo's server.
 import { createServer } from 'node:net';
 import { setTimeout as delay } from 'node:timers/promises';
 import { freePort } from '../lab/processes.ts';
@@ -10,22 +10,23 @@ const isFree = (port: number): Promise<boolean> =>
   });
 
 /**
- * The wanted port, or 4000; where that is taken a free one, which is said.
- * @param patienceMs how long a killed demo's server is given to end
+ * Returns the requested port, or 4000 by default. If that port is in use, prints a notice and returns a free
+ * one.
+ * @param timeoutMs how long to wait for the server of a killed demo to release the port.
  */
 export const choosePort = async (
-  wanted: number | null,
-  patienceMs: number,
-  say: (line: string) => void,
+  requestedPort: number | null,
+  timeoutMs: number,
+  print: (line: string) => void,
 ): Promise<number> => {
-  const port = wanted ?? 4_000;
-  const deadline = performance.now() + patienceMs;
+  const port = requestedPort ?? 4_000;
+  const deadline = performance.now() + timeoutMs;
   for (;;) {
     if (await isFree(port)) return port;
     if (performance.now() >= deadline) break;
     await delay(100);
   }
-  const other = await freePort();
-  say(`server: port ${port} is in use; using ${other}`);
-  return other;
+  const fallbackPort = await freePort();
+  print(`server: port ${port} is in use; using ${fallbackPort}`);
+  return fallbackPort;
 };

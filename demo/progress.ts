@@ -1,10 +1,10 @@
-// Progress for what takes long and says nothing meanwhile.
+// Prints progress for long tasks that have no output of their own.
 
-/** Runs `work`; every 15 seconds says that it goes on, and for how long it has. */
-export const sayWhile = async <T>(say: (line: string) => void, work: () => Promise<T>): Promise<T> => {
-  const began = performance.now();
+/** Runs `work` and prints the elapsed time every 15 seconds. */
+export const withProgress = async <T>(print: (line: string) => void, work: () => Promise<T>): Promise<T> => {
+  const startedAt = performance.now();
   const ticker = setInterval(
-    () => say(`  … still running, ${Math.round((performance.now() - began) / 1_000)} s`),
+    () => print(`  … still running, ${Math.round((performance.now() - startedAt) / 1_000)} s`),
     15_000,
   );
   try {

@@ -1,4 +1,4 @@
-// The demo's summary: the state of the cluster and of the audit log.
+// Prints the demo's summary: the state of the cluster and of the audit log.
 import type { Ask } from '../lab/client.ts';
 
 type Summary = {
@@ -6,13 +6,17 @@ type Summary = {
   verifyAudit: { ok: boolean; checked: number };
 };
 
-export const showSummary = async (ask: Ask, id: string, say: (line: string) => void): Promise<void> => {
-  const { cluster, verifyAudit } = await ask<Summary>(
+export const printSummary = async (
+  request: Ask,
+  id: string,
+  print: (line: string) => void,
+): Promise<void> => {
+  const { cluster, verifyAudit } = await request<Summary>(
     'query($id: ID!) { cluster(id: $id) { state quorum { managers tolerates } } verifyAudit { ok checked } }',
     { id },
   );
   const { managers, tolerates } = cluster.quorum;
-  say(`The cluster is ${cluster.state}; managers: ${managers}, ${tolerates} can fail.`);
-  const verdict = verifyAudit.ok ? 'none was changed' : 'THE LOG WAS CHANGED';
-  say(`The audit log has ${verifyAudit.checked} records; ${verdict}.`);
+  print(`The cluster is ${cluster.state}; managers: ${managers}, ${tolerates} can fail.`);
+  const auditResult = verifyAudit.ok ? 'none was changed' : 'THE LOG WAS CHANGED';
+  print(`The audit log has ${verifyAudit.checked} records; ${auditResult}.`);
 };

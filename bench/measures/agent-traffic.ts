@@ -1,14 +1,15 @@
-// What the agent of a manager writes while nothing changes: to the server, and the little that goes to engine and disk.
+// Measures how much a manager's agent writes while nothing changes. This is its traffic to the server, plus a
+// little to the engine and the disk.
 import { readFileSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Measure, Sample } from '../measure.ts';
 import { startBenchServer } from '../server.ts';
 
-const writtenBytes = (pid: number): number =>
+const readWrittenBytes = (pid: number): number =>
   Number(/^wchar: (\d+)$/m.exec(readFileSync(`/proc/${pid}/io`, 'utf8'))?.[1]);
 
 export const agentTraffic: Measure = {
-  mostRounds: 3,
+  maxRounds: 3,
   rows: [
     {
       id: 'agentTraffic',
@@ -21,16 +22,16 @@ export const agentTraffic: Measure = {
   run: async (context) => {
     const { system } = await startBenchServer(context, {
       nodes: context.short ? 10 : 1_000,
-      // The default.
+      // This is the default interval.
       env: { SKEP_WATCH_INTERVAL_MS: '2000' },
     });
     const pid = system.members[0]?.agent.pid() ?? 0;
     const samples: Sample[] = [];
     const seconds = context.short ? 1 : 10;
     for (let round = 0; round < context.rounds; round += 1) {
-      const before = writtenBytes(pid);
+      const before = readWrittenBytes(pid);
       await delay(1_000 * seconds);
-      samples.push({ ours: (writtenBytes(pid) - before) / 1_000 / seconds, reference: 0 });
+      samples.push({ ours: (readWrittenBytes(pid) - before) / 1_000 / seconds, reference: 0 });
     }
     return { agentTraffic: samples };
   },

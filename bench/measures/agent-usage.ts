@@ -1,4 +1,5 @@
-// What it costs the agent to tell how full its host is, with 20 running tasks, as often as while somebody looks.
+// Measures what it costs an agent to report the resource usage of its host and 20 running tasks, at the rate
+// used while a client is watching.
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -10,17 +11,17 @@ import { inactiveInfo, startEngineDouble } from '../../test/agent/fake-engine.ts
 import { startStandInServer } from '../../test/agent/fake-server.ts';
 import { createHostRoot, gib } from '../../test/server/features/usage/host-root.ts';
 import { until } from '../../test/support/until.ts';
-import { cpuMsDuring, memoryOf } from '../cpu.ts';
-import type { Context, Measure } from '../measure.ts';
-import { alternate } from '../rounds.ts';
+import { measureCpuMs, readMemoryUsage } from '../cpu.ts';
+import type { Measure, MeasureContext } from '../measure.ts';
+import { runAlternating } from '../rounds.ts';
 
-const built = fileURLToPath(new URL('../../dist/agent.cjs', import.meta.url));
-const containers = 20;
-const watchedMs = 2_000;
-/** Never again after the first time. */
-const never = 10 ** 9;
+const agentPath = fileURLToPath(new URL('../../dist/agent.cjs', import.meta.url));
+const containerCount = 20;
+const watchedIntervalMs = 2_000;
+/** An interval so long that only the first report is sent. */
+const neverMs = 10 ** 9;
 
-const run = async (context: Context) => {
+const run = async (context: MeasureContext) => {
   const dir = mkdtempSync(join(tmpdir(), 'skep-usage-'));
   const host = createHostRoot(2);
   await context.own(
@@ -37,7 +38,7 @@ const run = async (context: Context) => {
     () => startEngineDouble(join(dir, 'engine.sock')),
     (started) => started.close(),
   );
-  const ids = Array.from({ length: containers }, (_, index) => String(index).padStart(64, '0'));
+  const ids = Array.from({ length: containerCount }, (_, index) => String(index).padStart(64, '0'));
   for (const id of ids) host.container(id, { used: gib, cache: gib });
   engine.answers['GET /info'] = { body: { ...inactiveInfo, DockerRootDir: '/var/lib/docker' } };
   engine.answers['GET /containers/json'] = {
@@ -58,30 +59,35 @@ const run = async (context: Context) => {
     SKEP_AGENT_ENROLMENT: `skep_enr_e1.c2VjcmV0.${server.pin}`,
     SKEP_AGENT_HOST_ROOT: host.path,
   };
-  const lastMs = context.short ? 2_500 : 7_000;
-  const measure = async (everyMs: number): Promise<{ cpu: number; memory: number }> => {
-    server.mode.usageEveryMs = everyMs;
-    const before = server.heardOf('usage').length;
-    const agent: ChildProcess = spawn(process.execPath, [built], {
+  const durationMs = context.short ? 2_500 : 7_000;
+  const measure = async (intervalMs: number): Promise<{ cpu: number; memory: number }> => {
+    server.mode.usageEveryMs = intervalMs;
+    const previousReports = server.heardOf('usage').length;
+    const agent: ChildProcess = spawn(process.execPath, [agentPath], {
       env,
       stdio: ['ignore', 'ignore', 'inherit'],
     });
     try {
-      await until(() => server.heardOf('usage').length > before, 'the agent tells its usage', 20_000);
-      const told = server.heardOf('usage').at(-1)?.input.tasks;
-      if (!Array.isArray(told) || told.length !== containers) throw new Error('not all tasks were told');
+      await until(
+        () => server.heardOf('usage').length > previousReports,
+        'the agent tells its usage',
+        20_000,
+      );
+      const reportedTasks = server.heardOf('usage').at(-1)?.input.tasks;
+      if (!Array.isArray(reportedTasks) || reportedTasks.length !== containerCount)
+        throw new Error('not all tasks were told');
       const pid = agent.pid ?? 0;
-      const cpuMs = await cpuMsDuring(pid, () => delay(lastMs));
-      return { cpu: (cpuMs / lastMs) * 100, memory: memoryOf(pid).pssKb };
+      const cpuMs = await measureCpuMs(pid, () => delay(durationMs));
+      return { cpu: (cpuMs / durationMs) * 100, memory: readMemoryUsage(pid).pssKb };
     } finally {
-      const ended = once(agent, 'exit');
+      const exited = once(agent, 'exit');
       agent.kill('SIGKILL');
-      await ended;
+      await exited;
     }
   };
-  const samples = await alternate(context.rounds, {
-    ours: () => measure(watchedMs),
-    reference: () => measure(never),
+  const samples = await runAlternating(context.rounds, {
+    ours: () => measure(watchedIntervalMs),
+    reference: () => measure(neverMs),
   });
   const pick = (field: 'cpu' | 'memory') =>
     samples.map(({ ours, reference }) => ({ ours: ours[field], reference: reference[field] }));
@@ -89,7 +95,7 @@ const run = async (context: Context) => {
 };
 
 export const agentUsage: Measure = {
-  mostRounds: 3,
+  maxRounds: 3,
   rows: [
     {
       id: 'agentUsageCpu',

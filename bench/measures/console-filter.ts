@@ -1,29 +1,36 @@
-// Typing in the filter of a long list of the console, in a real browser: from the key to the painted rows.
+// Measures typing in the filter of a long console list in a real browser, from the key press to the painted
+// rows.
 import type { Page } from 'playwright-core';
 import { consoleOf, openBrowser, signIn, visit } from '../../test/support/browser.ts';
 import { callDocker } from '../../test/support/docker.ts';
 import { until } from '../../test/support/until.ts';
-import type { Measure, Row, Sample } from '../measure.ts';
+import type { Measure, MeasureRow, Sample } from '../measure.ts';
 import { startBenchServer } from '../server.ts';
 
-const row = (id: string, what: string): Row => ({ id, what, unit: 'ms', compare: 'difference', goal: 50 });
+const createRow = (id: string, what: string): MeasureRow => ({
+  id,
+  what,
+  unit: 'ms',
+  compare: 'difference',
+  goal: 50,
+});
 
-/** Milliseconds of two frames in which nothing happens. */
-const emptyFrames = (page: Page): Promise<number> =>
+/** Returns the duration of two idle frames, in milliseconds. */
+const measureIdleFrames = (page: Page): Promise<number> =>
   page.evaluate(async () => {
-    const began = performance.now();
+    const startedAt = performance.now();
     for (let frame = 0; frame < 2; frame += 1) await new Promise(requestAnimationFrame);
-    return performance.now() - began;
+    return performance.now() - startedAt;
   });
 
-/** Presses a key that changes how many rows there are. */
-const press = async (page: Page, key: string): Promise<{ ours: number; reference: number }> => {
-  const frames = await emptyFrames(page);
-  const shown = page.evaluate(async () => {
+/** Presses a key that changes the number of rows, and measures the time until they are painted. */
+const measureKeyPress = async (page: Page, key: string): Promise<{ ours: number; reference: number }> => {
+  const idleFramesMs = await measureIdleFrames(page);
+  const painted = page.evaluate(async () => {
     const status = document.querySelector('search [role=status]');
     if (!status) throw new Error('there is no filter');
-    let began = 0;
-    addEventListener('keydown', () => (began = performance.now()), { once: true, capture: true });
+    let startedAt = 0;
+    addEventListener('keydown', () => (startedAt = performance.now()), { once: true, capture: true });
     await new Promise<void>((resolve) => {
       new MutationObserver((_, observer) => {
         observer.disconnect();
@@ -31,41 +38,41 @@ const press = async (page: Page, key: string): Promise<{ ours: number; reference
       }).observe(status, { childList: true, characterData: true, subtree: true });
     });
     for (let frame = 0; frame < 2; frame += 1) await new Promise(requestAnimationFrame);
-    return performance.now() - began;
+    return performance.now() - startedAt;
   });
-  // The page listens before the key comes.
+  // This round trip ensures that the listener is installed before the key is pressed.
   await page.evaluate(() => null);
   await page.keyboard.press(key);
-  return { ours: await shown, reference: frames };
+  return { ours: await painted, reference: idleFramesMs };
 };
 
 export const consoleFilter: Measure = {
   rows: [
-    row(
+    createRow(
       'consoleServices',
       'A letter in the filter of 2,000 services, until the list is painted, against two empty frames',
     ),
-    { ...row('consoleNodes', 'of 1,000 nodes'), isInSameLine: true },
+    { ...createRow('consoleNodes', 'of 1,000 nodes'), isInSameLine: true },
   ],
   run: async (context) => {
     const [nodes, services] = context.short ? [12, 120] : [1_000, 2_000];
     const { system, cluster } = await startBenchServer(context, { nodes });
     const [manager] = system.machines.hosts;
     if (!manager) throw new Error('no host');
-    for (let made = 0; made < services; made += 1)
+    for (let index = 0; index < services; index += 1)
       await callDocker(manager, 'POST', '/services/create', {
-        Name: `service-${made}`,
-        Labels: { 'com.docker.stack.namespace': `stack-${made % 100}` },
-        TaskTemplate: { ContainerSpec: { Image: `bb:${made % 9}` } },
+        Name: `service-${index}`,
+        Labels: { 'com.docker.stack.namespace': `stack-${index % 100}` },
+        TaskTemplate: { ContainerSpec: { Image: `bb:${index % 9}` } },
         Mode: { Replicated: { Replicas: 0 } },
       });
     await until(
       async () => {
-        const { services: seen } = await system.ask(
+        const { services: connection } = await system.ask(
           'query($cluster: ID!) { services(cluster: $cluster, first: 1) { totalCount } }',
           { cluster },
         );
-        return seen?.totalCount === services;
+        return connection?.totalCount === services;
       },
       'all services are known',
       120_000,
@@ -74,13 +81,13 @@ export const consoleFilter: Measure = {
     const { page } = await visit(browser);
     await signIn(page, consoleOf(system), system.server.adminKey);
 
-    const measure = async (path: string, start: string) => {
+    const measure = async (path: string, initialText: string) => {
       await page.goto(new URL(path, consoleOf(system)).href);
       const field = page.locator('input[data-page-filter]');
-      await field.fill(start);
+      await field.fill(initialText);
       const samples: Sample[] = [];
       for (let round = 0; round < context.rounds; round += 1)
-        for (const key of ['1', 'Backspace']) samples.push(await press(page, key));
+        for (const key of ['1', 'Backspace']) samples.push(await measureKeyPress(page, key));
       return samples;
     };
     return {

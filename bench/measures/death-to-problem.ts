@@ -1,4 +1,4 @@
-// How long after a container's death its service is in the list of problems.
+// Measures the time from the death of a container until its service appears in the list of problems.
 import { createClient } from 'graphql-ws';
 import WebSocket from 'ws';
 import { callEngine } from '../../lab/engines/engine-http.ts';
@@ -7,11 +7,11 @@ import { until } from '../../test/support/until.ts';
 import type { Measure, Sample } from '../measure.ts';
 import { startThreeEngines } from '../three-engines.ts';
 
-type Told = { problemChanged: { kind: string; problem: { subject: { name: string } } } };
+type ProblemEvent = { problemChanged: { kind: string; problem: { subject: { name: string } } } };
 type Task = { NodeID: string; Status: { State: string; ContainerStatus?: { ContainerID: string } } };
 
 export const deathToProblem: Measure = {
-  mostRounds: 5,
+  maxRounds: 5,
   rows: [
     {
       id: 'deathToProblem',
@@ -26,7 +26,7 @@ export const deathToProblem: Measure = {
     for (const { host } of system.members) await host.importImage?.();
     const [manager] = system.machines.hosts;
     if (!manager) throw new Error('no host');
-    const heard = new Map<string, number>();
+    const reportedAtByService = new Map<string, number>();
     const client = await context.own(
       async () =>
         createClient({
@@ -34,14 +34,14 @@ export const deathToProblem: Measure = {
           webSocketImpl: WebSocket,
           connectionParams: { authorization: `Bearer ${system.server.adminKey}` },
         }),
-      (made) => made.dispose(),
+      (socketClient) => socketClient.dispose(),
     );
-    client.subscribe<Told>(
+    client.subscribe<ProblemEvent>(
       { query: 'subscription { problemChanged { kind problem { subject { name } } } }' },
       {
         next: ({ data }) => {
           if (data?.problemChanged.kind === 'ADDED')
-            heard.set(data.problemChanged.problem.subject.name, performance.now());
+            reportedAtByService.set(data.problemChanged.problem.subject.name, performance.now());
         },
         error: (error) => context.log(`the subscription ended: ${String(error)}`),
         complete: () => undefined,
@@ -49,15 +49,15 @@ export const deathToProblem: Measure = {
     );
     const nodes = (await docker.listNodes()) as { ID: string; Description: { Hostname: string } }[];
 
-    const once = async (name: string): Promise<Sample> => {
-      // Docker's own delay: a task that runs again at once is no problem.
+    const takeSample = async (name: string): Promise<Sample> => {
+      // Use Docker's default delay, because a task that restarts immediately is not reported as a problem.
       const template = { RestartPolicy: { Condition: 'any', Delay: 5e9 } };
       await createService(manager, { name, template, endpoint: { Mode: 'dnsrr' } });
       const task = await until(async () => {
         const tasks = (await docker.listTasks({ filters: { service: [name] } })) as Task[];
         return tasks.find(({ Status }) => Status.State === 'running');
       }, `${name} runs`);
-      // Skep knows it, too.
+      // Wait until Skep has also observed the running task.
       await until(async () => {
         const { clusters } = await system.ask('{ clusters { id } }');
         const { service } = await system.ask(
@@ -67,16 +67,16 @@ export const deathToProblem: Measure = {
         return service?.runningTasks === 1;
       }, `${name} is known`);
       const hostname = nodes.find(({ ID }) => ID === task.NodeID)?.Description.Hostname;
-      const host = system.machines.hosts.find((each) => each.hostname === hostname);
+      const host = system.machines.hosts.find((candidate) => candidate.hostname === hostname);
       const path = `/containers/${task.Status.ContainerStatus?.ContainerID}/kill`;
-      const began = performance.now();
+      const startedAt = performance.now();
       await callEngine(host?.socketPath ?? '', { method: 'POST', path });
-      const at = await until(() => heard.get(name), `${name} is a problem`, 20_000);
+      const reportedAt = await until(() => reportedAtByService.get(name), `${name} is a problem`, 20_000);
       await docker.getService(name).remove();
-      return { ours: at - began, reference: 0 };
+      return { ours: reportedAt - startedAt, reference: 0 };
     };
     const samples: Sample[] = [];
-    for (let round = 0; round < context.rounds; round += 1) samples.push(await once(`dies-${round}`));
+    for (let round = 0; round < context.rounds; round += 1) samples.push(await takeSample(`dies-${round}`));
     return { deathToProblem: samples };
   },
 };

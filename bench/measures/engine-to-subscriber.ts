@@ -1,22 +1,23 @@
-// How long after a write to the engine a subscriber hears of it, against a subscriber of the engine's own events.
+// Measures the time from a write to the engine until a GraphQL subscriber receives it, compared with a reader
+// of the engine's event stream.
 import { createClient } from 'graphql-ws';
 import WebSocket from 'ws';
 import type { Measure, Sample } from '../measure.ts';
-import { median, setLabelBare, startThreeEngines } from '../three-engines.ts';
+import { median, setLabelWithDocker, startThreeEngines } from '../three-engines.ts';
 
-const patienceMs = 10_000;
+const timeoutMs = 10_000;
 
-/** Waits for something that is announced by name. */
-const createArrivals = () => {
-  const waiting = new Map<string, (at: number) => void>();
+/** Lets callers wait for a named event and returns its arrival time. */
+const createArrivalTracker = () => {
+  const waiters = new Map<string, (at: number) => void>();
   return {
-    arrived: (name: string): void => waiting.get(name)?.(performance.now()),
+    notify: (name: string): void => waiters.get(name)?.(performance.now()),
     wait: (name: string): Promise<number> =>
       new Promise((resolve, reject) => {
-        const timer = setTimeout(() => reject(new Error(`nobody heard of ${name}`)), patienceMs);
-        waiting.set(name, (at) => {
+        const timer = setTimeout(() => reject(new Error(`nobody heard of ${name}`)), timeoutMs);
+        waiters.set(name, (at) => {
           clearTimeout(timer);
-          waiting.delete(name);
+          waiters.delete(name);
           resolve(at);
         });
       }),
@@ -35,7 +36,7 @@ export const engineToSubscriber: Measure = {
   ],
   run: async (context) => {
     const { system, nodes, docker } = await startThreeEngines(context);
-    const heard = createArrivals();
+    const arrivals = createArrivalTracker();
     const client = await context.own(
       async () =>
         createClient({
@@ -43,14 +44,15 @@ export const engineToSubscriber: Measure = {
           webSocketImpl: WebSocket,
           connectionParams: { authorization: `Bearer ${system.server.adminKey}` },
         }),
-      (made) => made.dispose(),
+      (socketClient) => socketClient.dispose(),
     );
-    type Told = { nodeChanged: { changes: { path: string; new: unknown }[] } };
-    client.subscribe<Told>(
+    type NodeEvent = { nodeChanged: { changes: { path: string; new: unknown }[] } };
+    client.subscribe<NodeEvent>(
       { query: 'subscription { nodeChanged { cursor changes { path old new } } }' },
       {
         next: ({ data }) => {
-          for (const change of data?.nodeChanged.changes ?? []) heard.arrived(`${change.path}=${change.new}`);
+          for (const change of data?.nodeChanged.changes ?? [])
+            arrivals.notify(`${change.path}=${change.new}`);
         },
         error: (error) => context.log(`the subscription ended: ${String(error)}`),
         complete: () => undefined,
@@ -60,33 +62,33 @@ export const engineToSubscriber: Measure = {
       () => docker.getEvents({ filters: { type: ['node'] } }) as Promise<NodeJS.ReadableStream>,
       (opened) => void (opened as NodeJS.ReadableStream & { destroy(): void }).destroy(),
     );
-    stream.on('data', () => heard.arrived('event'));
+    stream.on('data', () => arrivals.notify('event'));
 
     let count = 0;
-    const once = async (): Promise<Sample> => {
+    const takeSample = async (): Promise<Sample> => {
       count += 1;
-      const event = heard.wait('event');
-      const told = heard.wait(`labels.bare=${count}`);
-      const began = performance.now();
-      await setLabelBare(docker, nodes[count % nodes.length] ?? '', 'bare', String(count));
-      return { reference: (await event) - began, ours: (await told) - began };
+      const engineEvent = arrivals.wait('event');
+      const subscriptionEvent = arrivals.wait(`labels.bare=${count}`);
+      const startedAt = performance.now();
+      await setLabelWithDocker(docker, nodes[count % nodes.length] ?? '', 'bare', String(count));
+      return { reference: (await engineEvent) - startedAt, ours: (await subscriptionEvent) - startedAt };
     };
-    // The subscription is open when it tells of something.
-    for (let tries = 0; ; tries += 1) {
+    // The first received event proves that the subscription is open.
+    for (let attempt = 0; ; attempt += 1) {
       try {
-        await once();
+        await takeSample();
         break;
       } catch (error) {
-        if (tries === 2) throw error;
+        if (attempt === 2) throw error;
       }
     }
     const samples: Sample[] = [];
     for (let round = 0; round < context.rounds; round += 1) {
-      const all: Sample[] = [];
-      for (let turn = 0; turn < (context.short ? 2 : 30); turn += 1) all.push(await once());
+      const roundSamples: Sample[] = [];
+      for (let index = 0; index < (context.short ? 2 : 30); index += 1) roundSamples.push(await takeSample());
       samples.push({
-        ours: median(all.map(({ ours }) => ours)),
-        reference: median(all.map(({ reference }) => reference)),
+        ours: median(roundSamples.map(({ ours }) => ours)),
+        reference: median(roundSamples.map(({ reference }) => reference)),
       });
     }
     return { engineToSubscriber: samples };

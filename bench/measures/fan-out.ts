@@ -1,38 +1,45 @@
-// One event to many subscribers over graphql-ws, against the same bytes by ws alone.
-// Ours comes of a mutation, less what such a mutation costs when nobody is told of it.
+// Measures sending one event to many subscribers over graphql-ws, compared with sending the same bytes with
+// plain ws. Skep's event is caused by a mutation, so the cost of the same mutation without subscribers is
+// subtracted.
 import { type Ask, createAsk } from '../../lab/client.ts';
-import { startAudience } from '../audience.ts';
-import { cpuMsDuring } from '../cpu.ts';
-import type { Context, Measure } from '../measure.ts';
+import { startSubscribers } from '../audience.ts';
+import { measureCpuMs } from '../cpu.ts';
+import type { Measure, MeasureContext } from '../measure.ts';
 import { startPeer } from '../peer.ts';
-import { alternate } from '../rounds.ts';
+import { runAlternating } from '../rounds.ts';
 import { startBenchServer } from '../server.ts';
 
 const query =
   'subscription($filter: AuditFilter) { auditRecorded(filter: $filter) { cursor record { seq at phase action outcome actor { kind id name } reason operationId hash } } }';
-const createKey =
+const createKeyMutation =
   'mutation($input: CreateApiKeyInput!) { createApiKey(input: $input) { key apiKey { id } } }';
-/** Changes of a round, one after the other. */
-const changes = 20;
+/** The changes of a round are made sequentially. */
+const changesPerRound = 20;
 
-type Side = () => Promise<number>;
+type CostSampler = () => Promise<number>;
 
-/** µs of CPU a subscriber and change, of a server that tells its audience when `publish` is called. */
-const side =
+/**
+ * Returns a function that measures µs of CPU per subscriber and change, for a server that notifies its
+ * subscribers when `publish` is called.
+ */
+const createCostSampler =
   (
     pid: number,
     subscribers: number,
-    hears: (frames: number, work: () => Promise<void>) => Promise<string>,
+    waitForFrames: (frames: number, work: () => Promise<void>) => Promise<string>,
     publish: () => Promise<void>,
-  ): Side =>
+  ): CostSampler =>
   async () => {
-    const ms = await cpuMsDuring(pid, async () => {
-      for (let change = 0; change < changes; change += 1) await hears(subscribers, publish);
+    const ms = await measureCpuMs(pid, async () => {
+      for (let change = 0; change < changesPerRound; change += 1) await waitForFrames(subscribers, publish);
     });
-    return (ms * 1_000) / (changes * subscribers);
+    return (ms * 1_000) / (changesPerRound * subscribers);
   };
 
-const startOurs = async (context: Context, subscribers: number): Promise<{ cost: Side; sample: string }> => {
+const startSkepSide = async (
+  context: MeasureContext,
+  subscribers: number,
+): Promise<{ cost: CostSampler; sample: string }> => {
   const server = await startBenchServer(context, {
     nodes: 1,
     env: { SKEP_SOCKETS: '20000', SKEP_SOCKETS_PER_ADDRESS: '20000' },
@@ -40,51 +47,63 @@ const startOurs = async (context: Context, subscribers: number): Promise<{ cost:
   const keys = [];
   for (const name of ['told', 'untold']) {
     const input = { name, role: 'ADMIN' };
-    keys.push((await server.ask(createKey, { input })).createApiKey);
+    keys.push((await server.request(createKeyMutation, { input })).createApiKey);
   }
-  const [told, untold] = keys.map(({ apiKey, key }) => ({
+  const [watched, unwatched] = keys.map(({ apiKey, key }) => ({
     id: apiKey.id,
-    ask: createAsk(() => server.url, key),
+    request: createAsk(() => server.url, key),
   }));
-  if (!told || !untold) throw new Error('no keys');
-  const { hears } = await startAudience(context, {
+  if (!watched || !unwatched) throw new Error('no keys');
+  const { waitForFrames } = await startSubscribers(context, {
     url: server.socketUrl,
     count: subscribers,
-    graphql: { key: server.adminKey, query, variables: { filter: { actor: told.id, phase: ['OUTCOME'] } } },
+    graphql: {
+      key: server.adminKey,
+      query,
+      variables: { filter: { actor: watched.id, phase: ['OUTCOME'] } },
+    },
   });
-  /** Refused, and on record: a change in the history, with nothing of engines in what it costs. */
-  const change = async (ask: Ask): Promise<void> =>
-    void (await ask('mutation { cancelOperation(input: { id: "none", reason: "fan-out" }) { state } }'));
-  await change(untold.ask);
-  const sample = await hears(subscribers, () => change(told.ask));
-  const all = side(server.pid, subscribers, hears, () => change(told.ask));
-  const none = side(
+  /**
+   * This mutation is refused but audited, so it produces an audit record without the cost of an engine call.
+   */
+  const triggerAuditRecord = async (request: Ask): Promise<void> =>
+    void (await request('mutation { cancelOperation(input: { id: "none", reason: "fan-out" }) { state } }'));
+  await triggerAuditRecord(unwatched.request);
+  const sample = await waitForFrames(subscribers, () => triggerAuditRecord(watched.request));
+  const measureWatched = createCostSampler(server.pid, subscribers, waitForFrames, () =>
+    triggerAuditRecord(watched.request),
+  );
+  const measureUnwatched = createCostSampler(
     server.pid,
     subscribers,
     async (_, work) => {
       await work();
       return '';
     },
-    () => change(untold.ask),
+    () => triggerAuditRecord(unwatched.request),
   );
   return {
     sample,
     cost: async () => {
-      const [total, silent] = [await all(), await none()];
-      context.log(`${subscribers}: ${total.toFixed(2)} µs, of which ${silent.toFixed(2)} with nobody told`);
-      return total - silent;
+      const [total, baseline] = [await measureWatched(), await measureUnwatched()];
+      context.log(`${subscribers}: ${total.toFixed(2)} µs, of which ${baseline.toFixed(2)} with nobody told`);
+      return total - baseline;
     },
   };
 };
 
-const startPeerSide = async (context: Context, input: unknown, subscribers: number): Promise<Side> => {
+const startPeerSide = async (
+  context: MeasureContext,
+  input: unknown,
+  subscribers: number,
+): Promise<CostSampler> => {
   const { pid, port } = await startPeer(context, 'broadcast', input);
   const url = `ws://127.0.0.1:${port}/graphql`;
-  const { hears } = await startAudience(context, { url, count: subscribers, graphql: null });
+  const { waitForFrames } = await startSubscribers(context, { url, count: subscribers, graphql: null });
   const publish = async (): Promise<void> =>
     void (await (await fetch(`http://127.0.0.1:${port}/`, { method: 'POST' })).text());
-  await hears(subscribers, publish);
-  return side(pid, subscribers, hears, publish);
+  await waitForFrames(subscribers, publish);
+  return createCostSampler(pid, subscribers, waitForFrames, publish);
 };
 
 export const fanOut: Measure = {
@@ -99,10 +118,10 @@ export const fanOut: Measure = {
   ],
   run: async (context) => {
     const subscribers = context.short ? 20 : 1_000;
-    const { cost: ours, sample } = await startOurs(context, subscribers);
+    const { cost: ours, sample } = await startSkepSide(context, subscribers);
     const reference = await startPeerSide(context, { text: sample }, subscribers);
-    // Once for the compiler's sake.
-    if (!context.short) await alternate(1, { ours, reference });
-    return { fanOut1000: await alternate(context.rounds, { ours, reference }) };
+    // Warm up the JIT compiler.
+    if (!context.short) await runAlternating(1, { ours, reference });
+    return { fanOut1000: await runAlternating(context.rounds, { ours, reference }) };
   },
 };

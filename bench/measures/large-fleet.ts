@@ -1,13 +1,16 @@
-// A fleet document for 500 nodes and 200 networks: what it would do, and doing it.
+// Measures the dry run and the application of a fleet document with 500 nodes and 200 networks.
 import { join } from 'node:path';
 import { openSqlite } from '../../server/platform/database/open-sqlite.ts';
 import { until } from '../../test/support/until.ts';
 import type { Measure, Sample } from '../measure.ts';
 import { type BenchServer, startBenchServer } from '../server.ts';
 
-const maxApplied = 2;
+const maxApplyRounds = 2;
 
-/** Makes hosts of the nodes that were joined by hand, for a document speaks of hosts. Their agents are away. */
+/**
+ * Inserts hosts for the nodes that joined without an agent, because a fleet document refers to hosts. These
+ * hosts are offline.
+ */
 const addHosts = async ({ system, cluster }: BenchServer): Promise<void> => {
   const { nodes } = await system.ask('{ nodes(first: 1000) { edges { node { id hostname host { id } } } } }');
   await system.server.stop();
@@ -31,7 +34,7 @@ const addHosts = async ({ system, cluster }: BenchServer): Promise<void> => {
   await system.server.start();
 };
 
-const documentOf = (manager: string, networks: number, round: number): string =>
+const createFleetDocument = (manager: string, networks: number, round: number): string =>
   [
     'skepFleet: 1',
     'cluster: test',
@@ -65,14 +68,14 @@ export const largeFleet: Measure = {
       nodes: context.short ? 5 : 500,
       env: { SKEP_WATCH_INTERVAL_MS: '2000' },
     });
-    const { system, ask } = server;
+    const { system, request } = server;
     await addHosts(server);
     const manager = system.machines.hosts[0]?.hostname ?? '';
-    const timed = async (
+    const timeApply = async (
       input: object,
     ): Promise<{ ms: number; operation: { id: string; state: string } }> => {
-      const began = performance.now();
-      const { applyFleet } = await ask(
+      const startedAt = performance.now();
+      const { applyFleet } = await request(
         'mutation($input: ApplyFleetInput!) { applyFleet(input: $input) { id state failure { message } } }',
         { input },
       );
@@ -80,34 +83,34 @@ export const largeFleet: Measure = {
       if (!('dryRun' in input))
         await until(
           async () => {
-            const { operation: now } = await ask(
+            const { operation: current } = await request(
               'query($id: ID!) { operation(id: $id) { state failure { message } } }',
               {
                 id: operation.id,
               },
             );
-            Object.assign(operation, now);
-            return now.state !== 'RUNNING' && now.state !== 'QUEUED';
+            Object.assign(operation, current);
+            return current.state !== 'RUNNING' && current.state !== 'QUEUED';
           },
           'the document is applied',
           600_000,
         );
       if (operation.state !== 'SUCCEEDED') throw new Error(JSON.stringify(operation));
-      return { ms: performance.now() - began, operation };
+      return { ms: performance.now() - startedAt, operation };
     };
     await until(
       async () =>
-        (await ask('query($id: ID!) { host(id: $id) { status } }', { id: system.members[0]?.hostId })).host
-          .status === 'CONNECTED',
+        (await request('query($id: ID!) { host(id: $id) { status } }', { id: system.members[0]?.hostId }))
+          .host.status === 'CONNECTED',
       'the manager’s agent is back',
     );
     const fleetDryRun: Sample[] = [];
     const fleetApplied: Sample[] = [];
     for (let round = 0; round < context.rounds; round += 1) {
-      const document = documentOf(manager, context.short ? 2 : 200, Math.min(round, maxApplied));
-      fleetDryRun.push({ ours: (await timed({ document, dryRun: true })).ms, reference: 0 });
-      if (round >= maxApplied) continue;
-      fleetApplied.push({ ours: (await timed({ document, waitSeconds: 0 })).ms, reference: 0 });
+      const document = createFleetDocument(manager, context.short ? 2 : 200, Math.min(round, maxApplyRounds));
+      fleetDryRun.push({ ours: (await timeApply({ document, dryRun: true })).ms, reference: 0 });
+      if (round >= maxApplyRounds) continue;
+      fleetApplied.push({ ours: (await timeApply({ document, waitSeconds: 0 })).ms, reference: 0 });
       context.log(`applied in ${Math.round(fleetApplied.at(-1)?.ours ?? 0)} ms`);
     }
     return { fleetDryRun, fleetApplied };

@@ -1,7 +1,8 @@
-// A label change through the door, on record and observed, against the same change by dockerode on the same engine.
-import { load } from '../load.ts';
+// Measures a label change through the API, including its audit records and confirmation, compared with the
+// same change by dockerode on the same engine.
+import { runLoad } from '../load.ts';
 import type { Measure, Sample } from '../measure.ts';
-import { median, setLabelBare, startThreeEngines } from '../three-engines.ts';
+import { median, setLabelWithDocker, startThreeEngines } from '../three-engines.ts';
 
 const mutation =
   'mutation($input: UpdateNodeLabelsInput!) { updateNodeLabels(input: $input) { state failure { code message } } }';
@@ -19,45 +20,52 @@ export const mutationMeasure: Measure = {
   run: async (context) => {
     const { system, nodes, docker } = await startThreeEngines(context);
     let count = 0;
-    const next = (): { id: string; value: string } => {
+    const nextChange = (): { id: string; value: string } => {
       count += 1;
       return { id: nodes[count % nodes.length] ?? '', value: String(count) };
     };
-    const bare = async (times: number): Promise<number> => {
-      const took: number[] = [];
-      for (let time = 0; time < times; time += 1) {
-        const { id, value } = next();
-        const began = performance.now();
-        await setLabelBare(docker, id, 'bare', value);
-        took.push(performance.now() - began);
+    const measureDocker = async (repetitions: number): Promise<number> => {
+      const durationsMs: number[] = [];
+      for (let index = 0; index < repetitions; index += 1) {
+        const { id, value } = nextChange();
+        const startedAt = performance.now();
+        await setLabelWithDocker(docker, id, 'bare', value);
+        durationsMs.push(performance.now() - startedAt);
       }
-      return median(took);
+      return median(durationsMs);
     };
-    const body = (): string => {
-      const { id, value } = next();
+    const createBody = (): string => {
+      const { id, value } = nextChange();
       return JSON.stringify({
         query: mutation,
         variables: { input: { nodes: [id], set: [{ key: 'ours', value }] } },
       });
     };
     const { url, adminKey } = system.server;
-    const ours = async (times: number): Promise<number> =>
+    const measureSkep = async (repetitions: number): Promise<number> =>
       median(
-        await load(
-          { url, body, headers: { authorization: `Bearer ${adminKey}` } },
-          { count: times, connections: 1, accepts: (answer) => answer.includes('"state":"SUCCEEDED"') },
+        await runLoad(
+          { url, body: createBody, headers: { authorization: `Bearer ${adminKey}` } },
+          {
+            count: repetitions,
+            connections: 1,
+            isValidResponse: (response) => response.includes('"state":"SUCCEEDED"'),
+          },
         ),
       );
-    /** One side after the other: what Skep does about a change that it did not make is no part of one that it makes. */
-    const sample = async (times: number): Promise<Sample> => ({
-      reference: await bare(times),
-      ours: await ours(times),
+    /**
+     * The sides run one after the other, so that Skep's handling of external changes is not counted against
+     * its own changes.
+     */
+    const takeSample = async (repetitions: number): Promise<Sample> => ({
+      reference: await measureDocker(repetitions),
+      ours: await measureSkep(repetitions),
     });
-    // A server runs for months: its first changes are slower.
-    if (!context.short) await sample(100);
+    // Warm up first: a server runs for months, and only its first changes are slow.
+    if (!context.short) await takeSample(100);
     const mutation1: Sample[] = [];
     for (let round = 0; round < context.rounds; round += 1)
-      mutation1.push(await sample(context.short ? 2 : 20));
+      mutation1.push(await takeSample(context.short ? 2 : 20));
     return { mutation1 };
   },
 };

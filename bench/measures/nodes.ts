@@ -1,26 +1,27 @@
-// Pages of nodes from the server, with all its limits on, against bare node:http and mercurius with jit.
+// Measures pages of nodes from the server with all its limits enabled, compared with plain node:http and with
+// mercurius using JIT.
 import { post } from '../../lab/client.ts';
-import { cpuMsDuring } from '../cpu.ts';
-import { load } from '../load.ts';
-import type { Context, Measure, Row, Sample } from '../measure.ts';
+import { measureCpuMs } from '../cpu.ts';
+import { runLoad } from '../load.ts';
+import type { Measure, MeasureContext, MeasureRow, Sample } from '../measure.ts';
 import { startPeer } from '../peer.ts';
-import { alternate } from '../rounds.ts';
+import { runAlternating } from '../rounds.ts';
 import { startBenchServer } from '../server.ts';
 
-/** All is the node's own: its text may be kept as long as it has not changed. */
-const own =
+/** These fields depend only on the node, so its serialized form can be cached until it changes. */
+const cacheableFields =
   'id hostname role observedRole availability status { state message address } managerStatus { leader reachability } labels { key value } platform { os architecture } resources { cpus memoryBytes } engineVersion joinedAt updatedAt version';
-/** `stale` is its cluster's: nothing of such a node is kept, and each is written anew. */
-const queryOf = (fields: string): string =>
+/** `stale` depends on the cluster, so a query that selects it serializes every node again. */
+const createQuery = (fields: string): string =>
   `query($first: Int) { nodes(first: $first) { totalCount edges { node { ${fields} } } pageInfo { hasNextPage endCursor } } }`;
-const kept = queryOf(own);
-const whole = queryOf(`${own} stale`);
-/** What the peers need to answer the same. */
-const all = queryOf(
-  `${own} managerStatus { address } engineLabels { key value } plugins { type name } downSince`,
+const cacheableQuery = createQuery(cacheableFields);
+const uncacheableQuery = createQuery(`${cacheableFields} stale`);
+/** Selects the data that the peers need to return the same responses. */
+const peerDataQuery = createQuery(
+  `${cacheableFields} managerStatus { address } engineLabels { key value } plugins { type name } downSince`,
 );
 
-const row = (id: string, what: string, goal: number): Row => ({
+const createRow = (id: string, what: string, goal: number): MeasureRow => ({
   id,
   what,
   unit: 'µs CPU/request',
@@ -28,55 +29,61 @@ const row = (id: string, what: string, goal: number): Row => ({
   goal,
 });
 
-type Side = () => Promise<number>;
+type CostSampler = () => Promise<number>;
 
 export const nodes: Measure = {
   rows: [
-    row('nodesKept', '50 nodes of 16 fields, a kept answer, against node:http with the bytes ready', 2),
-    row('nodesComputed', '50 nodes, every node written anew, against mercurius with jit', 1),
+    createRow('nodesKept', '50 nodes of 16 fields, a kept answer, against node:http with the bytes ready', 2),
+    createRow('nodesComputed', '50 nodes, every node written anew, against mercurius with jit', 1),
   ],
-  run: async (context: Context) => {
+  run: async (context: MeasureContext) => {
     const server = await startBenchServer(context, { nodes: 50 });
-    const answer = async (query: string, first: number) =>
+    const fetchPage = async (query: string, first: number) =>
       (await post(server.url, server.adminKey, query, { first })).body;
-    const page = (await answer(all, 50)).data?.nodes as { edges: { node: unknown }[] };
+    const page = (await fetchPage(peerDataQuery, 50)).data?.nodes as { edges: { node: unknown }[] };
     const input = { nodes: page.edges.map(({ node }) => node) };
     const mercurius = await startPeer(context, 'nodes-mercurius', input);
-    const bytes = await startPeer(context, 'ready-bytes', { text: JSON.stringify(await answer(kept, 50)) });
+    const staticServer = await startPeer(context, 'ready-bytes', {
+      text: JSON.stringify(await fetchPage(cacheableQuery, 50)),
+    });
 
     let sent = 0;
-    const side = (
+    const createCostSampler = (
       { pid, url }: { pid: number; url: string },
-      { query, first, again = false }: { query: string; first: number; again?: boolean },
-    ): Side => {
-      const times = context.short ? 20 : 2_000;
-      // A variable that nobody declares is ignored, and makes a body that was never sent.
-      const body = () => JSON.stringify({ query, variables: { first, ...(again ? {} : { sent: sent++ }) } });
+      { query, first, isRepeated = false }: { query: string; first: number; isRepeated?: boolean },
+    ): CostSampler => {
+      const requestCount = context.short ? 20 : 2_000;
+      // The server ignores an undeclared variable, but it makes each request body unique.
+      const body = () =>
+        JSON.stringify({ query, variables: { first, ...(isRepeated ? {} : { sent: sent++ }) } });
       const headers = { authorization: `Bearer ${server.adminKey}` };
       return async () => {
-        const ms = await cpuMsDuring(
+        const ms = await measureCpuMs(
           pid,
-          async () => void (await load({ url, body, headers }, { count: times, connections: 16 })),
+          async () => void (await runLoad({ url, body, headers }, { count: requestCount, connections: 16 })),
         );
-        return (ms * 1_000) / times;
+        return (ms * 1_000) / requestCount;
       };
     };
-    const at = ({ pid, port }: { pid: number; port: number }) => ({
+    const toTarget = ({ pid, port }: { pid: number; port: number }) => ({
       pid,
       url: `http://127.0.0.1:${port}/graphql`,
     });
-    const rounds = async (ours: Side, reference: Side): Promise<Sample[]> => {
-      // Once for the compiler's sake.
-      if (!context.short) await alternate(1, { ours, reference });
-      return alternate(context.rounds, { ours, reference });
+    const runRounds = async (ours: CostSampler, reference: CostSampler): Promise<Sample[]> => {
+      // Warm up the JIT compiler.
+      if (!context.short) await runAlternating(1, { ours, reference });
+      return runAlternating(context.rounds, { ours, reference });
     };
-    const few = (query: string) => ({ query, first: 50 });
+    const firstPage = (query: string) => ({ query, first: 50 });
     return {
-      nodesKept: await rounds(
-        side(server, { ...few(kept), again: true }),
-        side(at(bytes), { ...few(kept), again: true }),
+      nodesKept: await runRounds(
+        createCostSampler(server, { ...firstPage(cacheableQuery), isRepeated: true }),
+        createCostSampler(toTarget(staticServer), { ...firstPage(cacheableQuery), isRepeated: true }),
       ),
-      nodesComputed: await rounds(side(server, few(whole)), side(at(mercurius), few(whole))),
+      nodesComputed: await runRounds(
+        createCostSampler(server, firstPage(uncacheableQuery)),
+        createCostSampler(toTarget(mercurius), firstPage(uncacheableQuery)),
+      ),
     };
   },
 };

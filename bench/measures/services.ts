@@ -1,4 +1,5 @@
-// A swarm of 2,000 services with 20,000 tasks: what a page of them costs, and what it costs the agent to follow them.
+// Measures a swarm of 2,000 services with 20,000 tasks: the cost of a page of services, and the agent's cost
+// of tracking them.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
@@ -8,25 +9,29 @@ import { labFolder } from '../../lab/engines/lab.ts';
 import { callDocker } from '../../test/support/docker.ts';
 import { type System, startSystem } from '../../test/support/system.ts';
 import { until } from '../../test/support/until.ts';
-import { memoryOf } from '../cpu.ts';
-import type { Context, Measure, Row, Sample } from '../measure.ts';
-import { alternate, median } from '../rounds.ts';
+import { readMemoryUsage } from '../cpu.ts';
+import type { Measure, MeasureContext, MeasureRow, Sample } from '../measure.ts';
+import { median, runAlternating } from '../rounds.ts';
 
-type Called = { readonly method: string; readonly path: string };
+type EngineCall = { readonly method: string; readonly path: string };
 type Service = { ID: string; Version: { Index: number }; Spec: { Labels?: Record<string, string> } };
 
-const skep = fileURLToPath(new URL('../../dist/skep.cjs', import.meta.url));
-const docker = join(labFolder(), 'roots/20.10/usr/bin/docker');
-const page =
+const skepPath = fileURLToPath(new URL('../../dist/skep.cjs', import.meta.url));
+const dockerPath = join(labFolder(), 'roots/20.10/usr/bin/docker');
+const pageQuery =
   'query($cluster: ID!, $after: String) { services(cluster: $cluster, first: 50, after: $after) { totalCount stale edges { node { id name replicas runningTasks tasks { id nodeId state desiredState error } } } pageInfo { hasNextPage endCursor } } }';
 
-const timed = async (work: () => Promise<unknown>): Promise<number> => {
-  const began = performance.now();
+const measureMs = async (work: () => Promise<unknown>): Promise<number> => {
+  const startedAt = performance.now();
   await work();
-  return performance.now() - began;
+  return performance.now() - startedAt;
 };
 
-const runs = async (program: string, args: readonly string[], env: NodeJS.ProcessEnv): Promise<number> => {
+const countOutputLines = async (
+  program: string,
+  args: readonly string[],
+  env: NodeJS.ProcessEnv,
+): Promise<number> => {
   let lines = 0;
   const child = spawn(program, args, { env, stdio: ['ignore', 'pipe', 'inherit'] });
   child.stdout.on('data', (chunk: Buffer) => {
@@ -37,7 +42,7 @@ const runs = async (program: string, args: readonly string[], env: NodeJS.Proces
   return lines;
 };
 
-const start = async (context: Context, count: number, replicas: number) => {
+const startSwarm = async (context: MeasureContext, count: number, replicas: number) => {
   const system = await context.own(
     () =>
       startSystem({
@@ -45,7 +50,7 @@ const start = async (context: Context, count: number, replicas: number) => {
         isInStep: false,
         engines: { kind: 'simulated', version: '20.10', speed: 50 },
         hosts: 2,
-        // What is read on a timer is not what a change costs.
+        // Periodic polling must not be counted as the cost of a change.
         env: { SKEP_OBJECTS_INTERVAL_MS: '600000' },
       }),
     (started) => started.stop(),
@@ -53,13 +58,13 @@ const start = async (context: Context, count: number, replicas: number) => {
   const cluster = await system.formSwarm();
   const [manager] = system.machines.world?.engines() ?? [];
   if (!manager) throw new Error('no simulated engine');
-  // They would follow each step, which is not what is measured.
+  // Stop the agents during setup. They would track every step, which is not being measured.
   await Promise.all(system.members.map(({ agent }) => agent.stop()));
-  for (let made = 0; made < count; made += 1)
+  for (let index = 0; index < count; index += 1)
     await callDocker(manager, 'POST', '/services/create', {
-      Name: `service-${made}`,
-      Labels: { team: `team-${made % 20}`, 'com.docker.stack.namespace': `stack-${made % 100}` },
-      TaskTemplate: { ContainerSpec: { Image: `registry.example/team/app-${made}:1`, Env: ['MODE=live'] } },
+      Name: `service-${index}`,
+      Labels: { team: `team-${index % 20}`, 'com.docker.stack.namespace': `stack-${index % 100}` },
+      TaskTemplate: { ContainerSpec: { Image: `registry.example/team/app-${index}:1`, Env: ['MODE=live'] } },
       Mode: { Replicated: { Replicas: replicas } },
     });
   context.log(`${count} services are made`);
@@ -68,11 +73,17 @@ const start = async (context: Context, count: number, replicas: number) => {
 };
 
 const readPage = async (system: System, cluster: string, after: string | null) => {
-  const { services } = await system.ask(page, { cluster, after });
+  const { services } = await system.ask(pageQuery, { cluster, after });
   return services;
 };
 
-const row = (id: string, what: string, unit: string, compare: Row['compare'], goal: number): Row => ({
+const createRow = (
+  id: string,
+  what: string,
+  unit: string,
+  compare: MeasureRow['compare'],
+  goal: number,
+): MeasureRow => ({
   id,
   what,
   unit,
@@ -81,9 +92,9 @@ const row = (id: string, what: string, unit: string, compare: Row['compare'], go
 });
 
 export const services: Measure = {
-  mostRounds: 5,
+  maxRounds: 5,
   rows: [
-    row(
+    createRow(
       'servicesPage',
       'A page of 50 services with tasks, of 2,000 with 20,000 tasks; beside it the same calls to the engine',
       'ms',
@@ -91,7 +102,7 @@ export const services: Measure = {
       100,
     ),
     {
-      ...row(
+      ...createRow(
         'servicesAgent',
         'memory (PSS) of the agent that reports it over that of an idle agent',
         'kB',
@@ -101,30 +112,42 @@ export const services: Measure = {
       isInSameLine: true,
     },
     {
-      ...row('servicesCalls', 'calls of the engine for each service whose label changes', 'calls', 'ours', 1),
+      ...createRow(
+        'servicesCalls',
+        'calls of the engine for each service whose label changes',
+        'calls',
+        'ours',
+        1,
+      ),
       isInSameLine: true,
     },
-    row('servicesList', 'The same swarm: `skep service ls` against `docker service ls`', 'ms', 'ratio', 1),
+    createRow(
+      'servicesList',
+      'The same swarm: `skep service ls` against `docker service ls`',
+      'ms',
+      'ratio',
+      1,
+    ),
   ],
   run: async (context) => {
     const [count, replicas] = context.short ? [60, 2] : [2_000, 10];
-    const { system, cluster, manager } = await start(context, count, replicas);
+    const { system, cluster, manager } = await startSwarm(context, count, replicas);
     const idle = await system.enrol(await system.machines.addHost());
     await until(
       async () => {
         const { totalCount, edges, stale } = await readPage(system, cluster, null);
-        const isThere = ({ node }: { node: { runningTasks: number; tasks: unknown[] } }) =>
+        const hasAllTasks = ({ node }: { node: { runningTasks: number; tasks: unknown[] } }) =>
           node.runningTasks === replicas && node.tasks.length === replicas;
-        return !stale && totalCount === count && edges.every(isThere);
+        return !stale && totalCount === count && edges.every(hasAllTasks);
       },
       'all services are known',
       120_000,
     );
     context.log('all of them are known');
 
-    /** Calls of services and tasks that the engine answered during the work. */
-    const callsDuring = async (work: () => Promise<unknown>): Promise<number> => {
-      const before = new Set<Called>(manager.calls());
+    /** Counts the requests to list services or tasks that the engine receives during `work`. */
+    const countListCalls = async (work: () => Promise<unknown>): Promise<number> => {
+      const before = new Set<EngineCall>(manager.calls());
       await work();
       return manager
         .calls()
@@ -133,33 +156,33 @@ export const services: Measure = {
     };
 
     let after: string | null = null;
-    const ours = (): Promise<number> =>
-      timed(async () => {
+    const measureSkepPage = (): Promise<number> =>
+      measureMs(async () => {
         const { edges, pageInfo } = await readPage(system, cluster, after);
         if (edges.length === 0) throw new Error('an empty page');
         after = pageInfo.hasNextPage ? pageInfo.endCursor : null;
       });
-    const bare = (): Promise<number> =>
-      timed(async () => {
+    const measureEnginePage = (): Promise<number> =>
+      measureMs(async () => {
         const all = await callDocker<Service[]>(manager, 'GET', '/services?status=true');
         const filters = JSON.stringify({ service: all.slice(0, 50).map(({ ID }) => ID) });
         await callDocker(manager, 'GET', `/tasks?filters=${encodeURIComponent(filters)}`);
       });
-    const several = async (times: number, take: () => Promise<number>): Promise<number> => {
-      const took: number[] = [];
-      for (let time = 0; time < times; time += 1) took.push(await take());
-      return median(took);
+    const measureMedian = async (repetitions: number, takeSample: () => Promise<number>): Promise<number> => {
+      const durationsMs: number[] = [];
+      for (let index = 0; index < repetitions; index += 1) durationsMs.push(await takeSample());
+      return median(durationsMs);
     };
-    const times = context.short ? 2 : 20;
-    const servicesPage = await alternate(context.rounds, {
-      ours: () => several(times, ours),
-      reference: () => several(2, bare),
+    const repetitions = context.short ? 2 : 20;
+    const servicesPage = await runAlternating(context.rounds, {
+      ours: () => measureMedian(repetitions, measureSkepPage),
+      reference: () => measureMedian(2, measureEnginePage),
     });
 
-    const change = async (at: number): Promise<void> => {
-      const name = `service-${(at * 7) % count}`;
+    const changeLabel = async (changeNumber: number): Promise<void> => {
+      const name = `service-${(changeNumber * 7) % count}`;
       const { ID, Version, Spec } = await callDocker<Service>(manager, 'GET', `/services/${name}`);
-      const Labels = { ...Spec.Labels, changed: String(at) };
+      const Labels = { ...Spec.Labels, changed: String(changeNumber) };
       await callDocker(manager, 'POST', `/services/${ID}/update?version=${Version.Index}`, {
         ...Spec,
         Labels,
@@ -169,37 +192,41 @@ export const services: Measure = {
           'query($cluster: ID!, $id: ID!) { service(cluster: $cluster, id: $id) { labels { value } } }',
           { cluster, id: ID },
         );
-        return service.labels.some(({ value }: { value: string }) => value === String(at));
+        return service.labels.some(({ value }: { value: string }) => value === String(changeNumber));
       }, 'the label is known');
     };
     const servicesCalls: Sample[] = [];
     const changes = context.short ? 2 : 10;
     for (let round = 0; round < context.rounds; round += 1) {
-      const calls = await callsDuring(async () => {
-        for (let one = 1; one <= changes; one += 1) await change(round * changes + one);
+      const calls = await countListCalls(async () => {
+        for (let offset = 1; offset <= changes; offset += 1) await changeLabel(round * changes + offset);
       });
       servicesCalls.push({ ours: calls / changes, reference: 0 });
     }
 
-    const memory = (pid: number): number => memoryOf(pid).pssKb;
-    const reporting = system.members[0]?.agent.pid() ?? 0;
+    const readPssKb = (pid: number): number => readMemoryUsage(pid).pssKb;
+    const reportingPid = system.members[0]?.agent.pid() ?? 0;
     const servicesAgent = Array.from({ length: context.rounds }, () => ({
-      ours: memory(reporting),
-      reference: memory(idle.agent.pid()),
+      ours: readPssKb(reportingPid),
+      reference: readPssKb(idle.agent.pid()),
     }));
 
     const { url, adminKey } = system.server;
-    const asSkep = { HOME: system.dir, SKEP_SERVER: url.replace('/graphql', ''), SKEP_KEY: adminKey };
-    const asDocker = { HOME: system.dir, DOCKER_HOST: `unix://${manager.socketPath}` };
-    const starts = context.short ? 1 : 7;
-    const list = async (program: string, args: string[], env: NodeJS.ProcessEnv): Promise<void> => {
-      const lines = await runs(program, args, env);
+    const skepEnv = { HOME: system.dir, SKEP_SERVER: url.replace('/graphql', ''), SKEP_KEY: adminKey };
+    const dockerEnv = { HOME: system.dir, DOCKER_HOST: `unix://${manager.socketPath}` };
+    const cliRuns = context.short ? 1 : 7;
+    const listServices = async (program: string, args: string[], env: NodeJS.ProcessEnv): Promise<void> => {
+      const lines = await countOutputLines(program, args, env);
       if (lines !== count + 1) throw new Error(`${program} printed ${lines} lines`);
     };
-    if (!existsSync(docker)) throw new Error(`needs the docker client: ${docker}`);
-    const servicesList = await alternate(context.rounds, {
-      ours: () => several(starts, () => timed(() => list(process.execPath, [skep, 'service', 'ls'], asSkep))),
-      reference: () => several(starts, () => timed(() => list(docker, ['service', 'ls'], asDocker))),
+    if (!existsSync(dockerPath)) throw new Error(`needs the docker client: ${dockerPath}`);
+    const servicesList = await runAlternating(context.rounds, {
+      ours: () =>
+        measureMedian(cliRuns, () =>
+          measureMs(() => listServices(process.execPath, [skepPath, 'service', 'ls'], skepEnv)),
+        ),
+      reference: () =>
+        measureMedian(cliRuns, () => measureMs(() => listServices(dockerPath, ['service', 'ls'], dockerEnv))),
     });
     return { servicesPage, servicesCalls, servicesAgent, servicesList };
   },

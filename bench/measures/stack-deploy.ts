@@ -1,4 +1,5 @@
-// Deploying a stack of 20 services, and deploying it again unchanged, as it is typed, against `docker stack deploy`.
+// Measures deploying a stack of 20 services with the CLI, and redeploying it unchanged, compared with `docker
+// stack deploy`.
 import { execFile } from 'node:child_process';
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -11,18 +12,18 @@ import { until } from '../../test/support/until.ts';
 import type { Measure, Sample } from '../measure.ts';
 import { startThreeEngines } from '../three-engines.ts';
 
-const docker = join(labFolder(), 'roots/20.10/usr/bin/docker');
-const services = 20;
+const dockerPath = join(labFolder(), 'roots/20.10/usr/bin/docker');
+const serviceCount = 20;
 const repository = 'team/app';
 /**
- * Each with an image of its own. Without tasks: those of one side would take the time of the other. Services are taken as
- * with any number of them.
+ * Each service has its own image. The services have no tasks, because the tasks of one side would slow down
+ * the other. Creating a service works the same for any number of replicas.
  */
-const fileFor = (registry: string): string =>
+const createStackFile = (registry: string): string =>
   JSON.stringify({
     version: '3.8',
     services: Object.fromEntries(
-      Array.from({ length: services }, (_, index) => [
+      Array.from({ length: serviceCount }, (_, index) => [
         `service-${index}`,
         { image: `${registry}/${repository}:${index}`, networks: ['back'], deploy: { replicas: 0 } },
       ]),
@@ -31,7 +32,7 @@ const fileFor = (registry: string): string =>
   });
 
 export const stackDeploy: Measure = {
-  mostRounds: 5,
+  maxRounds: 5,
   rows: [
     {
       id: 'stackDeploy',
@@ -53,27 +54,29 @@ export const stackDeploy: Measure = {
     const { system } = await startThreeEngines(context);
     const manager = system.members[0]?.host;
     if (!manager) throw new Error('no host');
-    const missing = existsSync(docker) ? whyNoRegistry() : `the docker client is missing: ${docker}`;
-    if (missing !== null) throw new Error(missing);
+    const unavailableReason = existsSync(dockerPath)
+      ? whyNoRegistry()
+      : `the docker client is missing: ${dockerPath}`;
+    if (unavailableReason !== null) throw new Error(unavailableReason);
     const registry = await context.own(startRegistry, (started) => started.stop());
     registry.serveOn(manager);
-    for (let tag = 0; tag < services; tag += 1) await registry.push(repository, String(tag), String(tag));
+    for (let tag = 0; tag < serviceCount; tag += 1) await registry.push(repository, String(tag), String(tag));
     const path = join(system.dir, 'stack.json');
-    writeFileSync(path, fileFor(registry.name));
+    writeFileSync(path, createStackFile(registry.name));
     const auth = Buffer.from(`ci:${passwordOf('first')}`).toString('base64');
     writeFileSync(join(system.dir, 'config.json'), JSON.stringify({ auths: { [registry.name]: { auth } } }));
     const skep = skepOf(system);
-    const line = ['stack', 'deploy', '--with-registry-auth', '-c', path];
+    const deployArgs = ['stack', 'deploy', '--with-registry-auth', '-c', path];
     const env = { DOCKER_CONFIG: system.dir, DOCKER_HOST: `unix://${manager.socketPath}` };
-    const byDocker = async (name: string): Promise<void> =>
-      void (await promisify(execFile)(docker, [...line, name], { env }));
-    const bySkep = async (name: string): Promise<void> => {
-      const { code, err } = await skep([...line, '--detach', name].join(' '), {
+    const deployWithDocker = async (name: string): Promise<void> =>
+      void (await promisify(execFile)(dockerPath, [...deployArgs, name], { env }));
+    const deployWithSkep = async (name: string): Promise<void> => {
+      const { code, err } = await skep([...deployArgs, '--detach', name].join(' '), {
         env: { DOCKER_CONFIG: system.dir },
       });
       if (code !== 0) throw new Error(err);
     };
-    const servicesOf = async (name: string): Promise<number> => {
+    const countServices = async (name: string): Promise<number> => {
       const filters = JSON.stringify({ label: [`com.docker.stack.namespace=${name}`] });
       const found = await callDocker<unknown[]>(
         manager,
@@ -82,33 +85,34 @@ export const stackDeploy: Measure = {
       );
       return found.length;
     };
-    const timed = async (deploy: (name: string) => Promise<void>, name: string): Promise<number> => {
-      const began = performance.now();
+    const timeDeploy = async (deploy: (name: string) => Promise<void>, name: string): Promise<number> => {
+      const startedAt = performance.now();
       await deploy(name);
-      const tookMs = performance.now() - began;
-      const found = await servicesOf(name);
-      if (found !== services) throw new Error(`${found} services instead of ${services}`);
+      const tookMs = performance.now() - startedAt;
+      const found = await countServices(name);
+      if (found !== serviceCount) throw new Error(`${found} services instead of ${serviceCount}`);
       return tookMs;
     };
-    const first: Sample[] = [];
-    const again: Sample[] = [];
-    /** In turns, since the machine is not always as fast. */
-    const round = async (name: string, first: Sample[], again: Sample[]): Promise<void> => {
-      const [theirs, own] = [`docker-${name}`, `skep-${name}`];
-      const both = async (): Promise<Sample> => ({
-        reference: await timed(byDocker, theirs),
-        ours: await timed(bySkep, own),
+    const firstDeploys: Sample[] = [];
+    const redeploys: Sample[] = [];
+    /** The sides alternate, because the speed of the machine varies. */
+    const runRound = async (name: string, firstDeploys: Sample[], redeploys: Sample[]): Promise<void> => {
+      const [dockerStack, skepStack] = [`docker-${name}`, `skep-${name}`];
+      const takeSample = async (): Promise<Sample> => ({
+        reference: await timeDeploy(deployWithDocker, dockerStack),
+        ours: await timeDeploy(deployWithSkep, skepStack),
       });
-      first.push(await both());
-      for (let time = 0; time < (context.short ? 1 : 5); time += 1) again.push(await both());
-      for (const stack of [theirs, own]) {
+      firstDeploys.push(await takeSample());
+      for (let index = 0; index < (context.short ? 1 : 5); index += 1) redeploys.push(await takeSample());
+      for (const stack of [dockerStack, skepStack]) {
         await skep(`stack rm ${stack}`);
-        await until(async () => (await servicesOf(stack)) === 0, 'the stack is gone');
+        await until(async () => (await countServices(stack)) === 0, 'the stack is gone');
       }
     };
-    // A server runs for months: its first deployments are slower.
-    if (!context.short) await round('first', [], []);
-    for (let count = 0; count < context.rounds; count += 1) await round(String(count), first, again);
-    return { stackDeploy: first, stackAgain: again };
+    // Warm up first: a server runs for months, and only its first deployments are slow.
+    if (!context.short) await runRound('first', [], []);
+    for (let count = 0; count < context.rounds; count += 1)
+      await runRound(String(count), firstDeploys, redeploys);
+    return { stackDeploy: firstDeploys, stackAgain: redeploys };
   },
 };

@@ -1,22 +1,23 @@
-// How long other callers wait while the server refuses oversized stacks, and while it plans and deploys very large ones.
+// Measures how long other callers wait while the server refuses oversized stacks, and while it plans and
+// deploys very large ones.
 import { randomBytes } from 'node:crypto';
 import { callDocker } from '../../test/support/docker.ts';
 import { oversizedFleetDocuments, oversizedStackFiles } from '../../test/support/oversized-input.ts';
 import { until } from '../../test/support/until.ts';
-import type { Context, Measure, Sample } from '../measure.ts';
+import type { Measure, MeasureContext, Sample } from '../measure.ts';
 import { startPeer } from '../peer.ts';
 import { type BenchServer, startBenchServer } from '../server.ts';
 
 const planStack = 'query($input: PlanStackInput!) { planStack(input: $input) { steps { name action } } }';
 const planFleet = 'query($document: String!) { planFleet(document: $document) { steps { mutation } } }';
 const deployStack = 'mutation($input: DeployStackInput!) { deployStack(input: $input) { id } }';
-const operation = 'query($id: ID!) { operation(id: $id) { state endedAt failure { message } } }';
+const operationQuery = 'query($id: ID!) { operation(id: $id) { state endedAt failure { message } } }';
 
-const row = (id: string, what: string, goal: number) =>
+const createRow = (id: string, what: string, goal: number) =>
   ({ id, what, unit: 'ms', compare: 'ours', goal, isInSameLine: true }) as const;
 
-/** Without tasks, which would measure the simulated engine. */
-const stackFileOf = (services: number, configs: number): string =>
+/** The services have no tasks, because tasks would measure the simulated engine instead. */
+const createStackFile = (services: number, configs: number): string =>
   [
     'x-base: &base {image: "bb:1", deploy: {replicas: 0}, environment: {MODE: production, TAG: $TAG}}',
     'services:',
@@ -25,41 +26,41 @@ const stackFileOf = (services: number, configs: number): string =>
     ...Array.from({ length: configs }, (_, n) => `  c${n}: {file: c${n}}`),
   ].join('\n');
 
-/** @returns the time of the slowest refusal */
-const refuseAll = async ({ ask, cluster }: BenchServer): Promise<number> => {
+/** @returns the duration of the slowest refusal, in ms. */
+const measureSlowestRefusal = async ({ request, cluster }: BenchServer): Promise<number> => {
   const requests = [
     ...oversizedStackFiles.map(
       ({ text }) =>
         () =>
-          ask(planStack, {
+          request(planStack, {
             input: { cluster, stack: 'large', files: [{ name: 'stack.yml', content: text }] },
           }),
     ),
     ...oversizedFleetDocuments.map(
       ({ text }) =>
         () =>
-          ask(planFleet, { document: text }),
+          request(planFleet, { document: text }),
     ),
   ];
   let slowestMs = 0;
-  for (const request of requests) {
-    const began = performance.now();
-    const outcome = await request().then(() => 'accepted', String);
-    slowestMs = Math.max(slowestMs, performance.now() - began);
+  for (const send of requests) {
+    const startedAt = performance.now();
+    const outcome = await send().then(() => 'accepted', String);
+    slowestMs = Math.max(slowestMs, performance.now() - startedAt);
     if (!/BAD_USER_INPUT.*limit/.test(outcome)) throw new Error(`not refused for a limit: ${outcome}`);
   }
   return slowestMs;
 };
 
 const planAndDeploy = async (
-  { ask, cluster, system }: BenchServer,
+  { request, cluster, system }: BenchServer,
   stack: string,
   { services, configs, tag }: { services: number; configs: number; tag: string },
 ): Promise<void> => {
   const input = {
     cluster,
     stack,
-    files: [{ name: 'stack.yml', content: stackFileOf(services, configs) }],
+    files: [{ name: 'stack.yml', content: createStackFile(services, configs) }],
     attachments: Array.from({ length: configs }, (_, n) => ({
       path: `c${n}`,
       content: randomBytes(1_000_000).toString('base64'),
@@ -68,12 +69,12 @@ const planAndDeploy = async (
     variables: [{ name: 'TAG', value: tag }],
     resolveImage: 'NEVER',
   };
-  const { steps } = (await ask(planStack, { input })).planStack;
+  const { steps } = (await request(planStack, { input })).planStack;
   if (steps.length <= services + configs) throw new Error(`the plan has only ${steps.length} steps`);
-  const { id } = (await ask(deployStack, { input })).deployStack;
+  const { id } = (await request(deployStack, { input })).deployStack;
   const result = await until(
     async () => {
-      const found = (await ask(operation, { id })).operation;
+      const found = (await request(operationQuery, { id })).operation;
       return found.endedAt === null ? null : found;
     },
     'the deployment has ended',
@@ -87,8 +88,8 @@ const planAndDeploy = async (
   if (found.length !== services) throw new Error(`${found.length} services instead of ${services}`);
 };
 
-/** The other caller has a process of its own, because this one is busy with the simulated engine. */
-const startOtherCaller = async (context: Context, { url, adminKey, pid }: BenchServer) => {
+/** The other caller runs in its own process, because this process is busy with the simulated engine. */
+const startOtherCaller = async (context: MeasureContext, { url, adminKey, pid }: BenchServer) => {
   const peer = await startPeer(context, 'waiting-caller', { url, key: adminKey, pid });
   const collect = async (): Promise<Sample> => {
     const response = await fetch(`http://127.0.0.1:${peer.port}/`);
@@ -104,38 +105,47 @@ const startOtherCaller = async (context: Context, { url, adminKey, pid }: BenchS
 };
 
 export const stackLimits: Measure = {
-  mostRounds: 1,
+  maxRounds: 1,
   rows: [
-    row('limitRefusal', 'Slowest refusal of stack files and fleet documents that exceed a limit', 1_000),
-    row(
+    createRow(
+      'limitRefusal',
+      'Slowest refusal of stack files and fleet documents that exceed a limit',
+      1_000,
+    ),
+    createRow(
       'limitRefusalWait',
       'longest wait of another caller meanwhile; beside it the CPU of the server’s main thread in one wait',
       200,
     ),
-    row('largeConfigsWait', 'the same while a stack with 10 MB of configs is planned and deployed', 200),
-    row('largeStackWait', 'the same while a stack of 2,000 services is planned and deployed', 200),
-    row('largeUpdateWait', 'the same while all of them are changed', 200),
+    createRow(
+      'largeConfigsWait',
+      'the same while a stack with 10 MB of configs is planned and deployed',
+      200,
+    ),
+    createRow('largeStackWait', 'the same while a stack of 2,000 services is planned and deployed', 200),
+    createRow('largeUpdateWait', 'the same while all of them are changed', 200),
   ],
   run: async (context) => {
     const server = await startBenchServer(context, { nodes: 1 });
-    // The first request of each kind compiles code, which a server does once in months.
+    // Warm up first: the first request of each kind compiles code, which happens only once in a server's
+    // lifetime.
     await planAndDeploy(server, 'first', { services: 2, configs: 1, tag: '1' });
-    const longestWait = await startOtherCaller(context, server);
+    const measureLongestWait = await startOtherCaller(context, server);
     const [services, configs] = context.short ? [20, 2] : [2_000, 10];
     let refusalMs = 0;
-    const refusalWait = await longestWait(async () => {
-      refusalMs = await refuseAll(server);
+    const refusalWait = await measureLongestWait(async () => {
+      refusalMs = await measureSlowestRefusal(server);
     });
-    const waitDuring = async (
+    const measureWaitDuringDeploy = async (
       stack: string,
       sizes: Parameters<typeof planAndDeploy>[2],
-    ): Promise<Sample[]> => [await longestWait(() => planAndDeploy(server, stack, sizes))];
+    ): Promise<Sample[]> => [await measureLongestWait(() => planAndDeploy(server, stack, sizes))];
     return {
       limitRefusal: [{ ours: refusalMs, reference: 0 }],
       limitRefusalWait: [refusalWait],
-      largeConfigsWait: await waitDuring('configs', { services: 1, configs, tag: '1' }),
-      largeStackWait: await waitDuring('large', { services, configs: 0, tag: '1' }),
-      largeUpdateWait: await waitDuring('large', { services, configs: 0, tag: '2' }),
+      largeConfigsWait: await measureWaitDuringDeploy('configs', { services: 1, configs, tag: '1' }),
+      largeStackWait: await measureWaitDuringDeploy('large', { services, configs: 0, tag: '1' }),
+      largeUpdateWait: await measureWaitDuringDeploy('large', { services, configs: 0, tag: '2' }),
     };
   },
 };

@@ -1,7 +1,7 @@
-// The least that a broadcast by ws costs: the same text to each socket by its `send`, when a POST says so.
+// A minimal ws broadcast server: on each POST, it sends the same text to every socket with `send`.
 import { createServer } from 'node:http';
 import { WebSocketServer } from 'ws';
-import { listenAndTell, readInput } from './begin.ts';
+import { listenAndPrintPort, readInput } from './begin.ts';
 
 const { text } = await readInput<{ text: string }>();
 const sockets = new WebSocketServer({
@@ -16,4 +16,4 @@ const server = createServer((_, response) => {
 server.on('upgrade', (request, socket, head) =>
   sockets.handleUpgrade(request, socket, head, () => undefined),
 );
-listenAndTell(server);
+listenAndPrintPort(server);

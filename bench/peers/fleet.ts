@@ -1,12 +1,12 @@
 // The agents of a fleet in one process of their own, told over HTTP what to do: /dial and /cut.
 import { createServer } from 'node:http';
 import { type FleetHostText, fleetHostOf } from '../../test/support/fleet.ts';
-import { listenAndTell, readInput } from './begin.ts';
-import { type Linked, prepareAgent } from './cheap-agent.ts';
+import { listenAndPrintPort, readInput } from './begin.ts';
+import { type AgentConnection, prepareAgent } from './cheap-agent.ts';
 
 const { url, hosts } = await readInput<{ url: string; hosts: readonly FleetHostText[] }>();
 const fleet = hosts.map((host) => prepareAgent(url, fleetHostOf(host)));
-let links: Linked[] = [];
+let links: AgentConnection[] = [];
 
 /** All at once. @returns how long until the last was attached, and until the last had reported. */
 const dial = async (): Promise<{ attachedMs: number; readyMs: number }> => {
@@ -22,7 +22,7 @@ const cut = (): void => {
   for (const link of links) link.cut();
 };
 
-listenAndTell(
+listenAndPrintPort(
   createServer((request, response) => {
     const done = async (): Promise<unknown> => (request.url === '/dial' ? dial() : cut());
     done().then(

@@ -1,7 +1,7 @@
 // Subscribers by the thousand, in a process of their own: they count what they are sent, and say it to who asks by HTTP.
 import { createServer } from 'node:http';
 import WebSocket from 'ws';
-import { listenAndTell, readInput } from './begin.ts';
+import { listenAndPrintPort, readInput } from './begin.ts';
 
 /** What a peer of subscribers is given. */
 export type Subscribing = {
@@ -45,7 +45,9 @@ const counted = (data: unknown): void => {
   if (sample === '') sample = String(data);
 };
 
-listenAndTell(createServer((_, response) => void response.end(JSON.stringify({ ready, frames, sample }))));
+listenAndPrintPort(
+  createServer((_, response) => void response.end(JSON.stringify({ ready, frames, sample }))),
+);
 // Few at a time: those that have not said who they are, are limited.
 const open = async (): Promise<void> => {
   while (begun < count) {

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { setTimeout as delay } from 'node:timers/promises';
-import { listenAndTell, readInput } from './begin.ts';
+import { listenAndPrintPort, readInput } from './begin.ts';
 
 const { url, key, pid } = await readInput<{ url: string; key: string; pid: number }>();
 const pauseMs = 5;
@@ -33,7 +33,7 @@ const measureOne = async (): Promise<void> => {
 
 let pending = query();
 await pending;
-listenAndTell(
+listenAndPrintPort(
   createServer(async (_, response) => {
     // The query that is waiting now belongs to the period that ends.
     await pending;

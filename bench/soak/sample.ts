@@ -1,6 +1,6 @@
 // One look at the server and at an agent under soak: heaps after a forced garbage collection, handles, files.
 import { readdirSync, statSync } from 'node:fs';
-import { memoryOf } from '../cpu.ts';
+import { readMemoryUsage } from '../cpu.ts';
 import type { Inspector } from '../inspector.ts';
 import type { Counts } from './load.ts';
 
@@ -44,7 +44,7 @@ export const sampleOf = async ({
     minute: Number(minute.toFixed(3)),
     heapUsedKb: kb(heapUsed),
     externalKb: kb(external),
-    rssKb: memoryOf(pid).rssKb,
+    rssKb: readMemoryUsage(pid).rssKb,
     handles: await server.evaluate<number>('process.getActiveResourcesInfo().length'),
     fds: readdirSync(`/proc/${pid}/fd`).length,
     agentHeapUsedKb: kb((await agent.evaluate<NodeJS.MemoryUsage>(memory)).heapUsed),

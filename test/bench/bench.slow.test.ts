@@ -3,10 +3,10 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
-import type { Row, Sample } from '../../bench/measure.ts';
+import type { MeasureRow, Sample } from '../../bench/measure.ts';
 import { measures } from '../../bench/measures.ts';
-import { type Results, readResults, withTable } from '../../bench/results.ts';
-import { alternate, summarise } from '../../bench/rounds.ts';
+import { type BenchResults, readResults, replaceResultsTable } from '../../bench/results.ts';
+import { runAlternating, summarizeSamples } from '../../bench/rounds.ts';
 
 const checkout = fileURLToPath(new URL('../..', import.meta.url));
 const bench = (...args: string[]) =>
@@ -17,7 +17,7 @@ const bench = (...args: string[]) =>
 const resultsText = () =>
   existsSync(`${checkout}bench/results.json`) ? readFileSync(`${checkout}bench/results.json`, 'utf8') : null;
 
-const row = (compare: Row['compare'], goal: number): Row => ({
+const row = (compare: MeasureRow['compare'], goal: number): MeasureRow => ({
   id: 'x',
   what: 'x',
   unit: 'ms',
@@ -33,13 +33,13 @@ describe('a row', () => {
   ];
 
   it('refuses what is no measurement', () => {
-    expect(() => summarise(row('ratio', 1), [])).toThrow(RangeError);
-    expect(() => summarise(row('ratio', 1), [{ ours: 1, reference: 0 }])).toThrow(RangeError);
-    expect(() => summarise(row('ours', 1), [{ ours: Number.NaN, reference: 0 }])).toThrow(RangeError);
+    expect(() => summarizeSamples(row('ratio', 1), [])).toThrow(RangeError);
+    expect(() => summarizeSamples(row('ratio', 1), [{ ours: 1, reference: 0 }])).toThrow(RangeError);
+    expect(() => summarizeSamples(row('ours', 1), [{ ours: Number.NaN, reference: 0 }])).toThrow(RangeError);
   });
 
   it('is held against its goal by ratio, difference or itself', () => {
-    expect(summarise(row('ratio', 2), samples)).toMatchObject({
+    expect(summarizeSamples(row('ratio', 2), samples)).toMatchObject({
       ours: 20,
       reference: 10,
       ratio: 2,
@@ -47,17 +47,17 @@ describe('a row', () => {
       rounds: 3,
       holds: true,
     });
-    expect(summarise(row('ratio', 1.9), samples).holds).toBe(false);
-    expect(summarise(row('difference', 10), samples)).toMatchObject({ spread: [0, 20], holds: true });
-    expect(summarise(row('difference', 9.9), samples).holds).toBe(false);
-    expect(summarise(row('ours', 20), samples)).toMatchObject({ spread: [10, 30], holds: true });
-    expect(summarise(row('ours', 19.9), samples).holds).toBe(false);
+    expect(summarizeSamples(row('ratio', 1.9), samples).holds).toBe(false);
+    expect(summarizeSamples(row('difference', 10), samples)).toMatchObject({ spread: [0, 20], holds: true });
+    expect(summarizeSamples(row('difference', 9.9), samples).holds).toBe(false);
+    expect(summarizeSamples(row('ours', 20), samples)).toMatchObject({ spread: [10, 30], holds: true });
+    expect(summarizeSamples(row('ours', 19.9), samples).holds).toBe(false);
   });
 
   it('has its sides take turns', async () => {
     const order: string[] = [];
     const side = (name: string) => async () => order.push(name);
-    await alternate(3, { ours: side('a'), reference: side('b') });
+    await runAlternating(3, { ours: side('a'), reference: side('b') });
     expect(order.join('')).toBe('abbaab');
   });
 });
@@ -92,17 +92,19 @@ describe('bench/README.md', () => {
   const readme = readFileSync(`${checkout}bench/README.md`, 'utf8');
 
   it('has a place for the table', () => {
-    const results: Results = {
+    const results: BenchResults = {
       at: '2026-11-28T10:00:00.000Z',
       node: 'v20.19.0',
       cpus: 2,
-      measures: [summarise(row('ratio', 2), [{ ours: 1, reference: 2 }])],
+      measures: [summarizeSamples(row('ratio', 2), [{ ours: 1, reference: 2 }])],
     };
-    expect(withTable(readme, results)).toContain('| x | 1 ms | 2 | 0.5 × | 0.5 – 0.5 | ≤ 2 × | yes |');
+    expect(replaceResultsTable(readme, results)).toContain(
+      '| x | 1 ms | 2 | 0.5 × | 0.5 – 0.5 | ≤ 2 × | yes |',
+    );
   });
 
   it('shows what bench/results.json has (npm run bench -- --readme writes it anew)', () => {
     const results = readResults();
-    if (results) expect(withTable(readme, results)).toBe(readme);
+    if (results) expect(replaceResultsTable(readme, results)).toBe(readme);
   });
 });
