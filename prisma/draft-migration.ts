@@ -23,9 +23,9 @@ export const draftMigration = async (
   const inTheWay = before.filter(({ sql }) => rebuilt.some((table) => sql?.includes(table)));
   const change = [...inTheWay.map(({ name }) => `DROP TRIGGER "${name}";\n`), difference].join('');
   const after = triggersAfter([...options.migrations.map(({ sql }) => sql), change]);
-  const { missing, foreign } = compareTriggers(after);
+  const { missing, unexpected } = compareTriggers(after);
   const triggers = [
-    ...foreign.map((name) => `DROP TRIGGER "${name}";\n`),
+    ...unexpected.map((name) => `DROP TRIGGER "${name}";\n`),
     ...missing.map(({ name, sql }) => `DROP TRIGGER IF EXISTS "${name}";\n${sql};\n`),
   ];
   return {

@@ -12,7 +12,7 @@ import { openFeatures } from './features/open.ts';
 import { bootstrapAdmin, type FirstStart } from './first-start.ts';
 import { createAgentInstall } from './hosts/agents/install.ts';
 import type { Operations } from './operations/operations.ts';
-import { storeShared } from './platform/database/fact.ts';
+import { storeActiveServer } from './platform/database/fact.ts';
 import type { Log } from './platform/log.ts';
 import { createSeal } from './platform/seal.ts';
 import { openSwarm } from './swarm/open.ts';
@@ -178,7 +178,7 @@ export const createApp = async ({
 
   await recordRestore({ dataGeneration, events, audit, log });
   await operations.recover(isRestored);
-  if (isRestored) await dataGeneration.settle();
+  if (isRestored) await dataGeneration.finishRestore();
   const stopFeatures = await features.watch(operations);
   const retention = startRetention({
     sealHistory: archive.sealHistory,
@@ -213,7 +213,7 @@ export const createApp = async ({
     clock,
     log,
   });
-  if (storage.isShared) await storeShared(db, { activeUrl: consoleUrl, publicKey: identity.publicKey });
+  if (storage.isShared) await storeActiveServer(db, { activeUrl: consoleUrl, publicKey: identity.publicKey });
   log.info({ url, console: consoleUrl, pin, socket: config.socket, version }, 'listening');
 
   return {

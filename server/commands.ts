@@ -11,7 +11,7 @@ import type { Manifest } from './features/backup/manifest.ts';
 import { moveToPostgres, moveToSqlite } from './features/backup/move.ts';
 import { restoreBackup } from './features/backup/restore.ts';
 import { verifyBackup } from './features/backup/verify.ts';
-import { addressProblem } from './platform/database/postgres/addresses.ts';
+import { validateAddress } from './platform/database/postgres/addresses.ts';
 import { armFailpoints } from './platform/failpoints.ts';
 import { verifyAudit, usage as verifyAuditHelp } from './verify-audit.ts';
 import { version } from './version.ts';
@@ -85,7 +85,7 @@ const move = async (
   const url = to ?? from;
   if (url === undefined)
     return command.error('error: use --to or --from, with the address of a PostgreSQL database');
-  const problem = addressProblem(url);
+  const problem = validateAddress(url);
   if (problem !== null) command.error(`error: ${problem}`);
   const data = resolve(folder);
   const { head, records } = await (to === undefined ? moveToSqlite : moveToPostgres)({

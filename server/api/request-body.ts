@@ -5,7 +5,7 @@ import type { GraphQLParams } from 'graphql-yoga';
 import * as z from 'zod';
 import { stackLimits } from '../../stack-file/limits.ts';
 import type { Asker } from '../graphql/context.ts';
-import { readBytes } from '../platform/read-bytes.ts';
+import { readBodyBytes } from '../platform/read-bytes.ts';
 import { yieldToEventLoop } from '../platform/time-slices.ts';
 import type { ReadDocument } from './document.ts';
 import { type BodyLimits, isMostlyStrings, isStackRequest } from './request-limits.ts';
@@ -90,7 +90,7 @@ const checkType = ({ headers }: IncomingMessage): void => {
 const readBody = (request: IncomingMessage, most: number): Promise<Buffer> => {
   checkType(request);
   if (Number(request.headers['content-length'] ?? 0) > most) throw tooLarge(most);
-  return readBytes(request, most, {
+  return readBodyBytes(request, most, {
     tooLarge: () => tooLarge(most),
     endedEarly: () => refuse(400, 'the body ended early'),
   });

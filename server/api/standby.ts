@@ -3,7 +3,7 @@ import type { ServerResponse } from 'node:http';
 import { refuseUpgrade } from '../access/socket-admission.ts';
 import type { Config } from '../config/config.ts';
 import { createFailingScript } from '../hosts/agents/install.ts';
-import type { Waiting } from '../platform/database/postgres/lease.ts';
+import type { StandbyState } from '../platform/database/postgres/lease.ts';
 import { Failure, toFailureInfo } from '../platform/failure.ts';
 import type { Log } from '../platform/log.ts';
 import type { Certificate } from './certificate.ts';
@@ -11,7 +11,7 @@ import { type Answer, type Listening, listen } from './listen.ts';
 
 export type Standby = {
   /** Listens from the first call on. */
-  waiting(state: Waiting): void;
+  waiting(state: StandbyState): void;
   /** Stops listening: the server itself takes the port. */
   end(): Promise<void>;
 };
@@ -28,7 +28,7 @@ export const createStandby = ({
   changed: () => void;
   log: Log;
 }): Standby => {
-  let state: Waiting = { activeUrl: null, publicKey: null, problem: null };
+  let state: StandbyState = { activeUrl: null, publicKey: null, problem: null };
   let listening: Promise<Listening | null> | null = null;
 
   const hint = (): string =>

@@ -20,5 +20,5 @@ export const recordRestore = async ({
   await events.transact(async (tx, emit) => {
     await audit.append(tx, emit, { phase: 'OBSERVED', action: 'restored', actor: system, input });
   });
-  await dataGeneration.recorded();
+  await dataGeneration.markRestoreRecorded();
 };

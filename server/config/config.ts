@@ -2,7 +2,7 @@
 import { resolve } from 'node:path';
 import * as z from 'zod';
 import { type OidcConfig, oidcOf } from '../access/oidc-config.ts';
-import { addressProblem } from '../platform/database/postgres/addresses.ts';
+import { validateAddress } from '../platform/database/postgres/addresses.ts';
 import { parseOutboundUrl } from '../platform/post-address.ts';
 import { agentUrlList, findOwnAgentUrl } from './agent-urls.ts';
 import { mistypedSettings, problemOf } from './setting-problems.ts';
@@ -62,7 +62,7 @@ const environment = z.object({
   SKEP_DATABASE: z
     .string()
     .superRefine((url, context) => {
-      const message = addressProblem(url);
+      const message = validateAddress(url);
       if (message !== null) context.addIssue({ code: 'custom', message });
     })
     .optional(),

@@ -4,7 +4,7 @@ import { openStates } from '../../shared/operation-states.ts';
 import type { Audited } from '../audit/audited.ts';
 import type { AuditEntry } from '../audit/record.ts';
 import type { Transaction } from '../platform/database/database.ts';
-import { refuseUnrecorded } from '../platform/database/database-error.ts';
+import { rethrowAsAuditUnavailable } from '../platform/database/database-error.ts';
 import type { Emit } from '../platform/events/event.ts';
 import { failpoint } from '../platform/failpoints.ts';
 import { yieldToEventLoop } from '../platform/time-slices.ts';
@@ -134,7 +134,7 @@ export const createOperationStore = ({
         .transact(
           async (tx, emit) => void (await audit.append(tx, emit, { ...toAuditEntry(operation), phase })),
         )
-        .catch(refuseUnrecorded('the change, so it did nothing'));
+        .catch(rethrowAsAuditUnavailable('the change, so it did nothing'));
       await failpoint('secret.recorded');
     },
     find: async (id: string): Promise<Operation | null> => {

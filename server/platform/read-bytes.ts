@@ -8,7 +8,7 @@ import type { IncomingMessage } from 'node:http';
 const drainMs = 1_000;
 
 /** Rejects with `tooLarge()` if the body exceeds `maxBytes`, and with `endedEarly()` if it is cut off. */
-export const readBytes = (
+export const readBodyBytes = (
   request: IncomingMessage,
   maxBytes: number,
   { tooLarge, endedEarly }: { tooLarge: () => Error; endedEarly: () => Error },

@@ -1,7 +1,7 @@
 // Reads a small JSON body for endpoints other than GraphQL. Error messages never quote the body.
 import type { IncomingMessage } from 'node:http';
 import { Failure } from './failure.ts';
-import { readBytes } from './read-bytes.ts';
+import { readBodyBytes } from './read-bytes.ts';
 
 /** @throws Failure BAD_USER_INPUT */
 export const readJsonBody = async (request: IncomingMessage, maxBytes: number): Promise<unknown> => {
@@ -10,7 +10,7 @@ export const readJsonBody = async (request: IncomingMessage, maxBytes: number): 
   const type = request.headers['content-type']?.split(';', 1)[0]?.trim().toLowerCase();
   // Browsers let a page send some other content types to another site without a CORS preflight.
   if (type !== 'application/json') throw badInput('the body must be application/json');
-  const bytes = await readBytes(request, maxBytes, {
+  const bytes = await readBodyBytes(request, maxBytes, {
     tooLarge: () => badInput(`the body is larger than ${maxBytes} bytes`),
     endedEarly: () => badInput('the body ended early'),
   });

@@ -4,10 +4,10 @@ import { join } from 'node:path';
 import { makeFolder } from '../../shared/make-folder.ts';
 import { isHalfRestored, isMovedToPostgres } from '../features/backup/data-folder.ts';
 import { applyMigrations } from '../platform/database/apply-migrations.ts';
-import { createDatabase, type Database, databaseOf } from '../platform/database/database.ts';
+import { createDatabase, createDatabaseFromStore, type Database } from '../platform/database/database.ts';
 import type { DatabaseError } from '../platform/database/database-error.ts';
-import { refuseNetworkDisk } from '../platform/database/network-disk.ts';
-import type { Waiting } from '../platform/database/postgres/lease.ts';
+import { assertLocalDisk } from '../platform/database/network-disk.ts';
+import type { StandbyState } from '../platform/database/postgres/lease.ts';
 import type { Log } from '../platform/log.ts';
 
 /**
@@ -26,7 +26,7 @@ export const openDatabase = async ({
   folder: string;
   postgresUrl: string | null;
   migrations: string;
-  onWaiting: (state: Waiting) => void;
+  onWaiting: (state: StandbyState) => void;
   onLeaseLost: (error: DatabaseError) => void;
   log: Log;
 }): Promise<Database> => {
@@ -48,12 +48,12 @@ export const openDatabase = async ({
         `${file} is not used, because SKEP_DATABASE is set. To use its data, move it to an empty PostgreSQL database: skep-server move`,
       );
     const { openPostgres } = await import('../platform/database/postgres/open.ts');
-    return databaseOf(
+    return createDatabaseFromStore(
       await openPostgres({
         url: postgresUrl,
         migrations,
-        waiting: onWaiting,
-        lost: onLeaseLost,
+        onWaiting,
+        onLost: onLeaseLost,
         warn: (text) => log.warn({}, text),
       }),
       { log },
@@ -63,7 +63,7 @@ export const openDatabase = async ({
     throw new Error(
       `the data of ${folder} was moved to PostgreSQL: set SKEP_DATABASE, or move it back with skep-server move --from`,
     );
-  refuseNetworkDisk(folder);
+  assertLocalDisk(folder);
   await applyMigrations({
     file,
     folder: migrations,

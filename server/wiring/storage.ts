@@ -8,7 +8,7 @@ import { createStandby } from '../api/standby.ts';
 import type { Config } from '../config/config.ts';
 import { keyProblem, openServerIdentity } from '../hosts/agents/server-identity.ts';
 import type { Database } from '../platform/database/database.ts';
-import { factOf, sharedKey } from '../platform/database/fact.ts';
+import { getOrCreateId, readActivePublicKey } from '../platform/database/fact.ts';
 import { openGeneration } from '../platform/database/generation.ts';
 import { createEvents } from '../platform/events/events.ts';
 import type { Log } from '../platform/log.ts';
@@ -61,12 +61,12 @@ export const openStorage = async ({
     db,
     clock,
     generation,
-    advanced: dataGeneration.keep,
+    advanced: dataGeneration.recordEventSeq,
     keep: config.eventsKept,
   });
-  const problem = isShared ? keyProblem(keyFile, await sharedKey(db)) : null;
+  const problem = isShared ? keyProblem(keyFile, await readActivePublicKey(db)) : null;
   if (problem !== null) throw new Error(problem);
-  const identity = openServerIdentity({ id: await factOf(db, 'id'), file: keyFile });
+  const identity = openServerIdentity({ id: await getOrCreateId(db, 'id'), file: keyFile });
   return {
     db,
     events,

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import pg from 'pg';
 import { databaseSettings } from '../../lab/test-database.ts';
 import { openSqlite, type Sqlite, type SqliteValue } from '../../server/platform/database/open-sqlite.ts';
-import { numbered, types } from '../../server/platform/database/postgres/statements.ts';
+import { numberPlaceholders, types } from '../../server/platform/database/postgres/statements.ts';
 
 /** For `skipIf`. @param _what the test needs of SQLite, as its reader is told */
 export const postgresLacks = (_what: string): boolean => process.env.SKEP_TEST_DATABASE === 'postgres';
@@ -42,7 +42,7 @@ export const withDatabase = async <T>(
     await client.connect();
     if (!protect) await client.query('SET session_replication_role = replica');
     const query: Query = async (sql, ...values) =>
-      (await client.query({ text: numbered(sql), values: [...values], ...(types && { types }) }))
+      (await client.query({ text: numberPlaceholders(sql), values: [...values], ...(types && { types }) }))
         .rows as never;
     return work(query).finally(() => client.end());
   }

@@ -11,8 +11,8 @@ import { digestOf, sealedFile } from '../../audit/sealed-file.ts';
 import { checkIntegrity } from '../../platform/database/back-up.ts';
 import { DatabaseError } from '../../platform/database/database-error.ts';
 import { readMigrations } from '../../platform/database/migration-folder.ts';
-import { pendingMigrations, readHistory } from '../../platform/database/migration-history.ts';
-import { openSqlite, type Sqlite, sqliteCodeOf } from '../../platform/database/open-sqlite.ts';
+import { findPendingMigrations, readHistory } from '../../platform/database/migration-history.ts';
+import { getSqliteCode, openSqlite, type Sqlite } from '../../platform/database/open-sqlite.ts';
 import { databaseFileName, sealedFolderName, serverKeyFileName } from './data-folder.ts';
 import { BackupError } from './fault.ts';
 import type { BackupContents } from './manifest.ts';
@@ -97,13 +97,13 @@ export const verifyDataFolder = async (folder: string, migrations: string): Prom
     db = openSqlite(join(folder, databaseFileName), { readonly: true });
     checkIntegrity(db);
     const appliedMigrations = readHistory(db);
-    pendingMigrations(appliedMigrations, readMigrations(migrations));
+    findPendingMigrations(appliedMigrations, readMigrations(migrations));
     const lastMigration = appliedMigrations.at(-1)?.migration_name;
     if (lastMigration === undefined) throw invalidBackup('the database is empty: no server has used it yet');
     await verifyAuditLog(db, folder, publicKey);
     return readContents(db, publicKey, lastMigration);
   } catch (error) {
-    if (error instanceof Error && sqliteCodeOf(error) !== '')
+    if (error instanceof Error && getSqliteCode(error) !== '')
       throw invalidBackup(`the database is damaged or not from Skep: ${error.message}`);
     if (error instanceof DatabaseError) throw invalidBackup(error.message);
     if (error instanceof BadLine) throw invalidBackup('a sealed part of the audit log is not valid');

@@ -1,5 +1,5 @@
 // Errors that explain to the operator why a backup or restore failed.
-import { faultOf } from '../../platform/database/sqlite-connection.ts';
+import { toSqliteFault } from '../../platform/database/sqlite-connection.ts';
 
 /**
  * Kind `bad` means that the input is not a valid backup. Kind `cannot` means that the state of this machine
@@ -28,7 +28,7 @@ export const toBackupError = (error: unknown, folder: string): unknown => {
   const cannotProceed = (message: string) => new BackupError('cannot', message, { cause: error });
   const code = getErrorCode(error);
   const path = error instanceof Error && 'path' in error ? String(error.path) : folder;
-  if (code === 'ENOSPC' || code === 'EDQUOT' || faultOf(error)?.code === 'DISK_FULL')
+  if (code === 'ENOSPC' || code === 'EDQUOT' || toSqliteFault(error)?.code === 'DISK_FULL')
     return cannotProceed(`no space left in ${folder}; free some or use another folder. Nothing was saved`);
   if (code === 'EACCES' || code === 'EPERM')
     return cannotProceed(`no permission to read or write ${path}; run this as the server’s user`);
@@ -36,6 +36,6 @@ export const toBackupError = (error: unknown, folder: string): unknown => {
   if (code === 'ENOTDIR') return cannotProceed(`${path} is not a folder`);
   if (code === 'EISDIR') return cannotProceed('the backup is a folder; name the file in it');
   if (code === 'ENOENT') return cannotProceed(`${path} does not exist`);
-  const fault = faultOf(error);
+  const fault = toSqliteFault(error);
   return fault ? cannotProceed(fault.message) : error;
 };

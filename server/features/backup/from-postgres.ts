@@ -17,21 +17,21 @@ export const writeSqliteFolder = async (
   migrations: string,
 ): Promise<void> => {
   const { copyToSqlite } = await import('../../platform/database/postgres/copy.ts');
-  const { pendingPostgres } = await import('../../platform/database/postgres/migrations.ts');
-  if ((await pendingPostgres(session, migrations)).length > 0)
+  const { findPendingPostgresMigrations } = await import('../../platform/database/postgres/migrations.ts');
+  if ((await findPendingPostgresMigrations(session, migrations)).length > 0)
     throw new BackupError(
       'cannot',
       'PostgreSQL has the tables of an older version; start this version’s server first',
     );
   const file = join(folder, databaseFileName);
   await applyMigrations({ file, folder: migrations });
-  await copyToSqlite(session.ask, file);
-  const { rows } = await session.ask('SELECT "file" FROM "SealedFile"');
+  await copyToSqlite(session.query, file);
+  const { rows } = await session.query('SELECT "file" FROM "SealedFile"');
   if (rows.length > 0) mkdirSync(join(folder, sealedFolderName), { mode: 0o700 });
   for (const { file: name } of rows) {
     if (!/^\w[\w.-]*$/.test(name))
       throw new BackupError('bad', 'a sealed file in the database has a forbidden name');
-    const result = await session.ask({
+    const result = await session.query({
       text: 'SELECT "content" FROM "SealedFile" WHERE "file" = $1',
       values: [name],
     });
@@ -52,7 +52,7 @@ export const withPostgresSnapshot = async <T>(
   const { connectToPrimary } = await import('../../platform/database/postgres/connect.ts');
   const session = await connectToPrimary(url);
   try {
-    await session.ask('BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY');
+    await session.query('BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY');
     return await work(session);
   } finally {
     await session.client.end();

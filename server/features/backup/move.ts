@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { syncPath } from '../../../shared/sync-path.ts';
 import { applyMigrations } from '../../platform/database/apply-migrations.ts';
-import { readSide, writeSide } from '../../platform/database/generation.ts';
+import { readGenerationFile, writeGenerationFile } from '../../platform/database/generation.ts';
 import { lockFile } from '../../platform/database/lock-file.ts';
 import type { Session } from '../../platform/database/postgres/connect.ts';
 import { verifyDataFolder } from './check-copy.ts';
@@ -37,10 +37,10 @@ const cannotProceed = (message: string): BackupError => new BackupError('cannot'
 /** Runs `work` while holding the lease, so that no server uses the database in the meantime. */
 const withLease = async <T>(url: string, work: (session: Session) => Promise<T>): Promise<T> => {
   const { connectToPrimary } = await import('../../platform/database/postgres/connect.ts');
-  const { tryLease } = await import('../../platform/database/postgres/lease.ts');
+  const { tryAcquireLease } = await import('../../platform/database/postgres/lease.ts');
   const session = await connectToPrimary(url);
   try {
-    if (!(await tryLease(session)))
+    if (!(await tryAcquireLease(session)))
       throw cannotProceed('a server uses this PostgreSQL database; stop all its servers first');
     return await work(session);
   } finally {
@@ -76,15 +76,15 @@ export const moveToPostgres = async (options: MoveOptions): Promise<BackupConten
   try {
     const contents = await verifyDataFolder(data, migrations);
     await withLease(url, async (session) => {
-      const { ask } = session;
+      const { query } = session;
       await migratePostgres(session, migrations);
-      if ((await ask('SELECT 1 FROM "Setting" LIMIT 1')).rows.length > 0)
+      if ((await query('SELECT 1 FROM "Setting" LIMIT 1')).rows.length > 0)
         throw cannotProceed('this PostgreSQL database has the data of a server already; create an empty one');
-      await ask('BEGIN');
-      await copyFromSqlite(file, ask);
+      await query('BEGIN');
+      await copyFromSqlite(file, query);
       const sealed = join(data, sealedFolderName);
       for (const name of existsSync(sealed) ? readdirSync(sealed) : [])
-        await ask({
+        await query({
           text: 'INSERT INTO "SealedFile" ("file", "content") VALUES ($1, $2)',
           values: [name, readFileSync(join(sealed, name), 'base64')],
         });
@@ -93,10 +93,10 @@ export const moveToPostgres = async (options: MoveOptions): Promise<BackupConten
           throw cannotProceed('PostgreSQL gives back other rows than it was given');
       });
       // `doubt` is set in a restored folder. It makes the next start create a new generation.
-      const doubt = readSide(join(data, 'generation.json'))?.doubt;
+      const doubt = readGenerationFile(join(data, 'generation.json'))?.doubt;
       if (doubt)
-        await ask({ text: `INSERT INTO "Setting" ("key", "value") VALUES ('doubt', $1)`, values: [doubt] });
-      await ask('COMMIT');
+        await query({ text: `INSERT INTO "Setting" ("key", "value") VALUES ('doubt', $1)`, values: [doubt] });
+      await query('COMMIT');
     });
     renameSync(file, join(data, movedDatabaseFileName));
     syncPath(data);
@@ -117,9 +117,9 @@ export const moveToSqlite = async (options: MoveOptions): Promise<BackupContents
     );
   let moved: BackupContents | null = null;
   await withLease(url, async (session) => {
-    const { ask } = session;
-    await ask('BEGIN ISOLATION LEVEL REPEATABLE READ');
-    const { rows } = await ask(`SELECT "value" FROM "Setting" WHERE "key" = 'doubt'`);
+    const { query } = session;
+    await query('BEGIN ISOLATION LEVEL REPEATABLE READ');
+    const { rows } = await query(`SELECT "value" FROM "Setting" WHERE "key" = 'doubt'`);
     await withVerifiedCopy(session, options, async (folder, contents) => {
       const sealed = join(data, sealedFolderName);
       mkdirSync(sealed, { recursive: true, mode: 0o700 });
@@ -127,10 +127,14 @@ export const moveToSqlite = async (options: MoveOptions): Promise<BackupContents
       for (const name of existsSync(from) ? readdirSync(from) : [])
         renameSync(join(from, name), join(sealed, name));
       const { generation, lastEvent } = contents;
-      writeSide(join(data, 'generation.json'), { generation, seq: lastEvent, doubt: rows[0]?.value ?? null });
+      writeGenerationFile(join(data, 'generation.json'), {
+        generation,
+        seq: lastEvent,
+        doubt: rows[0]?.value ?? null,
+      });
       // From now on, servers that use this PostgreSQL database refuse to start.
-      await ask(`INSERT INTO "Setting" ("key", "value") VALUES ('movedAway', now()::text)`);
-      await ask('COMMIT');
+      await query(`INSERT INTO "Setting" ("key", "value") VALUES ('movedAway', now()::text)`);
+      await query('COMMIT');
       syncPath(join(folder, databaseFileName));
       renameSync(join(folder, databaseFileName), file);
       rmSync(join(data, movedDatabaseFileName), { force: true });

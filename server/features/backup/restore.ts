@@ -17,7 +17,7 @@ import { dirname, join } from 'node:path';
 import { makeFolder } from '../../../shared/make-folder.ts';
 import { syncPath } from '../../../shared/sync-path.ts';
 import { DatabaseError } from '../../platform/database/database-error.ts';
-import { foretellRestore } from '../../platform/database/generation.ts';
+import { markAsRestored } from '../../platform/database/generation.ts';
 import { lockFile } from '../../platform/database/lock-file.ts';
 import { openSqlite } from '../../platform/database/open-sqlite.ts';
 import { failpoint } from '../../platform/failpoints.ts';
@@ -140,7 +140,7 @@ const restoreInto = async (
     const manifest = await unpackAndVerify(from, folder, migrations);
     rmSync(join(folder, manifestFileName));
     const generationFile = join(data, 'generation.json');
-    foretellRestore({
+    markAsRestored({
       folder,
       database: { ...manifest, former: readFormerGenerations(join(folder, databaseFileName)) },
       replaced: existsSync(generationFile) ? generationFile : null,

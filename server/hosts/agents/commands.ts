@@ -16,7 +16,7 @@ import type { Clock } from '../../../shared/clock.ts';
 import { hasRedactedValues, redact } from '../../../shared/redact.ts';
 import type { Run } from '../../operations/action.ts';
 import type { Database } from '../../platform/database/database.ts';
-import { refuseUnrecorded } from '../../platform/database/database-error.ts';
+import { rethrowAsAuditUnavailable } from '../../platform/database/database-error.ts';
 import { failpoint } from '../../platform/failpoints.ts';
 import { Failure, isFailureCode, optionsLost } from '../../platform/failure.ts';
 import { uuidv7 } from '../../platform/ids.ts';
@@ -326,7 +326,7 @@ export const createCommands = ({
       // The intent may be in the same commit. Without it, whatever came of the command's row says nothing.
       stored.catch(() => undefined);
       await run.recorded;
-      await stored.catch(refuseUnrecorded('the command, so it was not sent'));
+      await stored.catch(rethrowAsAuditUnavailable('the command, so it was not sent'));
       await failpoint('command.beforeSend');
       return send(to, id);
     },

@@ -8,7 +8,7 @@ import { backUpDatabase, checkIntegrity } from './back-up.ts';
 import { DatabaseError } from './database-error.ts';
 import { lockFile } from './lock-file.ts';
 import { type Migration, readMigrations } from './migration-folder.ts';
-import { pendingMigrations, readHistory, recordMigration } from './migration-history.ts';
+import { findPendingMigrations, readHistory, recordMigration } from './migration-history.ts';
 import { openSqlite, type Sqlite } from './open-sqlite.ts';
 import { setPragmas } from './sqlite-connection.ts';
 
@@ -72,7 +72,7 @@ const applyPending = (
   onUpdate: (backup: string) => void,
 ): MigrationReport => {
   const history = readHistory(db);
-  const pending = pendingMigrations(history, migrations);
+  const pending = findPendingMigrations(history, migrations);
   const [first] = pending;
   if (!first) return { applied: [], backup: null };
 

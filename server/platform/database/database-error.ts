@@ -1,19 +1,20 @@
-// The one error type of the database platform: what went wrong, with a code that callers can act on.
+// The error type of the database layer, with a code that callers can handle.
 
 import { auditUnavailable } from '../failure.ts';
 
 /**
- * - `DISK_FULL`, `LOCKED`, `IO`, `READ_ONLY`, `CORRUPT`: the database could not write; nothing of the write was kept.
- *   The first three may go away by themselves, so the same write can be tried again.
- * - `WRITE_TIMEOUT`: the callback of a write took too long; it was rolled back.
- * - `NESTED_WRITE`: `write` was called, and would have been awaited for ever, inside the callback of a write.
- * - `WRITE_CLOSED`: a query came through `tx` after its write had ended; it was not run.
+ * - `DISK_FULL`, `LOCKED`, `IO`, `READ_ONLY`, `CORRUPT`: the database could not write, and nothing was
+ * stored.
+ *   The first three may be temporary, so the write can be retried.
+ * - `WRITE_TIMEOUT`: the callback of a write took too long, and the write was rolled back.
+ * - `NESTED_WRITE`: `write` was called inside the callback of a write, which would deadlock.
+ * - `WRITE_CLOSED`: a query used `tx` after its write had ended, and was not run.
  * - `CLOSED`: the database was closed.
- * - `DATABASE_IN_USE`: another process (or another `createDatabase` of this one) holds this file.
- * - `DATABASE_UNUSABLE`: it cannot be opened, or a PRAGMA does not take effect on it.
- * - `DATABASE_UNREACHABLE`: no PostgreSQL of the configured addresses takes writes.
- * - `LEASE_LOST`: this server is no longer the active one of those that share a PostgreSQL.
- * - `TRIGGER_MISSING`: an append-only trigger is missing or is not the one of this program.
+ * - `DATABASE_IN_USE`: another process (or another `createDatabase` in this one) holds the file.
+ * - `DATABASE_UNUSABLE`: the database cannot be opened, or a PRAGMA does not take effect.
+ * - `DATABASE_UNREACHABLE`: none of the configured PostgreSQL addresses accepts writes.
+ * - `LEASE_LOST`: this server is no longer the active one among those that share a PostgreSQL.
+ * - `TRIGGER_MISSING`: an append-only trigger is missing or differs from this version's.
  * - `MIGRATION_*`: see apply-migrations.ts.
  */
 export type DatabaseErrorCode =
@@ -40,7 +41,7 @@ export type DatabaseErrorCode =
   | 'MIGRATION_DATABASE_NEWER'
   | 'MIGRATION_DATABASE_FOREIGN';
 
-/** Thrown by everything in this folder that deals with the database; `message` says what to do about it. */
+/** Thrown by the database code in this folder. `message` explains what to do. */
 export class DatabaseError extends Error {
   override readonly name = 'DatabaseError';
   readonly code: DatabaseErrorCode;
@@ -51,24 +52,29 @@ export class DatabaseError extends Error {
   }
 }
 
-/** For `catch`: the disk is full, or the database locked. Other errors stay as they are. @param what see notRecorded. */
-export const refuseUnrecorded =
-  (what: string) =>
+/**
+ * A `catch` handler that turns a database error, such as a full disk or a lock, into AUDIT_UNAVAILABLE. Other
+ * errors are rethrown unchanged.
+ * @param subject see `auditUnavailable`.
+ */
+export const rethrowAsAuditUnavailable =
+  (subject: string) =>
   (error: unknown): never => {
-    throw error instanceof DatabaseError ? auditUnavailable(`${what}: ${error.code}`) : error;
+    throw error instanceof DatabaseError ? auditUnavailable(`${subject}: ${error.code}`) : error;
   };
 
 /**
  * Turns a failure of the database itself, not of the query, into a {@link DatabaseError}.
  *
- * @param code - of SQLite, the (extended) result code's name, for example `SQLITE_BUSY_SNAPSHOT`; or PostgreSQL's SQLSTATE.
- * @returns `undefined` for codes that are the query's own fault, such as a broken constraint.
+ * @param code - the name of SQLite's (extended) result code, such as `SQLITE_BUSY_SNAPSHOT`, or PostgreSQL's
+ * SQLSTATE.
+ * @returns `undefined` for errors that the query caused, such as a constraint violation.
  * @see https://www.sqlite.org/rescode.html
  * @see https://www.postgresql.org/docs/15/errcodes-appendix.html
  */
-export const databaseErrorOf = (code: string, cause: unknown): DatabaseError | undefined => {
-  const known = FAULTS.find(([prefix]) => code.startsWith(prefix));
-  return known && new DatabaseError(known[1], `${known[2]} (${code})`, { cause });
+export const toDatabaseError = (code: string, cause: unknown): DatabaseError | undefined => {
+  const fault = FAULTS.find(([prefix]) => code.startsWith(prefix));
+  return fault && new DatabaseError(fault[1], `${fault[2]} (${code})`, { cause });
 };
 
 const FAULTS = [

@@ -1,67 +1,69 @@
-// The database of the server: plain reads beside one queue of writes, which are committed in groups.
+// The server's database: direct reads, and one queue of writes that are committed in groups.
 import type { Prisma, PrismaClient } from '../../../prisma/generated/client.ts';
 import type { Log } from '../log.ts';
 import { DatabaseError } from './database-error.ts';
 import { createPreparedSql, type PreparedRead, type PreparedWrite } from './prepared-sql.ts';
 import { openSqliteStore } from './sqlite-store.ts';
-import type { Problem, Store } from './store.ts';
+import type { Store, StoreProblem } from './store.ts';
 import { createWriteQueue } from './write-queue.ts';
 import { createWriteScope } from './write-scope.ts';
 
-/** What a write has: Prisma's client, and `$sql` for the few rows that are written all the time. */
+/** The client of a write: Prisma, plus `$sql` for the few kinds of rows that are written very often. */
 export type Transaction = Prisma.TransactionClient & { readonly $sql: PreparedWrite };
 
 /** See {@link createDatabase}. */
 export type Database = {
-  /** Of servers that share a PostgreSQL, each that takes over has a higher one; null: there are no others. */
-  readonly term: number | null;
-  /** Why writes wait, such as for a PostgreSQL that does not answer; null: they do not. */
-  problem(): Problem | null;
   /**
-   * Plain reads, on a read-only connection of their own: they see what is committed and nothing else, and a write
-   * through it fails. `read.$transaction` is one snapshot.
+   * Increases each time one of the servers that share a PostgreSQL takes over. Null if the database is not
+   * shared.
+   */
+  readonly term: number | null;
+  /** Returns why writes are blocked, such as an unresponsive PostgreSQL, or null if they are not. */
+  problem(): StoreProblem | null;
+  /**
+   * Reads on a separate read-only connection. They see only committed data, and writes through it fail.
+   * `read.$transaction` reads from one snapshot.
    */
   readonly read: PrismaClient;
-  /** Plain reads on the same connection by SQL, for the few that are asked for all the time. */
+  /** Raw SQL reads on the same connection, for the most frequent queries. */
   readonly sql: PreparedRead;
   /**
-   * Runs `run` by itself, after all writes that were asked for before. When it resolves, the write is durable
-   * (`synchronous=FULL`); when it rejects, nothing of it was kept. Writes that wait are committed together: one that
-   * throws takes back itself alone, and when the COMMIT fails, all of them reject. Errors that `run` throws come
-   * through unchanged, as do Prisma's own (a broken unique constraint); failures of SQLite are a {@link DatabaseError}.
+   * Runs `run` exclusively, after all writes that were queued earlier. If it resolves, the write is durable
+   * (`synchronous=FULL`); if it rejects, nothing was stored. Queued writes are committed together: one that
+   * throws rolls back only itself, and if the COMMIT fails, all of them reject. Errors that `run` throws pass
+   * through unchanged, as do Prisma's (a unique constraint violation). SQLite failures become a {@link
+   * DatabaseError}.
    *
-   * @param run - queries through `tx` only, and nothing slow: no network call, no timer, no `write`.
-   * @param committed - runs at once after the COMMIT and before the next write begins: the place to advance
-   * projections that a later `run` reads. It costs the write its company: the group is committed for it. If it throws,
-   * that is logged; the write is done.
-   * @param afterwards - runs at once after the COMMIT too, in the order of the writes, when later ones of the group may
-   * have run: the place for what no `run` reads, such as the head of a sequence.
-   * @param joins - it reads nothing that a `committed` changes: it may be committed together with an earlier write that
-   * has one.
+   * @param run - must query only through `tx` and do nothing slow: no network call, no timer, no `write`.
+   * @param onCommit - runs right after the COMMIT and before the next write starts. Use it to advance
+   * projections that a later `run` reads. It reduces batching, because the group is committed after this
+   * write. If it throws, the error is logged and the write still succeeds.
+   * @param afterCommit - also runs right after the COMMIT, in write order, but later writes of the group may
+   * have run by then. Use it for state that no `run` reads, such as the head of a sequence.
+   * @param isIndependent - the write reads nothing that an `onCommit` changes, so it may be committed
+   * together with an earlier write that has one.
    */
   write<T>(
     run: (tx: Transaction) => Promise<T>,
-    committed?: (value: T) => void,
-    afterwards?: (value: T) => void,
-    joins?: boolean,
+    onCommit?: (value: T) => void,
+    afterCommit?: (value: T) => void,
+    isIndependent?: boolean,
   ): Promise<T>;
-  /** Waits for the writes already asked for, refuses later ones with `CLOSED`, and gives up the lock. */
+  /** Waits for the queued writes, rejects later ones with `CLOSED`, and releases the lock. */
   close(): Promise<void>;
 };
 
-/** What {@link databaseOf} takes. */
 type WriteOptions = {
-  /** Hears of `committed` callbacks that threw. */
+  /** Logs errors that commit callbacks throw. */
   readonly log?: Pick<Log, 'error'>;
   /** How long `run` may take before its write is rolled back, so that one hung write cannot stop all. Default 5,000. */
   readonly writeTimeoutMs?: number;
-  /** How long a group of writes may take in further ones before it is committed. Default 5. */
-  readonly mostGroupMs?: number;
+  /** How long a group accepts further writes before it is committed. Default 5. */
+  readonly maxGroupMs?: number;
 };
 
-/** What {@link createDatabase} takes. */
 export type DatabaseOptions = WriteOptions & {
-  /** Path of the SQLite file, migrated by `applyMigrations`. */
+  /** The path of the SQLite file, which `applyMigrations` has migrated. */
   readonly file: string;
   /** How long a write waits for a lock that another program holds on the file. Default 2,000. */
   readonly lockedTimeoutMs?: number;
@@ -76,12 +78,13 @@ export const createDatabase = async ({
   file,
   lockedTimeoutMs = 2_000,
   ...options
-}: DatabaseOptions): Promise<Database> => databaseOf(await openSqliteStore(file, lockedTimeoutMs), options);
+}: DatabaseOptions): Promise<Database> =>
+  createDatabaseFromStore(await openSqliteStore(file, lockedTimeoutMs), options);
 
-/** @param store an open database of either kind; it is closed with what this returns. */
-export const databaseOf = (
+/** @param store an open SQLite or PostgreSQL store. Closing the database closes it too. */
+export const createDatabaseFromStore = (
   store: Store,
-  { log, writeTimeoutMs = 5_000, mostGroupMs = 5 }: WriteOptions,
+  { log, writeTimeoutMs = 5_000, maxGroupMs = 5 }: WriteOptions,
 ): Database => {
   const { transaction, reader } = store;
   const scope = createWriteScope();
@@ -90,7 +93,7 @@ export const databaseOf = (
   const sql = createPreparedSql(writer.statements, guard);
   const queue = createWriteQueue({
     transaction,
-    mostGroupMs,
+    maxGroupMs,
     onCallbackError: (error) => log?.error({ err: error }, 'A callback failed after its write was committed'),
   });
   let closing: Promise<void> | undefined;
@@ -103,19 +106,19 @@ export const databaseOf = (
     problem: store.problem,
     read: reader.client,
     sql: createPreparedSql(reader.statements),
-    write: (run, committed, afterwards, joins) => {
+    write: (run, onCommit, afterCommit, isIndependent) => {
       if (closing) return Promise.reject(new DatabaseError('CLOSED', 'The database is closed.'));
-      if (scope.isCurrent()) return Promise.reject(nestedWrite());
+      if (scope.isCurrent()) return Promise.reject(nestedWriteError());
       const work = async (isOpen: () => boolean) => {
-        const value = await run(transactionOf(writer.client, sql, isOpen));
+        const value = await run(createTransactionProxy(writer.client, sql, isOpen));
         await transaction.settled();
         return value;
       };
       return queue.push({
         run: () => scope.run((isOpen) => withDeadline(work(isOpen), writeTimeoutMs)),
-        committed,
-        afterwards,
-        joins,
+        onCommit,
+        afterCommit,
+        isIndependent,
       });
     },
     close: () => {
@@ -125,24 +128,28 @@ export const databaseOf = (
   };
 };
 
-/** What `tx` is once its write has ended, whoever kept it and whatever else is written then. */
-const ended = (): Promise<never> =>
+/** Replaces `tx` once its write has ended, so that a retained `tx` can never join another write. */
+const rejectClosedWrite = (): Promise<never> =>
   Promise.reject(
     new DatabaseError('WRITE_CLOSED', 'A query came through the tx of a write after it had ended.'),
   );
-const endedClient = new Proxy(ended, { get: () => ended });
+const closedClient = new Proxy(rejectClosedWrite, { get: () => rejectClosedWrite });
 
-const transactionOf = (writer: PrismaClient, sql: PreparedWrite, isOpen: () => boolean): Transaction =>
+const createTransactionProxy = (
+  writer: PrismaClient,
+  sql: PreparedWrite,
+  isOpen: () => boolean,
+): Transaction =>
   new Proxy(writer, {
     get: (client, name) => {
       if (name === '$sql') return sql;
-      if (!isOpen()) return endedClient;
+      if (!isOpen()) return closedClient;
       const value = Reflect.get(client, name);
       return typeof value === 'function' ? value.bind(client) : value;
     },
   }) as PrismaClient & { $sql: PreparedWrite };
 
-const nestedWrite = () =>
+const nestedWriteError = () =>
   new DatabaseError(
     'NESTED_WRITE',
     'A write inside the callback of a write would wait for itself: use its tx.',

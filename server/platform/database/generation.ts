@@ -1,5 +1,5 @@
-// Which life of the database this is. A database that is older than what it is known to have been was restored: that
-// begins a new generation, whose cursors, heads and open operations are its own.
+// Tracks the generation of the database. A database that is older than its last known state must have been
+// restored. That starts a new generation, with its own cursors, heads and open operations.
 import { closeSync, fsyncSync, openSync, readFileSync, writeFileSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod';
@@ -7,11 +7,17 @@ import type { Clock } from '../../../shared/clock.ts';
 import { uuidv7 } from '../ids.ts';
 import type { Database } from './database.ts';
 
-/** Why a generation began, until what was open in the database is ended (`settle`). */
-export type Restored = {
+/**
+ * Describes the restore that started a generation. It is stored until the work that was open in the database
+ * has been closed (`finishRestore`).
+ */
+export type RestoreInfo = {
   previous: string;
   why: string;
-  /** The last event of the database, and the last that is known to have been written; null: not known. */
+  /**
+   * The last event in the database. `knownSeq` is the last event known to have been written, or null if that
+   * is unknown.
+   */
   eventSeq: number;
   knownSeq: number | null;
   at: string;
@@ -20,34 +26,44 @@ export type Restored = {
 
 export type Generation = Awaited<ReturnType<typeof openGeneration>>;
 
-const side = z.object({ generation: z.string(), seq: z.number(), doubt: z.string().nullable() });
-type Side = z.infer<typeof side>;
+const generationFileSchema = z.object({
+  generation: z.string(),
+  seq: z.number(),
+  doubt: z.string().nullable(),
+});
+type GenerationFile = z.infer<typeof generationFileSchema>;
 
-/** In one write of one length: a reader meets the old text or the new. */
+/**
+ * The file is written in a single write of fixed length, so a reader sees either the old or the new content.
+ */
 const lineLength = 400;
 
-/** `generation.json`; null: it is missing or damaged. */
-export const readSide = (file: string): Side | null => {
+/**
+ * Reads `generation.json`, or returns null if it is missing or corrupt. Its `doubt` field holds the reason to
+ * assume a restore.
+ */
+export const readGenerationFile = (file: string): GenerationFile | null => {
   try {
-    return side.parse(JSON.parse(readFileSync(file, 'utf8')));
+    return generationFileSchema.parse(JSON.parse(readFileSync(file, 'utf8')));
   } catch {
     return null;
   }
 };
 
-const lineOf = (content: Side): string => `${JSON.stringify(content).padEnd(lineLength)}\n`;
+const formatLine = (content: GenerationFile): string => `${JSON.stringify(content).padEnd(lineLength)}\n`;
 
-/** For a database that no server has open. */
-export const writeSide = (file: string, content: Side): void =>
-  writeFileSync(file, lineOf(content), { mode: 0o600, flush: true });
+/** Must only be called while no server has the database open. */
+export const writeGenerationFile = (file: string, content: GenerationFile): void =>
+  writeFileSync(file, formatLine(content), { mode: 0o600, flush: true });
 
 /**
- * Says beside a database that no server has open that it was restored: its next start begins a new generation.
+ * Marks a database that no server has open as restored, so that its next start creates a new generation.
  *
- * @param database what it says of itself. @param replaced `generation.json` of the folder that it takes the place of:
- * what agents know of that generation is then known to be of this installation.
+ * @param database the generations and the last event that the database holds.
+ * @param replaced the `generation.json` of the folder that is being replaced. With it, the generation that
+ * agents know is recognized as belonging to this installation.
  */
-export const foretellRestore = ({
+export const markAsRestored = ({
   folder,
   database,
   replaced,
@@ -58,33 +74,36 @@ export const foretellRestore = ({
   replaced: string | null;
   why: string;
 }): void => {
-  const old = replaced === null ? null : readSide(replaced);
+  const old = replaced === null ? null : readGenerationFile(replaced);
   const { generation, former, lastEvent } = database;
-  const known = old !== null && !former.includes(old.generation) ? old : { generation, seq: lastEvent };
-  const content = { generation: known.generation, seq: known.seq, doubt: why.slice(0, 200) };
-  writeSide(join(folder, 'generation.json'), content);
+  const latest = old !== null && !former.includes(old.generation) ? old : { generation, seq: lastEvent };
+  const content = { generation: latest.generation, seq: latest.seq, doubt: why.slice(0, 200) };
+  writeGenerationFile(join(folder, 'generation.json'), content);
 };
 
-/** Why the database is an older one than the file beside it knows, or null. */
-const olderBecause = (
+/** Returns why the database must be older than `generation.json` indicates, or null. */
+const findRestoreReason = (
   id: string,
   former: readonly string[],
   eventSeq: number,
-  kept: Side | null,
+  marker: GenerationFile | null,
 ): string | null => {
-  if (kept === null) return 'the file that stands beside the database is missing: it was restored, or moved';
-  if (kept.generation !== id)
-    return former.includes(kept.generation)
+  if (marker === null)
+    return 'the file that stands beside the database is missing: it was restored, or moved';
+  if (marker.generation !== id)
+    return former.includes(marker.generation)
       ? null
       : 'the data folder was of a generation that the database does not know';
-  if (kept.doubt !== null) return kept.doubt;
-  return kept.seq > eventSeq ? 'events are missing that the server had written' : null;
+  if (marker.doubt !== null) return marker.doubt;
+  return marker.seq > eventSeq ? 'events are missing that the server had written' : null;
 };
 
 /**
- * @param folder of `generation.json`, which is never in a backup: what the database is held against. Null: several servers
- * share the database, so none of their folders can know better; agents still can (`doubt`).
- * @param takeOver a generation of another server with this one's key, which is to go on here; null: none.
+ * @param folder holds `generation.json`, which the database is compared with and which is never part of a
+ * backup. It is null if several servers share the database, because none of their folders is authoritative.
+ * Agents can still reveal a restore (`doubt`).
+ * @param takeOver the generation of another server with the same key that this server should continue, or
+ * null.
  */
 export const openGeneration = async ({
   db,
@@ -97,95 +116,100 @@ export const openGeneration = async ({
   takeOver: string | null;
   clock: Clock;
 }) => {
-  const setting = async (key: string): Promise<string | null> =>
+  const readSetting = async (key: string): Promise<string | null> =>
     (await db.read.setting.findUnique({ where: { key } }))?.value ?? null;
-  const store = (key: string, value: string) => ({
+  const toUpsert = (key: string, value: string) => ({
     where: { key },
     create: { key, value },
     update: { value },
   });
 
   const eventSeq = (await db.read.event.aggregate({ _max: { seq: true } }))._max.seq ?? 0;
-  const known = await setting('generation');
+  const storedId = await readSetting('generation');
   const file = folder === null ? null : join(folder, 'generation.json');
-  const kept =
-    file === null ? { generation: known ?? '', seq: 0, doubt: await setting('doubt') } : readSide(file);
-  let id = known ?? uuidv7();
-  const former: string[] = JSON.parse((await setting('formerGenerations')) ?? '[]');
-  let restored: Restored | null = JSON.parse((await setting('restored')) ?? 'null');
+  const marker =
+    file === null
+      ? { generation: storedId ?? '', seq: 0, doubt: await readSetting('doubt') }
+      : readGenerationFile(file);
+  let id = storedId ?? uuidv7();
+  const former: string[] = JSON.parse((await readSetting('formerGenerations')) ?? '[]');
+  let restored: RestoreInfo | null = JSON.parse((await readSetting('restored')) ?? 'null');
 
   const isKnown = (other: string): boolean => other === id || former.includes(other);
-  const taken = takeOver !== null && known !== null && !isKnown(takeOver) ? takeOver : null;
+  const takenOverId = takeOver !== null && storedId !== null && !isKnown(takeOver) ? takeOver : null;
   const why =
-    known === null
+    storedId === null
       ? null
-      : taken !== null
-        ? `told to take over from generation ${taken}`
-        : olderBecause(id, former, eventSeq, kept);
-  if (known === null) await db.write(async (tx) => void (await tx.setting.upsert(store('generation', id))));
+      : takenOverId !== null
+        ? `told to take over from generation ${takenOverId}`
+        : findRestoreReason(id, former, eventSeq, marker);
+  if (storedId === null)
+    await db.write(async (tx) => void (await tx.setting.upsert(toUpsert('generation', id))));
   else if (why !== null) {
-    const others = [taken, kept?.generation ?? null].filter((one) => one !== null && !isKnown(one));
+    const others = [takenOverId, marker?.generation ?? null].filter(
+      (candidate) => candidate !== null && !isKnown(candidate),
+    );
     former.push(id, ...others.map(String));
     restored = {
       previous: id,
       why,
       eventSeq,
-      knownSeq: kept?.seq ?? null,
+      knownSeq: marker?.seq ?? null,
       at: clock.now().toISOString(),
       isRecorded: false,
     };
     id = uuidv7();
     await db.write(async (tx) => {
-      await tx.setting.upsert(store('generation', id));
-      await tx.setting.upsert(store('formerGenerations', JSON.stringify(former)));
-      await tx.setting.upsert(store('restored', JSON.stringify(restored)));
+      await tx.setting.upsert(toUpsert('generation', id));
+      await tx.setting.upsert(toUpsert('formerGenerations', JSON.stringify(former)));
+      await tx.setting.upsert(toUpsert('restored', JSON.stringify(restored)));
       await tx.setting.deleteMany({ where: { key: 'doubt' } });
     });
   }
 
-  const handle = file === null ? null : openSync(file, kept === null ? 'w' : 'r+', 0o600);
-  let doubted: string | null = null;
+  const fd = file === null ? null : openSync(file, marker === null ? 'w' : 'r+', 0o600);
+  let restoreReason: string | null = null;
   const write = (seq: number): void => {
-    if (handle !== null) writeSync(handle, lineOf({ generation: id, seq, doubt: doubted }), 0);
+    if (fd !== null) writeSync(fd, formatLine({ generation: id, seq, doubt: restoreReason }), 0);
   };
-  let last = eventSeq;
-  write(last);
-  if (handle !== null) fsyncSync(handle);
+  let lastSeq = eventSeq;
+  write(lastSeq);
+  if (fd !== null) fsyncSync(fd);
 
   return {
     id,
-    /** What this database was before, and what it took over from. */
+    /** The earlier generations of this database, and those that it took over from. */
     former,
     restored,
-    /** An event was committed: remembered outside the database. */
-    keep: (seq: number): void => {
-      last = seq;
+    /** Records outside the database that an event was committed. */
+    recordEventSeq: (seq: number): void => {
+      lastSeq = seq;
       try {
         write(seq);
       } catch {
-        // It is behind then, which makes no restore of what is none.
+        // The file then lags behind the database, which is never mistaken for a restore.
       }
     },
-    /** The database is older than somebody knows: the next start begins a new generation. */
+    /** Reports evidence that the database is outdated, so that the next start creates a new generation. */
     doubt: (reason: string): void => {
-      doubted = reason.slice(0, 200);
-      write(last);
-      // Written before the database is closed for the next start.
-      if (handle === null)
-        db.write(async (tx) => void (await tx.setting.upsert(store('doubt', doubted ?? '')))).catch(
+      restoreReason = reason.slice(0, 200);
+      write(lastSeq);
+      // This write completes before the database is closed for the restart.
+      if (fd === null)
+        db.write(async (tx) => void (await tx.setting.upsert(toUpsert('doubt', restoreReason ?? '')))).catch(
           () => undefined,
         );
     },
-    /** What was done about a restore is on record. */
-    recorded: async (): Promise<void> => {
+    /** Notes that the handling of the restore has been recorded. */
+    markRestoreRecorded: async (): Promise<void> => {
       const value = JSON.stringify({ ...restored, isRecorded: true });
-      await db.write(async (tx) => void (await tx.setting.upsert(store('restored', value))));
+      await db.write(async (tx) => void (await tx.setting.upsert(toUpsert('restored', value))));
     },
-    settle: async (): Promise<void> => {
+    finishRestore: async (): Promise<void> => {
       await db.write(async (tx) => void (await tx.setting.deleteMany({ where: { key: 'restored' } })));
     },
     close: (): void => {
-      if (handle !== null) closeSync(handle);
+      if (fd !== null) closeSync(fd);
     },
   };
 };

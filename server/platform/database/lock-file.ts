@@ -1,43 +1,44 @@
-// One process per database file: a lock that the kernel itself takes back when its holder dies, however it dies.
+// Allows one process per database file, using a lock that the kernel releases however the process dies.
 import { closeSync, constants, existsSync, openSync, realpathSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { DatabaseError } from './database-error.ts';
-import { openSqlite, sqliteCodeOf } from './open-sqlite.ts';
+import { getSqliteCode, openSqlite } from './open-sqlite.ts';
 
-/** A lock that is held until `release`, or until the process is gone. */
+/** A lock that is held until `release` is called or the process exits. */
 export type FileLock = { readonly path: string; release(): void };
 
 /**
- * Takes the lock of a database file, at once or not at all.
+ * Locks a database file without waiting.
+ * The lock is an exclusive SQLite transaction, never committed, on the empty file `<file>.lock`. SQLite
+ * implements it as a POSIX lock, which ends with the process (kill -9 included) and also works between
+ * containers on one host. It does not work between hosts on a network file system, where SQLite must not be
+ * used anyway (https://www.sqlite.org/howtocorrupt.html, 2.1). The file is left behind on purpose, because
+ * only the lock on it matters.
  *
- * It is an exclusive SQLite transaction, never committed, on the empty file `<file>.lock`: SQLite keeps it as a
- * POSIX lock, which ends with the process (kill -9 included) and which also holds between containers of one host.
- * It does not hold between hosts on a network file system, where SQLite must not be used anyway
- * (https://www.sqlite.org/howtocorrupt.html, 2.1). The file is left behind on purpose: it is its lock that counts.
- *
- * @param file - path of the database; a symbolic link to it takes the same lock.
- * @throws {DatabaseError} `DATABASE_IN_USE` when it is held; `DATABASE_UNUSABLE` when the folder cannot be written.
+ * @param file - the path of the database. A symbolic link to it takes the same lock.
+ * @throws {DatabaseError} `DATABASE_IN_USE` if it is already locked; `DATABASE_UNUSABLE` if the folder is not
+ * writable.
  */
 export const lockFile = (file: string): FileLock => {
-  const path = lockPath(file);
+  const path = getLockPath(file);
   try {
-    // A link would have a file made wherever it leads, by root where a restore runs as root.
+    // Following a symbolic link would create a file at its target, and as root if a restore runs as root.
     const { O_APPEND, O_CREAT, O_NOFOLLOW, O_WRONLY } = constants;
     closeSync(openSync(path, O_APPEND | O_CREAT | O_NOFOLLOW | O_WRONLY, 0o600));
-    const holder = openSqlite(path, { timeoutMs: 0 });
+    const connection = openSqlite(path, { timeoutMs: 0 });
     try {
-      holder.exec('BEGIN EXCLUSIVE');
+      connection.exec('BEGIN EXCLUSIVE');
     } catch (error) {
-      holder.close();
+      connection.close();
       throw error;
     }
-    return { path, release: () => holder.close() };
+    return { path, release: () => connection.close() };
   } catch (cause) {
-    throw sqliteCodeOf(cause) === 'SQLITE_BUSY' ? inUse(file, path, cause) : unusable(path, cause);
+    throw getSqliteCode(cause) === 'SQLITE_BUSY' ? inUseError(file, path, cause) : unusableError(path, cause);
   }
 };
 
-const inUse = (file: string, path: string, cause: unknown) =>
+const inUseError = (file: string, path: string, cause: unknown) =>
   new DatabaseError(
     'DATABASE_IN_USE',
     `Another Skep server uses the database ${file} (it holds ${path}). Stop that server, or give this one another ` +
@@ -45,17 +46,17 @@ const inUse = (file: string, path: string, cause: unknown) =>
     { cause },
   );
 
-const unusable = (path: string, cause: unknown) =>
+const unusableError = (path: string, cause: unknown) =>
   new DatabaseError(
     'DATABASE_UNUSABLE',
     `Cannot lock ${path}: ${cause instanceof Error ? cause.message : cause}. Check that its folder exists and is writable.`,
     { cause },
   );
 
-const lockPath = (file: string) =>
-  existsSync(file) ? `${realpathSync(file)}.lock` : join(parentOf(file), `${basename(file)}.lock`);
+const getLockPath = (file: string) =>
+  existsSync(file) ? `${realpathSync(file)}.lock` : join(resolveParent(file), `${basename(file)}.lock`);
 
-const parentOf = (file: string) => {
+const resolveParent = (file: string) => {
   const parent = dirname(file);
   return existsSync(parent) ? realpathSync(parent) : parent;
 };

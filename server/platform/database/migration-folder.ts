@@ -1,4 +1,5 @@
-// Reads a folder of migrations as Prisma lays it out: <UTC stamp>_<name>/migration.sql, with PostgreSQL's file beside it.
+// Reads a folder of migrations in Prisma's layout: <UTC stamp>_<name>/migration.sql, plus a file for
+// PostgreSQL.
 import { createHash } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -8,16 +9,17 @@ export const migrationFiles = { sqlite: 'migration.sql', postgres: 'migration.po
 
 export type Dialect = keyof typeof migrationFiles;
 
-/** One migration. `checksum` is the SHA-256 of its bytes in hex, as Prisma keeps it. */
+/** `checksum` is the hex SHA-256 of the file, as Prisma stores it. */
 export type Migration = { readonly name: string; readonly sql: string; readonly checksum: string };
 
 /**
- * All migrations of a folder, in the order of their names, which is the order to apply them in.
+ * Returns all migrations of a folder sorted by name, which is the order to apply them in.
  *
- * @throws {DatabaseError} `MIGRATION_FOLDER_INVALID` when the folder, or a migration's file for this dialect, is missing.
+ * @throws {DatabaseError} `MIGRATION_FOLDER_INVALID` if the folder, or a migration's file for this dialect,
+ * is missing.
  */
 export const readMigrations = (folder: string, dialect: Dialect = 'sqlite'): readonly Migration[] => {
-  if (!existsSync(folder)) throw invalid(`There is no folder of migrations at ${folder}.`);
+  if (!existsSync(folder)) throw invalidFolderError(`There is no folder of migrations at ${folder}.`);
   return readdirSync(folder, { withFileTypes: true })
     .filter((entry) => entry.isDirectory())
     .map(({ name }) => name)
@@ -27,10 +29,10 @@ export const readMigrations = (folder: string, dialect: Dialect = 'sqlite'): rea
 
 const readMigration = (folder: string, name: string, dialect: Dialect): Migration => {
   const path = join(folder, name, migrationFiles[dialect]);
-  if (!existsSync(path)) throw invalid(`The migration ${name} has no ${path}.`);
+  if (!existsSync(path)) throw invalidFolderError(`The migration ${name} has no ${path}.`);
   const bytes = readFileSync(path);
   return { name, sql: bytes.toString('utf8'), checksum: createHash('sha256').update(bytes).digest('hex') };
 };
 
-const invalid = (message: string) =>
+const invalidFolderError = (message: string) =>
   new DatabaseError('MIGRATION_FOLDER_INVALID', `${message} Reinstall this version, or give the right path.`);

@@ -9,12 +9,12 @@ export type SqliteStatement<Row> = {
   get(...values: readonly SqliteValue[]): Row | undefined;
   iterate(...values: readonly SqliteValue[]): Iterable<Row>;
   run(...values: readonly SqliteValue[]): { changes: number; lastInsertRowid: number | bigint };
-  /** Name and declared type of each column; none for a statement that returns no rows. */
+  /** Returns the name and declared type of each column, or none for a statement that returns no rows. */
   columns(): readonly { name: string; type: string | null }[];
-  /** Makes each row the value of its first column. */
+  /** Returns each row as the value of its first column. */
   pluck<Value = Row>(): SqliteStatement<Value>;
-  /** Makes each row a list of values. */
-  lists(): SqliteStatement<SqliteValue[]>;
+  /** Returns each row as an array of values. */
+  asArrays(): SqliteStatement<SqliteValue[]>;
 };
 
 /** A connection. */
@@ -27,17 +27,17 @@ export type SqliteOptions = {
   readonly timeoutMs?: number;
 };
 
-/** The driver cuts off a text that it stores at its first NUL character, so such a text is stored as a blob. */
+/** The driver truncates a string at its first NUL character, so such a string is stored as a blob. */
 const toDriver = (value: SqliteValue): SqliteValue | Uint8Array =>
   typeof value === 'string' && value.includes('\0') ? Buffer.from(value) : value;
 
-/** No column of ours has blobs, so each is such a text. */
+/** The schema has no blob columns, so every blob is a string that contains NUL. */
 const fromDriver = (value: SqliteValue | Uint8Array): SqliteValue =>
   value instanceof Uint8Array ? Buffer.from(value).toString() : value;
 
 type DriverRow = (SqliteValue | Uint8Array)[];
 
-const valuesOf = (row: DriverRow): SqliteValue[] => {
+const toValues = (row: DriverRow): SqliteValue[] => {
   for (let index = 0; index < row.length; index += 1) {
     const value = row[index];
     if (value instanceof Uint8Array) row[index] = fromDriver(value);
@@ -45,15 +45,15 @@ const valuesOf = (row: DriverRow): SqliteValue[] => {
   return row as SqliteValue[];
 };
 
-/** Objects are made here: faster than the driver's, which have no prototype either. */
-const objectOf = (row: DriverRow, names: readonly string[]): Record<string, SqliteValue> => {
+/** Building row objects here is faster than using the driver's, which also lack a prototype. */
+const toObject = (row: DriverRow, names: readonly string[]): Record<string, SqliteValue> => {
   const object: Record<string, SqliteValue> = {};
   for (let index = 0; index < names.length; index += 1)
     object[names[index] ?? ''] = fromDriver(row[index] ?? null);
   return object;
 };
 
-const statementOf = <Row>(
+const wrapStatement = <Row>(
   statement: StatementSyncInstance,
   read: (row: DriverRow) => unknown,
 ): SqliteStatement<Row> => ({
@@ -71,18 +71,18 @@ const statementOf = <Row>(
   },
   run: (...values) => statement.run(...values.map(toDriver)),
   columns: () => statement.columns(),
-  pluck: <Value>() => statementOf<Value>(statement, ([value = null]) => fromDriver(value)),
-  lists: () => statementOf<SqliteValue[]>(statement, valuesOf),
+  pluck: <Value>() => wrapStatement<Value>(statement, ([value = null]) => fromDriver(value)),
+  asArrays: () => wrapStatement<SqliteValue[]>(statement, toValues),
 });
 
-/** @throws an error of SQLite: {@link sqliteCodeOf} has its code. */
+/** @throws a SQLite error, whose code {@link getSqliteCode} returns. */
 export const openSqlite = (file: string, { readonly = false, timeoutMs = 5_000 }: SqliteOptions = {}) => {
   const driver = new DatabaseSync(file, { readOnly: readonly, timeout: timeoutMs });
   const prepare = <Row>(sql: string): SqliteStatement<Row> => {
     const statement = driver.prepare(sql);
     statement.setReturnArrays(true);
     const names = statement.columns().map(({ name }) => name);
-    return statementOf(statement, (row) => objectOf(row, names));
+    return wrapStatement(statement, (row) => toObject(row, names));
   };
   return {
     /** The path that it was opened with. */
@@ -104,6 +104,9 @@ export const openSqlite = (file: string, { readonly = false, timeoutMs = 5_000 }
   };
 };
 
-/** Name of SQLite's primary result code, for example `SQLITE_BUSY`; empty when the error is not one of SQLite. */
-export const sqliteCodeOf = (error: unknown): string =>
+/**
+ * Returns the name of SQLite's primary result code, such as `SQLITE_BUSY`, or an empty string for other
+ * errors.
+ */
+export const getSqliteCode = (error: unknown): string =>
   error instanceof Error && 'sqliteCodeName' in error ? String(error.sqliteCodeName) : '';

@@ -9,7 +9,7 @@ import { DatabaseError } from './database-error.ts';
 import type { Sqlite } from './open-sqlite.ts';
 import { connect } from './sqlite-connection.ts';
 import { createQueries } from './sqlite-queries.ts';
-import { type Guard, refuseClosed } from './write-scope.ts';
+import { assertWriteOpen, type QueryGuard } from './write-scope.ts';
 
 /**
  * The writer's adapter. The transaction belongs to the write queue: queries outside the current write are refused, and
@@ -17,11 +17,11 @@ import { type Guard, refuseClosed } from './write-scope.ts';
  */
 export const createWriterAdapter = (
   connection: SqlQueryable & Pick<SqlDriverAdapter, 'getConnectionInfo'>,
-  guard: Guard,
+  guard: QueryGuard,
 ): SqlDriverAdapterFactory => {
   const { provider, adapterName } = connection;
   const info = connection.getConnectionInfo?.();
-  const queries = guardedQueries(connection, guard);
+  const queries = guardQueries(connection, guard);
   return {
     provider,
     adapterName,
@@ -30,8 +30,8 @@ export const createWriterAdapter = (
       ...(info && { getConnectionInfo: () => info }),
       executeScript: () => Promise.reject(new DatabaseError('WRITE_CLOSED', 'The writer runs no scripts.')),
       startTransaction: async () => {
-        refuseClosed(guard);
-        return { ...queries, options: phantom, commit: async () => {}, rollback: async () => {} };
+        assertWriteOpen(guard);
+        return { ...queries, options: transactionOptions, commit: async () => {}, rollback: async () => {} };
       },
       dispose: async () => {},
     }),
@@ -49,12 +49,12 @@ export const createReaderAdapter = (handle: Sqlite, file: string): SqlDriverAdap
   }),
 });
 
-/** COMMIT and ROLLBACK come as calls, not as queries. */
-const phantom = { usePhantomQuery: true };
+/** With this option, Prisma calls `commit` and `rollback` instead of sending them as queries. */
+const transactionOptions = { usePhantomQuery: true };
 
-const guardedQueries = (connection: SqlQueryable, guard: Guard) => {
+const guardQueries = (connection: SqlQueryable, guard: QueryGuard) => {
   const guarded = async <T>(run: () => Promise<T>): Promise<T> => {
-    refuseClosed(guard);
+    assertWriteOpen(guard);
     try {
       return await run();
     } catch (error) {
@@ -75,7 +75,12 @@ type Query = Parameters<SqlQueryable['queryRaw']>[0];
 const startSnapshot = async (file: string): Promise<Transaction> => {
   const handle = connect(file, { readonly: true });
   handle.exec('BEGIN');
-  const guard: Guard = { isOpen: () => handle.isOpen, failed: () => {} };
+  const guard: QueryGuard = { isOpen: () => handle.isOpen, failed: () => {} };
   const end = async (): Promise<void> => handle.close();
-  return { ...guardedQueries(createQueries(handle), guard), options: phantom, commit: end, rollback: end };
+  return {
+    ...guardQueries(createQueries(handle), guard),
+    options: transactionOptions,
+    commit: end,
+    rollback: end,
+  };
 };

@@ -1,12 +1,12 @@
-// A checked connection to SQLite: the settings that the promises rest on, and the names of its faults.
+// Opens SQLite connections with the settings that durability depends on, and classifies their errors.
 import { accessSync } from 'node:fs';
-import { DatabaseError, databaseErrorOf } from './database-error.ts';
-import { openSqlite, type Sqlite, sqliteCodeOf } from './open-sqlite.ts';
+import { DatabaseError, toDatabaseError } from './database-error.ts';
+import { getSqliteCode, openSqlite, type Sqlite } from './open-sqlite.ts';
 
-/** Waiting for a lock blocks the event loop: it is short here, and async code tries again. */
+/** Waiting for a lock blocks the event loop, so this timeout is short and async code retries. */
 const BUSY_TIMEOUT_MS = 50;
 
-/** Set on every connection, then read back: PRAGMA and the value that it must answer with. */
+/** Each PRAGMA is set on every connection and then read back to verify its value. */
 export const PRAGMAS = [
   ['journal_mode', 'wal'],
   ['synchronous', 2], // FULL; the driver's default in WAL mode, NORMAL, loses acknowledged commits on power loss
@@ -16,28 +16,28 @@ export const PRAGMAS = [
   ['journal_size_limit', 64 * 1024 * 1024],
   ['cache_size', -16_000], // KiB
   ['busy_timeout', BUSY_TIMEOUT_MS],
-  ['temp_store', 2], // MEMORY; else each write that changes 16 pages has a temporary file of its own, to undo it with
+  ['temp_store', 2], // MEMORY; otherwise each write that changes 16 pages creates a temporary file for its rollback
 ] as const;
 
 /**
- * Sets {@link PRAGMAS} on a connection, or closes it.
+ * Sets {@link PRAGMAS} on a connection, and closes it on failure.
  *
- * @throws {DatabaseError} `DATABASE_UNUSABLE` when one does not take effect, for example WAL on a file system
- * without shared memory; `LOCKED` or `CORRUPT` when SQLite says so.
+ * @throws {DatabaseError} `DATABASE_UNUSABLE` if one does not take effect, for example WAL on a file system
+ * without shared memory; `LOCKED` or `CORRUPT` if SQLite reports that.
  */
 export const setPragmas = (handle: Sqlite): void => {
   try {
     for (const [name, value] of PRAGMAS) {
       handle.pragma(`${name} = ${value}`);
-      const got = handle.pragma(name);
-      if (got !== value) {
-        const message = `PRAGMA ${name} is ${got} instead of ${value} on ${handle.name}. Is it on a local file system?`;
+      const actual = handle.pragma(name);
+      if (actual !== value) {
+        const message = `PRAGMA ${name} is ${actual} instead of ${value} on ${handle.name}. Is it on a local file system?`;
         throw new DatabaseError('DATABASE_UNUSABLE', message);
       }
     }
   } catch (error) {
     handle.close();
-    throw faultOf(error) ?? error;
+    throw toSqliteFault(error) ?? error;
   }
 };
 
@@ -53,19 +53,25 @@ export const connect = (file: string, { readonly }: { readonly: boolean }): Sqli
     accessSync(file);
     handle = openSqlite(file, { readonly, timeoutMs: BUSY_TIMEOUT_MS });
   } catch (error) {
-    throw faultOf(error) ?? new DatabaseError('IO', `${file} cannot be opened: ${error}`, { cause: error });
+    throw (
+      toSqliteFault(error) ?? new DatabaseError('IO', `${file} cannot be opened: ${error}`, { cause: error })
+    );
   }
   setPragmas(handle);
   return handle;
 };
 
-/** The fault of SQLite behind an error of the driver or of Prisma's client; `undefined` when there is none. */
-export const faultOf = (error: unknown): DatabaseError | undefined => databaseErrorOf(codeOf(error), error);
+/**
+ * Returns the SQLite fault behind an error of the driver or of Prisma's client, or `undefined` if there is
+ * none.
+ */
+export const toSqliteFault = (error: unknown): DatabaseError | undefined =>
+  toDatabaseError(getErrorCode(error), error);
 
-const codeOf = (error: unknown): string => {
+const getErrorCode = (error: unknown): string => {
   const cause = error instanceof Error ? error.cause : undefined;
-  // sqlite-queries.ts keeps the code there.
+  // sqlite-queries.ts stores the code in `originalCode`.
   return typeof cause === 'object' && cause !== null && 'originalCode' in cause
     ? String(cause.originalCode)
-    : sqliteCodeOf(error);
+    : getSqliteCode(error);
 };

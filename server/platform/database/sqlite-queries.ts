@@ -1,4 +1,4 @@
-// Answers the queries of Prisma's client: converts values, names column types and translates errors.
+// Runs the queries of Prisma's client on SQLite: converts values, reports column types and translates errors.
 import {
   type ArgType,
   type ColumnType,
@@ -9,18 +9,18 @@ import {
   type SqlQueryable,
 } from '@prisma/driver-adapter-utils';
 import { LRUCache } from 'lru-cache';
-import { type Sqlite, type SqliteStatement, type SqliteValue, sqliteCodeOf } from './open-sqlite.ts';
+import { getSqliteCode, type Sqlite, type SqliteStatement, type SqliteValue } from './open-sqlite.ts';
 
-/** Prepared statements that are kept for each connection and use; preparing one costs about as much as running it. */
+/** The size of each prepared statement cache. Preparing a statement costs about as much as running it. */
 export const maxStatements = 300;
 
-/** As Prisma writes times into SQLite. */
-export const timeText = (time: Date): string => time.toISOString().replace('Z', '+00:00');
+/** Formats a time as Prisma stores it in SQLite. */
+export const formatTimestamp = (time: Date): string => time.toISOString().replace('Z', '+00:00');
 
 const toValue = (value: unknown, type: ArgType | undefined): SqliteValue => {
   if (value === null || value === undefined) return null;
   if (typeof value === 'boolean') return Number(value);
-  if (value instanceof Date) return timeText(value);
+  if (value instanceof Date) return formatTimestamp(value);
   if (typeof value === 'number') return value;
   const text = String(value);
   switch (type?.scalarType) {
@@ -30,7 +30,7 @@ const toValue = (value: unknown, type: ArgType | undefined): SqliteValue => {
     case 'decimal':
       return Number(text);
     case 'datetime':
-      return timeText(new Date(text));
+      return formatTimestamp(new Date(text));
     default:
       return text;
   }
@@ -44,7 +44,7 @@ const declaredTypes: Readonly<Record<string, ColumnType>> = {
 };
 
 /** The type of an expression, such as `count(*)`, follows from its values. */
-const typeOfValues = (rows: readonly SqliteValue[][], column: number): ColumnType => {
+const inferColumnType = (rows: readonly SqliteValue[][], column: number): ColumnType => {
   const value = rows.find((row) => row[column] !== null)?.[column];
   if (typeof value === 'string') return ColumnTypeEnum.Text;
   if (typeof value === 'number')
@@ -52,20 +52,20 @@ const typeOfValues = (rows: readonly SqliteValue[][], column: number): ColumnTyp
   return ColumnTypeEnum.Int32;
 };
 
-/** Names after `constraint failed: `, which come as `Table.column, Table.column`. */
-const constraintOf = (message: string) => ({
+/** Parses the names after `constraint failed: `, which have the form `Table.column, Table.column`. */
+const parseConstraint = (message: string) => ({
   fields: (message.split('constraint failed: ')[1] ?? '')
     .split(', ')
     .map((name) => name.split('.').at(-1) ?? ''),
 });
 
-const mappedError = (code: number, message: string): MappedError => {
+const mapSqliteError = (code: number, message: string): MappedError => {
   switch (code) {
     case 1555: // SQLITE_CONSTRAINT_PRIMARYKEY
     case 2067: // SQLITE_CONSTRAINT_UNIQUE
-      return { kind: 'UniqueConstraintViolation', constraint: constraintOf(message) };
+      return { kind: 'UniqueConstraintViolation', constraint: parseConstraint(message) };
     case 1299: // SQLITE_CONSTRAINT_NOTNULL
-      return { kind: 'NullConstraintViolation', constraint: constraintOf(message) };
+      return { kind: 'NullConstraintViolation', constraint: parseConstraint(message) };
     case 787: // SQLITE_CONSTRAINT_FOREIGNKEY
     case 1811: // SQLITE_CONSTRAINT_TRIGGER
       return { kind: 'ForeignKeyConstraintViolation', constraint: { foreignKey: {} } };
@@ -74,12 +74,12 @@ const mappedError = (code: number, message: string): MappedError => {
   }
 };
 
-const adapterErrorOf = (error: unknown): unknown => {
-  const originalCode = sqliteCodeOf(error);
+const toAdapterError = (error: unknown): unknown => {
+  const originalCode = getSqliteCode(error);
   if (!(error instanceof Error) || originalCode === '') return error;
   const code = 'sqliteExtendedCode' in error ? Number(error.sqliteExtendedCode) : 1;
   return new DriverAdapterError({
-    ...mappedError(code, error.message),
+    ...mapSqliteError(code, error.message),
     originalCode,
     originalMessage: error.message,
   });
@@ -95,40 +95,41 @@ type Prepared = {
 
 export const createQueries = (handle: Sqlite): Queries => {
   const statements = new LRUCache<string, Prepared>({ max: maxStatements });
-  const prepared = (sql: string): Prepared => {
-    const known = statements.get(sql);
-    if (known) return known;
-    const statement = handle.prepare(sql).lists();
-    const made = { statement, columns: statement.columns() };
+  const prepare = (sql: string): Prepared => {
+    const cached = statements.get(sql);
+    if (cached) return cached;
+    const statement = handle.prepare(sql).asArrays();
+    const entry = { statement, columns: statement.columns() };
     // Some PRAGMAs take effect while they are prepared (https://www.sqlite.org/pragma.html).
-    if (!/^\s*PRAGMA/i.test(sql)) statements.set(sql, made);
-    return made;
+    if (!/^\s*PRAGMA/i.test(sql)) statements.set(sql, entry);
+    return entry;
   };
-  const answer = async <T>(run: () => T): Promise<T> => {
+  const withAdapterErrors = async <T>(run: () => T): Promise<T> => {
     try {
       return run();
     } catch (error) {
-      throw adapterErrorOf(error);
+      throw toAdapterError(error);
     }
   };
-  const valuesOf = ({ args, argTypes }: SqlQuery): SqliteValue[] =>
+  const bindArgs = ({ args, argTypes }: SqlQuery): SqliteValue[] =>
     args.map((value, index) => toValue(value, argTypes[index]));
   return {
     provider: 'sqlite',
     adapterName: 'skep',
     queryRaw: (query) =>
-      answer(() => {
-        const { statement, columns } = prepared(query.sql);
-        const rows = statement.all(...valuesOf(query));
+      withAdapterErrors(() => {
+        const { statement, columns } = prepare(query.sql);
+        const rows = statement.all(...bindArgs(query));
         return {
           columnNames: columns.map(({ name }) => name),
           columnTypes: columns.map(
-            ({ type }, index) => declaredTypes[type?.toUpperCase() ?? ''] ?? typeOfValues(rows, index),
+            ({ type }, index) => declaredTypes[type?.toUpperCase() ?? ''] ?? inferColumnType(rows, index),
           ),
           rows,
         };
       }),
-    executeRaw: (query) => answer(() => prepared(query.sql).statement.run(...valuesOf(query)).changes),
-    executeScript: (script) => answer(() => handle.exec(script)),
+    executeRaw: (query) =>
+      withAdapterErrors(() => prepare(query.sql).statement.run(...bindArgs(query)).changes),
+    executeScript: (script) => withAdapterErrors(() => handle.exec(script)),
   };
 };

@@ -1,4 +1,4 @@
-// SQLite as the server's database: one connection that writes and one that reads, for the only process that has the file.
+// The SQLite store: one connection for writes and one for reads, in the only process that has the file open.
 import { LRUCache } from 'lru-cache';
 import { PrismaClient } from '../../../prisma/generated/client.ts';
 import { checkTriggers } from './audit-triggers.ts';
@@ -7,27 +7,27 @@ import type { Sqlite, SqliteStatement, SqliteValue } from './open-sqlite.ts';
 import type { ColumnValue, Statements } from './prepared-sql.ts';
 import { createReaderAdapter, createWriterAdapter } from './prisma-adapters.ts';
 import { connect } from './sqlite-connection.ts';
-import { createQueries, maxStatements, timeText } from './sqlite-queries.ts';
+import { createQueries, formatTimestamp, maxStatements } from './sqlite-queries.ts';
 import { createGroupTransaction } from './sqlite-transaction.ts';
 import type { Store } from './store.ts';
 
-const bound = (value: ColumnValue): SqliteValue => {
-  if (value instanceof Date) return timeText(value);
+const toSqliteValue = (value: ColumnValue): SqliteValue => {
+  if (value instanceof Date) return formatTimestamp(value);
   return typeof value === 'boolean' ? Number(value) : value;
 };
 
-const statementsOf = (handle: Sqlite): Statements => {
+const createStatements = (handle: Sqlite): Statements => {
   const statements = new LRUCache<string, SqliteStatement<unknown>>({ max: maxStatements });
-  const prepared = (text: string): SqliteStatement<unknown> => {
-    const known = statements.get(text);
-    if (known) return known;
-    const made = handle.prepare<unknown>(text);
-    statements.set(text, made);
-    return made;
+  const prepare = (text: string): SqliteStatement<unknown> => {
+    const cached = statements.get(text);
+    if (cached) return cached;
+    const statement = handle.prepare<unknown>(text);
+    statements.set(text, statement);
+    return statement;
   };
   return {
-    all: async (text, values) => prepared(text).all(...values.map(bound)),
-    run: (text, values) => void prepared(text).run(...values.map(bound)),
+    all: async (text, values) => prepare(text).all(...values.map(toSqliteValue)),
+    run: (text, values) => void prepare(text).run(...values.map(toSqliteValue)),
   };
 };
 
@@ -39,27 +39,29 @@ const statementsOf = (handle: Sqlite): Statements => {
  */
 export const openSqliteStore = async (file: string, lockedTimeoutMs: number): Promise<Store> => {
   const lock = lockFile(file);
-  const closing: (() => unknown)[] = [() => lock.release()];
+  const cleanups: (() => unknown)[] = [() => lock.release()];
   const close = async (): Promise<void> => {
-    for (const each of closing.reverse()) await each();
+    for (const cleanup of cleanups.reverse()) await cleanup();
   };
   try {
-    const written = connect(file, { readonly: false });
-    closing.push(() => written.close());
-    const seen = connect(file, { readonly: true });
-    closing.push(() => seen.close());
-    const read = new PrismaClient({ adapter: createReaderAdapter(seen, file) });
-    closing.push(() => read.$disconnect());
+    const writeConnection = connect(file, { readonly: false });
+    cleanups.push(() => writeConnection.close());
+    const readConnection = connect(file, { readonly: true });
+    cleanups.push(() => readConnection.close());
+    const read = new PrismaClient({ adapter: createReaderAdapter(readConnection, file) });
+    cleanups.push(() => read.$disconnect());
     await checkTriggers({ read });
     return {
       term: null,
-      transaction: createGroupTransaction(written, lockedTimeoutMs),
+      transaction: createGroupTransaction(writeConnection, lockedTimeoutMs),
       writer: (guard) => {
-        const client = new PrismaClient({ adapter: createWriterAdapter(createQueries(written), guard) });
-        closing.push(() => client.$disconnect());
-        return { client, statements: statementsOf(written) };
+        const client = new PrismaClient({
+          adapter: createWriterAdapter(createQueries(writeConnection), guard),
+        });
+        cleanups.push(() => client.$disconnect());
+        return { client, statements: createStatements(writeConnection) };
       },
-      reader: { client: read, statements: statementsOf(seen) },
+      reader: { client: read, statements: createStatements(readConnection) },
       problem: () => null,
       close,
     };

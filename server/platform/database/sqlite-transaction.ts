@@ -1,16 +1,16 @@
-// The transaction of a group of writes, and the savepoint of each of them, on the writer's connection.
+// Manages the transaction of a group of writes, and a savepoint for each write, on SQLite's write connection.
 import { setTimeout } from 'node:timers/promises';
 import type { DatabaseError } from './database-error.ts';
 import type { Sqlite, SqliteStatement } from './open-sqlite.ts';
-import { faultOf } from './sqlite-connection.ts';
+import { toSqliteFault } from './sqlite-connection.ts';
 import type { GroupTransaction } from './store.ts';
 
-/** Between two tries to begin while another program holds a lock on the file. */
+/** The pause between attempts to start a transaction while another program holds a lock on the file. */
 const BUSY_PAUSE_MS = 100;
 
-/** @param lockedTimeoutMs how long it tries to begin while another program holds a lock on the file. */
+/** @param lockedTimeoutMs how long to retry while another program holds a lock on the file. */
 export const createGroupTransaction = (handle: Sqlite, lockedTimeoutMs: number): GroupTransaction => {
-  // IMMEDIATE: a lock held elsewhere shows here, where nothing is lost by trying again.
+  // With IMMEDIATE, a lock held elsewhere surfaces here, where retrying loses nothing.
   const begin = handle.prepare('BEGIN IMMEDIATE');
   const commit = handle.prepare('COMMIT');
   const savepoint = handle.prepare('SAVEPOINT "write"');
@@ -19,7 +19,7 @@ export const createGroupTransaction = (handle: Sqlite, lockedTimeoutMs: number):
   let fault: DatabaseError | undefined;
 
   const failed = (error: unknown): void => {
-    fault ??= faultOf(error);
+    fault ??= toSqliteFault(error);
   };
   const run = (statement: SqliteStatement<unknown>): void => {
     try {
@@ -31,10 +31,10 @@ export const createGroupTransaction = (handle: Sqlite, lockedTimeoutMs: number):
   };
   const rollback = (): void => {
     try {
-      // On some faults SQLite rolled back by itself; after a failed COMMIT it did not (prisma/orm#29933).
+      // SQLite rolls back by itself on some faults, but not after a failed COMMIT (prisma/orm#29933).
       if (handle.inTransaction) handle.exec('ROLLBACK');
     } catch {
-      // It is tried again before the next one begins.
+      // The rollback is retried before the next transaction starts.
     }
   };
 
@@ -48,7 +48,7 @@ export const createGroupTransaction = (handle: Sqlite, lockedTimeoutMs: number):
           begin.run();
           return;
         } catch (error) {
-          if (faultOf(error)?.code === 'LOCKED' && performance.now() <= deadlineMs) continue;
+          if (toSqliteFault(error)?.code === 'LOCKED' && performance.now() <= deadlineMs) continue;
           failed(error);
           throw error;
         }

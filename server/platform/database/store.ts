@@ -1,49 +1,52 @@
-// What SQLite and PostgreSQL do in their own ways; all else is the same for both.
+// The interface that hides the differences between SQLite and PostgreSQL.
 import type { PrismaClient } from '../../../prisma/generated/client.ts';
 import type { DatabaseError } from './database-error.ts';
 import type { Statements } from './prepared-sql.ts';
-import type { Guard } from './write-scope.ts';
+import type { QueryGuard } from './write-scope.ts';
 
-/** A connection, as Prisma's client and by SQL. */
-export type Connected = { readonly client: PrismaClient; readonly statements: Statements };
+/** One connection, accessible through Prisma and through raw SQL. */
+export type StoreConnection = { readonly client: PrismaClient; readonly statements: Statements };
 
-/** The transaction of a group of writes, and the savepoint of each of them. */
+/** The transaction of a group of writes, with a savepoint for each write. */
 export type GroupTransaction = {
-  /** @throws what the database says when it cannot begin. */
+  /** @throws the database's error if the transaction cannot start. */
   begin(): Promise<void>;
-  /** Begins a write of the group. */
+  /** Starts one write of the group. */
   savepoint(): void | Promise<void>;
-  /** Waits for the statements of a write that nobody has waited for. @throws the first failure. */
+  /**
+   * Waits for the statements of the write that were not awaited.
+   * @throws the first failure.
+   */
   settled(): void | Promise<void>;
-  /** Keeps a write, within the group. */
+  /** Accepts the current write into the group. */
   release(): void | Promise<void>;
-  /** Takes a write back, and it alone. */
+  /** Rolls back only the current write. */
   undo(): void | Promise<void>;
-  /** When it is done, the group is durable. */
+  /** Once this completes, the group is durable. */
   commit(): void | Promise<void>;
-  /** Takes all of the group back. Never throws. */
+  /** Rolls back the entire group. Never throws. */
   rollback(): void | Promise<void>;
-  /** Whether queries may run: it is begun, and the database has not failed since. */
+  /** Whether queries may run: the transaction has started, and the database has not failed since. */
   isOpen(): boolean;
-  /** Keeps an error in mind if it is a fault of the database itself: then nothing but the rollback follows. */
+  /** Remembers the error if it is a fault of the database itself. After that, only a rollback is possible. */
   failed(error: unknown): void;
-  /** The first such fault since it was begun. */
+  /** Returns the first such fault since the transaction started. */
   fault(): DatabaseError | undefined;
 };
 
-/** `canRead`: all that is committed can still be read. */
-export type Problem = { why: string; canRead: boolean };
+/** `canRead` means that committed data can still be read. */
+export type StoreProblem = { why: string; canRead: boolean };
 
 export type Store = {
-  /** How many servers have taken over so far; null: no other server can. */
+  /** The number of takeovers so far, or null if no other server can take over. */
   readonly term: number | null;
-  /** The group of writes, on the connection of `writer`. */
+  /** The transaction on the connection of `writer`. */
   readonly transaction: GroupTransaction;
-  /** @param guard whether a query may run now, and who hears of its failure. */
-  writer(guard: Guard): Connected;
-  /** Read-only: sees what is committed. */
-  readonly reader: Connected;
-  /** Why nothing can be stored at the moment, so that writes wait; null: it can, as far as is known. */
-  problem(): Problem | null;
+  /** @param guard determines whether a query may run now, and receives its failure. */
+  writer(guard: QueryGuard): StoreConnection;
+  /** A read-only connection that sees committed data. */
+  readonly reader: StoreConnection;
+  /** Returns why writes are currently blocked, or null if no problem is known. */
+  problem(): StoreProblem | null;
   close(): Promise<void>;
 };

@@ -1,90 +1,91 @@
-// The queue of writes. Those that wait share one transaction and its one fsync, each in a savepoint of its own.
+// The write queue. Queued writes share one transaction and one fsync, and each has its own savepoint.
 import { setImmediate } from 'node:timers/promises';
 import type { GroupTransaction } from './store.ts';
 
-/** A group takes no further write once it has this many. */
+/** A group accepts no more writes once it has this many. */
 export const maxWritesInGroup = 64;
-/** Queries settle in microtasks alone: sockets and timers have their turn this often, between two writes. */
-const turnMs = 1;
+/** Queries settle in microtasks, so the queue yields to sockets and timers this often, between two writes. */
+const yieldIntervalMs = 1;
 
 export type Write<T> = {
   run: () => Promise<T>;
-  /** Called after the COMMIT and before the next write begins: its group ends with it. */
-  committed: ((value: T) => void) | undefined;
-  /** Called after the COMMIT, in the order of the writes; later ones of its group have run by then. */
-  afterwards: ((value: T) => void) | undefined;
-  /** It reads nothing that a `committed` changes, so it may be in the group of such a write. */
-  joins?: boolean;
+  /** Called after the COMMIT and before the next write starts, so the group ends with this write. */
+  onCommit: ((value: T) => void) | undefined;
+  /** Called after the COMMIT, in write order. Later writes of the group have already run by then. */
+  afterCommit: ((value: T) => void) | undefined;
+  /** The write reads nothing that an `onCommit` changes, so it may join the group of a write that has one. */
+  isIndependent?: boolean;
 };
 
 export type WriteQueue = ReturnType<typeof createWriteQueue>;
 
-/** A write in the queue; what it makes is known to itself alone. */
-type Waiting = {
+/** A queued write. Its result type is hidden in its closures. */
+type QueuedWrite = {
   endsGroup: boolean;
-  joins: boolean;
-  /** @returns whether it is to be kept; never rejects. */
+  isIndependent: boolean;
+  /** @returns whether the write succeeded. Never rejects. */
   run(): Promise<boolean>;
-  completed(): void;
+  runCallbacks(): void;
   settle(): void;
   reject(error: unknown): void;
 };
 
 /**
- * @param mostGroupMs a group takes no further write once it has run for this long, for its first one waits.
- * @param onCallbackError hears what `committed` and `afterwards` threw; the write is done all the same.
+ * @param maxGroupMs a group accepts no more writes after this long, because its first write is waiting.
+ * @param onCallbackError receives errors from `onCommit` and `afterCommit`. The write still succeeds.
  */
 export const createWriteQueue = ({
   transaction,
-  mostGroupMs,
+  maxGroupMs,
   onCallbackError,
 }: {
   transaction: GroupTransaction;
-  mostGroupMs: number;
+  maxGroupMs: number;
   onCallbackError: (error: unknown) => void;
 }) => {
-  const waiting: Waiting[] = [];
+  const queue: QueuedWrite[] = [];
   let draining = false;
   let idle: Promise<void> = Promise.resolve();
 
-  const runNext = async (write: Waiting): Promise<void> => {
+  const runNext = async (write: QueuedWrite): Promise<void> => {
     await transaction.savepoint();
-    const keep = await write.run();
+    const succeeded = await write.run();
     const fault = transaction.fault();
-    if (fault) throw fault; // what was before it in the group may be gone as well
-    await (keep ? transaction.release() : transaction.undo());
+    if (fault) throw fault; // Earlier writes of the group may be lost too.
+    await (succeeded ? transaction.release() : transaction.undo());
   };
 
   const runGroup = async (): Promise<void> => {
     try {
       await transaction.begin();
     } catch (error) {
-      // The first alone: by the time that the next one has waited as long, the lock may be gone.
-      waiting.shift()?.reject(transaction.fault() ?? error);
+      // Reject only the first write. The lock may be gone by the time the next one has waited as long.
+      queue.shift()?.reject(transaction.fault() ?? error);
       return;
     }
-    const members: Waiting[] = [];
+    const members: QueuedWrite[] = [];
     const startedMs = performance.now();
-    let turnedMs = startedMs;
+    let lastYieldMs = startedMs;
     let isEnding = false;
     let isLast = false;
     try {
       for (;;) {
-        const [next] = waiting;
-        if (isEnding && next?.joins === false) break;
+        const [next] = queue;
+        if (isEnding && next?.isIndependent === false) break;
         if (next) {
-          waiting.shift();
+          queue.shift();
           members.push(next);
           await runNext(next);
           isEnding ||= next.endsGroup;
         } else if (isLast) break;
         const nowMs = performance.now();
-        if (members.length === maxWritesInGroup || nowMs - startedMs >= mostGroupMs) break;
-        // What follows from these writes without a wait comes along: a commit costs more than a turn.
-        isLast = waiting.length === 0;
-        if (!isLast && nowMs - turnedMs < turnMs) continue;
+        if (members.length === maxWritesInGroup || nowMs - startedMs >= maxGroupMs) break;
+        // Yield once more to include writes that directly follow from these, because a commit costs more than
+        // an event loop iteration.
+        isLast = queue.length === 0;
+        if (!isLast && nowMs - lastYieldMs < yieldIntervalMs) continue;
         await setImmediate();
-        turnedMs = performance.now();
+        lastYieldMs = performance.now();
       }
       await transaction.commit();
     } catch (error) {
@@ -92,20 +93,20 @@ export const createWriteQueue = ({
       for (const write of members) write.reject(transaction.fault() ?? error);
       return;
     }
-    for (const write of members) write.completed();
+    for (const write of members) write.runCallbacks();
     for (const write of members) write.settle();
   };
 
   const drain = async (): Promise<void> => {
     draining = true;
-    while (waiting.length > 0) {
+    while (queue.length > 0) {
       await runGroup();
       await setImmediate();
     }
     draining = false;
   };
 
-  const call = (callback: () => void): void => {
+  const callSafely = (callback: () => void): void => {
     try {
       callback();
     } catch (error) {
@@ -114,21 +115,21 @@ export const createWriteQueue = ({
   };
 
   return {
-    /** Resolves when the write is durable; when it rejects, nothing of it was kept. */
-    push: <T>({ run, committed, afterwards, joins = false }: Write<T>): Promise<T> =>
+    /** Resolves when the write is durable. If it rejects, nothing was stored. */
+    push: <T>({ run, onCommit, afterCommit, isIndependent = false }: Write<T>): Promise<T> =>
       new Promise<T>((resolve, reject) => {
         let settle: () => void;
         let completed = (): void => undefined;
-        waiting.push({
-          endsGroup: committed !== undefined,
-          joins,
+        queue.push({
+          endsGroup: onCommit !== undefined,
+          isIndependent,
           run: async () => {
             try {
               const value = await run();
               settle = () => resolve(value);
               completed = () => {
-                if (committed) call(() => committed(value));
-                if (afterwards) call(() => afterwards(value));
+                if (onCommit) callSafely(() => onCommit(value));
+                if (afterCommit) callSafely(() => afterCommit(value));
               };
               return true;
             } catch (error) {
@@ -136,13 +137,13 @@ export const createWriteQueue = ({
               return false;
             }
           },
-          completed: () => completed(),
+          runCallbacks: () => completed(),
           settle: () => settle(),
           reject,
         });
         if (!draining) idle = drain();
       }),
-    /** Resolves when no write waits or runs. */
+    /** Resolves when no write is queued or running. */
     idle: (): Promise<void> => idle,
   };
 };

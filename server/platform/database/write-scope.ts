@@ -1,12 +1,12 @@
-// Which write runs now, and whether it is the one that asks: no other's query may join it.
+// Tracks the running write, so that queries from other code cannot join its transaction.
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { DatabaseError } from './database-error.ts';
 
-/** Whether a query may run now, and who hears of its failure. */
-export type Guard = { isOpen(): boolean; failed(error: unknown): void };
+/** Determines whether a query may run now, and receives its failure. */
+export type QueryGuard = { isOpen(): boolean; failed(error: unknown): void };
 
 /** @throws DatabaseError WRITE_CLOSED. */
-export const refuseClosed = ({ isOpen }: Guard): void => {
+export const assertWriteOpen = ({ isOpen }: QueryGuard): void => {
   if (!isOpen())
     throw new DatabaseError('WRITE_CLOSED', 'A query came outside its write, or after it had ended.');
 };
@@ -17,9 +17,12 @@ export const createWriteScope = () => {
   const scopes = new AsyncLocalStorage<object>();
   let current: object | null = null;
   return {
-    /** Whether the code that asks was called, however deep, by the write that runs now. */
+    /** Whether the caller runs, at any depth, inside the current write. */
     isCurrent: (): boolean => current !== null && scopes.getStore() === current,
-    /** Runs a write. @param work is told how to learn whether this very write still runs. */
+    /**
+     * Runs a write.
+     * @param work receives a function that returns whether this write is still running.
+     */
     run: async <T>(work: (isOpen: () => boolean) => Promise<T>): Promise<T> => {
       const scope = {};
       current = scope;
@@ -27,8 +30,9 @@ export const createWriteScope = () => {
         return await scopes.run(scope, () => work(() => current === scope));
       } finally {
         current = null;
-        // While it is in use Node 20 follows every promise of the process: a fifth of what a kept answer costs. What was
-        // called by an ended write keeps its scope or loses it, and is no later one's either way.
+        // While AsyncLocalStorage is enabled, Node 20 tracks every promise of the process, which is a fifth
+        // of the cost of a cached response. Code that a finished write started may keep or lose its scope,
+        // but never gets that of a later write.
         scopes.disable();
       }
     },

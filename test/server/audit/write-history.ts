@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { chainStart, hashOf } from '../../../server/audit/chain.ts';
 import { applyMigrations } from '../../../server/platform/database/apply-migrations.ts';
 import { openSqlite } from '../../../server/platform/database/open-sqlite.ts';
-import { timeText } from '../../../server/platform/database/sqlite-queries.ts';
+import { formatTimestamp } from '../../../server/platform/database/sqlite-queries.ts';
 
 /** What the history is about. Ids can be asked for: `key-07`, `node-0042`, `cluster-1`, `promoteNodes`. */
 const seeded = {
@@ -144,7 +144,7 @@ export const writeHistory = async (folder: string, count: number): Promise<void>
   db.exec('BEGIN');
   for (const { row, nodes } of recordsOf(count)) {
     // As Prisma's adapter writes it.
-    const values = { ...row, at: timeText(row.at) };
+    const values = { ...row, at: formatTimestamp(row.at) };
     record.run(...columns.map((column) => values[column] ?? null));
     for (const node of nodes) target.run(row.seq, 'NODE', node ?? null);
     if (row.seq % 50_000 === 0) db.exec('COMMIT; BEGIN');

@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
-import { networkTypeOf } from '../../../server/platform/database/network-disk.ts';
+import { findNetworkFsType } from '../../../server/platform/database/network-disk.ts';
 
 const run = (program: string, env: NodeJS.ProcessEnv) =>
   spawnSync(process.execPath, [fileURLToPath(new URL(`../../../dist/${program}`, import.meta.url))], {
@@ -32,9 +32,9 @@ it('a folder on a network file system is recognized by its mount', () => {
     '91 90 254:1 / /var/lib/my\\040data rw master:2 - xfs /dev/vdb rw',
     '92 22 0:51 / /srv/gluster rw - fuse.glusterfs files:/volume rw',
   ].join('\n');
-  expect(networkTypeOf('/var/lib/skep', mounts)).toBe('nfs4');
-  expect(networkTypeOf('/var/lib', mounts)).toBe('nfs4');
-  expect(networkTypeOf('/srv/gluster/skep', mounts)).toBe('fuse.glusterfs');
-  expect(networkTypeOf('/var/lib/my data/skep', mounts)).toBe(null);
-  expect(networkTypeOf('/var/library', mounts)).toBe(null);
+  expect(findNetworkFsType('/var/lib/skep', mounts)).toBe('nfs4');
+  expect(findNetworkFsType('/var/lib', mounts)).toBe('nfs4');
+  expect(findNetworkFsType('/srv/gluster/skep', mounts)).toBe('fuse.glusterfs');
+  expect(findNetworkFsType('/var/lib/my data/skep', mounts)).toBe(null);
+  expect(findNetworkFsType('/var/library', mounts)).toBe(null);
 });

@@ -44,7 +44,7 @@ it('records the checksums that earlier versions expect, and detects an edit of a
   const session = await connectToPrimary(await server.createDatabase('skep'));
   try {
     await migratePostgres(session, folder);
-    const { rows } = await session.ask('SELECT checksum FROM _prisma_migrations ORDER BY migration_name');
+    const { rows } = await session.query('SELECT checksum FROM _prisma_migrations ORDER BY migration_name');
     // Release 8663e03 has 19 migrations.
     const expected = [
       ...readMigrations(folder, 'sqlite').slice(0, 19),

@@ -7,8 +7,8 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { type Postgres, startPostgres } from '../../../lab/postgres.ts';
 import {
   connectToPrimary,
-  createReaders,
-  hangUp,
+  createReaderPool,
+  disconnect,
 } from '../../../server/platform/database/postgres/connect.ts';
 
 const nobody = 65_534;
@@ -59,13 +59,13 @@ const addressWith = (query: string, user = 'skep'): string =>
 const usesTls = async (url: string): Promise<boolean> => {
   const query = 'SELECT ssl FROM pg_stat_ssl WHERE pid = pg_backend_pid()';
   const session = await connectToPrimary(url);
-  const readers = createReaders(session.address);
+  const readers = createReaderPool(session.address);
   try {
-    const { rows } = await session.ask(query);
+    const { rows } = await session.query(query);
     expect((await readers.query(query)).rows).toEqual(rows);
     return rows[0].ssl;
   } finally {
-    hangUp(session.client);
+    disconnect(session.client);
     await readers.end();
   }
 };

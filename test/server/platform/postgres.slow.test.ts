@@ -6,8 +6,8 @@ import { join } from 'node:path';
 import pg from 'pg';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { type Postgres, startPostgres } from '../../../lab/postgres.ts';
-import { type Database, databaseOf } from '../../../server/platform/database/database.ts';
-import { connectToPrimary, hangUp } from '../../../server/platform/database/postgres/connect.ts';
+import { createDatabaseFromStore, type Database } from '../../../server/platform/database/database.ts';
+import { connectToPrimary, disconnect } from '../../../server/platform/database/postgres/connect.ts';
 import { openPostgres } from '../../../server/platform/database/postgres/open.ts';
 import { startRelay } from '../../support/relay.ts';
 import { until } from '../../support/until.ts';
@@ -46,11 +46,11 @@ const open = async (url: string): Promise<Opened> => {
   const store = await openPostgres({
     url,
     migrations: MIGRATIONS,
-    waiting: ({ reason }) => void warnings.push(reason ?? ''),
-    lost: ({ message }) => void lost.push(message),
+    onWaiting: ({ reason }) => void warnings.push(reason ?? ''),
+    onLost: ({ message }) => void lost.push(message),
     warn: (text) => void warnings.push(text),
   });
-  const db = databaseOf(store, {});
+  const db = createDatabaseFromStore(store, {});
   onTestFinished(async () => {
     if (lost.length === 0) await db.close().catch(() => undefined);
   });
@@ -167,7 +167,7 @@ it('starts on a PostgreSQL that refuses to report its WAL position', async () =>
      REVOKE EXECUTE ON FUNCTION pg_current_wal_lsn() FROM public`,
   );
   const host = `127.0.0.1:${postgres.port}`;
-  hangUp((await connectToPrimary(`postgres://tenant@${host}/managed`)).client);
+  disconnect((await connectToPrimary(`postgres://tenant@${host}/managed`)).client);
 
   const relay = await startRelay(postgres.port);
   onTestFinished(() => relay.close());

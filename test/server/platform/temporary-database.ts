@@ -8,8 +8,8 @@ import { databaseSettings } from '../../../lab/test-database.ts';
 import { applyMigrations } from '../../../server/platform/database/apply-migrations.ts';
 import {
   createDatabase,
+  createDatabaseFromStore,
   type DatabaseOptions,
-  databaseOf,
 } from '../../../server/platform/database/database.ts';
 import { openPostgres } from '../../../server/platform/database/postgres/open.ts';
 
@@ -38,8 +38,14 @@ export const temporaryDatabase = async (options: Omit<DatabaseOptions, 'file'> =
   const open = async () => {
     if (url !== undefined) {
       const ignored = () => undefined;
-      const db = databaseOf(
-        await openPostgres({ url, migrations: MIGRATIONS, waiting: ignored, lost: ignored, warn: ignored }),
+      const db = createDatabaseFromStore(
+        await openPostgres({
+          url,
+          migrations: MIGRATIONS,
+          onWaiting: ignored,
+          onLost: ignored,
+          warn: ignored,
+        }),
         options,
       );
       // It counts its servers there.

@@ -20,7 +20,7 @@ const itWatched = it.skipIf(postgresLacks('a connection that answers at once'));
 
 /** A database, and what another process sees of it. */
 const watched = async () => {
-  const { db, file } = await temporaryDatabase({ mostGroupMs: 60_000 });
+  const { db, file } = await temporaryDatabase({ maxGroupMs: 60_000 });
   const outside = openSqlite(file, { readonly: true });
   onTestFinished(() => void outside.close());
   const keys = outside.prepare<string>('SELECT key FROM Setting ORDER BY rowid').pluck();
@@ -182,8 +182,8 @@ it('leaves a whole chain, and just what was acknowledged, of any writes and fail
     fc.asyncProperty(
       fc.array(step, { minLength: 1, maxLength: 40 }),
       fc.constantFrom(0, 60_000),
-      async (steps, mostGroupMs) => {
-        const { db } = await temporaryDatabase({ mostGroupMs });
+      async (steps, maxGroupMs) => {
+        const { db } = await temporaryDatabase({ maxGroupMs });
         const clock = createClock();
         const events = await createEvents({ db, clock, generation: 'g' });
         const audit = createAudit({ clock });

@@ -1,42 +1,42 @@
-// Whether PostgreSQL answers at all.
+// Distinguishes errors that PostgreSQL returns from lost or unresponsive connections.
 import { setTimeout as delay } from 'node:timers/promises';
 import { DatabaseError } from '../database-error.ts';
 
-/** To a machine that is gone, a connection stays open for minutes. */
-const answerWithinMs = 5_000;
+/** A connection to a dead machine stays open for minutes, so a timeout is needed. */
+const responseTimeoutMs = 5_000;
 
 /** @throws {DatabaseError} `DATABASE_UNREACHABLE` when it takes too long. */
-export const answered = async <T>(work: Promise<T>): Promise<T> => {
-  const given = new AbortController();
-  const late = delay(answerWithinMs, null, { signal: given.signal }).then(() => {
+export const withResponseTimeout = async <T>(work: Promise<T>): Promise<T> => {
+  const controller = new AbortController();
+  const timeout = delay(responseTimeoutMs, null, { signal: controller.signal }).then(() => {
     throw new DatabaseError('DATABASE_UNREACHABLE', 'PostgreSQL does not answer');
   });
-  return Promise.race([work, late]).finally(() => {
-    late.catch(() => undefined);
-    given.abort();
+  return Promise.race([work, timeout]).finally(() => {
+    timeout.catch(() => undefined);
+    controller.abort();
   });
 };
 
-const codeOf = (error: unknown): string =>
+const getErrorCode = (error: unknown): string =>
   error instanceof Error && 'code' in error ? String(error.code) : '';
 
-/** The end of the connection, or of PostgreSQL itself. */
-const endings = /^(08|57P)/;
+/** The SQLSTATE classes for a closed connection and for a shutdown of PostgreSQL. */
+const disconnectCodes = /^(08|57P)/;
 
-/** An error that PostgreSQL answered with, and not the end of the connection. */
-export const isAnswer = (error: unknown): boolean => {
-  const code = codeOf(error);
-  return /^[0-9FHPX][0-9A-Z]{4}$/.test(code) && !endings.test(code);
+/** Whether PostgreSQL returned the error on a connection that is still open. */
+export const isServerError = (error: unknown): boolean => {
+  const code = getErrorCode(error);
+  return /^[0-9FHPX][0-9A-Z]{4}$/.test(code) && !disconnectCodes.test(code);
 };
 
-/** Whether the connection was lost, as far as an error or its cause says. The driver has no code for it. */
-export const isLoss = (error: unknown): boolean => {
+/** Whether the error or its cause indicates a lost connection. The driver has no code for that. */
+export const isConnectionLoss = (error: unknown): boolean => {
   if (!(error instanceof Error)) return false;
-  const code = codeOf(error);
+  const code = getErrorCode(error);
   return (
-    endings.test(code) ||
+    disconnectCodes.test(code) ||
     /^E[A-Z]{3,}$/.test(code) ||
     (code === '' && /connection|queryable/i.test(error.message)) ||
-    isLoss(error.cause)
+    isConnectionLoss(error.cause)
   );
 };

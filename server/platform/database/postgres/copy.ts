@@ -1,14 +1,17 @@
 // Copies all rows between PostgreSQL and an SQLite file, both with the tables of this version.
 import { AUDIT_TRIGGERS } from '../audit-triggers.ts';
 import { openSqlite, type Sqlite, type SqliteValue } from '../open-sqlite.ts';
-import { type Ask, withoutNul } from './connect.ts';
+import { type QueryFunction, replaceNul } from './connect.ts';
 import { alignSequences } from './migrations.ts';
 import { types } from './statements.ts';
 
-const rowsAtOnce = 200;
+const batchSize = 200;
 
-/** In the order in which they were made: a row comes after what it points to. Sealed files are no rows in SQLite. */
-const tablesOf = (db: Sqlite): string[] =>
+/**
+ * Lists the tables in creation order, so that each row is copied after the rows that it references. With
+ * SQLite, sealed files are not stored as rows.
+ */
+const listTables = (db: Sqlite): string[] =>
   db
     .prepare<string>(
       `SELECT name FROM sqlite_schema WHERE type = 'table' AND name NOT LIKE 'sqlite%'
@@ -18,21 +21,21 @@ const tablesOf = (db: Sqlite): string[] =>
     .all();
 
 /**
- * @param ask in a transaction that sees one moment.
- * @param file migrated and empty.
+ * @param query must run in a snapshot transaction.
+ * @param file a migrated, empty database.
  */
-export const copyToSqlite = async (ask: Ask, file: string): Promise<void> => {
+export const copyToSqlite = async (query: QueryFunction, file: string): Promise<void> => {
   const db = openSqlite(file);
   try {
     db.exec('BEGIN');
-    const tables = tablesOf(db);
-    // They want records one after the other from the first, which may be sealed and gone.
+    const tables = listTables(db);
+    // The triggers require consecutive records from the first one, which may have been sealed and deleted.
     for (const { name } of AUDIT_TRIGGERS) db.exec(`DROP TRIGGER "${name}"`);
     for (const table of tables) {
-      await ask(`DECLARE "copied" CURSOR FOR SELECT * FROM "${table}"`);
+      await query(`DECLARE "copied" CURSOR FOR SELECT * FROM "${table}"`);
       for (;;) {
-        const { fields, rows } = await ask({
-          text: `FETCH ${rowsAtOnce} FROM "copied"`,
+        const { fields, rows } = await query({
+          text: `FETCH ${batchSize} FROM "copied"`,
           rowMode: 'array',
           ...(types && { types }),
         });
@@ -42,9 +45,9 @@ export const copyToSqlite = async (ask: Ask, file: string): Promise<void> => {
         );
         for (const row of rows as unknown as (SqliteValue | boolean)[][])
           insert.run(...row.map((value) => (typeof value === 'boolean' ? Number(value) : value)));
-        if (rows.length < rowsAtOnce) break;
+        if (rows.length < batchSize) break;
       }
-      await ask('CLOSE "copied"');
+      await query('CLOSE "copied"');
     }
     for (const { sql } of AUDIT_TRIGGERS) db.exec(sql);
     db.exec('COMMIT');
@@ -53,29 +56,29 @@ export const copyToSqlite = async (ask: Ask, file: string): Promise<void> => {
   }
 };
 
-/** @param ask in a transaction of a migrated, empty database. */
-export const copyFromSqlite = async (file: string, ask: Ask): Promise<void> => {
+/** @param query must run in a transaction on a migrated, empty database. */
+export const copyFromSqlite = async (file: string, query: QueryFunction): Promise<void> => {
   const db = openSqlite(file, { readonly: true });
   try {
-    for (const table of tablesOf(db)) {
+    for (const table of listTables(db)) {
       let rows: unknown[] = [];
-      const send = async (): Promise<void> => {
+      const flush = async (): Promise<void> => {
         if (rows.length === 0) return;
-        await ask({
+        await query({
           text: `INSERT INTO "${table}" SELECT * FROM json_populate_recordset(NULL::"${table}", $1)`,
-          values: [JSON.stringify(rows, (_, value) => withoutNul(value))],
+          values: [JSON.stringify(rows, (_, value) => replaceNul(value))],
         });
         rows = [];
       };
-      await ask(`ALTER TABLE "${table}" DISABLE TRIGGER USER`);
+      await query(`ALTER TABLE "${table}" DISABLE TRIGGER USER`);
       for (const row of db.prepare(`SELECT * FROM "${table}"`).iterate()) {
         rows.push(row);
-        if (rows.length === rowsAtOnce) await send();
+        if (rows.length === batchSize) await flush();
       }
-      await send();
-      await ask(`ALTER TABLE "${table}" ENABLE TRIGGER USER`);
+      await flush();
+      await query(`ALTER TABLE "${table}" ENABLE TRIGGER USER`);
     }
-    await alignSequences(ask);
+    await alignSequences(query);
   } finally {
     db.close();
   }

@@ -1,98 +1,99 @@
 // The transaction of a group of writes on the one PostgreSQL session that may write.
-import { DatabaseError, databaseErrorOf } from '../database-error.ts';
+import { DatabaseError, toDatabaseError } from '../database-error.ts';
 import type { GroupTransaction } from '../store.ts';
-import { isAnswer } from './answers.ts';
-import type { Ask } from './connect.ts';
+import { isServerError } from './answers.ts';
+import type { QueryFunction } from './connect.ts';
 
-const codeOf = (error: unknown): string => {
+const getErrorCode = (error: unknown): string => {
   const cause = error instanceof Error ? error.cause : undefined;
-  const from =
+  const originalCode =
     typeof cause === 'object' && cause !== null && 'originalCode' in cause ? cause.originalCode : null;
-  return String(from ?? (error instanceof Error && 'code' in error ? error.code : ''));
+  return String(originalCode ?? (error instanceof Error && 'code' in error ? error.code : ''));
 };
 
-const faultOf = (error: unknown): DatabaseError | undefined => {
-  const code = codeOf(error);
-  // The driver gives no code when the connection is lost.
+const toPostgresFault = (error: unknown): DatabaseError | undefined => {
+  const code = getErrorCode(error);
+  // The driver sets no code when the connection is lost.
   return code === '' && error instanceof Error && /connection|queryable/i.test(error.message)
     ? new DatabaseError('IO', `The connection to PostgreSQL is lost (${error.message})`, { cause: error })
-    : databaseErrorOf(code, error);
+    : toDatabaseError(code, error);
 };
 
-/** @returns the transaction, and how to send the queries of its writes. */
-export const createGroupTransaction = (send: Ask): GroupTransaction & { ask: Ask } => {
-  let isBegun = false;
+/** @returns the transaction, and the function that sends the queries of its writes. */
+export const createGroupTransaction = (send: QueryFunction): GroupTransaction & { query: QueryFunction } => {
+  let isStarted = false;
   let fault: DatabaseError | undefined;
-  /** The first error since the savepoint: PostgreSQL refuses every later query of that write. */
+  /** The first error since the savepoint. PostgreSQL rejects every later query of that write. */
   let failure: unknown = null;
   let last: Promise<unknown> = Promise.resolve();
-  /** Sent together with the next one: each answer takes a way through the network. */
-  let held = '';
+  /** SQL that is sent together with the next statement, to save a network round trip. */
+  let deferredSql = '';
 
   const failed = (error: unknown): void => {
-    fault ??= faultOf(error);
+    fault ??= toPostgresFault(error);
   };
-  const control = async (text: string): Promise<string> => {
-    const all = `${held}${text}`;
-    held = '';
+  const sendControl = async (text: string): Promise<string> => {
+    const sql = `${deferredSql}${text}`;
+    deferredSql = '';
     try {
-      return (await send(all)).command;
+      return (await send(sql)).command;
     } catch (error) {
       failed(error);
       throw error;
     }
   };
   const rollback = async (): Promise<void> => {
-    held = '';
-    if (!isBegun) return;
-    isBegun = false;
-    // It fails when the session has ended, and the transaction with it.
+    deferredSql = '';
+    if (!isStarted) return;
+    isStarted = false;
+    // This fails if the session has ended, which also ends the transaction.
     await send('ROLLBACK').catch(() => undefined);
   };
 
   return {
-    ask: (query) => {
-      const answer = send(query);
-      last = answer.catch((error: unknown) => {
+    query: (query) => {
+      const result = send(query);
+      last = result.catch((error: unknown) => {
         failure ??= error;
         failed(error);
       });
-      return answer;
+      return result;
     },
     begin: async () => {
       await rollback();
       fault = undefined;
-      isBegun = true;
-      held = 'BEGIN; ';
+      isStarted = true;
+      deferredSql = 'BEGIN; ';
     },
     savepoint: async () => {
       failure = null;
-      await control('SAVEPOINT "write"');
+      await sendControl('SAVEPOINT "write"');
     },
     settled: async () => {
       await last;
       if (failure !== null) throw failure;
     },
     release: () => {
-      held = 'RELEASE "write"; ';
+      deferredSql = 'RELEASE "write"; ';
     },
     undo: async () => {
       await last;
-      await control('ROLLBACK TO "write"');
-      held = 'RELEASE "write"; ';
+      await sendControl('ROLLBACK TO "write"');
+      deferredSql = 'RELEASE "write"; ';
     },
     commit: async () => {
-      // Of a transaction that failed, COMMIT is answered by ROLLBACK and no error.
-      const answer = await control('COMMIT').catch((error: unknown) => {
-        if (isAnswer(error)) throw error;
-        // Done or not: nobody may be told either. The session has ended, and the process ends with it (lease.ts).
+      // For a failed transaction, PostgreSQL responds to COMMIT with ROLLBACK instead of an error.
+      const result = await sendControl('COMMIT').catch((error: unknown) => {
+        if (isServerError(error)) throw error;
+        // The commit may or may not have happened, so neither can be reported. The session has ended, and the
+        // process exits with it (lease.ts).
         return new Promise<never>(() => undefined);
       });
-      isBegun = false;
-      if (answer !== 'COMMIT') throw new DatabaseError('IO', `PostgreSQL answered COMMIT with ${answer}`);
+      isStarted = false;
+      if (result !== 'COMMIT') throw new DatabaseError('IO', `PostgreSQL answered COMMIT with ${result}`);
     },
     rollback,
-    isOpen: () => isBegun && fault === undefined,
+    isOpen: () => isStarted && fault === undefined,
     failed,
     fault: () => fault,
   };

@@ -1,42 +1,49 @@
-// One server is active: the one whose session holds an advisory lock. It writes through that session alone, so whoever has
-// lost the lock cannot write.
+// Elects the active server: the one whose session holds an advisory lock. It writes only through that
+// session, so a server that has lost the lock cannot write.
 import { setTimeout as delay } from 'node:timers/promises';
 import { DatabaseError } from '../database-error.ts';
-import type { Problem } from '../store.ts';
-import { answered, isAnswer } from './answers.ts';
-import { connectToPrimary, hangUp, type Session } from './connect.ts';
+import type { StoreProblem } from '../store.ts';
+import { isServerError, withResponseTimeout } from './answers.ts';
+import { connectToPrimary, disconnect, type Session } from './connect.ts';
 
-/** Of the advisory lock; locks belong to one database. */
+/** The key of the advisory lock. Such locks are scoped to one database. */
 const lockKey = 0x736b6570;
-const lookEveryMs = 500;
-const beatEveryMs = 1_000;
-/** A server that gives no sign for so long is ended in the database, such as one whose machine is frozen. */
-const silentAfterSeconds = 10;
-/** So many seconds may PostgreSQL not answer its active server. Counted by beats: a busy machine delays those as well. */
-const maxUnanswered = 10;
-/** After so many, callers hear of it. */
-const unansweredTold = 5;
+const pollIntervalMs = 500;
+const heartbeatIntervalMs = 1_000;
+/**
+ * The session of a server that is silent for this long, for example because its machine is frozen, is
+ * terminated.
+ */
+const holderTimeoutSeconds = 10;
+/**
+ * How many seconds PostgreSQL may leave the active server without a response. It is counted in heartbeats,
+ * because a busy machine delays those too.
+ */
+const maxMissedHeartbeats = 10;
+/** After this many missed heartbeats, the problem is reported to callers. */
+const missedHeartbeatsToWarn = 5;
 
 /**
- * A session in which PostgreSQL itself works, or waits for its copy, is not silent. One whose client takes no answer is.
+ * A session does not count as silent while PostgreSQL is working or waiting for its replica. It does if the
+ * client is not reading the response.
  */
-const endSilentHolder = `SELECT pg_terminate_backend(a.pid) FROM pg_locks l JOIN pg_stat_activity a USING (pid)
+const terminateSilentHolderSql = `SELECT pg_terminate_backend(a.pid) FROM pg_locks l JOIN pg_stat_activity a USING (pid)
   WHERE l.locktype = 'advisory' AND l.granted AND l.classid = 0 AND l.objid = ${lockKey} AND a.datname = current_database()
   AND (a.state <> 'active' OR a.wait_event_type = 'Client')
-  AND clock_timestamp() - a.state_change > interval '${silentAfterSeconds} s'`;
+  AND clock_timestamp() - a.state_change > interval '${holderTimeoutSeconds} s'`;
 
-/** What a waiting server can say: where the active one is, or why it cannot take over. */
-export type Waiting = {
+/** What a standby server can report: where the active server is, or why it cannot take over. */
+export type StandbyState = {
   activeUrl: string | null;
   publicKey: string | null;
   problem: string | null;
-  /** For the log alone: names addresses and users. */
+  /** Only for the log, because it contains addresses and user names. */
   reason?: string;
 };
 
-/** What the active server stored (`storeShared`); the table may not be there yet. */
-const sharedFacts = async ({ ask }: Session): Promise<Waiting> => {
-  const { rows } = await ask(
+/** Reads what the active server stored (`storeActiveServer`). The table may not exist yet. */
+const readActiveServer = async ({ query }: Session): Promise<StandbyState> => {
+  const { rows } = await query(
     `SELECT "key", "value" FROM "Setting" WHERE "key" IN ('activeUrl', 'publicKey')`,
   ).catch(() => ({ rows: [] }));
   const { activeUrl = null, publicKey = null } = Object.fromEntries(
@@ -45,89 +52,100 @@ const sharedFacts = async ({ ask }: Session): Promise<Waiting> => {
   return { activeUrl, publicKey, problem: null };
 };
 
-/** Takes the lease for the life of the session, unless another one has it. */
-export const tryLease = async ({ ask }: Session): Promise<boolean> =>
-  (await ask(`SELECT pg_try_advisory_lock(${lockKey}) AS taken`)).rows[0].taken;
+/** Acquires the lease for the life of the session, unless another session holds it. */
+export const tryAcquireLease = async ({ query }: Session): Promise<boolean> =>
+  (await query(`SELECT pg_try_advisory_lock(${lockKey}) AS taken`)).rows[0].taken;
 
 /**
- * Waits until this server is the active one, also while PostgreSQL itself fails over.
+ * Waits until this server is the active one, even across a PostgreSQL failover.
  *
- * @param waiting hears of each look that was in vain.
- * @throws {DatabaseError} `DATABASE_UNUSABLE` when PostgreSQL refuses the user or the database.
+ * @param onWaiting is called after each unsuccessful attempt.
+ * @throws {DatabaseError} `DATABASE_UNUSABLE` if PostgreSQL rejects the user or the database.
  */
-export const takeLease = async (url: string, waiting: (state: Waiting) => void): Promise<Session> => {
+export const acquireLease = async (
+  url: string,
+  onWaiting: (state: StandbyState) => void,
+): Promise<Session> => {
   for (;;) {
     let session: Session | null = null;
     try {
       session = await connectToPrimary(url);
       const { client } = session;
       for (;;) {
-        if (await answered(tryLease(session))) return session;
-        await answered(client.query(endSilentHolder));
-        waiting(await answered(sharedFacts(session)));
-        await delay(lookEveryMs);
+        if (await withResponseTimeout(tryAcquireLease(session))) return session;
+        await withResponseTimeout(client.query(terminateSilentHolderSql));
+        onWaiting(await withResponseTimeout(readActiveServer(session)));
+        await delay(pollIntervalMs);
       }
     } catch (error) {
-      if (session) hangUp(session.client);
+      if (session) disconnect(session.client);
       if (error instanceof DatabaseError && error.code === 'DATABASE_UNUSABLE') throw error;
-      waiting({
+      onWaiting({
         activeUrl: null,
         publicKey: null,
         problem: 'no PostgreSQL takes writes; see the log of this server',
         reason: error instanceof Error ? error.message : String(error),
       });
-      await delay(lookEveryMs);
+      await delay(pollIntervalMs);
     }
   }
 };
 
-const silent: Problem = { why: 'PostgreSQL does not answer', canRead: false };
-const unconfirmed: Problem = {
+const unresponsiveProblem: StoreProblem = { why: 'PostgreSQL does not answer', canRead: false };
+const unconfirmedProblem: StoreProblem = {
   why: 'PostgreSQL confirms no changes; its synchronous copy may be down',
   canRead: true,
 };
 
 export type Lease = {
-  /** Why PostgreSQL stores nothing now; null: it does. */
-  problem(): Problem | null;
-  /** Ends the signs of life; the lease ends with the session. */
+  /** Returns why PostgreSQL cannot store anything now, or null if it can. */
+  problem(): StoreProblem | null;
+  /** Stops the heartbeats. The lease itself ends with the session. */
   stop(): void;
 };
 
 /**
- * Gives a sign of life each second, and calls `lost` once when the session has ended or PostgreSQL no longer answers.
+ * Sends a heartbeat every second, and calls `onLost` once when the session has ended or PostgreSQL stops
+ * responding.
  *
- * @param ask a query on another connection: a write may wait for the copy as long as it takes.
- * @param changed hears when a problem begins, and of its end.
+ * @param pingReader sends a query on another connection, because a write may wait for the replica
+ * indefinitely.
+ * @param onProblemChange is called when a problem starts or ends.
  */
-export const keepLease = (
-  { client, ask: send }: Session,
-  ask: () => Promise<unknown>,
-  lost: (why: string) => void,
-  changed: (problem: Problem | null) => void,
+export const maintainLease = (
+  { client, query: send }: Session,
+  pingReader: () => Promise<unknown>,
+  onLost: (reason: string) => void,
+  onProblemChange: (problem: StoreProblem | null) => void,
 ): Lease => {
-  const reader = createBeat(ask);
-  const writer = createBeat(() => send('SELECT 1'));
-  let problem: Problem | null = null;
-  const end = (why: string): void => {
+  const reader = createHeartbeat(pingReader);
+  const writer = createHeartbeat(() => send('SELECT 1'));
+  let problem: StoreProblem | null = null;
+  const end = (reason: string): void => {
     stop();
-    lost(why);
+    onLost(reason);
   };
   const onEnd = (): void => end('PostgreSQL ended the session that holds the lease');
-  // At once: after it, queries fail whose result is not known.
+  // Report the loss at once, because queries with an unknown result fail right after this event.
   const onError = ({ message }: Error): void => end(`The session that holds the lease is lost: ${message}`);
   const onNotice = ({ message = '', routine }: { message?: string; routine?: string }): void => {
-    // Then COMMIT succeeds, though the copy lacks what it wrote. The message can be in any language.
+    // In this case COMMIT succeeds although the replica lacks the data. The message can be in any language.
     if (routine === 'SyncRepWaitForLSN') end(`PostgreSQL no longer waits for its copy: ${message}`);
   };
   const timer = setInterval(() => {
-    const unanswered = reader.beat();
-    const unwritten = writer.beat();
-    if (unanswered > maxUnanswered) return end(`PostgreSQL has not answered for ${maxUnanswered} seconds`);
+    const missedReads = reader.beat();
+    const missedWrites = writer.beat();
+    if (missedReads > maxMissedHeartbeats)
+      return end(`PostgreSQL has not answered for ${maxMissedHeartbeats} seconds`);
     const before = problem;
-    problem = unanswered > unansweredTold ? silent : unwritten > unansweredTold ? unconfirmed : null;
-    if (problem !== before) changed(problem);
-  }, beatEveryMs);
+    problem =
+      missedReads > missedHeartbeatsToWarn
+        ? unresponsiveProblem
+        : missedWrites > missedHeartbeatsToWarn
+          ? unconfirmedProblem
+          : null;
+    if (problem !== before) onProblemChange(problem);
+  }, heartbeatIntervalMs);
   const stop = (): void => {
     clearInterval(timer);
     client.off('end', onEnd).off('error', onError).off('notice', onNotice);
@@ -136,31 +154,34 @@ export const keepLease = (
   return { problem: () => problem, stop };
 };
 
-/** `beat` asks, unless it still waits for an answer. @returns how many beats ago the last answer came. */
-const createBeat = (ask: () => Promise<unknown>) => {
-  let unanswered = 0;
-  let isAsked = false;
+/**
+ * `beat` sends a ping unless one is still pending.
+ * @returns the number of beats since the last response.
+ */
+const createHeartbeat = (ping: () => Promise<unknown>) => {
+  let missed = 0;
+  let isPending = false;
   return {
     beat: (): number => {
-      unanswered += 1;
-      if (!isAsked) {
-        isAsked = true;
-        ask()
+      missed += 1;
+      if (!isPending) {
+        isPending = true;
+        ping()
           .catch((error: unknown) => {
-            // Such as too many connections.
-            if (!isAnswer(error)) throw error;
+            // An error such as "too many connections" still counts as a response.
+            if (!isServerError(error)) throw error;
           })
           .then(
             () => {
-              unanswered = 0;
+              missed = 0;
             },
             () => undefined,
           )
           .finally(() => {
-            isAsked = false;
+            isPending = false;
           });
       }
-      return unanswered;
+      return missed;
     },
   };
 };

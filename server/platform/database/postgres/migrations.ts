@@ -4,13 +4,13 @@ import { DatabaseError } from '../database-error.ts';
 import { type Migration, readMigrations } from '../migration-folder.ts';
 import {
   type AppliedMigration,
-  historyRow,
+  findPendingMigrations,
   INSERT_HISTORY,
-  pendingMigrations,
   SELECT_HISTORY,
+  toHistoryRow,
 } from '../migration-history.ts';
-import type { Ask, Session } from './connect.ts';
-import { numbered } from './statements.ts';
+import type { QueryFunction, Session } from './connect.ts';
+import { numberPlaceholders } from './statements.ts';
 import { checkTriggers, replaceTriggers } from './triggers.ts';
 
 const CREATE_HISTORY = `CREATE TABLE IF NOT EXISTS "_prisma_migrations" (
@@ -42,63 +42,66 @@ const readPostgresMigrations = (folder: string): readonly Migration[] => {
   }));
 };
 
-const readHistory = async ({ client, ask }: Session): Promise<readonly AppliedMigration[]> => {
-  const tables = await ask('SELECT tablename AS name FROM pg_tables WHERE schemaname = current_schema()');
+const readHistory = async ({ client, query }: Session): Promise<readonly AppliedMigration[]> => {
+  const tables = await query('SELECT tablename AS name FROM pg_tables WHERE schemaname = current_schema()');
   if (tables.rows.length === 0) return [];
-  if (tables.rows.some(({ name }) => name === '_prisma_migrations')) return (await ask(SELECT_HISTORY)).rows;
+  if (tables.rows.some(({ name }) => name === '_prisma_migrations'))
+    return (await query(SELECT_HISTORY)).rows;
   throw new DatabaseError(
     'MIGRATION_DATABASE_FOREIGN',
     `The PostgreSQL database ${client.database} has tables of another program. Create a database for Skep alone.`,
   );
 };
 
-/** Numbers that PostgreSQL gives next follow the highest that is there: rows can be copied without the sequence. */
-export const alignSequences = async (ask: Ask): Promise<void> => {
-  const { rows } = await ask(
+/**
+ * Advances each sequence past the highest existing value, because rows can be copied without their sequence.
+ */
+export const alignSequences = async (query: QueryFunction): Promise<void> => {
+  const { rows } = await query(
     `SELECT table_name AS "table", column_name AS "column" FROM information_schema.columns
      WHERE table_schema = current_schema() AND is_identity = 'YES'`,
   );
   for (const { table, column } of rows)
-    await ask(
+    await query(
       `SELECT setval(numbers, last) FROM
        (SELECT pg_get_serial_sequence('"${table}"', '${column}') AS numbers, max("${column}") AS last FROM "${table}") AS found
        WHERE last > coalesce(pg_sequence_last_value(numbers::regclass), 0)`,
     );
 };
 
-/** What the database lacks. */
-export const pendingPostgres = async (session: Session, folder: string) =>
-  pendingMigrations(await readHistory(session), readPostgresMigrations(folder));
+export const findPendingPostgresMigrations = async (session: Session, folder: string) =>
+  findPendingMigrations(await readHistory(session), readPostgresMigrations(folder));
 
 /**
- * Applies what the database lacks, all or nothing. PostgreSQL's own backups are the operator's, so none is made before.
+ * Applies the pending migrations in one transaction. It takes no backup, because the operator is responsible
+ * for PostgreSQL backups.
  *
  * @throws {DatabaseError} `MIGRATION_*` or `TRIGGER_MISSING`.
  */
 export const migratePostgres = async (session: Session, folder: string): Promise<MigrationReport> => {
-  const pending = await pendingPostgres(session, folder);
-  const { ask } = session;
+  const pending = await findPendingPostgresMigrations(session, folder);
+  const { query } = session;
   let name = '';
   try {
-    await ask('BEGIN');
-    if (pending.length > 0) await ask(CREATE_HISTORY);
+    await query('BEGIN');
+    if (pending.length > 0) await query(CREATE_HISTORY);
     for (const migration of pending) {
       const startedAt = new Date();
       name = migration.name;
-      await ask(migration.sql);
-      await ask({ text: numbered(INSERT_HISTORY), values: historyRow(migration, startedAt) });
+      await query(migration.sql);
+      await query({ text: numberPlaceholders(INSERT_HISTORY), values: toHistoryRow(migration, startedAt) });
     }
-    if (pending.length > 0) await replaceTriggers(ask);
-    await ask('COMMIT');
+    if (pending.length > 0) await replaceTriggers(query);
+    await query('COMMIT');
   } catch (cause) {
-    await ask('ROLLBACK').catch(() => undefined);
+    await query('ROLLBACK').catch(() => undefined);
     throw new DatabaseError(
       'MIGRATION_FAILED',
       `The migration ${name} failed and was undone: ${cause instanceof Error ? cause.message : cause}.`,
       { cause },
     );
   }
-  await alignSequences(ask);
-  await checkTriggers(ask);
-  return { applied: pending.map((each) => each.name), backup: null };
+  await alignSequences(query);
+  await checkTriggers(query);
+  return { applied: pending.map((migration) => migration.name), backup: null };
 };

@@ -1,4 +1,4 @@
-// PostgreSQL as the server's database: the session that holds the lease writes, and a few others read.
+// The PostgreSQL store: the session that holds the lease writes, and a pool of other sessions reads.
 import { PrismaPg } from '@prisma/adapter-pg';
 import pg from 'pg';
 import { createWriterAdapter } from '../prisma-adapters.ts';
@@ -6,31 +6,35 @@ import type { Store } from '../store.ts';
 import type { Session } from './connect.ts';
 import { createGroupTransaction } from './group-transaction.ts';
 import { createClient } from './prisma-client.ts';
-import { nameOf, statementsOf } from './statements.ts';
+import { createStatements, getStatementName } from './statements.ts';
 
-/** @param session migrated. @param readers are ended with the store, as it is. @param term see `Store`. */
+/**
+ * @param session a session on a migrated database.
+ * @param readers are closed with the store, as is the session.
+ * @param term see `Store`.
+ */
 export const createPostgresStore = async (
-  { client, schema, ask: send }: Session,
+  { client, schema, query: send }: Session,
   readers: pg.Pool,
   term: number,
 ): Promise<Omit<Store, 'problem'>> => {
-  const options = { schema, statementNameGenerator: ({ sql }: { sql: string }) => nameOf(sql) };
-  const { ask, ...transaction } = createGroupTransaction(send);
-  // Prisma's adapter asks a pool. This one connects to nothing: all that is written goes through the one session.
-  const session = await new PrismaPg(Object.assign(new pg.Pool(), { query: ask }), options).connect();
+  const options = { schema, statementNameGenerator: ({ sql }: { sql: string }) => getStatementName(sql) };
+  const { query, ...transaction } = createGroupTransaction(send);
+  // Prisma's adapter requires a pool. This one never connects, because all writes go through the one session.
+  const session = await new PrismaPg(Object.assign(new pg.Pool(), { query }), options).connect();
   const read = createClient(new PrismaPg(readers, options));
-  const closing = [() => read.$disconnect()];
+  const cleanups = [() => read.$disconnect()];
   return {
     term,
     transaction,
     writer: (guard) => {
       const writer = createClient(createWriterAdapter(session, guard));
-      closing.push(() => writer.$disconnect());
-      return { client: writer, statements: statementsOf(ask) };
+      cleanups.push(() => writer.$disconnect());
+      return { client: writer, statements: createStatements(query) };
     },
-    reader: { client: read, statements: statementsOf((query) => readers.query(query)) },
+    reader: { client: read, statements: createStatements((query) => readers.query(query)) },
     close: async () => {
-      for (const close of closing) await close();
+      for (const close of cleanups) await close();
       await readers.end();
       await client.end();
     },
