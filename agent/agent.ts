@@ -1,5 +1,5 @@
 // The agent put together: engine, journal, commands, report, events and the link to the server.
-import { type Clock, clockOf } from '../shared/clock.ts';
+import { type Clock, createClockFromSpec } from '../shared/clock.ts';
 import { createCommands } from './commands/commands.ts';
 import { createExecute } from './commands/executors.ts';
 import { openJournal } from './commands/journal.ts';
@@ -43,7 +43,7 @@ export async function startAgent({
   version,
   log,
   dialled,
-  clock = clockOf(config.clockSpeed, log),
+  clock = createClockFromSpec(config.clockSpeed, log),
   lastRead = createLastRead(),
 }: {
   config: Config;

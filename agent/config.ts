@@ -12,7 +12,7 @@ import {
   privilegedGrant,
   serviceReadCommands,
 } from '../protocol/allow.ts';
-import type { Address } from '../protocol/report.ts';
+import type { HostAddress } from '../protocol/report.ts';
 import { withAgentPath } from '../shared/agent-address.ts';
 import type { ServerAddress } from './link/dial.ts';
 import { readMembership } from './link/identity.ts';
@@ -252,7 +252,7 @@ function readAllowed(name: string): readonly AllowedName[] {
   );
 }
 
-function readAddress(text: string): Address {
+function readAddress(text: string): HostAddress {
   const [address = '', length] = text.split('/');
   const family = isIP(address);
   const longest = family === 4 ? 32 : 128;

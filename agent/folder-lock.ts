@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { realpathSync } from 'node:fs';
 import { createServer } from 'node:net';
-import { makeFolder } from '../shared/make-folder.ts';
+import { createFolder } from '../shared/make-folder.ts';
 
 /**
  * Takes the folder, made where it is missing, for this process until it ends, however it ends. Linux frees the name with the process, so a kill
@@ -11,7 +11,7 @@ import { makeFolder } from '../shared/make-folder.ts';
  * @throws Error when another agent has the folder
  */
 export async function lockFolder(folder: string): Promise<{ release(): Promise<void> }> {
-  makeFolder(folder);
+  createFolder(folder);
   if (process.platform !== 'linux') return { release: async () => {} };
   const name = createHash('sha256').update(realpathSync(folder)).digest('hex').slice(0, 32);
   // An abstract socket: a name without a file, that nobody connects to.

@@ -47,7 +47,7 @@ export type Channel<Outgoing = never> = {
    * Handles a message from the other side.
    * @param size its length in characters.
    */
-  hear(message: ChannelMessage, size: number): void;
+  receive(message: ChannelMessage, size: number): void;
 };
 
 /**
@@ -112,7 +112,7 @@ export const createChannel = <Outgoing>(
     end,
     failure: () => endFailure,
     ended: ended.signal,
-    hear: (message, size) => {
+    receive: (message, size) => {
       if ('took' in message) {
         for (const chunkSize of unackedSizes.splice(0, Math.max(0, message.took))) unackedSize -= chunkSize;
         wake();

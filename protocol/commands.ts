@@ -1,7 +1,7 @@
 // Defines every command that the server sends to agents: its mode, its SKEP_AGENT_ALLOW group, its arguments,
 // and which of them are secret.
 import * as z from 'zod/mini';
-import { quotedValues, redactFields, redactText } from '../shared/redact.ts';
+import { findQuotedValues, redactFields, redactText } from '../shared/redact.ts';
 import type { DeepReadonly } from './fixed.ts';
 
 const stringSchema = z.string();
@@ -63,7 +63,7 @@ const defineCommand = <Args extends z.core.$ZodLooseShape>(
   group: CommandGroup,
   args: Args,
   secrets: readonly (keyof Args & string)[] = [],
-) => ({ does, group, args: z.object(args), secrets: secrets as readonly string[] });
+) => ({ mode: does, group, args: z.object(args), secrets: secrets as readonly string[] });
 
 /** The results of these commands are defined in results.ts. */
 export const commands = {
@@ -331,5 +331,5 @@ export const redactCommandError = (message: string, body: CommandBody): string =
       value,
     ])
     .filter((value) => value.length > 3);
-  return redactText(message, [...secrets, ...quotedValues(message, omitSecretArguments(body))]);
+  return redactText(message, [...secrets, ...findQuotedValues(message, omitSecretArguments(body))]);
 };

@@ -1,57 +1,61 @@
-// The messages between a server and its agents: JSON in the text frames of one WebSocket, which the agent opens.
-//
-// The agent greets with `hello`, and the server answers `welcome`, signed. From then on the agent asks, and each ask gets
-// one answer or one failure with its id. After `listen` the server tells of commands and of heads of its history, and opens
-// channels (channel.ts), over which both send.
+// The messages between a server and its agents. They are JSON text frames on one WebSocket, which the agent
+// opens.
+// The agent sends `hello`, and the server responds with a signed `welcome`. After that the agent sends
+// requests (`ask` on the wire), and each gets one response (`answer`) or one `failure` with the same id.
+// After the `listen` request, the server also sends commands and audit log heads, and opens two-way channels
+// (see channel.ts).
 import * as z from 'zod/mini';
 import { channelMessageSchema } from './channel.ts';
 import type { DeepReadonly } from './fixed.ts';
-import { report } from './report.ts';
-import { usage } from './usage.ts';
+import { reportSchema } from './report.ts';
+import { usageSchema } from './usage.ts';
 
 /** The WebSocket’s subprotocol. */
 export const protocolName = 'skep-agent';
 
-const text = z.string();
-const maybe = <T extends z.core.SomeType>(shape: T) => z._default(z.nullable(shape), null);
+const stringSchema = z.string();
+const nullByDefault = <T extends z.core.SomeType>(schema: T) => z._default(z.nullable(schema), null);
 
 /**
- * How the two know each other over TLS. `tls-exporter`: both proofs are over what only the two ends of this TLS 1.3
- * connection know (RFC 9266), so no certificate is looked at. `none`: there is no TLS, or a proxy ends it.
+ * How authentication is bound to the connection. With `tls-exporter`, both proofs cover a value that only the
+ * two ends of this TLS 1.3 connection know (RFC 9266), so no certificate is checked. `none` means that there
+ * is no TLS, or that a proxy terminates it.
  */
-const binding = z.enum(['tls-exporter', 'none']);
-export type Binding = z.infer<typeof binding>;
+const bindingSchema = z.enum(['tls-exporter', 'none']);
+export type Binding = z.infer<typeof bindingSchema>;
 
-export const hello = z.object({
-  /** The host’s id; left out to enrol. */
-  agent: z.nullish(text.check(z.maxLength(100))),
+export const helloSchema = z.object({
+  /** The host's id. It is omitted for enrolment. */
+  agent: z.nullish(stringSchema.check(z.maxLength(100))),
   /** 32 random bytes, in base64url. */
-  nonce: text.check(z.regex(/^[A-Za-z0-9_-]{43}$/)),
-  binding,
-  version: z.optional(text),
+  nonce: stringSchema.check(z.regex(/^[A-Za-z0-9_-]{43}$/)),
+  binding: bindingSchema,
+  version: z.optional(stringSchema),
 });
-export type Hello = z.infer<typeof hello>;
+export type Hello = z.infer<typeof helloSchema>;
 
-export const welcome = z.object({
-  server: text,
-  /** Ed25519, SPKI DER in base64url, as all public keys here. */
-  publicKey: text,
-  nonce: text.check(z.minLength(22)),
-  binding,
-  /** Of the server’s history: changes when a backup is restored. */
-  generation: text.check(z.minLength(1)),
-  /** Over `serverProof`. */
-  signature: text,
-  /** Commands may ask for a trace. */
+export const welcomeSchema = z.object({
+  server: stringSchema,
+  /** An Ed25519 key as SPKI DER in base64url, like all public keys in this protocol. */
+  publicKey: stringSchema,
+  nonce: stringSchema.check(z.minLength(22)),
+  binding: bindingSchema,
+  /** The generation of the server's audit log. It changes when a backup is restored. */
+  generation: stringSchema.check(z.minLength(1)),
+  /** The signature of the text from `formatServerProof`. */
+  signature: stringSchema,
+  /** True if commands may request a trace. */
   traces: z.optional(z.boolean()),
-  /** Where several servers share a database: how many have taken over so far, signed over `termProof`. */
-  term: z.optional(z.object({ number: z.number(), signature: text })),
+  /**
+   * Set if several servers share a database: the number of takeovers so far, signed as in `formatTermProof`.
+   */
+  term: z.optional(z.object({ number: z.number(), signature: stringSchema })),
 });
-export type Welcome = z.infer<typeof welcome>;
+export type Welcome = z.infer<typeof welcomeSchema>;
 
-/** What both sides know of a connection before anything is proven. */
-export type Opening = {
-  /** Empty on an enrolling connection. */
+/** The values that both sides know about a connection before either is authenticated. */
+export type HandshakeContext = {
+  /** The host's id. It is empty during enrolment. */
   host: string;
   nonce: string;
   serverNonce: string;
@@ -60,36 +64,41 @@ export type Opening = {
 };
 
 /** The text that the server signs in `welcome`. */
-export const serverProof = ({ host, nonce, serverNonce, channel }: Opening, generation: string): string =>
-  ['skep-server-v2', host, nonce, serverNonce, channel, generation].join('\n');
+export const formatServerProof = (
+  { host, nonce, serverNonce, channel }: HandshakeContext,
+  generation: string,
+): string => ['skep-server-v2', host, nonce, serverNonce, channel, generation].join('\n');
 
-/** The text that the server signs in `welcome.term`: an agent refuses a server that is of an earlier term than the last. */
-export const termProof = ({ nonce, serverNonce, channel }: Opening, term: number): string =>
+/**
+ * The text that the server signs in `welcome.term`. An agent refuses a server whose term is lower than the
+ * last one it saw.
+ */
+export const formatTermProof = ({ nonce, serverNonce, channel }: HandshakeContext, term: number): string =>
   ['skep-term-v1', nonce, serverNonce, channel, term].join('\n');
 
 /** The text that the agent signs in `attach`. */
-export const agentProof = (
-  { host, nonce, serverNonce, channel }: Opening,
+export const formatAgentProof = (
+  { host, nonce, serverNonce, channel }: HandshakeContext,
   { bootId, engineId }: { bootId: string; engineId: string | null },
 ): string => ['skep-agent-v2', host, nonce, serverNonce, channel, bootId, engineId ?? ''].join('\n');
 
 /**
- * The state of the server’s history at one record; its hash covers all records before. Agents keep it, so that a history
- * that was rewritten, even with the server’s own key, meets somebody who knows better.
+ * The state of the server's audit log at one record, whose hash covers all earlier records. Agents store
+ * these heads, so that a rewritten log is detected even if it was signed with the server's own key.
  */
-export const signedHead = z.object({
-  /** Id of the installation. */
-  server: text,
-  /** Which life of the database: a restored backup begins a new one, as a branch. */
-  generation: text,
+export const signedHeadSchema = z.object({
+  /** The id of the installation. */
+  server: stringSchema,
+  /** The generation of the database. Restoring a backup starts a new one, which branches off the old. */
+  generation: stringSchema,
   seq: z.number(),
-  hash: text,
-  /** When it was signed, ISO 8601. */
-  at: text,
-  /** Ed25519 over `headText`, in base64url. */
-  signature: text,
+  hash: stringSchema,
+  /** The time of signing, in ISO 8601. */
+  at: stringSchema,
+  /** The Ed25519 signature of the text from `formatAuditHead`, in base64url. */
+  signature: stringSchema,
 });
-export type SignedHead = z.infer<typeof signedHead>;
+export type SignedHead = z.infer<typeof signedHeadSchema>;
 
 export const failureCodes = [
   'NOT_IN_SWARM',
@@ -131,151 +140,204 @@ export const failureCodes = [
 export type FailureCode = (typeof failureCodes)[number];
 
 /**
- * DONE: done, or nothing had to be changed. FAILED: the engine refused, nothing changed. REFUSED: the agent did, nothing
- * was sent. UNKNOWN: sent, and no answer is known: it may have happened, or may still happen.
+ * DONE: the change was made or was not needed. FAILED: the engine refused, and nothing changed. REFUSED: the
+ * agent refused and did not call the engine. UNKNOWN: the engine was called but its response is unknown, so
+ * the change may have happened or may still happen.
  */
-export const outcomes = ['DONE', 'FAILED', 'REFUSED', 'UNKNOWN'] as const;
-export type CommandOutcome = (typeof outcomes)[number];
+export const commandOutcomes = ['DONE', 'FAILED', 'REFUSED', 'UNKNOWN'] as const;
+export type CommandOutcome = (typeof commandOutcomes)[number];
 
-const engineTimes = z.object({
-  /** Milliseconds from the command’s begin to its end. */
+const engineTimesSchema = z.object({
+  /** The duration of the whole command. */
   tookMs: z.number(),
-  /** The first 100. `path`: with {id} in the place of names and ids. */
+  /** The first 100 engine calls. In `path`, names and ids are replaced by {id}. */
   calls: z.array(
     z.object({
-      method: text,
-      path: text,
+      method: stringSchema,
+      path: stringSchema,
       status: z.nullish(z.number()),
       offsetMs: z.number(),
       durationMs: z.number(),
     }),
   ),
 });
-export type EngineTimes = DeepReadonly<z.infer<typeof engineTimes>>;
+export type EngineTimes = DeepReadonly<z.infer<typeof engineTimesSchema>>;
 
-/** Of the container of a task. `action`: start, die, oom, or `health_status: healthy` and the like. */
-const containerEvent = z.object({
-  action: text,
-  task: text,
-  service: text,
-  /** Of `die`. */
-  exitCode: maybe(z.number()),
+/**
+ * An event of a task's container. `action` is start, die, oom, or a health status such as `health_status:
+ * healthy`.
+ */
+const containerEventSchema = z.object({
+  action: stringSchema,
+  task: stringSchema,
+  service: stringSchema,
+  /** Set for `die`. */
+  exitCode: nullByDefault(z.number()),
 });
-export type ContainerEvent = z.infer<typeof containerEvent>;
+export type ContainerEvent = z.infer<typeof containerEventSchema>;
 
-const nothing = z.object({});
+const emptySchema = z.object({});
 
-/** All that an agent can ask: what it says, and what it is answered. All but `enrol` and `attach` need `attach` first. */
-export const asks = {
+/**
+ * The requests that an agent can send, each with the schemas of its input and its response (`answer`). All
+ * except `enrol` and `attach` require `attach` first.
+ */
+export const agentRequests = {
   /** Exchanges an enrolment secret for an identity, on a connection whose `hello` named no agent. */
   enrol: {
-    input: z.object({ secret: text, publicKey: text, hostname: text, engineId: maybe(text) }),
-    answer: z.object({ host: text.check(z.minLength(1)), name: text }),
+    input: z.object({
+      secret: stringSchema,
+      publicKey: stringSchema,
+      hostname: stringSchema,
+      engineId: nullByDefault(stringSchema),
+    }),
+    answer: z.object({ host: stringSchema.check(z.minLength(1)), name: stringSchema }),
   },
-  /** Proves the agent’s key. `head`: the newest that it keeps. */
+  /** Proves possession of the agent's key. `head` is the newest audit log head that the agent has stored. */
   attach: {
-    input: z.object({ signature: text, bootId: text, engineId: maybe(text), head: maybe(signedHead) }),
-    /** `recall`: the server’s database was restored, so it wants to know what was carried out since. */
+    input: z.object({
+      signature: stringSchema,
+      bootId: stringSchema,
+      engineId: nullByDefault(stringSchema),
+      head: nullByDefault(signedHeadSchema),
+    }),
+    /**
+     * `recall` is true if the server's database was restored, so it needs to know which commands ran since
+     * the backup.
+     */
     answer: z.object({
-      host: text,
+      host: stringSchema,
       heartbeatSeconds: z.number().check(z.positive()),
       recall: z.boolean(),
     }),
   },
-  /** From now on commands and heads may come. Those without a result come first, under their old ids. */
-  listen: { input: nothing, answer: nothing },
-  report: { input: report, answer: nothing },
-  /** Answered with when to tell it again. */
-  usage: { input: usage, answer: z.object({ nextInMs: z.number().check(z.positive()) }) },
-  /** The engine told of something. Answered when the nodes in `seen` are published. */
+  /** Subscribes to commands and heads. Commands without a result are sent first, with their original ids. */
+  listen: { input: emptySchema, answer: emptySchema },
+  report: { input: reportSchema, answer: emptySchema },
+  /** The response sets when to send the next usage report. */
+  usage: { input: usageSchema, answer: z.object({ nextInMs: z.number().check(z.positive()) }) },
+  /** Forwards engine events. The server responds once it has published the nodes in `seen`. */
   notice: {
     input: z.object({
-      nodes: z.array(text),
-      /** The stream of events was broken and has just begun again. */
+      nodes: z.array(stringSchema),
+      /** True if the event stream was interrupted and has just reconnected. */
       gap: z.boolean(),
-      /** GET /nodes/{id} of some of `nodes`, read after their events; the server reads the others. */
+      /**
+       * The results of GET /nodes/{id} for some of `nodes`, read after their events. The server reads the
+       * others.
+       */
       seen: z._default(z.array(z.unknown()), []),
-      /** Kinds of other objects that changed: SERVICE, NETWORK, SECRET, CONFIG. */
-      objects: z._default(z.array(text), []),
-      /** Ids of the services among them. */
-      services: z._default(z.array(text), []),
-      /** What happened to containers of tasks on this host. */
-      containers: z._default(z.array(containerEvent), []),
+      /** The kinds of other objects that changed: SERVICE, NETWORK, SECRET or CONFIG. */
+      objects: z._default(z.array(stringSchema), []),
+      /** The ids of the changed services. */
+      services: z._default(z.array(stringSchema), []),
+      /** Events of task containers on this host. */
+      containers: z._default(z.array(containerEventSchema), []),
     }),
-    answer: nothing,
+    answer: emptySchema,
   },
-  /** How a command ended. May be said again: the first counts. `seen`: read after the effect; `engine`: if asked for. */
+  /**
+   * Reports the outcome of a command. It may be repeated, and the first report counts. `seen` is the state
+   * read after the effect. `engine` is set if a trace was requested.
+   */
   complete: {
     input: z.object({
-      command: text,
-      outcome: z.enum(outcomes),
+      command: stringSchema,
+      outcome: z.enum(commandOutcomes),
       result: z.optional(z.unknown()),
-      failure: maybe(z.object({ code: z.enum(failureCodes), message: text })),
+      failure: nullByDefault(z.object({ code: z.enum(failureCodes), message: stringSchema })),
       seen: z.optional(z.unknown()),
-      engine: maybe(engineTimes),
+      engine: nullByDefault(engineTimesSchema),
     }),
-    answer: nothing,
+    answer: emptySchema,
   },
-  /** The latest effects of the agent’s journal, without secrets, for a restored server. */
+  /** Sends the latest effects in the agent's journal, without secrets, to a restored server. */
   recall: {
     input: z.object({
       commands: z.array(
         z.object({
-          id: text,
-          kind: text,
-          /** When it was accepted, in milliseconds since 1970. */
+          id: stringSchema,
+          kind: stringSchema,
+          /** When the command was accepted, in milliseconds since the Unix epoch. */
           at: z.number(),
-          outcome: maybe(z.enum(outcomes)),
+          outcome: nullByDefault(z.enum(commandOutcomes)),
           args: z.optional(z.unknown()),
         }),
       ),
     }),
-    answer: nothing,
+    answer: emptySchema,
   },
-  /** Heads that the agent keeps, newest last; `refused`: one that the last of them contradicts. */
+  /**
+   * Sends the agent's stored heads, newest last. `ask` is the id of the server's request, if any. `refused`
+   * is a head that contradicts the last stored one.
+   */
   witness: {
-    input: z.object({ ask: maybe(text), heads: z.array(signedHead), refused: maybe(signedHead) }),
-    answer: nothing,
+    input: z.object({
+      ask: nullByDefault(stringSchema),
+      heads: z.array(signedHeadSchema),
+      refused: nullByDefault(signedHeadSchema),
+    }),
+    answer: emptySchema,
   },
 } as const;
 
-export type AskName = keyof typeof asks;
-/** As it is said; what may be left out may be. */
-export type AskInput<Name extends AskName> = DeepReadonly<z.input<(typeof asks)[Name]['input']>>;
-/** As it is read. */
-export type Asked<Name extends AskName> = DeepReadonly<z.output<(typeof asks)[Name]['input']>>;
-export type Answer<Name extends AskName> = z.output<(typeof asks)[Name]['answer']>;
-export type Notice = Asked<'notice'>;
+export type RequestName = keyof typeof agentRequests;
+/** The input of a request as the agent sends it, where fields with defaults are optional. */
+export type RequestInput<Name extends RequestName> = DeepReadonly<
+  z.input<(typeof agentRequests)[Name]['input']>
+>;
+/** The input of a request after parsing, with defaults applied. */
+export type ParsedRequest<Name extends RequestName> = DeepReadonly<
+  z.output<(typeof agentRequests)[Name]['input']>
+>;
+export type RequestResult<Name extends RequestName> = z.output<(typeof agentRequests)[Name]['answer']>;
+export type Notice = ParsedRequest<'notice'>;
 
-/** A command as it is sent. Its body is checked apart, so that one that is too new can be refused by name. */
-export const envelope = z.object({
-  id: text,
-  /** Not to be begun later than this after its arrival. */
+/**
+ * A command on the wire. Its body is validated separately, so that an agent can refuse a command that is too
+ * new by name.
+ */
+export const commandEnvelopeSchema = z.object({
+  id: stringSchema,
+  /** The agent must not start the command later than this after receiving it. */
   expiresInMs: z.number(),
-  /** The calls of the engine are to be told with the result. */
+  /** If true, the result includes the engine calls. */
   trace: z._default(z.boolean(), false),
-  body: z.looseObject({ kind: text }),
+  body: z.looseObject({ kind: stringSchema }),
 });
 
-/** `head`: to be kept. `ask`: to be answered, under this id, with all heads that are kept. */
-export const headNotice = z.object({ head: maybe(signedHead), ask: maybe(text) });
-export type HeadNotice = z.infer<typeof headNotice>;
+/**
+ * `head` is a head for the agent to store. `ask` is a request id, under which the agent must send all its
+ * stored heads.
+ */
+export const headNoticeSchema = z.object({
+  head: nullByDefault(signedHeadSchema),
+  ask: nullByDefault(stringSchema),
+});
+export type HeadNotice = z.infer<typeof headNoticeSchema>;
 
-export const fromAgent = z.union([
+export const agentMessageSchema = z.union([
   z.object({ hello: z.unknown() }),
-  z.object({ id: z.number(), ask: text, input: z.unknown() }),
+  z.object({ id: z.number(), ask: stringSchema, input: z.unknown() }),
   channelMessageSchema,
 ]);
 
-export const fromServer = z.union([
-  z.object({ welcome }),
-  z.object({ id: z.number(), failure: z.object({ code: text, message: text }) }),
+export const serverMessageSchema = z.union([
+  z.object({ welcome: welcomeSchema }),
+  z.object({ id: z.number(), failure: z.object({ code: stringSchema, message: stringSchema }) }),
   z.object({ id: z.number(), answer: z.unknown() }),
-  z.object({ command: envelope }),
-  z.object({ head: headNotice }),
-  /** Opens a channel; its body is checked apart, as that of a command. `window`: how much the agent may send ahead. */
+  z.object({ command: commandEnvelopeSchema }),
+  z.object({ head: headNoticeSchema }),
+  /**
+   * Opens a channel. Its body is validated separately, like that of a command. `window` is the agent's send
+   * window.
+   */
   z.object({
-    open: z.object({ channel: text, window: z.optional(z.number()), body: z.looseObject({ kind: text }) }),
+    open: z.object({
+      channel: stringSchema,
+      window: z.optional(z.number()),
+      body: z.looseObject({ kind: stringSchema }),
+    }),
   }),
   channelMessageSchema,
 ]);

@@ -1,79 +1,79 @@
-// What an agent tells of its host: sent after each connection, then when it changes.
+// An agent's report about its host. It is sent after connecting and whenever it changes.
 import * as z from 'zod/mini';
 import type { DeepReadonly } from './fixed.ts';
 
-const text = z.string();
-/** Null where it is left out, as in reports of earlier versions. */
-const maybe = <T extends z.core.SomeType>(shape: T) => z._default(z.nullable(shape), null);
+const stringSchema = z.string();
+/** Makes a field default to null, because reports of earlier versions omit it. */
+const nullByDefault = <T extends z.core.SomeType>(schema: T) => z._default(z.nullable(schema), null);
 
 export const localStates = ['INACTIVE', 'PENDING', 'ACTIVE', 'ERROR', 'LOCKED'] as const;
 
-const address = z.object({ interface: text, address: text, prefixLength: z.number() });
+const addressSchema = z.object({ interface: stringSchema, address: stringSchema, prefixLength: z.number() });
 
-const engine = z.object({
-  id: text,
-  version: text,
-  apiVersion: text,
-  minApiVersion: text,
-  operatingSystem: text,
-  kernelVersion: text,
-  osType: text,
-  architecture: text,
+const engineSchema = z.object({
+  id: stringSchema,
+  version: stringSchema,
+  apiVersion: stringSchema,
+  minApiVersion: stringSchema,
+  operatingSystem: stringSchema,
+  kernelVersion: stringSchema,
+  osType: stringSchema,
+  architecture: stringSchema,
   cpus: z.number(),
   memoryBytes: z.number(),
-  storageDriver: text,
+  storageDriver: stringSchema,
   /** Such as `iptables` or `nftables`. Engines before 28.0 and earlier agents leave it out. */
-  firewallBackend: z.optional(text),
-  /** Of daemon.json, each `key=value`. */
-  labels: z.array(text),
+  firewallBackend: z.optional(stringSchema),
+  /** The labels from daemon.json, each as `key=value`. */
+  labels: z.array(stringSchema),
 });
 
 /** The `Swarm` part of GET /info. */
-const swarm = z.object({
+const swarmSchema = z.object({
   localState: z.enum(localStates),
-  nodeId: maybe(text),
-  nodeAddress: maybe(text),
+  nodeId: nullByDefault(stringSchema),
+  nodeAddress: nullByDefault(stringSchema),
   controlAvailable: z.boolean(),
-  /** Only managers know it, and the digest (SHA-256, hex) of its root certificate. */
-  clusterId: maybe(text),
-  caDigest: maybe(text),
-  remoteManagers: z.array(z.object({ nodeId: text, address: text })),
-  error: maybe(text),
+  /** Only managers know the cluster id and the digest (SHA-256, hex) of the root certificate. */
+  clusterId: nullByDefault(stringSchema),
+  caDigest: nullByDefault(stringSchema),
+  remoteManagers: z.array(z.object({ nodeId: stringSchema, address: stringSchema })),
+  error: nullByDefault(stringSchema),
 });
 
-/** What swarm networks need of the kernel, loaded or loadable. Null: it cannot be told. */
-const kernel = z.object({
+/** The kernel features that swarm networks need. True means loaded or loadable, and null means unknown. */
+const kernelSchema = z.object({
   /** CONFIG_IP_VS: virtual IPs and the ingress network. */
-  ipvs: maybe(z.boolean()),
+  ipvs: nullByDefault(z.boolean()),
   /** CONFIG_INET_ESP: encrypted networks. */
-  esp: maybe(z.boolean()),
+  esp: nullByDefault(z.boolean()),
   /** CONFIG_VXLAN: overlay networks. */
-  vxlan: maybe(z.boolean()),
+  vxlan: nullByDefault(z.boolean()),
 });
 
-export const report = z.object({
-  agentVersion: text.check(z.maxLength(50)),
-  hostname: text.check(z.maxLength(255)),
-  /** Changes when the machine is started anew. */
-  bootId: text.check(z.maxLength(100)),
-  /** Commands that this agent carries out, and `services:privileged`. */
-  allow: z.array(text).check(z.maxLength(100)),
+export const reportSchema = z.object({
+  agentVersion: stringSchema.check(z.maxLength(50)),
+  hostname: stringSchema.check(z.maxLength(255)),
+  /** Changes when the machine reboots. */
+  bootId: stringSchema.check(z.maxLength(100)),
+  /** The commands that this agent executes, plus `services:privileged` if that is allowed. */
+  allow: z.array(stringSchema).check(z.maxLength(100)),
   /** The server URLs that the agent tries. Agents of earlier versions leave it out. */
-  servers: z.optional(z.array(text)),
-  addresses: z.array(address).check(z.maxLength(1_000)),
-  /** Null while the engine does not answer, with the reason beside it. */
-  engine: maybe(engine),
-  engineFailure: maybe(text.check(z.maxLength(1_000))),
+  servers: z.optional(z.array(stringSchema)),
+  addresses: z.array(addressSchema).check(z.maxLength(1_000)),
+  /** Null while the engine does not respond. `engineFailure` then has the reason. */
+  engine: nullByDefault(engineSchema),
+  engineFailure: nullByDefault(stringSchema.check(z.maxLength(1_000))),
   /** The parts of `engineFailure`. Agents of earlier versions leave it out. */
   engineError: z.optional(
-    z.object({ code: text.check(z.maxLength(100)), message: text.check(z.maxLength(1_000)) }),
+    z.object({ code: stringSchema.check(z.maxLength(100)), message: stringSchema.check(z.maxLength(1_000)) }),
   ),
-  swarm: maybe(swarm),
-  kernel: maybe(kernel),
+  swarm: nullByDefault(swarmSchema),
+  kernel: nullByDefault(kernelSchema),
 });
 
-export type Report = DeepReadonly<z.infer<typeof report>>;
-export type EngineReport = NonNullable<Report['engine']>;
-export type SwarmReport = NonNullable<Report['swarm']>;
-export type KernelReport = NonNullable<Report['kernel']>;
-export type Address = Report['addresses'][number];
+export type HostReport = DeepReadonly<z.infer<typeof reportSchema>>;
+export type EngineReport = NonNullable<HostReport['engine']>;
+export type SwarmReport = NonNullable<HostReport['swarm']>;
+export type KernelReport = NonNullable<HostReport['kernel']>;
+export type HostAddress = HostReport['addresses'][number];

@@ -1,64 +1,70 @@
-// What a server can open a channel (channel.ts) to an agent for: who may allow it, its arguments, and what is sent both ways.
+// The streams for which a server can open a channel (see channel.ts) to an agent: their SKEP_AGENT_ALLOW
+// group, their arguments, and the items sent in each direction.
 
 import * as z from 'zod/mini';
 import type { Channel } from './channel.ts';
 import type { DeepReadonly } from './fixed.ts';
 
-const text = z.string();
-const yes = z.boolean();
+const stringSchema = z.string();
+const booleanSchema = z.boolean();
 
-/** As the engine writes it: `2026-12-23T23:15:20.123456789Z`, always this long, so that texts sort as times do. */
-const moment = text.check(z.regex(/^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{9}Z$/));
+/**
+ * A timestamp in the engine's format, such as `2026-12-23T23:15:20.123456789Z`. Its length is fixed, so the
+ * strings sort chronologically.
+ */
+const timestampSchema = stringSchema.check(z.regex(/^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{9}Z$/));
 
-/** A place in the log of one container: behind its last line. `count`: lines in a row that have this time. */
-const position = z.object({ at: moment, count: z.int() });
+/**
+ * A position in a container's log, just after a line. `count` is the number of consecutive lines with the
+ * timestamp `at`.
+ */
+const logPositionSchema = z.object({ at: timestampSchema, count: z.int() });
 
-/** Of a terminal. */
-const size = z.object({ columns: z.int(), rows: z.int() });
+const terminalSizeSchema = z.object({ columns: z.int(), rows: z.int() });
 
 export const streams = {
   /** The log of a task’s container on this host. */
   ReadLogs: {
     group: 'logs',
     args: z.object({
-      task: text,
-      /** Only lines behind it; then `tail` does not count. */
-      after: z.nullish(position),
-      /** The last lines, of those that fit; null: all. */
+      task: stringSchema,
+      /** Returns only lines after this position. If it is set, `tail` is ignored. */
+      after: z.nullish(logPositionSchema),
+      /** Returns only this many of the last matching lines. Null means all. */
       tail: z.nullish(z.int()),
-      /** From this time on. */
-      since: z.nullish(moment),
-      /** Before this time. */
-      until: z.nullish(moment),
-      /** Only lines with this text, in capitals or not. */
-      contains: z.nullish(text),
-      /** What the log driver adds to each line, before its text. */
-      details: yes,
-      /** Goes on until the container has ended. */
-      follow: yes,
+      /** The start time, inclusive. */
+      since: z.nullish(timestampSchema),
+      /** The end time, exclusive. */
+      until: z.nullish(timestampSchema),
+      /** Returns only lines that contain this text, ignoring case. */
+      contains: z.nullish(stringSchema),
+      /** Prefixes each line with the details that the log driver adds. */
+      details: booleanSchema,
+      /** Keeps streaming until the container exits. */
+      follow: booleanSchema,
     }),
   },
   /**
-   * A program in the container of a task that runs on this host. The agent’s last item has the exit
-   * code. When the server ends the channel, the program is ended.
+   * Runs a program in the container of a task on this host. The agent's last item has the exit code. If the
+   * server ends the channel, the program is terminated.
    */
   RunInTask: {
     group: 'exec',
     args: z.object({
-      task: text,
-      command: z.array(text).check(z.minLength(1)),
-      terminal: yes,
-      /** Of the terminal when the program starts. */
-      size: z.nullish(size),
-      /** Something is typed, or sent. */
-      input: yes,
-      /** NAME=value: may be secret. */
-      env: z.array(text),
-      user: z.nullish(text),
-      folder: z.nullish(text),
-      /** The caller may use what reaches into hosts, and what controls their engines. */
-      mayPrivileged: yes,
-      mayControlEngine: yes,
+      task: stringSchema,
+      command: z.array(stringSchema).check(z.minLength(1)),
+      terminal: booleanSchema,
+      /** The initial size of the terminal. */
+      size: z.nullish(terminalSizeSchema),
+      /** Whether standard input is attached. */
+      input: booleanSchema,
+      /** Entries of the form NAME=value, which may be secret. */
+      env: z.array(stringSchema),
+      user: z.nullish(stringSchema),
+      folder: z.nullish(stringSchema),
+      /** Whether the caller may use privileged access to hosts, and access that controls their engines. */
+      mayPrivileged: booleanSchema,
+      mayControlEngine: booleanSchema,
     }),
   },
 } as const;
@@ -68,46 +74,50 @@ export const streamNames = Object.keys(streams) as readonly StreamName[];
 export type StreamArgs<Name extends StreamName> = DeepReadonly<z.infer<(typeof streams)[Name]['args']>>;
 export type StreamBody = { [Name in StreamName]: { readonly kind: Name } & StreamArgs<Name> }[StreamName];
 
-/** The arguments as they are to be; null: they are not, or the kind is unknown. */
-export const readStream = (body: { kind: string }): StreamBody | null => {
+/** Validates a stream's arguments. Returns null if they are invalid or the kind is unknown. */
+export const parseStreamBody = (body: { kind: string }): StreamBody | null => {
   if (!Object.hasOwn(streams, body.kind)) return null;
   const kind = body.kind as StreamName;
   const { data } = streams[kind].args.safeParse(body);
   return data === undefined ? null : ({ kind, ...data } as StreamBody);
 };
 
-export type LogPosition = DeepReadonly<z.infer<typeof position>>;
-/** Time, 1 for standard output or 2 for standard error, and text without its end of line. */
+export type LogPosition = DeepReadonly<z.infer<typeof logPositionSchema>>;
+/** `stream` is 1 for standard output and 2 for standard error. `text` has no line ending. */
 export type LogLine = readonly [at: string, stream: 1 | 2, text: string];
-export type LogPiece = {
+export type LogChunk = {
   readonly lines: readonly LogLine[];
-  /** Behind the last line that was read, whether it fitted or not. */
+  /** The position after the last line that was read, whether or not it matched. */
   readonly position: LogPosition | null;
-  /** All lines of before are sent: what follows is new. */
+  /** True once all existing lines are sent, so that the following lines are new. */
   readonly isLive: boolean;
-  /** Lines before these are lost: the log was rotated before they could be read. */
+  /** True if lines before these were lost, because the log was rotated before they could be read. */
   readonly hasGap: boolean;
 };
 
 /** `bytes` is in base64. */
-const shellOutput = z.union([
-  z.object({ stream: z.union([z.literal(1), z.literal(2)]), bytes: text }),
+const shellOutputSchema = z.union([
+  z.object({ stream: z.union([z.literal(1), z.literal(2)]), bytes: stringSchema }),
   z.object({ exitCode: z.int() }),
 ]);
-export type ShellOutput = z.infer<typeof shellOutput>;
+export type ShellOutput = z.infer<typeof shellOutputSchema>;
 /** Returns null for anything else. */
-export const readShellOutput = (data: unknown): ShellOutput | null =>
-  shellOutput.safeParse(data).data ?? null;
+export const parseShellOutput = (data: unknown): ShellOutput | null =>
+  shellOutputSchema.safeParse(data).data ?? null;
 
 /** `input` is in base64, or null at the end of the input. */
-const shellInput = z.union([z.object({ input: z.nullable(text) }), z.object({ size })]);
-export type ShellInput = z.infer<typeof shellInput>;
+const shellInputSchema = z.union([
+  z.object({ input: z.nullable(stringSchema) }),
+  z.object({ size: terminalSizeSchema }),
+]);
+export type ShellInput = z.infer<typeof shellInputSchema>;
 /** Returns null for anything else. */
-export const readShellInput = (data: unknown): ShellInput | null => shellInput.safeParse(data).data ?? null;
+export const parseShellInput = (data: unknown): ShellInput | null =>
+  shellInputSchema.safeParse(data).data ?? null;
 
 /** The items that each side sends. */
 type StreamItems = {
-  ReadLogs: { agent: LogPiece; server: never };
+  ReadLogs: { agent: LogChunk; server: never };
   RunInTask: { agent: ShellOutput; server: ShellInput };
 };
 /** The agent's end of a stream. */
@@ -115,26 +125,35 @@ export type AgentChannel<Name extends StreamName> = Channel<StreamItems[Name]['a
 /** The server's end of a stream. */
 export type ServerChannel<Name extends StreamName> = Channel<StreamItems[Name]['server']>;
 
-const isPosition = (value: unknown): boolean => value === null || position.safeParse(value).success;
+const isPosition = (value: unknown): boolean => value === null || logPositionSchema.safeParse(value).success;
 const isLine = (line: unknown): boolean =>
   Array.isArray(line) &&
   typeof line[0] === 'string' &&
   (line[1] === 1 || line[1] === 2) &&
   typeof line[2] === 'string';
 
-/** Null: it is none. By hand, since there may be a hundred thousand lines. */
-export const readLogPiece = (data: unknown): LogPiece | null => {
-  const piece = data as LogPiece | null | undefined;
-  const isPiece = Array.isArray(piece?.lines) && piece.lines.every(isLine) && isPosition(piece.position);
-  return isPiece ? piece : null;
+/**
+ * Returns null for anything else. It validates without zod, because a chunk may have a hundred thousand
+ * lines.
+ */
+export const parseLogChunk = (data: unknown): LogChunk | null => {
+  const chunk = data as LogChunk | null | undefined;
+  const isChunk = Array.isArray(chunk?.lines) && chunk.lines.every(isLine) && isPosition(chunk.position);
+  return isChunk ? chunk : null;
 };
 
-/** The place behind these lines, from the place behind those before. */
-export const behind = (position: LogPosition | null, lines: readonly LogLine[]): LogPosition | null => {
+/** Returns the position after `lines`, starting from the position before them. */
+export const advanceLogPosition = (
+  logPositionSchema: LogPosition | null,
+  lines: readonly LogLine[],
+): LogPosition | null => {
   const last = lines.at(-1);
-  if (last === undefined) return position;
+  if (last === undefined) return logPositionSchema;
   const [at] = last;
   let count = 1;
   while (count < lines.length && lines.at(-1 - count)?.[0] === at) count += 1;
-  return { at, count: count === lines.length && position?.at === at ? position.count + count : count };
+  return {
+    at,
+    count: count === lines.length && logPositionSchema?.at === at ? logPositionSchema.count + count : count,
+  };
 };

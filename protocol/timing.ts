@@ -4,5 +4,5 @@
 export const heartbeatSeconds = 10;
 /** An agent closes a connection that has been silent for more than this many heartbeats. */
 export const maxSilentHeartbeats = 2;
-/** The longest pause of an agent between two connection attempts. */
+/** The maximum delay between two connection attempts of an agent. */
 export const maxReconnectDelayMs = 10_000;

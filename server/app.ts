@@ -1,5 +1,5 @@
 // The composition root: starts the subsystems in dependency order, and stops them.
-import { type Clock, clockOf } from '../shared/clock.ts';
+import { type Clock, createClockFromSpec } from '../shared/clock.ts';
 import { openAccess } from './access/open.ts';
 import { createConsole } from './api/console.ts';
 import { type Listening, listen } from './api/listen.ts';
@@ -70,7 +70,7 @@ export const createApp = async ({
     throw error;
   },
   log,
-  clock = clockOf(config.clockSpeed, log),
+  clock = createClockFromSpec(config.clockSpeed, log),
 }: AppOptions): Promise<App> => {
   const storage = await openStorage({ config, migrations, onStandby, onLeaseLost, clock, log });
   const { db, events, identity, dataGeneration, tls } = storage;

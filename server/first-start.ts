@@ -1,6 +1,6 @@
 // Gives the operator access: the first admin key of a new database, sign-in links and password resets.
 import * as z from 'zod';
-import { shellWord } from '../shared/shell-word.ts';
+import { quoteForShell } from '../shared/shell-word.ts';
 import { type ApiKeys, firstKey, newKeyId } from './access/api-keys.ts';
 import type { Tickets } from './access/tickets.ts';
 import { listenLocally } from './api/local-requests.ts';
@@ -108,7 +108,7 @@ export const bootstrapAdmin = async (deps: Deps): Promise<() => void> => {
 const formatConnectCommand = (consoleUrl: string, pin: string | null): string => {
   // `skep` adds /graphql only to a URL without a path.
   const server = new URL(consoleUrl).pathname === '/' ? consoleUrl : `${consoleUrl}/graphql`;
-  return `skep context create main --server ${shellWord(server)}${pin === null ? '' : ` --pin ${pin}`}`;
+  return `skep context create main --server ${quoteForShell(server)}${pin === null ? '' : ` --pin ${pin}`}`;
 };
 
 export const formatFirstStart = ({ console, key, link, pin }: FirstStart): string => `

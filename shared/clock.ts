@@ -1,65 +1,77 @@
-// The time, as an argument: so that a test can say what time it is, and how fast it passes.
+// An injectable clock, so that tests can control the time and how fast it passes.
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Logger } from 'pino';
 
-/** See {@link createClock}. All milliseconds are by this clock. */
+/** See {@link createClock}. All durations are measured by this clock. */
 export type Clock = {
-  /** The wall clock: for what is recorded and shown. It can jump. */
+  /** Returns the wall-clock time, for records and display. It can jump. */
   now(): Date;
-  /** Milliseconds, with fractions, since some moment in the past: for how long something took. It never goes back. */
+  /**
+   * Returns fractional milliseconds since an arbitrary point, for measuring durations. It never decreases.
+   */
   monotonicMs(): number;
-  /** Runs `act` once, `ms` from now, which may be years; does not keep the process alive. @returns what cancels it. */
-  after(ms: number, act: () => void): () => void;
-  /** Runs `act` every `ms`; does not keep the process alive. @returns what stops it. */
-  every(ms: number, act: () => void): () => void;
-  /** Resolves after `ms` or when the signal is aborted, never rejects. */
+  /**
+   * Runs `callback` once after `ms`, which may be years. The timer does not keep the process alive.
+   * @returns a function that cancels it.
+   */
+  after(ms: number, callback: () => void): () => void;
+  /**
+   * Runs `callback` every `ms`. The timer does not keep the process alive.
+   * @returns a function that stops it.
+   */
+  every(ms: number, callback: () => void): () => void;
+  /** Resolves after `ms` or when the signal is aborted. It never rejects. */
   delay(ms: number, signal?: AbortSignal): Promise<void>;
   /**
-   * How long to wait for others who need `ms` at most. Agents and engines do not get faster with the clock: they have
-   * `realMs` of real time, or all of `ms` if that is less. @param realMs @default 10 seconds
+   * Returns the timeout for external work that takes up to `ms`. Agents and engines do not speed up with this
+   * clock, so they get at least `realMs` of real time, or `ms` if that is less.
+   * @param realMs defaults to 10 seconds.
    */
   workTimeoutMs(ms: number, realMs?: number): number;
 };
 
-/** The longest time that Node's setTimeout takes: 24.8 days. */
-const longestTimerMs = 2_147_483_647;
-const leastPatienceMs = 10_000;
+/** The maximum delay that Node's setTimeout accepts: 24.8 days. */
+const maxTimerMs = 2_147_483_647;
+const minRealTimeoutMs = 10_000;
 
 /**
- * The clock of this machine.
- * @param speed at 10 every duration takes a tenth of the time, and dates run ten times as fast. For tests.
- * @param since when dates began to run so fast, in milliseconds since 1970: processes with the same one agree on the date.
+ * Creates a clock based on the system time.
+ * @param speed is for tests: at 10, every duration takes a tenth of the time and dates advance ten times as
+ * fast.
+ * @param since when dates started to advance at that speed, in milliseconds since the Unix epoch. Processes
+ * with the same value agree on the date.
  */
 export const createClock = ({ speed = 1, since = Date.now() } = {}): Clock => ({
   now: () => new Date(since + (Date.now() - since) * speed),
   monotonicMs: () => performance.now() * speed,
-  after: (ms, act) => {
+  after: (ms, callback) => {
     let timer: NodeJS.Timeout;
-    const arm = (leftMs: number): void => {
-      const isLong = leftMs > longestTimerMs;
+    const arm = (remainingMs: number): void => {
+      const isLong = remainingMs > maxTimerMs;
       timer = setTimeout(
-        () => (isLong ? arm(leftMs - longestTimerMs) : act()),
-        Math.min(leftMs, longestTimerMs),
+        () => (isLong ? arm(remainingMs - maxTimerMs) : callback()),
+        Math.min(remainingMs, maxTimerMs),
       );
       timer.unref();
     };
     arm(ms / speed);
     return () => clearTimeout(timer);
   },
-  every: (ms, act) => {
-    const timer = setInterval(act, ms / speed).unref();
+  every: (ms, callback) => {
+    const timer = setInterval(callback, ms / speed).unref();
     return () => clearInterval(timer);
   },
   delay: (ms, signal) => pause(ms / speed, undefined, { signal }).catch(() => undefined),
-  workTimeoutMs: (ms, realMs = leastPatienceMs) => Math.max(ms, Math.min(ms, realMs) * speed),
+  workTimeoutMs: (ms, realMs = minRealTimeoutMs) => Math.max(ms, Math.min(ms, realMs) * speed),
 });
 
 /**
- * The clock that SKEP_CLOCK_SPEED asks for.
- * @param spec the speed, such as `10`, or `10@` and the `since` of {@link createClock}. Null or undefined: real time.
- * @throws Error when it is neither.
+ * Creates the clock that SKEP_CLOCK_SPEED describes.
+ * @param spec a speed such as `10`, optionally followed by `@` and the `since` of {@link createClock}. Null
+ * or undefined means real time.
+ * @throws Error if the spec is invalid.
  */
-export const clockOf = (spec: string | null | undefined, log: Pick<Logger, 'warn'>): Clock => {
+export const createClockFromSpec = (spec: string | null | undefined, log: Pick<Logger, 'warn'>): Clock => {
   if (spec == null) return createClock();
   const [, speed, since] = /^(\d+(?:\.\d+)?)(?:@(\d+))?$/.exec(spec) ?? [];
   if (!Number(speed))

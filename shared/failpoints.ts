@@ -1,32 +1,33 @@
-// Named places where the server or an agent can be made to fail on purpose, as gofail has them
-// (https://github.com/etcd-io/gofail). Off, and one comparison each, unless a variable names some: only for tests.
+// Failpoints are named places where tests can make the server or an agent fail on purpose, as in gofail
+// (https://github.com/etcd-io/gofail). They are off unless an environment variable arms them, and then cost
+// one comparison each.
 import { existsSync, readFileSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Logger } from 'pino';
 
 /**
- * `kill`: SIGKILL to the own process. `throw`: an Error. `sleep`: milliseconds. `pause`: until the failpoint file changes.
- * `note`: a line in the log, nothing else.
+ * `kill` sends SIGKILL to this process, `throw` throws an Error, `sleep` waits for `ms`, `pause` waits until
+ * the failpoint file changes, and `note` only logs a line.
  */
-type Action = { kind: 'kill' | 'throw' | 'note' | 'pause' } | { kind: 'sleep'; ms: number };
-type Rule = { action: Action; chance: number; nth: number | null; hits: number };
+type FailpointAction = { kind: 'kill' | 'throw' | 'note' | 'pause' } | { kind: 'sleep'; ms: number };
+type Rule = { action: FailpointAction; chance: number; nth: number | null; hits: number };
 
-/** @param variable the environment variable that arms them, for messages. */
+/** @param variable the name of the environment variable that arms the failpoints, for error messages. */
 export const createFailpoints = <Name extends string>(variable: string, names: readonly Name[]) => {
-  let armed: Map<string, Rule> | null = null;
-  let armedBy = '';
-  /** Read at each failpoint. */
+  let armedRules: Map<string, Rule> | null = null;
+  let armedSpec = '';
+  /** The path of the spec file, which is read again at each failpoint. */
   let file: string | null = null;
   let log: Pick<Logger, 'warn'> | null = null;
 
-  const readRule = (text: string): [string, Rule] => {
+  const parseRule = (text: string): [string, Rule] => {
     const [, name, kind, ms, condition] =
       /^([\w.*]+)=(kill|throw|note|pause|sleep)(?:\((\d+)\))?(?:@(\S+))?$/.exec(text) ?? [];
     if (name === undefined || kind === undefined || (kind === 'sleep') !== (ms !== undefined))
       throw new Error(
         `${variable}: '${text}' is not valid; use name=kill, throw, note or sleep(ms), optionally with @0.2 or @3`,
       );
-    if (name !== '*' && !names.some((known) => known === name))
+    if (name !== '*' && !names.some((candidate) => candidate === name))
       throw new Error(`${variable}: unknown failpoint '${name}'; use ${names.join(', ')}`);
     if (kind === 'pause' && file === null)
       throw new Error(`${variable}: '${text}' would never end; put it into a file and use file:PATH`);
@@ -50,8 +51,8 @@ export const createFailpoints = <Name extends string>(variable: string, names: r
       .split(';')
       .map((part) => part.trim())
       .filter((part) => part !== '');
-    armed = rules.length === 0 && file === null ? null : new Map(rules.map(readRule));
-    armedBy = spec;
+    armedRules = rules.length === 0 && file === null ? null : new Map(rules.map(parseRule));
+    armedSpec = spec;
   };
 
   const readFile = (path: string): string => (existsSync(path) ? readFileSync(path, 'utf8') : '');
@@ -63,35 +64,35 @@ export const createFailpoints = <Name extends string>(variable: string, names: r
   const hit = (name: Name): Promise<void> | undefined => {
     if (file !== null) {
       const spec = readFile(file);
-      if (spec !== armedBy) arm(spec);
+      if (spec !== armedSpec) arm(spec);
     }
-    const rule = armed?.get(name) ?? armed?.get('*');
+    const rule = armedRules?.get(name) ?? armedRules?.get('*');
     if (!rule) return undefined;
     rule.hits += 1;
     if (rule.nth !== null ? rule.hits !== rule.nth : Math.random() >= rule.chance) return undefined;
     log?.warn({ failpoint: name, action: rule.action.kind }, 'failpoint');
     if (rule.action.kind === 'kill') process.kill(process.pid, 'SIGKILL');
     if (rule.action.kind === 'throw') throw new Error(`failpoint ${name}`);
-    if (rule.action.kind === 'pause' && file !== null) return waitForChange(file, armedBy);
+    if (rule.action.kind === 'pause' && file !== null) return waitForChange(file, armedSpec);
     return rule.action.kind === 'sleep' ? delay(rule.action.ms) : undefined;
   };
 
   return {
     /**
      * Arms failpoints for the life of the process.
-     * @param spec `name=action`, joined by `;`; `*` stands for every name. `@0.2` behind it: each time with this chance;
-     * `@3`: the third time only. Null, undefined or empty: none. `file:` and a path: what that file says at the time; none
-     * while it is not there.
-     * @throws Error for an unknown name or action: a test that misspells one must not pass for it.
+     * @param spec `name=action` rules joined by `;`, where `*` matches every name. The suffix `@0.2` triggers
+     * with that probability, and `@3` only on the third hit. `file:PATH` reads the rules from that file at
+     * each hit; a missing file has none. An empty or absent spec arms nothing.
+     * @throws Error for an unknown name or action, so that a typo cannot make a test pass.
      */
-    armFailpoints: (spec: string | null | undefined, to: Pick<Logger, 'warn'>): void => {
+    armFailpoints: (spec: string | null | undefined, logger: Pick<Logger, 'warn'>): void => {
       file = /^file:(.+)$/.exec(spec ?? '')?.[1] ?? null;
       arm(file === null ? (spec ?? '') : '');
-      log = to;
-      if (armed)
+      log = logger;
+      if (armedRules)
         log.warn({ failpoints: spec }, 'FAILPOINTS ARE ARMED: it fails on purpose; never in production');
     },
     /** Passes a failpoint. Await it where possible, because it may sleep. @throws Error when armed with `throw`. */
-    failpoint: (name: Name): Promise<void> | undefined => (armed === null ? undefined : hit(name)),
+    failpoint: (name: Name): Promise<void> | undefined => (armedRules === null ? undefined : hit(name)),
   };
 };

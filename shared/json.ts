@@ -7,12 +7,12 @@ export function isObject(value: unknown): value is Json {
 }
 
 /** Returns the value at a dotted path such as `File.Name`, or undefined. */
-export function valueAt(from: unknown, path: string): unknown {
+export function getAtPath(source: unknown, path: string): unknown {
   return path
     .split('.')
     .reduce<unknown>(
       (value, key) => (isObject(value) && Object.hasOwn(value, key) ? value[key] : undefined),
-      from,
+      source,
     );
 }
 

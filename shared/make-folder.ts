@@ -3,14 +3,14 @@ import { existsSync, mkdirSync } from 'node:fs';
 import { dirname } from 'node:path';
 
 /**
- * Only the owner can read what it creates. Node's own `recursive` option never returns where a file system answers
- * ENOENT to each new folder, as /proc does.
+ * The new folders are accessible only to their owner. Node's `recursive` option is not used, because it never
+ * returns on a file system that reports ENOENT for each new folder, as /proc does.
  *
  * @throws Error when the folder cannot be created.
  */
-export const makeFolder = (path: string): void => {
+export const createFolder = (path: string): void => {
   if (existsSync(path)) return;
-  makeFolder(dirname(path));
+  createFolder(dirname(path));
   try {
     mkdirSync(path, { mode: 0o700 });
   } catch (error) {

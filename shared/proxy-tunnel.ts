@@ -24,7 +24,7 @@ export const createHttpAgent = (url: URL, connect: Connect, options: AgentOption
 };
 
 /**
- * @returns the socket to the target; for a secure endpoint, its TLS handshake has begun.
+ * @returns the socket to the target. For a secure endpoint, its TLS handshake has started.
  * @throws ProxyError
  */
 export const openTunnel = async (

@@ -41,7 +41,7 @@ const matchesEntry = (host: string, port: string, entry: string): boolean => {
 };
 
 /**
- * @param url of HTTP or WebSocket. Other URLs, such as those of unix sockets, have no proxy.
+ * @param url an HTTP or WebSocket URL. Other URLs, such as those of unix sockets, have no proxy.
  * @returns null to connect directly.
  * @throws ProxyError when the variable is not the URL of an HTTP or HTTPS proxy.
  */

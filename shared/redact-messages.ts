@@ -33,17 +33,20 @@ const stackWarnings: readonly Rewrite[] = [
   [/the mode \d+ is decimal, so it is \d+; write \d+/, 'the mode is decimal; write it with a leading 0'],
 ];
 
-export const rewrite = (text: string, rewrites: readonly Rewrite[]): string =>
+export const applyRewrites = (text: string, rewrites: readonly Rewrite[]): string =>
   rewrites.reduce((result, [pattern, replacement]) => result.replace(pattern, replacement), text);
 
-/** A warning about a stack file with its file, line, path and kind, and no part of a value. */
-export const redactStackWarning = (message: string): string => rewrite(message, stackWarnings);
+/** Redacts a stack file warning, keeping its file, line, path and kind but no part of a value. */
+export const redactStackWarning = (message: string): string => applyRewrites(message, stackWarnings);
 
-const location = /^.*?:\d+: (?:(?:services|volumes|networks|secrets|configs|x-)\S*: )?/;
+const locationPattern = /^.*?:\d+: (?:(?:services|volumes|networks|secrets|configs|x-)\S*: )?/;
 
-/** The errors of a stack file, one per line, with only their locations: the YAML parser can quote anything. */
+/**
+ * Reduces the errors of a stack file, one per line, to their locations, because the YAML parser can quote
+ * anything.
+ */
 export const redactStackErrors = (message: string): string => {
-  const locations = message.split('\n').flatMap((line) => location.exec(line)?.[0] ?? []);
+  const locations = message.split('\n').flatMap((line) => locationPattern.exec(line)?.[0] ?? []);
   return locations.length === 0
     ? message
     : locations.map((start) => `${start}is not valid; a dry run shows why`).join('\n');

@@ -1,9 +1,9 @@
 // Redaction of everything that server and agent store or show: audit records, operations, commands, events, journals,
 // logs and errors. Redacting twice gives the same result, so it is applied when writing, and again when reading what
 // earlier versions wrote.
-import { engineMessages, redactStackErrors, redactStackWarning, rewrite } from './redact-messages.ts';
-import { secretShapes } from './secrets.ts';
-import { type Position, positionOf, positionOfPath } from './sensitive-fields.ts';
+import { applyRewrites, engineMessages, redactStackErrors, redactStackWarning } from './redact-messages.ts';
+import { secretPatterns } from './secrets.ts';
+import { getChildPosition, getPositionAtPath, type SpecPosition } from './sensitive-fields.ts';
 
 export const redactedValue = '[redacted]';
 /** The mask in the `old` and `new` of a change. Clients compare with it. */
@@ -22,8 +22,8 @@ const isPlainObject = (value: unknown): value is Fields =>
   value !== null &&
   [Object.prototype, null].includes(Object.getPrototypeOf(value));
 
-const textRewrites = [...engineMessages, ...secretShapes];
-/** One test spares most strings all the replacements. */
+const textRewrites = [...engineMessages, ...secretPatterns];
+/** A single test lets most strings skip all the replacements. */
 const needsRewrite = new RegExp(textRewrites.map(([{ source }]) => source).join('|'));
 
 /**
@@ -31,7 +31,7 @@ const needsRewrite = new RegExp(textRewrites.map(([{ source }]) => source).join(
  * JSON string or a URL.
  */
 export function redactText(text: string, secrets: readonly string[] = []): string {
-  const rewritten = needsRewrite.test(text) ? rewrite(text, textRewrites) : text;
+  const rewritten = needsRewrite.test(text) ? applyRewrites(text, textRewrites) : text;
   if (secrets.length === 0) return rewritten;
   return secrets
     .filter((secret) => secret !== '')
@@ -45,7 +45,7 @@ export function redactText(text: string, secrets: readonly string[] = []): strin
     .reduce((result, secret) => result.replaceAll(secret, redactedValue), rewritten);
 }
 
-/** A warning or a failure whose message comes from a stack file. */
+/** Redacts a warning or a failure whose message comes from a stack file. */
 function redactStackMessage(fields: Fields): Fields {
   const { code, message, hint } = fields;
   if (typeof message !== 'string') return fields;
@@ -57,7 +57,7 @@ function redactStackMessage(fields: Fields): Fields {
 
 function visit(
   value: unknown,
-  position: Position,
+  position: SpecPosition,
   name: string,
   isInChange: boolean,
   visitor: Visitor,
@@ -75,7 +75,7 @@ function visit(
 }
 
 /** Copies only an object that changes: an operation with thousands of steps is redacted on every save. */
-function visitObject(object: Fields, position: Position, isInChange: boolean, visitor: Visitor): Fields {
+function visitObject(object: Fields, position: SpecPosition, isInChange: boolean, visitor: Visitor): Fields {
   const fields = visitor.includeText ? redactStackMessage(object) : object;
   const changedPath = typeof fields.path === 'string' && !position?.sensitive ? fields.path : null;
   let result = fields;
@@ -85,8 +85,8 @@ function visitObject(object: Fields, position: Position, isInChange: boolean, vi
     // Outside of a spec, only an object can start one.
     const isOutside = position === undefined && typeof item !== 'object';
     const visited = isChangedValue
-      ? visit(item, positionOfPath(changedPath), key, true, visitor)
-      : visit(item, isOutside ? undefined : positionOf(position, key), key, isInChange, visitor);
+      ? visit(item, getPositionAtPath(changedPath), key, true, visitor)
+      : visit(item, isOutside ? undefined : getChildPosition(position, key), key, isInChange, visitor);
     const name = visitor.includeText ? redactText(key) : key;
     if (visited === item && name === key) continue;
     if (result === object) result = { ...object };
@@ -100,15 +100,15 @@ const defaultMask: Visitor['mask'] = (_value, _name, isInChange) =>
   isInChange ? hiddenValue : redactedValue;
 
 /**
- * A JSON value without values of environment variables and driver options, without tokens and keys, and
- * without the values that known messages quote. Names stay. The argument is not changed.
+ * Returns a JSON value with these masked: the values of environment variables and driver options, tokens and
+ * keys, and the values that known messages quote. Names are preserved, and the argument is not mutated.
  */
 export const redact = <T>(value: T): T =>
   visit(value, undefined, '', false, { mask: defaultMask, includeText: true }) as T;
 
 /**
- * As `redact`, but only the sensitive fields: for plans, commands and changes, whose other text may be sent to an engine
- * again and must stay exact.
+ * Like `redact`, but masks only the sensitive fields. Use it for plans, commands and changes, whose other
+ * text may be sent to an engine again and must stay exact.
  */
 export const redactFields = <T>(value: T, mask?: string): T =>
   visit(value, undefined, '', false, {
@@ -116,11 +116,11 @@ export const redactFields = <T>(value: T, mask?: string): T =>
     includeText: false,
   }) as T;
 
-/** For a logger's destination: one line of JSON with its newline. */
+/** Redacts one line of JSON for a logger's destination, and returns it with its newline. */
 export const redactLogLine = (line: string): string => `${JSON.stringify(redact(JSON.parse(line)))}\n`;
 
 /** The values that `redactFields` would mask, each with the name of its variable or option. */
-export function sensitiveValues(source: unknown): [name: string, value: string][] {
+export function findSensitiveValues(source: unknown): [name: string, value: string][] {
   const found: [string, string][] = [];
   const mask: Visitor['mask'] = (value, name) => {
     found.push([name, value]);
@@ -132,17 +132,18 @@ export function sensitiveValues(source: unknown): [name: string, value: string][
 
 /** Whether a stored plan, or a command made from it, has masks in place of values. It must not reach an engine. */
 export const hasRedactedValues = (source: unknown): boolean =>
-  sensitiveValues(source).some(([, value]) => value === redactedValue);
+  findSensitiveValues(source).some(([, value]) => value === redactedValue);
 
 /** Masking `error` or `10` wherever it appears would garble a message, and reveal the value by its context. */
 const isOrdinaryWord = (text: string): boolean => text.length < 4 || /^(?:[a-z]{1,11}|\d{1,5})$/i.test(text);
 
 /**
- * What an engine's message quotes of the sensitive values of a spec or command, as `secrets` for `redactText`. Drivers
- * also quote parts, such as the host of a URL. Text that the spec shows elsewhere is no secret.
+ * Finds the sensitive values of a spec or command that an engine's message quotes, to pass as `secrets` to
+ * `redactText`. Drivers also quote parts, such as the host of a URL. Text that is visible elsewhere in the
+ * spec does not count as secret.
  */
-export function quotedValues(message: string, source: unknown): string[] {
-  const values = sensitiveValues(source);
+export function findQuotedValues(message: string, source: unknown): string[] {
+  const values = findSensitiveValues(source);
   const isPartOfValue = (part: string): boolean => values.some(([, value]) => value.includes(part));
   const quoted = [
     ...values

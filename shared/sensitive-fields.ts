@@ -9,20 +9,20 @@ import {
   serviceFields,
 } from './spec-policy/fields.ts';
 
-/** What is known about a position in a value. Undefined: it is outside of any spec. */
-export type Position = Field | undefined;
+/** The spec field at a position in a value, or undefined outside of any spec. */
+export type SpecPosition = Field | undefined;
 
-const itemOf = (field: Field): Field => (field.kind === 'list' ? itemOf(field.item) : field);
+const unwrapLists = (field: Field): Field => (field.kind === 'list' ? unwrapLists(field.item) : field);
 
 /** The structs that contain a sensitive field, by folded name. One of these names starts a spec fragment anywhere. */
 const fragments = new Map<string, Field>();
 
 function registerFragments(field: Field): boolean {
-  const struct = itemOf(field);
+  const struct = unwrapLists(field);
   if (field.sensitive || struct.kind !== 'struct') return field.sensitive === true;
-  const found = [...struct.members].filter(([, member]) => registerFragments(member.field));
-  for (const [key, member] of found) if (!member.field.sensitive) fragments.set(key, member.field);
-  return found.length > 0;
+  const sensitiveMembers = [...struct.members].filter(([, member]) => registerFragments(member.field));
+  for (const [key, member] of sensitiveMembers) if (!member.field.sensitive) fragments.set(key, member.field);
+  return sensitiveMembers.length > 0;
 }
 registerFragments(serviceFields);
 registerFragments(networkFields);
@@ -37,9 +37,9 @@ fragments.set('spec', {
 const sensitiveValue: Field = { kind: 'scalar', sensitive: true };
 
 /** The position of the value under `key`. Lists do not count as a level. */
-export function positionOf(parent: Position, key: string): Position {
+export function getChildPosition(parent: SpecPosition, key: string): SpecPosition {
   if (parent?.sensitive) return sensitiveValue;
-  const struct = parent && itemOf(parent);
+  const struct = parent && unwrapLists(parent);
   if (struct?.kind === 'map') return struct;
   const member = struct?.kind === 'struct' ? findMember(struct, key) : undefined;
   if (member) return member.field;
@@ -48,12 +48,12 @@ export function positionOf(parent: Position, key: string): Position {
 }
 
 /** The position that the dotted path of a change names, such as `ID.LogDriver.Options.splunk-token`. */
-export function positionOfPath(path: string): Position {
-  let position: Position;
+export function getPositionAtPath(path: string): SpecPosition {
+  let position: SpecPosition;
   for (const key of path.split('.')) {
     // The rest is the name of a label, which the user chose.
     if (!position?.sensitive && /labels$/i.test(key)) return undefined;
-    position = positionOf(position, key);
+    position = getChildPosition(position, key);
   }
   return position;
 }

@@ -1,11 +1,14 @@
 import { createPublicKey, type KeyObject, verify } from 'node:crypto';
 
-/** The public half of a private key: SPKI DER in base64url. */
-export const publicKeyOf = (privateKey: KeyObject): string =>
+/** Returns the public key of a private key, as SPKI DER in base64url. */
+export const exportPublicKey = (privateKey: KeyObject): string =>
   createPublicKey(privateKey).export({ type: 'spki', format: 'der' }).toString('base64url');
 
-/** @param publicKey Ed25519, SPKI DER in base64url; false when it is damaged or of another kind. */
-export const isSigned = (publicKey: string, text: string, signature: string): boolean => {
+/**
+ * Returns false if the signature is invalid, or the key is malformed or not Ed25519.
+ * @param publicKey SPKI DER in base64url.
+ */
+export const verifySignature = (publicKey: string, text: string, signature: string): boolean => {
   try {
     const key = createPublicKey({ key: Buffer.from(publicKey, 'base64url'), format: 'der', type: 'spki' });
     return (

@@ -183,7 +183,7 @@ export function createCommands({
           id,
           refusal('INVALID_ARGUMENT', `the agent does not understand the arguments of ${body.kind}`),
         );
-      if (commands[command.kind].does === 'effect') receiveEffect(id, command, expiresInMs, isTraced);
+      if (commands[command.kind].mode === 'effect') receiveEffect(id, command, expiresInMs, isTraced);
       else void receiveRead(id, command, expiresInMs, isTraced);
     },
     attached: (next) => {

@@ -1,6 +1,6 @@
 // What a service's specification names: networks, secrets and configs, looked up before anything is written.
 
-import { isObject, type Json, valueAt } from '../../shared/json.ts';
+import { getAtPath, isObject, type Json } from '../../shared/json.ts';
 import { networksOf } from '../../shared/spec-policy/classify.ts';
 import type { Engine, EngineService } from '../engine/engine.ts';
 import { findNetwork, isNotFound } from './certain-networks.ts';
@@ -28,7 +28,7 @@ export async function withReferences(engine: Engine, spec: Json): Promise<Json> 
     return { ...entry, [`${kind}ID`]: found.id, [`${kind}Name`]: found.name, File };
   };
   const network = async (entry: unknown): Promise<unknown> => {
-    const ref = String(valueAt(entry, 'Target'));
+    const ref = String(getAtPath(entry, 'Target'));
     // Every engine has these itself, or none of that name, and knows the swarm's by it.
     if (predefined.has(ref)) return entry;
     const found = await findNetwork(engine, ref);
@@ -41,11 +41,11 @@ export async function withReferences(engine: Engine, spec: Json): Promise<Json> 
   const resolved = async (list: unknown, resolve: (entry: unknown) => Promise<unknown>): Promise<unknown> =>
     Array.isArray(list) ? await Promise.all(list.map(resolve)) : list;
   const [Secrets, Configs, Networks] = await Promise.all([
-    resolved(valueAt(container, 'Secrets'), (entry) => file('Secret', entry)),
-    resolved(valueAt(container, 'Configs'), (entry) => file('Config', entry)),
+    resolved(getAtPath(container, 'Secrets'), (entry) => file('Secret', entry)),
+    resolved(getAtPath(container, 'Configs'), (entry) => file('Config', entry)),
     resolved(networks, network),
   ]);
-  const Privileges = withCredentials(valueAt(container, 'Privileges'), Configs);
+  const Privileges = withCredentials(getAtPath(container, 'Privileges'), Configs);
   return {
     ...spec,
     TaskTemplate: {
@@ -60,7 +60,7 @@ export async function withReferences(engine: Engine, spec: Json): Promise<Json> 
 
 /** A credential specification names its config by id alone. */
 function withCredentials(privileges: unknown, configs: unknown): unknown {
-  const name = valueAt(privileges, 'CredentialSpec.Config');
+  const name = getAtPath(privileges, 'CredentialSpec.Config');
   const config = (Array.isArray(configs) ? configs : []).find(({ ConfigName }) => ConfigName === name);
   if (typeof name !== 'string' || config === undefined) return privileges;
   return { ...Object(privileges), CredentialSpec: { Config: config.ConfigID } };

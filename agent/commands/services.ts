@@ -4,8 +4,8 @@ import { isDeepStrictEqual } from 'node:util';
 import type { CommandBodyOf } from '../../protocol/commands.ts';
 import type { ServiceAnnotations, ServiceWriteResult } from '../../protocol/results/services.ts';
 import type { ResultOf } from '../../protocol/results.ts';
-import { type Json, valueAt } from '../../shared/json.ts';
-import { withChange } from '../../shared/spec-policy/apply-change.ts';
+import { getAtPath, type Json } from '../../shared/json.ts';
+import { applySpecChange } from '../../shared/spec-policy/apply-change.ts';
 import { withDifference, withVariables } from '../../shared/spec-policy/apply-difference.ts';
 import { changesHostAccess, networksOf } from '../../shared/spec-policy/classify.ts';
 import { hasPlacement, needsPlacementFirst, withPlacement } from '../../shared/spec-policy/placement.ts';
@@ -60,7 +60,7 @@ export async function readServices(
 
 /** The environment comes apart, since it is secret. */
 function withEnv(spec: Json, env: readonly string[] | null | undefined): Json {
-  return env == null ? spec : withChange(spec, { TaskTemplate: { ContainerSpec: { Env: env } } });
+  return env == null ? spec : applySpecChange(spec, { TaskTemplate: { ContainerSpec: { Env: env } } });
 }
 
 /** GET /distribution/{image}/json. Docker leaves out what is no platform, and the variants of arm. */
@@ -102,7 +102,7 @@ export async function createService(
   rules: ServiceRules,
 ): Promise<ResultOf<'CreateService'>> {
   const wanted = await withReferences(engine, withEnv(normalizeService(body.spec), body.env));
-  const spec = withPlacement(withChange({}, wanted));
+  const spec = withPlacement(applySpecChange({}, wanted));
   rules.check(spec, await hostNetworksOf(engine, [spec]), body);
   const { ID, Warnings } = await engine.createService(spec, body.registryAuth);
   return { id: ID, warnings: warningsOf(Warnings) };
@@ -121,10 +121,12 @@ export async function updateService(
   const before = body.before && normalizeService(body.before);
   return await writing(engine, body.service, async (service, attempts) => {
     const version = service.Version.Index;
-    const ForceUpdate = Number(valueAt(service.Spec, 'TaskTemplate.ForceUpdate') ?? 0) + 1;
+    const ForceUpdate = Number(getAtPath(service.Spec, 'TaskTemplate.ForceUpdate') ?? 0) + 1;
     const restart = body.forceUpdate ? { TaskTemplate: { ForceUpdate } } : {};
-    const changed = before ? withDifference(service.Spec, before, change) : withChange(service.Spec, change);
-    const spec = withPlacement(withChange(withVariables(withEnv(changed, body.env), body), restart));
+    const changed = before
+      ? withDifference(service.Spec, before, change)
+      : applySpecChange(service.Spec, change);
+    const spec = withPlacement(applySpecChange(withVariables(withEnv(changed, body.env), body), restart));
     if (isDeepStrictEqual(spec, withPlacement(service.Spec)) && !body.renewAuth)
       return { changed: false, version, attempts, warnings: [] };
     return await checkAndWrite(engine, rules, { service, spec, attempts }, body);
@@ -143,8 +145,8 @@ export async function replaceService(
 ): Promise<ServiceWriteResult> {
   const wanted = await withReferences(engine, withEnv(normalizeService(body.spec), body.env));
   const write = async (service: EngineService, attempts: number): Promise<ServiceWriteResult> => {
-    const ForceUpdate = Number(valueAt(service.Spec, 'TaskTemplate.ForceUpdate') ?? 0);
-    const spec = withPlacement(withChange(wanted, { TaskTemplate: { ForceUpdate } }));
+    const ForceUpdate = Number(getAtPath(service.Spec, 'TaskTemplate.ForceUpdate') ?? 0);
+    const spec = withPlacement(applySpecChange(wanted, { TaskTemplate: { ForceUpdate } }));
     return await checkAndWrite(engine, rules, { service, spec, attempts }, body);
   };
   return await writing(engine, body.service, write, lastServices.take(body.service));

@@ -1,7 +1,7 @@
 // Records how the last attempt to reach each server ended, in a file that the install script reads.
 import { renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { scrub } from '../../shared/secrets.ts';
+import { scrubSecrets } from '../../shared/secrets.ts';
 import type { Log } from '../log.ts';
 
 /** `connected`: the server has accepted the agent. `no-engine`: the same, but Docker does not answer the agent. */
@@ -19,7 +19,8 @@ export function createRecordStatus({ folder, log }: { folder: string; log: Log }
   const path = join(folder, 'connection-status');
   const lines = new Map<string, string>();
   return (serverUrl, status) => {
-    const error = status.state === 'failed' ? ` ${scrub(status.error).replace(/\s+/g, ' ').trim()}` : '';
+    const error =
+      status.state === 'failed' ? ` ${scrubSecrets(status.error).replace(/\s+/g, ' ').trim()}` : '';
     const line = `${status.state} ${serverUrl}${error}\n`;
     if (lines.get(serverUrl) === line) return;
     lines.set(serverUrl, line);

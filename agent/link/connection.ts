@@ -5,14 +5,14 @@ import type { TLSSocket } from 'node:tls';
 import WebSocket, { type ClientOptions } from 'ws';
 import type { z } from 'zod/mini';
 import {
-  type Answer,
-  type AskInput,
-  type AskName,
-  asks,
+  agentRequests,
   type Binding,
-  fromServer,
   type Hello,
   protocolName,
+  type RequestInput,
+  type RequestName,
+  type RequestResult,
+  serverMessageSchema,
   type Welcome,
 } from '../../protocol/messages.ts';
 import { maxSilentHeartbeats } from '../../protocol/timing.ts';
@@ -43,7 +43,7 @@ export class ServerRefusal extends Error {
   }
 }
 
-type FromServer = z.infer<typeof fromServer>;
+type FromServer = z.infer<typeof serverMessageSchema>;
 /** What the server says without being asked. */
 export type Told = Exclude<FromServer, { welcome: unknown } | { id: number }>;
 
@@ -120,7 +120,7 @@ export async function connect(url: string, hello: Hello, onOpen: () => void = ()
     socket.on('message', (data) => {
       lastHeard = monotonicMs();
       const text = String(data);
-      const message = fromServer.safeParse(parseJson(text)).data;
+      const message = serverMessageSchema.safeParse(parseJson(text)).data;
       // A newer server may say more.
       if (message === undefined) return;
       if ('welcome' in message) return resolve(message.welcome);
@@ -155,7 +155,7 @@ export async function connect(url: string, hello: Hello, onOpen: () => void = ()
     /** The TLS exporter of RFC 9266 in base64url; null without TLS. */
     channel: exporterOf(underneath),
     /** Rejects with ServerRefusal, or with ConnectionLost when no answer came. */
-    ask: <Name extends AskName>(name: Name, input: AskInput<Name>): Promise<Answer<Name>> =>
+    ask: <Name extends RequestName>(name: Name, input: RequestInput<Name>): Promise<RequestResult<Name>> =>
       new Promise((resolve, reject) => {
         if (ended !== undefined) return reject(ended);
         asked += 1;
@@ -172,10 +172,10 @@ export async function connect(url: string, hello: Hello, onOpen: () => void = ()
         waiting.set(id, {
           lose: (error) => settle(() => reject(error)),
           take: (answer) => {
-            const { data } = asks[name].answer.safeParse(answer);
+            const { data } = agentRequests[name].answer.safeParse(answer);
             if (data === undefined)
               settle(() => reject(new ServerRefusal('an answer of another form', undefined)));
-            else settle(() => resolve(data as Answer<typeof name>));
+            else settle(() => resolve(data as RequestResult<typeof name>));
           },
         });
         socket.send(JSON.stringify({ id, ask: name, input }));

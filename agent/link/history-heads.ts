@@ -3,9 +3,9 @@
 import { appendFileSync, closeSync, existsSync, fsyncSync, openSync, readFileSync, writeSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { formatAuditHead } from '../../protocol/head-text.ts';
-import { type SignedHead, signedHead } from '../../protocol/messages.ts';
+import { type SignedHead, signedHeadSchema } from '../../protocol/messages.ts';
 import { parseJson } from '../../shared/json.ts';
-import { isSigned } from '../../shared/signature.ts';
+import { verifySignature } from '../../shared/signature.ts';
 import { syncPath } from '../../shared/sync-path.ts';
 import { replaceFile } from '../durable-file.ts';
 
@@ -44,7 +44,7 @@ export function openHeads({ folder, serverKey }: { folder: string; serverKey: ()
     all: (): readonly SignedHead[] => heads,
     /** On the disk when it returns; throws when the disk refuses. */
     receive: (head: SignedHead): Received => {
-      if (!isSigned(serverKey() ?? '', formatAuditHead(head), head.signature))
+      if (!verifySignature(serverKey() ?? '', formatAuditHead(head), head.signature))
         return { refused: head, by: null };
       const own = heads.filter(({ generation }) => generation === head.generation);
       const same = own.find(({ seq }) => seq === head.seq);
@@ -91,7 +91,7 @@ function readHeads(path: string): SignedHead[] {
   return readFileSync(path, 'utf8')
     .split('\n')
     .flatMap((line) => {
-      const parsed = signedHead.safeParse(parseJson(line));
+      const parsed = signedHeadSchema.safeParse(parseJson(line));
       return parsed.success ? [parsed.data] : [];
     });
 }

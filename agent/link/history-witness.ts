@@ -1,10 +1,10 @@
 // Keeps the heads that the server sends, and says to it what is kept.
-import type { Asked, HeadNotice, SignedHead } from '../../protocol/messages.ts';
+import type { HeadNotice, ParsedRequest, SignedHead } from '../../protocol/messages.ts';
 import type { Log } from '../log.ts';
 import type { KeptHeads } from './history-heads.ts';
 import type { Session } from './link.ts';
 
-type Statement = Asked<'witness'>;
+type Statement = ParsedRequest<'witness'>;
 
 /** The agent as a witness of the server's history. */
 export type Witness = ReturnType<typeof createWitness>;

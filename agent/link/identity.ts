@@ -3,8 +3,8 @@ import { createPrivateKey, generateKeyPairSync, sign } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod/mini';
-import { makeFolder } from '../../shared/make-folder.ts';
-import { publicKeyOf } from '../../shared/signature.ts';
+import { createFolder } from '../../shared/make-folder.ts';
+import { exportPublicKey } from '../../shared/signature.ts';
 import { replaceFile } from '../durable-file.ts';
 
 const membershipShape = z.object({
@@ -27,7 +27,7 @@ export type Identity = ReturnType<typeof openIdentity>;
  * @throws Error when a file there is not what this agent wrote
  */
 export function openIdentity(folder: string) {
-  makeFolder(folder);
+  createFolder(folder);
   const keyPath = join(folder, 'agent.key');
   if (!existsSync(keyPath)) {
     const { privateKey } = generateKeyPairSync('ed25519');
@@ -38,7 +38,7 @@ export function openIdentity(folder: string) {
   return {
     /** Ed25519 public key, SPKI DER in base64url. */
     get publicKey() {
-      return publicKeyOf(privateKey);
+      return exportPublicKey(privateKey);
     },
     /** Ed25519 signature over UTF-8 text, in base64url. */
     sign: (text: string): string => sign(null, Buffer.from(text), privateKey).toString('base64url'),

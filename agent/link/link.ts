@@ -1,8 +1,8 @@
 // The agent's way to its server: connect, prove, enrol or attach, listen for commands, and begin again when it breaks.
 import {
-  agentProof,
+  formatAgentProof,
+  type HandshakeContext,
   type HeadNotice,
-  type Opening,
   type SignedHead,
   type Welcome,
 } from '../../protocol/messages.ts';
@@ -101,9 +101,9 @@ export async function runLink({
   let waiting = dialled;
   let next = 0;
 
-  const attach = async (connection: Connection, opening: Opening, url: string): Promise<never> => {
+  const attach = async (connection: Connection, opening: HandshakeContext, url: string): Promise<never> => {
     const { bootId, engineId } = await describe();
-    const signature = identity.sign(agentProof(opening, { bootId, engineId }));
+    const signature = identity.sign(formatAgentProof(opening, { bootId, engineId }));
     const answer = await connection.ask('attach', { signature, bootId, engineId, head: newestHead() });
     connection.beat(answer.heartbeatSeconds * 1000);
     failures = 0;

@@ -1,7 +1,12 @@
 // Whether the other end of a new connection is the server that this agent trusts: it signs first.
 import { createHash } from 'node:crypto';
-import { type Opening, serverProof, termProof, type Welcome } from '../../protocol/messages.ts';
-import { isSigned } from '../../shared/signature.ts';
+import {
+  formatServerProof,
+  formatTermProof,
+  type HandshakeContext,
+  type Welcome,
+} from '../../protocol/messages.ts';
+import { verifySignature } from '../../shared/signature.ts';
 
 /** The other side is not the server that this agent trusts; nothing was told to it. */
 export class UntrustedServer extends Error {}
@@ -15,9 +20,9 @@ export class FormerServer extends Error {}
  * @param last - the highest that this agent has seen
  * @throws FormerServer, UntrustedServer
  */
-export function termOf({ publicKey, term }: Welcome, last: number, opening: Opening): number {
+export function termOf({ publicKey, term }: Welcome, last: number, opening: HandshakeContext): number {
   if (term === undefined) return last;
-  if (!isSigned(publicKey, termProof(opening, term.number), term.signature))
+  if (!verifySignature(publicKey, formatTermProof(opening, term.number), term.signature))
     throw new UntrustedServer('the server did not sign its term; something may intercept the connection');
   if (term.number < last) throw new FormerServer('another server has taken over from this one');
   return term.number;
@@ -37,11 +42,11 @@ export function pinOf(publicKey: string): string {
 export function verifyServer(
   { publicKey, generation, signature }: Welcome,
   trusted: { serverKey: string } | { pin: string },
-  opening: Opening,
+  opening: HandshakeContext,
 ): void {
   const isKnownKey = 'pin' in trusted ? pinOf(publicKey) === trusted.pin : publicKey === trusted.serverKey;
   if (!isKnownKey) throw new UntrustedServer('the server’s key is not the one that this agent trusts');
-  if (!isSigned(publicKey, serverProof(opening, generation), signature)) {
+  if (!verifySignature(publicKey, formatServerProof(opening, generation), signature)) {
     throw new UntrustedServer('the server did not prove its key; something may intercept the connection');
   }
 }

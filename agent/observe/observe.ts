@@ -3,11 +3,11 @@ import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { networkInterfaces, hostname as osHostname, release } from 'node:os';
 import {
-  type Address,
   type EngineReport,
+  type HostAddress,
+  type HostReport,
   type KernelReport,
   localStates,
-  type Report,
   type SwarmReport,
 } from '../../protocol/report.ts';
 import { CommandFailure } from '../commands/failure.ts';
@@ -16,7 +16,7 @@ import type { EngineInfo } from '../engine/engine-shapes.ts';
 import { readKernel } from './kernel.ts';
 
 /** Looks at the host. Never rejects: an engine that does not answer is part of what is seen. */
-export type Observe = () => Promise<Report>;
+export type Observe = () => Promise<HostReport>;
 
 /**
  * @param extraAddresses - addresses that no interface shows, for example behind NAT
@@ -37,7 +37,7 @@ export function createObserve({
   agentVersion: string;
   allow: readonly string[];
   servers: readonly string[];
-  extraAddresses: readonly Address[];
+  extraAddresses: readonly HostAddress[];
   interfaces: ReadonlySet<string> | null;
   hostname: string | undefined;
   bootId?: string | undefined;
@@ -142,7 +142,7 @@ function swarmReport(info: EngineInfo): SwarmReport {
 }
 
 // Loopback and link-local addresses reach no other host, and every container brings and takes a link-local one.
-function localAddresses(interfaces: ReadonlySet<string> | null): Address[] {
+function localAddresses(interfaces: ReadonlySet<string> | null): HostAddress[] {
   return Object.entries(networkInterfaces())
     .filter(([name]) => interfaces === null || interfaces.has(name))
     .flatMap(([name, addresses = []]) =>
@@ -175,6 +175,6 @@ export function engineFailureFields({
 }: {
   code: string;
   message: string;
-}): Pick<Report, 'engineFailure' | 'engineError'> {
+}): Pick<HostReport, 'engineFailure' | 'engineError'> {
   return { engineFailure: `${code}: ${message}`, engineError: { code, message } };
 }

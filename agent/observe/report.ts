@@ -1,6 +1,6 @@
 // Sends what the agent sees of its host, whenever it changed.
 
-import type { Report } from '../../protocol/report.ts';
+import type { HostReport } from '../../protocol/report.ts';
 import type { Clock } from '../../shared/clock.ts';
 import { failpoint } from '../failpoints.ts';
 import type { Session } from '../link/link.ts';
@@ -22,7 +22,7 @@ export function createReporter({ observe, clock, log }: { observe: Observe; cloc
   let current: Promise<void> = Promise.resolve();
   let next: Promise<void> | undefined;
 
-  const send = async (report: Report): Promise<void> => {
+  const send = async (report: HostReport): Promise<void> => {
     const content = JSON.stringify(report);
     const receiver = session;
     if (receiver === undefined || content === lastSent) return;

@@ -1,7 +1,7 @@
 // Listens to the engine's swarm events, and looks at once at the node of each: an event is lossy and never a fact.
 
 import type { Readable } from 'node:stream';
-import type { AskInput, ContainerEvent } from '../../protocol/messages.ts';
+import type { ContainerEvent, RequestInput } from '../../protocol/messages.ts';
 import type { Clock } from '../../shared/clock.ts';
 import { parseJson } from '../../shared/json.ts';
 import { CommandFailure } from '../commands/failure.ts';
@@ -42,7 +42,7 @@ export async function watchEvents({
 }: {
   engine: Engine;
   lastRead: LastRead;
-  onNotice: (notice: AskInput<'notice'>) => Promise<void>;
+  onNotice: (notice: RequestInput<'notice'>) => Promise<void>;
   onBreak?: () => void;
   log: Log;
   signal: AbortSignal;

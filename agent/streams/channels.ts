@@ -1,6 +1,11 @@
 // The channels that the server opens to this agent: whether it may, what serves each, and turns on the one socket.
 import { type Channel, type ChannelFailure, createChannel } from '../../protocol/channel.ts';
-import { type AgentChannel, readStream, type StreamBody, type StreamName } from '../../protocol/streams.ts';
+import {
+  type AgentChannel,
+  parseStreamBody,
+  type StreamBody,
+  type StreamName,
+} from '../../protocol/streams.ts';
 import { completionOf } from '../commands/failure.ts';
 import type { ChannelTold, Sender } from '../link/link.ts';
 import type { Log } from '../log.ts';
@@ -46,7 +51,7 @@ export function createChannels({
     const channel = createChannel(id, send, window);
     const refuse = (code: string, message: string): void => channel.end({ code, message });
     if (!allow.has(asked.kind)) return refuse('NOT_ALLOWED', `this agent does not allow ${asked.kind}`);
-    const body = readStream(asked);
+    const body = parseStreamBody(asked);
     if (body === null)
       return refuse('INVALID_ARGUMENT', `the agent does not understand the arguments of ${asked.kind}`);
     channels.set(id, channel);
@@ -66,7 +71,7 @@ export function createChannels({
       if ('open' in told) {
         const served = open(told.open).finally(() => serving.delete(served));
         serving.add(served);
-      } else channels.get(told.channel)?.hear(told, size);
+      } else channels.get(told.channel)?.receive(told, size);
     },
     attached: (next) => {
       session = next;

@@ -1,5 +1,5 @@
 // Where reading a log begins: looked for from its end, since a log can be long and the engine reads all that it is asked for.
-import { behind, type LogLine, type LogPosition } from '../../protocol/streams.ts';
+import { advanceLogPosition, type LogLine, type LogPosition } from '../../protocol/streams.ts';
 import type { LogSource } from './log-source.ts';
 
 /** `pieces`: from the position to the end there are no more. */
@@ -26,7 +26,7 @@ export async function findLast(
       for (const line of read.lines) {
         if (position !== null && fits(line)) places.push(position);
         first ??= { at: line[0], count: 0 };
-        position = behind(position, [line]);
+        position = advanceLogPosition(position, [line]);
       }
       if (places.length > 2 * count + atOnce) places.splice(0, places.length - count);
     }

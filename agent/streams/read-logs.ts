@@ -1,5 +1,10 @@
 // Serves the log of one task: what was written, then what is written, each line once and in order.
-import { type AgentChannel, behind, type LogLine, type StreamArgs } from '../../protocol/streams.ts';
+import {
+  type AgentChannel,
+  advanceLogPosition,
+  type LogLine,
+  type StreamArgs,
+} from '../../protocol/streams.ts';
 import type { Clock } from '../../shared/clock.ts';
 import { CommandFailure } from '../commands/failure.ts';
 import type { Engine } from '../engine/engine.ts';
@@ -66,7 +71,7 @@ export async function readLogs(
     let size = 0;
     isReached = newest === null || (position !== null && position.at >= newest);
     for await (const { lines, hasGap } of source.readOn(position, { tail: pieces, follow })) {
-      position = behind(position, lines);
+      position = advanceLogPosition(position, lines);
       isReached ||= lines.some(([at]) => at === newest);
       for (const [, , text] of lines) size += text.length;
       const fitting = lines.filter(fits);

@@ -5,7 +5,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { Channel } from '../../protocol/channel.ts';
 import {
   type AgentChannel,
-  readShellInput,
+  parseShellInput,
   type ShellOutput,
   type StreamArgs,
 } from '../../protocol/streams.ts';
@@ -122,7 +122,7 @@ function takeInput(
   setSize(first);
   const take = async (): Promise<void> => {
     for await (const data of channel.read()) {
-      const piece = readShellInput(data);
+      const piece = parseShellInput(data);
       if (piece === null) continue;
       if ('size' in piece) setSize(piece.size);
       else if (piece.input === null) program.end();

@@ -4,7 +4,7 @@ import { createPrivateKey, createPublicKey, randomBytes, verify } from 'node:cry
 import { createServer } from 'node:http';
 import { promisify } from 'node:util';
 import { type WebSocket, WebSocketServer } from 'ws';
-import { agentProof, protocolName } from '../../protocol/messages.ts';
+import { formatAgentProof, protocolName } from '../../protocol/messages.ts';
 import type { FleetHostText } from '../../test/support/fleet.ts';
 import { listenAndPrintPort, readInput } from './begin.ts';
 
@@ -20,7 +20,7 @@ const handleConnection = (socket: WebSocket): void => {
   let agentNonce = '';
   const attach = async (id: number, input: Record<string, string>): Promise<void> => {
     const opening = { host, nonce: agentNonce, serverNonce, channel: 'none' };
-    const proof = agentProof(opening, { bootId: input.bootId ?? '', engineId: input.engineId ?? null });
+    const proof = formatAgentProof(opening, { bootId: input.bootId ?? '', engineId: input.engineId ?? null });
     const key = keys.get(host);
     const isValid =
       key &&

@@ -3,7 +3,7 @@
 // machine.
 import { randomBytes, sign } from 'node:crypto';
 import { connect } from 'node:net';
-import { agentProof, protocolName } from '../../protocol/messages.ts';
+import { formatAgentProof, protocolName } from '../../protocol/messages.ts';
 import type { FleetHost, FleetLink } from '../../test/support/fleet.ts';
 import { createFrameReader, frameOf, opcodes, textFrame } from './frames.ts';
 
@@ -42,7 +42,7 @@ export const prepareAgent = (
         if (failure) fail(failure.code);
         else if (welcome) {
           const opening = { host, nonce, serverNonce: welcome.nonce, channel: 'none' };
-          const proof = agentProof(opening, { bootId, engineId });
+          const proof = formatAgentProof(opening, { bootId, engineId });
           const signature = sign(null, Buffer.from(proof), privateKey).toString('base64url');
           socket.write(createRequestFrame(attachId, 'attach', { signature, bootId, engineId, head }));
         } else if (id === attachId) {

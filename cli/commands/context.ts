@@ -1,6 +1,6 @@
 // `skep context`: several servers by name, each with its key.
 import type { Command } from 'commander';
-import { shellWord } from '../../shared/shell-word.ts';
+import { quoteForShell } from '../../shared/shell-word.ts';
 import { addGroup, type CliRuntime, formatExamples, getRootOptions, repeatableOption } from '../command.ts';
 import { usageError } from '../complaint.ts';
 import {
@@ -65,7 +65,7 @@ const formatReplaceCommand = (
   { server, pin = [], keyFile, cluster, on, use }: ContextOptions & { use?: boolean },
 ): string => {
   const flag = (option: string, value: string | undefined): string[] =>
-    value === undefined ? [] : [option, shellWord(value)];
+    value === undefined ? [] : [option, quoteForShell(value)];
   return [
     `skep context create ${name} --replace`,
     ...flag('--server', server),
@@ -151,7 +151,7 @@ export const addContext = ({ env }: CliRuntime, program: Command): void => {
         on: on ?? saved.on,
       };
       writeContexts(env, { ...all, contexts: { ...all.contexts, [name]: updated } });
-      await tryContext(name, env, `skep context update ${name} --key-file ${shellWord(keyFile ?? '-')}`);
+      await tryContext(name, env, `skep context update ${name} --key-file ${quoteForShell(keyFile ?? '-')}`);
       out(name);
     });
 

@@ -1,7 +1,7 @@
 // `skep service create` and `skep service update`, with docker's flags.
 import { randomBytes } from 'node:crypto';
 import type { Command } from 'commander';
-import { isObject, type Json, valueAt } from '../../shared/json.ts';
+import { getAtPath, isObject, type Json } from '../../shared/json.ts';
 import { runAction } from '../act.ts';
 import { addSubcommand, type CliRuntime, parsedOption } from '../command.ts';
 import { notFoundError, usageError } from '../complaint.ts';
@@ -102,7 +102,7 @@ const addCreate = (setting: CliRuntime, service: Command): void => {
 /** As docker has it now. @throws Complaint when there is none */
 const readSpecification = async (session: Session, cluster: string, name: string): Promise<Json> => {
   const { service } = await session.request(ServiceInDockerDocument, { cluster, id: name });
-  const found = valueAt(service?.docker, 'Spec');
+  const found = getAtPath(service?.docker, 'Spec');
   if (!isObject(found)) throw notFoundError(`There is no service ${name}.`, 'List services: skep service ls');
   return found;
 };
@@ -150,7 +150,7 @@ const addUpdate = (setting: CliRuntime, service: Command): void => {
       const change = typed.size > 0 ? changeOf(before, given) : {};
       const slips = [...replacedLists(before, given), ...removedNothing(before, given)];
       for (const text of slips) warnTo(session)(text);
-      const pulled = image ?? String(valueAt(before, `${container}.Image`) ?? '');
+      const pulled = image ?? String(getAtPath(before, `${container}.Image`) ?? '');
       const input = {
         ...common,
         ...change,

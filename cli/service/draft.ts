@@ -1,5 +1,5 @@
 // A specification that is being changed: values at paths such as `TaskTemplate.Resources.Limits`.
-import { isObject, valueAt } from '../../shared/json.ts';
+import { getAtPath, isObject } from '../../shared/json.ts';
 
 export type Draft = { [key: string]: unknown };
 
@@ -17,12 +17,12 @@ export const put = (draft: Draft, path: string, value: unknown): void => {
 };
 
 export const listAt = <Entry>(draft: Draft, path: string): Entry[] => {
-  const found = valueAt(draft, path);
+  const found = getAtPath(draft, path);
   return Array.isArray(found) ? found : [];
 };
 
 export const mapAt = (draft: Draft, path: string): Record<string, string> => {
-  const found = valueAt(draft, path);
+  const found = getAtPath(draft, path);
   return isObject(found) ? (found as Record<string, string>) : {};
 };
 

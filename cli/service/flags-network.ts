@@ -1,6 +1,6 @@
 // Flags of how a service is reached, and its own labels.
 
-import { valueAt } from '../../shared/json.ts';
+import { getAtPath } from '../../shared/json.ts';
 import { type Draft, put } from './draft.ts';
 import { type Flag, listFlags, mapFlags, setting } from './flag.ts';
 import { type Network, type Port, parseNetwork, parsePublished } from './references.ts';
@@ -41,7 +41,7 @@ const ports = listFlags<Port>({
 /** Services of before API 1.25 have them beside the template. */
 const withNetworksInTask = (draft: Draft): void => {
   if (!Array.isArray(draft.Networks)) return;
-  if (valueAt(draft, 'TaskTemplate.Networks') === undefined)
+  if (getAtPath(draft, 'TaskTemplate.Networks') === undefined)
     put(draft, 'TaskTemplate.Networks', draft.Networks);
   put(draft, 'Networks', undefined);
 };

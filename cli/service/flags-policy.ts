@@ -1,6 +1,6 @@
 // Flags of what happens when tasks fail, are replaced, or go back.
 
-import { isObject, valueAt } from '../../shared/json.ts';
+import { getAtPath, isObject } from '../../shared/json.ts';
 import { defaultRestartPolicy, defaultUpdateConfig } from '../../shared/service-defaults.ts';
 import { put } from './draft.ts';
 import { after, type Flag, type Part, setting } from './flag.ts';
@@ -9,7 +9,7 @@ import { nanoseconds, oneOf, ratio, wholeNumber } from './units.ts';
 const policyFlag = (at: string, defaults: object, ...[name, value, part, help, parse]: Part): Flag =>
   after(
     (draft) => {
-      if (!isObject(valueAt(draft, at))) put(draft, at, { ...defaults });
+      if (!isObject(getAtPath(draft, at))) put(draft, at, { ...defaults });
     },
     setting(name, value, `${at}.${part}`, help, parse),
   );

@@ -1,6 +1,6 @@
 // Flags of how many tasks a service has, and where.
 
-import { isObject, valueAt } from '../../shared/json.ts';
+import { getAtPath, isObject } from '../../shared/json.ts';
 import { type Draft, put } from './draft.ts';
 import { type Flag, type Given, listFlags, setting } from './flag.ts';
 import { oneOf, wholeNumber } from './units.ts';
@@ -26,11 +26,11 @@ const setMode = (draft: Draft, text: string, given: Given): void => {
 };
 
 const setReplicas = (draft: Draft, count: number): void => {
-  if (isObject(valueAt(draft, 'Mode.ReplicatedJob'))) {
+  if (isObject(getAtPath(draft, 'Mode.ReplicatedJob'))) {
     put(draft, 'Mode.ReplicatedJob.TotalCompletions', count);
-    if (valueAt(draft, 'Mode.ReplicatedJob.MaxConcurrent') === undefined)
+    if (getAtPath(draft, 'Mode.ReplicatedJob.MaxConcurrent') === undefined)
       put(draft, 'Mode.ReplicatedJob.MaxConcurrent', count);
-  } else if (isObject(valueAt(draft, 'Mode.Replicated'))) put(draft, 'Mode.Replicated.Replicas', count);
+  } else if (isObject(getAtPath(draft, 'Mode.Replicated'))) put(draft, 'Mode.Replicated.Replicas', count);
   else throw new Error('applies to a replicated service only');
 };
 
@@ -53,7 +53,7 @@ export const replicaFlags: readonly Flag[] = [
     value: '<count>',
     help: 'number of tasks of a job that run at the same time; default: --replicas',
     change: (draft, texts) => {
-      if (!isObject(valueAt(draft, 'Mode.ReplicatedJob')))
+      if (!isObject(getAtPath(draft, 'Mode.ReplicatedJob')))
         throw new Error('applies to a replicated job only');
       put(draft, 'Mode.ReplicatedJob.MaxConcurrent', wholeNumber(texts.at(-1) ?? ''));
     },

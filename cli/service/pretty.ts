@@ -1,6 +1,6 @@
 // A service as `docker service inspect --pretty` lays it out.
 
-import { isObject, type Json, valueAt } from '../../shared/json.ts';
+import { getAtPath, isObject, type Json } from '../../shared/json.ts';
 import { durationText } from '../../stack-file/form.ts';
 import { formatGoValue } from '../go-text.ts';
 import { formatBytes, formatTimeAgo } from '../print.ts';
@@ -41,31 +41,31 @@ const mode = (found: unknown): Line[] => {
   const [name = '', settings] = Object.entries(Object(found))[0] ?? [];
   return [
     `Service Mode:   ${name.replace('Job', ' Job')}`,
-    row(' Replicas', valueAt(settings, 'Replicas')),
-    row(' Max Concurrent', valueAt(settings, 'MaxConcurrent')),
-    row(' Total Completions', valueAt(settings, 'TotalCompletions')),
+    row(' Replicas', getAtPath(settings, 'Replicas')),
+    row(' Max Concurrent', getAtPath(settings, 'MaxConcurrent')),
+    row(' Total Completions', getAtPath(settings, 'TotalCompletions')),
   ];
 };
 
 const amounts = (title: string, found: unknown): Line[] =>
   part(` ${title}`, [
-    row('  CPU', valueAt(found, 'NanoCPUs'), (cpus: number) => String(cpus / 1e9)),
-    row('  Memory', valueAt(found, 'MemoryBytes'), (bytes: number) => formatBytes(bytes).replace(' ', '')),
-    row('  PIDs', valueAt(found, 'Pids')),
+    row('  CPU', getAtPath(found, 'NanoCPUs'), (cpus: number) => String(cpus / 1e9)),
+    row('  Memory', getAtPath(found, 'MemoryBytes'), (bytes: number) => formatBytes(bytes).replace(' ', '')),
+    row('  PIDs', getAtPath(found, 'Pids')),
   ]);
 
 const files = (title: string, kind: string, list: unknown): Line[] =>
   part(
     title,
     listOf(list).flatMap((file) => [
-      ` Target:        ${valueAt(file, 'File.Name') ?? ''}`,
+      ` Target:        ${getAtPath(file, 'File.Name') ?? ''}`,
       `  Source:       ${file[`${kind}Name`]}`,
     ]),
   );
 
 /** @param service as Docker's API has it, with the names of its networks in the place of their ids */
 export const prettyService = (service: Json): string => {
-  const at = (path: string): unknown => valueAt(service, path);
+  const at = (path: string): unknown => getAtPath(service, path);
   const task = (path: string): unknown => at(`Spec.TaskTemplate.${path}`);
   const container = (path: string): unknown => task(`ContainerSpec.${path}`);
   const words = (value: unknown): string => listOf(value).join(' ');
@@ -77,16 +77,16 @@ export const prettyService = (service: Json): string => {
     ...part('Labels', pairs(at('Spec.Labels'), '=')),
     ...mode(at('Spec.Mode')),
     ...part('UpdateStatus', [
-      row(' State', valueAt(status, 'State')),
-      row(' Started', valueAt(status, 'StartedAt'), formatTimeAgo),
-      row(' Completed', valueAt(status, 'CompletedAt'), formatTimeAgo),
-      row(' Message', valueAt(status, 'Message')),
+      row(' State', getAtPath(status, 'State')),
+      row(' Started', getAtPath(status, 'StartedAt'), formatTimeAgo),
+      row(' Completed', getAtPath(status, 'CompletedAt'), formatTimeAgo),
+      row(' Message', getAtPath(status, 'Message')),
     ]),
     'Placement:',
     row(' Constraints', task('Placement.Constraints')),
     row(
       ' Preferences',
-      listOf(task('Placement.Preferences')).map((one) => valueAt(one, 'Spread.SpreadDescriptor')),
+      listOf(task('Placement.Preferences')).map((one) => getAtPath(one, 'Spread.SpreadDescriptor')),
     ),
     row(' Max Replicas Per Node', task('Placement.MaxReplicas')),
     ...policy('UpdateConfig', 'Update', at('Spec.UpdateConfig')),

@@ -1,6 +1,6 @@
 // What the swarm does where a service says nothing, as `docker service inspect` shows it.
 
-import { type Json, valueAt } from '../../shared/json.ts';
+import { getAtPath, type Json } from '../../shared/json.ts';
 import {
   defaultRestartPolicy,
   defaultStopGracePeriodNs,
@@ -9,11 +9,11 @@ import {
 
 /** Only to be shown: sent back, the defaults would become the service's own. */
 export const withDefaults = (service: Json): Json => {
-  const at = (path: string): object | undefined => Object(valueAt(service, path) ?? undefined);
-  const container = valueAt(service, 'Spec.TaskTemplate.ContainerSpec');
+  const at = (path: string): object | undefined => Object(getAtPath(service, path) ?? undefined);
+  const container = getAtPath(service, 'Spec.TaskTemplate.ContainerSpec');
   if (!service.Spec) return service;
   const given = (path: string, otherwise: object, part: object): object =>
-    valueAt(service, path) == null ? otherwise : { ...part, ...at(path) };
+    getAtPath(service, path) == null ? otherwise : { ...part, ...at(path) };
   const { Delay } = defaultRestartPolicy;
   const { Monitor } = defaultUpdateConfig;
   return {

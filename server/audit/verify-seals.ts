@@ -1,7 +1,7 @@
 // The sealed part of the history, verified from its files: nothing else speaks for what was deleted below a seal.
 import type { PrismaClient } from '../../prisma/generated/client.ts';
 import type { SignedHead } from '../../protocol/messages.ts';
-import { isSigned } from '../../shared/signature.ts';
+import { verifySignature } from '../../shared/signature.ts';
 import type { Link } from './chain.ts';
 import { createCheck, type Fault } from './offline/check.ts';
 import { readExport } from './offline/read-lines.ts';
@@ -37,7 +37,7 @@ export const verifySeals = async ({
   for (const seal of seals) {
     const { fromSeq, toSeq, file, firstPreviousHash, lastHash, digest } = seal;
     const fault = (message: string): Fault => ({ seq: fromSeq, message });
-    if (!isSigned(publicKey, sealText(seal), seal.signature))
+    if (!verifySignature(publicKey, sealText(seal), seal.signature))
       return fault('its seal has an invalid signature');
     if (fromSeq !== (previous?.seq ?? 0) + 1 || (previous && firstPreviousHash !== previous.hash))
       return fault('its seal does not follow from the one before');

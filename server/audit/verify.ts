@@ -3,7 +3,7 @@ import { setImmediate } from 'node:timers/promises';
 import type { PrismaClient } from '../../prisma/generated/client.ts';
 import { formatAuditHead } from '../../protocol/head-text.ts';
 import type { SignedHead } from '../../protocol/messages.ts';
-import { isSigned } from '../../shared/signature.ts';
+import { verifySignature } from '../../shared/signature.ts';
 import type { PreparedRead } from '../platform/database/prepared-sql.ts';
 import { type Verification, verifyChain } from './chain.ts';
 import { type ComparedHead, compareHeads } from './compare-heads.ts';
@@ -69,7 +69,7 @@ export const createVerifyAudit =
         take: pageSize,
       });
       const heads = rows.map((row) => headOf(server, row));
-      const forged = heads.find((head) => !isSigned(publicKey, formatAuditHead(head), head.signature));
+      const forged = heads.find((head) => !verifySignature(publicKey, formatAuditHead(head), head.signature));
       if (forged) fault ??= { seq: forged.seq, message: 'its signed head has an invalid signature' };
       for (const compared of await compareHeads(sql, generation, heads))
         fault ??= faultOf(compared, 'the server’s signed head');

@@ -1,5 +1,5 @@
 // Why the engine of a host does not answer, according to its agent.
-import type { Report } from '../../protocol/report.ts';
+import type { HostReport } from '../../protocol/report.ts';
 
 type EngineError = { code: string | null; message: string };
 
@@ -10,5 +10,5 @@ const parseOlderAgentEngineFailure = (text: string): EngineError => {
 };
 
 /** Returns null while the engine answers. */
-export const getEngineError = (report: Report | null): EngineError | null =>
+export const getEngineError = (report: HostReport | null): EngineError | null =>
   report?.engineFailure ? (report.engineError ?? parseOlderAgentEngineFailure(report.engineFailure)) : null;

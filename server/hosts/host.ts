@@ -1,12 +1,12 @@
 // What is known of a host.
-import type { Report } from '../../protocol/report.ts';
+import type { HostReport } from '../../protocol/report.ts';
 import { Failure } from '../platform/failure.ts';
 
 /** Of a report as JSON. One of a host with a hundred addresses has 10,000. */
 const maxReportCharacters = 262_144;
 
 /** @throws Failure BAD_USER_INPUT of one that is larger than what is kept of a host. */
-export const checkSize = (report: Report): void => {
+export const checkSize = (report: HostReport): void => {
   if (JSON.stringify(report).length > maxReportCharacters)
     throw new Failure('BAD_USER_INPUT', `the report is larger than ${maxReportCharacters} characters`);
 };
@@ -34,7 +34,7 @@ export type Host = {
   engineId: string | null;
   status: HostStatus;
   /** What its agent reported last; null before the first report. */
-  report: Report | null;
+  report: HostReport | null;
   enrolledAt: Date;
   lastSeenAt: Date | null;
   revokedAt: Date | null;

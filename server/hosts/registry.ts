@@ -2,7 +2,7 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import type { Host as Row } from '../../prisma/generated/client.ts';
-import { type Report, report } from '../../protocol/report.ts';
+import { type HostReport, reportSchema } from '../../protocol/report.ts';
 import { hints } from '../../shared/hints.ts';
 import { sh } from '../../shared/shell-word.ts';
 import { diffValues } from '../platform/changes.ts';
@@ -40,7 +40,7 @@ const hostOf = ({ reportJson, quarantineJson, membershipId, clusterId, ...row }:
       : row.lastSeenAt
         ? 'DISCONNECTED'
         : 'ENROLLED',
-  report: reportJson === null ? null : report.parse(JSON.parse(reportJson)),
+  report: reportJson === null ? null : reportSchema.parse(JSON.parse(reportJson)),
   quarantine: quarantineJson === null ? null : quarantineOf(quarantineJson),
   membership: membershipId && clusterId ? { nodeId: membershipId, clusterId } : null,
 });
@@ -53,7 +53,7 @@ const columnsOf = ({
   ...same
 }: Host): Omit<Row, 'id'> => ({
   ...same,
-  reportJson: report && JSON.stringify(report satisfies Report),
+  reportJson: report && JSON.stringify(report satisfies HostReport),
   membershipId: membership?.nodeId ?? null,
   clusterId: membership?.clusterId ?? null,
   quarantineJson: quarantine && JSON.stringify(quarantine),
@@ -232,7 +232,7 @@ export const createHosts = async ({ db, events, clock, log }: Platform) => {
       tell(host, null);
     },
     /** Its agent has told this of it. The same as before, by one that was heard of just now, is not stored again. */
-    heard: async (id: string, report: Report, at: Date): Promise<Host> => {
+    heard: async (id: string, report: HostReport, at: Date): Promise<Host> => {
       const host = hosts.find(id);
       const age = at.getTime() - (host?.lastSeenAt?.getTime() ?? 0);
       if (host && age >= 0 && age < heardMs && isDeepStrictEqual(host.report, report)) return host;

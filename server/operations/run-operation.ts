@@ -229,7 +229,7 @@ export const createOperationRunner = ({
       })().catch((error: unknown) => {
         if (stopping.signal.aborted || error instanceof OperationStoppedError)
           throw new OperationStoppedError();
-        return { secret: null, ending: toFailureOutcome(operation, error, options.resumed) };
+        return { secret: null, outcome: toFailureOutcome(operation, error, options.resumed) };
       });
       if (options.resumed) await mergeObservedChanges(operation);
       await close(outcome);

@@ -1,7 +1,7 @@
 // Creates the data folder, then migrates and opens the database.
 import { chmodSync, existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { makeFolder } from '../../shared/make-folder.ts';
+import { createFolder } from '../../shared/make-folder.ts';
 import { isHalfRestored, isMovedToPostgres } from '../features/backup/data-folder.ts';
 import { applyMigrations } from '../platform/database/apply-migrations.ts';
 import { createDatabase, createDatabaseFromStore, type Database } from '../platform/database/database.ts';
@@ -31,7 +31,7 @@ export const openDatabase = async ({
   log: Log;
 }): Promise<Database> => {
   try {
-    makeFolder(folder);
+    createFolder(folder);
   } catch (cause) {
     throw new Error(
       `cannot create the data folder ${folder}: set SKEP_DATA_DIR to a folder that this user can create`,

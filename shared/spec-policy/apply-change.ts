@@ -1,12 +1,14 @@
-// The one place where a service's specification is changed: as the engine has it, with what was asked for and nothing
-// else. Unknown fields stay. Where docker writes a default that is not zero, so does this.
+// The only place that modifies a service spec. It applies the requested change to the engine's current spec
+// and preserves everything else, including unknown fields. It writes the same non-zero defaults as the Docker
+// CLI.
 
-import { isObject, type Json, valueAt } from '../json.ts';
+import { getAtPath, isObject, type Json } from '../json.ts';
 import { defaultRestartPolicy, defaultUpdateConfig } from '../service-defaults.ts';
 
 /**
- * What docker writes beside the one value that was asked for, where the service had no policy (docker/cli
- * cli/command/service/opts.go). Left out, `Parallelism` would be 0: all tasks at once.
+ * The defaults that the Docker CLI writes along with a requested value if the service had no such policy
+ * (docker/cli cli/command/service/opts.go). Without them, `Parallelism` would be 0, which means all tasks at
+ * once.
  */
 const defaults: Json = {
   UpdateConfig: defaultUpdateConfig,
@@ -14,61 +16,66 @@ const defaults: Json = {
   RestartPolicy: defaultRestartPolicy,
 };
 
-/** Replaced as a whole, as lists are: names and values that people choose. */
-const maps: ReadonlySet<string> = new Set(['Labels', 'Sysctls']);
+/** These maps have user-defined keys and values, so they are replaced entirely, like lists. */
+const mapFields: ReadonlySet<string> = new Set(['Labels', 'Sysctls']);
 
-/** What makes two entries of a list the same one: it keeps the fields that were not asked for. */
-const sameBy = new Map([
+/** The fields that identify an entry of a list. A matching entry keeps the fields that the change omits. */
+const listIdentityPaths = new Map([
   ['Mounts', ['Type', 'Target', 'Source']],
   ['Secrets', ['SecretID', 'File.Name']],
   ['Configs', ['ConfigID', 'File.Name']],
-  // With their aliases, which `docker stack deploy` gives, and options of their driver.
+  // This preserves the aliases that `docker stack deploy` sets, and the driver options.
   ['Networks', ['Target']],
   ['Ports', ['Protocol', 'TargetPort', 'PublishMode', 'PublishedPort']],
 ]);
 
-/** The spec with the change: a list replaces the whole, null takes away, all else stays. */
-export function withChange(spec: Json, change: Json): Json {
-  const attached = valueAt(change, 'TaskTemplate.Networks');
-  // Services of before API 1.25 have them beside the template.
-  if (attached === undefined || !Array.isArray(spec.Networks)) return merged(spec, change);
+/**
+ * Applies a change to a spec: a list replaces the whole list, null removes a field, and omitted fields stay.
+ */
+export function applySpecChange(spec: Json, change: Json): Json {
+  const networks = getAtPath(change, 'TaskTemplate.Networks');
+  // Services created before API 1.25 have `Networks` at the top level instead of in the template.
+  if (networks === undefined || !Array.isArray(spec.Networks)) return mergeObject(spec, change);
   const { Networks, ...rest } = spec;
-  return merged(merged(rest, { TaskTemplate: { Networks } }), change);
+  return mergeObject(mergeObject(rest, { TaskTemplate: { Networks } }), change);
 }
 
-function merged(before: Json, change: Json): Json {
+function mergeObject(before: Json, change: Json): Json {
   const after: Record<string, unknown> = { ...before };
   for (const [key, value] of Object.entries(change)) {
     const old = before[key];
     if (value === null) delete after[key];
-    else if (Array.isArray(value)) after[key] = mergedList(key, list(old), value);
-    else if (isObject(value) && !maps.has(key))
-      after[key] = merged(isObject(old) ? old : defaultOf(key), value);
+    else if (Array.isArray(value)) after[key] = mergeList(key, toArray(old), value);
+    else if (isObject(value) && !mapFields.has(key))
+      after[key] = mergeObject(isObject(old) ? old : getDefault(key), value);
     else after[key] = value;
   }
   return after;
 }
 
-function mergedList(name: string, before: readonly unknown[], wanted: readonly unknown[]): unknown[] {
-  const same = sameBy.get(name);
-  if (same === undefined) return [...wanted];
-  const entries = wanted.map((entry) => {
+function mergeList(name: string, before: readonly unknown[], desired: readonly unknown[]): unknown[] {
+  const identityPaths = listIdentityPaths.get(name);
+  if (identityPaths === undefined) return [...desired];
+  const entries = desired.map((entry) => {
     if (!isObject(entry)) return entry;
-    const old = before.find((one) =>
-      same.every((path) => (valueAt(one, path) || null) === (valueAt(entry, path) || null)),
+    const old = before.find((candidate) =>
+      identityPaths.every(
+        (path) => (getAtPath(candidate, path) || null) === (getAtPath(entry, path) || null),
+      ),
     );
-    return merged(isObject(old) ? old : {}, entry);
+    return mergeObject(isObject(old) ? old : {}, entry);
   });
-  // A config that is no file belongs to the credential specification, which stays.
-  const others = name === 'Configs' ? before.filter((one) => valueAt(one, 'File') == null) : [];
-  return [...others, ...entries];
+  // A config without a file belongs to the credential spec, so it is preserved.
+  const credentialConfigs =
+    name === 'Configs' ? before.filter((candidate) => getAtPath(candidate, 'File') == null) : [];
+  return [...credentialConfigs, ...entries];
 }
 
-function defaultOf(key: string): Json {
+function getDefault(key: string): Json {
   const found = Object.hasOwn(defaults, key) ? defaults[key] : undefined;
   return isObject(found) ? found : {};
 }
 
-function list(value: unknown): readonly unknown[] {
+function toArray(value: unknown): readonly unknown[] {
   return Array.isArray(value) ? value : [];
 }

@@ -1,7 +1,7 @@
 // A change that was worked out from an earlier read of a service, made on the service as it is now: what others changed
 // in between stays.
 import { isDeepStrictEqual } from 'node:util';
-import { isObject, type Json, valueAt } from '../json.ts';
+import { getAtPath, isObject, type Json } from '../json.ts';
 
 /** The present specification with what differs between the other two. They may be parts of one. */
 export function withDifference(now: Json, before: Json, after: Json): Json {
@@ -37,7 +37,7 @@ export function withVariables(
   if (!setEnv && !removeEnv) return spec;
   const nameOf = (variable: unknown): string => String(variable).split('=', 1)[0] ?? '';
   const gone = new Set([...(removeEnv ?? []), ...(setEnv ?? []).map(nameOf)]);
-  const present = valueAt(spec, 'TaskTemplate.ContainerSpec.Env');
+  const present = getAtPath(spec, 'TaskTemplate.ContainerSpec.Env');
   const kept = (Array.isArray(present) ? present : []).filter((variable) => !gone.has(nameOf(variable)));
   const task = Object(spec.TaskTemplate);
   const ContainerSpec = { ...Object(task.ContainerSpec), Env: [...kept, ...(setEnv ?? [])] };

@@ -1,7 +1,7 @@
 // Decides what of a normalized ServiceSpec gives its tasks access to their hosts. Server and agent both use it.
 // Sysctls need no permission: the runtime accepts only those of the container's own namespaces.
 import { isDeepStrictEqual } from 'node:util';
-import { isObject, type Json, valueAt } from '../json.ts';
+import { getAtPath, isObject, type Json } from '../json.ts';
 import { serviceFields } from './fields.ts';
 import type { Finding } from './finding.ts';
 import { type EnginePathTest, isEnginePath as isUsualEnginePath } from './host-paths.ts';
@@ -32,7 +32,7 @@ export function classifyService(
   { hostNetworks, isEnginePath = isUsualEnginePath }: HostContext = {},
 ): Finding[] {
   const capabilities = listAt(spec, `${container}.CapabilityAdd`);
-  const privileges = addedPrivileges(valueAt(spec, `${container}.Privileges`));
+  const privileges = addedPrivileges(getAtPath(spec, `${container}.Privileges`));
   const isOnHostNetwork = networksOf(spec).some((target) => target === 'host' || hostNetworks?.has(target));
   const privileged = [
     ...(capabilities.length > 0 ? [`added capabilities (${capabilities.join(', ')})`] : []),
@@ -66,7 +66,7 @@ export function changesHostAccess(stored: Json, next: Json): boolean {
 /** The names or ids of the networks of a spec, including the deprecated top-level list. */
 export function networksOf(spec: object): string[] {
   return [...listAt(spec, 'TaskTemplate.Networks'), ...listAt(spec, 'Networks')].map((network) =>
-    String(valueAt(network, 'Target') ?? ''),
+    String(getAtPath(network, 'Target') ?? ''),
   );
 }
 
@@ -75,13 +75,13 @@ function addedPrivileges(privileges: unknown): string[] {
   const isSet = ([key, value]: [string, unknown]): boolean =>
     Boolean(value) && !(key === 'Mode' && value === 'default');
   return ['CredentialSpec', 'SELinuxContext', 'Seccomp', 'AppArmor'].filter((name) =>
-    Object.entries(Object(valueAt(privileges, name))).some(isSet),
+    Object.entries(Object(getAtPath(privileges, name))).some(isSet),
   );
 }
 
 function classifyRuntime(spec: Json): Finding[] {
-  const runtime = valueAt(spec, 'TaskTemplate.Runtime') || 'container';
-  const plugin = valueAt(spec, 'TaskTemplate.PluginSpec');
+  const runtime = getAtPath(spec, 'TaskTemplate.Runtime') || 'container';
+  const plugin = getAtPath(spec, 'TaskTemplate.PluginSpec');
   if (runtime !== 'container' && runtime !== 'plugin')
     return [{ level: 'engine', description: `the runtime ${String(runtime)}` }];
   if (!isObject(plugin)) return [];
@@ -100,7 +100,7 @@ const logFileOption = /^(?:syslog-tls-(?:ca-cert|cert|key)|splunk-capath)$/;
 
 /** Log drivers run in the engine, as root. They write a task's output to any socket, and read any key file. */
 function classifyLogOptions(spec: Json, isEnginePath: EnginePathTest): Finding[] {
-  const options = Object.entries(Object(valueAt(spec, 'TaskTemplate.LogDriver.Options')));
+  const options = Object.entries(Object(getAtPath(spec, 'TaskTemplate.LogDriver.Options')));
   return options.flatMap(([name, value]): Finding[] => {
     if (typeof value !== 'string' || value === '') return [];
     const description = `a host path in the log option ${name}`;
@@ -114,6 +114,6 @@ function classifyLogOptions(spec: Json, isEnginePath: EnginePathTest): Finding[]
 }
 
 function listAt(from: unknown, path: string): readonly unknown[] {
-  const value = valueAt(from, path);
+  const value = getAtPath(from, path);
   return Array.isArray(value) ? value : [];
 }

@@ -1,5 +1,5 @@
 // Classifies the mounts of a service.
-import { type Json, valueAt } from '../json.ts';
+import { getAtPath, type Json } from '../json.ts';
 import { foldCase } from './fields.ts';
 import type { AccessLevel, Finding } from './finding.ts';
 import type { EnginePathTest } from './host-paths.ts';
@@ -54,8 +54,8 @@ function hasParentSegment(path: string): boolean {
 
 /** The local driver passes `type`, `device` and `o` to mount(2): moby daemon/volume/local/local_unix.go. */
 function classifyVolume(mount: Json, isEnginePath: EnginePathTest): Finding[] {
-  const driver = valueAt(mount, 'VolumeOptions.DriverConfig');
-  const option = (name: string): string => String(valueAt(driver, `Options.${name}`) ?? '');
+  const driver = getAtPath(mount, 'VolumeOptions.DriverConfig');
+  const option = (name: string): string => String(getAtPath(driver, `Options.${name}`) ?? '');
   const [type, device, flags] = [option('type'), option('device'), option('o')];
   const finding = (level: AccessLevel, what: string): Finding[] => [
     { level, description: `a volume that ${what} (${String(mount.Source || mount.Target || 'anonymous')})` },
@@ -64,7 +64,7 @@ function classifyVolume(mount: Json, isEnginePath: EnginePathTest): Finding[] {
 
   if (flags.split(',').some((flag) => bindFlags.has(foldCase(flag.trim())))) return hostPath();
   // An admin installed the plugin, and only the plugin knows what its options mean. Some take those of the local driver.
-  if (foldCase(String(valueAt(driver, 'Name') || 'local')) !== 'local')
+  if (foldCase(String(getAtPath(driver, 'Name') || 'local')) !== 'local')
     return /^\/(?!\/)/.test(device) && !harmlessTypes.has(type) ? hostPath() : [];
   if (hasArbitraryTemplate(flags) || flags.split(',').some((flag) => hasTemplate(flag.split('=')[0] ?? '')))
     return finding('engine', 'has a template in its mount options');

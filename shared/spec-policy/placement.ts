@@ -1,10 +1,10 @@
 // Every spec that Skep writes has a Placement. SwarmKit dereferences it without a check when a task differs from its
 // service in nothing else, which crashes every manager in turn: https://github.com/moby/swarmkit/issues/2947
 import { isDeepStrictEqual } from 'node:util';
-import { type Json, valueAt } from '../json.ts';
+import { getAtPath, type Json } from '../json.ts';
 
 export function hasPlacement(spec: Json): boolean {
-  return valueAt(spec, 'TaskTemplate.Placement') != null;
+  return getAtPath(spec, 'TaskTemplate.Placement') != null;
 }
 
 export function withPlacement(spec: Json): Json {
@@ -22,9 +22,9 @@ export function differsOnlyInPlacement(one: Json, other: Json): boolean {
  * runs them again, and SwarmKit does not compare their tasks.
  */
 export function needsPlacementFirst(stored: Json, next: Json): boolean {
-  const isJob = (valueAt(stored, 'Mode.ReplicatedJob') ?? valueAt(stored, 'Mode.GlobalJob')) != null;
+  const isJob = (getAtPath(stored, 'Mode.ReplicatedJob') ?? getAtPath(stored, 'Mode.GlobalJob')) != null;
   if (hasPlacement(stored) || isJob) return false;
-  const constraints = valueAt(next, 'TaskTemplate.Placement.Constraints');
+  const constraints = getAtPath(next, 'TaskTemplate.Placement.Constraints');
   return (Array.isArray(constraints) && constraints.length > 0) || differsOnlyInPlacement(stored, next);
 }
 

@@ -2,7 +2,12 @@
 import { createHash, createPublicKey, generateKeyPairSync, randomBytes, sign, verify } from 'node:crypto';
 import { createServer } from 'node:http';
 import { type WebSocket, WebSocketServer } from 'ws';
-import { agentProof, fromAgent, serverProof, termProof } from '../../protocol/messages.ts';
+import {
+  agentMessageSchema,
+  formatAgentProof,
+  formatServerProof,
+  formatTermProof,
+} from '../../protocol/messages.ts';
 
 /** What the stand-in heard, in order. */
 export interface Heard {
@@ -73,7 +78,7 @@ export async function startStandInServer(socketPath: string, { heartbeatSeconds 
           known !== undefined &&
           verify(
             null,
-            Buffer.from(agentProof(opening, input)),
+            Buffer.from(formatAgentProof(opening, input)),
             createPublicKey({ key: Buffer.from(known, 'base64url'), format: 'der', type: 'spki' }),
             Buffer.from(input.signature, 'base64url'),
           );
@@ -106,7 +111,7 @@ export async function startStandInServer(socketPath: string, { heartbeatSeconds 
       channel: 'none',
     };
     socket.on('message', (data) => {
-      const message = fromAgent.parse(JSON.parse(String(data)));
+      const message = agentMessageSchema.parse(JSON.parse(String(data)));
       if ('ask' in message) {
         const { id, ask, input } = message;
         try {
@@ -120,7 +125,7 @@ export async function startStandInServer(socketPath: string, { heartbeatSeconds 
       const hello = message.hello as Record<string, string>;
       inits.push(hello);
       opening = { ...opening, host: hello.agent ?? '', nonce: hello.nonce ?? '' };
-      const text = serverProof(opening, `g1${mode.forge ? 'x' : ''}`);
+      const text = formatServerProof(opening, `g1${mode.forge ? 'x' : ''}`);
       const signed = (proof: string) => sign(null, Buffer.from(proof), key.privateKey).toString('base64url');
       const signature = signed(text);
       const { serverNonce: nonce } = opening;
@@ -133,7 +138,7 @@ export async function startStandInServer(socketPath: string, { heartbeatSeconds 
           generation: 'g1',
           signature,
           ...(mode.term > 0 && {
-            term: { number: mode.term, signature: signed(termProof(opening, mode.signedTerm)) },
+            term: { number: mode.term, signature: signed(formatTermProof(opening, mode.signedTerm)) },
           }),
         },
       });

@@ -1,7 +1,7 @@
 // No secret stands in what the command line says about trouble: the shapes that the server knows, and slips of them.
 import { expect, it } from 'vitest';
 import { scrubSecrets } from '../../cli/scrub.ts';
-import { secretShapes } from '../../shared/secrets.ts';
+import { secretPatterns } from '../../shared/secrets.ts';
 
 const half = 'Zm9vYmFyLXF1eGZvb2JhLWJhcnF1eC1mb29iYXI';
 const pem = (eol: string) => ['-----BEGIN PRIVATE KEY-----', half, '-----END PRIVATE KEY-----', ''].join(eol);
@@ -24,7 +24,7 @@ const whole = [
 const slips = [`skep_key_${half}`, `skep_ticket_%${half}`, `SWMTKN-${half}`, `whsec_%2B${half}`];
 
 it('has an example of every secret format', () => {
-  for (const [pattern] of secretShapes)
+  for (const [pattern] of secretPatterns)
     expect(whole.some((secret) => secret.search(pattern) >= 0)).toBe(true);
 });
 

@@ -1,11 +1,11 @@
 // The clock: real time, and a faster one for tests, by which dates and durations agree.
 import { expect, it, vi } from 'vitest';
-import { clockOf, createClock } from '../../shared/clock.ts';
+import { createClock, createClockFromSpec } from '../../shared/clock.ts';
 
 const log = { warn: vi.fn() };
 
 it('tells real time', () => {
-  const clock = clockOf(undefined, log);
+  const clock = createClockFromSpec(undefined, log);
   const from = clock.monotonicMs();
   expect(clock.monotonicMs()).toBeGreaterThanOrEqual(from);
   expect(Math.abs(clock.now().getTime() - Date.now())).toBeLessThan(1_000);
@@ -51,10 +51,10 @@ it('repeats, and does nothing more once it was cancelled', async () => {
 
 it('is the same for processes that are given the same beginning', () => {
   const since = Date.now() - 60_000;
-  const [one, other] = [clockOf(`10@${since}`, log), clockOf(`10@${since}`, log)];
+  const [one, other] = [createClockFromSpec(`10@${since}`, log), createClockFromSpec(`10@${since}`, log)];
   expect(Math.abs(one.now().getTime() - other.now().getTime())).toBeLessThan(1_000);
   expect(one.now().getTime() - since).toBeGreaterThanOrEqual(600_000);
   expect(log.warn).toHaveBeenCalledTimes(2);
   for (const wrong of ['', '0', 'fast', '10@', '10@noon', '-2'])
-    expect(() => clockOf(wrong, log), wrong).toThrow('SKEP_CLOCK_SPEED');
+    expect(() => createClockFromSpec(wrong, log), wrong).toThrow('SKEP_CLOCK_SPEED');
 });

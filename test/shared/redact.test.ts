@@ -1,7 +1,7 @@
 // The redaction function on the shapes that are hard to produce through the API.
 import { describe, expect, it } from 'vitest';
 import { redactCommandError } from '../../protocol/commands.ts';
-import { quotedValues, redact, redactFields, redactText } from '../../shared/redact.ts';
+import { findQuotedValues, redact, redactFields, redactText } from '../../shared/redact.ts';
 import { readStack } from '../../stack-file/stack.ts';
 
 const logDriver = (Options: unknown) => ({ TaskTemplate: { LogDriver: { Name: 'splunk', Options } } });
@@ -60,7 +60,7 @@ describe('an error of the engine', () => {
     ['parsing "k3yw0rd-9": invalid syntax', 'parsing [redacted]: invalid syntax'],
     ["error in splunk: invalid 'otter', pin=otter", 'error in splunk: invalid [redacted], [redacted]'],
   ])('loses what it quotes of an option: %s', (message, expected) => {
-    expect(redactText(message, quotedValues(message, spec))).toBe(expected);
+    expect(redactText(message, findQuotedValues(message, spec))).toBe(expected);
     const command = { kind: 'CreateService', spec, mayPrivileged: false } as const;
     expect(redactCommandError(message, command)).toBe(expected);
   });

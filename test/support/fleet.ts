@@ -2,7 +2,7 @@
 
 import { createPrivateKey, generateKeyPairSync, type KeyObject, randomBytes, sign } from 'node:crypto';
 import { WebSocket } from 'ws';
-import { agentProof, protocolName } from '../../protocol/messages.ts';
+import { formatAgentProof, protocolName } from '../../protocol/messages.ts';
 import { openSqlite } from '../../server/platform/database/open-sqlite.ts';
 
 /** A host that is enrolled, and what its agent keeps and tells. */
@@ -146,7 +146,7 @@ export const dialFleetHost = (
       const { welcome, id, failure, head: told } = JSON.parse(String(data));
       if (failure) reject(new Error(failure.code));
       else if (welcome) {
-        const text = agentProof(
+        const text = formatAgentProof(
           { host, nonce, serverNonce: welcome.nonce, channel: 'none' },
           { bootId, engineId },
         );

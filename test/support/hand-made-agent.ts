@@ -2,7 +2,7 @@
 import { generateKeyPairSync, type KeyObject, randomBytes, sign } from 'node:crypto';
 import { TLSSocket } from 'node:tls';
 import { type ClientOptions, WebSocket } from 'ws';
-import { agentProof, protocolName } from '../../protocol/messages.ts';
+import { formatAgentProof, protocolName } from '../../protocol/messages.ts';
 
 /** A command as it came. */
 export type Message = { id: string; expiresInMs: number; trace?: boolean; body: { kind: string } };
@@ -41,7 +41,8 @@ export const attachText = (
   host: string,
   bootId: string,
   engineId: string | null,
-): string => agentProof({ host, nonce, serverNonce: welcome.nonce ?? '', channel }, { bootId, engineId });
+): string =>
+  formatAgentProof({ host, nonce, serverNonce: welcome.nonce ?? '', channel }, { bootId, engineId });
 
 /**
  * Connects and waits for the server's welcome.

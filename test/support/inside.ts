@@ -16,7 +16,7 @@ import {
 import { databaseSettings } from '../../lab/test-database.ts';
 import type { SlowReaderLimits } from '../../server/api/live/slow-readers.ts';
 import type { App } from '../../server/app.ts';
-import { clockOf } from '../../shared/clock.ts';
+import { createClockFromSpec } from '../../shared/clock.ts';
 import { createFreezableClock, type WithFrozenClock } from './frozen-clock.ts';
 
 const require = createRequire(import.meta.url);
@@ -77,7 +77,7 @@ export const startServerInside = async ({
       ...env,
     });
     const log = createLog({ level: config.logLevel, destination: { write: writeLog } });
-    const clock = clockOf(config.clockSpeed, log);
+    const clock = createClockFromSpec(config.clockSpeed, log);
     freezable = createFreezableClock(
       hasRealTimeouts ? { ...clock, patienceMs: (ms) => clock.patienceMs(ms, ms) } : clock,
     );

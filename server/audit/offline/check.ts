@@ -2,7 +2,7 @@
 
 import { formatAuditHead } from '../../../protocol/head-text.ts';
 import type { SignedHead } from '../../../protocol/messages.ts';
-import { isSigned } from '../../../shared/signature.ts';
+import { verifySignature } from '../../../shared/signature.ts';
 import { type ChainedContent, hashOf } from '../chain.ts';
 import { type Seal, sealText } from '../seal.ts';
 
@@ -113,7 +113,7 @@ export const createCheck = ({
   const takeHead = (head: SignedHead): void => {
     signedHeads += 1;
     lastHead = Math.max(lastHead, head.seq);
-    if (key !== null && !isSigned(key, formatAuditHead(head), head.signature))
+    if (key !== null && !verifySignature(key, formatAuditHead(head), head.signature))
       fault(head.seq, 'its signed head has an invalid signature');
     if (previous?.seq === head.seq && previous.hash !== head.hash)
       fault(head.seq, 'the server’s signed head has another hash for it');
@@ -122,7 +122,7 @@ export const createCheck = ({
   const takeSeal = (seal: Seal): void => {
     if (seals.some(({ digest }) => digest === seal.digest)) return;
     seals.push(seal);
-    if (key !== null && !isSigned(key, sealText(seal), seal.signature))
+    if (key !== null && !verifySignature(key, sealText(seal), seal.signature))
       fault(seal.toSeq, 'its seal has an invalid signature');
   };
 
@@ -167,7 +167,7 @@ export const createCheck = ({
       let [contradicted, branched, notReached] = [0, 0, 0];
       const contradict = (one: { head: SignedHead; from: string }, what: string): void => {
         const { head, from } = one;
-        if (key !== null && !isSigned(key, formatAuditHead(head), head.signature))
+        if (key !== null && !verifySignature(key, formatAuditHead(head), head.signature))
           return void notes.push(`${from}: the server did not sign its head of record ${head.seq}`);
         if (
           generation !== null &&

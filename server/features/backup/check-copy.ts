@@ -3,7 +3,7 @@
 import { createPrivateKey } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { publicKeyOf } from '../../../shared/signature.ts';
+import { exportPublicKey } from '../../../shared/signature.ts';
 import { createCheck } from '../../audit/offline/check.ts';
 import { BadLine, readExport, readRows } from '../../audit/offline/read-lines.ts';
 import type { Seal } from '../../audit/seal.ts';
@@ -25,7 +25,7 @@ const readPublicKey = (folder: string): string => {
   if (!existsSync(file))
     throw invalidBackup(`${serverKeyFileName} is missing; without it, all agents reject the restored server`);
   try {
-    return publicKeyOf(createPrivateKey(readFileSync(file)));
+    return exportPublicKey(createPrivateKey(readFileSync(file)));
   } catch (cause) {
     if (cause instanceof Error && 'code' in cause && cause.code === 'EACCES') throw cause;
     throw invalidBackup(`${serverKeyFileName} is not a private key`);

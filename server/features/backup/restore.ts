@@ -14,7 +14,7 @@ import {
   statSync,
 } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { makeFolder } from '../../../shared/make-folder.ts';
+import { createFolder } from '../../../shared/make-folder.ts';
 import { syncPath } from '../../../shared/sync-path.ts';
 import { DatabaseError } from '../../platform/database/database-error.ts';
 import { markAsRestored } from '../../platform/database/generation.ts';
@@ -177,7 +177,7 @@ export const restoreBackup = async ({
   if (!existsSync(from)) throw cannotProceed(`the file ${from} does not exist`);
   if (!existsSync(dirname(data))) throw cannotProceed(`the folder ${dirname(data)} does not exist`);
   try {
-    makeFolder(data);
+    createFolder(data);
     const lock = lockFile(join(data, databaseFileName));
     try {
       if (dirname(lock.path) === realpathSync(data)) chownToFolderOwner(data, lock.path);

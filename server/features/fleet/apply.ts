@@ -3,7 +3,7 @@
 
 import * as z from 'zod';
 import { hints } from '../../../shared/hints.ts';
-import { scrub } from '../../../shared/secrets.ts';
+import { scrubSecrets } from '../../../shared/secrets.ts';
 import { type Authorize, defineAction, type Run } from '../../operations/action.ts';
 import type { Operation, Target } from '../../operations/operation.ts';
 import { skipPendingTargets } from '../../operations/skip-rest.ts';
@@ -107,7 +107,7 @@ export const applyFleetAction = (deps: ApplyFleetDeps) => {
     resolve: async ({ document, stacks }, requester) => {
       // Parsing comes first, because it rejects a document that is too long to scan for secrets.
       const parsed = await planFleet.parse(document);
-      if (scrub(document) !== document)
+      if (scrubSecrets(document) !== document)
         throw new Failure(
           'BAD_USER_INPUT',
           'input.document seems to contain a token, key or enrolment secret',

@@ -1,5 +1,5 @@
 // Reads one task's log from the agent of its host, and resumes at the same position after a disconnect.
-import { type LogPosition, readLogPiece, type StreamArgs } from '../../../protocol/streams.ts';
+import { type LogPosition, parseLogChunk, type StreamArgs } from '../../../protocol/streams.ts';
 import type { Clock } from '../../../shared/clock.ts';
 import { type Channels, channelFailure } from '../../hosts/agents/channels.ts';
 import type { Hosts } from '../../hosts/registry.ts';
@@ -45,7 +45,7 @@ export async function* readTaskLog(
     signal.addEventListener('abort', end, { once: true });
     try {
       for await (const data of channel.read()) {
-        const chunk = readLogPiece(data);
+        const chunk = parseLogChunk(data);
         if (chunk === null)
           throw new Failure('ENGINE_BAD_ANSWER', `the agent of ${host.name} sent something else than a log`);
         if (chunk.hasGap)

@@ -28,7 +28,7 @@ export const createMetrics = ({
   clusters: Pick<Clusters, 'list' | 'onForgotten'>;
   hosts: Pick<Hosts, 'list'>;
   declarations: Pick<Declarations, 'list'>;
-  operations: Pick<Operations, 'open'>;
+  operations: Pick<Operations, 'listOpen'>;
   heads: Pick<Heads, 'newest'>;
   usage: KnownUsage;
   problems: Pick<Problems, 'list'>;

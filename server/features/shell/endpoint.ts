@@ -13,7 +13,7 @@ import { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { type WebSocket, WebSocketServer } from 'ws';
 import * as z from 'zod';
-import { readShellOutput, type ServerChannel, type ShellInput } from '../../../protocol/streams.ts';
+import { parseShellOutput, type ServerChannel, type ShellInput } from '../../../protocol/streams.ts';
 import { parseJson } from '../../../shared/json.ts';
 import { createSocketAdmission, refuseUpgrade } from '../../access/socket-admission.ts';
 import type { Requester } from '../../audit/actor.ts';
@@ -82,7 +82,7 @@ const sendOutput = async (
   pace?: (bytes: number) => Promise<void>,
 ): Promise<void> => {
   for await (const data of channel.read()) {
-    const piece = readShellOutput(data);
+    const piece = parseShellOutput(data);
     if (piece === null) continue;
     if ('bytes' in piece) {
       const bytes = Buffer.from(piece.bytes, 'base64');

@@ -1,6 +1,6 @@
 // How a service differs from what a stack file wants, and what Docker will do to its tasks for it.
 import { isDeepStrictEqual } from 'node:util';
-import { isObject, type Json, valueAt } from '../../../shared/json.ts';
+import { getAtPath, isObject, type Json } from '../../../shared/json.ts';
 import { redactFields } from '../../../shared/redact.ts';
 import { imageLabel } from '../../../stack-file/converting.ts';
 import { diffValues } from '../../platform/changes.ts';
@@ -34,10 +34,10 @@ const isOfTasks = (before: Json, after: Json): boolean => {
  * file says the same.
  */
 export const withImageOf = (wanted: Json, present: PresentService | null): Json => {
-  if (valueAt(wanted, 'TaskTemplate.Placement.Platforms') != null) return wanted;
-  const wantedImage = String(valueAt(wanted, 'TaskTemplate.ContainerSpec.Image'));
-  const image = present && valueAt(present.spec, 'TaskTemplate.ContainerSpec.Image');
-  const Platforms = present && valueAt(present.spec, 'TaskTemplate.Placement.Platforms');
+  if (getAtPath(wanted, 'TaskTemplate.Placement.Platforms') != null) return wanted;
+  const wantedImage = String(getAtPath(wanted, 'TaskTemplate.ContainerSpec.Image'));
+  const image = present && getAtPath(present.spec, 'TaskTemplate.ContainerSpec.Image');
+  const Platforms = present && getAtPath(present.spec, 'TaskTemplate.Placement.Platforms');
   const isSame = wantedImage.includes('@')
     ? wantedImage === image
     : present?.spec.Labels?.[imageLabel] === (wanted.Labels as Json)[imageLabel];

@@ -1,7 +1,7 @@
 // A ServiceSpec as an engine shows it: with what it adds where nothing was said, and names in the place of ids.
 // Without that, a service would differ from the specification that made it.
 
-import { isObject, type Json, valueAt } from '../../../shared/json.ts';
+import { getAtPath, isObject, type Json } from '../../../shared/json.ts';
 import {
   defaultRestartPolicy,
   defaultStopGracePeriodNs,
@@ -15,11 +15,11 @@ const amountsOf: Record<string, Json> = {
 };
 
 const objectIn = (from: unknown, path: string): Json => {
-  const found = valueAt(from, path);
+  const found = getAtPath(from, path);
   return isObject(found) ? found : {};
 };
 export const listIn = (from: unknown, path: string): readonly Json[] => {
-  const found = valueAt(from, path);
+  const found = getAtPath(from, path);
   return Array.isArray(found) ? found : [];
 };
 const without = ({ ...from }: Record<string, unknown>, ...keys: string[]): Json => {

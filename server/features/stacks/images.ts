@@ -1,7 +1,7 @@
 // The images of a stack as their registries have them now: with the digest, so that all nodes run the same one.
 // https://github.com/docker/cli/blob/master/cli/command/stack/deploy_composefile.go
 import * as z from 'zod';
-import { isObject, type Json, valueAt } from '../../../shared/json.ts';
+import { getAtPath, isObject, type Json } from '../../../shared/json.ts';
 import { imageLabel } from '../../../stack-file/converting.ts';
 import type { Made, Stack } from '../../../stack-file/stack.ts';
 import { optional } from '../../operations/input.ts';
@@ -25,7 +25,7 @@ export const resolveImageInput = optional(z.enum(['ALWAYS', 'CHANGED', 'NEVER'])
 export type ResolveImage = z.output<typeof resolveImageInput>;
 
 const imageOf = ({ spec }: { spec: Json }): string =>
-  String(valueAt(spec, 'TaskTemplate.ContainerSpec.Image'));
+  String(getAtPath(spec, 'TaskTemplate.ContainerSpec.Image'));
 
 const withImage = <Service extends Made>(
   service: Service,

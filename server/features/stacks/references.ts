@@ -1,5 +1,5 @@
 // The networks, secrets and configs that a service spec references.
-import { type Json, valueAt } from '../../../shared/json.ts';
+import { getAtPath, type Json } from '../../../shared/json.ts';
 import { isPredefined } from '../../../stack-file/converting.ts';
 import { listIn } from './engine-defaults.ts';
 
@@ -20,7 +20,7 @@ export const referencedIds = (spec: Json): string[] =>
  */
 export const withReferenceIds = (spec: Json, findId: (kind: ReferenceKind, name: string) => string): Json => {
   const task: Json = Object(spec.TaskTemplate);
-  const container: Json = Object(valueAt(task, 'ContainerSpec'));
+  const container: Json = Object(getAtPath(task, 'ContainerSpec'));
   const Networks = listIn(task, 'Networks').map((network) => {
     const name = String(network.Target);
     return isPredefined(name) ? network : { ...network, Target: findId('NETWORK', name) };

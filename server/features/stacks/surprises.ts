@@ -3,7 +3,7 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import type { Network } from '../../../protocol/results/networks.ts';
-import { isObject, type Json, valueAt } from '../../../shared/json.ts';
+import { getAtPath, isObject, type Json } from '../../../shared/json.ts';
 import type { Made, Stack } from '../../../stack-file/stack.ts';
 import type { Remark } from '../../../stack-file/value.ts';
 import { mapInSlices } from '../../platform/time-slices.ts';
@@ -11,13 +11,13 @@ import { byName } from './by-name.ts';
 import { type Present, stackOf } from './present.ts';
 
 const listIn = (from: unknown, path: string): readonly unknown[] => {
-  const found = valueAt(from, path);
+  const found = getAtPath(from, path);
   return Array.isArray(found) ? found : [];
 };
 
 const otherParts = ({ spec }: Made, found: Network): string[] => {
   const isEncrypted = isObject(spec.Options) && 'encrypted' in spec.Options;
-  const subnets = listIn(spec, 'IPAM.Config').map((each) => String(valueAt(each, 'Subnet')));
+  const subnets = listIn(spec, 'IPAM.Config').map((each) => String(getAtPath(each, 'Subnet')));
   const parts: [name: string, isSame: boolean][] = [
     ['attachable', (spec.Attachable ?? false) === found.attachable],
     ['internal', (spec.Internal ?? false) === found.internal],
@@ -33,9 +33,9 @@ const volumesOf = (spec: Json): Map<string, unknown> =>
   new Map(
     listIn(spec, 'TaskTemplate.ContainerSpec.Mounts').flatMap((mount): [string, unknown][] => {
       const [Type, Source, driver] = [
-        valueAt(mount, 'Type'),
-        valueAt(mount, 'Source'),
-        valueAt(mount, 'VolumeOptions.DriverConfig'),
+        getAtPath(mount, 'Type'),
+        getAtPath(mount, 'Source'),
+        getAtPath(mount, 'VolumeOptions.DriverConfig'),
       ];
       const { Name = 'local', Options = {} } = isObject(driver) ? driver : {};
       return Type === 'volume' && typeof Source === 'string'
@@ -54,7 +54,7 @@ export const surprisesOf = async (stack: Stack, present: Present): Promise<Remar
   });
   const ofReplicas = await mapInSlices(stack.services, ({ key, name, spec, place }) => {
     const found = services.get(name)?.spec ?? {};
-    const replicas = Number(valueAt(found, 'Mode.Replicated.Replicas') ?? 1);
+    const replicas = Number(getAtPath(found, 'Mode.Replicated.Replicas') ?? 1);
     const isUnsaid = isObject(spec.Mode) && isDeepStrictEqual(spec.Mode.Replicated, {});
     const path = `services.${key}.deploy.replicas`;
     const message = `is not set, so docker scales ${name} from ${replicas} to 1; to keep them, write replicas: ${replicas}`;

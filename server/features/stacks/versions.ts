@@ -1,6 +1,6 @@
 // Docker cannot change the value of a secret or config. Another value is another one, called shop_key-v2, and its services
 // move to it; one with the same value stays, so that no task restarts.
-import { isObject, type Json, valueAt } from '../../../shared/json.ts';
+import { getAtPath, isObject, type Json } from '../../../shared/json.ts';
 import type { MadeFile, Stack } from '../../../stack-file/stack.ts';
 import type { Remark } from '../../../stack-file/value.ts';
 import { Failure } from '../../platform/failure.ts';
@@ -36,7 +36,7 @@ const isVersionOf = (base: string, stack: string, { name, ...kept }: Kept): bool
     /^\d{1,9}$/.test(name.slice(base.length + 2)));
 
 const filesOf = (spec: Json, kind: KeptKind): readonly Json[] => {
-  const found = valueAt(spec, `TaskTemplate.ContainerSpec.${fileKinds[kind].one}s`);
+  const found = getAtPath(spec, `TaskTemplate.ContainerSpec.${fileKinds[kind].one}s`);
   return Array.isArray(found) ? found : [];
 };
 
@@ -119,7 +119,7 @@ const renamed = (spec: Json, names: Names): Json => {
       [key]: names[kind].get(String(file[key])) ?? file[key],
     }));
   }
-  const credentials = valueAt(container, 'Privileges.CredentialSpec');
+  const credentials = getAtPath(container, 'Privileges.CredentialSpec');
   const config = isObject(credentials) ? names.CONFIG.get(String(credentials.Config)) : undefined;
   if (config !== undefined)
     container.Privileges = { ...container.Privileges, CredentialSpec: { Config: config } };

@@ -1,6 +1,6 @@
 // The specification of a service as it was before: by Docker’s own previous one, which also has the values of its
 // environment, or part by part as recorded, where Docker has another one by now.
-import { sensitiveValues } from '../../../shared/redact.ts';
+import { findSensitiveValues } from '../../../shared/redact.ts';
 import type { Operation } from '../../operations/operation.ts';
 import { diffValues } from '../../platform/changes.ts';
 import type { Change } from '../../platform/events/event.ts';
@@ -94,7 +94,7 @@ export const restoreService = async (
   else if (changes.length === 0) left.push(`what was changed of ${name} is not stored: set it again`);
   for (const change of changes) {
     if (change.path === 'env' && hadEnv) continue;
-    if (sensitiveValues(change).length > 0) {
+    if (findSensitiveValues(change).length > 0) {
       left.push(
         `values of driver options of ${name} are not stored: set ${change.path} again with skep service update ${name}`,
       );

@@ -52,7 +52,7 @@ export const createChannels = (links: Links): Channels => {
       const ofLink = open.get(link) ?? new Map<string, Channel>();
       open.set(link, ofLink.set(id, channel));
       const lost = (): void =>
-        channel.hear(
+        channel.receive(
           {
             channel: id,
             end: { code: 'HOST_OFFLINE', message: `the connection to the agent of ${host.name} broke` },
@@ -67,6 +67,6 @@ export const createChannels = (links: Links): Channels => {
       send(JSON.stringify({ open: { channel: id, window, body } }));
       return channel;
     },
-    hear: (link, message, size) => open.get(link)?.get(message.channel)?.hear(message, size),
+    hear: (link, message, size) => open.get(link)?.get(message.channel)?.receive(message, size),
   };
 };

@@ -4,17 +4,17 @@ import type { Socket } from 'node:net';
 import type { WebSocket } from 'ws';
 import type { ChannelMessage } from '../../../protocol/channel.ts';
 import {
-  type Answer,
-  type Asked,
-  type AskName,
-  agentProof,
-  asks,
+  agentRequests,
+  formatAgentProof,
+  formatServerProof,
+  formatTermProof,
+  type HandshakeContext,
   type HeadNotice,
-  hello,
+  helloSchema,
   type Notice,
-  type Opening,
-  serverProof,
-  termProof,
+  type ParsedRequest,
+  type RequestName,
+  type RequestResult,
   type Welcome,
 } from '../../../protocol/messages.ts';
 import { heartbeatSeconds } from '../../../protocol/timing.ts';
@@ -126,7 +126,7 @@ export const createConverse = ({
   };
 
   return (socket, under, sourceAddress) => {
-    let opening: Opening | null = null;
+    let opening: HandshakeContext | null = null;
     let link: Link | null = null;
 
     const attached = (): Link => {
@@ -135,13 +135,13 @@ export const createConverse = ({
       return link;
     };
 
-    const attach = async (claim: Asked<'attach'>): Promise<Answer<'attach'>> => {
+    const attach = async (claim: ParsedRequest<'attach'>): Promise<RequestResult<'attach'>> => {
       const host = opening === null ? null : hosts.find(opening.host);
       const isProven =
         opening !== null &&
         host !== null &&
         !host.revokedAt &&
-        (await proves(host.publicKey, agentProof(opening, claim), claim.signature));
+        (await proves(host.publicKey, formatAgentProof(opening, claim), claim.signature));
       if (!host || !isProven)
         throw new Failure(
           'UNAUTHENTICATED',
@@ -181,7 +181,7 @@ export const createConverse = ({
       }
     };
 
-    const answers: { [Name in AskName]: (input: Asked<Name>) => Promise<Answer<Name>> } = {
+    const answers: { [Name in RequestName]: (input: ParsedRequest<Name>) => Promise<RequestResult<Name>> } = {
       enrol: (input) =>
         noting('enrolHost', input, async () => {
           const { id: host, name } = await enrolments.redeem({ ...input, sourceAddress });
@@ -222,11 +222,11 @@ export const createConverse = ({
         return {};
       },
     };
-    const isAsk = (name: string): name is AskName => Object.hasOwn(asks, name);
+    const isAsk = (name: string): name is RequestName => Object.hasOwn(agentRequests, name);
 
     return {
       greet: (payload) => {
-        const { data } = hello.safeParse(payload ?? {});
+        const { data } = helloSchema.safeParse(payload ?? {});
         if (data === undefined) return null;
         const channel = channelOf(under, data.binding, behindProxy);
         if (!channel) {
@@ -248,15 +248,15 @@ export const createConverse = ({
           generation,
           ...(traces ? { traces } : {}),
           ...(term !== null && {
-            term: { number: term, signature: identity.sign(termProof(opening, term)) },
+            term: { number: term, signature: identity.sign(formatTermProof(opening, term)) },
           }),
-          signature: identity.sign(serverProof(opening, generation)),
+          signature: identity.sign(formatServerProof(opening, generation)),
         };
       },
       answer: async (name, input) => {
         if (!isAsk(name)) throw new Failure('BAD_USER_INPUT', `agents cannot ask for ${name.slice(0, 50)}`);
         if (name !== 'enrol' && name !== 'attach') attached();
-        const { data, error } = asks[name].input.safeParse(input);
+        const { data, error } = agentRequests[name].input.safeParse(input);
         if (error)
           throw new Failure(
             'BAD_USER_INPUT',

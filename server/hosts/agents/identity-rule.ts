@@ -1,6 +1,6 @@
 // Who may speak for a host: its identity is its agent's key bound to its engine's id, and a copy of either is found out.
 
-import type { Asked } from '../../../protocol/messages.ts';
+import type { ParsedRequest } from '../../../protocol/messages.ts';
 import { system } from '../../audit/actor.ts';
 import type { Audited } from '../../audit/audited.ts';
 import { Failure } from '../../platform/failure.ts';
@@ -16,7 +16,11 @@ export type IdentityRule = {
    * answer, and where it answers there are two; on another engine it is a copy, or the engine was installed anew.
    * @throws Failure HOST_QUARANTINED, ENGINE_CLAIMED, UNAUTHENTICATED (revoked meanwhile).
    */
-  admit(hostId: string, claim: Pick<Asked<'attach'>, 'bootId' | 'engineId'>, link: Link): Promise<Host>;
+  admit(
+    hostId: string,
+    claim: Pick<ParsedRequest<'attach'>, 'bootId' | 'engineId'>,
+    link: Link,
+  ): Promise<Host>;
   /** The same for an engine that is heard of later. @throws Failure HOST_QUARANTINED, ENGINE_CLAIMED: its link is ended. */
   reported(hostId: string, engineId: string | null): Promise<void>;
 };

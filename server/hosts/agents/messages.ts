@@ -1,6 +1,6 @@
 // Speaks with an agent in the messages of protocol/messages.ts.
 
-import { fromAgent } from '../../../protocol/messages.ts';
+import { agentMessageSchema } from '../../../protocol/messages.ts';
 import { parseJson } from '../../../shared/json.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { Conversation } from './conversation.ts';
@@ -44,7 +44,7 @@ export const speak = (line: Line, conversation: Conversation, mask: Mask): void 
   };
 
   line.onMessage(async (text) => {
-    const { data } = fromAgent.safeParse(parseJson(text));
+    const { data } = agentMessageSchema.safeParse(parseJson(text));
     if (data === undefined) return line.close(4400, 'not a message');
     if ('channel' in data) return conversation.hear(data, text.length);
     if ('ask' in data) {

@@ -2,7 +2,7 @@
 import { LRUCache } from 'lru-cache';
 import { formatAuditHead } from '../../../protocol/head-text.ts';
 import type { SignedHead } from '../../../protocol/messages.ts';
-import { isSigned } from '../../../shared/signature.ts';
+import { verifySignature } from '../../../shared/signature.ts';
 import type { ServerIdentity } from './server-identity.ts';
 
 export type IsOurHead = (head: SignedHead) => boolean;
@@ -18,7 +18,7 @@ export const createIsOurHead = ({ id, publicKey }: ServerIdentity): IsOurHead =>
     const text = formatAuditHead(head);
     const key = `${text}\n${head.signature}`;
     if (known.has(key)) return true;
-    const isOurs = isSigned(publicKey, text, head.signature);
+    const isOurs = verifySignature(publicKey, text, head.signature);
     if (isOurs) known.set(key, true);
     return isOurs;
   };

@@ -2,7 +2,7 @@
 import { createHash, createPrivateKey, generateKeyPairSync, hkdfSync, sign } from 'node:crypto';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 
-import { publicKeyOf } from '../../../shared/signature.ts';
+import { exportPublicKey } from '../../../shared/signature.ts';
 
 export type ServerIdentity = ReturnType<typeof openServerIdentity>;
 
@@ -10,7 +10,7 @@ export type ServerIdentity = ReturnType<typeof openServerIdentity>;
 export const keyProblem = (file: string, shared: string | null): string | null => {
   if (shared === null) return null;
   if (!existsSync(file)) return `${file} is missing: copy it from the active server`;
-  return publicKeyOf(createPrivateKey(readFileSync(file))) === shared
+  return exportPublicKey(createPrivateKey(readFileSync(file))) === shared
     ? null
     : `${file} is not the key of the active server: copy it from there`;
 };
@@ -23,7 +23,7 @@ export const openServerIdentity = ({ id, file }: { id: string; file: string }) =
     writeFileSync(file, privateKey.export({ type: 'pkcs8', format: 'pem' }), { mode: 0o600, flag: 'wx' });
   }
   const privateKey = createPrivateKey(readFileSync(file));
-  const publicKey = publicKeyOf(privateKey);
+  const publicKey = exportPublicKey(privateKey);
   return {
     id,
     /** Made just now: agents that were enrolled before refuse it. */

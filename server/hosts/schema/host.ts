@@ -1,6 +1,6 @@
 // A host and its parts: engine, addresses, swarm, quarantine.
 
-import type { Report } from '../../../protocol/report.ts';
+import type { HostReport } from '../../../protocol/report.ts';
 import { builder } from '../../graphql/builder.ts';
 import type { Context } from '../../graphql/context.ts';
 import { counted, followed } from '../../graphql/pagination.ts';
@@ -9,7 +9,7 @@ import type { Host, Quarantine } from '../host.ts';
 import { featureOf, kernelFeatures, whatIsLost } from '../kernel.ts';
 import { FeatureStateEnum, HostStatusEnum, LocalStateEnum, QuarantineReasonEnum } from './enums.ts';
 
-type Engine = NonNullable<Report['engine']>;
+type Engine = NonNullable<HostReport['engine']>;
 const EngineRef = builder.objectRef<Engine>('Engine').implement({
   description: 'A Docker Engine, as in `docker info`.',
   fields: (t) => ({
@@ -30,7 +30,7 @@ const EngineRef = builder.objectRef<Engine>('Engine').implement({
   }),
 });
 
-type Address = Report['addresses'][number];
+type Address = HostReport['addresses'][number];
 const AddressRef = builder.objectRef<Address>('HostAddress').implement({
   fields: (t) => ({
     interface: t.exposeString('interface'),
@@ -41,7 +41,7 @@ const AddressRef = builder.objectRef<Address>('HostAddress').implement({
 
 /** The host is kept beside, so that slices on the right can tell what it is a member of. */
 export const HostSwarmRef = builder
-  .objectRef<{ host: Host; swarm: NonNullable<Report['swarm']> }>('HostSwarm')
+  .objectRef<{ host: Host; swarm: NonNullable<HostReport['swarm']> }>('HostSwarm')
   .implement({
     description: 'Swarm membership, as the host’s engine reports it.',
     fields: (t) => ({

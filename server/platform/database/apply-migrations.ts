@@ -2,7 +2,7 @@
 // none.
 import { closeSync, openSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { makeFolder } from '../../../shared/make-folder.ts';
+import { createFolder } from '../../../shared/make-folder.ts';
 import { failpoint } from '../failpoints.ts';
 import { backUpDatabase, checkIntegrity } from './back-up.ts';
 import { DatabaseError } from './database-error.ts';
@@ -45,7 +45,7 @@ export const applyMigrations = async ({
   onUpdate = () => undefined,
 }: ApplyMigrationsOptions): Promise<MigrationReport> => {
   const migrations = readMigrations(folder);
-  makeFolder(dirname(file));
+  createFolder(dirname(file));
   const lock = lockFile(file);
   try {
     const db = openDatabase(file);

@@ -1,5 +1,5 @@
 // Reads and compares the configurable settings in Docker's swarm spec (GET /swarm, `Spec`).
-import { type Json, valueAt } from '../../../shared/json.ts';
+import { getAtPath, type Json } from '../../../shared/json.ts';
 
 /** Durations are in seconds, where Docker uses nanoseconds. In `DesiredSettings`, null means unchanged. */
 export type SwarmSettings = {
@@ -31,13 +31,13 @@ const specFields: Record<keyof SwarmSettings, { path: string; unit: number }> = 
 const settingNames = Object.keys(specFields) as (keyof SwarmSettings)[];
 
 export const isAutolocked = (spec: Json | undefined): boolean =>
-  valueAt(spec, specFields.autolock.path) === true;
+  getAtPath(spec, specFields.autolock.path) === true;
 
 /** Docker omits zero values. */
 export const parseSwarmSettings = (spec: Json): SwarmSettings => {
   const numbers = settingNames.map((name) => [
     name,
-    Number(valueAt(spec, specFields[name].path) ?? 0) / specFields[name].unit,
+    Number(getAtPath(spec, specFields[name].path) ?? 0) / specFields[name].unit,
   ]);
   return { ...Object.fromEntries(numbers), autolock: isAutolocked(spec) };
 };

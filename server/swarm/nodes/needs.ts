@@ -1,5 +1,5 @@
 // What the scheduler looks at of a task, taken from a ServiceSpec or from a task of Docker's API. Pure.
-import { type Json, valueAt } from '../../../shared/json.ts';
+import { getAtPath, type Json } from '../../../shared/json.ts';
 import { type Generic, genericOf } from '../clusters/observe/generic-resources.ts';
 
 export type Needs = {
@@ -30,10 +30,10 @@ export const hostPortsOf = (ports: readonly Port[]): string[] =>
   );
 
 const pluginsOf = (template: Json): string[] => {
-  const drivers = list(valueAt(template, 'ContainerSpec.Mounts')).map(({ Type, VolumeOptions }) =>
-    Type === 'volume' ? text(valueAt(VolumeOptions, 'DriverConfig.Name')) : '',
+  const drivers = list(getAtPath(template, 'ContainerSpec.Mounts')).map(({ Type, VolumeOptions }) =>
+    Type === 'volume' ? text(getAtPath(VolumeOptions, 'DriverConfig.Name')) : '',
   );
-  const log = text(valueAt(template, 'LogDriver.Name'));
+  const log = text(getAtPath(template, 'LogDriver.Name'));
   return [
     ...drivers.filter((name) => name !== '' && name !== 'local').map((name) => `Volume/${name}`),
     ...(log === '' || log === 'none' ? [] : [`Log/${log}`]),
@@ -45,17 +45,17 @@ const pluginsOf = (template: Json): string[] => {
  * @param ports of the service: tasks do not have them
  */
 export const needsOf = (template: Json, ports: readonly Port[]): Needs => {
-  const reserved = valueAt(template, 'Resources.Reservations');
+  const reserved = getAtPath(template, 'Resources.Reservations');
   return {
-    constraints: list(valueAt(template, 'Placement.Constraints')).map(String),
-    platforms: list(valueAt(template, 'Placement.Platforms')).map(({ Architecture, OS }) => ({
+    constraints: list(getAtPath(template, 'Placement.Constraints')).map(String),
+    platforms: list(getAtPath(template, 'Placement.Platforms')).map(({ Architecture, OS }) => ({
       architecture: text(Architecture),
       os: text(OS),
     })),
-    maxReplicas: number(valueAt(template, 'Placement.MaxReplicas')),
-    nanoCpus: number(valueAt(reserved, 'NanoCPUs')),
-    memoryBytes: number(valueAt(reserved, 'MemoryBytes')),
-    generic: genericOf(valueAt(reserved, 'GenericResources')),
+    maxReplicas: number(getAtPath(template, 'Placement.MaxReplicas')),
+    nanoCpus: number(getAtPath(reserved, 'NanoCPUs')),
+    memoryBytes: number(getAtPath(reserved, 'MemoryBytes')),
+    generic: genericOf(getAtPath(reserved, 'GenericResources')),
     plugins: pluginsOf(template),
     hostPorts: hostPortsOf(ports),
   };

@@ -1,7 +1,7 @@
 // A task as a manager told of it. Shapes: GET /tasks of the Docker API.
 import * as z from 'zod';
 import type { Json } from '../../../shared/json.ts';
-import { quotedValues, redactText } from '../../../shared/redact.ts';
+import { findQuotedValues, redactText } from '../../../shared/redact.ts';
 
 const text = z
   .string()
@@ -63,7 +63,7 @@ export const engineTask = z
     /** A driver's error can quote its options, and viewers read this. */
     error:
       task.Status.Err &&
-      redactText(task.Status.Err, quotedValues(task.Status.Err, { TaskTemplate: task.Spec })),
+      redactText(task.Status.Err, findQuotedValues(task.Status.Err, { TaskTemplate: task.Spec })),
     /** Of its container. Null: it has none, or has not ended. With the state RUNNING it ended just now. */
     exitCode: hasNotEnded({ state: task.Status.State.toUpperCase() })
       ? null

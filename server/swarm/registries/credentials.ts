@@ -1,7 +1,7 @@
 // Which credentials an engine gets with a change of a service, for the nodes that pull its image.
 import * as z from 'zod';
 import type { CommandName } from '../../../protocol/commands.ts';
-import { isObject, type Json, valueAt } from '../../../shared/json.ts';
+import { getAtPath, isObject, type Json } from '../../../shared/json.ts';
 import { registryName, registryOf } from '../../../stack-file/registry.ts';
 import { optional } from '../../operations/input.ts';
 import type { Registries } from './saved.ts';
@@ -37,7 +37,7 @@ export type Pulled = { image: string; labels: Readonly<Record<string, unknown>> 
 
 /** @param spec Docker's ServiceSpec */
 export const pulledOf = (spec: Json): Pulled => ({
-  image: String(valueAt(spec, 'TaskTemplate.ContainerSpec.Image') ?? ''),
+  image: String(getAtPath(spec, 'TaskTemplate.ContainerSpec.Image') ?? ''),
   labels: isObject(spec.Labels) ? spec.Labels : {},
 });
 

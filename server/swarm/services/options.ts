@@ -2,7 +2,7 @@
 // that knows an option, beside its fields in schema/. https://docs.docker.com/reference/api/engine/version/v1.51/#tag/Service
 
 import * as z from 'zod';
-import { isObject, type Json, valueAt } from '../../../shared/json.ts';
+import { getAtPath, isObject, type Json } from '../../../shared/json.ts';
 import { optional } from '../../operations/input.ts';
 import { Failure, interrupted } from '../../platform/failure.ts';
 import { labelInput, lastOfEach } from '../nodes/labels.ts';
@@ -65,7 +65,7 @@ const option = <Shape extends z.ZodType, Seen>(
     const written = write(value);
     return written === undefined ? {} : specWith(at, written);
   },
-  read: (spec) => read(valueAt(spec, at)),
+  read: (spec) => read(getAtPath(spec, at)),
 });
 
 const container = 'TaskTemplate.ContainerSpec';
@@ -98,10 +98,10 @@ const files = (kind: 'Secret' | 'Config') =>
       listIn(found).map((each) => ({
         id: String(each[`${kind}ID`]),
         name: String(each[`${kind}Name`]),
-        fileName: textIn(valueAt(each, 'File.Name')),
-        uid: textIn(valueAt(each, 'File.UID')),
-        gid: textIn(valueAt(each, 'File.GID')),
-        mode: numberIn(valueAt(each, 'File.Mode')),
+        fileName: textIn(getAtPath(each, 'File.Name')),
+        uid: textIn(getAtPath(each, 'File.UID')),
+        gid: textIn(getAtPath(each, 'File.GID')),
+        mode: numberIn(getAtPath(each, 'File.Mode')),
       })),
     (list) =>
       list.map(({ ref, fileName, uid, gid, mode }) => ({
@@ -125,12 +125,12 @@ const policy = (at: string) =>
       found == null
         ? null
         : {
-            parallelism: numberIn(valueAt(found, 'Parallelism')),
-            delaySeconds: nanoIn(valueAt(found, 'Delay')),
-            failureAction: textIn(valueAt(found, 'FailureAction')),
-            monitorSeconds: nanoIn(valueAt(found, 'Monitor')),
-            maxFailureRatio: numberIn(valueAt(found, 'MaxFailureRatio')),
-            order: textIn(valueAt(found, 'Order')),
+            parallelism: numberIn(getAtPath(found, 'Parallelism')),
+            delaySeconds: nanoIn(getAtPath(found, 'Delay')),
+            failureAction: textIn(getAtPath(found, 'FailureAction')),
+            monitorSeconds: nanoIn(getAtPath(found, 'Monitor')),
+            maxFailureRatio: numberIn(getAtPath(found, 'MaxFailureRatio')),
+            order: textIn(getAtPath(found, 'Order')),
           },
     (wanted) =>
       said({
@@ -224,7 +224,7 @@ export const options = {
   preferences: option(
     z.array(preference).max(100),
     'TaskTemplate.Placement.Preferences',
-    (found) => listIn(found).flatMap((each) => textIn(valueAt(each, 'Spread.SpreadDescriptor')) ?? []),
+    (found) => listIn(found).flatMap((each) => textIn(getAtPath(each, 'Spread.SpreadDescriptor')) ?? []),
     (list) => list.map((SpreadDescriptor) => ({ Spread: { SpreadDescriptor } })),
   ),
   /** Docker's 0: any number. */
@@ -233,8 +233,8 @@ export const options = {
     count,
     'Mode',
     (found) =>
-      numberIn(valueAt(found, 'Replicated.Replicas')) ??
-      numberIn(valueAt(found, 'ReplicatedJob.TotalCompletions')),
+      numberIn(getAtPath(found, 'Replicated.Replicas')) ??
+      numberIn(getAtPath(found, 'ReplicatedJob.TotalCompletions')),
     (Replicas) => ({ Replicated: { Replicas } }),
   ),
   resources: option(
@@ -246,10 +246,10 @@ export const options = {
     }),
     'TaskTemplate.Resources',
     (found) => ({
-      cpuLimit: nanoIn(valueAt(found, 'Limits.NanoCPUs')),
-      memoryLimitBytes: numberIn(valueAt(found, 'Limits.MemoryBytes')),
-      cpuReservation: nanoIn(valueAt(found, 'Reservations.NanoCPUs')),
-      memoryReservationBytes: numberIn(valueAt(found, 'Reservations.MemoryBytes')),
+      cpuLimit: nanoIn(getAtPath(found, 'Limits.NanoCPUs')),
+      memoryLimitBytes: numberIn(getAtPath(found, 'Limits.MemoryBytes')),
+      cpuReservation: nanoIn(getAtPath(found, 'Reservations.NanoCPUs')),
+      memoryReservationBytes: numberIn(getAtPath(found, 'Reservations.MemoryBytes')),
     }),
     (wanted) => {
       const amounts = (count: number | null, memory: number | null) =>
@@ -272,10 +272,10 @@ export const options = {
       found == null
         ? null
         : {
-            condition: textIn(valueAt(found, 'Condition')),
-            delaySeconds: nanoIn(valueAt(found, 'Delay')),
-            maxAttempts: numberIn(valueAt(found, 'MaxAttempts')),
-            windowSeconds: nanoIn(valueAt(found, 'Window')),
+            condition: textIn(getAtPath(found, 'Condition')),
+            delaySeconds: nanoIn(getAtPath(found, 'Delay')),
+            maxAttempts: numberIn(getAtPath(found, 'MaxAttempts')),
+            windowSeconds: nanoIn(getAtPath(found, 'Window')),
           },
     (wanted) =>
       said({
@@ -293,7 +293,7 @@ export const options = {
     ),
     // Services of before API 1.25 have them beside the template.
     read: (spec: Json): string[] =>
-      [listIn(valueAt(spec, 'TaskTemplate.Networks')), listIn(spec.Networks)]
+      [listIn(getAtPath(spec, 'TaskTemplate.Networks')), listIn(spec.Networks)]
         .find((list) => list.length > 0)
         ?.map(({ Target }) => String(Target)) ?? [],
   },
@@ -370,7 +370,7 @@ export const changedBy = (before: Json, change: Json): Json => {
 
 /** Which options such a ServiceSpec has. */
 export const optionsIn = (change: Json): OptionName[] =>
-  names.filter((name) => valueAt(change, options[name].at) !== undefined);
+  names.filter((name) => getAtPath(change, options[name].at) !== undefined);
 
 /**
  * What an operation was given, from its plan.

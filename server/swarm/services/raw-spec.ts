@@ -1,7 +1,7 @@
 // Docker's own ServiceSpec from a caller, for what has no field of its own, and what the checks look at of it.
 import { isDeepStrictEqual } from 'node:util';
-import { isObject, type Json, valueAt } from '../../../shared/json.ts';
-import { redactFields, sensitiveValues } from '../../../shared/redact.ts';
+import { getAtPath, isObject, type Json } from '../../../shared/json.ts';
+import { findSensitiveValues, redactFields } from '../../../shared/redact.ts';
 import { networksOf } from '../../../shared/spec-policy/classify.ts';
 import { serviceFields } from '../../../shared/spec-policy/fields.ts';
 import { optional } from '../../operations/input.ts';
@@ -14,7 +14,7 @@ import { type Given, type Label, nothingGiven, type OptionName, options } from '
 const variables = 'TaskTemplate.ContainerSpec.Env';
 /** Variables may be secrets, and this is stored. */
 const rawSpec = normalizedInput(serviceFields).refine(
-  (spec) => valueAt(spec, variables) === undefined,
+  (spec) => getAtPath(spec, variables) === undefined,
   `must not have ${variables}; use env or setEnv`,
 );
 
@@ -35,7 +35,7 @@ export const assertAlone = (fields: Readonly<Record<string, unknown>>): void => 
 const files = (kind: 'Secret' | 'Config', list: unknown): unknown =>
   (Array.isArray(list) ? (list as Json[]) : []).map((each) => ({
     ref: each[`${kind}ID`] ?? each[`${kind}Name`],
-    fileName: valueAt(each, 'File.Name') ?? null,
+    fileName: getAtPath(each, 'File.Name') ?? null,
     uid: null,
     gid: null,
     mode: null,
@@ -45,7 +45,7 @@ const files = (kind: 'Secret' | 'Config', list: unknown): unknown =>
 export const givenOf = (spec: Json, from: Json = {}): Given => {
   const found = Object.entries(options).flatMap(([name, { at, read }]) => {
     // A list of which nothing is left is empty.
-    const value = valueAt(spec, at) ?? (Array.isArray(valueAt(from, at)) ? [] : null);
+    const value = getAtPath(spec, at) ?? (Array.isArray(getAtPath(from, at)) ? [] : null);
     if (value == null) return [];
     if (name === 'secrets') return [[name, files('Secret', value)]];
     if (name === 'configs') return [[name, files('Config', value)]];
@@ -72,7 +72,7 @@ const paths = Object.values(options).map(({ at }) => at);
 
 const hasField = ({ path }: Change): boolean => paths.some((at) => path === at || path.startsWith(`${at}.`));
 const changesSensitiveValues = ({ path, old, new: next }: Change): boolean =>
-  !isDeepStrictEqual(sensitiveValues({ path, old }), sensitiveValues({ path, old: next }));
+  !isDeepStrictEqual(findSensitiveValues({ path, old }), findSensitiveValues({ path, old: next }));
 
 /** What an edit changes beside the parts that have a field. The fields for mounts and networks leave out driver options. */
 export const otherChanges = (from: Json, spec: Json): Change[] =>

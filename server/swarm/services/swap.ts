@@ -1,5 +1,5 @@
 // The swap settings of a service need Engine 29. Older engines and agents drop them without an error.
-import { type Json, valueAt } from '../../../shared/json.ts';
+import { getAtPath, type Json } from '../../../shared/json.ts';
 import { sh } from '../../../shared/shell-word.ts';
 import type { Warning } from '../../operations/operation.ts';
 import { Failure } from '../../platform/failure.ts';
@@ -14,7 +14,7 @@ const isTooOld = (version: string): boolean => /^\d/.test(version) && compareVer
 
 /** Whether `spec` has a swap setting that `other` lacks or has with another value. */
 export const setsSwap = (spec: Json | null | undefined, other?: Json | null): boolean =>
-  swapPaths.some((path) => valueAt(spec, path) != null && valueAt(spec, path) !== valueAt(other, path));
+  swapPaths.some((path) => getAtPath(spec, path) != null && getAtPath(spec, path) !== getAtPath(other, path));
 
 /**
  * @returns a warning about the nodes that would ignore the swap settings

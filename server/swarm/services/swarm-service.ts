@@ -3,7 +3,7 @@
 import * as z from 'zod';
 import { serviceAnnotations } from '../../../protocol/results/services.ts';
 import type { Json } from '../../../shared/json.ts';
-import { sensitiveValues } from '../../../shared/redact.ts';
+import { findSensitiveValues } from '../../../shared/redact.ts';
 import { classifyService, hostNetworkDescription, networksOf } from '../../../shared/spec-policy/classify.ts';
 import { optional } from '../../operations/input.ts';
 import { type Seen, seenOf } from './options.ts';
@@ -60,7 +60,9 @@ const driverOptionsOf = ({
   Networks,
   ContainerSpec,
 }: z.infer<typeof spec>['TaskTemplate']): string[] =>
-  sensitiveValues({ LogDriver, Networks, Mounts: ContainerSpec?.Mounts }).map((option) => option.join('='));
+  findSensitiveValues({ LogDriver, Networks, Mounts: ContainerSpec?.Mounts }).map((option) =>
+    option.join('='),
+  );
 
 const partsOf = (found: z.infer<typeof spec>): SettableParts => {
   const [mode] = Object.entries(modes).flatMap(([key, name]) => (found.Mode[key] != null ? [name] : []));

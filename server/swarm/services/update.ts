@@ -2,8 +2,8 @@
 // https://docs.docker.com/engine/swarm/services/#update-a-service
 
 import * as z from 'zod';
-import { type Json, valueAt } from '../../../shared/json.ts';
-import { withChange } from '../../../shared/spec-policy/apply-change.ts';
+import { getAtPath, type Json } from '../../../shared/json.ts';
+import { applySpecChange } from '../../../shared/spec-policy/apply-change.ts';
 import { withDifference } from '../../../shared/spec-policy/apply-difference.ts';
 import { changesHostAccess } from '../../../shared/spec-policy/classify.ts';
 import { hasPlacement, withPlacement } from '../../../shared/spec-policy/placement.ts';
@@ -52,7 +52,7 @@ type Edit = { from: Json; spec: Json };
 
 /** An edit never removes the Placement, which older agents would write as it is. */
 const keepPlacement = ({ from, spec }: Edit): Json =>
-  hasPlacement(from) || valueAt(spec, 'TaskTemplate.Placement') === null ? withPlacement(spec) : spec;
+  hasPlacement(from) || getAtPath(spec, 'TaskTemplate.Placement') === null ? withPlacement(spec) : spec;
 
 /** The change that is both checked and sent. */
 const buildChange = (
@@ -66,7 +66,7 @@ const buildChange = (
 
 /** The spec that the agent will make of the change, apart from the environment and the ids of references. */
 const applyTo = ({ stored }: ServiceRead, edit: Edit | null, change: Json): Json =>
-  edit ? withDifference(stored.spec, edit.from, change) : withChange(stored.spec, change);
+  edit ? withDifference(stored.spec, edit.from, change) : applySpecChange(stored.spec, change);
 
 export const updateServiceAction = (deps: ServicesDeps) =>
   defineAction({

@@ -2,7 +2,7 @@
 import { generateKeyPairSync } from 'node:crypto';
 import { expect, it } from 'vitest';
 import { createLog, type LogOptions } from '../../../server/platform/log.ts';
-import { scrub } from '../../../shared/secrets.ts';
+import { scrubSecrets } from '../../../shared/secrets.ts';
 
 const { privateKey: pem } = generateKeyPairSync('ed25519', {
   privateKeyEncoding: { type: 'pkcs8', format: 'pem' },
@@ -68,11 +68,11 @@ it('keeps JSON valid, and what is not a secret', () => {
 
 it('leaves ids, public keys and prose alone', () => {
   const text = 'skep_key_01J9Z0 and skep_enr_01J9Z0. SWMTKN is a prefix. -----BEGIN PUBLIC KEY-----';
-  expect(scrub(text)).toBe(text);
+  expect(scrubSecrets(text)).toBe(text);
 });
 
 it('scrubs a private key that was cut off', () => {
-  expect(scrub(JSON.stringify({ key: pem.slice(0, 60), next: 1 }))).toBe(
+  expect(scrubSecrets(JSON.stringify({ key: pem.slice(0, 60), next: 1 }))).toBe(
     '{"key":"[redacted private key]","next":1}',
   );
 });
@@ -80,7 +80,7 @@ it('scrubs a private key that was cut off', () => {
 it('takes a long line in a moment', () => {
   const text = '-----BEGIN '.repeat(20_000) + 'SWMKEY-1-'.repeat(20_000) + 'skep_enr_a.'.repeat(20_000);
   const before = process.cpuUsage();
-  expect(scrub(text).length).toBeLessThan(text.length);
+  expect(scrubSecrets(text).length).toBeLessThan(text.length);
   // CPU time, because a busy machine adds to the elapsed time.
   expect(process.cpuUsage(before).user / 1_000).toBeLessThan(2_000);
 });

@@ -1,5 +1,5 @@
 // What somebody typed about a service: the input that it makes, and what differs from before.
-import { valueAt } from '../../../shared/json.ts';
+import { getAtPath } from '../../../shared/json.ts';
 import type { ServiceOptionsQuery } from '../../generated/documents.ts';
 import type { Changed } from './difference.tsx';
 import { type Kind, kinds, linesOf } from './kinds.ts';
@@ -12,7 +12,7 @@ export type Draft = { texts: Readonly<Record<string, string>>; env: readonly Var
 export const emptyDraft: Draft = { texts: {}, env: [] };
 
 const textOf = (service: ServiceOptions, { at, kind, choices }: Option): string => {
-  const value = valueAt(service, at);
+  const value = getAtPath(service, at);
   if (value === null || value === undefined) return '';
   const text = (kinds[kind] as Kind).write(value as never);
   return choices ? text.toUpperCase().replaceAll('-', '_') : text;
@@ -23,7 +23,7 @@ type DockerPort = { PublishedPort?: number; TargetPort: number; Protocol?: strin
 /** As they were asked for: a port that Docker chose stays open. Where that was not read, as they are. */
 const portsOf = ({ docker, ports }: ServiceOptions): ServiceOptions['ports'] => {
   if (!docker) return ports;
-  const asked = valueAt(docker, 'Spec.EndpointSpec.Ports') as readonly DockerPort[] | null | undefined;
+  const asked = getAtPath(docker, 'Spec.EndpointSpec.Ports') as readonly DockerPort[] | null | undefined;
   return (asked ?? []).map(({ PublishedPort, TargetPort, Protocol = 'tcp', PublishMode = 'ingress' }) => ({
     published: PublishedPort || null,
     target: TargetPort,

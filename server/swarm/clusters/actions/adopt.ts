@@ -49,7 +49,7 @@ const defineClusterAction = <Extra>(
 
 /** Adopts a cluster that Skep did not create: allows changes to it and pins its CA digest. */
 export const adoptClusterAction = (deps: Deps) => ({
-  reachable: ({ cluster }: { cluster: string }) => deps.read.reachable(cluster),
+  isReachable: ({ cluster }: { cluster: string }) => deps.read.reachable(cluster),
   ...defineClusterAction(deps, {
     name: 'adoptCluster',
     extra: z.object({

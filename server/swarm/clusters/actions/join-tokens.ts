@@ -34,7 +34,7 @@ const tokenActionBase = (name: string, permission: string, { clusters, scopeOf }
   name,
   permission,
   input: tokenInputSchema,
-  named: ({ cluster, role }: TokenInput) => [
+  namedTargets: ({ cluster, role }: TokenInput) => [
     { kind: 'JOIN_TOKEN', name: `${role.toLowerCase()} of ${cluster}` },
   ],
   resolve: async ({ cluster: id, role }: TokenInput, requester: Parameters<ScopeOf>[0]) => {

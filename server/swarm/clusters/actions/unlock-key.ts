@@ -44,7 +44,7 @@ const keyActionBase = (name: string, permission: string, { clusters, scopeOf }: 
   name,
   permission,
   input: inputSchema,
-  named: ({ cluster }: Input) => [{ kind: 'UNLOCK_KEY', name: `unlock key of ${cluster}` }],
+  namedTargets: ({ cluster }: Input) => [{ kind: 'UNLOCK_KEY', name: `unlock key of ${cluster}` }],
   resolve: async ({ cluster: id }: Input, requester: Parameters<SpecDeps['scopeOf']>[0]) => {
     const cluster = findCluster(clusters, id, scopeOf, requester);
     return {

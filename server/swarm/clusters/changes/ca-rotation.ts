@@ -2,14 +2,14 @@
 // read observes the new root, so that Skep never mistakes its own rotation for a different cluster. All
 // functions are pure.
 import { X509Certificate } from 'node:crypto';
-import { valueAt } from '../../../../shared/json.ts';
+import { getAtPath } from '../../../../shared/json.ts';
 import type { Change } from '../../../platform/events/event.ts';
 import type { CaRotation, Cluster } from '../cluster.ts';
 import type { NodeObservation, Observation, SwarmObservation } from '../observe/observation.ts';
 
 /** Returns `CAConfig.ForceRotate`, Docker's counter of requested rotations. */
 export const getRotationCount = (spec: Record<string, unknown>): number => {
-  const count = valueAt(spec, 'CAConfig.ForceRotate');
+  const count = getAtPath(spec, 'CAConfig.ForceRotate');
   return typeof count === 'number' ? count : 0;
 };
 

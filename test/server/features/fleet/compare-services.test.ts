@@ -9,7 +9,7 @@ import { parseDocument } from '../../../../server/features/fleet/parse.ts';
 import { normalizeConstraint, normalizeImage } from '../../../../server/features/fleet/service-parts.ts';
 import { changeOf } from '../../../../server/swarm/services/options.ts';
 import { engineService, type Service } from '../../../../server/swarm/services/swarm-service.ts';
-import { withChange } from '../../../../shared/spec-policy/apply-change.ts';
+import { applySpecChange } from '../../../../shared/spec-policy/apply-change.ts';
 
 const entryOf = (service: object): ServiceEntry => {
   const nodes = [{ host: 'a', role: 'manager' }];
@@ -33,7 +33,7 @@ const engine = {
 /** As GET /services shows what the agent writes for it. */
 const serviceOf = async ({ desired }: ServiceEntry): Promise<Service> => {
   const Mode = desired.mode === 'GLOBAL' ? { Global: {} } : { Replicated: { Replicas: 1 } };
-  const Spec = withChange({ Name: 'web', Mode }, await withReferences(engine, changeOf(desired)));
+  const Spec = applySpecChange({ Name: 'web', Mode }, await withReferences(engine, changeOf(desired)));
   const at = '2026-01-01T00:00:00Z';
   return engineService.parse({ ID: 's', Version: { Index: 1 }, CreatedAt: at, UpdatedAt: at, Spec });
 };

@@ -1,6 +1,6 @@
 // What a preflight makes of what agents told: addresses, engines, clocks, MTUs, names, and who is paired with whom.
 import { describe, expect, it } from 'vitest';
-import type { Report } from '../../../../protocol/report.ts';
+import type { HostReport } from '../../../../protocol/report.ts';
 import type { Host } from '../../../../server/hosts/host.ts';
 import { blockedPorts } from '../../../../server/hosts/preflight/blocked-ports.ts';
 import { hostFindings, hostnameFindings, placeOf } from '../../../../server/hosts/preflight/check-hosts.ts';
@@ -28,7 +28,7 @@ const hostOf = (name: string, addresses: Record<string, string>, hostname = name
       prefixLength: 24,
     })),
     swarm: null,
-  } as unknown as Report,
+  } as unknown as HostReport,
 });
 const nowhere = { advertiseAddr: null, dataPathAddr: null };
 const codes = (findings: readonly { severity: string; code: string }[]): string[] =>
