@@ -1,4 +1,4 @@
-// `skep account`: people who sign in to the console with a name and a password.
+// `skep account`: manages the users who sign in to the console with a name and a password.
 import type { Command } from 'commander';
 import { runAction } from '../act.ts';
 import {
@@ -35,9 +35,9 @@ const columns: Column<AccountFieldsFragment>[] = [
   ['STATUS', ({ disabledAt }) => (disabledAt ? 'Disabled' : 'Active')],
 ];
 
-type Rights = { role?: Role; permission?: string[]; forCluster?: string[] };
+type AccessOptions = { role?: Role; permission?: string[]; forCluster?: string[] };
 
-const addRights = (command: Command): Command =>
+const addAccessOptions = (command: Command): Command =>
   command
     .addOption(
       parsedOption('--role <role>', 'viewer, operator or admin', parseEnum('VIEWER', 'OPERATOR', 'ADMIN')),
@@ -50,16 +50,19 @@ const addRights = (command: Command): Command =>
     )
     .addOption(repeatableOption('--for-cluster <cluster>', 'only for this cluster; can be repeated'));
 
-const passwordFile = ['--password-file <file>', 'file with the password; default: standard input'] as const;
+const passwordFileOption = [
+  '--password-file <file>',
+  'file with the password; default: standard input',
+] as const;
 
-const clusterIds = (session: Session, names: string[] | undefined): Promise<string[]> | undefined =>
+const resolveClusterIds = (session: Session, names: string[] | undefined): Promise<string[]> | undefined =>
   names && Promise.all(names.map(async (ref) => (await resolveCluster(session, ref)).id));
 
-export const addAccount = (setting: CliRuntime, program: Command): void => {
+export const addAccount = (runtime: CliRuntime, program: Command): void => {
   const account = addGroup(program, 'account', 'Manage accounts that sign in with a password');
 
-  addSubcommand<Rights & { passwordFile?: string }>(
-    setting,
+  addSubcommand<AccessOptions & { passwordFile?: string }>(
+    runtime,
     account,
     'create <name>',
     {
@@ -70,11 +73,11 @@ export const addAccount = (setting: CliRuntime, program: Command): void => {
         'account create bob --for-cluster shop --password-file bob.txt',
       ],
     },
-    (command) => addRights(command).option(...passwordFile),
+    (command) => addAccessOptions(command).option(...passwordFileOption),
     async (session, [name = ''], options) => {
       const { role = 'VIEWER', permission, forCluster } = options;
       const permissions = await resolvePermissions(session, permission);
-      const clusters = await clusterIds(session, forCluster);
+      const clusters = await resolveClusterIds(session, forCluster);
       const password = await readOrPromptPassword(options.passwordFile, `Password for ${name}: `);
       const input = { name, role, permissions, clusters, password };
       return runAction(session, CreateAccountDocument, input, options, () => [name]);
@@ -82,7 +85,7 @@ export const addAccount = (setting: CliRuntime, program: Command): void => {
   );
 
   addSubcommand(
-    setting,
+    runtime,
     account,
     'ls',
     { summary: 'List accounts', aliases: ['list'], examples: ['account ls'] },
@@ -94,8 +97,8 @@ export const addAccount = (setting: CliRuntime, program: Command): void => {
     },
   );
 
-  addSubcommand<Rights & { allClusters?: boolean; disable?: boolean; enable?: boolean }>(
-    setting,
+  addSubcommand<AccessOptions & { allClusters?: boolean; disable?: boolean; enable?: boolean }>(
+    runtime,
     account,
     'update <name>',
     {
@@ -104,7 +107,7 @@ export const addAccount = (setting: CliRuntime, program: Command): void => {
       examples: ['account update alice --role admin', 'account update bob --disable'],
     },
     (command) =>
-      addRights(command)
+      addAccessOptions(command)
         .option('--all-clusters', 'for all clusters')
         .option('--disable', 'the account can no longer sign in')
         .option('--enable', 'the account can sign in again'),
@@ -112,7 +115,7 @@ export const addAccount = (setting: CliRuntime, program: Command): void => {
       const { role, permission, forCluster, allClusters, disable, enable } = options;
       if (disable && enable) throw usageError('Use --disable or --enable, not both.');
       const permissions = await resolvePermissions(session, permission);
-      const clusters = await clusterIds(session, forCluster);
+      const clusters = await resolveClusterIds(session, forCluster);
       const disabled = disable ? true : enable ? false : undefined;
       const input = { account: name, role, permissions, clusters, allClusters, disabled };
       return runAction(session, UpdateAccountDocument, input, options, () => [name]);
@@ -120,7 +123,7 @@ export const addAccount = (setting: CliRuntime, program: Command): void => {
   );
 
   addSubcommand<{ passwordFile?: string }>(
-    setting,
+    runtime,
     account,
     'passwd <name>',
     {
@@ -128,7 +131,7 @@ export const addAccount = (setting: CliRuntime, program: Command): void => {
       isAction: true,
       examples: ['account passwd alice', 'account passwd alice --password-file new.txt'],
     },
-    (command) => command.option(...passwordFile),
+    (command) => command.option(...passwordFileOption),
     async (session, [name = ''], options) => {
       const password = await readOrPromptPassword(options.passwordFile, `New password for ${name}: `);
       return runAction(session, SetPasswordDocument, { account: name, password }, options, () => [name]);
@@ -136,7 +139,7 @@ export const addAccount = (setting: CliRuntime, program: Command): void => {
   );
 
   addSubcommand(
-    setting,
+    runtime,
     account,
     'rm <name>',
     { summary: 'Delete an account', aliases: ['remove'], isAction: true, examples: ['account rm alice'] },

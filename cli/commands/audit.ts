@@ -1,4 +1,4 @@
-// `skep audit`: who did what, to what, what came of it, and whether the history is whole.
+// `skep audit`: lists, follows and verifies the audit log.
 import type { Command } from 'commander';
 import { addSubcommand, type CliRuntime, noOptions, parsedOption } from '../command.ts';
 import { notFoundError } from '../complaint.ts';
@@ -29,18 +29,18 @@ const columns: Column<AuditRecordFieldsFragment>[] = [
   [
     'REASON',
     ({ reason, changes }) =>
-      reason ?? changes.map(({ path, new: now }) => `${path}=${formatValue(now)}`).join(', '),
+      reason ?? changes.map(({ path, new: newValue }) => `${path}=${formatValue(newValue)}`).join(', '),
   ],
 ];
 
-const inALine = (record: AuditRecordFieldsFragment): string =>
+const formatRecordLine = (record: AuditRecordFieldsFragment): string =>
   columns
     .map(([, cell]) => toSingleLine(cell(record)))
     .filter((text) => text !== '')
     .join('  ');
 
-/** A node by reference, or by the id of one that is gone. */
-const nodeId = async (session: Session, ref: string, cluster: string | undefined): Promise<string> => {
+/** Resolves a node reference. A full id is accepted even if the node no longer exists. */
+const resolveNodeId = async (session: Session, ref: string, cluster: string | undefined): Promise<string> => {
   const { node } = await session.request(NodeDetailsDocument, { ref, cluster });
   if (node) return node.id;
   if (/^[a-z\d]{25}$/.test(ref)) return ref;
@@ -50,8 +50,8 @@ const nodeId = async (session: Session, ref: string, cluster: string | undefined
   );
 };
 
-/** A key by name where the caller may list keys, else an actor's id. */
-const actorId = async (session: Session, name: string): Promise<string> => {
+/** Resolves a key name if the caller may list keys. Otherwise the name is used as an actor id. */
+const resolveActorId = async (session: Session, name: string): Promise<string> => {
   if (/^[\da-f-]{36}$/i.test(name)) return name;
   const { apiKeys } = await session.request(ApiKeysDocument, {}).catch((error: { code?: string }) => {
     if (error.code !== 'FORBIDDEN') throw error;
@@ -62,7 +62,7 @@ const actorId = async (session: Session, name: string): Promise<string> => {
   return found?.id ?? name;
 };
 
-type Options = {
+type AuditOptions = {
   node?: string;
   host?: string;
   actor?: string;
@@ -75,9 +75,9 @@ type Options = {
   follow?: boolean;
 };
 
-export const addAudit = (setting: CliRuntime, program: Command): void => {
-  const audit = addSubcommand<Options>(
-    setting,
+export const addAudit = (runtime: CliRuntime, program: Command): void => {
+  const audit = addSubcommand<AuditOptions>(
+    runtime,
     program,
     'audit',
     {
@@ -113,10 +113,10 @@ export const addAudit = (setting: CliRuntime, program: Command): void => {
         outcome: outcome?.toUpperCase(),
         from,
         to,
-        actor: actor === undefined ? undefined : await actorId(session, actor),
+        actor: actor === undefined ? undefined : await resolveActorId(session, actor),
         target:
           node !== undefined
-            ? await nodeId(session, node, cluster)
+            ? await resolveNodeId(session, node, cluster)
             : host !== undefined
               ? (await resolveHost(session, host)).id
               : undefined,
@@ -130,25 +130,25 @@ export const addAudit = (setting: CliRuntime, program: Command): void => {
         printList(session, records, columns);
         return 'succeeded';
       }
-      const show = (record: AuditRecordFieldsFragment): void =>
-        session.out(session.format === 'json' ? JSON.stringify(record) : inALine(record));
-      for (const record of records) show(record);
-      let shown = records.at(-1)?.seq ?? 0;
+      const printRecord = (record: AuditRecordFieldsFragment): void =>
+        session.out(session.format === 'json' ? JSON.stringify(record) : formatRecordLine(record));
+      for (const record of records) printRecord(record);
+      let lastSeq = records.at(-1)?.seq ?? 0;
       for await (const { auditRecorded } of session.subscribe(
         AuditRecordedDocument,
         { filter },
         { after: eventCursor },
       )) {
-        if (auditRecorded.record.seq <= shown) continue;
-        shown = auditRecorded.record.seq;
-        show(auditRecorded.record);
+        if (auditRecorded.record.seq <= lastSeq) continue;
+        lastSeq = auditRecorded.record.seq;
+        printRecord(auditRecorded.record);
       }
       return 'succeeded';
     },
   );
 
   addSubcommand(
-    setting,
+    runtime,
     audit,
     'verify',
     {
@@ -157,23 +157,23 @@ export const addAudit = (setting: CliRuntime, program: Command): void => {
     },
     noOptions,
     async (session) => {
-      const { verifyAudit: verdict } = await session.request(VerifyAuditDocument, {});
-      if (session.format === 'json') session.out(JSON.stringify(verdict, null, 2));
+      const { verifyAudit: result } = await session.request(VerifyAuditDocument, {});
+      if (session.format === 'json') session.out(JSON.stringify(result, null, 2));
       else if (!session.quiet) {
-        session.out(`Checked ${verdict.checked} records and ${verdict.signedHeads} signed heads.`);
-        for (const { hostName, held, contradiction } of verdict.witnesses)
+        session.out(`Checked ${result.checked} records and ${result.signedHeads} signed heads.`);
+        for (const { hostName, held, contradiction } of result.witnesses)
           session.out(
             contradiction
               ? `Witness ${hostName}: contradicts record ${contradiction.seq}`
               : `Witness ${hostName}: ${held} heads, all match`,
           );
-        if (verdict.ok) session.out('The audit log is complete and unchanged.');
+        if (result.ok) session.out('The audit log is complete and unchanged.');
       }
-      if (!verdict.ok)
+      if (!result.ok)
         session.err(
-          `Error: HISTORY_CHANGED: ${verdict.fault ? `record ${verdict.fault.seq}: ${verdict.fault.message}` : 'the audit log does not match'}`,
+          `Error: HISTORY_CHANGED: ${result.fault ? `record ${result.fault.seq}: ${result.fault.message}` : 'the audit log does not match'}`,
         );
-      return verdict.ok ? 'succeeded' : 'failed';
+      return result.ok ? 'succeeded' : 'failed';
     },
   );
 };

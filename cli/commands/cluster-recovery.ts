@@ -1,4 +1,4 @@
-// `skep cluster`, when its quorum is in danger or gone: what to do about it, and the last resort.
+// `skep cluster advice` and `skep cluster recover`, for a cluster whose quorum is at risk or lost.
 import type { Command } from 'commander';
 import { runAction } from '../act.ts';
 import { addSubcommand, type CliRuntime, noOptions } from '../command.ts';
@@ -7,12 +7,12 @@ import { resolveCluster, resolveHostsOrSelected } from '../find.ts';
 import { ClusterAdviceDocument, RecoverClusterDocument } from '../generated/documents.ts';
 import { toCliWording } from '../own-words.ts';
 
-type Addresses = { advertiseAddr?: string; listenAddr?: string; dataPathAddr?: string };
+type AddressOptions = { advertiseAddr?: string; listenAddr?: string; dataPathAddr?: string };
 
-/** @param cluster the group of `skep cluster` */
-export const addClusterRecovery = (setting: CliRuntime, cluster: Command): void => {
+/** @param cluster the `skep cluster` command group */
+export const addClusterRecovery = (runtime: CliRuntime, cluster: Command): void => {
   addSubcommand(
-    setting,
+    runtime,
     cluster,
     'advice [cluster]',
     {
@@ -32,8 +32,8 @@ export const addClusterRecovery = (setting: CliRuntime, cluster: Command): void 
     },
   );
 
-  addSubcommand<Addresses & { host?: string; confirm?: string }>(
-    setting,
+  addSubcommand<AddressOptions & { host?: string; confirm?: string }>(
+    runtime,
     cluster,
     'recover <cluster>',
     {

@@ -1,4 +1,4 @@
-// `skep cluster`: the swarms that a server knows.
+// `skep cluster`: manages the swarms that a server knows.
 import type { Command } from 'commander';
 import { runAction } from '../act.ts';
 import { addGroup, addSubcommand, type CliRuntime, noOptions } from '../command.ts';
@@ -18,27 +18,30 @@ import { toCliWording } from '../own-words.ts';
 import { type Column, capitalize, formatTimeAgo, printList } from '../print.ts';
 import { addClusterRecovery } from './cluster-recovery.ts';
 
-/** Few managers are a choice; services without tasks are not. `skep problems` says more. */
-const stateOf = ({ state, isHealthy }: Pick<ClusterFieldsFragment, 'state' | 'isHealthy'>): string =>
+/**
+ * Having few managers is a valid choice, so AT_RISK alone is not shown as a problem, unlike a service without
+ * tasks. `skep problems` has the details.
+ */
+const formatState = ({ state, isHealthy }: Pick<ClusterFieldsFragment, 'state' | 'isHealthy'>): string =>
   state !== 'HEALTHY' && state !== 'AT_RISK' ? capitalize(state) : isHealthy ? 'Healthy' : 'Has problems';
 
 const columns: Column<ClusterFieldsFragment>[] = [
   ['ID', ({ id }) => id],
   ['NAME', ({ name }) => name],
-  ['STATE', stateOf],
+  ['STATE', formatState],
   ['NODES', ({ counts }) => `${counts.ready}/${counts.nodes}`],
   ['MANAGERS', ({ quorum }) => `${quorum.reachable}/${quorum.managers}`],
   ['CAN LOSE', ({ quorum }) => (quorum.tolerates < 0 ? 'quorum lost' : String(quorum.tolerates))],
   ['ADOPTED', ({ adoptedAt }) => (adoptedAt === null ? 'no' : formatTimeAgo(adoptedAt))],
 ];
 
-type Full = NonNullable<ClusterDetailsQuery['cluster']>;
+type ClusterDetails = NonNullable<ClusterDetailsQuery['cluster']>;
 
-const page = (cluster: Full): string =>
+const formatCluster = (cluster: ClusterDetails): string =>
   [
     `ID:\t\t\t${cluster.id}`,
     `Name:\t\t\t${cluster.name}`,
-    `State:\t\t\t${stateOf(cluster)}`,
+    `State:\t\t\t${formatState(cluster)}`,
     `Nodes:\t\t\t${cluster.counts.nodes}, ${cluster.counts.ready} ready, ${cluster.counts.active} active`,
     `Managers:\t\t${cluster.quorum.managers}, ${cluster.quorum.reachable} reachable, ${cluster.quorum.tolerates < 0 ? 'quorum lost' : `${cluster.quorum.tolerates} can fail`}`,
     ...(cluster.quorum.advice ? [`Advice:\t\t\t${toCliWording(cluster.quorum.advice)}`] : []),
@@ -54,11 +57,11 @@ const page = (cluster: Full): string =>
     ),
   ].join('\n');
 
-export const addCluster = (setting: CliRuntime, program: Command): void => {
+export const addCluster = (runtime: CliRuntime, program: Command): void => {
   const cluster = addGroup(program, 'cluster', 'Manage clusters');
 
   addSubcommand(
-    setting,
+    runtime,
     cluster,
     'ls',
     { summary: 'List clusters', aliases: ['list'], examples: ['cluster ls', 'cluster ls -q'] },
@@ -72,7 +75,7 @@ export const addCluster = (setting: CliRuntime, program: Command): void => {
   );
 
   addSubcommand(
-    setting,
+    runtime,
     cluster,
     'show [cluster]',
     {
@@ -85,13 +88,13 @@ export const addCluster = (setting: CliRuntime, program: Command): void => {
       const { id } = await resolveCluster(session, name);
       const { cluster: found } = await session.request(ClusterDetailsDocument, { id });
       if (!found) throw notFoundError(`There is no cluster ${name ?? id}.`);
-      session.out(session.format === 'json' ? JSON.stringify(found, null, 2) : page(found));
+      session.out(session.format === 'json' ? JSON.stringify(found, null, 2) : formatCluster(found));
       return 'succeeded';
     },
   );
 
   addSubcommand<{ name?: string; caDigest?: string }>(
-    setting,
+    runtime,
     cluster,
     'adopt [cluster]',
     {
@@ -117,7 +120,7 @@ export const addCluster = (setting: CliRuntime, program: Command): void => {
   );
 
   addSubcommand(
-    setting,
+    runtime,
     cluster,
     'rename <cluster> <name>',
     { summary: 'Rename a cluster', isAction: true, examples: ['cluster rename shop shop-eu'] },
@@ -129,7 +132,7 @@ export const addCluster = (setting: CliRuntime, program: Command): void => {
   );
 
   addSubcommand(
-    setting,
+    runtime,
     cluster,
     'forget <cluster>',
     { summary: 'Remove a cluster from the list', isAction: true, examples: ['cluster forget shop'] },
@@ -141,7 +144,7 @@ export const addCluster = (setting: CliRuntime, program: Command): void => {
   );
 
   addSubcommand<{ confirm?: string }>(
-    setting,
+    runtime,
     cluster,
     'dissolve <cluster>',
     {
@@ -157,5 +160,5 @@ export const addCluster = (setting: CliRuntime, program: Command): void => {
     },
   );
 
-  addClusterRecovery(setting, cluster);
+  addClusterRecovery(runtime, cluster);
 };

@@ -1,12 +1,15 @@
-// `skep completion`: scripts for shells, which ask `skep complete` what may come next.
+// `skep completion`: prints the shell scripts that call `skep complete`.
 import type { Command } from 'commander';
 import { type CliRuntime, formatExamples } from '../command.ts';
 import { usageError } from '../complaint.ts';
 
 const shells = ['bash', 'zsh', 'fish'];
 
-/** What the script for bash takes from the package bash-completion, for where that is not loaded. */
-const withoutPackage = `declare -F _get_comp_words_by_ref > /dev/null || _get_comp_words_by_ref() {
+/**
+ * A fallback for the one function that the bash script needs from the bash-completion package, which may not
+ * be loaded.
+ */
+const bashCompletionFallback = `declare -F _get_comp_words_by_ref > /dev/null || _get_comp_words_by_ref() {
     cur=\${COMP_WORDS[COMP_CWORD]} prev=\${COMP_WORDS[COMP_CWORD - 1]}
     words=("\${COMP_WORDS[@]}") cword=$COMP_CWORD
 }
@@ -28,7 +31,7 @@ export const addCompletion = (_: CliRuntime, program: Command): void => {
     .action(async (shell: string) => {
       if (!shells.includes(shell)) throw usageError(`Unknown shell '${shell}'; use bash, zsh or fish.`);
       const { default: tab } = await import('@bomb.sh/tab');
-      if (shell === 'bash') process.stdout.write(withoutPackage);
+      if (shell === 'bash') process.stdout.write(bashCompletionFallback);
       tab.setup('skep', 'skep', shell);
     });
 };

@@ -1,4 +1,4 @@
-// `skep context`: several servers by name, each with its key.
+// `skep context`: manages named servers and their keys.
 import type { Command } from 'commander';
 import { quoteForShell } from '../../shared/shell-word.ts';
 import { addGroup, type CliRuntime, formatExamples, getRootOptions, repeatableOption } from '../command.ts';
@@ -19,23 +19,23 @@ import { openSession } from '../session.ts';
 import { resolveSettings, toGraphqlUrls } from '../settings.ts';
 import { readOrPromptKey } from '../values.ts';
 
-const out = (text: string): void => void process.stdout.write(`${text}\n`);
+const print = (text: string): void => void process.stdout.write(`${text}\n`);
 
-/** What may be shown of a context: all but its key. */
-const shown = ({ current, contexts }: Contexts) =>
+/** Lists the contexts without their keys. */
+const toRows = ({ current, contexts }: Contexts) =>
   Object.entries(contexts)
     .map(([name, { server, cluster, on }]) => ({ name, current: name === current, server, cluster, on }))
     .sort((a, b) => (a.name < b.name ? -1 : 1));
 
-/** Longer than any server that works needs. */
+/** Longer than a working server needs to respond. */
 const maxWaitMs = 5_000;
 
 /**
- * Says what is wrong with a new context, which is saved all the same: the server may not run yet.
+ * Warns if a context does not work. The context stays saved, because the server may not be running yet.
  *
- * @param retryCommand saves the context with another key
+ * @param retryCommand the command that saves the context with another key
  */
-const tryContext = async (name: string, env: NodeJS.ProcessEnv, retryCommand: string): Promise<void> => {
+const testContext = async (name: string, env: NodeJS.ProcessEnv, retryCommand: string): Promise<void> => {
   const signal = AbortSignal.timeout(maxWaitMs);
   const session = openSession(resolveSettings({ context: name }, env), {
     format: 'table',
@@ -69,7 +69,7 @@ const formatReplaceCommand = (
   return [
     `skep context create ${name} --replace`,
     ...flag('--server', server),
-    ...pin.flatMap((each) => flag('--pin', each)),
+    ...pin.flatMap((value) => flag('--pin', value)),
     ...flag('--key-file', keyFile),
     ...flag('--cluster', cluster),
     ...flag('--on', on),
@@ -77,13 +77,16 @@ const formatReplaceCommand = (
   ].join(' ');
 };
 
-const pinOption = (more = '') =>
+const pinOption = (extraHelp = '') =>
   repeatableOption(
     '--pin <pin>',
-    `trust only this certificate: sha256//… or a PEM file; may be repeated${more}`,
+    `trust only this certificate: sha256//… or a PEM file; may be repeated${extraHelp}`,
   );
 
-/** Checked before the key is asked for. @throws Complaint BAD_USAGE */
+/**
+ * Runs before the prompt for the key.
+ * @throws CliError BAD_USAGE
+ */
 const parseTarget = (server: string, pins: readonly string[]): Pick<Context, 'server' | 'pins'> => {
   const url = toGraphqlUrls(server);
   requireTlsForPins(url, pins);
@@ -92,14 +95,14 @@ const parseTarget = (server: string, pins: readonly string[]): Pick<Context, 'se
 
 export const addContext = ({ env }: CliRuntime, program: Command): void => {
   const context = addGroup(program, 'context', 'Manage contexts: saved servers and keys');
-  const command = (words: string, summary: string, examples: readonly string[]): Command =>
+  const addCommand = (nameAndArgs: string, summary: string, examples: readonly string[]): Command =>
     context
-      .command(words)
+      .command(nameAndArgs)
       .summary(summary)
       .description(summary)
       .addHelpText('after', formatExamples(examples));
 
-  command('create <name>', 'Create a context; the first one becomes the current context', [
+  addCommand('create <name>', 'Create a context; the first one becomes the current context', [
     'context create shop --server https://skep.example.org --key-file shop.key',
     'context create shop --server https://skep.example.org --cluster shop < shop.key',
     'context create shop --server https://10.0.0.1:4000 --pin tls-certificate.pem',
@@ -114,22 +117,22 @@ export const addContext = ({ env }: CliRuntime, program: Command): void => {
     .action(async (name: string, options: ContextOptions & { use?: boolean; replace?: boolean }) => {
       if (!/^[\w.-]+$/.test(name))
         throw usageError(`'${name}' is not a valid name.`, 'Use letters, digits, _, - and .');
-      const all = readContexts(env);
-      if (Object.hasOwn(all.contexts, name) && !options.replace)
+      const stored = readContexts(env);
+      if (Object.hasOwn(stored.contexts, name) && !options.replace)
         throw usageError(`Context ${name} already exists.`, 'Add --replace, or remove it: skep context rm');
-      const made = {
+      const created = {
         ...parseTarget(options.server ?? '', parsePins(options.pin ?? [])),
         key: await readOrPromptKey(options.keyFile ?? '-', 'API key: '),
         cluster: options.cluster ?? null,
         on: options.on ?? null,
       };
-      const current = options.use || all.current === null ? name : all.current;
-      writeContexts(env, { current, contexts: { ...all.contexts, [name]: made } });
-      await tryContext(name, env, formatReplaceCommand(name, options));
-      out(name);
+      const current = options.use || stored.current === null ? name : stored.current;
+      writeContexts(env, { current, contexts: { ...stored.contexts, [name]: created } });
+      await testContext(name, env, formatReplaceCommand(name, options));
+      print(name);
     });
 
-  command('update <name>', 'Change a context; what you leave out stays', [
+  addCommand('update <name>', 'Change a context; what you leave out stays', [
     'context update shop --server https://skep.example.org,https://skep2.example.org',
     'context update shop --pin first.pem --pin second.pem',
     'context update shop --key-file shop.key',
@@ -140,8 +143,8 @@ export const addContext = ({ env }: CliRuntime, program: Command): void => {
     .option('--cluster <cluster>', 'default cluster')
     .option('--on <host>', 'host that self refers to')
     .action(async (name: string, { server, pin, keyFile, cluster, on }: ContextOptions) => {
-      const all = readContexts(env);
-      const { pins: savedPins = [], ...saved } = getContext(all, name);
+      const stored = readContexts(env);
+      const { pins: savedPins = [], ...saved } = getContext(stored, name);
       const pins = pin === undefined ? savedPins : pin.join() === 'none' ? [] : parsePins(pin);
       const updated = {
         ...saved,
@@ -150,28 +153,28 @@ export const addContext = ({ env }: CliRuntime, program: Command): void => {
         cluster: cluster ?? saved.cluster,
         on: on ?? saved.on,
       };
-      writeContexts(env, { ...all, contexts: { ...all.contexts, [name]: updated } });
-      await tryContext(name, env, `skep context update ${name} --key-file ${quoteForShell(keyFile ?? '-')}`);
-      out(name);
+      writeContexts(env, { ...stored, contexts: { ...stored.contexts, [name]: updated } });
+      await testContext(name, env, `skep context update ${name} --key-file ${quoteForShell(keyFile ?? '-')}`);
+      print(name);
     });
 
-  command('use <name>', 'Set the current context', ['context use shop']).action((name: string) => {
-    const all = readContexts(env);
-    getContext(all, name);
-    writeContexts(env, { ...all, current: name });
-    out(name);
+  addCommand('use <name>', 'Set the current context', ['context use shop']).action((name: string) => {
+    const stored = readContexts(env);
+    getContext(stored, name);
+    writeContexts(env, { ...stored, current: name });
+    print(name);
   });
 
-  command('ls', 'List contexts', ['context ls', 'context ls --format json'])
+  addCommand('ls', 'List contexts', ['context ls', 'context ls --format json'])
     .alias('list')
     .option('--format <format>', 'output format: table or json')
     .option('-q, --quiet', 'print only names')
     .action(({ format, quiet }: { format?: string; quiet?: boolean }) => {
-      const rows = shown(readContexts(env));
-      if (quiet) for (const { name } of rows) out(name);
-      else if (format === 'json') out(JSON.stringify(rows, null, 2));
+      const rows = toRows(readContexts(env));
+      if (quiet) for (const { name } of rows) print(name);
+      else if (format === 'json') print(JSON.stringify(rows, null, 2));
       else
-        out(
+        print(
           formatTable(
             ['NAME', 'SERVER', 'CLUSTER', 'ON'],
             rows.map(({ name, current, server, cluster, on }) => [
@@ -184,20 +187,21 @@ export const addContext = ({ env }: CliRuntime, program: Command): void => {
         );
     });
 
-  command('rm <name...>', 'Remove contexts and their keys', ['context rm shop'])
+  addCommand('rm <name...>', 'Remove contexts and their keys', ['context rm shop'])
     .alias('remove')
     .action((names: string[]) => {
-      const all = readContexts(env);
-      for (const name of names) getContext(all, name);
+      const stored = readContexts(env);
+      for (const name of names) getContext(stored, name);
       const contexts = Object.fromEntries(
-        Object.entries(all.contexts).filter(([name]) => !names.includes(name)),
+        Object.entries(stored.contexts).filter(([name]) => !names.includes(name)),
       );
-      const current = all.current !== null && Object.hasOwn(contexts, all.current) ? all.current : null;
+      const current =
+        stored.current !== null && Object.hasOwn(contexts, stored.current) ? stored.current : null;
       writeContexts(env, { current, contexts });
-      for (const name of names) out(name);
+      for (const name of names) print(name);
     });
 
-  command('show [name]', 'Show a context; default: the current settings', [
+  addCommand('show [name]', 'Show a context; default: the current settings', [
     'context show',
     'context show shop',
   ])
@@ -208,7 +212,7 @@ export const addContext = ({ env }: CliRuntime, program: Command): void => {
         env,
       );
       if (format === 'json')
-        out(
+        print(
           JSON.stringify(
             { server: url, pins, keyFrom: keySource, cluster, on, file: getContextsPath(env) },
             null,
@@ -216,7 +220,7 @@ export const addContext = ({ env }: CliRuntime, program: Command): void => {
           ),
         );
       else
-        out(
+        print(
           [
             `Server:\t\t${url}`,
             ...pins.map((pin) => `Pin:\t\t${pin}`),

@@ -1,4 +1,4 @@
-// `skep drain` and `skep decommission`: what Docker has no word for.
+// `skep drain` and `skep decommission`, which have no equivalent in the Docker CLI.
 import type { Command } from 'commander';
 import { runAction } from '../act.ts';
 import { addSubcommand, type CliRuntime, parsedOption } from '../command.ts';
@@ -6,11 +6,12 @@ import { toNodesInput } from '../find.ts';
 import { DecommissionNodesDocument, DrainNodesDocument } from '../generated/documents.ts';
 import { parseDuration } from '../values.ts';
 
-const deadline = (text: string) => parsedOption('--deadline <duration>', text, parseDuration);
+const deadlineOption = (description: string) =>
+  parsedOption('--deadline <duration>', description, parseDuration);
 
-export const addDrain = (setting: CliRuntime, program: Command): void => {
+export const addDrain = (runtime: CliRuntime, program: Command): void => {
   addSubcommand<{ deadline?: number; parallel?: boolean }>(
-    setting,
+    runtime,
     program,
     'drain <node...>',
     {
@@ -23,7 +24,7 @@ export const addDrain = (setting: CliRuntime, program: Command): void => {
     },
     (command) =>
       command
-        .addOption(deadline('time limit; the nodes stay drained after it'))
+        .addOption(deadlineOption('time limit; the nodes stay drained after it'))
         .option('--parallel', 'drain all nodes at the same time; default: one by one'),
     async (session, names, options) =>
       runAction(
@@ -40,9 +41,9 @@ export const addDrain = (setting: CliRuntime, program: Command): void => {
   );
 };
 
-export const addDecommission = (setting: CliRuntime, program: Command): void => {
+export const addDecommission = (runtime: CliRuntime, program: Command): void => {
   addSubcommand<{ deadline?: number; force?: boolean }>(
-    setting,
+    runtime,
     program,
     'decommission <node...>',
     {
@@ -52,7 +53,7 @@ export const addDecommission = (setting: CliRuntime, program: Command): void => 
     },
     (command) =>
       command
-        .addOption(deadline('time limit for draining'))
+        .addOption(deadlineOption('time limit for draining'))
         .option('-f, --force', 'also remove nodes whose host cannot be reached'),
     async (session, names, options) =>
       runAction(

@@ -1,4 +1,4 @@
-// `skep exec`: a program in a task, wherever it runs, as `docker exec` does in a container.
+// `skep exec`: runs a program in a task on any node, as `docker exec` does in a container.
 import { spawnSync } from 'node:child_process';
 import type { Command } from 'commander';
 import type { WebSocket } from 'ws';
@@ -9,7 +9,7 @@ import { resolveCluster } from '../find.ts';
 import { getPlaintextWarning } from '../settings.ts';
 import type { Transport } from '../transport.ts';
 
-type Options = {
+type ExecOptions = {
   interactive?: boolean;
   tty?: boolean;
   env?: string[];
@@ -18,13 +18,13 @@ type Options = {
   privileged?: boolean;
   reason?: string;
 };
-type Told = { exitCode?: number; error?: { code: string; message: string; hint: string | null } };
+type ControlMessage = { exitCode?: number; error?: { code: string; message: string; hint: string | null } };
 
-/** `NAME` alone takes the value from here, as docker does. */
-const withValue = (text: string, env: NodeJS.ProcessEnv): string[] =>
+/** As in the Docker CLI, `NAME` without a value takes its value from the local environment. */
+const resolveEnvEntry = (text: string, env: NodeJS.ProcessEnv): string[] =>
   text.includes('=') ? [text] : env[text] === undefined ? [] : [`${text}=${env[text]}`];
 
-const noAnswer = (reason: string): CliError =>
+const unreachableError = (reason: string): CliError =>
   new CliError(
     'unreachable',
     'UNREACHABLE',
@@ -32,7 +32,7 @@ const noAnswer = (reason: string): CliError =>
     'Check the address: skep context show',
   );
 
-const noShellEndpoint = (): CliError =>
+const noExecEndpointError = (): CliError =>
   new CliError(
     'failed',
     'UNREACHABLE',
@@ -49,45 +49,56 @@ const connect = async (transport: Transport, key: string): Promise<WebSocket> =>
     perMessageDeflate: false,
   });
   await new Promise<void>((resolve, reject) => {
-    const opened = (): void => {
-      // A refusal can come with the greeting, before anybody listens.
+    const onOpen = (): void => {
+      // An error message can arrive together with the handshake, before a listener is attached.
       socket.pause();
       resolve();
     };
     socket
-      .once('open', opened)
+      .once('open', onOpen)
       .once('unexpected-response', (_, { statusCode }) => {
         const { webSocketBlocked } = transport;
-        if (statusCode === 404) reject(noShellEndpoint());
+        if (statusCode === 404) reject(noExecEndpointError());
         else
-          reject(webSocketBlocked.aborted ? webSocketBlocked.reason : noAnswer(`HTTP status ${statusCode}`));
+          reject(
+            webSocketBlocked.aborted
+              ? webSocketBlocked.reason
+              : unreachableError(`HTTP status ${statusCode}`),
+          );
       })
-      .once('error', ({ message }) => reject(noAnswer(message)));
+      .once('error', ({ message }) => reject(unreachableError(message)));
   });
   return socket;
 };
 
-type Size = { columns: number; rows: number };
-const terminalSize = ({ columns, rows }: NodeJS.WriteStream): Size | undefined =>
+type TerminalSize = { columns: number; rows: number };
+const getTerminalSize = ({ columns, rows }: NodeJS.WriteStream): TerminalSize | undefined =>
   columns > 0 && rows > 0 ? { columns, rows } : undefined;
 
-/** @returns ends it */
-const followSize = (socket: WebSocket): (() => void) => {
+/**
+ * Sends terminal size changes to the server.
+ * @returns a function that stops it
+ */
+const forwardResizes = (socket: WebSocket): (() => void) => {
   const { stdout } = process;
-  const tell = (): void => {
-    const size = terminalSize(stdout);
+  const sendSize = (): void => {
+    const size = getTerminalSize(stdout);
     if (size) socket.send(JSON.stringify({ size }));
   };
-  stdout.on('resize', tell);
-  return () => void stdout.off('resize', tell);
+  stdout.on('resize', sendSize);
+  return () => void stdout.off('resize', sendSize);
 };
 
-/** What is typed or piped goes to the program. @returns ends that */
-const sendInput = (socket: WebSocket, isTerminal: boolean): (() => void) => {
+/**
+ * Sends standard input to the program.
+ * @returns a function that stops it
+ */
+const forwardInput = (socket: WebSocket, isTerminal: boolean): (() => void) => {
   const { stdin } = process;
   if (isTerminal) {
     stdin.setRawMode(true);
-    // Node’s raw mode still makes \r\n of \n, which would garble what editors show. Ending it restores all.
+    // Node's raw mode still converts LF to CRLF, which would garble the output of editors. Leaving raw mode
+    // restores all settings.
     spawnSync('stty', ['-opost'], { stdio: ['inherit', 'ignore', 'ignore'] });
   }
   stdin
@@ -102,28 +113,36 @@ const sendInput = (socket: WebSocket, isTerminal: boolean): (() => void) => {
   };
 };
 
-/** Pings of the server come every 10 seconds; checks without one in between until it is taken for gone. */
-const maxSilent = 4;
-const checkMs = 10_000;
+/**
+ * The server pings every 10 seconds. After this many checks without a ping, the connection counts as lost.
+ */
+const maxMissedPings = 4;
+const pingCheckIntervalMs = 10_000;
 
-/** A connection can be lost without a word; a terminal in raw mode would then hear no Ctrl-C. @returns ends it */
-const watchServer = (socket: WebSocket): (() => void) => {
-  let silent = 0;
+/**
+ * Detects a silently dropped connection, which Ctrl-C could not end while the terminal is in raw mode.
+ * @returns a function that stops it
+ */
+const monitorConnection = (socket: WebSocket): (() => void) => {
+  let missedPings = 0;
   socket.on('ping', () => {
-    silent = 0;
+    missedPings = 0;
   });
   const timer = setInterval(() => {
-    // While the output is not taken, pings wait behind it.
-    silent = socket.isPaused ? 0 : silent + 1;
-    if (silent > maxSilent) socket.terminate();
-  }, checkMs);
+    // While the socket is paused for backpressure, pings are queued behind the output.
+    missedPings = socket.isPaused ? 0 : missedPings + 1;
+    if (missedPings > maxMissedPings) socket.terminate();
+  }, pingCheckIntervalMs);
   return () => clearInterval(timer);
 };
 
-/** @returns the program’s exit code */
-const attend = (socket: WebSocket): Promise<number> =>
+/**
+ * Writes the program's output until it exits.
+ * @returns its exit code
+ */
+const forwardOutput = (socket: WebSocket): Promise<number> =>
   new Promise((resolve, reject) => {
-    const lost = (): void =>
+    const onConnectionLost = (): void =>
       reject(new CliError('open', 'CONNECTION_LOST', 'The connection broke; the program is ended.'));
     socket.on('message', (data: Buffer, isBinary) => {
       if (isBinary) {
@@ -133,18 +152,18 @@ const attend = (socket: WebSocket): Promise<number> =>
         stream.once('drain', () => socket.resume());
         return;
       }
-      const { exitCode, error }: Told = JSON.parse(String(data));
+      const { exitCode, error }: ControlMessage = JSON.parse(String(data));
       if (exitCode !== undefined) resolve(exitCode);
       else if (error)
         reject(new CliError(exitStatusFromError(error.code), error.code, error.message, error.hint));
     });
-    socket.on('error', lost).on('close', lost);
+    socket.on('error', onConnectionLost).on('close', onConnectionLost);
     socket.resume();
   });
 
-export const addExec = (setting: CliRuntime, program: Command): void => {
-  addSubcommand<Options>(
-    setting,
+export const addExec = (runtime: CliRuntime, program: Command): void => {
+  addSubcommand<ExecOptions>(
+    runtime,
     program,
     'exec <task> <command...>',
     {
@@ -179,7 +198,7 @@ export const addExec = (setting: CliRuntime, program: Command): void => {
       const warning = getPlaintextWarning(url);
       if (warning !== null) session.err(warning);
       const socket = await connect(session.transport, key());
-      const asked = {
+      const request = {
         cluster,
         task,
         command,
@@ -188,24 +207,24 @@ export const addExec = (setting: CliRuntime, program: Command): void => {
         user,
         folder,
         reason,
-        ...(tty ? { size: terminalSize(process.stdout) } : {}),
-        env: [...env, ...(tty ? ['TERM'] : [])].flatMap((text) => withValue(text, setting.env)),
+        ...(tty ? { size: getTerminalSize(process.stdout) } : {}),
+        env: [...env, ...(tty ? ['TERM'] : [])].flatMap((text) => resolveEnvEntry(text, runtime.env)),
       };
-      const ended = attend(socket);
-      socket.send(JSON.stringify(asked));
-      const stops = [
-        watchServer(socket),
-        ...(tty ? [followSize(socket)] : []),
-        ...(input ? [sendInput(socket, tty)] : []),
+      const exited = forwardOutput(socket);
+      socket.send(JSON.stringify(request));
+      const cleanups = [
+        monitorConnection(socket),
+        ...(tty ? [forwardResizes(socket)] : []),
+        ...(input ? [forwardInput(socket, tty)] : []),
       ];
-      const leave = (): void => socket.terminate();
-      session.signal.addEventListener('abort', leave, { once: true });
+      const onAbort = (): void => socket.terminate();
+      session.signal.addEventListener('abort', onAbort, { once: true });
       try {
-        setting.exit.code = await ended;
+        runtime.exit.code = await exited;
         return 'succeeded';
       } finally {
-        session.signal.removeEventListener('abort', leave);
-        for (const stop of stops) stop();
+        session.signal.removeEventListener('abort', onAbort);
+        for (const cleanup of cleanups) cleanup();
         socket.close();
       }
     },

@@ -1,4 +1,4 @@
-// `skep fleet`: what a swarm is declared to be, how far it is from that, and taking it there.
+// `skep fleet`: compares a swarm with its declared state, and applies that state.
 import type { Command } from 'commander';
 import { runAction } from '../act.ts';
 import { addGroup, addSubcommand, type CliRuntime, noOptions } from '../command.ts';
@@ -14,29 +14,29 @@ import {
 import { formatTargetName } from '../own-words.ts';
 import { readDocument } from '../values.ts';
 
-const fromFile = '- reads standard input';
+const stdinHelp = '- reads standard input';
 
-export const addFleet = (setting: CliRuntime, program: Command): void => {
-  /** Undefined: it names none, and earlier servers know of none. */
-  const stacksOf = async (document: string, file: string) => {
+export const addFleet = (runtime: CliRuntime, program: Command): void => {
+  /** Returns undefined for a document without stacks, because older servers do not know this input. */
+  const loadStacks = async (document: string, file: string) => {
     if (!/\bstacks\b/.test(document)) return undefined;
     const { readFleetStacks } = await import('../fleet-stacks.ts');
-    return readFleetStacks(document, file, setting.env);
+    return readFleetStacks(document, file, runtime.env);
   };
   const fleet = addGroup(program, 'fleet', 'Describe a swarm in one document and apply it');
 
   addSubcommand(
-    setting,
+    runtime,
     fleet,
     'plan <file>',
     {
-      summary: `Show how a swarm differs from a fleet document, and the steps to change it; ${fromFile}`,
+      summary: `Show how a swarm differs from a fleet document, and the steps to change it; ${stdinHelp}`,
       examples: ['fleet plan fleet.yaml', 'fleet plan - --format json < fleet.yaml'],
     },
     noOptions,
     async (session, [file = '']) => {
       const document = readDocument(file);
-      const stacks = await stacksOf(document, file);
+      const stacks = await loadStacks(document, file);
       const { planFleet: plan }: { planFleet: FleetPlan | null } = await session.request(PlanFleetDocument, {
         document,
         stacks,
@@ -55,18 +55,18 @@ export const addFleet = (setting: CliRuntime, program: Command): void => {
   );
 
   addSubcommand(
-    setting,
+    runtime,
     fleet,
     'apply <file>',
     {
-      summary: `Change a swarm to match a fleet document; ${fromFile}`,
+      summary: `Change a swarm to match a fleet document; ${stdinHelp}`,
       isAction: true,
       examples: ['fleet apply fleet.yaml --dry-run', "fleet apply fleet.yaml --reason 'the new rack'"],
     },
     noOptions,
     async (session, [file = ''], options) => {
       const document = readDocument(file);
-      const input = { document, stacks: await stacksOf(document, file) };
+      const input = { document, stacks: await loadStacks(document, file) };
       return runAction(session, ApplyFleetDocument, input, options, ({ targets }) =>
         targets.length === 0 && !session.quiet
           ? ['The swarm already matches the document.']
@@ -76,7 +76,7 @@ export const addFleet = (setting: CliRuntime, program: Command): void => {
   );
 
   addSubcommand(
-    setting,
+    runtime,
     fleet,
     'show [cluster]',
     {
@@ -94,7 +94,7 @@ export const addFleet = (setting: CliRuntime, program: Command): void => {
           'Apply one: skep fleet apply FILE',
         );
       if (session.format === 'json') session.out(JSON.stringify(cluster.fleet, null, 2));
-      // YAML reads both ends of a line alike, and a terminal is shown no carriage return.
+      // YAML treats CRLF and LF alike, and carriage returns are never printed to a terminal.
       else if (session.quiet) session.out(cluster.fleet.document.replaceAll('\r\n', '\n').replace(/\n$/, ''));
       else session.out(formatFleet(cluster.name, cluster.fleet));
       return 'succeeded';
@@ -102,7 +102,7 @@ export const addFleet = (setting: CliRuntime, program: Command): void => {
   );
 
   addSubcommand(
-    setting,
+    runtime,
     fleet,
     'forget [cluster]',
     {

@@ -1,11 +1,11 @@
-// `skep help`: of a command, or of a topic that no command is about.
+// `skep help`: shows help for a command or a general topic.
 import type { Command } from 'commander';
 import { type CliRuntime, formatExamples } from '../command.ts';
 import { usageError } from '../complaint.ts';
 import { exitCodes } from '../exit-codes.ts';
 import { formatTable } from '../print.ts';
 
-const environment: readonly (readonly [string, string])[] = [
+const environmentVariables: readonly (readonly [string, string])[] = [
   [
     'SKEP_SERVER',
     'Server URL; default http://127.0.0.1:4000. Several, separated by commas, are tried in turn.',
@@ -20,14 +20,14 @@ const environment: readonly (readonly [string, string])[] = [
   ['XDG_CONFIG_HOME', 'Folder that contains skep/contexts.json; default ~/.config.'],
 ];
 
-/** Texts by the word that `skep help` takes. */
-export const topics: Record<string, () => string> = {
+/** The help texts, keyed by the topic name that `skep help` accepts. */
+export const helpTopics: Record<string, () => string> = {
   'exit-codes': () =>
     formatTable(
       ['CODE', 'NAME', 'MEANING'],
       Object.entries(exitCodes).map(([name, { code, meaning }]) => [String(code), name, meaning]),
     ),
-  environment: () => formatTable(['VARIABLE', 'MEANING'], environment),
+  environment: () => formatTable(['VARIABLE', 'MEANING'], environmentVariables),
 };
 
 export const addHelp = (_: CliRuntime, program: Command): void => {
@@ -39,20 +39,20 @@ export const addHelp = (_: CliRuntime, program: Command): void => {
     .addHelpText('after', formatExamples(['help node promote', 'help exit-codes', 'help environment']))
     .action((words: string[]) => {
       const [first] = words;
-      const topic = first === undefined ? undefined : topics[first];
+      const topic = first === undefined ? undefined : helpTopics[first];
       if (topic) {
         process.stdout.write(`${topic()}\n`);
         return;
       }
-      let found: Command = program;
+      let current: Command = program;
       for (const word of words) {
-        const next = found.commands.find(
+        const next = current.commands.find(
           (command) => command.name() === word || command.aliases().includes(word),
         );
         if (!next)
           throw usageError(`Unknown command or topic '${words.join(' ')}'.`, 'List commands: skep help');
-        found = next;
+        current = next;
       }
-      found.outputHelp();
+      current.outputHelp();
     });
 };

@@ -1,4 +1,5 @@
-// `skep host df` and `skep host prune`: the disks of hosts, as `docker system` has them.
+// `skep host df` and `skep host prune`: the equivalents of `docker system df` and `docker system prune` for
+// hosts.
 import type { Command } from 'commander';
 import { performAction, reportResult } from '../act.ts';
 import { addSubcommand, type CliRuntime, noOptions } from '../command.ts';
@@ -10,39 +11,43 @@ import { formatBytes, formatTable, printList } from '../print.ts';
 
 type HostPrune = PruneHostsMutation['pruneHosts']['hosts'][number];
 
-const counted = (count: number, one: string): string => `${count} ${one}${count === 1 ? '' : 's'}`;
-const listed = (what: string, names: readonly string[], qualifier = ''): string[] =>
-  names.length === 0 ? [] : [`  ${counted(names.length, what)}${qualifier}: ${names.join(', ')}`];
+const pluralize = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`;
+const formatNameList = (noun: string, names: readonly string[], qualifier = ''): string[] =>
+  names.length === 0 ? [] : [`  ${pluralize(names.length, noun)}${qualifier}: ${names.join(', ')}`];
 
-const isNothing = ({ containers, images, volumes, buildCacheBytes }: HostPrune): boolean =>
+const hasNothingToPrune = ({ containers, images, volumes, buildCacheBytes }: HostPrune): boolean =>
   containers.length + images.length + volumes.length === 0 && buildCacheBytes === 0;
 
-/** What goes, and what could go as well. */
-const linesOf = (host: HostPrune, name: string): string[] => {
+/** Lists what will be removed, and the unused volumes that could be removed too. */
+const formatPrunePreview = (host: HostPrune, name: string): string[] => {
   const images = host.images.map((image) => `${image.name} (${formatBytes(image.bytes)})`);
   const { buildCacheBytes: cache, unusedVolumes: unused } = host;
-  const known = host.images.reduce((sum, { bytes }) => sum + bytes, 0) + (cache ?? 0);
+  const totalBytes = host.images.reduce((sum, { bytes }) => sum + bytes, 0) + (cache ?? 0);
   const qualifier = host.images.some(({ includesSharedLayers }) => includesSharedLayers)
     ? 'at most'
     : 'about';
-  const going = [
-    ...listed('stopped container', host.containers),
-    ...listed('image', images),
-    ...listed('volume', host.volumes, host.volumes.length === 1 ? ' with its data' : ' with their data'),
+  const removals = [
+    ...formatNameList('stopped container', host.containers),
+    ...formatNameList('image', images),
+    ...formatNameList(
+      'volume',
+      host.volumes,
+      host.volumes.length === 1 ? ' with its data' : ' with their data',
+    ),
     ...(cache === 0 ? [] : [`  build cache${cache === null ? '' : `: up to ${formatBytes(cache)}`}`]),
   ];
   return [
-    `${name}: ${going.length === 0 ? 'nothing to remove' : `frees ${qualifier} ${formatBytes(known)}`}`,
-    ...going,
+    `${name}: ${removals.length === 0 ? 'nothing to remove' : `frees ${qualifier} ${formatBytes(totalBytes)}`}`,
+    ...removals,
     ...(unused.length === 0
       ? []
       : [`  Unused volumes stay: ${unused.join(', ')}. To remove some: --volumes NAME,…`]),
   ];
 };
 
-export const addHostDisk = (setting: CliRuntime, host: Command): void => {
+export const addHostDisk = (runtime: CliRuntime, host: Command): void => {
   addSubcommand(
-    setting,
+    runtime,
     host,
     'df <host>',
     {
@@ -58,27 +63,27 @@ export const addHostDisk = (setting: CliRuntime, host: Command): void => {
         session.out(JSON.stringify(disk, null, 2));
         return 'succeeded';
       }
-      const parts = [
+      const categories = [
         ['Images', disk.images],
         ['Containers', disk.containers],
         ['Local Volumes', disk.volumes],
         ['Build Cache', disk.buildCache],
       ] as const;
-      printList(session, parts, [
+      printList(session, categories, [
         ['TYPE', ([type]) => type],
-        ['TOTAL', ([, part]) => String(part.total)],
-        ['ACTIVE', ([, part]) => String(part.active)],
-        ['SIZE', ([, part]) => formatBytes(part.bytes)],
-        ['RECLAIMABLE', ([, part]) => formatBytes(part.reclaimableBytes)],
+        ['TOTAL', ([, usage]) => String(usage.total)],
+        ['ACTIVE', ([, usage]) => String(usage.active)],
+        ['SIZE', ([, usage]) => formatBytes(usage.bytes)],
+        ['RECLAIMABLE', ([, usage]) => formatBytes(usage.reclaimableBytes)],
       ]);
       if (disk.allVolumes.length > 0 && !session.quiet)
         session.out(
           `\n${formatTable(
             ['VOLUME', 'SIZE', 'IN USE'],
-            disk.allVolumes.map((one) => [
-              one.name,
-              one.bytes === null ? '-' : formatBytes(one.bytes),
-              one.inUse ? 'yes' : 'no',
+            disk.allVolumes.map((item) => [
+              item.name,
+              item.bytes === null ? '-' : formatBytes(item.bytes),
+              item.inUse ? 'yes' : 'no',
             ]),
           )}`,
         );
@@ -87,7 +92,7 @@ export const addHostDisk = (setting: CliRuntime, host: Command): void => {
   );
 
   addSubcommand<{ all?: boolean; volumes?: string[]; force?: boolean }>(
-    setting,
+    runtime,
     host,
     'prune <host...>',
     {
@@ -105,29 +110,30 @@ export const addHostDisk = (setting: CliRuntime, host: Command): void => {
         .option(
           '--volumes <name,…>',
           'unused volumes to remove, with their data; others stay',
-          (text: string, earlier: string[] = []) => [...earlier, ...text.split(',').filter(Boolean)],
+          (text: string, previous: string[] = []) => [...previous, ...text.split(',').filter(Boolean)],
         )
         .option('-f, --force', 'do not ask for confirmation'),
     async (session, refs, { all, volumes, force, ...options }) => {
       const hosts = await resolveHosts(session, refs);
-      const nameOf = (id: string): string => hosts.find((one) => one.id === id)?.name ?? id;
-      const asked = { hosts: hosts.map(({ id }) => id), allImages: all, volumes };
-      const preview = await performAction(session, PruneHostsDocument, asked, { ...options, dryRun: true });
+      const getHostName = (id: string): string => hosts.find((item) => item.id === id)?.name ?? id;
+      const input = { hosts: hosts.map(({ id }) => id), allImages: all, volumes };
+      const preview = await performAction(session, PruneHostsDocument, input, { ...options, dryRun: true });
       const isRefused = preview.operation.state !== 'SUCCEEDED';
       if (isRefused || (options.dryRun && session.format === 'json')) return reportResult(session, preview);
-      const found = 'hosts' in preview.payload ? preview.payload.hosts : [];
+      const hostPreviews = 'hosts' in preview.payload ? preview.payload.hosts : [];
       if (!force || options.dryRun)
-        for (const one of found) for (const line of linesOf(one, nameOf(one.host))) session.err(line);
+        for (const item of hostPreviews)
+          for (const line of formatPrunePreview(item, getHostName(item.host))) session.err(line);
       if (options.dryRun) return reportResult(session, preview);
-      if (found.every(isNothing)) return 'succeeded';
-      const sure =
+      if (hostPreviews.every(hasNothingToPrune)) return 'succeeded';
+      const confirmed =
         force || (await confirm('Remove this?', 'Look with --dry-run, then add --force', session.signal));
-      if (!sure) {
+      if (!confirmed) {
         session.err('Nothing was removed.');
         return 'succeeded';
       }
-      const done = await performAction(session, PruneHostsDocument, asked, options);
-      return reportResult(session, done, ({ targets }) => targets.map(({ name }) => name));
+      const result = await performAction(session, PruneHostsDocument, input, options);
+      return reportResult(session, result, ({ targets }) => targets.map(({ name }) => name));
     },
   );
 };

@@ -1,4 +1,4 @@
-// `skep host`: machines with an agent, whether they are in a swarm or not.
+// `skep host`: manages the machines that run an agent, whether or not they are in a swarm.
 import type { Command } from 'commander';
 import { performAction, reportResult, runAction } from '../act.ts';
 import { addGroup, addSubcommand, type CliRuntime, noOptions, repeatableOption } from '../command.ts';
@@ -27,7 +27,7 @@ const columns: Column<HostFieldsFragment>[] = [
   ['ENGINE', ({ engine }) => engine?.version ?? ''],
   [
     'SWARM',
-    // The first sentence, such as: Swarm certificates have expired.
+    // Shows only the first sentence, such as "Swarm certificates have expired".
     ({ swarm }) =>
       swarm?.localState === 'ERROR' && swarm.error
         ? `Error: ${swarm.error.split('. ')[0]}`
@@ -43,19 +43,19 @@ const columns: Column<HostFieldsFragment>[] = [
   ['SEEN', ({ status, lastSeenAt }) => (status === 'CONNECTED' ? 'now' : formatTimeAgo(lastSeenAt))],
 ];
 
-/** What the agent dials, of the command that the server tells. */
-const serverOf = (command: string | null | undefined): string =>
+/** Extracts the URL that the agent connects to from the command that the server returned. */
+const parseServerUrl = (command: string | null | undefined): string =>
   /--server (\S+)/.exec(command ?? '')?.[1] ?? 'wss://SERVER/agent';
 
-/** A server that only listens on its own machine, as it does without settings. */
+/** Whether the install command points to a loopback address, on which a server listens by default. */
 const isLocalOnly = (line: string | null | undefined): boolean =>
   /\bhttps?:\/\/(127\.|localhost\b|\[::1\])/.test(line ?? '');
 
-export const addHost = (setting: CliRuntime, program: Command): void => {
+export const addHost = (runtime: CliRuntime, program: Command): void => {
   const host = addGroup(program, 'host', 'Manage hosts');
 
   addSubcommand(
-    setting,
+    runtime,
     host,
     'ls',
     { summary: 'List hosts', aliases: ['list'], examples: ['host ls', 'host ls --format json'] },
@@ -70,7 +70,7 @@ export const addHost = (setting: CliRuntime, program: Command): void => {
           session.err(
             `Host ${name} is in quarantine: ${quarantine.message}. If this is the right machine, run: skep host release ${name}`,
           );
-      // A server of an earlier version does not have it.
+      // Older servers do not support this query.
       const rejected = await session
         .request(RejectedAgentsDocument, {})
         .catch(() => ({ rejectedAgents: [] }));
@@ -81,7 +81,7 @@ export const addHost = (setting: CliRuntime, program: Command): void => {
   );
 
   addSubcommand<{ hosts?: number; for?: number; allow?: string[]; output?: string }>(
-    setting,
+    runtime,
     host,
     'add [name]',
     {
@@ -107,9 +107,9 @@ export const addHost = (setting: CliRuntime, program: Command): void => {
     async (session, [name], { hosts, for: seconds, allow, ...options }) => {
       checkSecretOutput(session, options.output);
       const minutes = seconds === undefined ? undefined : Math.ceil(seconds / 60);
-      const asked = { name, hosts, minutes, allow };
-      const done = await performAction(session, AddHostsDocument, asked, options, { secret: true });
-      return reportResult(session, done, (_, { installCommand, enrolment }) =>
+      const input = { name, hosts, minutes, allow };
+      const result = await performAction(session, AddHostsDocument, input, options, { secret: true });
+      return reportResult(session, result, (_, { installCommand, enrolment }) =>
         outputSecret(session, installCommand ?? null, options.output, [
           `Run this as root on ${hosts === undefined ? 'the host' : `each host, at most ${hosts}`}. Valid until ${enrolment?.expiresAt}.`,
           ...(isLocalOnly(installCommand)
@@ -123,7 +123,7 @@ export const addHost = (setting: CliRuntime, program: Command): void => {
   );
 
   addSubcommand<{ output?: string }>(
-    setting,
+    runtime,
     host,
     'enrol [name]',
     {
@@ -135,12 +135,14 @@ export const addHost = (setting: CliRuntime, program: Command): void => {
       command.option('-o, --output <file>', 'write the secret to a new file that only you can read'),
     async (session, [name], options) => {
       checkSecretOutput(session, options.output);
-      const done = await performAction(session, CreateEnrolmentDocument, { name }, options, { secret: true });
-      return reportResult(session, done, (_, { secret, enrolment, command }) =>
+      const result = await performAction(session, CreateEnrolmentDocument, { name }, options, {
+        secret: true,
+      });
+      return reportResult(session, result, (_, { secret, enrolment, command }) =>
         outputSecret(session, secret, options.output, [
           `Valid for one agent until ${enrolment?.expiresAt}.`,
           'Save it on the host in a file that only root can read, and start the agent:',
-          `    SKEP_AGENT_SERVER=${serverOf(command)} SKEP_AGENT_ENROLMENT_FILE=FILE skep-agent`,
+          `    SKEP_AGENT_SERVER=${parseServerUrl(command)} SKEP_AGENT_ENROLMENT_FILE=FILE skep-agent`,
           `Or run this in a checkout of Skep, with the file as standard input: ${command}`,
         ]),
       );
@@ -148,7 +150,7 @@ export const addHost = (setting: CliRuntime, program: Command): void => {
   );
 
   addSubcommand(
-    setting,
+    runtime,
     host,
     'rename <host> <name>',
     { summary: 'Rename a host', isAction: true, examples: ['host rename cloud02 rack7-2'] },
@@ -160,7 +162,7 @@ export const addHost = (setting: CliRuntime, program: Command): void => {
   );
 
   addSubcommand(
-    setting,
+    runtime,
     host,
     'update [host...]',
     {
@@ -170,15 +172,15 @@ export const addHost = (setting: CliRuntime, program: Command): void => {
     },
     noOptions,
     async (session, refs, options) => {
-      const named = await Promise.all(refs.map((ref) => resolveHost(session, ref)));
-      const hosts = named.length === 0 ? undefined : named.map(({ id }) => id);
+      const selected = await Promise.all(refs.map((ref) => resolveHost(session, ref)));
+      const hosts = selected.length === 0 ? undefined : selected.map(({ id }) => id);
       return runAction(session, UpdateAgentsDocument, { hosts }, options, ({ targets }) =>
         targets.map(({ name }) => name),
       );
     },
   );
 
-  for (const [word, document, summary, example] of [
+  for (const [verb, document, summary, example] of [
     ['forget', ForgetHostDocument, 'Remove a host from the list', 'host forget cloud04'],
     [
       'revoke',
@@ -194,9 +196,9 @@ export const addHost = (setting: CliRuntime, program: Command): void => {
     ],
   ] as const)
     addSubcommand(
-      setting,
+      runtime,
       host,
-      `${word} <host>`,
+      `${verb} <host>`,
       { summary, isAction: true, examples: [example] },
       noOptions,
       async (session, [ref = ''], options) => {
@@ -204,5 +206,5 @@ export const addHost = (setting: CliRuntime, program: Command): void => {
         return runAction(session, document, { id }, options, () => [name]);
       },
     );
-  addHostDisk(setting, host);
+  addHostDisk(runtime, host);
 };

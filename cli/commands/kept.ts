@@ -1,4 +1,4 @@
-// `skep secret` and `skep config`: what a swarm keeps for its services. A value comes from a file or standard input.
+// `skep secret` and `skep config`. Values are read from a file or from standard input.
 import type { Command } from 'commander';
 import { runAction, runForEach } from '../act.ts';
 import { addGroup, addSubcommand, type CliRuntime, noOptions, repeatableParsedOption } from '../command.ts';
@@ -27,10 +27,10 @@ import { type Column, formatTimeAgo, printList } from '../print.ts';
 import type { Session } from '../session.ts';
 import { parseLabel, readSecret } from '../values.ts';
 
-type Kept = SecretsQuery['secrets']['edges'][number]['node'];
+type SecretOrConfig = SecretsQuery['secrets']['edges'][number]['node'];
 type Label = { key: string; value: string };
 
-const columns: Column<Kept>[] = [
+const columns: Column<SecretOrConfig>[] = [
   ['ID', ({ id }) => id],
   ['NAME', ({ name }) => name],
   ['CREATED', ({ createdAt }) => formatTimeAgo(createdAt)],
@@ -38,15 +38,15 @@ const columns: Column<Kept>[] = [
   ['SERVICES', ({ services }) => services.map(({ name }) => name).join(',')],
 ];
 
-const listOf = {
-  secret: (session: Session, cluster: string): Promise<Kept[]> =>
+const fetchAllByKind = {
+  secret: (session: Session, cluster: string): Promise<SecretOrConfig[]> =>
     fetchAllPages(async (after) => (await session.request(SecretsDocument, { cluster, after })).secrets),
-  config: (session: Session, cluster: string): Promise<Kept[]> =>
+  config: (session: Session, cluster: string): Promise<SecretOrConfig[]> =>
     fetchAllPages(async (after) => (await session.request(ConfigsDocument, { cluster, after })).configs),
 };
 
-/** As Docker's API has it, without a value. */
-const dockerKept = ({ id, name, version, createdAt, updatedAt, labels }: Kept): object => ({
+/** Builds the object that Docker's API returns, without the value. */
+const toDockerObject = ({ id, name, version, createdAt, updatedAt, labels }: SecretOrConfig): object => ({
   ID: id,
   Version: { Index: version },
   CreatedAt: createdAt,
@@ -54,21 +54,21 @@ const dockerKept = ({ id, name, version, createdAt, updatedAt, labels }: Kept): 
   Spec: { Name: name, Labels: Object.fromEntries(labels.map(({ key, value }) => [key, value])) },
 });
 
-const inDockersTime = (time: string): string =>
+const formatDockerTime = (time: string): string =>
   `${new Date(time).toISOString().replace('T', ' ').replace('Z', '')} +0000 utc`;
 
-const prettyKept = ({ id, name, createdAt, updatedAt, labels }: Kept): string =>
+const formatPretty = ({ id, name, createdAt, updatedAt, labels }: SecretOrConfig): string =>
   [
     `ID:              ${id}`,
     `Name:            ${name}`,
     ...(labels.length > 0 ? ['Labels:', ...labels.map(({ key, value }) => ` - ${key}=${value}`)] : []),
-    `Created at:      ${inDockersTime(createdAt)}`,
-    `Updated at:      ${inDockersTime(updatedAt)}`,
+    `Created at:      ${formatDockerTime(createdAt)}`,
+    `Updated at:      ${formatDockerTime(updatedAt)}`,
   ].join('\n');
 
-const addReading = (kind: 'secret' | 'config', setting: CliRuntime, parent: Command): void => {
+const addReadCommands = (kind: 'secret' | 'config', runtime: CliRuntime, parent: Command): void => {
   addSubcommand<ListOptions>(
-    setting,
+    runtime,
     parent,
     'ls',
     {
@@ -80,18 +80,22 @@ const addReading = (kind: 'secret' | 'config', setting: CliRuntime, parent: Comm
     addFilterOption('id, name or label'),
     async (session, _, { filter }) => {
       const { id: cluster } = await resolveCluster(session);
-      const found = filterRows(await listOf[kind](session, cluster), filter, ({ id, name, labels }) => ({
-        id: startsWith(id),
-        name: startsWith(name),
-        label: (text) => hasLabel(labels, text),
-      }));
+      const found = filterRows(
+        await fetchAllByKind[kind](session, cluster),
+        filter,
+        ({ id, name, labels }) => ({
+          id: startsWith(id),
+          name: startsWith(name),
+          label: (text) => hasLabel(labels, text),
+        }),
+      );
       printList(session, found, columns, undefined, ({ labels }) => ({ Labels: formatLabels(labels) }));
       return 'succeeded';
     },
   );
 
   addSubcommand<PrettyOptions>(
-    setting,
+    runtime,
     parent,
     `inspect <${kind}...>`,
     {
@@ -102,23 +106,23 @@ const addReading = (kind: 'secret' | 'config', setting: CliRuntime, parent: Comm
     addPrettyOption,
     async (session, names, options) => {
       const { id: cluster } = await resolveCluster(session);
-      const all = await listOf[kind](session, cluster);
-      const looked = names.map(
-        (wanted) =>
-          all.find(({ id, name }) => [id, name].includes(wanted)) ??
-          notFoundError(`There is no ${kind} ${wanted}.`, `List ${kind}s: skep ${kind} ls`),
+      const all = await fetchAllByKind[kind](session, cluster);
+      const results = names.map(
+        (ref) =>
+          all.find(({ id, name }) => [id, name].includes(ref)) ??
+          notFoundError(`There is no ${kind} ${ref}.`, `List ${kind}s: skep ${kind} ls`),
       );
-      await showFound(looked, (found) =>
-        printInspected(session, found, options, dockerKept, prettyKept, dockerKept),
+      await showFound(results, (found) =>
+        printInspected(session, found, options, toDockerObject, formatPretty, toDockerObject),
       );
       return 'succeeded';
     },
   );
 };
 
-const addCreate = (kind: 'secret' | 'config', setting: CliRuntime, parent: Command): void => {
+const addCreate = (kind: 'secret' | 'config', runtime: CliRuntime, parent: Command): void => {
   addSubcommand<{ label?: Label[]; driver?: string; templateDriver?: string }>(
-    setting,
+    runtime,
     parent,
     'create <name> [file]',
     {
@@ -136,35 +140,39 @@ const addCreate = (kind: 'secret' | 'config', setting: CliRuntime, parent: Comma
       const value = driver === undefined ? readSecret(file).toString('base64') : '';
       const { id: cluster } = await resolveCluster(session);
       const input = { cluster, name, value, encoding: 'BASE64', labels, templateDriver } as const;
-      const lines = (operation: { targets: { id: string | null }[] }) => [operation.targets[0]?.id ?? name];
+      const getOutputLines = (operation: { targets: { id: string | null }[] }) => [
+        operation.targets[0]?.id ?? name,
+      ];
       return kind === 'secret'
-        ? runAction(session, CreateSecretDocument, { ...input, driver }, options, lines)
-        : runAction(session, CreateConfigDocument, input, options, lines);
+        ? runAction(session, CreateSecretDocument, { ...input, driver }, options, getOutputLines)
+        : runAction(session, CreateConfigDocument, input, options, getOutputLines);
     },
   );
 };
 
-const add = (kind: 'secret' | 'config', setting: CliRuntime, program: Command): void => {
+const addCommands = (kind: 'secret' | 'config', runtime: CliRuntime, program: Command): void => {
   const parent = addGroup(program, kind, kind === 'secret' ? 'Manage secrets' : 'Manage configs');
-  addReading(kind, setting, parent);
-  addCreate(kind, setting, parent);
+  addReadCommands(kind, runtime, parent);
+  addCreate(kind, runtime, parent);
 
   addSubcommand(
-    setting,
+    runtime,
     parent,
     `rm <${kind}...>`,
     { summary: `Remove ${kind}s`, isAction: true, aliases: ['remove'], examples: [`${kind} rm db-password`] },
     noOptions,
     async (session, names, options) => {
       const { id: cluster } = await resolveCluster(session);
-      return runForEach(session, names, options, (name, own) =>
+      return runForEach(session, names, options, (name, actionOptions) =>
         kind === 'secret'
-          ? runAction(session, RemoveSecretDocument, { cluster, secret: name }, own, () => [name])
-          : runAction(session, RemoveConfigDocument, { cluster, config: name }, own, () => [name]),
+          ? runAction(session, RemoveSecretDocument, { cluster, secret: name }, actionOptions, () => [name])
+          : runAction(session, RemoveConfigDocument, { cluster, config: name }, actionOptions, () => [name]),
       );
     },
   );
 };
 
-export const addSecret = (setting: CliRuntime, program: Command): void => add('secret', setting, program);
-export const addConfig = (setting: CliRuntime, program: Command): void => add('config', setting, program);
+export const addSecret = (runtime: CliRuntime, program: Command): void =>
+  addCommands('secret', runtime, program);
+export const addConfig = (runtime: CliRuntime, program: Command): void =>
+  addCommands('config', runtime, program);

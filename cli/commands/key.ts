@@ -1,4 +1,4 @@
-// `skep key`: the API keys of frontends, scripts and people.
+// `skep key`: manages the API keys of frontends, scripts and users.
 import type { Command } from 'commander';
 import { performAction, reportResult, runAction } from '../act.ts';
 import {
@@ -35,7 +35,7 @@ const columns: Column<ApiKeyFieldsFragment>[] = [
   ['REVOKED', ({ revokedAt }) => formatTimeAgo(revokedAt)],
 ];
 
-export const addKey = (setting: CliRuntime, program: Command): void => {
+export const addKey = (runtime: CliRuntime, program: Command): void => {
   const key = addGroup(program, 'key', 'Manage API keys');
 
   addSubcommand<{
@@ -46,7 +46,7 @@ export const addKey = (setting: CliRuntime, program: Command): void => {
     expires?: number;
     output?: string;
   }>(
-    setting,
+    runtime,
     key,
     'create <name>',
     {
@@ -101,9 +101,9 @@ export const addKey = (setting: CliRuntime, program: Command): void => {
       const expiresAt =
         expires === undefined ? undefined : new Date(Date.now() + expires * 1_000).toISOString();
       const input = { name, role, clusters, stacks, permissions, expiresAt };
-      const done = await performAction(session, CreateApiKeyDocument, input, options, { secret: true });
-      return reportResult(session, done, (_, { key: made, apiKey }) =>
-        outputSecret(session, made, options.output, [
+      const result = await performAction(session, CreateApiKeyDocument, input, options, { secret: true });
+      return reportResult(session, result, (_, { key: secret, apiKey }) =>
+        outputSecret(session, secret, options.output, [
           `Key ${apiKey?.name} (${apiKey?.id}) is valid until ${apiKey?.expiresAt}. It is not shown again.`,
         ]),
       );
@@ -111,7 +111,7 @@ export const addKey = (setting: CliRuntime, program: Command): void => {
   );
 
   addSubcommand(
-    setting,
+    runtime,
     key,
     'ls',
     { summary: 'List API keys', aliases: ['list'], examples: ['key ls'] },
@@ -124,7 +124,7 @@ export const addKey = (setting: CliRuntime, program: Command): void => {
   );
 
   addSubcommand(
-    setting,
+    runtime,
     key,
     'revoke <key>',
     {

@@ -1,4 +1,4 @@
-// `skep service logs`, and the same for nodes and stacks: with docker's flags, and in docker's form.
+// `skep service logs` and its equivalents for nodes and stacks, with Docker's flags and output format.
 import type { Command } from 'commander';
 import { addSubcommand, type CliRuntime, parsedOption } from '../command.ts';
 import { notFoundError } from '../complaint.ts';
@@ -14,9 +14,9 @@ import { toPrintableLogLine, toSingleLine } from '../printable.ts';
 import type { Session } from '../session.ts';
 import { parseCount, parseTime } from '../values.ts';
 
-type Batch = NonNullable<LogLinesSubscription['logLines']>;
-type Line = Batch['lines'][number];
-type Options = {
+type LogBatch = NonNullable<LogLinesSubscription['logLines']>;
+type LogLine = LogBatch['lines'][number];
+type LogsOptions = {
   follow?: boolean;
   tail?: number;
   since?: string;
@@ -29,91 +29,99 @@ type Options = {
   trunc: boolean;
   raw?: boolean;
 };
-type Kind = 'service' | 'node' | 'stack';
+type LogSourceKind = 'service' | 'node' | 'stack';
 
-/** Each has up to 1,000 lines. */
-const maxKept = 400;
+/** Each batch has up to 1,000 lines. */
+const maxBufferedBatches = 400;
 
 const parseTail = (text: string): number | undefined => (text === 'all' ? undefined : parseCount(text));
 
-const nameOf = ({ task }: Line, { resolve, taskIds, trunc }: Options): string => {
+const formatTaskName = ({ task }: LogLine, { resolve, taskIds, trunc }: LogsOptions): string => {
   const [service, node] = resolve ? [task.service, task.node] : [task.serviceId, task.nodeId];
   const id = trunc ? task.id.slice(0, 12) : task.id;
   return toSingleLine(`${service}.${task.slot ?? 0}${taskIds ? `.${id}` : ''}@${node}`);
 };
 
-/** A task keeps its name. */
-const createWrite = (options: Options): ((line: Line, isTerminal: boolean) => string) => {
+/** The formatter caches the prefix of each task, because its name never changes. */
+const createLineFormatter = (options: LogsOptions): ((line: LogLine, isTerminal: boolean) => string) => {
   const names = new Map<string, string>();
   return (line, isTerminal) => {
     const { at, text, task } = line;
-    const shown = isTerminal && !options.raw ? toPrintableLogLine(text) : text;
+    const message = isTerminal && !options.raw ? toPrintableLogLine(text) : text;
     const time = options.timestamps ? `${at} ` : '';
-    if (options.raw) return `${time}${shown}\n`;
-    const name = names.get(task.id) ?? `${nameOf(line, options)}    | `;
+    if (options.raw) return `${time}${message}\n`;
+    const name = names.get(task.id) ?? `${formatTaskName(line, options)}    | `;
     names.set(task.id, name);
-    return `${time}${name}${shown}\n`;
+    return `${time}${name}${message}\n`;
   };
 };
 
-/** Resolves when the reader has taken it, so that nothing piles up before a slow one. */
-const put = (stream: NodeJS.WriteStream, text: string): Promise<void> | undefined =>
+/** Waits for the stream to drain if necessary, so that output does not accumulate for a slow reader. */
+const writeWithBackpressure = (stream: NodeJS.WriteStream, text: string): Promise<void> | undefined =>
   text === '' || stream.write(text)
     ? undefined
     : new Promise((resolve) => {
         stream.once('drain', resolve);
       });
 
-/** @returns whether there was anything to tell of lines that are missing */
-const show = async (
+/** @returns whether the server reported missing lines */
+const printLogs = async (
   session: Session,
   variables: LogLinesSubscriptionVariables,
-  options: Options,
+  options: LogsOptions,
 ): Promise<boolean> => {
-  const write = createWrite(options);
-  let isMissing = false;
-  let wasUp = true;
-  const onLine = (up: boolean): void => {
-    if (!up && wasUp && !session.signal.aborted) session.err('Connection to the server lost; reconnecting');
-    wasUp = up;
+  const formatLine = createLineFormatter(options);
+  let hasMissingLines = false;
+  let wasConnected = true;
+  const onLine = (connected: boolean): void => {
+    if (!connected && wasConnected && !session.signal.aborted)
+      session.err('Connection to the server lost; reconnecting');
+    wasConnected = connected;
   };
-  const batches = session.subscribe(LogLinesDocument, variables, { after: '', mostKept: maxKept, onLine });
+  const batches = session.subscribe(LogLinesDocument, variables, {
+    after: '',
+    mostKept: maxBufferedBatches,
+    onLine,
+  });
   for await (const { logLines: logs } of batches) {
     if (!logs) break;
     for (const { message } of logs.notices) session.err(`Warning: ${message}`);
-    isMissing ||= logs.notices.length > 0;
+    hasMissingLines ||= logs.notices.length > 0;
     if (session.format === 'json') {
-      await put(process.stdout, logs.lines.map((line) => `${JSON.stringify(line)}\n`).join(''));
+      await writeWithBackpressure(
+        process.stdout,
+        logs.lines.map((line) => `${JSON.stringify(line)}\n`).join(''),
+      );
       continue;
     }
-    // Both often lead to the same terminal or file, where the lines stay in order.
+    // Both streams often go to the same terminal or file, so the order of the lines is preserved across them.
     let stream: NodeJS.WriteStream = process.stdout;
     let text = '';
     for (const line of logs.lines) {
-      const own = line.stream === 'STDERR' ? process.stderr : process.stdout;
-      if (own !== stream) {
-        await put(stream, text);
-        [stream, text] = [own, ''];
+      const lineStream = line.stream === 'STDERR' ? process.stderr : process.stdout;
+      if (lineStream !== stream) {
+        await writeWithBackpressure(stream, text);
+        [stream, text] = [lineStream, ''];
       }
-      text += write(line, own.isTTY);
+      text += formatLine(line, lineStream.isTTY);
     }
-    await put(stream, text);
+    await writeWithBackpressure(stream, text);
   }
-  return isMissing;
+  return hasMissingLines;
 };
 
 const isService = async (session: Session, cluster: string, id: string): Promise<boolean> =>
   (await session.request(IsServiceDocument, { cluster, id })).service !== null;
 
-const summaries: Record<Kind, string> = {
+const summaries: Record<LogSourceKind, string> = {
   service: 'Fetch the logs of a service or task, also of ended tasks while their containers exist',
   node: 'Fetch the logs of all tasks on a node',
   stack: 'Fetch the logs of all services of a stack',
 };
 
-export const addLogs = (setting: CliRuntime, parent: Command, kind: Kind): void => {
-  addSubcommand<Options>(
-    setting,
+export const addLogs = (runtime: CliRuntime, parent: Command, kind: LogSourceKind): void => {
+  addSubcommand<LogsOptions>(
+    runtime,
     parent,
     kind === 'service' ? 'logs <service|task>' : `logs <${kind}>`,
     {
@@ -157,11 +165,11 @@ export const addLogs = (setting: CliRuntime, parent: Command, kind: Kind): void 
     async (session, [name = ''], options): Promise<ExitStatus> => {
       const { id: cluster } = await resolveCluster(session);
       const { tail, since, until, details, follow = false, grep: contains } = options;
-      const asked = { cluster, tail, since, until, details, follow, contains };
-      const read = (of: Partial<LogLinesSubscriptionVariables>): Promise<boolean> =>
-        show(session, { ...asked, ...of }, options);
+      const variables = { cluster, tail, since, until, details, follow, contains };
+      const printLogsFor = (source: Partial<LogLinesSubscriptionVariables>): Promise<boolean> =>
+        printLogs(session, { ...variables, ...source }, options);
       const isTask = kind === 'service' && !(await isService(session, cluster, name));
-      const isMissing = await read(
+      const hasMissingLines = await printLogsFor(
         kind === 'service'
           ? { [isTask ? 'task' : 'service']: name }
           : { [kind]: kind === 'node' ? ((await resolveNodeRefs(session, [name]))[0] ?? name) : name },
@@ -169,7 +177,7 @@ export const addLogs = (setting: CliRuntime, parent: Command, kind: Kind): void 
         if (!isTask || error.code !== 'NOT_FOUND') throw error;
         throw notFoundError(`There is no service or task ${name}.`, 'List services: skep service ls');
       });
-      return isMissing ? 'failed' : 'succeeded';
+      return hasMissingLines ? 'failed' : 'succeeded';
     },
   );
 };

@@ -1,4 +1,4 @@
-// `skep maintenance`, while one runs: how it stands, and what is said to it. `skep op cancel` ends it.
+// The `skep maintenance` commands that show and control a running maintenance. `skep op cancel` stops one.
 import type { Command } from 'commander';
 import { runAction } from '../act.ts';
 import { addSubcommand, type CliRuntime, noOptions } from '../command.ts';
@@ -16,37 +16,40 @@ import type { Session } from '../session.ts';
 
 const action = 'rollMaintenance';
 
-/** The one that was named, or the only open one; with `ended` the newest where none is open. */
-const theMaintenance = async (
+/**
+ * Returns the specified maintenance, or else the only open one. With `includeEnded`, it falls back to the
+ * newest one.
+ */
+const resolveMaintenanceId = async (
   session: Session,
-  given: string | undefined,
-  ended = false,
+  operationId: string | undefined,
+  includeEnded = false,
 ): Promise<string> => {
-  if (given !== undefined) return given;
+  if (operationId !== undefined) return operationId;
   const cluster = await getSelectedClusterId(session);
-  const newest = async (filter: { open?: boolean }, first: number): Promise<string[]> => {
+  const fetchNewestIds = async (filter: { open?: boolean }, first: number): Promise<string[]> => {
     const { operations } = await session.request(OperationsDocument, {
       filter: { action, cluster, ...filter },
       first,
     });
     return operations.edges.map(({ node }) => node.id);
   };
-  const [only, second] = await newest({ open: true }, 2);
+  const [only, second] = await fetchNewestIds({ open: true }, 2);
   if (second !== undefined)
     throw usageError('Several maintenances are running.', `Choose one: skep op ls --open --action ${action}`);
-  const [last] = only === undefined && ended ? await newest({}, 1) : [only];
+  const [last] = only === undefined && includeEnded ? await fetchNewestIds({}, 1) : [only];
   if (last === undefined)
     throw notFoundError(
-      ended ? 'There was no rolling maintenance.' : 'No rolling maintenance is running.',
+      includeEnded ? 'There was no rolling maintenance.' : 'No rolling maintenance is running.',
       'Start one: skep maintenance roll',
     );
   return last;
 };
 
-/** @param maintenance the group of `skep maintenance` */
-export const addMaintenanceSteering = (setting: CliRuntime, maintenance: Command): void => {
+/** @param maintenance the `skep maintenance` command group */
+export const addMaintenanceControls = (runtime: CliRuntime, maintenance: Command): void => {
   addSubcommand(
-    setting,
+    runtime,
     maintenance,
     'show [operation]',
     {
@@ -55,8 +58,8 @@ export const addMaintenanceSteering = (setting: CliRuntime, maintenance: Command
       examples: ['maintenance show', 'maintenance show -q'],
     },
     noOptions,
-    async (session, [given]) => {
-      const id = await theMaintenance(session, given, true);
+    async (session, [operationId]) => {
+      const id = await resolveMaintenanceId(session, operationId, true);
       const { operation } = await session.request(MaintenanceByIdDocument, { id });
       if (operation?.action !== action)
         throw notFoundError(
@@ -71,7 +74,7 @@ export const addMaintenanceSteering = (setting: CliRuntime, maintenance: Command
   );
 
   addSubcommand<{ operation?: string }>(
-    setting,
+    runtime,
     maintenance,
     'proceed [node...]',
     {
@@ -81,7 +84,7 @@ export const addMaintenanceSteering = (setting: CliRuntime, maintenance: Command
     },
     (command) => command.option('--operation <id>', 'maintenance operation; default: the running one'),
     async (session, names, options) => {
-      const operation = await theMaintenance(session, options.operation);
+      const operation = await resolveMaintenanceId(session, options.operation);
       const nodes = names.length > 0 ? await resolveNodeRefs(session, names) : undefined;
       return runAction(session, ProceedMaintenanceDocument, { operation, nodes }, options, ({ targets }) =>
         targets.map(({ name }) => name),
@@ -89,7 +92,7 @@ export const addMaintenanceSteering = (setting: CliRuntime, maintenance: Command
     },
   );
 
-  for (const [word, document, summary, example] of [
+  for (const [verb, document, summary, example] of [
     [
       'pause',
       PauseMaintenanceDocument,
@@ -99,13 +102,13 @@ export const addMaintenanceSteering = (setting: CliRuntime, maintenance: Command
     ['resume', ResumeMaintenanceDocument, 'Resume a paused maintenance', 'maintenance resume'],
   ] as const)
     addSubcommand(
-      setting,
+      runtime,
       maintenance,
-      `${word} [operation]`,
+      `${verb} [operation]`,
       { summary, isAction: true, examples: [example] },
       noOptions,
-      async (session, [given], options) => {
-        const operation = await theMaintenance(session, given);
+      async (session, [operationId], options) => {
+        const operation = await resolveMaintenanceId(session, operationId);
         return runAction(session, document, { operation }, options, () => [operation]);
       },
     );

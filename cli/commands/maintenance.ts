@@ -1,4 +1,4 @@
-// `skep maintenance`: nodes out of use, some at a time, for work on their machines.
+// `skep maintenance`: drains nodes a few at a time for work on their machines.
 import type { Command } from 'commander';
 import { runAction } from '../act.ts';
 import {
@@ -19,9 +19,9 @@ import {
 } from '../generated/documents.ts';
 import { printList } from '../print.ts';
 import { parseDuration, parseEnum, parseLabel, parsePositiveCount } from '../values.ts';
-import { addMaintenanceSteering } from './maintenance-steering.ts';
+import { addMaintenanceControls } from './maintenance-steering.ts';
 
-type Flags = {
+type RollOptions = {
   all?: boolean;
   role?: NodeRole;
   label?: { key: string; value: string }[];
@@ -32,15 +32,15 @@ type Flags = {
   backDeadline?: number;
 };
 
-export const addMaintenance = (setting: CliRuntime, program: Command): void => {
+export const addMaintenance = (runtime: CliRuntime, program: Command): void => {
   const maintenance = addGroup(
     program,
     'maintenance',
     'Drain nodes a few at a time for work on their machines',
   );
 
-  addSubcommand<Flags>(
-    setting,
+  addSubcommand<RollOptions>(
+    runtime,
     maintenance,
     'roll [node...]',
     {
@@ -125,10 +125,10 @@ export const addMaintenance = (setting: CliRuntime, program: Command): void => {
     },
   );
 
-  addMaintenanceSteering(setting, maintenance);
+  addMaintenanceControls(runtime, maintenance);
 
   addSubcommand(
-    setting,
+    runtime,
     maintenance,
     'hooks',
     {

@@ -1,4 +1,4 @@
-// `skep network`: overlay networks, in Docker's words.
+// `skep network`: manages overlay networks, with the commands and flags of the Docker CLI.
 import type { Command } from 'commander';
 import { runAction, runForEach } from '../act.ts';
 import {
@@ -32,22 +32,22 @@ import { pairOf } from '../service/flag.ts';
 import type { Session } from '../session.ts';
 import { parseLabel } from '../values.ts';
 
-const columnsOf = (trunc = true): Column<NetworkWithServicesFragment>[] => [
+const createColumns = (trunc = true): Column<NetworkWithServicesFragment>[] => [
   ['NETWORK ID', ({ id }) => (trunc ? id.slice(0, 12) : id)],
   ['NAME', ({ name }) => name],
   ['DRIVER', ({ driver }) => driver ?? ''],
   ['SCOPE', ({ scope }) => scope],
 ];
 
-const list = async (session: Session): Promise<NetworkWithServicesFragment[]> => {
+const fetchNetworks = async (session: Session): Promise<NetworkWithServicesFragment[]> => {
   const { id: cluster } = await resolveCluster(session);
   return fetchAllPages(
     async (after) => (await session.request(NetworksDocument, { cluster, after })).networks,
   );
 };
 
-/** As `docker network inspect` has it, of what Skep knows. */
-const dockerNetwork = (network: NetworkWithServicesFragment): object => ({
+/** Builds the output of `docker network inspect` from the fields that Skep has. */
+const toDockerNetwork = (network: NetworkWithServicesFragment): object => ({
   Name: network.name,
   Id: network.id,
   Scope: network.scope,
@@ -67,7 +67,7 @@ const dockerNetwork = (network: NetworkWithServicesFragment): object => ({
   Labels: Object.fromEntries(network.labels.map(({ key, value }) => [key, value])),
 });
 
-const testsOf = ({ id, name, labels, driver, scope, ingress }: NetworkWithServicesFragment) => ({
+const getFilterTests = ({ id, name, labels, driver, scope, ingress }: NetworkWithServicesFragment) => ({
   id: startsWith(id),
   name: (text: string) => name.includes(text),
   label: (text: string) => hasLabel(labels, text),
@@ -76,7 +76,7 @@ const testsOf = ({ id, name, labels, driver, scope, ingress }: NetworkWithServic
   type: (text: string) => text === (ingress ? 'builtin' : 'custom'),
 });
 
-type Create = {
+type CreateOptions = {
   driver?: string;
   scope?: string;
   opt?: string[];
@@ -96,35 +96,44 @@ type Create = {
   configOnly?: boolean;
 };
 
-const mapOf = (texts: readonly string[] = []): Record<string, string> =>
+const parseKeyValues = (texts: readonly string[] = []): Record<string, string> =>
   Object.fromEntries(texts.map(pairOf));
-const isFilled = (map: object): boolean => Object.keys(map).length > 0;
+const hasEntries = (map: object): boolean => Object.keys(map).length > 0;
 
-/** What the mutation has no field for; undefined: nothing. */
-const specOf = (options: Create): object | undefined => {
+/**
+ * Builds a Docker spec from the options for which the mutation has no field. Returns undefined if there are
+ * none.
+ */
+const buildExtraSpec = (options: CreateOptions): object | undefined => {
   const { subnet = [], gateway, ipRange, ipamDriver, ingress, ipv4 } = options;
-  const { encrypted, ...others } = mapOf(options.opt);
-  const [addresses, ipam] = [mapOf(options.auxAddress), mapOf(options.ipamOpt)];
-  const Config = subnet.map((Subnet, at) => ({
+  const { encrypted, ...others } = parseKeyValues(options.opt);
+  const [addresses, ipam] = [parseKeyValues(options.auxAddress), parseKeyValues(options.ipamOpt)];
+  const Config = subnet.map((Subnet, index) => ({
     Subnet,
-    ...(gateway?.[at] && { Gateway: gateway[at] }),
-    ...(ipRange?.[at] && { IPRange: ipRange[at] }),
-    // Docker gives each address to the subnet that it is in; with one that is clear.
-    ...(at === 0 && isFilled(addresses) && { AuxiliaryAddresses: addresses }),
+    ...(gateway?.[index] && { Gateway: gateway[index] }),
+    ...(ipRange?.[index] && { IPRange: ipRange[index] }),
+    // Docker assigns each address to the subnet that contains it. Only one subnet is allowed here, so that is
+    // the first.
+    ...(index === 0 && hasEntries(addresses) && { AuxiliaryAddresses: addresses }),
   }));
-  if (isFilled(addresses) && subnet.length !== 1) throw usageError('--aux-address needs one --subnet.');
+  if (hasEntries(addresses) && subnet.length !== 1) throw usageError('--aux-address needs one --subnet.');
   const spec = {
-    ...(isFilled(others) && { Options: { ...others, ...(encrypted !== undefined && { encrypted }) } }),
-    ...((ipamDriver || isFilled(ipam) || isFilled(addresses)) && {
-      IPAM: { Driver: ipamDriver ?? 'default', Config, ...(isFilled(ipam) && { Options: ipam }) },
+    ...(hasEntries(others) && { Options: { ...others, ...(encrypted !== undefined && { encrypted }) } }),
+    ...((ipamDriver || hasEntries(ipam) || hasEntries(addresses)) && {
+      IPAM: { Driver: ipamDriver ?? 'default', Config, ...(hasEntries(ipam) && { Options: ipam }) },
     }),
     ...(ingress && { Ingress: true }),
     ...(ipv4 !== undefined && { EnableIPv4: ipv4 }),
   };
-  return isFilled(spec) ? spec : undefined;
+  return hasEntries(spec) ? spec : undefined;
 };
 
-const checkKind = ({ driver = 'overlay', scope = 'swarm', configFrom, configOnly }: Create): void => {
+const assertSupportedNetwork = ({
+  driver = 'overlay',
+  scope = 'swarm',
+  configFrom,
+  configOnly,
+}: CreateOptions): void => {
   if (driver !== 'overlay')
     throw usageError(
       `--driver ${driver} is not supported; use overlay.`,
@@ -138,9 +147,9 @@ const checkKind = ({ driver = 'overlay', scope = 'swarm', configFrom, configOnly
     );
 };
 
-const addCreate = (setting: CliRuntime, network: Command): void => {
-  addSubcommand<Create>(
-    setting,
+const addCreate = (runtime: CliRuntime, network: Command): void => {
+  addSubcommand<CreateOptions>(
+    runtime,
     network,
     'create <name>',
     {
@@ -181,8 +190,8 @@ const addCreate = (setting: CliRuntime, network: Command): void => {
         .addOption(repeatableParsedOption('--label <key[=value]>', 'label', parseLabel)),
     async (session, [name = ''], options) => {
       const { opt, subnet = [], gateway, ipRange, attachable, internal, ipv6 } = options;
-      checkKind(options);
-      const { encrypted } = mapOf(opt);
+      assertSupportedNetwork(options);
+      const { encrypted } = parseKeyValues(opt);
       const input = {
         name,
         cluster: (await resolveCluster(session)).id,
@@ -191,8 +200,12 @@ const addCreate = (setting: CliRuntime, network: Command): void => {
         ipv6,
         encrypted: (encrypted !== undefined && encrypted !== 'false') || undefined,
         labels: options.label,
-        subnets: subnet.map((each, at) => ({ subnet: each, gateway: gateway?.[at], ipRange: ipRange?.[at] })),
-        spec: specOf(options),
+        subnets: subnet.map((cidr, index) => ({
+          subnet: cidr,
+          gateway: gateway?.[index],
+          ipRange: ipRange?.[index],
+        })),
+        spec: buildExtraSpec(options),
       };
       return runAction(session, CreateNetworkDocument, input, options, (operation) => [
         operation.targets[0]?.id ?? name,
@@ -201,25 +214,27 @@ const addCreate = (setting: CliRuntime, network: Command): void => {
   );
 };
 
-const addRemoving = (setting: CliRuntime, network: Command): void => {
+const addRemoveCommands = (runtime: CliRuntime, network: Command): void => {
   addSubcommand<{ force?: boolean }>(
-    setting,
+    runtime,
     network,
     'rm <network...>',
     { summary: 'Remove networks', isAction: true, aliases: ['remove'], examples: ['network rm front'] },
     (command) => command.option('-f, --force', 'do not fail if a network does not exist'),
     async (session, names, options) => {
       const { id: cluster } = await resolveCluster(session);
-      const known = options.force ? await list(session) : null;
-      const found = names.filter((name) => !known || known.some((one) => [one.id, one.name].includes(name)));
-      return runForEach(session, found, options, (name, own) =>
-        runAction(session, RemoveNetworkDocument, { cluster, network: name }, own, () => [name]),
+      const existing = options.force ? await fetchNetworks(session) : null;
+      const found = names.filter(
+        (name) => !existing || existing.some((candidate) => [candidate.id, candidate.name].includes(name)),
+      );
+      return runForEach(session, found, options, (name, actionOptions) =>
+        runAction(session, RemoveNetworkDocument, { cluster, network: name }, actionOptions, () => [name]),
       );
     },
   );
 
   addSubcommand<{ force?: boolean; filter?: string[] }>(
-    setting,
+    runtime,
     network,
     'prune',
     {
@@ -233,50 +248,50 @@ const addRemoving = (setting: CliRuntime, network: Command): void => {
         .option('-f, --force', 'do not ask for confirmation'),
     async (session, _, { force, filter, ...options }) => {
       const { id: cluster } = await resolveCluster(session);
-      const unused = filterRows(await list(session), filter, testsOf).filter(
+      const unused = filterRows(await fetchNetworks(session), filter, getFilterTests).filter(
         ({ ingress, services }) => !ingress && services.length === 0,
       );
       const names = unused.map(({ name }) => name);
       if (names.length === 0) return 'succeeded';
-      const isMeant =
+      const confirmed =
         force ||
         options.dryRun ||
         (await confirm(`Remove ${names.join(', ')}?`, 'Add --force', session.signal));
-      if (!isMeant) return 'succeeded';
+      if (!confirmed) return 'succeeded';
       if (!session.quiet && session.format !== 'json') session.out('Deleted Networks:');
-      return runForEach(session, names, options, (name, own) =>
-        runAction(session, RemoveNetworkDocument, { cluster, network: name }, own, () => [name]),
+      return runForEach(session, names, options, (name, actionOptions) =>
+        runAction(session, RemoveNetworkDocument, { cluster, network: name }, actionOptions, () => [name]),
       );
     },
   );
 };
 
-/** Docker's commands for single containers, which a person would look for here. */
-const addContainers = (setting: CliRuntime, network: Command): void => {
+/** Adds Docker's commands for single containers, only to point users to the alternative. */
+const addUnsupportedCommands = (runtime: CliRuntime, network: Command): void => {
   for (const [name, summary] of [
     ['connect', 'Not supported: connects single containers; services use service update --network-add'],
     ['disconnect', 'Not supported: disconnects single containers; services use service update --network-rm'],
   ] as const)
     addSubcommand(
-      setting,
+      runtime,
       network,
       `${name} <network> <container>`,
       { summary, examples: [`network ${name} front web`] },
       (command) => command.allowUnknownOption().allowExcessArguments(),
-      async (_, [one = '', container = '']) => {
+      async (_, [networkName = '', container = '']) => {
         throw usageError(
           `\`network ${name}\` changes one container of one host, which Skep does not manage.`,
-          `For a service: skep service update --network-${name === 'connect' ? 'add' : 'rm'} ${one} ${container}`,
+          `For a service: skep service update --network-${name === 'connect' ? 'add' : 'rm'} ${networkName} ${container}`,
         );
       },
     );
 };
 
-export const addNetwork = (setting: CliRuntime, program: Command): void => {
+export const addNetwork = (runtime: CliRuntime, program: Command): void => {
   const network = addGroup(program, 'network', 'Manage overlay networks');
 
   addSubcommand<ListOptions>(
-    setting,
+    runtime,
     network,
     'ls',
     {
@@ -291,21 +306,21 @@ export const addNetwork = (setting: CliRuntime, program: Command): void => {
         'show full ids',
       ),
     async (session, _, { filter, trunc }) => {
-      const found = filterRows(await list(session), filter, testsOf);
+      const found = filterRows(await fetchNetworks(session), filter, getFilterTests);
       printList(
         session,
         found,
-        columnsOf(trunc),
+        createColumns(trunc),
         ({ id }) => id,
         ({ internal, ipv6, labels }) => ({ IPv6: ipv6, Internal: internal, Labels: formatLabels(labels) }),
       );
       return 'succeeded';
     },
   );
-  addCreate(setting, network);
+  addCreate(runtime, network);
 
   addSubcommand<{ verbose?: boolean }>(
-    setting,
+    runtime,
     network,
     'inspect <network...>',
     {
@@ -315,23 +330,25 @@ export const addNetwork = (setting: CliRuntime, program: Command): void => {
     },
     (command) => command.option('-v, --verbose', 'also show the services that use it'),
     async (session, names, { verbose }) => {
-      const all = await list(session);
-      const looked = names.map((wanted) => {
-        const one = all.find(({ id, name }) => name === wanted || id === wanted || id.startsWith(wanted));
-        return one ?? notFoundError(`There is no network ${wanted}.`, 'List networks: skep network ls');
+      const all = await fetchNetworks(session);
+      const results = names.map((ref) => {
+        const item = all.find(({ id, name }) => name === ref || id === ref || id.startsWith(ref));
+        return item ?? notFoundError(`There is no network ${ref}.`, 'List networks: skep network ls');
       });
-      const shape = (one: NetworkWithServicesFragment): object => ({
-        ...dockerNetwork(one),
+      const toInspectObject = (item: NetworkWithServicesFragment): object => ({
+        ...toDockerNetwork(item),
         ...(verbose && {
           Services: Object.fromEntries(
-            one.services.map(({ name, virtualIp }) => [name, { VIP: virtualIp ?? '' }]),
+            item.services.map(({ name, virtualIp }) => [name, { VIP: virtualIp ?? '' }]),
           ),
         }),
       });
-      await showFound(looked, (found) => printInspected(session, found, {}, shape, () => '', shape));
+      await showFound(results, (found) =>
+        printInspected(session, found, {}, toInspectObject, () => '', toInspectObject),
+      );
       return 'succeeded';
     },
   );
-  addRemoving(setting, network);
-  addContainers(setting, network);
+  addRemoveCommands(runtime, network);
+  addUnsupportedCommands(runtime, network);
 };

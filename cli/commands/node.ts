@@ -1,4 +1,4 @@
-// `skep node`: in Docker's words.
+// `skep node`: manages nodes, with the commands and flags of the Docker CLI.
 import type { Command } from 'commander';
 import { runAction, runInSequence } from '../act.ts';
 import {
@@ -53,10 +53,10 @@ import { addNodeTop } from './top.ts';
 
 type NodeRow = NodesQuery['nodes']['edges'][number]['node'];
 
-const managerStatus = ({ managerStatus: status }: NodeRow): string =>
+const formatManagerStatus = ({ managerStatus: status }: NodeRow): string =>
   status === null ? '' : status.leader ? 'Leader' : capitalize(status.reachability);
 
-const list = async (session: Session): Promise<NodeRow[]> => {
+const fetchNodes = async (session: Session): Promise<NodeRow[]> => {
   const cluster = await getSelectedClusterId(session);
   const clusters = cluster === undefined ? undefined : [cluster];
   return fetchAllPages(
@@ -64,12 +64,12 @@ const list = async (session: Session): Promise<NodeRow[]> => {
   );
 };
 
-export const addNode = (setting: CliRuntime, program: Command): void => {
+export const addNode = (runtime: CliRuntime, program: Command): void => {
   const node = addGroup(program, 'node', 'Manage nodes');
-  addLogs(setting, node, 'node');
+  addLogs(runtime, node, 'node');
 
   addSubcommand<ListOptions>(
-    setting,
+    runtime,
     node,
     'ls',
     {
@@ -80,29 +80,31 @@ export const addNode = (setting: CliRuntime, program: Command): void => {
     },
     addFilterOption('id, name, label, node.label, engine.label, membership or role=manager'),
     async (session, _, { filter }) => {
-      const nodes = filterRows(await list(session), filter, testsOf);
+      const nodes = filterRows(await fetchNodes(session), filter, getFilterTests);
       const host = await getSelectedHost(session);
-      const isSelf = (one: NodeRow): boolean =>
-        host ? one.id === host.node?.id : one.managerStatus?.leader === true;
-      const several = new Set(nodes.map((one) => one.cluster.id)).size > 1;
-      const stale = new Set(nodes.filter((one) => one.stale).map((one) => one.cluster.name));
-      if (stale.size > 0)
-        session.err(`Warning: Cannot read ${[...stale].join(', ')} now; showing the last known state`);
+      const isSelf = (row: NodeRow): boolean =>
+        host ? row.id === host.node?.id : row.managerStatus?.leader === true;
+      const hasSeveralClusters = new Set(nodes.map((row) => row.cluster.id)).size > 1;
+      const staleClusters = new Set(nodes.filter((row) => row.stale).map((row) => row.cluster.name));
+      if (staleClusters.size > 0)
+        session.err(
+          `Warning: Cannot read ${[...staleClusters].join(', ')} now; showing the last known state`,
+        );
       const columns: Column<NodeRow>[] = [
-        ['ID', (one) => `${one.id} ${isSelf(one) ? '*' : ' '}`],
-        ['HOSTNAME', (one) => one.hostname],
-        ['STATUS', (one) => capitalize(one.status.state)],
-        ['AVAILABILITY', (one) => capitalize(one.availability)],
-        ['MANAGER STATUS', managerStatus],
-        ['ENGINE VERSION', (one) => one.engineVersion],
+        ['ID', (row) => `${row.id} ${isSelf(row) ? '*' : ' '}`],
+        ['HOSTNAME', (row) => row.hostname],
+        ['STATUS', (row) => capitalize(row.status.state)],
+        ['AVAILABILITY', (row) => capitalize(row.availability)],
+        ['MANAGER STATUS', formatManagerStatus],
+        ['ENGINE VERSION', (row) => row.engineVersion],
       ];
-      if (several) columns.push(['CLUSTER', (one) => one.cluster.name]);
+      if (hasSeveralClusters) columns.push(['CLUSTER', (row) => row.cluster.name]);
       printList(
         session,
         nodes,
         columns,
-        (one) => one.id,
-        (one) => ({ ID: one.id, Self: isSelf(one), TLSStatus: 'Ready' }),
+        (row) => row.id,
+        (row) => ({ ID: row.id, Self: isSelf(row), TLSStatus: 'Ready' }),
       );
       if (nodes.length === 0 && filter === undefined) session.hint(noClusterHint);
       return 'succeeded';
@@ -110,7 +112,7 @@ export const addNode = (setting: CliRuntime, program: Command): void => {
   );
 
   addSubcommand<PrettyOptions & { format?: string }>(
-    setting,
+    runtime,
     node,
     'inspect <node...>',
     {
@@ -122,13 +124,13 @@ export const addNode = (setting: CliRuntime, program: Command): void => {
     async (session, names, { pretty, format }) => {
       const cluster = await getSelectedClusterId(session);
       const refs = await resolveNodeRefs(session, names);
-      const looked = await Promise.all(
-        refs.map(async (ref, at) => {
-          const { node: one } = await session.request(NodeDetailsDocument, { ref, cluster });
-          return one ?? nodeNotFoundError(names[at] ?? ref, cluster);
+      const results = await Promise.all(
+        refs.map(async (ref, index) => {
+          const { node: row } = await session.request(NodeDetailsDocument, { ref, cluster });
+          return row ?? nodeNotFoundError(names[index] ?? ref, cluster);
         }),
       );
-      await showFound(looked, (found) =>
+      await showFound(results, (found) =>
         printInspected(
           session,
           found,
@@ -143,7 +145,7 @@ export const addNode = (setting: CliRuntime, program: Command): void => {
   );
 
   addSubcommand(
-    setting,
+    runtime,
     node,
     'promote <node...>',
     {
@@ -163,7 +165,7 @@ export const addNode = (setting: CliRuntime, program: Command): void => {
   );
 
   addSubcommand(
-    setting,
+    runtime,
     node,
     'demote <node...>',
     {
@@ -191,7 +193,7 @@ export const addNode = (setting: CliRuntime, program: Command): void => {
     labelRm?: string[];
     role?: NodeRole;
   }>(
-    setting,
+    runtime,
     node,
     'update <node...>',
     {
@@ -219,24 +221,26 @@ export const addNode = (setting: CliRuntime, program: Command): void => {
       if (!availability && !labelAdd && !labelRm && !role)
         throw usageError('Nothing to change.', 'Use --availability, --label-add, --label-rm or --role');
       const input = await toNodesInput(session, names);
-      const acts = [];
+      const actions = [];
       if (labelAdd || labelRm)
-        acts.push(() =>
+        actions.push(() =>
           runAction(session, UpdateNodeLabelsDocument, { ...input, set: labelAdd, remove: labelRm }, options),
         );
       if (availability)
-        acts.push(() => runAction(session, SetNodeAvailabilityDocument, { ...input, availability }, options));
-      if (role === 'MANAGER') acts.push(() => runAction(session, PromoteNodesDocument, input, options));
-      if (role === 'WORKER') acts.push(() => runAction(session, DemoteNodesDocument, input, options));
-      const ending = await runInSequence(session, options, acts);
-      if (ending === 'succeeded' && !options.dryRun && session.format === 'table')
+        actions.push(() =>
+          runAction(session, SetNodeAvailabilityDocument, { ...input, availability }, options),
+        );
+      if (role === 'MANAGER') actions.push(() => runAction(session, PromoteNodesDocument, input, options));
+      if (role === 'WORKER') actions.push(() => runAction(session, DemoteNodesDocument, input, options));
+      const status = await runInSequence(session, options, actions);
+      if (status === 'succeeded' && !options.dryRun && session.format === 'table')
         for (const name of names) session.out(name);
-      return ending;
+      return status;
     },
   );
 
   addSubcommand<{ force?: boolean }>(
-    setting,
+    runtime,
     node,
     'rm <node...>',
     {
@@ -257,7 +261,7 @@ export const addNode = (setting: CliRuntime, program: Command): void => {
   );
 
   addSubcommand<ListOptions>(
-    setting,
+    runtime,
     node,
     'ps [node...]',
     {
@@ -272,18 +276,18 @@ export const addNode = (setting: CliRuntime, program: Command): void => {
         session,
         names.filter(Boolean).length > 0 ? names.filter(Boolean) : ['self'],
       );
-      const looked = [];
+      const results = [];
       for (const ref of refs)
-        looked.push(
+        results.push(
           (await session.request(NodeTasksDocument, { ref, cluster })).node ??
             nodeNotFoundError(ref, cluster),
         );
-      await showFound(looked, async (found) => {
-        const busy = found.filter(({ tasks }) => tasks?.length);
-        const clusters = new Set(busy.map((one) => one.cluster.id));
+      await showFound(results, async (found) => {
+        const nodesWithTasks = found.filter(({ tasks }) => tasks?.length);
+        const clusters = new Set(nodesWithTasks.map((row) => row.cluster.id));
         await printTasks(
           session,
-          busy.flatMap(({ tasks }) => tasks ?? []),
+          nodesWithTasks.flatMap(({ tasks }) => tasks ?? []),
           [...clusters],
           options,
         );
@@ -291,16 +295,16 @@ export const addNode = (setting: CliRuntime, program: Command): void => {
       return 'succeeded';
     },
   );
-  addNodeTop(setting, node);
+  addNodeTop(runtime, node);
 };
 
-const testsOf = (node: NodeRow) => ({
+const getFilterTests = (node: NodeRow) => ({
   id: startsWith(node.id),
   name: startsWith(node.hostname),
   label: (text: string) => hasLabel(node.labels, text),
   'node.label': (text: string) => hasLabel(node.labels, text),
   'engine.label': (text: string) => hasLabel(node.engineLabels, text),
-  // Docker lists nodes that are members alone.
+  // Docker lists only nodes that are accepted members.
   membership: (text: string) => text === 'accepted',
   role: (text: string) => node.role === text.toUpperCase(),
 });

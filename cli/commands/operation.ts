@@ -1,4 +1,4 @@
-// `skep op`: what was asked for, how far it is, and how it ended.
+// `skep op`: lists, shows, waits for, cancels and undoes operations.
 import type { Command } from 'commander';
 import { isFinal } from '../../shared/operation-states.ts';
 import { performAction, reportResult, runAction } from '../act.ts';
@@ -30,7 +30,7 @@ const columns: Column<OperationFieldsFragment>[] = [
   ['REASON', ({ reason }) => reason ?? ''],
 ];
 
-const page = (operation: OperationFieldsFragment): string =>
+const formatOperation = (operation: OperationFieldsFragment): string =>
   [
     `ID:\t\t${operation.id}`,
     `Action:\t\t${operation.action}`,
@@ -47,9 +47,9 @@ const page = (operation: OperationFieldsFragment): string =>
     ...(operation.overrides.length > 0 ? [`Overridden:\t${operation.overrides.join(', ')}`] : []),
     'Targets:',
     ...operation.targets.map(({ kind, name, state, failure }) => {
-      // Where the operation failed, what is said of it tells this too.
-      const why = failure && !operation.failure ? ` (${toCliWording(failure.message)})` : '';
-      return ` ${kind} ${formatTargetName(name)}:\t${state}${why}`;
+      // If the whole operation failed, the failure printed below already includes this message.
+      const detail = failure && !operation.failure ? ` (${toCliWording(failure.message)})` : '';
+      return ` ${kind} ${formatTargetName(name)}:\t${state}${detail}`;
     }),
     'Steps:',
     ...operation.steps.map(
@@ -60,11 +60,11 @@ const page = (operation: OperationFieldsFragment): string =>
     ...(operation.failure ? [describeFailure(operation)] : []),
   ].join('\n');
 
-export const addOperation = (setting: CliRuntime, program: Command): void => {
+export const addOperation = (runtime: CliRuntime, program: Command): void => {
   const op = addGroup(program, 'op', 'Manage operations: running and past changes');
 
   addSubcommand<{ open?: boolean; action?: string; state?: OperationState; last?: number }>(
-    setting,
+    runtime,
     op,
     'ls',
     {
@@ -110,7 +110,7 @@ export const addOperation = (setting: CliRuntime, program: Command): void => {
   );
 
   addSubcommand(
-    setting,
+    runtime,
     op,
     'show <operation>',
     {
@@ -121,13 +121,15 @@ export const addOperation = (setting: CliRuntime, program: Command): void => {
     async (session, [id = '']) => {
       const { operation } = await session.request(OperationByIdDocument, { id });
       if (!operation) throw notFoundError(`There is no operation ${id}.`, 'List operations: skep op ls');
-      session.out(session.format === 'json' ? JSON.stringify(operation, null, 2) : page(operation));
+      session.out(
+        session.format === 'json' ? JSON.stringify(operation, null, 2) : formatOperation(operation),
+      );
       return 'succeeded';
     },
   );
 
   addSubcommand(
-    setting,
+    runtime,
     op,
     'cancel <operation>',
     {
@@ -141,7 +143,7 @@ export const addOperation = (setting: CliRuntime, program: Command): void => {
   );
 
   addSubcommand(
-    setting,
+    runtime,
     op,
     'undo <operation>',
     {
@@ -154,16 +156,16 @@ export const addOperation = (setting: CliRuntime, program: Command): void => {
     },
     noOptions,
     async (session, [id = ''], options) => {
-      const done = await performAction(session, UndoOperationDocument, { id }, options);
-      const restored = 'restored' in done.payload ? done.payload.restored : [];
+      const result = await performAction(session, UndoOperationDocument, { id }, options);
+      const restored = 'restored' in result.payload ? result.payload.restored : [];
       if (options.dryRun && session.format !== 'json')
         for (const line of restored) session.out(`Would restore: ${line}`);
-      return reportResult(session, done, () => restored);
+      return reportResult(session, result, () => restored);
     },
   );
 
   addSubcommand<{ wait?: number }>(
-    setting,
+    runtime,
     op,
     'wait <operation>',
     {
@@ -175,29 +177,29 @@ export const addOperation = (setting: CliRuntime, program: Command): void => {
     },
     (command) => command.addOption(waitOption()),
     async (session, [id = ''], { wait }) => {
-      const late = wait === undefined ? [] : [AbortSignal.timeout(wait * 1_000)];
+      const timeoutSignals = wait === undefined ? [] : [AbortSignal.timeout(wait * 1_000)];
       const progress = createProgressReporter(session);
-      let seen: OperationFieldsFragment | null = null;
+      let latest: OperationFieldsFragment | null = null;
       try {
-        for await (const step of followOperation(session, id, {
-          signal: AbortSignal.any([session.signal, ...late]),
+        for await (const update of followOperation(session, id, {
+          signal: AbortSignal.any([session.signal, ...timeoutSignals]),
         })) {
-          seen = step;
-          progress.show(step);
+          latest = update;
+          progress.show(update);
         }
       } finally {
         progress.end();
       }
-      if (!seen) throw notFoundError(`There is no operation ${id}.`);
-      if (session.signal.aborted && !isFinal(seen.state))
+      if (!latest) throw notFoundError(`There is no operation ${id}.`);
+      if (session.signal.aborted && !isFinal(latest.state))
         throw new CliError(
           'interrupted',
           'INTERRUPTED',
-          `Stopped waiting. Operation ${id} continues (${seen.state}).`,
+          `Stopped waiting. Operation ${id} continues (${latest.state}).`,
           `Cancel it: skep op cancel ${id}`,
         );
-      const { action, state } = seen;
-      return reportResult(session, { operation: seen, payload: seen }, () =>
+      const { action, state } = latest;
+      return reportResult(session, { operation: latest, payload: latest }, () =>
         session.quiet ? [] : [`${action} ${id}: ${state}`],
       );
     },

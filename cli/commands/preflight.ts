@@ -1,4 +1,4 @@
-// `skep preflight`: whether hosts are fit for a swarm, before one is made or joined.
+// `skep preflight`: checks that hosts are ready to create or join a swarm.
 import type { Command } from 'commander';
 import { performAction, reportResult } from '../act.ts';
 import { addSubcommand, type CliRuntime, parsedOption, repeatableParsedOption } from '../command.ts';
@@ -14,16 +14,16 @@ import { formatPreflight, listClosedLinks, listUntestedLinks } from '../prefligh
 import type { Session } from '../session.ts';
 import { parseCount, parseEnum } from '../values.ts';
 
-type OfHost = { host: string; address: string };
+type HostAddress = { host: string; address: string };
 
-const parseOfHost = (text: string): OfHost => {
+const parseHostAddress = (text: string): HostAddress => {
   const [, host = '', address = ''] = /^([^=]+)=(.+)$/.exec(text) ?? [];
   if (host === '') throw usageError(`'${text}' has no host.`, 'Use HOST=ADDRESS');
   return { host, address };
 };
 
-/** Without names: all that are connected, and members of no other swarm than the one that is meant. */
-const meant = async (
+/** Without names, selects all connected hosts that are not in a different swarm than the selected one. */
+const selectHosts = async (
   session: Session,
   names: readonly string[],
   cluster: string | undefined,
@@ -38,17 +38,19 @@ const meant = async (
   return hosts;
 };
 
-const addressOf = (given: readonly OfHost[] | undefined, { name, hostname, id }: HostFieldsFragment) =>
-  given?.findLast(({ host }) => [name, hostname, id].includes(host))?.address;
+const findAddress = (
+  addresses: readonly HostAddress[] | undefined,
+  { name, hostname, id }: HostFieldsFragment,
+) => addresses?.findLast(({ host }) => [name, hostname, id].includes(host))?.address;
 
-export const addPreflight = (setting: CliRuntime, program: Command): void => {
+export const addPreflight = (runtime: CliRuntime, program: Command): void => {
   addSubcommand<{
     role?: PreflightRole;
-    advertiseAddr?: OfHost[];
-    dataPathAddr?: OfHost[];
+    advertiseAddr?: HostAddress[];
+    dataPathAddr?: HostAddress[];
     dataPathPort?: number;
   }>(
-    setting,
+    runtime,
     program,
     'preflight [host...]',
     {
@@ -74,21 +76,21 @@ export const addPreflight = (setting: CliRuntime, program: Command): void => {
           repeatableParsedOption(
             '--advertise-addr <host=address>',
             'advertised address of a host',
-            parseOfHost,
+            parseHostAddress,
           ),
         )
         .addOption(
           repeatableParsedOption(
             '--data-path-addr <host=address>',
             'address of a host for container traffic',
-            parseOfHost,
+            parseHostAddress,
           ),
         )
         .addOption(parsedOption('--data-path-port <port>', 'UDP port for container traffic', parseCount)),
     async (session, names, options) => {
       const { role, advertiseAddr, dataPathAddr, dataPathPort } = options;
       const cluster = (await resolveClusterOrNull(session))?.id;
-      const hosts = await meant(session, names, cluster);
+      const hosts = await selectHosts(session, names, cluster);
       for (const { host } of [...(advertiseAddr ?? []), ...(dataPathAddr ?? [])])
         if (!hosts.some(({ name, hostname, id }) => [name, hostname, id].includes(host)))
           throw usageError(`${host} has an address but is not one of the checked hosts.`);
@@ -98,27 +100,28 @@ export const addPreflight = (setting: CliRuntime, program: Command): void => {
         dataPathPort,
         hosts: hosts.map((host) => ({
           host: host.id,
-          advertiseAddr: addressOf(advertiseAddr, host),
-          dataPathAddr: addressOf(dataPathAddr, host),
+          advertiseAddr: findAddress(advertiseAddr, host),
+          dataPathAddr: findAddress(dataPathAddr, host),
         })),
       };
       const { operation, payload } = await performAction(session, PreflightDocument, input, options);
-      // It may have ended after the request was answered.
+      // The operation may have finished after the mutation returned.
       const readiness =
         payload.readiness ??
         (options.dryRun || operation.state !== 'SUCCEEDED'
           ? null
           : ((await session.request(OperationReadinessDocument, { id: operation.id })).operation?.readiness ??
             null));
-      const ending = reportResult(session, { operation, payload: { readiness, operation } }, () => {
+      const status = reportResult(session, { operation, payload: { readiness, operation } }, () => {
         if (!readiness) return [];
         return session.quiet
           ? [...listClosedLinks(readiness), ...listUntestedLinks(readiness)]
           : [formatPreflight(readiness)];
       });
-      if (ending !== 'succeeded' || !readiness) return ending;
-      const isProven = listClosedLinks(readiness).length === 0 && listUntestedLinks(readiness).length === 0;
-      return readiness.ready && isProven ? 'succeeded' : 'differs';
+      if (status !== 'succeeded' || !readiness) return status;
+      const allLinksVerified =
+        listClosedLinks(readiness).length === 0 && listUntestedLinks(readiness).length === 0;
+      return readiness.ready && allLinksVerified ? 'succeeded' : 'differs';
     },
   );
 };
