@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type ServerProcess, startServer } from '../lab/processes.ts';
-import { type FleetHostText, fleetTextOf, seedFleet } from '../test/support/fleet.ts';
+import { type SerializedFleetHost, seedFleet, serializeFleetHost } from '../test/support/fleet.ts';
 import type { MeasureContext } from './measure.ts';
 import { type Peer, startPeer } from './peer.ts';
 
@@ -25,7 +25,7 @@ export const sendFleetCommand = async <Result = null>(
 export const startFleetServer = async (
   context: MeasureContext,
   count: number,
-): Promise<{ server: ServerProcess; fleet: Peer; hosts: readonly FleetHostText[] }> => {
+): Promise<{ server: ServerProcess; fleet: Peer; hosts: readonly SerializedFleetHost[] }> => {
   const dir = await context.own(
     async () => mkdtempSync(join(tmpdir(), 'skep-fleet-')),
     (path) => rmSync(path, { recursive: true, force: true }),
@@ -35,7 +35,7 @@ export const startFleetServer = async (
     (started) => started.stop(),
   );
   await server.stop();
-  const hosts = seedFleet(join(dir, 'data/skep.db'), count).map(fleetTextOf);
+  const hosts = seedFleet(join(dir, 'data/skep.db'), count).map(serializeFleetHost);
   await server.start();
   const url = server.socketUrl.replace(/graphql$/, 'agent');
   return { server, hosts, fleet: await startPeer(context, 'fleet', { url, hosts }) };

@@ -9,7 +9,7 @@ import { sweep } from '../lab/engines/lab-claims.ts';
 import { isEngineVersion, prepareEngine, versionOfRoot } from '../lab/engines/packages.ts';
 import { createFailureReporter, failureMark } from './failure-reporter.ts';
 import { suiteProjects } from './suites.config.ts';
-import { whyNoBrowser } from './support/browser.ts';
+import { browserSkipReason } from './support/browser.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const isCI = process.env.CI === 'true';
@@ -78,7 +78,7 @@ const main = async (args: readonly string[]): Promise<void> => {
   if (reason !== null && isCI) throw new Error(`CI needs real engines: ${reason}`);
   const removed = reason === null ? await sweep({ dir: labFolder() }) : [];
   if (removed.length > 0) log(`removed labs of interrupted runs: ${removed.join(', ')}`);
-  if (whyNoBrowser !== null) log(`tests of the console are SKIPPED: ${whyNoBrowser}`);
+  if (browserSkipReason !== null) log(`tests of the console are SKIPPED: ${browserSkipReason}`);
 
   const [first = '--quick', ...rest] = args;
   const projects = suiteProjects.filter(({ name }) => `--${name}`.startsWith(`${first}:`));

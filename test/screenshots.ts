@@ -3,8 +3,8 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Browser, Page } from 'playwright-core';
-import { consoleOf, openBrowser, signIn, visit } from './support/browser.ts';
-import { chooseAct } from './support/console-acts.ts';
+import { getConsoleUrl, openBrowser, openBrowserSession, signIn } from './support/browser.ts';
+import { chooseAction } from './support/console-acts.ts';
 import { type Night, startNight } from './support/night.ts';
 import type { System } from './support/system.ts';
 
@@ -68,12 +68,15 @@ const takeEach = async (browser: Browser, night: Night, to: string): Promise<voi
   const pages = Object.entries(await pagesOf(night));
   for (const colorScheme of ['light', 'dark'] as const)
     for (const width of [1280, 768, 390]) {
-      const { page, context } = await visit(browser, { colorScheme, viewport: { width, height: 860 } });
+      const { page, context } = await openBrowserSession(browser, {
+        colorScheme,
+        viewport: { width, height: 860 },
+      });
       page.setDefaultTimeout(120_000);
-      await signIn(page, consoleOf(night.system), night.system.server.adminKey);
+      await signIn(page, getConsoleUrl(night.system), night.system.server.adminKey);
       await page.locator('.side [data-connection=live]').waitFor({ state: 'attached' });
       for (const [name, { path, open }] of pages) {
-        await page.goto(new URL(path, consoleOf(night.system)).href);
+        await page.goto(new URL(path, getConsoleUrl(night.system)).href);
         await isRead(page);
         await open?.(page);
         await page.waitForLoadState('networkidle');
@@ -86,30 +89,30 @@ const takeEach = async (browser: Browser, night: Night, to: string): Promise<voi
 /** Before there is any host. */
 const takeFirst = async (browser: Browser, system: System, to: string): Promise<void> => {
   mkdirSync(to, { recursive: true });
-  const { page, context } = await visit(browser, { viewport: { width: 1280, height: 860 } });
-  await page.goto(consoleOf(system));
+  const { page, context } = await openBrowserSession(browser, { viewport: { width: 1280, height: 860 } });
+  await page.goto(getConsoleUrl(system));
   await page.getByRole('button', { name: 'Sign in' }).waitFor();
   await shoot(page, to, 'sign-in');
-  await signIn(page, consoleOf(system), system.server.adminKey);
+  await signIn(page, getConsoleUrl(system), system.server.adminKey);
   await isRead(page);
   await shoot(page, to, 'first-start');
   await context.close();
 };
 
 const takeForDocuments = async (browser: Browser, { system, manager }: Night): Promise<void> => {
-  const { page, context } = await visit(browser, {
+  const { page, context } = await openBrowserSession(browser, {
     viewport: { width: 1280, height: 860 },
     colorScheme: 'light',
   });
   page.setDefaultTimeout(120_000);
-  await signIn(page, consoleOf(system), system.server.adminKey);
+  await signIn(page, getConsoleUrl(system), system.server.adminKey);
   await page.locator('[data-problem=TASKS_MISSING]').getByText('relabel').waitFor({ timeout: 300_000 });
   await page.getByText('Highest:').nth(2).waitFor();
   await page.locator('.side [data-connection=live]').waitFor();
   await shoot(page, 'docs', 'console-overview');
   await page.emulateMedia({ colorScheme: 'dark' });
   await page.locator(`.comb a[title^="${manager}:"]`).click();
-  const dialog = await chooseAct(page, `Actions for ${manager}`, 'Demote');
+  const dialog = await chooseAction(page, `Actions for ${manager}`, 'Demote');
   await dialog.locator('[data-code=NO_FAULT_TOLERANCE]').waitFor();
   await dialog.getByText('Better: promote').waitFor();
   await dialog.getByRole('textbox', { name: 'Reason' }).fill('do we need three?');

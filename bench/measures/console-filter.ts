@@ -1,7 +1,7 @@
 // Measures typing in the filter of a long console list in a real browser, from the key press to the painted
 // rows.
 import type { Page } from 'playwright-core';
-import { consoleOf, openBrowser, signIn, visit } from '../../test/support/browser.ts';
+import { getConsoleUrl, openBrowser, openBrowserSession, signIn } from '../../test/support/browser.ts';
 import { callDocker } from '../../test/support/docker.ts';
 import { until } from '../../test/support/until.ts';
 import type { Measure, MeasureRow, Sample } from '../measure.ts';
@@ -78,11 +78,11 @@ export const consoleFilter: Measure = {
       120_000,
     );
     const browser = await context.own(openBrowser, (started) => started.close());
-    const { page } = await visit(browser);
-    await signIn(page, consoleOf(system), system.server.adminKey);
+    const { page } = await openBrowserSession(browser);
+    await signIn(page, getConsoleUrl(system), system.server.adminKey);
 
     const measure = async (path: string, initialText: string) => {
-      await page.goto(new URL(path, consoleOf(system)).href);
+      await page.goto(new URL(path, getConsoleUrl(system)).href);
       const field = page.locator('input[data-page-filter]');
       await field.fill(initialText);
       const samples: Sample[] = [];

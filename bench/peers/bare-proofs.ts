@@ -5,10 +5,10 @@ import { createServer } from 'node:http';
 import { promisify } from 'node:util';
 import { type WebSocket, WebSocketServer } from 'ws';
 import { formatAgentProof, protocolName } from '../../protocol/messages.ts';
-import type { FleetHostText } from '../../test/support/fleet.ts';
+import type { SerializedFleetHost } from '../../test/support/fleet.ts';
 import { listenAndPrintPort, readInput } from './begin.ts';
 
-const { hosts } = await readInput<{ hosts: readonly FleetHostText[] }>();
+const { hosts } = await readInput<{ hosts: readonly SerializedFleetHost[] }>();
 const keys = new Map(
   hosts.map(({ host, privateKeyPem }) => [host, createPublicKey(createPrivateKey(privateKeyPem))]),
 );

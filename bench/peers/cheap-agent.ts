@@ -4,10 +4,10 @@
 import { randomBytes, sign } from 'node:crypto';
 import { connect } from 'node:net';
 import { formatAgentProof, protocolName } from '../../protocol/messages.ts';
-import type { FleetHost, FleetLink } from '../../test/support/fleet.ts';
+import type { FleetConnection, FleetHost } from '../../test/support/fleet.ts';
 import { createFrameReader, frameOf, opcodes, textFrame } from './frames.ts';
 
-export type AgentConnection = Pick<FleetLink, 'ready' | 'attachedAtMs' | 'head' | 'ping' | 'cut'>;
+export type AgentConnection = Pick<FleetConnection, 'ready' | 'attachedAtMs' | 'head' | 'ping' | 'cut'>;
 
 const createRequestFrame = (id: number, name: string, input: object = {}): Buffer =>
   textFrame({ id, ask: name, input });

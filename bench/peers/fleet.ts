@@ -1,11 +1,11 @@
 // The agents of a fleet in one process of their own, told over HTTP what to do: /dial and /cut.
 import { createServer } from 'node:http';
-import { type FleetHostText, fleetHostOf } from '../../test/support/fleet.ts';
+import { deserializeFleetHost, type SerializedFleetHost } from '../../test/support/fleet.ts';
 import { listenAndPrintPort, readInput } from './begin.ts';
 import { type AgentConnection, prepareAgent } from './cheap-agent.ts';
 
-const { url, hosts } = await readInput<{ url: string; hosts: readonly FleetHostText[] }>();
-const fleet = hosts.map((host) => prepareAgent(url, fleetHostOf(host)));
+const { url, hosts } = await readInput<{ url: string; hosts: readonly SerializedFleetHost[] }>();
+const fleet = hosts.map((host) => prepareAgent(url, deserializeFleetHost(host)));
 let links: AgentConnection[] = [];
 
 /** All at once. @returns how long until the last was attached, and until the last had reported. */

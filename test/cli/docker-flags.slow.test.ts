@@ -3,7 +3,7 @@ import { writeSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { diffValues } from '../../server/platform/changes.ts';
 import { at } from '../support/at.ts';
-import { engineOf } from '../support/engine-api.ts';
+import { createEngineApi } from '../support/engine-api.ts';
 import { startSystem } from '../support/system.ts';
 import { until } from '../support/until.ts';
 import { exceptions, notOfSwarms, testedElsewhere } from './docker/exceptions.ts';
@@ -171,7 +171,7 @@ describe('commands and flags of docker, on SIMULATED engines', () => {
       const env = { SKEP_SERVER: system.server.url, SKEP_KEY: system.server.adminKey, HOME: system.dir };
       const line = `swarm init --host ${host.hostname} --availability drain --cert-expiry 720h --dispatcher-heartbeat 7s --max-snapshots 2 --snapshot-interval 5000 --task-history-limit 3 --external-ca protocol=cfssl,url=https://ca.example.com`;
       expect(await typeSkep(line, env)).toMatchObject({ failure: null });
-      const { Spec } = await engineOf(host).get('/swarm');
+      const { Spec } = await createEngineApi(host).get('/swarm');
       expect(Spec).toMatchObject({
         CAConfig: {
           NodeCertExpiry: 2_592e12,
@@ -181,7 +181,7 @@ describe('commands and flags of docker, on SIMULATED engines', () => {
         Raft: { KeepOldSnapshots: 2, SnapshotInterval: 5_000 },
         Orchestration: { TaskHistoryRetentionLimit: 3 },
       });
-      expect((await engineOf(host).get('/nodes'))[0].Spec.Availability).toBe('drain');
+      expect((await createEngineApi(host).get('/nodes'))[0].Spec.Availability).toBe('drain');
     } finally {
       await system.stop();
     }

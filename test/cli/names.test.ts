@@ -5,7 +5,7 @@ import { commandByMutation, toCliWording } from '../../cli/own-words.ts';
 import { createProgram } from '../../cli/program.ts';
 import { at } from '../support/at.ts';
 import { changeNode, readNode } from '../support/docker.ts';
-import { engineOf } from '../support/engine-api.ts';
+import { createEngineApi } from '../support/engine-api.ts';
 import { type Skep, skepOf } from '../support/skep.ts';
 import { type Member, type System, startSystem } from '../support/system.ts';
 import { until } from '../support/until.ts';
@@ -26,7 +26,7 @@ describe('names, on SIMULATED engines', () => {
     skep = skepOf(system);
     await system.formSwarm();
     ids = await Promise.all(
-      system.members.map(async ({ host }) => (await engineOf(host).get('/info')).Swarm.NodeID),
+      system.members.map(async ({ host }) => (await createEngineApi(host).get('/info')).Swarm.NodeID),
     );
     expect(await skep(`host rename ${name(1)} br5`)).toMatchObject({ code: 0 });
   });
@@ -68,14 +68,14 @@ describe('names, on SIMULATED engines', () => {
   });
 
   it('shows which node of two with one name is alive, and which one to remove', async () => {
-    const { JoinTokens } = await engineOf(member(0).host).get('/swarm');
-    await engineOf(member(2).host).post('/swarm/leave');
-    await engineOf(member(2).host).post('/swarm/join', {
+    const { JoinTokens } = await createEngineApi(member(0).host).get('/swarm');
+    await createEngineApi(member(2).host).post('/swarm/leave');
+    await createEngineApi(member(2).host).post('/swarm/join', {
       ListenAddr: '0.0.0.0:2377',
       JoinToken: JoinTokens.Worker,
       RemoteAddrs: [`${member(0).host.address}:2377`],
     });
-    const now = (await engineOf(member(2).host).get('/info')).Swarm.NodeID;
+    const now = (await createEngineApi(member(2).host).get('/info')).Swarm.NodeID;
     const page = await until(async () => {
       const { out } = await skep('cluster show');
       return out.includes('is safe to remove') ? out : null;

@@ -1,17 +1,17 @@
 // `skep preflight`: refused, then the matrix, what blocks, and a port that somebody closed.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../support/at.ts';
-import { engines, enginesNote } from '../support/engines.ts';
-import { closePort, whyNoFirewall } from '../support/firewall.ts';
+import { engines, enginesLabel } from '../support/engines.ts';
+import { closePort, getFirewallSkipReason } from '../support/firewall.ts';
 import { createPerform } from '../support/perform.ts';
 import { type Skep, skepOf } from '../support/skep.ts';
 import { type System, startSystem } from '../support/system.ts';
 import { until } from '../support/until.ts';
 
 const isReal = engines.kind === 'real';
-const whyNotClosed = isReal ? whyNoFirewall() : 'simulated hosts have no ports';
+const whyNotClosed = isReal ? getFirewallSkipReason() : 'simulated hosts have no ports';
 
-describe(`skep preflight, on ${enginesNote}`, () => {
+describe(`skep preflight, on ${enginesLabel}`, () => {
   let system: System;
   let skep: Skep;
   let viewer: { env: NodeJS.ProcessEnv };
@@ -117,7 +117,7 @@ describe(`skep preflight, on ${enginesNote}`, () => {
     `7: a port that is closed stands out, and is all that -q prints${whyNotClosed ? ` (skipped: ${whyNotClosed})` : ''}`,
     async () => {
       const [one, two] = [at(system.members, 0).host, at(system.members, 1).host];
-      const open = await closePort(two, { from: one.address, port: 7_946, protocol: 'udp', how: 'DROP' });
+      const open = await closePort(two, { from: one.address, port: 7_946, protocol: 'udp', target: 'DROP' });
       try {
         const { code, out } = await skep(`preflight ${first} ${second}`);
         expect(code).toBe(7);

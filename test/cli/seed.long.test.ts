@@ -1,12 +1,12 @@
 // The document that Skep was asked to implement, typed with `skep` in the place of `docker`: the same words, and the same states.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { type EngineApi, engineOf, setByPeople } from '../support/engine-api.ts';
-import { enginesNote, everyEngine } from '../support/engines.ts';
+import { createEngineApi, type EngineApi, readSwarmSettings } from '../support/engine-api.ts';
+import { enginesLabel, everyEngine } from '../support/engines.ts';
 import { type Skep, skepOf } from '../support/skep.ts';
 import { type System, startSystem } from '../support/system.ts';
 import { until } from '../support/until.ts';
 
-describe.each(everyEngine)(`the seed typed with skep on $kind $version (${enginesNote})`, (engines) => {
+describe.each(everyEngine)(`the seed typed with skep on $kind $version (${enginesLabel})`, (engines) => {
   let system: System;
   let skep: Skep;
   let manager: EngineApi;
@@ -49,7 +49,7 @@ describe.each(everyEngine)(`the seed typed with skep on $kind $version (${engine
     if (!first || !second || !third) throw new Error('three hosts are needed');
     [cloud01, cloud02, cloud03] = [first.hostname, second.hostname, third.hostname];
     address = first.address;
-    manager = engineOf(first);
+    manager = createEngineApi(first);
   });
   afterAll(() => system?.stop());
 
@@ -140,17 +140,17 @@ describe.each(everyEngine)(`the seed typed with skep on $kind $version (${engine
   });
 
   it('node demote of the last two of three managers is refused without an override, and done with it', async () => {
-    const before = await setByPeople(manager);
+    const before = await readSwarmSettings(manager);
     const refused = await skep(`node demote ${cloud02} ${cloud03}`);
     expect(refused).toMatchObject({ code: 3, out: '' });
     expect(refused.err).toContain('Error: REFUSED NO_FAULT_TOLERANCE: ');
     expect(refused.err).toContain('Managers that can fail: 1 before, 0 after');
     expect(refused.err).toContain('--override no-fault-tolerance --reason');
-    expect(await setByPeople(manager)).toEqual(before);
+    expect(await readSwarmSettings(manager)).toEqual(before);
     const bare = await skep(`node demote ${cloud02} ${cloud03} --override no-fault-tolerance`);
     expect(bare).toMatchObject({ code: 2, out: '' });
     expect(bare.err).toContain('--override requires a reason');
-    expect(await setByPeople(manager)).toEqual(before);
+    expect(await readSwarmSettings(manager)).toEqual(before);
     const words = '--override no-fault-tolerance --reason';
     expect(await type(`node demote ${cloud02} ${cloud03} ${words} 'one is enough'`)).toBe(
       `Manager ${cloud02} demoted in the swarm.\nManager ${cloud03} demoted in the swarm.\n`,

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { openBrowser, visit, whyNoBrowser } from '../support/browser.ts';
+import { browserSkipReason, openBrowser, openBrowserSession } from '../support/browser.ts';
 import { type Relay, startRelay } from '../support/relay.ts';
 import { type System, startSystem } from '../support/system.ts';
 import { until } from '../support/until.ts';
@@ -29,7 +29,7 @@ for await (const { nodeChanged } of client.subscribe(documents.nodeChanged, {}, 
   window.told.push(nodeChanged.changes[0].new);
 `;
 
-describe.skipIf(whyNoBrowser !== null)('the package in a browser', () => {
+describe.skipIf(browserSkipReason !== null)('the package in a browser', () => {
   let system: System;
   let relay: Relay;
   let pages: Server;
@@ -59,7 +59,7 @@ describe.skipIf(whyNoBrowser !== null)('the package in a browser', () => {
     await system.formSwarm();
     relay = await startRelay(Number(new URL(system.server.url).port));
     browser = await openBrowser();
-    const visited = await visit(browser);
+    const visited = await openBrowserSession(browser);
     page = visited.page;
     page.on('pageerror', (error) => faults.push(String(error)));
     const told = new URLSearchParams({

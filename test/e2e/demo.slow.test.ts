@@ -10,7 +10,7 @@ import { callEngine } from '../../lab/engines/engine-http.ts';
 import { isRunning, type ProcessIdentity, processesInNetwork } from '../../lab/engines/processes.ts';
 import { permissions } from '../../server/access/permissions.ts';
 import { type Demo, startDemo } from '../support/demo.ts';
-import { engines, enginesNote } from '../support/engines.ts';
+import { engines, enginesLabel } from '../support/engines.ts';
 import { until } from '../support/until.ts';
 
 const isLinux = process.platform === 'linux';
@@ -80,7 +80,7 @@ afterEach(async () => {
 });
 afterAll(() => rmSync(data, { recursive: true, force: true }));
 
-describe(`npm run demo on ${enginesNote}`, () => {
+describe(`npm run demo on ${enginesLabel}`, () => {
   /** What the demo that was killed left, for the next test. */
   let killed: Traces;
 

@@ -3,8 +3,8 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { LabHost } from '../../lab/host.ts';
 import { at } from '../support/at.ts';
 import { listNodes } from '../support/docker.ts';
-import { engineOf } from '../support/engine-api.ts';
-import { engines, enginesNote } from '../support/engines.ts';
+import { createEngineApi } from '../support/engine-api.ts';
+import { engines, enginesLabel } from '../support/engines.ts';
 import { faultsOfHistory, readExternal } from '../support/history.ts';
 import { begin, connected, ended } from '../support/operations.ts';
 import { createPerform, type Perform } from '../support/perform.ts';
@@ -12,7 +12,7 @@ import { createService, listTasks, runningOn } from '../support/services.ts';
 import { type System, startSystem } from '../support/system.ts';
 import { until } from '../support/until.ts';
 
-describe(`the main job on ${enginesNote}`, () => {
+describe(`the main job on ${enginesLabel}`, () => {
   let system: System;
   let perform: Perform;
   let cluster: string;
@@ -33,7 +33,7 @@ describe(`the main job on ${enginesNote}`, () => {
 
   it('forms a swarm, and the engines agree', async () => {
     cluster = await system.formSwarm();
-    const nodes = await engineOf(manager).nodes();
+    const nodes = await createEngineApi(manager).nodes();
     expect(Object.values(nodes).map(({ Spec, Status }: any) => [Spec.Role, Status.State])).toEqual(
       expect.arrayContaining([
         ['manager', 'ready'],
@@ -97,7 +97,7 @@ describe(`the main job on ${enginesNote}`, () => {
     const left = await perform('leaveSwarm', { hosts, waitSeconds: 120 });
     expect(left).toMatchObject({ state: 'SUCCEEDED', failure: null });
     for (const { host } of system.members.slice(1))
-      expect((await engineOf(host).get('/info')).Swarm.LocalNodeState).toBe('inactive');
+      expect((await createEngineApi(host).get('/info')).Swarm.LocalNodeState).toBe('inactive');
     expect(await faultsOfHistory(system.ask)).toEqual([]);
     const external = await readExternal(system.ask);
     expect(external.filter(({ targets }) => targets[0]?.kind !== 'SERVICE')).toEqual([]);

@@ -2,8 +2,8 @@
 // the engine's own word, and found again in the audit log.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { LabHost } from '../../lab/host.ts';
-import { type EngineApi, engineOf, setByPeople } from '../support/engine-api.ts';
-import { enginesNote, everyEngine } from '../support/engines.ts';
+import { createEngineApi, type EngineApi, readSwarmSettings } from '../support/engine-api.ts';
+import { enginesLabel, everyEngine } from '../support/engines.ts';
 import { createPerform } from '../support/perform.ts';
 import { type Member, type System, startSystem } from '../support/system.ts';
 import { createTranscript, readHistory, type Transcript } from '../support/transcript.ts';
@@ -61,14 +61,14 @@ const caDigestOf = (token: string): string =>
 const runJoinLine = (host: LabHost, line: string) => {
   const parts = /^docker swarm join --token (\S+) (\S+)$/.exec(line);
   if (!parts) throw new Error('this is no join line');
-  return engineOf(host).post('/swarm/join', {
+  return createEngineApi(host).post('/swarm/join', {
     ListenAddr: '0.0.0.0:2377',
     JoinToken: parts[1],
     RemoteAddrs: [parts[2]],
   });
 };
 
-describe.each(everyEngine)(`the seed on $kind $version (${enginesNote})`, (engines) => {
+describe.each(everyEngine)(`the seed on $kind $version (${enginesLabel})`, (engines) => {
   let system: System;
   let script: Transcript;
   let cloud01: Member;
@@ -111,7 +111,7 @@ describe.each(everyEngine)(`the seed on $kind $version (${enginesNote})`, (engin
     const [first, second, third, fourth] = system.members;
     if (!first || !second || !third || !fourth) throw new Error('four hosts are needed');
     [cloud01, cloud02, cloud03, cloud04] = [first, second, third, fourth];
-    manager = engineOf(cloud01.host);
+    manager = createEngineApi(cloud01.host);
   });
   afterAll(() => system?.stop());
 
@@ -151,7 +151,7 @@ describe.each(everyEngine)(`the seed on $kind $version (${enginesNote})`, (engin
 
   it('a line that was revealed joins an engine by hand', async () => {
     expect(await runJoinLine(cloud04.host, lines.WORKER ?? '')).toMatchObject({ status: 200 });
-    const { NodeID } = (await engineOf(cloud04.host).get('/info')).Swarm;
+    const { NodeID } = (await createEngineApi(cloud04.host).get('/info')).Swarm;
     const seen = await until(
       async () => (await listNodes()).find(({ id, host }) => id === NodeID && host !== null),
       'the node is listed and known to be the host’s',
@@ -215,7 +215,7 @@ describe.each(everyEngine)(`the seed on $kind $version (${enginesNote})`, (engin
       }, 'both tell the same version');
     const { hosts } = await system.ask('{ hosts { edges { node { id engine { version id } } } } }');
     for (const member of [cloud01, cloud02]) {
-      const info = await engineOf(member.host).get('/info');
+      const info = await createEngineApi(member.host).get('/info');
       const { node } = hosts.edges.find((edge: any) => edge.node.id === member.hostId);
       expect(node.engine).toEqual({ version: info.ServerVersion, id: info.ID });
     }
@@ -293,14 +293,14 @@ describe.each(everyEngine)(`the seed on $kind $version (${enginesNote})`, (engin
 
   it('both are demoted in one call, which needs an override, for the tolerance is lost', async () => {
     const nodes = [name(cloud02), name(cloud03)];
-    const before = await setByPeople(manager);
+    const before = await readSwarmSettings(manager);
     const refused = await script.act(
       'demoteNodes',
       { nodes },
       { targets: nodes, outcome: 'REFUSED', code: 'NO_FAULT_TOLERANCE' },
     );
     expect(refused.guards).toMatchObject([{ guard: 'NO_FAULT_TOLERANCE' }]);
-    expect(await setByPeople(manager)).toEqual(before);
+    expect(await readSwarmSettings(manager)).toEqual(before);
     const done = await script.act(
       'demoteNodes',
       { nodes, override: ['NO_FAULT_TOLERANCE'] },
@@ -317,7 +317,7 @@ describe.each(everyEngine)(`the seed on $kind $version (${enginesNote})`, (engin
   });
 
   it('rm refuses a manager and a Ready node', async () => {
-    const before = await setByPeople(manager);
+    const before = await readSwarmSettings(manager);
     for (const [member, code] of [
       [cloud01, 'NODE_IS_MANAGER'],
       [cloud03, 'NODE_NOT_DOWN'],
@@ -327,12 +327,12 @@ describe.each(everyEngine)(`the seed on $kind $version (${enginesNote})`, (engin
         { nodes: [name(member)] },
         { targets: [name(member)], outcome: 'REFUSED', code },
       );
-    expect(await setByPeople(manager)).toEqual(before);
+    expect(await readSwarmSettings(manager)).toEqual(before);
   });
 
   it('rm of a node whose engine was let leave by hand waits for Down', async () => {
     const resumeHeartbeatChecks = system.machines.world?.hold('nodeDown');
-    const gone = engineOf(cloud04.host);
+    const gone = createEngineApi(cloud04.host);
     expect(await gone.post('/swarm/leave')).toMatchObject({ status: 200 });
     await until(async () => {
       const { host } = await system.ask('query($id: ID!) { host(id: $id) { swarm { localState } } }', {
@@ -371,7 +371,7 @@ describe.each(everyEngine)(`the seed on $kind $version (${enginesNote})`, (engin
       { targets: [name(cloud02)] },
     );
     expect(done.targets).toMatchObject([{ kind: 'HOST', id: cloud02.hostId, state: 'SUCCEEDED' }]);
-    expect((await engineOf(cloud02.host).get('/info')).Swarm.LocalNodeState).toBe('inactive');
+    expect((await createEngineApi(cloud02.host).get('/info')).Swarm.LocalNodeState).toBe('inactive');
     expect((await manager.nodes())[name(cloud02)].Status.State).toBe('down');
     expect((await listAsEngine())[name(cloud02)]).toMatchObject({ status: { state: 'DOWN' } });
     await script.act('removeNodes', { nodes: [name(cloud02)] }, { targets: [name(cloud02)] });
@@ -389,11 +389,11 @@ describe.each(everyEngine)(`the seed on $kind $version (${enginesNote})`, (engin
     expect(await runJoinLine(cloud02.host, lines.MANAGER ?? '')).toMatchObject({ status: 200 });
     expect((await manager.nodes())[name(cloud02)].ManagerStatus.Reachability).toBe('reachable');
     expect(await old).toMatchObject({ status: 400, text: expect.stringContaining('valid join token') });
-    expect((await engineOf(cloud04.host).get('/info')).Swarm.LocalNodeState).toBe('inactive');
+    expect((await createEngineApi(cloud04.host).get('/info')).Swarm.LocalNodeState).toBe('inactive');
   });
 
   it('a swarm that Skep did not make is read-only until it is adopted', async () => {
-    const theirs = engineOf(cloud04.host);
+    const theirs = createEngineApi(cloud04.host);
     const { address } = cloud04.host;
     const init = { ListenAddr: '0.0.0.0:2377', AdvertiseAddr: address };
     expect(await theirs.post('/swarm/init', init)).toMatchObject({ status: 200 });
@@ -413,7 +413,7 @@ describe.each(everyEngine)(`the seed on $kind $version (${enginesNote})`, (engin
 
     const { id } = found.nodes.edges[0].node;
     const label = { nodes: [id], set: [{ key: 'mine' }] };
-    const before = await setByPeople(theirs);
+    const before = await readSwarmSettings(theirs);
     await script.act('updateNodeLabels', label, {
       targets: [name(cloud04)],
       outcome: 'REFUSED',
@@ -424,7 +424,7 @@ describe.each(everyEngine)(`the seed on $kind $version (${enginesNote})`, (engin
       { cluster: ID, caDigest: '0'.repeat(64) },
       { targets: [found.name], outcome: 'REFUSED', code: 'CLUSTER_CHANGED' },
     );
-    expect(await setByPeople(theirs)).toEqual(before);
+    expect(await readSwarmSettings(theirs)).toEqual(before);
     await script.act(
       'adoptCluster',
       { cluster: ID, caDigest: found.caDigest, name: 'theirs' },

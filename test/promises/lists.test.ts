@@ -2,12 +2,12 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { post } from '../../lab/client.ts';
 import { at } from '../support/at.ts';
-import { engines, enginesNote } from '../support/engines.ts';
+import { engines, enginesLabel } from '../support/engines.ts';
 import { connected } from '../support/operations.ts';
 import { type System, startSystem } from '../support/system.ts';
 import { until } from '../support/until.ts';
 
-describe(`lists, on ${enginesNote}`, () => {
+describe(`lists, on ${enginesLabel}`, () => {
   let system: System;
 
   beforeAll(async () => {

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { readLog } from '../../lab/processes.ts';
 import { at } from '../support/at.ts';
-import { queryDatabase, refuseRecords } from '../support/database.ts';
+import { blockAuditWrites, queryDatabase } from '../support/database.ts';
 import { faultsOfHistory } from '../support/history.ts';
 import { begin, ended } from '../support/operations.ts';
 import { createPerform, type Perform } from '../support/perform.ts';
@@ -43,7 +43,7 @@ describe('the record comes first, on SIMULATED engines (which tell what they hea
   it('no record, no act: the engine hears nothing, reads go on, and it works again by itself', async () => {
     const input = await label('unrecorded');
     const heard = written().length;
-    const recordAgain = await refuseRecords(system.dir);
+    const recordAgain = await blockAuditWrites(system.dir);
     try {
       expect(await perform.error('updateNodeLabels', input)).toMatchObject({ code: 'AUDIT_UNAVAILABLE' });
       // It would be refused, which is not recorded either.
@@ -96,7 +96,7 @@ it('no record, no secret: a token is not read while the database takes no record
     const { id } = revealJoinToken.operation;
     const stateOf = async () => (await system.ask(`{ operation(id: "${id}") { state } }`)).operation.state;
     await until(async () => (await stateOf()) === 'RUNNING', 'it is judged');
-    const recordAgain = await refuseRecords(system.dir);
+    const recordAgain = await blockAuditWrites(system.dir);
     try {
       writeFileSync(failpoints, '');
       const log = join(system.dir, 'server.log');

@@ -1,4 +1,5 @@
-// Hosts of a lab as people get them: Docker, a shell and curl, and no agent. And a server that they reach.
+// Lab hosts in the state that users start from (Docker, a shell and curl, but no agent), and a server they
+// can reach.
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { chmodSync, copyFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -7,56 +8,62 @@ import { basename, dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import type { LabHost } from '../../lab/engines/host.ts';
-import { typeOn } from './boxes.ts';
+import { runScriptOn } from './boxes.ts';
 import { firstKeyIn } from './server-inside.ts';
 
-/** Where a lab host keeps what is its own: the rest of its disk is every host's. */
-export const ownFolder = '/var/lib/docker/skep';
+/** The directory for a lab host's private files. The rest of its disk is shared by all hosts. */
+export const hostDataDir = '/var/lib/docker/skep';
 
-/** Copies a folder of this machine to a lab host. */
-export const bring = async (to: LabHost, from: string, name: string): Promise<void> => {
+/** Copies a local directory to a lab host. */
+export const copyToHost = async (host: LabHost, from: string, name: string): Promise<void> => {
   const archive = execFileSync('tar', ['-C', from, '-cf', '-', '.'], { maxBuffer: 1e9 });
-  const brought = join(dirname(to.socketPath), 'brought.tar');
-  writeFileSync(brought, archive);
-  await typeOn(to, `mkdir -p ${ownFolder}/${name}; tar -xf /run/skep/brought.tar -C ${ownFolder}/${name}`);
-  rmSync(brought);
+  const archivePath = join(dirname(host.socketPath), 'brought.tar');
+  writeFileSync(archivePath, archive);
+  await runScriptOn(
+    host,
+    `mkdir -p ${hostDataDir}/${name}; tar -xf /run/skep/brought.tar -C ${hostDataDir}/${name}`,
+  );
+  rmSync(archivePath);
 };
 
-/** This machine's curl and what it is linked to: the lab's hosts have none. */
-export const bringCurl = async (hosts: readonly LabHost[]): Promise<void> => {
+/** Copies the local curl and its shared libraries to lab hosts, which have no curl. */
+export const installCurl = async (hosts: readonly LabHost[]): Promise<void> => {
   const folder = mkdtempSync(join(tmpdir(), 'skep-curl-'));
   const curl = execFileSync('which', ['curl'], { encoding: 'utf8' }).trim();
-  const linked = [...execFileSync('ldd', [curl], { encoding: 'utf8' }).matchAll(/(\/\S+) \(/g)];
-  for (const path of [curl, ...linked.map(([, path = '']) => path)])
+  const libraries = [...execFileSync('ldd', [curl], { encoding: 'utf8' }).matchAll(/(\/\S+) \(/g)];
+  for (const path of [curl, ...libraries.map(([, path = '']) => path)])
     copyFileSync(path, join(folder, path === curl ? 'program' : basename(path)));
-  const loader = linked.map(([, path = '']) => basename(path)).find((name) => name.startsWith('ld-'));
+  const loader = libraries.map(([, path = '']) => basename(path)).find((name) => name.startsWith('ld-'));
   writeFileSync(
     join(folder, 'curl'),
-    `#!/bin/sh\nexec ${ownFolder}/tools/${loader} --library-path ${ownFolder}/tools ${ownFolder}/tools/program "$@"\n`,
+    `#!/bin/sh\nexec ${hostDataDir}/tools/${loader} --library-path ${hostDataDir}/tools ${hostDataDir}/tools/program "$@"\n`,
   );
   chmodSync(join(folder, 'curl'), 0o755);
-  await Promise.all(hosts.map((host) => bring(host, folder, 'tools')));
+  await Promise.all(hosts.map((host) => copyToHost(host, folder, 'tools')));
   rmSync(folder, { recursive: true });
 };
 
-/** Pastes it into a root shell of a host without systemd. @returns what it printed */
-export const paste = (to: LabHost, line: string): Promise<string> =>
-  typeOn(
-    to,
-    `export PATH=${ownFolder}/tools:$PATH SKEP_AGENT_STATE=${ownFolder}/agent SKEP_AGENT_SETTINGS=${ownFolder}/etc/agent.env\n{ ${line}; } 2>&1`,
-  );
-
-/** Out of its swarm and without its agent. What was downloaded stays. */
-export const makeBare = (host: LabHost): Promise<string> =>
-  typeOn(
+/**
+ * Runs a line in a root shell of a host without systemd.
+ * @returns its output.
+ */
+export const pasteOnHost = (host: LabHost, line: string): Promise<string> =>
+  runScriptOn(
     host,
-    `docker swarm leave --force || true; docker rm --force skep-agent; cd ${ownFolder}; mv agent/bin .; rm -r agent etc; mkdir agent; mv bin agent`,
+    `export PATH=${hostDataDir}/tools:$PATH SKEP_AGENT_STATE=${hostDataDir}/agent SKEP_AGENT_SETTINGS=${hostDataDir}/etc/agent.env\n{ ${line}; } 2>&1`,
   );
 
-/** `key`: an admin’s, of the first start with this folder. */
-export type BareServer = { key: string; end(): Promise<void> };
+/** Leaves the swarm and removes the agent, but keeps the downloaded files. */
+export const resetToBareHost = (host: LabHost): Promise<string> =>
+  runScriptOn(
+    host,
+    `docker swarm leave --force || true; docker rm --force skep-agent; cd ${hostDataDir}; mv agent/bin .; rm -r agent etc; mkdir agent; mv bin agent`,
+  );
 
-/** Starts the built server in a lab's network, with a certificate that it makes itself. */
+/** `key` is the admin key that is printed on the first start with this data directory. */
+export type BareServer = { key: string; stop(): Promise<void> };
+
+/** Starts the built server in a lab's network, with a self-signed certificate. */
 export const startBareServer = async ({
   netns,
   address,
@@ -81,7 +88,7 @@ export const startBareServer = async ({
       ...env,
     },
   });
-  const ended = once(server, 'exit');
+  const exited = once(server, 'exit');
   let key = '';
   await new Promise<void>((resolve, reject) => {
     if (server.stdout)
@@ -90,13 +97,13 @@ export const startBareServer = async ({
         // The first start prints the key before this line.
         if (line.includes('"msg":"listening"')) resolve();
       });
-    ended.then(() => reject(new Error('the server ended at its start')), reject);
+    exited.then(() => reject(new Error('the server ended at its start')), reject);
   });
   return {
     key,
-    end: async () => {
+    stop: async () => {
       server.kill('SIGKILL');
-      await ended;
+      await exited;
     },
   };
 };

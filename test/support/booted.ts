@@ -1,5 +1,5 @@
-// A machine that systemd has booted, beside a lab host: this machine's own programs under an overlay that keeps what is
-// written in memory, the host's network and its engine's socket. What runs in it ends with the host's network.
+// Boots a systemd machine next to a lab host. It runs the local programs under an in-memory overlay, and uses
+// the host's network and engine socket. Its processes end when the host's network is removed.
 import { execFile, spawn } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -11,25 +11,29 @@ import { until } from './until.ts';
 
 const run = promisify(execFile);
 const systemd = '/lib/systemd/systemd';
-/** The root folder of the system to boot: this machine's, or that of another distribution (see CONTRIBUTING.md). */
+/**
+ * The root directory of the system to boot: the local one, or that of another distribution (see
+ * CONTRIBUTING.md).
+ */
 const systemRoot = process.env.SKEP_BOOT_ROOT ?? '/';
 
-/** Null where a machine can be booted. In CI systemd has to be there. */
-export const whyNoSystemd = (): string | null => {
-  const why = whyNoRealEngines();
-  if (why !== null) return why;
+/** Returns null if a machine can be booted. CI must have systemd. */
+export const getSystemdSkipReason = (): string | null => {
+  const reason = whyNoRealEngines();
+  if (reason !== null) return reason;
   return existsSync(join(systemRoot, systemd)) || process.env.CI === 'true'
     ? null
     : 'systemd is not installed here.';
 };
 
 /*
- * $1 folder, $2 the machine's control group, $3 the engine's socket folder, $4 hostname, $5 the system's root; the others
- * are folders of this machine that the overlay may not show, since they may be mounts of their own.
- * /var/lib is not on the overlay: there, systemd 257 would not use the ID-mapped, noexec mounts that it uses on a host.
- * Nothing of the kernel's is written to by what systemd starts: /proc/sys and /sys are read-only.
+ * Arguments: $1 working directory, $2 the machine's cgroup, $3 the directory of the engine socket, $4
+ * hostname, $5 the system root. The rest are local directories to bind, which the overlay may not show
+ * because they can be separate mounts. /var/lib is not on the overlay, where systemd 257 would not use the
+ * ID-mapped, noexec mounts that it uses on a real host. /proc/sys and /sys are read-only, so that the units
+ * cannot change kernel settings.
  */
-const boot = `
+const bootScript = `
 set -eu
 folder=$1 group=$2 sockets=$3 hostname=$4 system=$5
 shift 5
@@ -77,27 +81,30 @@ exec env -i container=skep ${systemd} --log-target=null --unit=multi-user.target
 
 export type BootedMachine = {
   /**
-   * Types into a root shell of the machine that ends at the first line that fails.
-   * @param network `outside`: in this machine's network, which npm's registry can be reached from
-   * @returns what it printed
+   * Runs a script in a root shell of the machine, stopping at the first line that fails.
+   * @param network `outside` uses the local network, from which the npm registry is reachable.
+   * @returns the output.
    */
-  type(code: string, choice?: { network?: 'outside'; env?: Record<string, string> }): Promise<string>;
-  /** Its folder `place`, of this machine. */
+  type(code: string, options?: { network?: 'outside'; env?: Record<string, string> }): Promise<string>;
+  /** The working directory of `type`, which is shared with the local machine. */
   readonly folder: string;
-  /** Removes what it has on this machine, once the host's network is gone. */
+  /** Removes the machine's local files. Call it after the host's network is gone. */
   remove(): void;
 };
 
-/** Boots it. @param shown folders of this machine that it has to see */
+/**
+ * Boots a systemd machine.
+ * @param mounts local directories that must be visible inside it.
+ */
 export const bootMachine = async (
   host: LabHost,
-  { group, shown }: { group: string; shown: readonly string[] },
+  { group, mounts }: { group: string; mounts: readonly string[] },
 ): Promise<BootedMachine> => {
-  // On a disk, because the temporary folder of the tests is in memory.
+  // This is on disk, because the temporary directory of the tests is in memory.
   const folder = mkdtempSync('/var/tmp/skep-booted-');
-  const place = join(folder, 'place');
-  for (const path of [place, join(folder, 'machine'), join(folder, 'lib')]) mkdirSync(path);
-  // As a sandbox of the lab (lab/engines/sandbox.ts): the outer process stays outside of the host's network.
+  const workDir = join(folder, 'place');
+  for (const path of [workDir, join(folder, 'machine'), join(folder, 'lib')]) mkdirSync(path);
+  // As in a lab sandbox (lab/engines/sandbox.ts), the outer process stays outside the host's network.
   const machine = spawn(
     'unshare',
     [
@@ -111,27 +118,27 @@ export const bootMachine = async (
         'nsenter',
         `--net=${host.netns}`,
       ],
-      ...['sh', '-c', boot, 'boot', join(folder, 'machine'), group, dirname(host.socketPath), 'booted'],
-      ...[systemRoot, place, ...shown],
+      ...['sh', '-c', bootScript, 'boot', join(folder, 'machine'), group, dirname(host.socketPath), 'booted'],
+      ...[systemRoot, workDir, ...mounts],
     ],
     { detached: true, stdio: ['ignore', 'pipe', 'pipe'] },
   );
-  let said = '';
+  let stderr = '';
   machine.stderr.setEncoding('utf8').on('data', (text: string) => {
-    said += text;
+    stderr += text;
   });
   const pid = await new Promise<string>((resolve) => {
     createInterface(machine.stdout).once('line', resolve);
     machine.once('close', () => resolve(''));
   });
-  if (pid === '') throw new Error(`the machine did not boot: ${said}`);
+  if (pid === '') throw new Error(`the machine did not boot: ${stderr}`);
   const type: BootedMachine['type'] = async (code, { network, env } = {}) => {
-    const enter = ['--mount', '--uts', '--ipc', '--pid', '--cgroup', ...(network ? [] : ['--net'])];
-    const shell = ['bash', '-e', '-c', `exec 2>&1\ncd '${place}'\n${code}`];
+    const namespaceFlags = ['--mount', '--uts', '--ipc', '--pid', '--cgroup', ...(network ? [] : ['--net'])];
+    const shell = ['bash', '-e', '-c', `exec 2>&1\ncd '${workDir}'\n${code}`];
     try {
-      // Not the contexts of whoever runs the tests: his home is in sight.
-      const options = { env: { ...process.env, XDG_CONFIG_HOME: join(place, 'config'), ...env } };
-      return (await run('nsenter', ['--target', pid, ...enter, '--', ...shell], options)).stdout;
+      // The home directory of the user who runs the tests is visible, and its CLI contexts must not be used.
+      const options = { env: { ...process.env, XDG_CONFIG_HOME: join(workDir, 'config'), ...env } };
+      return (await run('nsenter', ['--target', pid, ...namespaceFlags, '--', ...shell], options)).stdout;
     } catch (error) {
       throw new Error(`${code}\n${(error as { stdout?: string }).stdout}`, { cause: error });
     }
@@ -141,5 +148,5 @@ export const bootMachine = async (
     'the machine has booted',
     60_000,
   );
-  return { type, folder: place, remove: () => rmSync(folder, { recursive: true, force: true }) };
+  return { type, folder: workDir, remove: () => rmSync(folder, { recursive: true, force: true }) };
 };

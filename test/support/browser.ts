@@ -1,4 +1,4 @@
-// A real browser at the console: Debian's Chromium, driven by playwright-core.
+// Drives the console in a real browser: Debian's Chromium, through playwright-core.
 import { existsSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { type Browser, type BrowserContext, chromium, type Page } from 'playwright-core';
@@ -8,26 +8,31 @@ const executablePath =
   process.env.SKEP_CHROMIUM ??
   ['/usr/bin/chromium', '/usr/bin/chromium-browser'].find((path) => existsSync(path));
 
-/** Null where there is a browser; otherwise why tests of the console are skipped. In CI that is a failure. */
-export const whyNoBrowser: string | null = executablePath
+/**
+ * Why the console tests are skipped, or null if a browser is installed. In CI a missing browser is an error.
+ */
+export const browserSkipReason: string | null = executablePath
   ? null
   : 'no Chromium: apt-get install chromium, or name one by SKEP_CHROMIUM';
-if (whyNoBrowser !== null && process.env.CI === 'true')
-  throw new Error(`CI needs a browser: ${whyNoBrowser}`);
+if (browserSkipReason !== null && process.env.CI === 'true')
+  throw new Error(`CI needs a browser: ${browserSkipReason}`);
 
-/** As root in a container: no sandbox of its own, and a /dev/shm that may be too small for a page. */
+/**
+ * The flags are for running as root in a container, where Chromium has no sandbox and /dev/shm may be too
+ * small for a page.
+ */
 export const openBrowser = (): Promise<Browser> => {
-  if (!executablePath) throw new Error(whyNoBrowser ?? 'no browser');
+  if (!executablePath) throw new Error(browserSkipReason ?? 'no browser');
   return chromium.launch({ executablePath, args: ['--no-sandbox', '--disable-dev-shm-usage'] });
 };
 
-/** Where the console is: the server's own address. */
-export const consoleOf = ({ server }: Pick<System, 'server'>): string => new URL('/', server.url).href;
+/** The console is served at the root of the server's URL. */
+export const getConsoleUrl = ({ server }: Pick<System, 'server'>): string => new URL('/', server.url).href;
 
-export type Visit = {
+export type BrowserSession = {
   context: BrowserContext;
   page: Page;
-  /** What the page's scripts failed with, and what the browser refused to load. */
+  /** Uncaught script errors and resources that the browser refused to load. */
   faults: string[];
 };
 
@@ -39,11 +44,11 @@ const recordOperationState = (): void => {
   }).observe(document, { subtree: true, childList: true, attributeFilter: ['data-operation'] });
 };
 
-/** A browser of its own, with no cookies yet. */
-export const visit = async (
+/** Opens a page in a new browser context, without cookies. */
+export const openBrowserSession = async (
   browser: Browser,
   options: Parameters<Browser['newContext']>[0] = {},
-): Promise<Visit> => {
+): Promise<BrowserSession> => {
   const context = await browser.newContext({ viewport: { width: 1400, height: 900 }, ...options });
   await context.addInitScript(recordOperationState);
   const page = await context.newPage();
@@ -52,14 +57,14 @@ export const visit = async (
   const faults: string[] = [];
   page.on('pageerror', (error) => faults.push(String(error)));
   page.on('console', (message) => {
-    // Before the sign-in, and after its end, the server says that nobody is signed in.
+    // The server responds with 401 before sign-in and after the session ends.
     if (message.type() === 'error' && !/status of 401|WebSocket|ERR_/.test(message.text()))
       faults.push(message.text());
   });
   return { context, page, faults };
 };
 
-/** Fills in the sign-in page. */
+/** Signs in with an API key on the sign-in page. */
 export const signIn = async (page: Page, url: string, key: string): Promise<void> => {
   await page.goto(url);
   await page.getByLabel('API key').fill(key);
@@ -71,21 +76,21 @@ const axe = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.mi
 
 export type Violation = { id: string; impact: string; where: string[] };
 
-/** Most of axe’s time. */
+/** These rules take most of axe's time. */
 const colourRules = ['color-contrast', 'link-in-text-block'];
 
-/** All that axe-core reports on the page as it is now. */
-export const violationsOn = async (
+/** Returns the accessibility violations that axe-core finds on the current page. */
+export const findViolations = async (
   page: Page,
-  wanted: 'all' | 'without colours' = 'all',
+  scope: 'all' | 'without colours' = 'all',
 ): Promise<Violation[]> => {
-  // By the debugger's own way in: the page's policy allows no script of others.
+  // The script is injected through the debugger protocol, because the page's CSP blocks foreign scripts.
   await page.evaluate(`void (globalThis.axe || (() => { ${axe} })())`);
   return page.evaluate(
-    async (left) => {
+    async (disabledRules) => {
       const { violations } = await (globalThis as any).axe.run({
         resultTypes: ['violations'],
-        rules: Object.fromEntries(left.map((rule) => [rule, { enabled: false }])),
+        rules: Object.fromEntries(disabledRules.map((rule) => [rule, { enabled: false }])),
       });
       return violations.map(({ id, impact, nodes }: any) => ({
         id,
@@ -95,6 +100,6 @@ export const violationsOn = async (
           .map(({ html, any }: any) => `${html.slice(0, 200)} ${any[0]?.message ?? ''}`),
       }));
     },
-    wanted === 'all' ? [] : colourRules,
+    scope === 'all' ? [] : colourRules,
   );
 };

@@ -1,4 +1,4 @@
-// What the agents were told to do, by their own journals: how tests find a command that took effect twice.
+// Reads the agents' command journals, so that tests can detect a command that took effect twice.
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Member } from './system.ts';
@@ -12,7 +12,7 @@ export type JournalLine = {
   completion?: { outcome: string; result?: any; failure?: { code: string; message: string } };
 };
 
-/** All lines of an agent's journal, oldest first. */
+/** Returns all lines of an agent's journal, oldest first. */
 export const readJournal = ({ agent }: Member): JournalLine[] => {
   const path = join(agent.stateDir, 'journal.jsonl');
   if (!existsSync(path)) return [];
@@ -22,18 +22,18 @@ export const readJournal = ({ agent }: Member): JournalLine[] => {
     .map((line) => JSON.parse(line));
 };
 
-/** Ids of commands that an agent began more than once. */
-export const begunTwice = (members: readonly Member[]): string[] => {
-  const begun = members.flatMap((member) =>
+/** Returns the ids of commands that an agent started more than once. */
+export const findCommandsStartedTwice = (members: readonly Member[]): string[] => {
+  const started = members.flatMap((member) =>
     readJournal(member)
       .filter(({ state }) => state === 'started')
       .map(({ id }) => id),
   );
-  return begun.filter((id, index) => begun.indexOf(id) !== index);
+  return started.filter((id, index) => started.indexOf(id) !== index);
 };
 
-/** Commands that changed something, by what they did: kind, arguments, answer. */
-export const effects = (
+/** Returns the mutating commands that the agents accepted, with their kind, arguments and result. */
+export const listJournaledCommands = (
   members: readonly Member[],
 ): { kind: string; args: any; outcome: string; result: any }[] =>
   members.flatMap((member) => {

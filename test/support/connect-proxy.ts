@@ -10,12 +10,15 @@ export type ConnectProxy = {
   env: { HTTPS_PROXY: string; HTTP_PROXY: string; NO_PROXY: string };
   /** `host:port` of each tunnel that was requested. */
   requests: string[];
-  /** Tunnels to the port `from` lead to `to`. If nothing listens on `from`, the target is reached only through here. */
+  /**
+   * Routes tunnels for the port `from` to the port `to`. If nothing listens on `from`, the target is
+   * reachable only through the proxy.
+   */
   route(from: number, to?: number): void;
   close(): Promise<void>;
 };
 
-/** It requires a user and password, and refuses other ports with 403. */
+/** The proxy requires a user and password, and refuses ports without a route with 403. */
 export const startConnectProxy = async (): Promise<ConnectProxy> => {
   const routes = new Map<number, number>();
   const requests: string[] = [];

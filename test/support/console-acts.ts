@@ -1,10 +1,10 @@
-// What a person does in the console, for its tests.
+// User interactions for tests of the console.
 import type { Locator, Page } from 'playwright-core';
 
 /** Opens a menu and chooses an action. @returns its dialog. */
-export const chooseAct = async (page: Page, menu: string, act: string): Promise<Locator> => {
+export const chooseAction = async (page: Page, menu: string, title: string): Promise<Locator> => {
   await page.getByRole('button', { name: menu }).click();
-  const item = page.getByRole('menuitem', { name: new RegExp(`^${act}`) });
+  const item = page.getByRole('menuitem', { name: new RegExp(`^${title}`) });
   await item.getByLabel('asking').waitFor({ state: 'detached' });
   await item.click();
   const dialog = page.getByRole('dialog');
@@ -12,49 +12,52 @@ export const chooseAct = async (page: Page, menu: string, act: string): Promise<
   return dialog;
 };
 
-/** Gives the reason, and does it as soon as the dry run allows. */
-export const confirmAct = async (dialog: Locator, act: string, reason: string): Promise<void> => {
+/** Enters the reason and confirms the action as soon as the dry run allows it. */
+export const confirmAction = async (dialog: Locator, title: string, reason: string): Promise<void> => {
   await dialog.getByRole('textbox', { name: 'Reason' }).fill(reason);
-  await dialog.getByRole('button', { name: act, exact: true }).click();
+  await dialog.getByRole('button', { name: title, exact: true }).click();
 };
 
-const final = ['SUCCEEDED', 'FAILED', 'REFUSED', 'CANCELLED', 'UNRESOLVED'];
+const finalStates = ['SUCCEEDED', 'FAILED', 'REFUSED', 'CANCELLED', 'UNRESOLVED'];
 
-/** Waits until the operation is final: the dialog closes, and a message follows it. @returns its state. */
-export const outcomeOf = async (dialog: Locator): Promise<string> => {
+/**
+ * Waits until the dialog has closed and the toast shows a final state of the operation.
+ * @returns that state.
+ */
+export const waitForOutcome = async (dialog: Locator): Promise<string> => {
   await dialog.waitFor({ state: 'detached' });
-  const ended = dialog
+  const finished = dialog
     .page()
-    .locator(final.map((state) => `html[data-last-operation="${state}"]`).join(', '));
-  return (await ended.getAttribute('data-last-operation')) ?? '';
+    .locator(finalStates.map((state) => `html[data-last-operation="${state}"]`).join(', '));
+  return (await finished.getAttribute('data-last-operation')) ?? '';
 };
 
-/** Nothing to do where it closed by itself. */
+/** Closes the dialog unless it has already closed. */
 export const closeDialog = async (dialog: Locator): Promise<void> => {
   if ((await dialog.count()) > 0)
     await dialog.getByRole('button', { name: 'Close', exact: true }).last().click();
   await dialog.waitFor({ state: 'detached' });
 };
 
-/** One action from the menu to its outcome. */
-export const act = async (
+/** Runs an action, from choosing it in the menu to its outcome. */
+export const runConsoleAction = async (
   page: Page,
   {
     menu,
     title,
     reason,
-    more,
+    fillForm,
   }: {
     menu: string;
     title: string;
     reason: string;
-    more?: (dialog: Locator) => Promise<void>;
+    fillForm?: (dialog: Locator) => Promise<void>;
   },
 ): Promise<string> => {
-  const dialog = await chooseAct(page, menu, title);
-  await more?.(dialog);
-  await confirmAct(dialog, title, reason);
-  const state = await outcomeOf(dialog);
+  const dialog = await chooseAction(page, menu, title);
+  await fillForm?.(dialog);
+  await confirmAction(dialog, title, reason);
+  const state = await waitForOutcome(dialog);
   await closeDialog(dialog);
   return state;
 };

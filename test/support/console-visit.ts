@@ -1,37 +1,40 @@
-// A system with a swarm and somebody signed in to its console: what tests of single pages begin with.
+// The fixture for tests of single console pages: a system with a swarm and a signed-in user.
 import type { Browser, Page } from 'playwright-core';
 import type { EngineKind } from '../../lab/machines.ts';
-import { consoleOf, openBrowser, signIn, visit } from './browser.ts';
+import { getConsoleUrl, openBrowser, openBrowserSession, signIn } from './browser.ts';
 import { createPerform, type Perform } from './perform.ts';
 import { type System, startSystem } from './system.ts';
 
-export type Signed = {
+export type ConsoleFixture = {
   system: System;
   cluster: string;
   perform: Perform;
   browser: Browser;
   page: Page;
   faults: string[];
-  /** Opens an address of the console. */
-  go(path: string): Promise<void>;
+  /** Navigates to a path of the console. */
+  goto(path: string): Promise<void>;
   stop(): Promise<void>;
 };
 
 const simulated: EngineKind = { kind: 'simulated', version: '28.5', speed: 10 };
 
-/** Simulated engines: what pages show does not depend on who answers; main-job.test.ts has the real ones. */
-export const signedIn = async ({
+/**
+ * Uses simulated engines, because what the pages show does not depend on the engine. main-job.test.ts covers
+ * real ones.
+ */
+export const startConsoleFixture = async ({
   hosts,
   managers = 1,
 }: {
   hosts: number;
   managers?: number;
-}): Promise<Signed> => {
+}): Promise<ConsoleFixture> => {
   const system = await startSystem({ engines: simulated, hosts });
   const browser = await openBrowser();
   const cluster = await system.formSwarm({ managers });
-  const { page, faults } = await visit(browser);
-  await signIn(page, consoleOf(system), system.server.adminKey);
+  const { page, faults } = await openBrowserSession(browser);
+  await signIn(page, getConsoleUrl(system), system.server.adminKey);
   return {
     system,
     cluster,
@@ -39,7 +42,7 @@ export const signedIn = async ({
     browser,
     page,
     faults,
-    go: async (path) => void (await page.goto(new URL(path, consoleOf(system)).href)),
+    goto: async (path) => void (await page.goto(new URL(path, getConsoleUrl(system)).href)),
     stop: async () => {
       await browser.close();
       await system.stop();

@@ -1,4 +1,4 @@
-// The database of a server, behind its back: SQLite's file, or PostgreSQL where the run asks for it.
+// Direct access to a server's database: the SQLite file, or PostgreSQL if the test run uses it.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import pg from 'pg';
@@ -6,11 +6,17 @@ import { databaseSettings } from '../../lab/test-database.ts';
 import { openSqlite, type Sqlite, type SqliteValue } from '../../server/platform/database/open-sqlite.ts';
 import { numberPlaceholders, types } from '../../server/platform/database/postgres/statements.ts';
 
-/** For `skipIf`. @param _what the test needs of SQLite, as its reader is told */
-export const postgresLacks = (_what: string): boolean => process.env.SKEP_TEST_DATABASE === 'postgres';
+/**
+ * A condition for `skipIf`.
+ * @param _feature documents the SQLite feature that the test needs.
+ */
+export const postgresLacks = (_feature: string): boolean => process.env.SKEP_TEST_DATABASE === 'postgres';
 
-/** Takes the triggers and the foreign keys away. @returns puts the triggers back as they were. */
-export const withoutTriggers = (db: Sqlite): (() => void) => {
+/**
+ * Drops the triggers and disables foreign keys.
+ * @returns a function that restores the triggers.
+ */
+export const dropTriggers = (db: Sqlite): (() => void) => {
   const triggers = db
     .prepare<{ name: string; sql: string }>("SELECT name, sql FROM sqlite_master WHERE type = 'trigger'")
     .all();
@@ -21,15 +27,18 @@ export const withoutTriggers = (db: Sqlite): (() => void) => {
   };
 };
 
-/** Runs a statement that both understand: names in double quotes, `?` for a value. Times are text, integers numbers. */
+/**
+ * Runs a statement that works in both databases: identifiers in double quotes, `?` for values. Timestamps are
+ * returned as strings, integers as numbers.
+ */
 export type Query = <Row = Record<string, any>>(
   sql: string,
   ...values: readonly SqliteValue[]
 ) => Promise<Row[]>;
 
 /**
- * @param dir of the server, as `startServer` has it.
- * @param protect false: the history can be changed, which its triggers and foreign keys forbid.
+ * @param dir the server's directory, as passed to `startServer`.
+ * @param protect if false, disables the triggers and foreign keys that prevent changes to the audit log.
  */
 export const withDatabase = async <T>(
   dir: string,
@@ -48,14 +57,14 @@ export const withDatabase = async <T>(
   }
   const db = openSqlite(join(dir, 'data', 'skep.db'));
   const query: Query = async (sql, ...values) => db.prepare<never>(sql).all(...values);
-  const putBack = protect ? () => undefined : withoutTriggers(db);
+  const restoreTriggers = protect ? () => undefined : dropTriggers(db);
   return work(query).finally(() => {
-    putBack();
+    restoreTriggers();
     db.close();
   });
 };
 
-/** One statement; see `Query`. */
+/** Runs a single statement; see `Query`. */
 export const queryDatabase = <Row = Record<string, any>>(
   dir: string,
   sql: string,
@@ -63,10 +72,11 @@ export const queryDatabase = <Row = Record<string, any>>(
 ): Promise<Row[]> => withDatabase(dir, (query) => query<Row>(sql, ...values));
 
 /**
- * Keeps the server from recording anything: another program holds the lock of SQLite's file, or PostgreSQL's disk is full.
- * @returns ends it.
+ * Prevents the server from writing audit records, by holding the lock of the SQLite file or by simulating a
+ * full disk in PostgreSQL.
+ * @returns a function that lifts the block.
  */
-export const refuseRecords = async (dir: string): Promise<() => Promise<unknown>> => {
+export const blockAuditWrites = async (dir: string): Promise<() => Promise<unknown>> => {
   if (postgresLacks('a lock that all writes wait for')) {
     await queryDatabase(
       dir,
@@ -87,8 +97,11 @@ export const refuseRecords = async (dir: string): Promise<() => Promise<unknown>
   };
 };
 
-/** For tests that search files: PostgreSQL's rows are written beside them. @returns the name of the file that has all rows. */
-export const fileOfRows = async (dir: string): Promise<string> => {
+/**
+ * For tests that search the data directory: dumps PostgreSQL's rows into it.
+ * @returns the name of the file that contains all rows.
+ */
+export const ensureRowsFile = async (dir: string): Promise<string> => {
   if (!postgresLacks('a file')) return 'skep.db';
   const [dump] = await queryDatabase(dir, "SELECT database_to_xml(true, false, '')::text AS rows");
   writeFileSync(join(dir, 'data', 'rows.xml'), dump?.rows);

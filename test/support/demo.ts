@@ -1,4 +1,4 @@
-// The demo, run as a user runs it: a process whose output is read.
+// Runs the demo as a user does, in a child process, and captures its output.
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -7,7 +7,7 @@ import { promisify } from 'node:util';
 import { identifyProcess, type ProcessIdentity } from '../../lab/engines/processes.ts';
 import { until } from './until.ts';
 
-/** data/demo.json. */
+/** The content of data/demo.json. */
 export type DemoJson = {
   url: string;
   console: string;
@@ -19,31 +19,34 @@ export type DemoJson = {
 export type Demo = {
   output(): string;
   json(): DemoJson;
-  /** Waits until the demo says that it is ready for a person. */
+  /** Waits until the demo prints that it is ready. */
   ready(): Promise<void>;
-  /** The commands that it wrote to curl.txt. */
+  /** Returns the commands that the demo wrote to curl.txt. */
   commands(): { query: string; mutation: string; subscription: string; link: string };
   /** Runs a line in a shell that has the printed `skep` alias. @returns its standard output */
   run(line: string): Promise<string>;
-  /** The server and the agents. */
+  /** Returns the processes of the server and the agents. */
   children(): Promise<ProcessIdentity[]>;
-  /** Sends a signal and waits for the end. @returns the exit code, null after a signal that kills. */
+  /**
+   * Sends a signal and waits for the exit.
+   * @returns the exit code, or null if the signal killed the process.
+   */
   end(signal: NodeJS.Signals): Promise<number | null>;
   exited(): Promise<number | null>;
 };
 
 const checkout = fileURLToPath(new URL('../..', import.meta.url));
 
-const exit = (child: ChildProcess): Promise<number | null> =>
+const waitForExit = (child: ChildProcess): Promise<number | null> =>
   child.exitCode !== null || child.signalCode !== null
     ? Promise.resolve(child.exitCode)
     : new Promise((resolve) => child.once('exit', (code) => resolve(code)));
 
-/** @param data where data and demo.json go: no demo of a developer is disturbed. */
-export const startDemo = (data: string, args: readonly string[], env: NodeJS.ProcessEnv = {}): Demo => {
+/** @param dataDir holds the data and demo.json, so that a developer's own demo is not disturbed. */
+export const startDemo = (dataDir: string, args: readonly string[], env: NodeJS.ProcessEnv = {}): Demo => {
   const child = spawn(process.execPath, ['--import', 'tsx', 'demo/main.ts', ...args], {
     cwd: checkout,
-    env: { ...process.env, SKEP_DEMO_DATA: data, ...env },
+    env: { ...process.env, SKEP_DEMO_DATA: dataDir, ...env },
     stdio: ['ignore', 'pipe', 'pipe'],
   });
   let output = '';
@@ -53,7 +56,7 @@ export const startDemo = (data: string, args: readonly string[], env: NodeJS.Pro
     });
   return {
     output: () => output,
-    json: () => JSON.parse(readFileSync(join(data, 'demo.json'), 'utf8')) as DemoJson,
+    json: () => JSON.parse(readFileSync(join(dataDir, 'demo.json'), 'utf8')) as DemoJson,
     ready: async () => {
       await until(
         () => {
@@ -68,7 +71,7 @@ export const startDemo = (data: string, args: readonly string[], env: NodeJS.Pro
     },
     commands: () => {
       const [query = '', mutation = '', subscription = '', link = ''] = readFileSync(
-        join(data, 'demo/curl.txt'),
+        join(dataDir, 'demo/curl.txt'),
         'utf8',
       )
         .split('\n')
@@ -77,21 +80,21 @@ export const startDemo = (data: string, args: readonly string[], env: NodeJS.Pro
     },
     run: async (line) => {
       const alias = /^ +(alias skep=.*)$/m.exec(output)?.[1] ?? '';
-      const env = { ...process.env, HOME: data, XDG_CONFIG_HOME: join(data, 'config') };
+      const env = { ...process.env, HOME: dataDir, XDG_CONFIG_HOME: join(dataDir, 'config') };
       return (await promisify(execFile)('sh', ['-c', `${alias}\n${line}`], { env })).stdout;
     },
     children: async () => {
       const pids = readFileSync(`/proc/${child.pid}/task/${child.pid}/children`, 'utf8').split(' ');
-      const skep = pids.filter(
+      const skepPids = pids.filter(
         (pid) => pid && readFileSync(`/proc/${pid}/cmdline`, 'utf8').includes('/dist/'),
       );
-      const found = await Promise.all(skep.map((pid) => identifyProcess(Number(pid))));
-      return found.filter((each) => each !== null);
+      const identities = await Promise.all(skepPids.map((pid) => identifyProcess(Number(pid))));
+      return identities.filter((identity) => identity !== null);
     },
     end: (signal) => {
       child.kill(signal);
-      return exit(child);
+      return waitForExit(child);
     },
-    exited: () => exit(child),
+    exited: () => waitForExit(child),
   };
 };

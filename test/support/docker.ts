@@ -1,4 +1,5 @@
-// The swarm without Skep: the engine's own API, and the docker CLI where the host has one. The truth that tests compare with.
+// Accesses the swarm without Skep, through the Engine API or the docker CLI of a real host. Tests use this as
+// ground truth.
 import { callEngine } from '../../lab/engines/engine-http.ts';
 import type { LabHost } from '../../lab/host.ts';
 
@@ -11,16 +12,19 @@ export type EngineNode = {
   ManagerStatus?: { Leader?: boolean; Reachability: string; Addr: string };
 };
 
-/** Calls a host's engine. @throws Error with the engine's words when it refuses. */
+/**
+ * Calls a host's engine.
+ * @throws Error with the engine's message if the request fails.
+ */
 export const callDocker = async <T>(
   host: LabHost,
   method: string,
   path: string,
   body?: object,
 ): Promise<T> => {
-  const answer = await callEngine(host.socketPath, { method, path, ...(body ? { body } : {}) });
-  if (answer.status >= 400) throw new Error(`${method} ${path}: ${answer.status} ${answer.text}`);
-  return (answer.text === '' ? null : JSON.parse(answer.text)) as T;
+  const response = await callEngine(host.socketPath, { method, path, ...(body ? { body } : {}) });
+  if (response.status >= 400) throw new Error(`${method} ${path}: ${response.status} ${response.text}`);
+  return (response.text === '' ? null : JSON.parse(response.text)) as T;
 };
 
 export const listNodes = (host: LabHost): Promise<EngineNode[]> => callDocker(host, 'GET', '/nodes');
@@ -28,7 +32,10 @@ export const listNodes = (host: LabHost): Promise<EngineNode[]> => callDocker(ho
 export const readNode = (host: LabHost, id: string): Promise<EngineNode> =>
   callDocker(host, 'GET', `/nodes/${id}`);
 
-/** Changes a node as the CLI does: reads, writes with the version read, again when it was stale. */
+/**
+ * Updates a node as the docker CLI does: reads it, writes it with that version, and retries if the version
+ * was stale.
+ */
 export const changeNode = async (
   host: LabHost,
   id: string,

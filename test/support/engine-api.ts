@@ -1,16 +1,16 @@
-// The engine's own word, straight from its socket: what tests check Skep's against.
+// Calls an engine directly through its socket, so that tests can compare Skep's view with the engine's.
 import { callEngine } from '../../lab/engines/engine-http.ts';
 import type { LabHost } from '../../lab/host.ts';
 
 export type EngineApi = {
   get(path: string): Promise<any>;
-  /** Status and body; refused calls too. A join may take 20 seconds. */
+  /** Returns status and body, also if the engine refuses the call. A join may take 20 seconds. */
   post(path: string, body?: object): Promise<{ status: number; text: string }>;
-  /** GET /nodes, by hostname. */
+  /** Returns the result of GET /nodes, keyed by hostname. */
   nodes(): Promise<Record<string, any>>;
 };
 
-export const engineOf = ({ socketPath }: Pick<LabHost, 'socketPath'>): EngineApi => {
+export const createEngineApi = ({ socketPath }: Pick<LabHost, 'socketPath'>): EngineApi => {
   const get = async (path: string): Promise<any> => {
     const { status, text } = await callEngine(socketPath, { path });
     if (status !== 200) throw new Error(`GET ${path}: ${status} ${text}`);
@@ -26,8 +26,8 @@ export const engineOf = ({ socketPath }: Pick<LabHost, 'socketPath'>): EngineApi
   };
 };
 
-/** What people set on a swarm: unchanged when a refused operation changed nothing. */
-export const setByPeople = async ({ get }: EngineApi): Promise<unknown> => {
+/** Reads the settings of a swarm that users control, to check that a refused operation changed nothing. */
+export const readSwarmSettings = async ({ get }: EngineApi): Promise<unknown> => {
   const [nodes, swarm] = [(await get('/nodes')) as any[], await get('/swarm')];
   return {
     nodes: nodes.map(({ ID, Spec }) => ({ ID, Spec })),

@@ -1,57 +1,64 @@
-// A proxy between an agent and its server that breaks their way: the connection itself, or the messages on it.
+// A proxy between an agent and its server that injects faults into the connection or into single messages.
 import { createServer } from 'node:http';
 import { setTimeout as delay } from 'node:timers/promises';
 import { type RawData, WebSocket, WebSocketServer } from 'ws';
 import type { Random } from './random.ts';
 
-/** `up`: from the agent to the server. */
+/** `up` is from the agent to the server. */
 export type Direction = 'up' | 'down';
 /**
- * What happens to a message: sent twice, after the next one, followed by an older one of any connection before, or cut
- * so that it is no JSON. A changed one that is still JSON is not played: what would do that is kept out by TLS.
+ * A message is sent twice, sent after the next one, followed by an older message from any earlier connection,
+ * or truncated to invalid JSON. Changes that leave valid JSON are not simulated, because TLS prevents them.
  */
 export type MessageFault = 'duplicate' | 'reorder' | 'replay' | 'corrupt';
 
 export type FaultProxy = {
-  /** What the agent dials. */
+  /** The URL that the agent connects to. */
   url: string;
-  /** Ends the connections in good order. */
+  /** Closes the connections gracefully. */
   cut(): void;
-  /** Ends them without a word: the sockets are gone, and no close frame was sent. */
+  /** Destroys the sockets without sending a close frame. */
   reset(): void;
-  /** Goes on to hold the connections and forwards nothing, nor reads: as a firewall that forgot them. */
+  /**
+   * Keeps the connections open but stops reading and forwarding, like a firewall that has dropped their
+   * state.
+   */
   freeze(frozen: boolean): void;
-  /** Takes no new connection. */
+  /** Refuses new connections. */
   refuse(refused: boolean): void;
-  /** Each message comes so much later; in order. */
+  /** Delays each message, preserving the order. */
   delayBy(ms: number): void;
-  /** At most so many bytes a second in each direction. 0: no limit. */
+  /** Limits the bandwidth in each direction. 0 means no limit. */
   slowTo(bytesPerSecond: number): void;
-  /** A share of the messages suffers this. 0: none. */
+  /** Applies a fault to each message with this probability. 0 disables it. */
   disturb(fault: MessageFault, chance: number): void;
-  /** Takes all faults away; connections go on. */
+  /** Removes all faults and keeps the connections. */
   heal(): void;
-  /** How many messages suffered what, and how many passed. */
+  /** Returns how often each fault was injected, and how many messages passed. */
   counts(): Readonly<Record<MessageFault | 'passed', number>>;
-  /** All texts on the way that match what was given as `collect`. */
+  /** Returns all matches of the `collect` pattern in the relayed messages. */
   collected(): ReadonlySet<string>;
   close(): Promise<void>;
 };
 
 type Pipe = { agent: WebSocket; server: WebSocket };
 
-const kept = 200;
-/** What a network without TLS could play again or swap without changing what is true: never a report of a state. */
-const isOfCommand = (direction: Direction, text: string): boolean =>
+const maxReplayHistory = 200;
+/**
+ * Matches the messages that a network without TLS could replay or reorder without changing the facts, which
+ * excludes state reports.
+ */
+const isCommandMessage = (direction: Direction, text: string): boolean =>
   direction === 'down' ? text.includes('"type":"next"') : /\b(?:complete|attach)\(/.test(text);
 
-const socketOf = (socket: WebSocket): { pause(): void; resume(): void } | null =>
-  (socket as unknown as { _socket: ReturnType<typeof socketOf> })._socket ?? null;
+const getRawSocket = (socket: WebSocket): { pause(): void; resume(): void } | null =>
+  (socket as unknown as { _socket: ReturnType<typeof getRawSocket> })._socket ?? null;
 
 /**
- * @param path of the unix socket to listen on; short (108 characters at most).
- * @param server URL that the server's agents dial.
- * @param collect what is remembered of the messages, for example secrets that must be found nowhere later.
+ * @param path the unix socket to listen on, at most 108 characters.
+ * @param server the URL of the server's agent endpoint.
+ * @param collect a pattern to record from the messages, for example secrets that must not be found anywhere
+ * later.
  */
 export const createFaultProxy = async ({
   path,
@@ -65,7 +72,7 @@ export const createFaultProxy = async ({
   collect?: RegExp;
 }): Promise<FaultProxy> => {
   const pipes = new Set<Pipe>();
-  const past: Record<Direction, string[]> = { up: [], down: [] };
+  const history: Record<Direction, string[]> = { up: [], down: [] };
   const chances: Record<MessageFault, number> = { duplicate: 0, reorder: 0, replay: 0, corrupt: 0 };
   const counts = { duplicate: 0, reorder: 0, replay: 0, corrupt: 0, passed: 0 };
   const collected = new Set<string>();
@@ -74,29 +81,29 @@ export const createFaultProxy = async ({
   let delayMs = 0;
   let bytesPerSecond = 0;
 
-  const strikes = (fault: MessageFault): boolean => {
+  const shouldInject = (fault: MessageFault): boolean => {
     if (chances[fault] === 0 || random.next() >= chances[fault]) return false;
     counts[fault] += 1;
     return true;
   };
 
-  /** Passes the messages of one direction of one connection on, one after the other. */
+  /** Forwards the messages of one direction of a connection sequentially. */
   const relay = (from: WebSocket, to: WebSocket, direction: Direction): void => {
     let queue: Promise<void> = Promise.resolve();
     let heldBack: string | null = null;
     const send = (text: string): void => {
       if (to.readyState === WebSocket.OPEN) to.send(text);
     };
-    const pass = async (text: string): Promise<void> => {
+    const forward = async (text: string): Promise<void> => {
       if (delayMs > 0) await delay(delayMs);
       if (bytesPerSecond > 0) await delay((text.length / bytesPerSecond) * 1_000);
       counts.passed += 1;
-      for (const found of collect ? text.matchAll(collect) : []) collected.add(found[0]);
-      if (strikes('corrupt')) return send(text.slice(0, random.below(text.length)));
-      const isCommand = isOfCommand(direction, text);
-      if (isCommand && heldBack === null && strikes('reorder')) {
+      for (const match of collect ? text.matchAll(collect) : []) collected.add(match[0]);
+      if (shouldInject('corrupt')) return send(text.slice(0, random.below(text.length)));
+      const isCommand = isCommandMessage(direction, text);
+      if (isCommand && heldBack === null && shouldInject('reorder')) {
         heldBack = text;
-        // Perhaps nothing follows: then it is late alone.
+        // If no other message follows, this one is only delayed.
         setTimeout(() => {
           if (heldBack !== text) return;
           heldBack = null;
@@ -105,17 +112,17 @@ export const createFaultProxy = async ({
         return;
       }
       send(text);
-      if (isCommand && strikes('duplicate')) send(text);
+      if (isCommand && shouldInject('duplicate')) send(text);
       if (heldBack !== null) send(heldBack);
       heldBack = null;
-      const old = past[direction];
-      if (old.length > 0 && strikes('replay')) send(random.pick(old));
-      if (isCommand) old.push(text);
-      if (old.length > kept) old.shift();
+      const replayable = history[direction];
+      if (replayable.length > 0 && shouldInject('replay')) send(random.pick(replayable));
+      if (isCommand) replayable.push(text);
+      if (replayable.length > maxReplayHistory) replayable.shift();
     };
     from.on('message', (data: RawData) => {
       const text = data.toString();
-      queue = queue.then(() => pass(text));
+      queue = queue.then(() => forward(text));
     });
   };
 
@@ -126,7 +133,8 @@ export const createFaultProxy = async ({
       socket.destroy();
       return;
     }
-    const protocols = request.headers['sec-websocket-protocol']?.split(',').map((each) => each.trim()) ?? [];
+    const protocols =
+      request.headers['sec-websocket-protocol']?.split(',').map((protocol) => protocol.trim()) ?? [];
     const upstream = new WebSocket(server, protocols, { perMessageDeflate: false });
     upstream.once('error', () => socket.destroy());
     upstream.once('open', () =>
@@ -135,19 +143,19 @@ export const createFaultProxy = async ({
         pipes.add(pipe);
         relay(agent, upstream, 'up');
         relay(upstream, agent, 'down');
-        for (const [one, other] of [
+        for (const [side, peer] of [
           [agent, upstream],
           [upstream, agent],
         ] as const) {
-          one.on('error', () => undefined);
-          one.once('close', (code, reason) => {
+          side.on('error', () => undefined);
+          side.once('close', (code, reason) => {
             pipes.delete(pipe);
-            // 1005 and 1006 stand for «none» and may not be sent.
-            if (code === 1005 || code === 1006) other.terminate();
-            else other.close(code, reason);
+            // 1005 and 1006 mean that there was no close code, and must not be sent.
+            if (code === 1005 || code === 1006) peer.terminate();
+            else peer.close(code, reason);
           });
         }
-        if (frozen) for (const end of [agent, upstream]) socketOf(end)?.pause();
+        if (frozen) for (const end of [agent, upstream]) getRawSocket(end)?.pause();
       }),
     );
   });
@@ -155,27 +163,28 @@ export const createFaultProxy = async ({
     http.once('error', reject).listen(path, resolve);
   });
 
-  const ends = (): WebSocket[] => [...pipes].flatMap(({ agent, server: upstream }) => [agent, upstream]);
-  const freeze = (now: boolean): void => {
-    frozen = now;
-    for (const end of ends()) {
-      if (now) socketOf(end)?.pause();
-      else socketOf(end)?.resume();
+  const listSockets = (): WebSocket[] =>
+    [...pipes].flatMap(({ agent, server: upstream }) => [agent, upstream]);
+  const freeze = (isEnabled: boolean): void => {
+    frozen = isEnabled;
+    for (const end of listSockets()) {
+      if (isEnabled) getRawSocket(end)?.pause();
+      else getRawSocket(end)?.resume();
     }
   };
   const reset = (): void => {
-    for (const end of ends()) end.terminate();
+    for (const end of listSockets()) end.terminate();
   };
 
   return {
     url: `ws+unix:${path}:/agent`,
     cut: () => {
-      for (const end of ends()) end.close(1001);
+      for (const end of listSockets()) end.close(1001);
     },
     reset,
     freeze,
-    refuse: (now) => {
-      refused = now;
+    refuse: (isEnabled) => {
+      refused = isEnabled;
     },
     delayBy: (ms) => {
       delayMs = ms;
@@ -197,7 +206,7 @@ export const createFaultProxy = async ({
     collected: () => collected,
     close: async () => {
       refused = true;
-      for (const end of ends()) end.terminate();
+      for (const end of listSockets()) end.terminate();
       await new Promise((resolve) => http.close(resolve));
     },
   };

@@ -1,18 +1,18 @@
-// Closing ports of a lab host with iptables, in its own network namespace.
+// Blocks ports of a lab host with iptables, inside its network namespace.
 import { execFileSync } from 'node:child_process';
 import type { LabHost } from '../../lab/host.ts';
 
 export type ClosedPort = {
-  /** The address that is kept out. */
+  /** The source address to block. */
   from: string;
   port: number;
   protocol: 'tcp' | 'udp';
-  /** DROP: no answer. REJECT: refused. */
-  how: 'DROP' | 'REJECT';
+  /** With DROP the peer gets no response; with REJECT it is refused. */
+  target: 'DROP' | 'REJECT';
 };
 
-/** Null: ports can be closed on this machine. */
-export const whyNoFirewall = (): string | null => {
+/** Returns null if iptables works on this machine. */
+export const getFirewallSkipReason = (): string | null => {
   try {
     execFileSync('unshare', ['--net', 'iptables', '-A', 'INPUT', '-p', 'tcp', '--dport', '1', '-j', 'DROP'], {
       stdio: 'pipe',
@@ -23,17 +23,28 @@ export const whyNoFirewall = (): string | null => {
   }
 };
 
-/** @returns opens it again. */
+/** @returns a function that reopens the port. */
 export const closePort = async (
   { netns }: LabHost,
-  { from, port, protocol, how }: ClosedPort,
+  { from, port, protocol, target }: ClosedPort,
 ): Promise<() => Promise<void>> => {
   if (netns === undefined) throw new Error('a simulated host has no ports');
-  const change = (act: '-A' | '-D'): void => {
-    const answer = how === 'REJECT' && protocol === 'tcp' ? ['--reject-with', 'tcp-reset'] : [];
-    const rule = ['INPUT', '-s', from, '-p', protocol, '--dport', String(port), '-j', how, ...answer];
-    execFileSync('nsenter', [`--net=${netns}`, 'iptables', act, ...rule], { stdio: 'pipe' });
+  const applyRule = (flag: '-A' | '-D'): void => {
+    const rejectOptions = target === 'REJECT' && protocol === 'tcp' ? ['--reject-with', 'tcp-reset'] : [];
+    const rule = [
+      'INPUT',
+      '-s',
+      from,
+      '-p',
+      protocol,
+      '--dport',
+      String(port),
+      '-j',
+      target,
+      ...rejectOptions,
+    ];
+    execFileSync('nsenter', [`--net=${netns}`, 'iptables', flag, ...rule], { stdio: 'pipe' });
   };
-  change('-A');
-  return async () => change('-D');
+  applyRule('-A');
+  return async () => applyRule('-D');
 };

@@ -1,14 +1,15 @@
-// Agents by hand in bulk: hosts put into a database before its server starts, and links that prove real keys.
+// Simulates many agents: seeds hosts into a database before its server starts, and opens connections that
+// authenticate with real keys.
 
 import { createPrivateKey, generateKeyPairSync, type KeyObject, randomBytes, sign } from 'node:crypto';
 import { WebSocket } from 'ws';
 import { formatAgentProof, protocolName } from '../../protocol/messages.ts';
 import { openSqlite } from '../../server/platform/database/open-sqlite.ts';
 
-/** A host that is enrolled, and what its agent keeps and tells. */
+/** An enrolled host, with its agent's key and report. */
 export type FleetHost = { host: string; engineId: string; privateKey: KeyObject; report: object };
 
-const reportOf = (name: string, number: number, engineId: string): object => ({
+const createReport = (name: string, number: number, engineId: string): object => ({
   agentVersion: '0.1.0',
   hostname: name,
   bootId: `boot-${name}`,
@@ -48,8 +49,8 @@ const reportOf = (name: string, number: number, engineId: string): object => ({
 });
 
 /**
- * Writes enrolled hosts into the database of a server that does not run: enrolment one by one is slow, and not what is
- * looked at. They have reported once, a minute ago, unless `reported` is false.
+ * Inserts enrolled hosts into the database of a stopped server, because enrolling them one by one is slow and
+ * not under test. Each host last reported a minute ago, unless `reported` is false.
  */
 export const seedFleet = (
   databaseFile: string,
@@ -66,7 +67,7 @@ export const seedFleet = (
     const name = `fleet-${String(number).padStart(5, '0')}`;
     const engineId = `engine-${name}`;
     const host = `host_${randomBytes(8).toString('hex')}`;
-    const report = reportOf(name, number, engineId);
+    const report = createReport(name, number, engineId);
     return { name, host, engineId, privateKey, publicKey, report };
   });
   database.exec('BEGIN');
@@ -85,65 +86,66 @@ export const seedFleet = (
   return fleet.map(({ host, engineId, privateKey, report }) => ({ host, engineId, privateKey, report }));
 };
 
-/** A host as JSON, for the process that plays its agent. */
-export type FleetHostText = Omit<FleetHost, 'privateKey'> & { privateKeyPem: string };
+/** The JSON form of a host, for the process that simulates its agent. */
+export type SerializedFleetHost = Omit<FleetHost, 'privateKey'> & { privateKeyPem: string };
 
-export const fleetTextOf = ({ privateKey, ...host }: FleetHost): FleetHostText => ({
+export const serializeFleetHost = ({ privateKey, ...host }: FleetHost): SerializedFleetHost => ({
   ...host,
   privateKeyPem: privateKey.export({ type: 'pkcs8', format: 'pem' }).toString(),
 });
 
-/** The other way round. */
-export const fleetHostOf = ({ privateKeyPem, ...host }: FleetHostText): FleetHost => ({
+export const deserializeFleetHost = ({ privateKeyPem, ...host }: SerializedFleetHost): FleetHost => ({
   ...host,
   privateKey: createPrivateKey(privateKeyPem),
 });
 
-export type FleetLink = {
+export type FleetConnection = {
   host: string;
-  /** Resolves when the link is attached and its first report is taken. @throws Error with the code of the refusal. */
+  /**
+   * Resolves when the connection is attached and its first report is accepted. Rejects with the error code if
+   * the server refuses.
+   */
   ready: Promise<void>;
-  /** The close code. */
+  /** Resolves with the close code. */
   closed: Promise<number>;
-  /** `performance.now()` of the answer to `attach`; null until then. */
+  /** The `performance.now()` time of the response to `attach`, or null until then. */
   attachedAtMs(): number | null;
-  /** The head of the history that it keeps. */
+  /** The head of the audit log that this agent stores. */
   head(): object | null;
   ping(): void;
-  /** Without a word to the other end. */
+  /** Destroys the socket without a close frame. */
   cut(): void;
 };
 
 /**
- * Dials, proves the key, reports and subscribes, as a real agent does. The server's own proof is not looked at: here it
- * is the server that is looked at.
- *
- * @param tamper changes the signature, to be refused.
+ * Connects, authenticates, reports and subscribes as a real agent does. The server's own proof is not
+ * verified, because the server is what is under test.
+ * @param tamper modifies the signature, to provoke a refusal.
  */
-export const dialFleetHost = (
+export const connectFleetHost = (
   url: string,
   { host, engineId, privateKey, report }: FleetHost,
   {
     head = null,
     tamper = (text) => text,
   }: { head?: object | null; tamper?: (signature: string) => string } = {},
-): FleetLink => {
+): FleetConnection => {
   const nonce = randomBytes(32).toString('base64url');
   const bootId = (report as { bootId: string }).bootId;
   const socket = new WebSocket(url, protocolName, { perMessageDeflate: false });
   let attachedAtMs: number | null = null;
-  let kept: object | null = null;
+  let storedHead: object | null = null;
   const send = (message: object): void => socket.send(JSON.stringify(message));
-  const asked: string[] = [];
-  const ask = (name: string, input: object = {}): void =>
-    send({ id: asked.push(name) - 1, ask: name, input });
+  const requestNames: string[] = [];
+  const sendRequest = (name: string, input: object = {}): void =>
+    send({ id: requestNames.push(name) - 1, ask: name, input });
   const closed = new Promise<number>((resolve) => socket.once('close', resolve));
   const ready = new Promise<void>((resolve, reject) => {
     closed.then((code) => reject(new Error(`closed ${code}`)));
     socket.on('error', () => undefined);
     socket.once('open', () => send({ hello: { agent: host, nonce, binding: 'none' } }));
     socket.on('message', (data) => {
-      const { welcome, id, failure, head: told } = JSON.parse(String(data));
+      const { welcome, id, failure, head: announcement } = JSON.parse(String(data));
       if (failure) reject(new Error(failure.code));
       else if (welcome) {
         const text = formatAgentProof(
@@ -151,16 +153,16 @@ export const dialFleetHost = (
           { bootId, engineId },
         );
         const signature = tamper(sign(null, Buffer.from(text), privateKey).toString('base64url'));
-        ask('attach', { signature, bootId, engineId, head });
-      } else if (asked[id] === 'attach') {
+        sendRequest('attach', { signature, bootId, engineId, head });
+      } else if (requestNames[id] === 'attach') {
         attachedAtMs = performance.now();
-        ask('report', report);
-      } else if (asked[id] === 'report') {
-        ask('listen');
+        sendRequest('report', report);
+      } else if (requestNames[id] === 'report') {
+        sendRequest('listen');
         resolve();
-      } else if (told?.head) {
-        kept = told.head;
-        ask('witness', { ask: null, heads: [kept], refused: null });
+      } else if (announcement?.head) {
+        storedHead = announcement.head;
+        sendRequest('witness', { ask: null, heads: [storedHead], refused: null });
       }
     });
   });
@@ -170,7 +172,7 @@ export const dialFleetHost = (
     ready,
     closed,
     attachedAtMs: () => attachedAtMs,
-    head: () => kept,
+    head: () => storedHead,
     ping: () => socket.ping(),
     cut: () => socket.terminate(),
   };

@@ -1,7 +1,7 @@
 // Markers that a test plants in sensitive fields, and the search for them in everything that Skep stores or shows.
 import { readdirSync, readFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
-import { fileOfRows } from './database.ts';
+import { ensureRowsFile } from './database.ts';
 import { createPerform } from './perform.ts';
 import { createRandom } from './random.ts';
 import type { System } from './system.ts';
@@ -35,7 +35,7 @@ export const createMarkers = () => {
 
 /** The data folder with its write-ahead log, the agents' journals and all logs, by path. */
 export const readAllFiles = async ({ dir }: System): Promise<Map<string, string>> => {
-  await fileOfRows(dir);
+  await ensureRowsFile(dir);
   return new Map(
     readdirSync(dir, { withFileTypes: true, recursive: true })
       .filter((entry) => entry.isFile())

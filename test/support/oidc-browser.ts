@@ -1,6 +1,6 @@
 // A browser without a page, for signing in at a provider: it keeps cookies, and follows where it is sent.
 import type { ServerProcess } from '../../lab/processes.ts';
-import { originOf } from './console.ts';
+import { getOrigin } from './console.ts';
 
 type Server = Pick<ServerProcess, 'url'>;
 
@@ -76,7 +76,7 @@ export const goThroughProvider = async (
   login: string,
   path = '/session/oidc',
 ): Promise<string> => {
-  const form = await browser.follow(`${originOf(server)}${path}`, isCallback);
+  const form = await browser.follow(`${getOrigin(server)}${path}`, isCallback);
   if (form.location !== null) return form.location;
   const action = /action="([^"]+)"/.exec(form.text)?.[1];
   if (action === undefined) throw new Error(`no page to sign in: ${form.status} ${form.text}`);

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { type Ask, createAsk } from '../../lab/client.ts';
 import { freePort, type ServerProcess, startServer } from '../../lab/processes.ts';
 import { send } from '../server/api/raw.ts';
-import { originOf } from './console.ts';
+import { getOrigin } from './console.ts';
 import { signInAt } from './oidc-browser.ts';
 import { type Account, type RunningProvider, startProvider } from './oidc-provider.ts';
 import { documentOf, type Performed } from './perform.ts';
@@ -27,7 +27,7 @@ export const personBy = (server: Server, cookie: string): Person => {
     send(server, {
       key: null,
       body: JSON.stringify({ query, variables }),
-      headers: { cookie, origin: originOf(server) },
+      headers: { cookie, origin: getOrigin(server) },
     });
   const ask: Person['ask'] = async (query, variables) => {
     const { data, codes, text } = await tell(query, variables);

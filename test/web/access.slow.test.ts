@@ -4,167 +4,176 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { startAgent } from '../../lab/processes.ts';
-import { consoleOf, signIn, violationsOn, visit, whyNoBrowser } from '../support/browser.ts';
-import { confirmAct, outcomeOf } from '../support/console-acts.ts';
-import { type Signed, signedIn } from '../support/console-visit.ts';
+import {
+  browserSkipReason,
+  findViolations,
+  getConsoleUrl,
+  openBrowserSession,
+  signIn,
+} from '../support/browser.ts';
+import { confirmAction, waitForOutcome } from '../support/console-acts.ts';
+import { type ConsoleFixture, startConsoleFixture } from '../support/console-visit.ts';
 
-describe.skipIf(whyNoBrowser)(`access in the console (SIMULATED engines)${whyNoBrowser ?? ''}`, () => {
-  let signed: Signed;
+describe.skipIf(browserSkipReason)(
+  `access in the console (SIMULATED engines)${browserSkipReason ?? ''}`,
+  () => {
+    let signed: ConsoleFixture;
 
-  beforeAll(async () => {
-    signed = await signedIn({ hosts: 1 });
-  });
-  afterAll(() => signed?.stop());
+    beforeAll(async () => {
+      signed = await startConsoleFixture({ hosts: 1 });
+    });
+    afterAll(() => signed?.stop());
 
-  it('a key is shown once, signs in with what it holds, and ends that when it is revoked', async () => {
-    const { system, browser, page, go } = signed;
-    await go('/settings/keys');
-    await page.getByRole('button', { name: 'Create a key' }).click();
-    const dialog = page.getByRole('dialog');
-    await dialog.getByRole('textbox', { name: /^Name/ }).fill('pipelines');
-    await dialog.getByRole('textbox', { name: 'Reason' }).fill('releases');
-    await dialog.getByRole('button', { name: 'Create the key' }).click();
-    const key = await dialog.getByLabel('API key', { exact: true }).inputValue();
-    expect(key).toMatch(/^skep_key_/);
-    await page.keyboard.press('Escape');
-    await dialog.waitFor({ state: 'detached' });
-    await page.getByRole('cell', { name: 'pipelines', exact: true }).waitFor();
-    expect(await page.content()).not.toContain(key);
-
-    const { page: other } = await visit(browser);
-    await signIn(other, consoleOf(system), key);
-    await other.goto(new URL('/settings/keys', consoleOf(system)).href);
-    await other.getByText('does not have key:admin').waitFor();
-    expect(await other.getByRole('button', { name: 'Create a key' }).isDisabled()).toBe(true);
-
-    await page.getByRole('button', { name: 'Revoke pipelines' }).click();
-    await dialog.getByRole('textbox', { name: 'Reason' }).fill('no releases');
-    await dialog.getByLabel('Type pipelines to confirm').fill('pipelines');
-    await dialog.getByRole('button', { name: 'Revoke', exact: true }).click();
-    await other.getByRole('heading', { name: 'Sign in to Skep' }).waitFor();
-  });
-
-  it('a person gets an account, signs in with it, changes the password, and is disabled', async () => {
-    const { system, browser, page, go } = signed;
-    await go('/access');
-    await page.getByRole('button', { name: 'Add an account' }).click();
-    const dialog = page.getByRole('dialog');
-    await dialog.getByRole('textbox', { name: /^Name/ }).fill('Alice');
-    await dialog.getByLabel('New password').fill('correct horse battery');
-    await dialog.getByRole('button', { name: 'Add the account' }).click();
-    await dialog.getByText('can sign in now').waitFor();
-    await page.keyboard.press('Escape');
-
-    const { page: other } = await visit(browser);
-    const enter = async (password: string) => {
-      await other.getByLabel('Name').fill('alice');
-      await other.getByRole('textbox', { name: 'Password' }).fill(password);
-      await other.getByRole('button', { name: 'Sign in', exact: true }).click();
-    };
-    await other.goto(consoleOf(system));
-    await enter('not the password');
-    await other
-      .getByRole('alert')
-      .getByText(/name or the password is wrong/i)
-      .waitFor();
-    expect(await violationsOn(other)).toEqual([]);
-    await enter('correct horse battery');
-    await other.getByRole('navigation', { name: 'Pages' }).waitFor();
-    await other.goto(new URL('/access', consoleOf(system)).href);
-    await other.getByRole('button', { name: 'Change your password' }).click();
-    const own = other.getByRole('dialog');
-    await own.getByLabel('Current password').fill('correct horse battery');
-    await own.getByLabel('New password').fill('another long password');
-    await own.getByRole('button', { name: 'Set the password' }).click();
-    await other.getByRole('heading', { name: 'Sign in to Skep' }).waitFor();
-    await enter('another long password');
-    await other.getByRole('navigation', { name: 'Pages' }).waitFor();
-
-    const act = async (title: string, reason: string): Promise<void> => {
-      await page.getByRole('button', { name: 'Actions for alice' }).click();
-      await page.getByRole('menuitem', { name: title }).click();
-      await confirmAct(dialog, title, reason);
-      expect(await outcomeOf(dialog)).toBe('SUCCEEDED');
-    };
-    await act('Block', 'left the team');
-    await other.getByRole('heading', { name: 'Sign in to Skep' }).waitFor();
-    await page.getByRole('row').getByText('blocked').waitFor();
-    await other.context().close();
-  });
-
-  it('a link to sign in with is made, and opens', async () => {
-    const { browser, page, go } = signed;
-    await go('/access');
-    await page.getByRole('button', { name: 'Sign in on another device' }).click();
-    await page.getByRole('button', { name: 'Create the link' }).click();
-    const link = page.getByLabel('sign-in link');
-    const { page: other } = await visit(browser);
-    await other.goto(await link.inputValue());
-    await other.getByRole('navigation', { name: 'Pages' }).waitFor();
-    await other.context().close();
-    await page.keyboard.press('Escape');
-  });
-
-  it('a registry is saved when it accepts the password, which is never shown again', async () => {
-    const { page, go } = signed;
-    await go('/settings/registries');
-    await page.getByText('None yet').waitFor();
-    await page.getByRole('button', { name: 'Add a registry' }).click();
-    const dialog = page.getByRole('dialog');
-    await dialog.getByRole('textbox', { name: /^Registry/ }).fill('private.test');
-    await dialog.getByRole('textbox', { name: 'User name' }).fill('ci');
-    const password = dialog.getByLabel('Password or access token');
-    await password.fill('wrong');
-    await confirmAct(dialog, 'Save', 'private images');
-    await dialog.getByText('private.test refused the user name or password').waitFor();
-    await password.fill('right');
-    await dialog.getByRole('button', { name: 'Save', exact: true }).click();
-    expect(await outcomeOf(dialog)).toBe('SUCCEEDED');
-    const row = page.getByRole('row', { name: /private.test/ });
-    await row.getByText('ci').waitFor();
-    expect(await page.content()).not.toContain('right');
-
-    await page.getByRole('button', { name: 'Actions for private.test' }).click();
-    await page.getByRole('menuitem', { name: /^Save a new password/ }).click();
-    expect(await password.inputValue()).toBe('');
-    await password.fill('right');
-    await confirmAct(dialog, 'Save', 'the old one ended');
-    expect(await outcomeOf(dialog)).toBe('SUCCEEDED');
-
-    await page.getByRole('button', { name: 'Actions for private.test' }).click();
-    await page.getByRole('menuitem', { name: 'Remove' }).click();
-    await confirmAct(dialog, 'Remove', 'no private images');
-    await page.getByText('None yet').waitFor();
-  });
-
-  it('a host is added by a line that is shown once, is checked, and joins', async () => {
-    const { system, page, go } = signed;
-    await go('/hosts/add');
-    await page.getByText('More options').click();
-    await page.getByRole('textbox', { name: /^Name/ }).fill('rack-9');
-    await page.getByRole('button', { name: 'Create the line' }).click();
-    const line = await page.getByLabel('line to run').inputValue();
-    const enrolment = /SKEP_ENROL=(\S+)/.exec(line)?.[1] ?? '';
-    const dir = mkdtempSync(join(tmpdir(), 'skep-console-'));
-    const host = await system.machines.addHost();
-    const agent = await startAgent({ dir, host, server: system.server.agentUrl, enrolment });
-    try {
-      await page.getByRole('heading', { name: 'rack-9 is here' }).waitFor();
-      await page.locator('.checks .check').first().waitFor();
-      await page.getByRole('button', { name: 'Join test' }).click();
+    it('a key is shown once, signs in with what it holds, and ends that when it is revoked', async () => {
+      const { system, browser, page, goto } = signed;
+      await goto('/settings/keys');
+      await page.getByRole('button', { name: 'Create a key' }).click();
       const dialog = page.getByRole('dialog');
-      await confirmAct(dialog, 'Join swarm', 'more room');
-      expect(await outcomeOf(dialog)).toBe('SUCCEEDED');
-      await page.getByText('rack-9 is in test').waitFor();
-    } finally {
-      await agent.stop();
-      rmSync(dir, { recursive: true, force: true });
-    }
-    await go('/hosts');
-    await page
-      .getByRole('row', { name: /rack-9/ })
-      .getByText('Not connected')
-      .waitFor();
-    expect(signed.faults).toEqual([]);
-  });
-});
+      await dialog.getByRole('textbox', { name: /^Name/ }).fill('pipelines');
+      await dialog.getByRole('textbox', { name: 'Reason' }).fill('releases');
+      await dialog.getByRole('button', { name: 'Create the key' }).click();
+      const key = await dialog.getByLabel('API key', { exact: true }).inputValue();
+      expect(key).toMatch(/^skep_key_/);
+      await page.keyboard.press('Escape');
+      await dialog.waitFor({ state: 'detached' });
+      await page.getByRole('cell', { name: 'pipelines', exact: true }).waitFor();
+      expect(await page.content()).not.toContain(key);
+
+      const { page: other } = await openBrowserSession(browser);
+      await signIn(other, getConsoleUrl(system), key);
+      await other.goto(new URL('/settings/keys', getConsoleUrl(system)).href);
+      await other.getByText('does not have key:admin').waitFor();
+      expect(await other.getByRole('button', { name: 'Create a key' }).isDisabled()).toBe(true);
+
+      await page.getByRole('button', { name: 'Revoke pipelines' }).click();
+      await dialog.getByRole('textbox', { name: 'Reason' }).fill('no releases');
+      await dialog.getByLabel('Type pipelines to confirm').fill('pipelines');
+      await dialog.getByRole('button', { name: 'Revoke', exact: true }).click();
+      await other.getByRole('heading', { name: 'Sign in to Skep' }).waitFor();
+    });
+
+    it('a person gets an account, signs in with it, changes the password, and is disabled', async () => {
+      const { system, browser, page, goto } = signed;
+      await goto('/access');
+      await page.getByRole('button', { name: 'Add an account' }).click();
+      const dialog = page.getByRole('dialog');
+      await dialog.getByRole('textbox', { name: /^Name/ }).fill('Alice');
+      await dialog.getByLabel('New password').fill('correct horse battery');
+      await dialog.getByRole('button', { name: 'Add the account' }).click();
+      await dialog.getByText('can sign in now').waitFor();
+      await page.keyboard.press('Escape');
+
+      const { page: other } = await openBrowserSession(browser);
+      const enter = async (password: string) => {
+        await other.getByLabel('Name').fill('alice');
+        await other.getByRole('textbox', { name: 'Password' }).fill(password);
+        await other.getByRole('button', { name: 'Sign in', exact: true }).click();
+      };
+      await other.goto(getConsoleUrl(system));
+      await enter('not the password');
+      await other
+        .getByRole('alert')
+        .getByText(/name or the password is wrong/i)
+        .waitFor();
+      expect(await findViolations(other)).toEqual([]);
+      await enter('correct horse battery');
+      await other.getByRole('navigation', { name: 'Pages' }).waitFor();
+      await other.goto(new URL('/access', getConsoleUrl(system)).href);
+      await other.getByRole('button', { name: 'Change your password' }).click();
+      const own = other.getByRole('dialog');
+      await own.getByLabel('Current password').fill('correct horse battery');
+      await own.getByLabel('New password').fill('another long password');
+      await own.getByRole('button', { name: 'Set the password' }).click();
+      await other.getByRole('heading', { name: 'Sign in to Skep' }).waitFor();
+      await enter('another long password');
+      await other.getByRole('navigation', { name: 'Pages' }).waitFor();
+
+      const act = async (title: string, reason: string): Promise<void> => {
+        await page.getByRole('button', { name: 'Actions for alice' }).click();
+        await page.getByRole('menuitem', { name: title }).click();
+        await confirmAction(dialog, title, reason);
+        expect(await waitForOutcome(dialog)).toBe('SUCCEEDED');
+      };
+      await act('Block', 'left the team');
+      await other.getByRole('heading', { name: 'Sign in to Skep' }).waitFor();
+      await page.getByRole('row').getByText('blocked').waitFor();
+      await other.context().close();
+    });
+
+    it('a link to sign in with is made, and opens', async () => {
+      const { browser, page, goto } = signed;
+      await goto('/access');
+      await page.getByRole('button', { name: 'Sign in on another device' }).click();
+      await page.getByRole('button', { name: 'Create the link' }).click();
+      const link = page.getByLabel('sign-in link');
+      const { page: other } = await openBrowserSession(browser);
+      await other.goto(await link.inputValue());
+      await other.getByRole('navigation', { name: 'Pages' }).waitFor();
+      await other.context().close();
+      await page.keyboard.press('Escape');
+    });
+
+    it('a registry is saved when it accepts the password, which is never shown again', async () => {
+      const { page, goto } = signed;
+      await goto('/settings/registries');
+      await page.getByText('None yet').waitFor();
+      await page.getByRole('button', { name: 'Add a registry' }).click();
+      const dialog = page.getByRole('dialog');
+      await dialog.getByRole('textbox', { name: /^Registry/ }).fill('private.test');
+      await dialog.getByRole('textbox', { name: 'User name' }).fill('ci');
+      const password = dialog.getByLabel('Password or access token');
+      await password.fill('wrong');
+      await confirmAction(dialog, 'Save', 'private images');
+      await dialog.getByText('private.test refused the user name or password').waitFor();
+      await password.fill('right');
+      await dialog.getByRole('button', { name: 'Save', exact: true }).click();
+      expect(await waitForOutcome(dialog)).toBe('SUCCEEDED');
+      const row = page.getByRole('row', { name: /private.test/ });
+      await row.getByText('ci').waitFor();
+      expect(await page.content()).not.toContain('right');
+
+      await page.getByRole('button', { name: 'Actions for private.test' }).click();
+      await page.getByRole('menuitem', { name: /^Save a new password/ }).click();
+      expect(await password.inputValue()).toBe('');
+      await password.fill('right');
+      await confirmAction(dialog, 'Save', 'the old one ended');
+      expect(await waitForOutcome(dialog)).toBe('SUCCEEDED');
+
+      await page.getByRole('button', { name: 'Actions for private.test' }).click();
+      await page.getByRole('menuitem', { name: 'Remove' }).click();
+      await confirmAction(dialog, 'Remove', 'no private images');
+      await page.getByText('None yet').waitFor();
+    });
+
+    it('a host is added by a line that is shown once, is checked, and joins', async () => {
+      const { system, page, goto } = signed;
+      await goto('/hosts/add');
+      await page.getByText('More options').click();
+      await page.getByRole('textbox', { name: /^Name/ }).fill('rack-9');
+      await page.getByRole('button', { name: 'Create the line' }).click();
+      const line = await page.getByLabel('line to run').inputValue();
+      const enrolment = /SKEP_ENROL=(\S+)/.exec(line)?.[1] ?? '';
+      const dir = mkdtempSync(join(tmpdir(), 'skep-console-'));
+      const host = await system.machines.addHost();
+      const agent = await startAgent({ dir, host, server: system.server.agentUrl, enrolment });
+      try {
+        await page.getByRole('heading', { name: 'rack-9 is here' }).waitFor();
+        await page.locator('.checks .check').first().waitFor();
+        await page.getByRole('button', { name: 'Join test' }).click();
+        const dialog = page.getByRole('dialog');
+        await confirmAction(dialog, 'Join swarm', 'more room');
+        expect(await waitForOutcome(dialog)).toBe('SUCCEEDED');
+        await page.getByText('rack-9 is in test').waitFor();
+      } finally {
+        await agent.stop();
+        rmSync(dir, { recursive: true, force: true });
+      }
+      await goto('/hosts');
+      await page
+        .getByRole('row', { name: /rack-9/ })
+        .getByText('Not connected')
+        .waitFor();
+      expect(signed.faults).toEqual([]);
+    });
+  },
+);

@@ -1,77 +1,80 @@
 // The console says what is so: names instead of ids, the history of a service that is being made, steps of a fleet.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { whyNoBrowser } from '../support/browser.ts';
-import { type Signed, signedIn } from '../support/console-visit.ts';
+import { browserSkipReason } from '../support/browser.ts';
+import { type ConsoleFixture, startConsoleFixture } from '../support/console-visit.ts';
 
-describe.skipIf(whyNoBrowser)(`data in the console (SIMULATED engines)${whyNoBrowser ?? ''}`, () => {
-  let signed: Signed;
-  let service: string;
+describe.skipIf(browserSkipReason)(
+  `data in the console (SIMULATED engines)${browserSkipReason ?? ''}`,
+  () => {
+    let signed: ConsoleFixture;
+    let service: string;
 
-  beforeAll(async () => {
-    signed = await signedIn({ hosts: 3, managers: 3 });
-    const { perform, cluster, system } = signed;
-    await perform('createService', {
-      cluster,
-      name: 'Web_Shop',
-      image: 'busybox',
-      args: ['sleep', '1d'],
-      replicas: 3,
-      constraints: ['node.labels.disk==ssd'],
-      waitSeconds: 5,
+    beforeAll(async () => {
+      signed = await startConsoleFixture({ hosts: 3, managers: 3 });
+      const { perform, cluster, system } = signed;
+      await perform('createService', {
+        cluster,
+        name: 'Web_Shop',
+        image: 'busybox',
+        args: ['sleep', '1d'],
+        replicas: 3,
+        constraints: ['node.labels.disk==ssd'],
+        waitSeconds: 5,
+      });
+      const { services } = await system.ask(
+        'query($cluster: ID!) { services(cluster: $cluster) { edges { node { id } } } }',
+        { cluster },
+      );
+      service = services.edges[0].node.id;
     });
-    const { services } = await system.ask(
-      'query($cluster: ID!) { services(cluster: $cluster) { edges { node { id } } } }',
-      { cluster },
-    );
-    service = services.edges[0].node.id;
-  });
-  afterAll(() => signed?.stop());
+    afterAll(() => signed?.stop());
 
-  it('a service that is being made has a history', async () => {
-    const { page, go, cluster } = signed;
-    await go(`/services/${cluster}/${service}`);
-    await page.getByRole('tab', { name: 'History' }).click();
-    await page.locator('[data-activity]').getByText('Creating Web_Shop').waitFor();
-  });
-
-  it('a search offers a shell only to who asks for one', async () => {
-    const { page, go } = signed;
-    await go('/');
-    await page.getByRole('heading', { level: 1 }).waitFor();
-    await page.keyboard.press('Control+k');
-    await page.keyboard.type('shell');
-    await page.getByRole('option', { name: 'Open a shell in Web_Shop' }).waitFor();
-    await page.keyboard.press('Control+a');
-    await page.keyboard.type('web_shop');
-    await page.getByRole('option', { name: 'service' }).waitFor();
-    expect(await page.getByRole('option', { name: 'Open a shell' }).count()).toBe(0);
-    await page.keyboard.press('Escape');
-  });
-
-  it('tasks of a node, and steps of a fleet document, have the names of what they are', async () => {
-    const { page, go, system, perform, cluster } = signed;
-    const { nodes } = await system.ask('{ nodes { edges { node { id hostname } } } }');
-    const [{ id, hostname }, ...others] = nodes.edges.map(({ node }: any) => node);
-    const applied = await perform('applyFleet', {
-      document: JSON.stringify({
-        skepFleet: 1,
-        cluster: 'test',
-        nodes: [
-          { host: hostname, role: 'manager', availability: 'pause', labels: { disk: 'ssd' } },
-          ...others.map((other: any) => ({ host: other.hostname, role: 'manager' })),
-        ],
-        networks: [{ name: 'Back_End' }],
-      }),
+    it('a service that is being made has a history', async () => {
+      const { page, goto, cluster } = signed;
+      await goto(`/services/${cluster}/${service}`);
+      await page.getByRole('tab', { name: 'History' }).click();
+      await page.locator('[data-activity]').getByText('Creating Web_Shop').waitFor();
     });
-    expect(applied).toMatchObject({ state: 'SUCCEEDED' });
-    await go(`/operations/${applied.id}`);
-    await page.getByRole('heading', { level: 2, name: 'Steps' }).waitFor();
-    const told = (await page.locator('main').innerText()).replaceAll(/\s+/g, ' ');
-    for (const words of [`Labels: ${hostname}`, `Availability: pause ${hostname}`, 'Network: Back_End'])
-      expect(told).toContain(words);
-    await perform('setNodeAvailability', { cluster, nodes: [id], availability: 'ACTIVE' });
-    await go(`/nodes/${id}`);
-    await page.getByRole('link', { name: 'Web_Shop' }).first().waitFor();
-    expect(signed.faults).toEqual([]);
-  });
-});
+
+    it('a search offers a shell only to who asks for one', async () => {
+      const { page, goto } = signed;
+      await goto('/');
+      await page.getByRole('heading', { level: 1 }).waitFor();
+      await page.keyboard.press('Control+k');
+      await page.keyboard.type('shell');
+      await page.getByRole('option', { name: 'Open a shell in Web_Shop' }).waitFor();
+      await page.keyboard.press('Control+a');
+      await page.keyboard.type('web_shop');
+      await page.getByRole('option', { name: 'service' }).waitFor();
+      expect(await page.getByRole('option', { name: 'Open a shell' }).count()).toBe(0);
+      await page.keyboard.press('Escape');
+    });
+
+    it('tasks of a node, and steps of a fleet document, have the names of what they are', async () => {
+      const { page, goto, system, perform, cluster } = signed;
+      const { nodes } = await system.ask('{ nodes { edges { node { id hostname } } } }');
+      const [{ id, hostname }, ...others] = nodes.edges.map(({ node }: any) => node);
+      const applied = await perform('applyFleet', {
+        document: JSON.stringify({
+          skepFleet: 1,
+          cluster: 'test',
+          nodes: [
+            { host: hostname, role: 'manager', availability: 'pause', labels: { disk: 'ssd' } },
+            ...others.map((other: any) => ({ host: other.hostname, role: 'manager' })),
+          ],
+          networks: [{ name: 'Back_End' }],
+        }),
+      });
+      expect(applied).toMatchObject({ state: 'SUCCEEDED' });
+      await goto(`/operations/${applied.id}`);
+      await page.getByRole('heading', { level: 2, name: 'Steps' }).waitFor();
+      const told = (await page.locator('main').innerText()).replaceAll(/\s+/g, ' ');
+      for (const words of [`Labels: ${hostname}`, `Availability: pause ${hostname}`, 'Network: Back_End'])
+        expect(told).toContain(words);
+      await perform('setNodeAvailability', { cluster, nodes: [id], availability: 'ACTIVE' });
+      await goto(`/nodes/${id}`);
+      await page.getByRole('link', { name: 'Web_Shop' }).first().waitFor();
+      expect(signed.faults).toEqual([]);
+    });
+  },
+);

@@ -1,19 +1,19 @@
 // Editing a service in the console changes what was typed, and nothing that Docker or others chose meanwhile.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../support/at.ts';
-import { whyNoBrowser } from '../support/browser.ts';
-import { confirmAct, outcomeOf } from '../support/console-acts.ts';
-import { type Signed, signedIn } from '../support/console-visit.ts';
+import { browserSkipReason } from '../support/browser.ts';
+import { confirmAction, waitForOutcome } from '../support/console-acts.ts';
+import { type ConsoleFixture, startConsoleFixture } from '../support/console-visit.ts';
 import { callDocker } from '../support/docker.ts';
 
-describe.skipIf(whyNoBrowser)(`editing a service (SIMULATED engines)${whyNoBrowser ?? ''}`, () => {
-  let signed: Signed;
+describe.skipIf(browserSkipReason)(`editing a service (SIMULATED engines)${browserSkipReason ?? ''}`, () => {
+  let signed: ConsoleFixture;
 
   const specOf = async (name: string): Promise<any> =>
     (await callDocker<any>(at(signed.system.members, 0).host, 'GET', `/services/${name}`)).Spec;
 
   beforeAll(async () => {
-    signed = await signedIn({ hosts: 1 });
+    signed = await startConsoleFixture({ hosts: 1 });
     await signed.perform('createService', {
       cluster: signed.cluster,
       name: 'web',
@@ -25,8 +25,8 @@ describe.skipIf(whyNoBrowser)(`editing a service (SIMULATED engines)${whyNoBrows
   afterAll(() => signed?.stop());
 
   it('leaves a port to Docker when another one is added', async () => {
-    const { page, go, cluster } = signed;
-    await go(`/services/${cluster}/web`);
+    const { page, goto, cluster } = signed;
+    await goto(`/services/${cluster}/web`);
     await page.getByText(/on port 3\d{4}/).waitFor();
     await page.getByRole('button', { name: 'Edit', exact: true }).click();
     const dialog = page.getByRole('dialog');
@@ -34,8 +34,8 @@ describe.skipIf(whyNoBrowser)(`editing a service (SIMULATED engines)${whyNoBrows
     const ports = dialog.getByLabel('Published ports');
     expect(await ports.inputValue()).toBe('80');
     await ports.fill('80\n8443:443');
-    await confirmAct(dialog, 'Apply', 'TLS');
-    expect(await outcomeOf(dialog)).toBe('SUCCEEDED');
+    await confirmAction(dialog, 'Apply', 'TLS');
+    expect(await waitForOutcome(dialog)).toBe('SUCCEEDED');
     const { Ports } = (await specOf('web')).EndpointSpec;
     expect(Ports.map(({ PublishedPort = null, TargetPort }: any) => [PublishedPort, TargetPort])).toEqual([
       [null, 80],
@@ -44,17 +44,17 @@ describe.skipIf(whyNoBrowser)(`editing a service (SIMULATED engines)${whyNoBrows
   });
 
   it('keeps what somebody else changes while the dialog is open', async () => {
-    const { page, go, cluster, perform } = signed;
+    const { page, goto, cluster, perform } = signed;
     const change = (input: object) => perform('updateService', { cluster, service: 'web', ...input });
     await change({ setEnv: ['A', 'B'].map((name) => ({ name, value: 'old' })) });
-    await go(`/services/${cluster}/web`);
+    await goto(`/services/${cluster}/web`);
     await page.getByRole('button', { name: 'Edit', exact: true }).click();
     const dialog = page.getByRole('dialog');
     await dialog.getByLabel('Value of A').fill('mine');
     await change({ setEnv: ['B', 'C'].map((name) => ({ name, value: 'theirs' })) });
     await dialog.getByLabel('Value of C').waitFor();
-    await confirmAct(dialog, 'Apply', 'A alone');
-    expect(await outcomeOf(dialog)).toBe('SUCCEEDED');
+    await confirmAction(dialog, 'Apply', 'A alone');
+    expect(await waitForOutcome(dialog)).toBe('SUCCEEDED');
     const { Env } = (await specOf('web')).TaskTemplate.ContainerSpec;
     expect(Env.toSorted()).toEqual(['A=mine', 'B=theirs', 'C=theirs']);
   });

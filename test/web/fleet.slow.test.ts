@@ -1,29 +1,29 @@
 // Readiness as a matrix, a fleet document as plan, application and drift, plans of stacks, and rolling maintenance, in the console.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../support/at.ts';
-import { whyNoBrowser } from '../support/browser.ts';
-import { confirmAct, outcomeOf } from '../support/console-acts.ts';
-import { type Signed, signedIn } from '../support/console-visit.ts';
-import { engineOf } from '../support/engine-api.ts';
+import { browserSkipReason } from '../support/browser.ts';
+import { confirmAction, waitForOutcome } from '../support/console-acts.ts';
+import { type ConsoleFixture, startConsoleFixture } from '../support/console-visit.ts';
+import { createEngineApi } from '../support/engine-api.ts';
 import { until } from '../support/until.ts';
 
-describe.skipIf(whyNoBrowser)(
-  `what is declared and planned, in the console (SIMULATED engines)${whyNoBrowser ?? ''}`,
+describe.skipIf(browserSkipReason)(
+  `what is declared and planned, in the console (SIMULATED engines)${browserSkipReason ?? ''}`,
   () => {
-    let signed: Signed;
+    let signed: ConsoleFixture;
 
     beforeAll(async () => {
-      signed = await signedIn({ hosts: 3 });
+      signed = await startConsoleFixture({ hosts: 3 });
     });
     afterAll(() => signed?.stop());
 
     it('hosts are probed, and the result is a matrix with its findings', async () => {
-      const { page, go } = signed;
-      await go('/readiness');
+      const { page, goto } = signed;
+      await goto('/readiness');
       await page.getByRole('button', { name: 'Check hosts' }).click();
       const dialog = page.getByRole('dialog');
-      await confirmAct(dialog, 'Check hosts', 'new machines');
-      expect(await outcomeOf(dialog)).toBe('SUCCEEDED');
+      await confirmAction(dialog, 'Check hosts', 'new machines');
+      expect(await waitForOutcome(dialog)).toBe('SUCCEEDED');
       await page.locator('[data-ready]').waitFor();
       await page
         .getByRole('button', { name: /^From .* to / })
@@ -33,14 +33,14 @@ describe.skipIf(whyNoBrowser)(
     });
 
     it('a document is refused where it is wrong, planned, applied, and drift from it is shown', async () => {
-      const { system, cluster, perform, page, go } = signed;
+      const { system, cluster, perform, page, goto } = signed;
       const { nodes } = await system.ask(
         '{ nodes(filter: { role: MANAGER }) { edges { node { id hostname } } } }',
       );
       const { id, hostname } = nodes.edges[0].node;
       const document = (value: string) =>
         `skepFleet: 1\ncluster: test\nnodes:\n  - host: ${hostname}\n    role: manager\n    labels: { checked: ${value} }\n`;
-      await go('/fleet');
+      await goto('/fleet');
       const text = page.getByRole('textbox', { name: 'Fleet document' });
       const plan = page.getByRole('button', { name: 'Show differences' });
       await text.fill('skepFleet: 1\nbad: yes');
@@ -51,18 +51,18 @@ describe.skipIf(whyNoBrowser)(
       await page.locator('[data-in-sync]').waitFor();
       await page.getByRole('button', { name: 'Apply', exact: true }).click();
       const dialog = page.getByRole('dialog');
-      await confirmAct(dialog, 'Apply', 'as agreed');
-      expect(await outcomeOf(dialog)).toBe('SUCCEEDED');
+      await confirmAction(dialog, 'Apply', 'as agreed');
+      expect(await waitForOutcome(dialog)).toBe('SUCCEEDED');
       await page.locator('[data-drift="0"]').waitFor();
       await perform('updateNodeLabels', { cluster, nodes: [id], set: [{ key: 'checked', value: 'not' }] });
       await page.locator('[data-drift="1"]').waitFor();
     });
 
     it('a stack file is planned with each edit, and stays when the page is loaded again', async () => {
-      const { page, go } = signed;
+      const { page, goto } = signed;
       const file = (more = ''): string =>
         `services: {web: {image: "bb:1", deploy: {replicas: $COUNT${more}}}}`;
-      await go('/stacks');
+      await goto('/stacks');
       await page.getByText('No stacks yet').waitFor();
       await page.getByRole('link', { name: 'Deploy a stack' }).click();
       const name = page.getByRole('textbox', { name: 'Name' });
@@ -82,7 +82,7 @@ describe.skipIf(whyNoBrowser)(
     });
 
     it('a stack deploys with 10 MB of configs, and files above the limit are named', async () => {
-      const { system, page, go } = signed;
+      const { system, page, goto } = signed;
       const attach = (names: readonly string[], bytes: number): Promise<void> =>
         page
           .getByLabel('Add files')
@@ -90,7 +90,7 @@ describe.skipIf(whyNoBrowser)(
             names.map((name) => ({ name, mimeType: 'text/plain', buffer: Buffer.alloc(bytes, name) })),
           );
       const names = Array.from({ length: 10 }, (_, index) => `c${index}`);
-      await go('/stacks');
+      await goto('/stacks');
       await page.getByRole('link', { name: 'Deploy a stack' }).click();
       await page.getByRole('textbox', { name: 'Name' }).fill('large');
       await page
@@ -103,8 +103,8 @@ describe.skipIf(whyNoBrowser)(
       await page.getByRole('button', { name: 'Leave out huge' }).click();
       await page.locator('[data-step="large_c9"][data-action="CREATE"]').waitFor();
       await page.getByRole('button', { name: 'Deploy', exact: true }).click();
-      await confirmAct(page.getByRole('dialog'), 'Deploy', 'dashboards');
-      const engine = engineOf(at(system.members, 0).host);
+      await confirmAction(page.getByRole('dialog'), 'Deploy', 'dashboards');
+      const engine = createEngineApi(at(system.members, 0).host);
       const { Spec } = await until(async () => {
         const config = await engine.get('/configs/large_c9');
         return config.Spec ? config : null;
@@ -113,25 +113,25 @@ describe.skipIf(whyNoBrowser)(
     });
 
     it('maintenance is begun, waits for a go-ahead, and is cancelled', async () => {
-      const { page, go } = signed;
-      await go('/maintenance');
+      const { page, goto } = signed;
+      await goto('/maintenance');
       await page.getByRole('button', { name: 'Start maintenance' }).click();
       const dialog = page.getByRole('dialog');
       await dialog.getByRole('button', { name: 'Workers', exact: true }).click();
       await dialog.getByLabel('Type test to confirm').fill('test');
       await dialog.locator('[type=submit]:not([aria-disabled])').waitFor();
       for (const guard of await dialog.getByLabel('Do it anyway').all()) await guard.check();
-      await confirmAct(dialog, 'Start maintenance', 'a new kernel');
+      await confirmAction(dialog, 'Start maintenance', 'a new kernel');
       await dialog.waitFor({ state: 'detached' });
       await page.locator('[data-phase=GO_AHEAD]').first().waitFor();
       await page
         .getByRole('button', { name: /^Continue with/ })
         .first()
         .click();
-      await confirmAct(dialog, 'Continue', 'it is done');
-      expect(await outcomeOf(dialog)).toBe('SUCCEEDED');
+      await confirmAction(dialog, 'Continue', 'it is done');
+      expect(await waitForOutcome(dialog)).toBe('SUCCEEDED');
       await page.getByRole('button', { name: 'Stop', exact: true }).click();
-      await confirmAct(dialog, 'Stop', 'not today');
+      await confirmAction(dialog, 'Stop', 'not today');
       await dialog.waitFor({ state: 'detached' });
       await page.getByText('No maintenance is running').waitFor();
       expect(signed.faults).toEqual([]);

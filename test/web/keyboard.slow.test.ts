@@ -1,105 +1,114 @@
 // Without a mouse: search, the filter that the address keeps, movement in the list, opening, choosing and acting.
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { consoleOf, openBrowser, signIn, visit, whyNoBrowser } from '../support/browser.ts';
-import { outcomeOf } from '../support/console-acts.ts';
+import {
+  browserSkipReason,
+  getConsoleUrl,
+  openBrowser,
+  openBrowserSession,
+  signIn,
+} from '../support/browser.ts';
+import { waitForOutcome } from '../support/console-acts.ts';
 import { type System, startSystem } from '../support/system.ts';
 import { until } from '../support/until.ts';
 
-describe.skipIf(whyNoBrowser)(`the console by keyboard (SIMULATED engines)${whyNoBrowser ?? ''}`, () => {
-  let system: System;
-  let browser: Browser;
-  let page: Page;
-  let names: string[];
+describe.skipIf(browserSkipReason)(
+  `the console by keyboard (SIMULATED engines)${browserSkipReason ?? ''}`,
+  () => {
+    let system: System;
+    let browser: Browser;
+    let page: Page;
+    let names: string[];
 
-  const rows = () => page.locator('tbody tr[data-index]');
+    const rows = () => page.locator('tbody tr[data-index]');
 
-  beforeAll(async () => {
-    system = await startSystem({ engines: { kind: 'simulated', version: '28.5', speed: 10 }, hosts: 4 });
-    await system.formSwarm({ managers: 3 });
-    names = system.members.map(({ host }) => host.hostname).sort();
-    browser = await openBrowser();
-    page = (await visit(browser)).page;
-    await signIn(page, consoleOf(system), system.server.adminKey);
-    await page.getByRole('heading', { level: 1 }).waitFor();
-  });
-  afterAll(async () => {
-    await browser?.close();
-    await system?.stop();
-  });
+    beforeAll(async () => {
+      system = await startSystem({ engines: { kind: 'simulated', version: '28.5', speed: 10 }, hosts: 4 });
+      await system.formSwarm({ managers: 3 });
+      names = system.members.map(({ host }) => host.hostname).sort();
+      browser = await openBrowser();
+      page = (await openBrowserSession(browser)).page;
+      await signIn(page, getConsoleUrl(system), system.server.adminKey);
+      await page.getByRole('heading', { level: 1 }).waitFor();
+    });
+    afterAll(async () => {
+      await browser?.close();
+      await system?.stop();
+    });
 
-  it('finds a node from anywhere', async () => {
-    await page.keyboard.press('Control+k');
-    await page.keyboard.type(names[2] ?? '');
-    await page.getByRole('option', { name: 'node,' }).waitFor();
-    await page.keyboard.press('Enter');
-    await page.getByRole('heading', { level: 1, name: names[2] ?? '' }).waitFor();
-  });
+    it('finds a node from anywhere', async () => {
+      await page.keyboard.press('Control+k');
+      await page.keyboard.type(names[2] ?? '');
+      await page.getByRole('option', { name: 'node,' }).waitFor();
+      await page.keyboard.press('Enter');
+      await page.getByRole('heading', { level: 1, name: names[2] ?? '' }).waitFor();
+    });
 
-  it('keeps filter and order in the address', async () => {
-    await page.keyboard.press('g');
-    await page.keyboard.press('n');
-    await until(async () => (await rows().count()) === 4, 'four nodes');
-    await page.keyboard.press('/');
-    await page.keyboard.type(names[1] ?? '');
-    await until(async () => (await rows().count()) === 1, 'one node');
-    await until(() => page.url().includes(`text=${names[1]}`), 'the address has it');
-    await page.reload();
-    await until(async () => (await rows().count()) === 1, 'one node after a reload');
-    await page.goto(`${consoleOf(system)}nodes?show=managers`);
-    await until(async () => (await rows().count()) === 3, 'three managers');
-    await page.getByRole('button', { name: 'Name', exact: true }).click();
-    await page.getByRole('button', { name: 'Name', exact: true }).click();
-    const shown = await rows().locator('a').allTextContents();
-    expect(shown).toEqual([...shown].sort().reverse());
-    await page.goto(`${consoleOf(system)}nodes?text=nowhere`);
-    await page.getByText('Nothing matches').waitFor();
-  });
+    it('keeps filter and order in the address', async () => {
+      await page.keyboard.press('g');
+      await page.keyboard.press('n');
+      await until(async () => (await rows().count()) === 4, 'four nodes');
+      await page.keyboard.press('/');
+      await page.keyboard.type(names[1] ?? '');
+      await until(async () => (await rows().count()) === 1, 'one node');
+      await until(() => page.url().includes(`text=${names[1]}`), 'the address has it');
+      await page.reload();
+      await until(async () => (await rows().count()) === 1, 'one node after a reload');
+      await page.goto(`${getConsoleUrl(system)}nodes?show=managers`);
+      await until(async () => (await rows().count()) === 3, 'three managers');
+      await page.getByRole('button', { name: 'Name', exact: true }).click();
+      await page.getByRole('button', { name: 'Name', exact: true }).click();
+      const shown = await rows().locator('a').allTextContents();
+      expect(shown).toEqual([...shown].sort().reverse());
+      await page.goto(`${getConsoleUrl(system)}nodes?text=nowhere`);
+      await page.getByText('Nothing matches').waitFor();
+    });
 
-  it('moves, selects, acts and opens', async () => {
-    await page.goto(`${consoleOf(system)}nodes`);
-    await until(async () => (await rows().count()) === 4, 'four nodes');
-    const second = await rows().nth(1).locator('a').innerText();
-    await page.keyboard.press('j');
-    await page.keyboard.press('ArrowDown');
-    await page.keyboard.press('x');
-    expect(await page.getByRole('checkbox', { name: `Select ${second}` }).isChecked()).toBe(true);
-    await page.getByRole('button', { name: 'More actions' }).focus();
-    await page.keyboard.press('Enter');
-    await page.keyboard.press('ArrowDown');
-    await page.keyboard.press('Enter');
-    await page
-      .getByRole('dialog')
-      .getByRole('heading', { name: `Pause ${second}?` })
-      .waitFor();
-    await page.getByRole('button', { name: 'Pause', exact: true, disabled: false }).last().waitFor();
-    await page.keyboard.type('a look at the disk');
-    await page.keyboard.press('Enter');
-    expect(await outcomeOf(page.getByRole('dialog'))).toBe('SUCCEEDED');
-    await rows().nth(0).focus();
-    await page.keyboard.press('k');
-    const first = await rows().nth(0).locator('a').innerText();
-    await page.keyboard.press('Enter');
-    await page.getByRole('heading', { level: 1, name: first }).waitFor();
-  });
+    it('moves, selects, acts and opens', async () => {
+      await page.goto(`${getConsoleUrl(system)}nodes`);
+      await until(async () => (await rows().count()) === 4, 'four nodes');
+      const second = await rows().nth(1).locator('a').innerText();
+      await page.keyboard.press('j');
+      await page.keyboard.press('ArrowDown');
+      await page.keyboard.press('x');
+      expect(await page.getByRole('checkbox', { name: `Select ${second}` }).isChecked()).toBe(true);
+      await page.getByRole('button', { name: 'More actions' }).focus();
+      await page.keyboard.press('Enter');
+      await page.keyboard.press('ArrowDown');
+      await page.keyboard.press('Enter');
+      await page
+        .getByRole('dialog')
+        .getByRole('heading', { name: `Pause ${second}?` })
+        .waitFor();
+      await page.getByRole('button', { name: 'Pause', exact: true, disabled: false }).last().waitFor();
+      await page.keyboard.type('a look at the disk');
+      await page.keyboard.press('Enter');
+      expect(await waitForOutcome(page.getByRole('dialog'))).toBe('SUCCEEDED');
+      await rows().nth(0).focus();
+      await page.keyboard.press('k');
+      const first = await rows().nth(0).locator('a').innerText();
+      await page.keyboard.press('Enter');
+      await page.getByRole('heading', { level: 1, name: first }).waitFor();
+    });
 
-  it('leaves a dialog with its page, and does once what was pressed twice', async () => {
-    const name = names[3] ?? '';
-    await page.goto(`${consoleOf(system)}nodes`);
-    await page.getByRole('link', { name, exact: true }).click();
-    const pause = page.getByRole('button', { name: 'Pause', exact: true });
-    const dialog = page.getByRole('dialog');
-    await pause.click();
-    await dialog.waitFor();
-    await page.goBack();
-    await page.getByRole('heading', { level: 1, name: 'Nodes' }).waitFor();
-    expect(await dialog.count()).toBe(0);
-    await page.goForward();
-    await pause.click();
-    await dialog.getByRole('textbox', { name: 'Reason' }).fill('twice');
-    await dialog.getByRole('button', { name: 'Pause', exact: true, disabled: false }).dblclick();
-    expect(await outcomeOf(dialog)).toBe('SUCCEEDED');
-    const { operations } = await system.ask('{ operations(first: 10) { edges { node { reason } } } }');
-    expect(operations.edges.filter(({ node }: any) => node.reason === 'twice')).toHaveLength(1);
-  });
-});
+    it('leaves a dialog with its page, and does once what was pressed twice', async () => {
+      const name = names[3] ?? '';
+      await page.goto(`${getConsoleUrl(system)}nodes`);
+      await page.getByRole('link', { name, exact: true }).click();
+      const pause = page.getByRole('button', { name: 'Pause', exact: true });
+      const dialog = page.getByRole('dialog');
+      await pause.click();
+      await dialog.waitFor();
+      await page.goBack();
+      await page.getByRole('heading', { level: 1, name: 'Nodes' }).waitFor();
+      expect(await dialog.count()).toBe(0);
+      await page.goForward();
+      await pause.click();
+      await dialog.getByRole('textbox', { name: 'Reason' }).fill('twice');
+      await dialog.getByRole('button', { name: 'Pause', exact: true, disabled: false }).dblclick();
+      expect(await waitForOutcome(dialog)).toBe('SUCCEEDED');
+      const { operations } = await system.ask('{ operations(first: 10) { edges { node { reason } } } }');
+      expect(operations.edges.filter(({ node }: any) => node.reason === 'twice')).toHaveLength(1);
+    });
+  },
+);

@@ -2,162 +2,176 @@
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../support/at.ts';
-import { openBrowser, signIn, type Visit, visit, whyNoBrowser } from '../support/browser.ts';
+import {
+  type BrowserSession,
+  browserSkipReason,
+  openBrowser,
+  openBrowserSession,
+  signIn,
+} from '../support/browser.ts';
 import { changeNode, listNodes } from '../support/docker.ts';
-import { engines, enginesNote } from '../support/engines.ts';
+import { engines, enginesLabel } from '../support/engines.ts';
 import { createPerform } from '../support/perform.ts';
 import { type Relay, startRelay } from '../support/relay.ts';
 import { subscribeSse } from '../support/sse.ts';
 import { type System, startSystem } from '../support/system.ts';
 import { until } from '../support/until.ts';
 
-describe.skipIf(whyNoBrowser)(`the console's live view (${enginesNote}${whyNoBrowser ?? ''})`, () => {
-  let system: System;
-  let browser: Browser;
-  let relay: Relay;
-  let visited: Visit;
-  let page: Page;
-  let worker: string;
+describe.skipIf(browserSkipReason)(
+  `the console's live view (${enginesLabel}${browserSkipReason ?? ''})`,
+  () => {
+    let system: System;
+    let browser: Browser;
+    let relay: Relay;
+    let visited: BrowserSession;
+    let page: Page;
+    let worker: string;
 
-  const label = async (key: string, value: string): Promise<void> =>
-    changeNode(at(system.members, 0).host, worker, ({ Labels }) => ({ Labels: { ...Labels, [key]: value } }));
-  const link = () => page.locator('.side [data-connection]').getAttribute('data-connection');
+    const label = async (key: string, value: string): Promise<void> =>
+      changeNode(at(system.members, 0).host, worker, ({ Labels }) => ({
+        Labels: { ...Labels, [key]: value },
+      }));
+    const link = () => page.locator('.side [data-connection]').getAttribute('data-connection');
 
-  beforeAll(async () => {
-    system = await startSystem({ engines, hosts: 2 });
-    await system.formSwarm();
-    const nodes = await listNodes(at(system.members, 0).host);
-    worker = nodes.find(({ Spec }) => Spec.Role === 'worker')?.ID ?? '';
-    relay = await startRelay(Number(new URL(system.server.url).port));
-    browser = await openBrowser();
-    visited = await visit(browser);
-    page = visited.page;
-    await signIn(page, `http://127.0.0.1:${relay.port}/`, system.server.adminKey);
-    await page.locator('.side [data-connection=live]').waitFor();
-  });
-  afterAll(async () => {
-    await browser?.close();
-    await relay?.close();
-    await system?.stop();
-  });
-
-  it('a change on an engine is on the screen by itself', async () => {
-    await page.getByRole('link', { name: 'Nodes', exact: true }).click();
-    await page.getByRole('row').nth(2).waitFor();
-    const askedFor: unknown[] = [];
-    page.on('request', (request) => askedFor.push(request.postDataJSON()?.variables?.ids));
-    for (const value of ['one', 'two', 'three']) {
-      await label('seen', value);
-      await page.getByText(`seen=${value}`).waitFor();
-    }
-    // Of a long list, only what changed is read again.
-    expect(askedFor).toContainEqual([worker]);
-  });
-
-  it('a cut line is told, values are greyed and dated, and every change meanwhile comes once', async () => {
-    await page.getByRole('link', { name: 'Overview' }).click();
-    relay.cut();
-    await until(async () => (await link()) === 'reconnecting', 'the break is told');
-    await label('during', 'a');
-    await label('during', 'b');
-    await label('during', 'c');
-    await until(
-      async () =>
-        (await system.ask('{ nodes { edges { node { labels { value } } } } }')).nodes.edges.some(
-          ({ node }: any) => node.labels.some(({ value }: any) => value === 'c'),
-        ),
-      'the server saw the last change',
-    );
-    await page.getByText('Not connected since').waitFor();
-    relay.heal();
-    await until(async () => (await link()) === 'live', 'it is live again');
-    // The page reads again what it shows: the last value, and each change once.
-    const during = page.getByRole('listitem').filter({ hasText: 'label during' });
-    await during.filter({ hasText: / c on |=c to / }).waitFor();
-    const lines = await during.allTextContents();
-    expect(new Set(lines).size).toBe(lines.length);
-    expect(await page.getByText('Not connected since').count()).toBe(0);
-  });
-
-  it('goes on after the server was restarted', async () => {
-    await system.server.stop();
-    await until(async () => (await link()) !== 'live', 'the break is told');
-    await system.server.start();
-    await until(async () => (await link()) === 'live', 'it is live again', 60_000);
-    await label('after', 'restart');
-    await page.getByText('after=restart').waitFor();
-    expect(visited.faults).toEqual([]);
-  });
-});
-
-describe.skipIf(whyNoBrowser)(`what the console cannot know (SIMULATED engines${whyNoBrowser ?? ''})`, () => {
-  let system: System;
-  let browser: Browser;
-  let relay: Relay;
-  let page: Page;
-  let cluster: string;
-
-  beforeAll(async () => {
-    system = await startSystem({
-      engines: { kind: 'simulated', version: '28.5', speed: 10 },
-      hosts: 2,
-      env: { SKEP_EVENTS_KEPT: '1000' },
+    beforeAll(async () => {
+      system = await startSystem({ engines, hosts: 2 });
+      await system.formSwarm();
+      const nodes = await listNodes(at(system.members, 0).host);
+      worker = nodes.find(({ Spec }) => Spec.Role === 'worker')?.ID ?? '';
+      relay = await startRelay(Number(new URL(system.server.url).port));
+      browser = await openBrowser();
+      visited = await openBrowserSession(browser);
+      page = visited.page;
+      await signIn(page, `http://127.0.0.1:${relay.port}/`, system.server.adminKey);
+      await page.locator('.side [data-connection=live]').waitFor();
     });
-    cluster = await system.formSwarm();
-    relay = await startRelay(Number(new URL(system.server.url).port));
-    browser = await openBrowser();
-    page = (await visit(browser)).page;
-    await signIn(page, `http://127.0.0.1:${relay.port}/`, system.server.adminKey);
-    await page.locator('.side [data-connection=live]').waitFor();
-  });
-  afterAll(async () => {
-    await browser?.close();
-    await relay?.close();
-    await system?.stop();
-  });
+    afterAll(async () => {
+      await browser?.close();
+      await relay?.close();
+      await system?.stop();
+    });
 
-  it('when the server has forgotten what was missed, all is read anew, and goes on', async () => {
-    const perform = createPerform(system.server.url, system.server.adminKey);
-    const { nodes, eventCursor } = await system.ask('{ eventCursor nodes { edges { node { id } } } }');
-    const node: string = nodes.edges[1].node.id;
-    const label = (value: string) =>
-      perform('updateNodeLabels', { cluster, nodes: [node], set: [{ key: 'turn', value }] });
-    await page.getByRole('link', { name: 'Nodes', exact: true }).click();
-    await page.getByRole('row').nth(2).waitFor();
-    relay.cut();
-    let turn = 0;
-    // Until the cursor of before is refused: the oldest events are deleted when a thousand more have come.
-    await until(
-      async () => {
-        await Promise.all(Array.from({ length: 50 }, () => label(String(turn++))));
-        const stream = subscribeSse(
-          system.server.url,
-          system.server.adminKey,
-          'subscription($after: String) { nodeChanged(after: $after) { cursor } }',
-          { after: eventCursor },
-        );
-        await until(() => stream.received.length + stream.errors.length > 0, 'an answer');
-        stream.stop();
-        return JSON.stringify(stream.errors).includes('CURSOR_TOO_OLD');
-      },
-      'the events of before are forgotten',
-      180_000,
-    );
-    await label('last');
-    relay.heal();
-    await page.getByText('turn=last').waitFor();
-    await label('after');
-    await page.getByText('turn=after').waitFor();
-  }, 240_000);
+    it('a change on an engine is on the screen by itself', async () => {
+      await page.getByRole('link', { name: 'Nodes', exact: true }).click();
+      await page.getByRole('row').nth(2).waitFor();
+      const askedFor: unknown[] = [];
+      page.on('request', (request) => askedFor.push(request.postDataJSON()?.variables?.ids));
+      for (const value of ['one', 'two', 'three']) {
+        await label('seen', value);
+        await page.getByText(`seen=${value}`).waitFor();
+      }
+      // Of a long list, only what changed is read again.
+      expect(askedFor).toContainEqual([worker]);
+    });
 
-  it('says of when the data is if no agent answers', async () => {
-    await Promise.all(system.members.map(({ agent }) => agent.stop()));
-    await page.getByRole('link', { name: 'Overview', exact: true }).click();
-    await page.getByText('No manager of test answers').waitFor();
-    await page
-      .getByRole('link', { name: /^Hosts/ })
-      .first()
-      .click();
-    await page.getByRole('row').getByText('Not connected').first().waitFor();
-  });
-});
+    it('a cut line is told, values are greyed and dated, and every change meanwhile comes once', async () => {
+      await page.getByRole('link', { name: 'Overview' }).click();
+      relay.cut();
+      await until(async () => (await link()) === 'reconnecting', 'the break is told');
+      await label('during', 'a');
+      await label('during', 'b');
+      await label('during', 'c');
+      await until(
+        async () =>
+          (await system.ask('{ nodes { edges { node { labels { value } } } } }')).nodes.edges.some(
+            ({ node }: any) => node.labels.some(({ value }: any) => value === 'c'),
+          ),
+        'the server saw the last change',
+      );
+      await page.getByText('Not connected since').waitFor();
+      relay.heal();
+      await until(async () => (await link()) === 'live', 'it is live again');
+      // The page reads again what it shows: the last value, and each change once.
+      const during = page.getByRole('listitem').filter({ hasText: 'label during' });
+      await during.filter({ hasText: / c on |=c to / }).waitFor();
+      const lines = await during.allTextContents();
+      expect(new Set(lines).size).toBe(lines.length);
+      expect(await page.getByText('Not connected since').count()).toBe(0);
+    });
+
+    it('goes on after the server was restarted', async () => {
+      await system.server.stop();
+      await until(async () => (await link()) !== 'live', 'the break is told');
+      await system.server.start();
+      await until(async () => (await link()) === 'live', 'it is live again', 60_000);
+      await label('after', 'restart');
+      await page.getByText('after=restart').waitFor();
+      expect(visited.faults).toEqual([]);
+    });
+  },
+);
+
+describe.skipIf(browserSkipReason)(
+  `what the console cannot know (SIMULATED engines${browserSkipReason ?? ''})`,
+  () => {
+    let system: System;
+    let browser: Browser;
+    let relay: Relay;
+    let page: Page;
+    let cluster: string;
+
+    beforeAll(async () => {
+      system = await startSystem({
+        engines: { kind: 'simulated', version: '28.5', speed: 10 },
+        hosts: 2,
+        env: { SKEP_EVENTS_KEPT: '1000' },
+      });
+      cluster = await system.formSwarm();
+      relay = await startRelay(Number(new URL(system.server.url).port));
+      browser = await openBrowser();
+      page = (await openBrowserSession(browser)).page;
+      await signIn(page, `http://127.0.0.1:${relay.port}/`, system.server.adminKey);
+      await page.locator('.side [data-connection=live]').waitFor();
+    });
+    afterAll(async () => {
+      await browser?.close();
+      await relay?.close();
+      await system?.stop();
+    });
+
+    it('when the server has forgotten what was missed, all is read anew, and goes on', async () => {
+      const perform = createPerform(system.server.url, system.server.adminKey);
+      const { nodes, eventCursor } = await system.ask('{ eventCursor nodes { edges { node { id } } } }');
+      const node: string = nodes.edges[1].node.id;
+      const label = (value: string) =>
+        perform('updateNodeLabels', { cluster, nodes: [node], set: [{ key: 'turn', value }] });
+      await page.getByRole('link', { name: 'Nodes', exact: true }).click();
+      await page.getByRole('row').nth(2).waitFor();
+      relay.cut();
+      let turn = 0;
+      // Until the cursor of before is refused: the oldest events are deleted when a thousand more have come.
+      await until(
+        async () => {
+          await Promise.all(Array.from({ length: 50 }, () => label(String(turn++))));
+          const stream = subscribeSse(
+            system.server.url,
+            system.server.adminKey,
+            'subscription($after: String) { nodeChanged(after: $after) { cursor } }',
+            { after: eventCursor },
+          );
+          await until(() => stream.received.length + stream.errors.length > 0, 'an answer');
+          stream.stop();
+          return JSON.stringify(stream.errors).includes('CURSOR_TOO_OLD');
+        },
+        'the events of before are forgotten',
+        180_000,
+      );
+      await label('last');
+      relay.heal();
+      await page.getByText('turn=last').waitFor();
+      await label('after');
+      await page.getByText('turn=after').waitFor();
+    }, 240_000);
+
+    it('says of when the data is if no agent answers', async () => {
+      await Promise.all(system.members.map(({ agent }) => agent.stop()));
+      await page.getByRole('link', { name: 'Overview', exact: true }).click();
+      await page.getByText('No manager of test answers').waitFor();
+      await page
+        .getByRole('link', { name: /^Hosts/ })
+        .first()
+        .click();
+      await page.getByRole('row').getByText('Not connected').first().waitFor();
+    });
+  },
+);

@@ -2,202 +2,218 @@
 import type { Browser, Locator } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../support/at.ts';
-import { consoleOf, openBrowser, type Visit, visit, whyNoBrowser } from '../support/browser.ts';
-import { act, chooseAct, confirmAct, openPage, outcomeOf } from '../support/console-acts.ts';
-import { engines, enginesNote } from '../support/engines.ts';
+import {
+  type BrowserSession,
+  browserSkipReason,
+  getConsoleUrl,
+  openBrowser,
+  openBrowserSession,
+} from '../support/browser.ts';
+import {
+  chooseAction,
+  confirmAction,
+  openPage,
+  runConsoleAction,
+  waitForOutcome,
+} from '../support/console-acts.ts';
+import { engines, enginesLabel } from '../support/engines.ts';
 import { createService, stubborn } from '../support/services.ts';
 import { type System, startSystem } from '../support/system.ts';
 import { until } from '../support/until.ts';
 
-describe.skipIf(whyNoBrowser)(`the main job in the console (${enginesNote}${whyNoBrowser ?? ''})`, () => {
-  let system: System;
-  let browser: Browser;
-  let visited: Visit;
-  let names: string[];
+describe.skipIf(browserSkipReason)(
+  `the main job in the console (${enginesLabel}${browserSkipReason ?? ''})`,
+  () => {
+    let system: System;
+    let browser: Browser;
+    let visited: BrowserSession;
+    let names: string[];
 
-  const select = (name: string) =>
-    visited.page.getByRole('checkbox', { name: `Select ${name}`, exact: true }).check();
-  const clear = () => visited.page.getByRole('button', { name: 'Clear the selection' }).click();
-  const open = (path: string) => visited.page.goto(new URL(path, consoleOf(system)).href);
-  /** Of the swarm, as the engine has it. */
-  const nodeOf = async (
-    name: string,
-  ): Promise<{ id: string; availability: string; tasks: { state: string }[] }> =>
-    (
-      await system.ask('query($ref: NodeRef!) { node(ref: $ref) { id availability tasks { state } } }', {
-        ref: name,
-      })
-    ).node;
+    const select = (name: string) =>
+      visited.page.getByRole('checkbox', { name: `Select ${name}`, exact: true }).check();
+    const clear = () => visited.page.getByRole('button', { name: 'Clear the selection' }).click();
+    const open = (path: string) => visited.page.goto(new URL(path, getConsoleUrl(system)).href);
+    /** Of the swarm, as the engine has it. */
+    const nodeOf = async (
+      name: string,
+    ): Promise<{ id: string; availability: string; tasks: { state: string }[] }> =>
+      (
+        await system.ask('query($ref: NodeRef!) { node(ref: $ref) { id availability tasks { state } } }', {
+          ref: name,
+        })
+      ).node;
 
-  beforeAll(async () => {
-    system = await startSystem({ engines, hosts: 4 });
-    names = system.members.map(({ host }) => host.hostname);
-    await Promise.all(system.machines.hosts.map((host) => host.importImage?.()));
-    browser = await openBrowser();
-    visited = await visit(browser);
-  });
-  afterAll(async () => {
-    await browser?.close();
-    await system?.stop();
-  });
-
-  it('signs in by a link that works once and stays in no history', async () => {
-    const { page } = visited;
-    const { createSignInLink } = await system.ask('mutation { createSignInLink(input: {}) { link } }');
-    const { link } = createSignInLink;
-    expect(new URL(link).origin).toBe(new URL(system.server.url).origin);
-    await page.goto(link);
-    await page.getByRole('heading', { name: 'Connect your first machine' }).waitFor();
-    expect(page.url()).toBe(consoleOf(system));
-    expect(await page.evaluate(() => document.cookie)).toBe('');
-    const { page: other } = await visit(browser);
-    await other.goto(link);
-    await other.locator('[role=alert][data-code=UNAUTHENTICATED]').waitFor();
-    await other.context().close();
-  });
-
-  it('forms a swarm of the hosts that have an agent', async () => {
-    const { page } = visited;
-    await openPage(page, 'Hosts');
-    await select(at(names, 0));
-    const made = await act(page, {
-      menu: 'More actions',
-      title: 'Create swarm',
-      reason: 'the first',
-      more: (dialog) => dialog.getByLabel('Cluster name').fill('north'),
+    beforeAll(async () => {
+      system = await startSystem({ engines, hosts: 4 });
+      names = system.members.map(({ host }) => host.hostname);
+      await Promise.all(system.machines.hosts.map((host) => host.importImage?.()));
+      browser = await openBrowser();
+      visited = await openBrowserSession(browser);
     });
-    expect(made).toBe('SUCCEEDED');
-    await clear();
-    for (const name of names.slice(1)) await select(name);
-    expect(await act(page, { menu: 'More actions', title: 'Join swarm', reason: 'three more' })).toBe(
-      'SUCCEEDED',
-    );
-    await openPage(page, 'Overview');
-    await page.getByText('4 of 4 up').waitFor();
-    expect(await page.locator('.comb a.ok').count()).toBe(4);
-  });
-
-  it('promotes two and sees what that is worth; a demotion that leaves no manager to lose needs a word more', async () => {
-    const { page } = visited;
-    await openPage(page, 'Nodes');
-    await select(at(names, 1));
-    await select(at(names, 2));
-    let dialog = await chooseAct(page, 'More actions', 'Promote');
-    await dialog.getByText('1 → 3').waitFor();
-    await dialog.getByText('can fail without harm').waitFor();
-    await confirmAct(dialog, 'Promote', 'to lose one without loss');
-    expect(await outcomeOf(dialog)).toBe('SUCCEEDED');
-    await page.getByRole('button', { name: 'Managers 3' }).waitFor();
-    await clear();
-    await page.getByRole('link', { name: at(names, 1), exact: true }).click();
-    dialog = await chooseAct(page, `Actions for ${names[1]}`, 'Demote');
-    await dialog.locator('[data-code=NO_FAULT_TOLERANCE]').waitFor();
-    await dialog.getByText(`Better: promote ${names[3]} first`).waitFor();
-    await confirmAct(dialog, 'Demote', 'do we need three?');
-    await dialog.getByText('Confirm the warnings first.').waitFor();
-    await page.keyboard.press('Escape');
-    await dialog.waitFor({ state: 'detached' });
-  });
-
-  it('drains a node, and undoes it from the history', async () => {
-    const { page } = visited;
-    const worker = at(names, 3);
-    await openPage(page, 'Nodes');
-    await page.getByRole('link', { name: worker }).click();
-    await page.getByRole('heading', { level: 1, name: worker }).waitFor();
-    const drained = await act(page, {
-      menu: `Actions for ${worker}`,
-      title: 'Drain',
-      reason: 'a new kernel',
-      more: async (dialog) => {
-        await dialog
-          .getByText(/tasks? moves?|fits? nowhere else/)
-          .first()
-          .waitFor();
-        await dialog.getByLabel('Time limit in minutes').fill('2');
-      },
+    afterAll(async () => {
+      await browser?.close();
+      await system?.stop();
     });
-    expect(drained).toBe('SUCCEEDED');
-    await page.locator('.head').getByText('Drained').waitFor();
-    await page
-      .getByRole('listitem')
-      .filter({ hasText: `drained ${worker}` })
-      .getByText('a new kernel')
-      .waitFor();
-    await openPage(page, 'Activity');
-    const row = page.locator('details').filter({ hasText: 'a new kernel' });
-    await row.locator('summary').click();
-    await row.getByText('availability: DRAIN').waitFor();
-    await row.getByRole('button', { name: 'Undo this' }).click();
-    const dialog = page.getByRole('dialog');
-    await dialog.getByText('Comes back').waitFor();
-    await confirmAct(dialog, 'Undo', 'the kernel runs');
-    expect(await outcomeOf(dialog)).toBe('SUCCEEDED');
-    expect((await nodeOf(worker)).availability).toBe('ACTIVE');
-  });
 
-  it('stops a drain that takes its time: the node has its earlier availability again', async () => {
-    const { page } = visited;
-    const worker = at(names, 3);
-    const { id } = await nodeOf(worker);
-    await createService(at(system.members, 0).host, {
-      name: 'slow',
-      command: stubborn,
-      // The task outlives the test, so only the Stop button ends the drain.
-      container: { StopGracePeriod: 86_400e9 },
-      template: { Placement: { Constraints: [`node.id==${id}`] } },
+    it('signs in by a link that works once and stays in no history', async () => {
+      const { page } = visited;
+      const { createSignInLink } = await system.ask('mutation { createSignInLink(input: {}) { link } }');
+      const { link } = createSignInLink;
+      expect(new URL(link).origin).toBe(new URL(system.server.url).origin);
+      await page.goto(link);
+      await page.getByRole('heading', { name: 'Connect your first machine' }).waitFor();
+      expect(page.url()).toBe(getConsoleUrl(system));
+      expect(await page.evaluate(() => document.cookie)).toBe('');
+      const { page: other } = await openBrowserSession(browser);
+      await other.goto(link);
+      await other.locator('[role=alert][data-code=UNAUTHENTICATED]').waitFor();
+      await other.context().close();
     });
-    const before = (await nodeOf(worker)).tasks.filter(({ state }) => state === 'RUNNING').length;
-    await until(
-      async () =>
-        (await nodeOf(worker)).tasks.filter(({ state }) => state === 'RUNNING').length >= Math.max(1, before),
-      'the slow task runs',
-      30_000,
-    );
-    await open(`/nodes/${id}`);
-    const dialog: Locator = await chooseAct(page, `Actions for ${worker}`, 'Drain');
-    // The dialog remembers the two minutes of the previous drain, which are 12 seconds on the fast clock.
-    await dialog.getByLabel('Time limit in minutes').fill('1440');
-    await confirmAct(dialog, 'Drain', 'another kernel');
-    await page.locator('.toast').getByRole('link', { name: 'Details' }).click();
-    await page.getByRole('heading', { level: 1, name: `Draining ${worker}` }).waitFor();
-    await page.getByRole('button', { name: 'Stop', exact: true }).click();
-    await confirmAct(page.getByRole('dialog'), 'Stop', 'not now');
-    await page.getByRole('heading', { level: 1, name: `Tried to drain ${worker}` }).waitFor();
-    await until(async () => (await nodeOf(worker)).availability === 'ACTIVE', 'it is active again', 30_000);
-  });
 
-  it('sees a node go down when its engine is killed', async () => {
-    const { page } = visited;
-    await openPage(page, 'Overview');
-    await at(system.members, 3).host.kill9();
-    await page.locator(`.comb a.bad[title^="${names[3]}:"]`).waitFor();
-    await page.getByText('3 of 4 up').waitFor();
-    await page.locator(`.comb a.bad[title^="${names[3]}:"]`).click();
-    await page.locator('.head').getByText('Down').waitFor();
-    await page.getByRole('listitem').filter({ hasText: 'Went down' }).first().waitFor();
-  });
+    it('forms a swarm of the hosts that have an agent', async () => {
+      const { page } = visited;
+      await openPage(page, 'Hosts');
+      await select(at(names, 0));
+      const made = await runConsoleAction(page, {
+        menu: 'More actions',
+        title: 'Create swarm',
+        reason: 'the first',
+        fillForm: (dialog) => dialog.getByLabel('Cluster name').fill('north'),
+      });
+      expect(made).toBe('SUCCEEDED');
+      await clear();
+      for (const name of names.slice(1)) await select(name);
+      expect(
+        await runConsoleAction(page, { menu: 'More actions', title: 'Join swarm', reason: 'three more' }),
+      ).toBe('SUCCEEDED');
+      await openPage(page, 'Overview');
+      await page.getByText('4 of 4 up').waitFor();
+      expect(await page.locator('.comb a.ok').count()).toBe(4);
+    });
 
-  it('finds all of it in the history, also by a link', async () => {
-    const { page, faults } = visited;
-    await openPage(page, 'Activity');
-    for (const text of ['Created a swarm on', 'Joined', 'Promoted', 'Tried to drain'])
-      await page.locator('.history summary').filter({ hasText: text }).first().waitFor();
-    await page.getByRole('searchbox', { name: 'Who, what or why' }).fill('a new kernel');
-    await until(async () => (await page.locator('.history summary').count()) === 1, 'one action fits');
-    await open('/audit?action=promoteNodes');
-    await page.getByText('to lose one without loss').waitFor();
-    expect(new URL(page.url()).pathname).toBe('/activity');
-    expect(await page.locator('.history summary').count()).toBe(1);
-    expect(faults).toEqual([]);
-  });
+    it('promotes two and sees what that is worth; a demotion that leaves no manager to lose needs a word more', async () => {
+      const { page } = visited;
+      await openPage(page, 'Nodes');
+      await select(at(names, 1));
+      await select(at(names, 2));
+      let dialog = await chooseAction(page, 'More actions', 'Promote');
+      await dialog.getByText('1 → 3').waitFor();
+      await dialog.getByText('can fail without harm').waitFor();
+      await confirmAction(dialog, 'Promote', 'to lose one without loss');
+      expect(await waitForOutcome(dialog)).toBe('SUCCEEDED');
+      await page.getByRole('button', { name: 'Managers 3' }).waitFor();
+      await clear();
+      await page.getByRole('link', { name: at(names, 1), exact: true }).click();
+      dialog = await chooseAction(page, `Actions for ${names[1]}`, 'Demote');
+      await dialog.locator('[data-code=NO_FAULT_TOLERANCE]').waitFor();
+      await dialog.getByText(`Better: promote ${names[3]} first`).waitFor();
+      await confirmAction(dialog, 'Demote', 'do we need three?');
+      await dialog.getByText('Confirm the warnings first.').waitFor();
+      await page.keyboard.press('Escape');
+      await dialog.waitFor({ state: 'detached' });
+    });
 
-  it('signs out, and the cookie is worth nothing any more', async () => {
-    const { page } = visited;
-    await page.getByRole('button', { name: 'first admin' }).click();
-    await page.getByRole('menuitem', { name: 'Sign out' }).click();
-    await page.getByRole('heading', { name: 'Sign in to Skep' }).waitFor();
-    await open('/nodes');
-    await page.getByRole('heading', { name: 'Sign in to Skep' }).waitFor();
-  });
-});
+    it('drains a node, and undoes it from the history', async () => {
+      const { page } = visited;
+      const worker = at(names, 3);
+      await openPage(page, 'Nodes');
+      await page.getByRole('link', { name: worker }).click();
+      await page.getByRole('heading', { level: 1, name: worker }).waitFor();
+      const drained = await runConsoleAction(page, {
+        menu: `Actions for ${worker}`,
+        title: 'Drain',
+        reason: 'a new kernel',
+        fillForm: async (dialog) => {
+          await dialog
+            .getByText(/tasks? moves?|fits? nowhere else/)
+            .first()
+            .waitFor();
+          await dialog.getByLabel('Time limit in minutes').fill('2');
+        },
+      });
+      expect(drained).toBe('SUCCEEDED');
+      await page.locator('.head').getByText('Drained').waitFor();
+      await page
+        .getByRole('listitem')
+        .filter({ hasText: `drained ${worker}` })
+        .getByText('a new kernel')
+        .waitFor();
+      await openPage(page, 'Activity');
+      const row = page.locator('details').filter({ hasText: 'a new kernel' });
+      await row.locator('summary').click();
+      await row.getByText('availability: DRAIN').waitFor();
+      await row.getByRole('button', { name: 'Undo this' }).click();
+      const dialog = page.getByRole('dialog');
+      await dialog.getByText('Comes back').waitFor();
+      await confirmAction(dialog, 'Undo', 'the kernel runs');
+      expect(await waitForOutcome(dialog)).toBe('SUCCEEDED');
+      expect((await nodeOf(worker)).availability).toBe('ACTIVE');
+    });
+
+    it('stops a drain that takes its time: the node has its earlier availability again', async () => {
+      const { page } = visited;
+      const worker = at(names, 3);
+      const { id } = await nodeOf(worker);
+      await createService(at(system.members, 0).host, {
+        name: 'slow',
+        command: stubborn,
+        // The task outlives the test, so only the Stop button ends the drain.
+        container: { StopGracePeriod: 86_400e9 },
+        template: { Placement: { Constraints: [`node.id==${id}`] } },
+      });
+      const before = (await nodeOf(worker)).tasks.filter(({ state }) => state === 'RUNNING').length;
+      await until(
+        async () =>
+          (await nodeOf(worker)).tasks.filter(({ state }) => state === 'RUNNING').length >=
+          Math.max(1, before),
+        'the slow task runs',
+        30_000,
+      );
+      await open(`/nodes/${id}`);
+      const dialog: Locator = await chooseAction(page, `Actions for ${worker}`, 'Drain');
+      // The dialog remembers the two minutes of the previous drain, which are 12 seconds on the fast clock.
+      await dialog.getByLabel('Time limit in minutes').fill('1440');
+      await confirmAction(dialog, 'Drain', 'another kernel');
+      await page.locator('.toast').getByRole('link', { name: 'Details' }).click();
+      await page.getByRole('heading', { level: 1, name: `Draining ${worker}` }).waitFor();
+      await page.getByRole('button', { name: 'Stop', exact: true }).click();
+      await confirmAction(page.getByRole('dialog'), 'Stop', 'not now');
+      await page.getByRole('heading', { level: 1, name: `Tried to drain ${worker}` }).waitFor();
+      await until(async () => (await nodeOf(worker)).availability === 'ACTIVE', 'it is active again', 30_000);
+    });
+
+    it('sees a node go down when its engine is killed', async () => {
+      const { page } = visited;
+      await openPage(page, 'Overview');
+      await at(system.members, 3).host.kill9();
+      await page.locator(`.comb a.bad[title^="${names[3]}:"]`).waitFor();
+      await page.getByText('3 of 4 up').waitFor();
+      await page.locator(`.comb a.bad[title^="${names[3]}:"]`).click();
+      await page.locator('.head').getByText('Down').waitFor();
+      await page.getByRole('listitem').filter({ hasText: 'Went down' }).first().waitFor();
+    });
+
+    it('finds all of it in the history, also by a link', async () => {
+      const { page, faults } = visited;
+      await openPage(page, 'Activity');
+      for (const text of ['Created a swarm on', 'Joined', 'Promoted', 'Tried to drain'])
+        await page.locator('.history summary').filter({ hasText: text }).first().waitFor();
+      await page.getByRole('searchbox', { name: 'Who, what or why' }).fill('a new kernel');
+      await until(async () => (await page.locator('.history summary').count()) === 1, 'one action fits');
+      await open('/audit?action=promoteNodes');
+      await page.getByText('to lose one without loss').waitFor();
+      expect(new URL(page.url()).pathname).toBe('/activity');
+      expect(await page.locator('.history summary').count()).toBe(1);
+      expect(faults).toEqual([]);
+    });
+
+    it('signs out, and the cookie is worth nothing any more', async () => {
+      const { page } = visited;
+      await page.getByRole('button', { name: 'first admin' }).click();
+      await page.getByRole('menuitem', { name: 'Sign out' }).click();
+      await page.getByRole('heading', { name: 'Sign in to Skep' }).waitFor();
+      await open('/nodes');
+      await page.getByRole('heading', { name: 'Sign in to Skep' }).waitFor();
+    });
+  },
+);

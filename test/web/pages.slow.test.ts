@@ -3,15 +3,15 @@ import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../support/at.ts';
 import {
-  consoleOf,
+  browserSkipReason,
+  findViolations,
+  getConsoleUrl,
   openBrowser,
+  openBrowserSession,
   signIn,
   type Violation,
-  violationsOn,
-  visit,
-  whyNoBrowser,
 } from '../support/browser.ts';
-import { chooseAct } from '../support/console-acts.ts';
+import { chooseAction } from '../support/console-acts.ts';
 import { createPerform } from '../support/perform.ts';
 import { hasFewRepetitions } from '../support/repetitions.ts';
 import { type System, startSystem } from '../support/system.ts';
@@ -25,196 +25,199 @@ const sizes = [
   [640, 400, 2],
 ] as const;
 
-describe.skipIf(whyNoBrowser)(`pages of the console (SIMULATED engines)${whyNoBrowser ?? ''}`, () => {
-  let system: System;
-  let browser: Browser;
-  let viewerKey: string;
-  let hostname: string;
-  /** Title of the page by its address; null: it depends. */
-  let pages: [path: string, title: string | null][];
+describe.skipIf(browserSkipReason)(
+  `pages of the console (SIMULATED engines)${browserSkipReason ?? ''}`,
+  () => {
+    let system: System;
+    let browser: Browser;
+    let viewerKey: string;
+    let hostname: string;
+    /** Title of the page by its address; null: it depends. */
+    let pages: [path: string, title: string | null][];
 
-  beforeAll(async () => {
-    system = await startSystem({ engines: { kind: 'simulated', version: '28.5', speed: 10 }, hosts: 5 });
-    const perform = createPerform(system.server.url, system.server.adminKey);
-    const ids = system.members.map(({ hostId }) => hostId);
-    const init = await perform('initCluster', { host: ids[0], name: 'north' });
-    const cluster: string = init.clusterId.id;
-    await perform('joinHosts', {
-      cluster,
-      hosts: ids.slice(1, 3).map((host) => ({ host })),
-      waitSeconds: 60,
-    });
-    await perform('createNetwork', { cluster, name: 'front' });
-    await perform('createSecret', { cluster, name: 'password', value: 'a' });
-    await perform('createConfig', { cluster, name: 'settings', value: 'a' });
-    const service = await perform('createService', {
-      cluster,
-      name: 'web',
-      image: 'bb:1',
-      replicas: 3,
-      networks: ['front'],
-      endpointMode: 'DNSRR',
-    });
-    // A second cluster, a stack, and something that is wrong.
-    await perform('initCluster', { host: ids[4], name: 'south' });
-    await perform('deployStack', {
-      cluster,
-      stack: 'shop',
-      files: [{ name: 'stack.yml', content: 'services: {api: {image: "bb:1"}}' }],
-    });
-    await perform('createService', {
-      cluster,
-      name: 'lost',
-      image: 'bb:1',
-      waitSeconds: 0,
-      constraints: ['node.labels.disk==ssd'],
-    });
-    await perform('preflight', { hosts: ids.slice(0, 2).map((host) => ({ host })) });
-    const { nodes } = await system.ask('{ nodes { edges { node { id hostname } } } }');
-    const { node } = nodes.edges.find(
-      (edge: any) => edge.node.hostname === at(system.members, 0).host.hostname,
-    );
-    hostname = node.hostname;
-    await perform('updateNodeLabels', {
-      cluster,
-      nodes: [node.id],
-      set: [{ key: 'zone', value: 'a' }],
-      reason: 'a',
-    });
-    const { networks } = await system.ask(
-      'query($cluster: ID) { networks(cluster: $cluster) { edges { node { id name } } } }',
-      {
+    beforeAll(async () => {
+      system = await startSystem({ engines: { kind: 'simulated', version: '28.5', speed: 10 }, hosts: 5 });
+      const perform = createPerform(system.server.url, system.server.adminKey);
+      const ids = system.members.map(({ hostId }) => hostId);
+      const init = await perform('initCluster', { host: ids[0], name: 'north' });
+      const cluster: string = init.clusterId.id;
+      await perform('joinHosts', {
         cluster,
-      },
-    );
-    const front = networks.edges.find((edge: any) => edge.node.name === 'front').node;
-    const made = await perform('createApiKey', { name: 'looks', role: 'VIEWER' });
-    viewerKey = made.payload.key;
-    pages = [
-      ['/', null],
-      [`/?cluster=${cluster}`, null],
-      ['/nodes', 'Nodes'],
-      [`/nodes/${node.id}`, node.hostname],
-      ['/hosts', 'Hosts'],
-      [`/hosts/${ids[3]}`, at(system.members, 3).host.hostname],
-      [`/services?cluster=${cluster}`, 'Services'],
-      [`/services/${cluster}/web`, 'web'],
-      [`/services/${cluster}/web/shell`, 'Shell in web.1'],
-      [`/services/${cluster}/web?tab=logs`, 'web'],
-      [`/services/${cluster}/web?tab=configuration`, 'web'],
-      [`/services/${cluster}/web?tab=history`, 'web'],
-      ['/stacks', 'Stacks'],
-      [`/stacks/${cluster}/shop`, 'shop'],
-      [`/deploy/${cluster}?name=shop`, 'Deploy shop'],
-      ['/networks', 'Networks'],
-      [`/networks/${cluster}/${front.id}`, 'front'],
-      ['/secrets', 'Secrets and configs'],
-      ['/readiness', 'Readiness'],
-      ['/fleet', 'Fleet'],
-      ['/maintenance', 'Maintenance'],
-      ['/hosts/add', 'Add a host'],
-      ['/activity', 'Activity'],
-      [`/activity/${service.id}`, 'Created web'],
-      ['/activity/1', 'Record 1'],
-      ['/settings', 'Settings'],
-      ['/settings/keys', 'Settings'],
-      ['/settings/webhooks', 'Settings'],
-      ['/settings/registries', 'Settings'],
-      ['/nowhere', 'Page not found'],
-    ];
-    browser = await openBrowser();
-  });
-  afterAll(async () => {
-    await browser?.close();
-    await system?.stop();
-  });
+        hosts: ids.slice(1, 3).map((host) => ({ host })),
+        waitSeconds: 60,
+      });
+      await perform('createNetwork', { cluster, name: 'front' });
+      await perform('createSecret', { cluster, name: 'password', value: 'a' });
+      await perform('createConfig', { cluster, name: 'settings', value: 'a' });
+      const service = await perform('createService', {
+        cluster,
+        name: 'web',
+        image: 'bb:1',
+        replicas: 3,
+        networks: ['front'],
+        endpointMode: 'DNSRR',
+      });
+      // A second cluster, a stack, and something that is wrong.
+      await perform('initCluster', { host: ids[4], name: 'south' });
+      await perform('deployStack', {
+        cluster,
+        stack: 'shop',
+        files: [{ name: 'stack.yml', content: 'services: {api: {image: "bb:1"}}' }],
+      });
+      await perform('createService', {
+        cluster,
+        name: 'lost',
+        image: 'bb:1',
+        waitSeconds: 0,
+        constraints: ['node.labels.disk==ssd'],
+      });
+      await perform('preflight', { hosts: ids.slice(0, 2).map((host) => ({ host })) });
+      const { nodes } = await system.ask('{ nodes { edges { node { id hostname } } } }');
+      const { node } = nodes.edges.find(
+        (edge: any) => edge.node.hostname === at(system.members, 0).host.hostname,
+      );
+      hostname = node.hostname;
+      await perform('updateNodeLabels', {
+        cluster,
+        nodes: [node.id],
+        set: [{ key: 'zone', value: 'a' }],
+        reason: 'a',
+      });
+      const { networks } = await system.ask(
+        'query($cluster: ID) { networks(cluster: $cluster) { edges { node { id name } } } }',
+        {
+          cluster,
+        },
+      );
+      const front = networks.edges.find((edge: any) => edge.node.name === 'front').node;
+      const made = await perform('createApiKey', { name: 'looks', role: 'VIEWER' });
+      viewerKey = made.payload.key;
+      pages = [
+        ['/', null],
+        [`/?cluster=${cluster}`, null],
+        ['/nodes', 'Nodes'],
+        [`/nodes/${node.id}`, node.hostname],
+        ['/hosts', 'Hosts'],
+        [`/hosts/${ids[3]}`, at(system.members, 3).host.hostname],
+        [`/services?cluster=${cluster}`, 'Services'],
+        [`/services/${cluster}/web`, 'web'],
+        [`/services/${cluster}/web/shell`, 'Shell in web.1'],
+        [`/services/${cluster}/web?tab=logs`, 'web'],
+        [`/services/${cluster}/web?tab=configuration`, 'web'],
+        [`/services/${cluster}/web?tab=history`, 'web'],
+        ['/stacks', 'Stacks'],
+        [`/stacks/${cluster}/shop`, 'shop'],
+        [`/deploy/${cluster}?name=shop`, 'Deploy shop'],
+        ['/networks', 'Networks'],
+        [`/networks/${cluster}/${front.id}`, 'front'],
+        ['/secrets', 'Secrets and configs'],
+        ['/readiness', 'Readiness'],
+        ['/fleet', 'Fleet'],
+        ['/maintenance', 'Maintenance'],
+        ['/hosts/add', 'Add a host'],
+        ['/activity', 'Activity'],
+        [`/activity/${service.id}`, 'Created web'],
+        ['/activity/1', 'Record 1'],
+        ['/settings', 'Settings'],
+        ['/settings/keys', 'Settings'],
+        ['/settings/webhooks', 'Settings'],
+        ['/settings/registries', 'Settings'],
+        ['/nowhere', 'Page not found'],
+      ];
+      browser = await openBrowser();
+    });
+    afterAll(async () => {
+      await browser?.close();
+      await system?.stop();
+    });
 
-  /**
-   * Looks at what is shown in every size. Colours do not depend on it, so they are looked at once in each theme.
-   * @param turn another page begins with the other theme. 0: all themes in all sizes
-   */
-  const look = async (page: Page, turn: number): Promise<Record<string, Violation[]>> => {
-    const found: Record<string, Violation[]> = {};
-    const device = await page.context().newCDPSession(page);
-    // The first two sizes, desktop and phone, cover both themes.
-    const checkedSizes = hasFewRepetitions && turn !== 0 ? sizes.slice(0, 2) : sizes;
-    for (const [index, [width, height, deviceScaleFactor]] of checkedSizes.entries()) {
-      const size = { width, height, deviceScaleFactor, mobile: false };
-      await device.send('Emulation.setDeviceMetricsOverride', size);
-      const themes = ['light', 'dark'] as const;
-      for (const colorScheme of turn === 0 ? themes : themes.slice((turn + index) % 2).slice(0, 1)) {
-        await page.emulateMedia({ colorScheme, reducedMotion: 'reduce' });
-        const violations = await violationsOn(page, turn === 0 || index < 2 ? 'all' : 'without colours');
-        if (violations.length > 0) found[`${width} ${colorScheme}`] = violations;
+    /**
+     * Looks at what is shown in every size. Colours do not depend on it, so they are looked at once in each theme.
+     * @param turn another page begins with the other theme. 0: all themes in all sizes
+     */
+    const look = async (page: Page, turn: number): Promise<Record<string, Violation[]>> => {
+      const found: Record<string, Violation[]> = {};
+      const device = await page.context().newCDPSession(page);
+      // The first two sizes, desktop and phone, cover both themes.
+      const checkedSizes = hasFewRepetitions && turn !== 0 ? sizes.slice(0, 2) : sizes;
+      for (const [index, [width, height, deviceScaleFactor]] of checkedSizes.entries()) {
+        const size = { width, height, deviceScaleFactor, mobile: false };
+        await device.send('Emulation.setDeviceMetricsOverride', size);
+        const themes = ['light', 'dark'] as const;
+        for (const colorScheme of turn === 0 ? themes : themes.slice((turn + index) % 2).slice(0, 1)) {
+          await page.emulateMedia({ colorScheme, reducedMotion: 'reduce' });
+          const violations = await findViolations(page, turn === 0 || index < 2 ? 'all' : 'without colours');
+          if (violations.length > 0) found[`${width} ${colorScheme}`] = violations;
+        }
       }
-    }
-    await device.detach();
-    return found;
-  };
-
-  /** As a link does. */
-  const open = async (page: Page, [path, title]: (typeof pages)[number]): Promise<void> => {
-    await page.evaluate((to) => history.pushState(null, '', to), path);
-    await page
-      .getByRole('heading', title === null ? { level: 1 } : { name: title, exact: true })
-      .first()
-      .waitFor();
-    await until(
-      async () => (await page.getByRole('status').filter({ hasText: 'Loading' }).count()) === 0,
-      'all of it is read',
-    );
-  };
-
-  it('axe reports nothing: in light and dark, at every width, and at 200 %', {
-    timeout: 300_000,
-  }, async () => {
-    const { page, faults } = await visit(browser);
-    const found: Record<string, unknown> = {};
-    let turn = 1;
-    const note = async (name: string): Promise<void> => {
-      const here = await look(page, name === '/' ? 0 : turn++);
-      if (Object.keys(here).length > 0) found[name] = here;
+      await device.detach();
+      return found;
     };
-    await page.goto(consoleOf(system));
-    await page.getByRole('button', { name: 'Sign in' }).waitFor();
-    await note('sign in');
-    await signIn(page, consoleOf(system), system.server.adminKey);
-    for (const each of pages) {
-      await open(page, each);
-      await note(each[0]);
-    }
-    const [path, name] = pages.find(([, title]) => title === hostname) ?? ['', ''];
-    await open(page, [path, name]);
-    const dialog = await chooseAct(page, `Actions for ${name}`, 'Drain');
-    await dialog.locator('.cost').waitFor();
-    await note('a dialog');
-    await page.keyboard.press('Escape');
-    await page.keyboard.press('Control+k');
-    await page.getByRole('option').first().waitFor();
-    await note('the search');
-    const search = page.getByRole('combobox', { name: 'Search' });
-    await search.fill('shop');
-    await page.getByRole('option', { name: /^shop\s*stack/ }).waitFor();
-    await search.fill('scale shop');
-    await page.getByRole('option', { name: 'Scale shop_api' }).waitFor();
-    await page.keyboard.press('Enter');
-    await page.getByRole('dialog', { name: 'Scale shop_api?' }).waitFor();
-    expect(found).toEqual({});
-    expect(faults).toEqual([]);
-  });
 
-  it('a viewer sees all pages', async () => {
-    const { page, faults } = await visit(browser);
-    await signIn(page, consoleOf(system), viewerKey);
-    const found: Record<string, unknown> = {};
-    for (const each of pages) {
-      await open(page, each);
-      // The test above has already checked these pages with axe, as an admin.
-      if (hasFewRepetitions) continue;
-      const violations = await violationsOn(page, 'without colours');
-      if (violations.length > 0) found[each[0]] = violations;
-    }
-    expect(found).toEqual({});
-    expect(faults).toEqual([]);
-  });
-});
+    /** As a link does. */
+    const open = async (page: Page, [path, title]: (typeof pages)[number]): Promise<void> => {
+      await page.evaluate((to) => history.pushState(null, '', to), path);
+      await page
+        .getByRole('heading', title === null ? { level: 1 } : { name: title, exact: true })
+        .first()
+        .waitFor();
+      await until(
+        async () => (await page.getByRole('status').filter({ hasText: 'Loading' }).count()) === 0,
+        'all of it is read',
+      );
+    };
+
+    it('axe reports nothing: in light and dark, at every width, and at 200 %', {
+      timeout: 300_000,
+    }, async () => {
+      const { page, faults } = await openBrowserSession(browser);
+      const found: Record<string, unknown> = {};
+      let turn = 1;
+      const note = async (name: string): Promise<void> => {
+        const here = await look(page, name === '/' ? 0 : turn++);
+        if (Object.keys(here).length > 0) found[name] = here;
+      };
+      await page.goto(getConsoleUrl(system));
+      await page.getByRole('button', { name: 'Sign in' }).waitFor();
+      await note('sign in');
+      await signIn(page, getConsoleUrl(system), system.server.adminKey);
+      for (const each of pages) {
+        await open(page, each);
+        await note(each[0]);
+      }
+      const [path, name] = pages.find(([, title]) => title === hostname) ?? ['', ''];
+      await open(page, [path, name]);
+      const dialog = await chooseAction(page, `Actions for ${name}`, 'Drain');
+      await dialog.locator('.cost').waitFor();
+      await note('a dialog');
+      await page.keyboard.press('Escape');
+      await page.keyboard.press('Control+k');
+      await page.getByRole('option').first().waitFor();
+      await note('the search');
+      const search = page.getByRole('combobox', { name: 'Search' });
+      await search.fill('shop');
+      await page.getByRole('option', { name: /^shop\s*stack/ }).waitFor();
+      await search.fill('scale shop');
+      await page.getByRole('option', { name: 'Scale shop_api' }).waitFor();
+      await page.keyboard.press('Enter');
+      await page.getByRole('dialog', { name: 'Scale shop_api?' }).waitFor();
+      expect(found).toEqual({});
+      expect(faults).toEqual([]);
+    });
+
+    it('a viewer sees all pages', async () => {
+      const { page, faults } = await openBrowserSession(browser);
+      await signIn(page, getConsoleUrl(system), viewerKey);
+      const found: Record<string, unknown> = {};
+      for (const each of pages) {
+        await open(page, each);
+        // The test above has already checked these pages with axe, as an admin.
+        if (hasFewRepetitions) continue;
+        const violations = await findViolations(page, 'without colours');
+        if (violations.length > 0) found[each[0]] = violations;
+      }
+      expect(found).toEqual({});
+      expect(faults).toEqual([]);
+    });
+  },
+);

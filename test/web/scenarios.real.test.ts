@@ -7,8 +7,14 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { LabHost } from '../../lab/engines/host.ts';
 import { createLab, type Lab, labFolder, ownPrefix } from '../../lab/engines/lab.ts';
 import { whyNoRealEngines } from '../../lab/machines.ts';
-import { type BareServer, bringCurl, makeBare, paste, startBareServer } from '../support/bare-hosts.ts';
-import { openBrowser, signIn, visit, whyNoBrowser } from '../support/browser.ts';
+import {
+  type BareServer,
+  installCurl,
+  pasteOnHost,
+  resetToBareHost,
+  startBareServer,
+} from '../support/bare-hosts.ts';
+import { browserSkipReason, openBrowser, openBrowserSession, signIn } from '../support/browser.ts';
 import { engines } from '../support/engines.ts';
 import { type Hand, handOf } from '../support/hands.ts';
 import { hasFewRepetitions } from '../support/repetitions.ts';
@@ -17,7 +23,7 @@ import { deployAndRollBack, formSwarm, giveTasksBack, readLogsWhileDrained } fro
 
 const version = engines.kind === 'real' ? engines.version : '20.10';
 
-describe.skipIf(whyNoBrowser ?? whyNoRealEngines())(
+describe.skipIf(browserSkipReason ?? whyNoRealEngines())(
   `stories in the console (real engines ${version})`,
   {
     // Two browsers and three engines share the machine, and a story has dozens of steps.
@@ -34,7 +40,7 @@ describe.skipIf(whyNoBrowser ?? whyNoRealEngines())(
     const faults: string[][] = [];
 
     const enter = async (name: Hand['name']): Promise<Hand> => {
-      const visited = await visit(browser, { ignoreHTTPSErrors: true });
+      const visited = await openBrowserSession(browser, { ignoreHTTPSErrors: true });
       faults.push(visited.faults);
       await signIn(visited.page, server.url, running.key);
       return handOf(name, visited.page);
@@ -49,7 +55,7 @@ describe.skipIf(whyNoBrowser ?? whyNoRealEngines())(
       const hand = await enter(name);
       await formSwarm(hand, {
         hosts: hosts.length,
-        paste: (line) => Promise.all(hosts.map((host) => paste(host, line))),
+        paste: (line) => Promise.all(hosts.map((host) => pasteOnHost(host, line))),
       });
       return hand;
     };
@@ -62,14 +68,14 @@ describe.skipIf(whyNoBrowser ?? whyNoRealEngines())(
       lab = createLab({ dir: labFolder(), prefix: ownPrefix('st'), subnet: '10.85.0' });
       const opening = openBrowser();
       hosts = await Promise.all([0, 1, 2].map(() => lab.addHost({ version })));
-      await Promise.all([bringCurl(hosts), ...hosts.map((host) => host.importImage())]);
+      await Promise.all([installCurl(hosts), ...hosts.map((host) => host.importImage())]);
       browser = await opening;
     }, 600_000);
 
     afterAll(async () => {
       await browser?.close();
       await server?.close();
-      await running?.end();
+      await running?.stop();
       await lab?.down();
       rmSync(folder, { recursive: true, force: true });
     });
@@ -78,7 +84,7 @@ describe.skipIf(whyNoBrowser ?? whyNoRealEngines())(
       await startServer('first');
       const { page } = await form('keyboard');
       await page.context().close();
-      await Promise.all([server.close(), running.end(), ...hosts.map(makeBare)]);
+      await Promise.all([server.close(), running.stop(), ...hosts.map(resetToBareHost)]);
     });
 
     it('adds three hosts and forms a swarm with the mouse', async () => {

@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { callEngine } from '../../../lab/engines/engine-http.ts';
 import { at } from '../../support/at.ts';
-import { type EngineApi, engineOf } from '../../support/engine-api.ts';
+import { createEngineApi, type EngineApi } from '../../support/engine-api.ts';
 import { createPerform } from '../../support/perform.ts';
 import { type System, startSystem } from '../../support/system.ts';
 import { type Typed, typeDocker, typeSkep } from './run-command.ts';
@@ -34,7 +34,7 @@ export const startWorld = async (): Promise<World> => {
   const permissions = ['service:privileged', 'secret:reveal'];
   const { payload } = await perform('createApiKey', { name: 'all', role: 'ADMIN', permissions });
   const { host } = at(system.members, 0);
-  const engine = engineOf(host);
+  const engine = createEngineApi(host);
   const ids: Record<string, string> = {};
   const names = new Map<string, string>();
   const make = async (kind: string, Name: string, body: object): Promise<void> => {

@@ -6,8 +6,8 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Ask, createAsk } from '../../../lab/client.ts';
 import { type ServerProcess, startServer } from '../../../lab/processes.ts';
 import { send } from '../../server/api/raw.ts';
-import { boxesBelow } from '../../support/boxes.ts';
-import { askSession, originOf, signIn } from '../../support/console.ts';
+import { readShellBlocks } from '../../support/boxes.ts';
+import { getOrigin, requestSession, signIn } from '../../support/console.ts';
 import { runServerCommand } from '../../support/server-command.ts';
 import { createSkep } from '../../support/skep.ts';
 import { snippet, snippetsOf } from '../../support/snippets.ts';
@@ -31,18 +31,18 @@ describe('access as documented, on no engines', () => {
     const { createSignInLink } = await ask(snippet('docs/console.md', 'SignIn'));
     expect(createSignInLink.operation).toEqual({ state: 'SUCCEEDED', failure: null });
     const link = new URL(createSignInLink.link);
-    expect(link.origin).toBe(originOf(server));
+    expect(link.origin).toBe(getOrigin(server));
     const left = Date.parse(createSignInLink.expiresAt) - Date.now();
     expect(left).toBeLessThanOrEqual(300_000);
     const [ticket = ''] = /skep_ticket_[\w-]+/.exec(link.href) ?? [];
     const cookie = await signIn(server, { ticket });
-    expect((await askSession(server, { body: { ticket } })).code).toBe('UNAUTHENTICATED');
+    expect((await requestSession(server, { body: { ticket } })).code).toBe('UNAUTHENTICATED');
 
     const query = () =>
       send(server, {
         key: null,
         body: JSON.stringify({ query: '{ viewer { name } }' }),
-        headers: { cookie, origin: originOf(server) },
+        headers: { cookie, origin: getOrigin(server) },
       });
     expect((await query()).status).toBe(200);
     const { sessions } = await ask('{ sessions { id } }');
@@ -73,7 +73,7 @@ describe('access as documented, on no engines', () => {
       ['## Sign in for the first time', /#ticket=skep_ticket_/],
       ['## Accounts', /^[\w-]{20}$/m],
     ] as const) {
-      const box = boxesBelow('docs/access.md', heading).find((text) => text.startsWith('skep-server'));
+      const box = readShellBlocks('docs/access.md', heading).find((text) => text.startsWith('skep-server'));
       const [program, ...words] = (box ?? '').trim().replace('/var/lib/skep', join(dir, 'data')).split(' ');
       expect(program).toBe('skep-server');
       expect(await runServerCommand(words)).toMatchObject({ code: 0, text: expect.stringMatching(printed) });

@@ -4,7 +4,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../support/at.ts';
-import { engines, enginesNote } from '../../support/engines.ts';
+import { engines, enginesLabel } from '../../support/engines.ts';
 import { skepFile } from '../../support/skep.ts';
 import { snippetsOf } from '../../support/snippets.ts';
 import { type System, startSystem } from '../../support/system.ts';
@@ -36,7 +36,7 @@ const inOrder = (told: string, words: readonly string[]): string[] => {
   });
 };
 
-describe(`commands of the manual, on ${enginesNote}`, () => {
+describe(`commands of the manual, on ${enginesLabel}`, () => {
   let system: System;
   let folder: string;
   let env: NodeJS.ProcessEnv;

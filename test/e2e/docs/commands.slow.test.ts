@@ -7,8 +7,8 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { freePort } from '../../../lab/processes.ts';
 import { at } from '../../support/at.ts';
-import { boxesBelow } from '../../support/boxes.ts';
-import { engines, enginesNote } from '../../support/engines.ts';
+import { readShellBlocks } from '../../support/boxes.ts';
+import { engines, enginesLabel } from '../../support/engines.ts';
 import { repetitions } from '../../support/repetitions.ts';
 import { firstKeyIn } from '../../support/server-inside.ts';
 import { createService } from '../../support/services.ts';
@@ -19,7 +19,7 @@ import { until } from '../../support/until.ts';
 const root = fileURLToPath(new URL('../../..', import.meta.url));
 const serverFile = join(root, 'dist/server.cjs');
 
-describe(`commands of the pages, on ${enginesNote}`, () => {
+describe(`commands of the pages, on ${enginesLabel}`, () => {
   let system: System;
   let folder: string;
   const running: ChildProcess[] = [];
@@ -79,7 +79,7 @@ describe(`commands of the pages, on ${enginesNote}`, () => {
   const asAdmin = () => ({ SKEP_SERVER: system.server.url, SKEP_KEY: system.server.adminKey });
 
   it('README: what an operator types', async () => {
-    const [box = ''] = boxesBelow('README.md', '## Use it');
+    const [box = ''] = readShellBlocks('README.md', '## Use it');
     writeFileSync(join(folder, 'shop.yml'), 'services: {api: {image: bb:1}}\n');
     await Promise.all(system.members.map(({ host }) => host.importImage?.()));
     const command = ['sh', '-c', 'echo open; while true; do sleep 1; done'];
@@ -96,7 +96,7 @@ describe(`commands of the pages, on ${enginesNote}`, () => {
   });
 
   it('docs/cli.md: the command line out of a checkout', async () => {
-    const [box = ''] = boxesBelow('docs/cli.md', '## Install');
+    const [box = ''] = readShellBlocks('docs/cli.md', '## Install');
     // The build itself would take its files away from the tests beside this one.
     expect(box).toContain('npm run build\n');
     const place = join(folder, 'installed-skep');
@@ -107,7 +107,7 @@ describe(`commands of the pages, on ${enginesNote}`, () => {
   });
 
   it('docs/api.md: the client in a project of one’s own', async () => {
-    const [box = ''] = boxesBelow('docs/api.md', '## TypeScript client');
+    const [box = ''] = readShellBlocks('docs/api.md', '## TypeScript client');
     expect(box).toContain('npm run build\n');
     mkdirSync(join(folder, 'my-project'));
     writeFileSync(join(folder, 'my-project/package.json'), '{ "name": "mine", "private": true }');
@@ -117,7 +117,7 @@ describe(`commands of the pages, on ${enginesNote}`, () => {
   });
 
   it('docs/operating.md: the history is taken elsewhere and verified', async () => {
-    const [box = ''] = boxesBelow('docs/operating.md', '## History');
+    const [box = ''] = readShellBlocks('docs/operating.md', '## History');
     const data = join(system.dir, 'data');
     const newest = async () => (await system.ask('{ verifyAudit { head { seq } } }')).verifyAudit.head.seq;
     const { sealAudit } = await system.ask(
@@ -140,7 +140,7 @@ describe(`commands of the pages, on ${enginesNote}`, () => {
   });
 
   it('docs/architecture.md: a failpoint', async () => {
-    const [box = ''] = boxesBelow('docs/architecture.md', '## Test with faults');
+    const [box = ''] = readShellBlocks('docs/architecture.md', '## Test with faults');
     const data = mkdtempSync(join(folder, 'faults-'));
     const port = String(await freePort());
     const { told, ended } = type(box, { SKEP_DATA_DIR: data, SKEP_PORT: port }, root);
@@ -154,7 +154,7 @@ describe(`commands of the pages, on ${enginesNote}`, () => {
   });
 
   it('docs/architecture.md: chaos', { timeout: 300_000 }, async () => {
-    const [box = ''] = boxesBelow('docs/architecture.md', '### Chaos');
+    const [box = ''] = readShellBlocks('docs/architecture.md', '### Chaos');
     const real = engines.kind === 'real' ? 'real' : 'simulated';
     const lines = box.trim().split('\n');
     const commands = repetitions(lines.slice(0, 1), lines.slice(1));

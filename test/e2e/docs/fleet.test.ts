@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../support/at.ts';
 import { changeNode } from '../../support/docker.ts';
-import { engineOf } from '../../support/engine-api.ts';
+import { createEngineApi } from '../../support/engine-api.ts';
 import type { Subscriber } from '../../support/live.ts';
 import { createReader, examplesOf, type Reader } from '../../support/reader.ts';
 import { snippet, snippetsOf } from '../../support/snippets.ts';
@@ -51,7 +51,7 @@ describe('docs/fleet.md, on SIMULATED engines', () => {
     drift = at(transports, 0).listen(system, snippet('docs/fleet.md', 'Drift'), { cluster: clusters[0].id });
     const { hostname } = at(system.members, 1).host;
     const manager = at(system.members, 0).host;
-    const { ID } = (await engineOf(manager).nodes())[hostname];
+    const { ID } = (await createEngineApi(manager).nodes())[hostname];
     const setDisk = (disk: string) => changeNode(manager, ID, () => ({ Labels: { disk } }));
     const difference = { kind: 'NODE', name: hostname, path: 'labels.disk' };
     await setDisk('hdd');

@@ -1,6 +1,6 @@
 // docs/maintenance.md, on SIMULATED engines.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { boxesBelow } from '../../support/boxes.ts';
+import { readShellBlocks } from '../../support/boxes.ts';
 import { createReader, examplesOf, type Reader } from '../../support/reader.ts';
 import { type System, startSystem } from '../../support/system.ts';
 
@@ -23,7 +23,7 @@ describe('docs/maintenance.md, on SIMULATED engines', () => {
   afterAll(() => system?.stop());
 
   it('takes one node after the other, each until somebody says that it is done', async () => {
-    const [roll = '', proceed = ''] = boxesBelow('docs/maintenance.md', '# Rolling maintenance');
+    const [roll = '', proceed = ''] = readShellBlocks('docs/maintenance.md', '# Rolling maintenance');
     let hasEnded = false;
     const rolled = reader.paste(roll).finally(() => {
       hasEnded = true;

@@ -10,7 +10,7 @@ import { text } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { freePort, readLog, startAgent } from '../../../lab/processes.ts';
 import { openCertificate } from '../../../server/api/certificate.ts';
-import { openBrowser, signIn, visit, whyNoBrowser } from '../../support/browser.ts';
+import { browserSkipReason, openBrowser, openBrowserSession, signIn } from '../../support/browser.ts';
 import { engines } from '../../support/engines.ts';
 import { createSkep, type Skep } from '../../support/skep.ts';
 import { snippetsOf } from '../../support/snippets.ts';
@@ -161,10 +161,10 @@ describe.skipIf(skipReason !== null)(`behind nginx${skipReason === null ? '' : `
         });
     });
 
-    it.skipIf(whyNoBrowser !== null)('the console names the cause', async () => {
+    it.skipIf(browserSkipReason !== null)('the console names the cause', async () => {
       const browser = await openBrowser();
       onTestFinished(() => browser.close());
-      const { page } = await visit(browser, { ignoreHTTPSErrors: true });
+      const { page } = await openBrowserSession(browser, { ignoreHTTPSErrors: true });
       await signIn(page, originWithoutWebSockets, system.server.adminKey);
       const notice = page.getByText('make it forward WebSockets');
       await notice.waitFor();

@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { createAsk } from '../../../lab/client.ts';
 import { freePort } from '../../../lab/processes.ts';
-import { boxesBelow } from '../../support/boxes.ts';
+import { readShellBlocks } from '../../support/boxes.ts';
 import { readAudit } from '../../support/history.ts';
 import {
   aboutRelease,
@@ -18,7 +18,7 @@ import {
 } from '../../support/releases.ts';
 
 const checkout = fileURLToPath(new URL('../../..', import.meta.url));
-const snippets = (heading: string): string[] => boxesBelow('docs/operating.md', heading);
+const snippets = (heading: string): string[] => readShellBlocks('docs/operating.md', heading);
 
 let dir: string;
 let port: number;

@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { engineOf } from '../../support/engine-api.ts';
-import { engines, enginesNote } from '../../support/engines.ts';
+import { createEngineApi } from '../../support/engine-api.ts';
+import { engines, enginesLabel } from '../../support/engines.ts';
 import { createPerform } from '../../support/perform.ts';
 import { type System, startSystem } from '../../support/system.ts';
 
@@ -19,7 +19,7 @@ const run = async (args: string[], cwd: string, env: Record<string, string> = {}
   return JSON.parse(stdout);
 };
 
-describe(`the script (${enginesNote})`, () => {
+describe(`the script (${enginesLabel})`, () => {
   let system: System;
   let node: string;
 
@@ -55,7 +55,7 @@ describe(`the script (${enginesNote})`, () => {
       ],
     });
     const [first] = system.members;
-    const nodes = first && (await engineOf(first.host).nodes());
+    const nodes = first && (await createEngineApi(first.host).nodes());
     expect(nodes?.[node].ManagerStatus.Reachability).toBe('reachable');
   });
 

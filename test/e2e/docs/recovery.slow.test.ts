@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { clusterIs } from '../../server/swarm/membership/recovery-steps.ts';
 import { at } from '../../support/at.ts';
-import { boxesBelow } from '../../support/boxes.ts';
+import { readShellBlocks } from '../../support/boxes.ts';
 import { createReader, type Reader } from '../../support/reader.ts';
 import { type System, startSystem } from '../../support/system.ts';
 import { until } from '../../support/until.ts';
@@ -20,7 +20,7 @@ describe('recovery as documented, on SIMULATED engines', () => {
   afterAll(() => system?.stop());
 
   it('is refused until a majority is gone for good', async () => {
-    const [box = ''] = boxesBelow('docs/swarm.md', '## Recover a cluster without a majority');
+    const [box = ''] = readShellBlocks('docs/swarm.md', '## Recover a cluster without a majority');
     const [advice = '', recover = ''] = box.replaceAll('production', 'test').split('\n');
     const refused = async (code: string) => {
       const told = await reader.paste(recover);

@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { buildSchema, Kind, parse, validate } from 'graphql';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { parseDocument } from '../../../server/features/fleet/parse.ts';
-import { engines, enginesNote } from '../../support/engines.ts';
+import { engines, enginesLabel } from '../../support/engines.ts';
 import { changesNothing, nameOf, type Snippet, snippetsOf } from '../../support/snippets.ts';
 import { type System, startSystem } from '../../support/system.ts';
 
@@ -109,7 +109,7 @@ describe('snippets', () => {
   );
 });
 
-describe(`queries and dry runs, on ${enginesNote}`, () => {
+describe(`queries and dry runs, on ${enginesLabel}`, () => {
   let system: System;
 
   beforeAll(async () => {

@@ -1,8 +1,8 @@
 // docs/swarm.md, on SIMULATED engines: a swarm is adopted, then another one is made and changed, as the page says.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../support/at.ts';
-import { boxesBelow } from '../../support/boxes.ts';
-import { engineOf } from '../../support/engine-api.ts';
+import { readShellBlocks } from '../../support/boxes.ts';
+import { createEngineApi } from '../../support/engine-api.ts';
 import { createReader, examplesOf, type Reader } from '../../support/reader.ts';
 import { type System, startSystem } from '../../support/system.ts';
 import { until } from '../../support/until.ts';
@@ -32,9 +32,9 @@ describe('docs/swarm.md, on SIMULATED engines', () => {
   it('adopts a swarm that was made without Skep', async () => {
     const { host } = at(system.members, 0);
     const init = { ListenAddr: '0.0.0.0:2377', AdvertiseAddr: host.address };
-    expect(await engineOf(host).post('/swarm/init', init)).toMatchObject({ status: 200 });
+    expect(await createEngineApi(host).post('/swarm/init', init)).toMatchObject({ status: 200 });
     await until(async () => (await system.ask('{ clusters { id } }')).clusters.length === 1, 'it is found');
-    const [adopt] = boxesBelow('docs/swarm.md', '## Adopt an existing swarm');
+    const [adopt] = readShellBlocks('docs/swarm.md', '## Adopt an existing swarm');
     expect(await paste(adopt)).toContain('Root CA');
     expect((await system.ask('{ clusters { name state } }')).clusters).toMatchObject([
       { name: 'production', state: 'AT_RISK' },
@@ -43,7 +43,7 @@ describe('docs/swarm.md, on SIMULATED engines', () => {
   });
 
   it('tests the connections between hosts', async () => {
-    const [preflight] = boxesBelow('docs/swarm.md', '## Check hosts before they join');
+    const [preflight] = readShellBlocks('docs/swarm.md', '## Check hosts before they join');
     // The ports of simulated engines cannot be tested.
     await paste(preflight, 7);
   });
@@ -54,7 +54,7 @@ describe('docs/swarm.md, on SIMULATED engines', () => {
   });
 
   it('says what a demotion would cost, and changes nothing', async () => {
-    const [demote] = boxesBelow('docs/swarm.md', '## Managers');
+    const [demote] = readShellBlocks('docs/swarm.md', '## Managers');
     expect(await paste(demote, 3)).toContain('no-fault-tolerance');
     expect(await roles()).toEqual(['MANAGER', 'MANAGER', 'MANAGER']);
   });

@@ -12,7 +12,7 @@ import type { LabHost } from '../../../lab/host.ts';
 import { startMachines } from '../../../lab/machines.ts';
 import { startPostgres } from '../../../lab/postgres.ts';
 import { agentSettings, freePort } from '../../../lab/processes.ts';
-import { boxesBelow } from '../../support/boxes.ts';
+import { readShellBlocks } from '../../support/boxes.ts';
 import { listNodes } from '../../support/docker.ts';
 import { skepFile } from '../../support/skep.ts';
 import { until } from '../../support/until.ts';
@@ -70,7 +70,7 @@ it('two servers are set up, the first is killed, and skep goes on', async () => 
     mkdirSync(join(dir, name, 'data'), { recursive: true });
     writeFileSync(join(dir, name, 'listen'), `SKEP_HOST=${address}\nSKEP_PORT=${port}\n`);
   }
-  const [, installServer = ''] = boxesBelow('docs/install.md', '## Server with systemd');
+  const [, installServer = ''] = readShellBlocks('docs/install.md', '## Server with systemd');
   const settings = installServer.match(/^SKEP_.*\n/gm)?.join('') ?? '';
   expect(settings).toContain('SKEP_TLS=self-signed');
   writeFileSync(join(dir, 'first/server.env'), localise(settings));
@@ -135,7 +135,7 @@ it('two servers are set up, the first is killed, and skep goes on', async () => 
   await untilConnected(1);
   await type(`skep swarm init --advertise-addr ${older.address}`);
 
-  const [setUp = '', addAddresses = ''] = boxesBelow('docs/operating.md', '## Two servers');
+  const [setUp = '', addAddresses = ''] = readShellBlocks('docs/operating.md', '## Two servers');
   expect(setUp.trim().split('\n').length).toBeLessThanOrEqual(6);
   const moved = await type(
     localise(setUp)

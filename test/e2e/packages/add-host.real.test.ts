@@ -11,14 +11,14 @@ import { createLab, type Lab, labFolder, ownPrefix } from '../../../lab/engines/
 import { at } from '../../support/at.ts';
 import {
   type BareServer,
-  bring,
-  bringCurl,
-  ownFolder,
-  paste,
+  copyToHost,
+  hostDataDir,
+  installCurl,
+  pasteOnHost,
   startBareServer,
 } from '../../support/bare-hosts.ts';
-import { type BootedMachine, bootMachine, whyNoSystemd } from '../../support/booted.ts';
-import { boxesBelow, typeOn } from '../../support/boxes.ts';
+import { type BootedMachine, bootMachine, getSystemdSkipReason } from '../../support/booted.ts';
+import { readShellBlocks, runScriptOn } from '../../support/boxes.ts';
 import { newestRelease, programOfRelease } from '../../support/releases.ts';
 import { callServerOn, type ServerInside } from '../../support/server-inside.ts';
 import { skepFile } from '../../support/skep.ts';
@@ -26,11 +26,11 @@ import { until } from '../../support/until.ts';
 
 const root = fileURLToPath(new URL('../../..', import.meta.url));
 
-const [addOne = '', addMany = ''] = boxesBelow('docs/install.md', '## Add hosts');
-const [uninstall = '', uninstallContainer = ''] = boxesBelow('docs/install.md', '## Uninstall');
-const [addUpdate = ''] = boxesBelow('docs/install.md', '### Update agents');
+const [addOne = '', addMany = ''] = readShellBlocks('docs/install.md', '## Add hosts');
+const [uninstall = '', uninstallContainer = ''] = readShellBlocks('docs/install.md', '## Uninstall');
+const [addUpdate = ''] = readShellBlocks('docs/install.md', '### Update agents');
 
-describe.skipIf(whyNoSystemd() !== null)('one line a host, on real engines 20.10', () => {
+describe.skipIf(getSystemdSkipReason() !== null)('one line a host, on real engines 20.10', () => {
   let lab: Lab;
   let hosts: LabHost[];
   let folder: string;
@@ -61,8 +61,8 @@ describe.skipIf(whyNoSystemd() !== null)('one line a host, on real engines 20.10
     lab = createLab({ dir: labFolder(), prefix: ownPrefix('ah'), subnet: '10.84.0' });
     hosts = await Promise.all([0, 1, 2].map(() => lab.addHost({ version: '20.10' })));
     hosts.sort((a, b) => a.index - b.index);
-    machine = await bootMachine(host(0), { group: `skep-${ownPrefix('ah')}/booted`, shown: [root] });
-    await bringCurl(hosts.slice(1));
+    machine = await bootMachine(host(0), { group: `skep-${ownPrefix('ah')}/booted`, mounts: [root] });
+    await installCurl(hosts.slice(1));
     const { netns, address } = host(0);
     running = await startBareServer({ netns, address, dataDir: join(folder, 'data') });
     skepEnv = {
@@ -77,7 +77,7 @@ describe.skipIf(whyNoSystemd() !== null)('one line a host, on real engines 20.10
 
   afterAll(async () => {
     await server?.close();
-    await running?.end();
+    await running?.stop();
     await lab?.down();
     machine?.remove();
     rmSync(folder, { recursive: true, force: true });
@@ -137,24 +137,24 @@ END
     onTestFinished(() => void readers.kill());
     await until(() => readdirSync(downloads).length === 20, 'the server is busy');
     const output = (): string => readFileSync(join(dirname(host(1).socketPath), 'line.log'), 'utf8');
-    const refused = paste(host(1), `(${used}) 2> /run/skep/line.log || true`);
+    const refused = pasteOnHost(host(1), `(${used}) 2> /run/skep/line.log || true`);
     await until(() => output().includes('503'), 'the host has to wait', 60_000);
     readers.kill();
     await refused;
     expect(output()).toContain('Not enrolled: the enrolment secret is unknown');
-    expect(await paste(host(1), line)).toContain('The agent runs');
+    expect(await pasteOnHost(host(1), line)).toContain('The agent runs');
     await isConnected('plain');
-    expect(await typeOn(host(1), `cat ${ownFolder}/etc/agent.env; ls ${ownFolder}/agent`)).not.toMatch(
-      /skep_enr_|^enrolment$/m,
-    );
+    expect(
+      await runScriptOn(host(1), `cat ${hostDataDir}/etc/agent.env; ls ${hostDataDir}/agent`),
+    ).not.toMatch(/skep_enr_|^enrolment$/m);
     const pidOf = (): Promise<string> =>
-      typeOn(host(1), "docker inspect --format '{{.State.Pid}}' skep-agent");
+      runScriptOn(host(1), "docker inspect --format '{{.State.Pid}}' skep-agent");
     const pid = await pidOf();
-    await typeOn(host(1), `kill -KILL ${pid}`);
+    await runScriptOn(host(1), `kill -KILL ${pid}`);
     await until(async () => !['0\n', pid].includes(await pidOf()), 'it runs again', 60_000);
     await isConnected('plain');
     // Again, for the same host.
-    await paste(host(1), line);
+    await pasteOnHost(host(1), line);
     await isConnected('plain');
     expect((await server.ask('{ hosts { totalCount } }')).hosts.totalCount).toBe(2);
   });
@@ -175,7 +175,7 @@ END
       return true;
     }, 'all is known of both');
     await host(1).importImage();
-    await typeOn(
+    await runScriptOn(
       host(1),
       'docker swarm init --advertise-addr 127.0.0.1; docker service create --detach --name idle bb:1 sleep 1000',
     );
@@ -196,34 +196,37 @@ END
     mkdirSync(old);
     programOfRelease(newestRelease, 'agent.cjs', old);
     copyFileSync(process.execPath, join(old, 'node'));
-    await bring(host(2), old, 'old');
-    await typeOn(
+    await copyToHost(host(2), old, 'old');
+    await runScriptOn(
       host(2),
       `head -c 10240 /dev/zero | docker import - old-agent
       docker run --detach --name skep-agent --restart always --network host --cap-drop ALL \\
         --volume /var/run/docker.sock:/var/run/docker.sock --volume skep-agent:/var/lib/skep-agent \\
-        --volume ${ownFolder}/old:/old --volume /usr:/usr:ro --volume /lib:/lib:ro --volume /lib64:/lib64:ro \\
+        --volume ${hostDataDir}/old:/old --volume /usr:/usr:ro --volume /lib:/lib:ro --volume /lib64:/lib64:ro \\
         --env SKEP_AGENT_SERVER=wss://${host(0).address}:4000/agent \\
         --env SKEP_AGENT_ENROLMENT=${type('skep host enrol contained')} \\
         old-agent /old/node /old/agent.cjs`,
     );
     await isConnected('contained');
     const before = await agentOf('contained');
-    expect(await paste(host(2), type(addUpdate))).toContain('moving the agent out of its container');
+    expect(await pasteOnHost(host(2), type(addUpdate))).toContain('moving the agent out of its container');
     await isConnected('contained');
     expect((await agentOf('contained')).id).toBe(before.id);
-    expect(await typeOn(host(2), `cat ${ownFolder}/etc/agent.env`)).not.toContain('skep_enr_');
+    expect(await runScriptOn(host(2), `cat ${hostDataDir}/etc/agent.env`)).not.toContain('skep_enr_');
 
     // As an older one would be: the server replaces it.
-    await typeOn(host(2), `echo '// older' >> ${ownFolder}/agent/bin/agent.cjs; docker restart skep-agent`);
+    await runScriptOn(
+      host(2),
+      `echo '// older' >> ${hostDataDir}/agent/bin/agent.cjs; docker restart skep-agent`,
+    );
     await isConnected('contained');
     expect(type('skep host update')).toBe('contained');
-    expect(await typeOn(host(2), `tail -n 1 ${ownFolder}/agent/bin/agent.cjs`)).not.toContain('older');
+    expect(await runScriptOn(host(2), `tail -n 1 ${hostDataDir}/agent/bin/agent.cjs`)).not.toContain('older');
   });
 
   it('behind a proxy, the line names a certificate that the agent does not trust, and passes curl’s CA on', async () => {
     const restartServer = async (env: NodeJS.ProcessEnv): Promise<void> => {
-      await running.end();
+      await running.stop();
       const { netns, address } = host(0);
       running = await startBareServer({ netns, address, dataDir: join(folder, 'data'), env });
     };
@@ -235,19 +238,19 @@ END
     copyFileSync(join(folder, 'data/tls-certificate.pem'), join(shared, 'ca.pem'));
 
     // The script cannot see this setting of curl, so the enrolled agent does not get it.
-    await typeOn(host(1), 'echo cacert=/run/skep/ca.pem > /run/skep/.curlrc');
-    const refused = await paste(host(1), `export CURL_HOME=/run/skep; ${line} || echo "exit $?"`);
+    await runScriptOn(host(1), 'echo cacert=/run/skep/ca.pem > /run/skep/.curlrc');
+    const refused = await pasteOnHost(host(1), `export CURL_HOME=/run/skep; ${line} || echo "exit $?"`);
     expect(refused).toMatch(/Not connected: self-signed certificate.*SKEP_AGENT_CA_FILE.*\nexit 1\n$/);
     expect((await agentOf('plain')).status).toBe('DISCONNECTED');
 
-    const trusted = await paste(host(1), `export CURL_CA_BUNDLE=/run/skep/ca.pem; ${line}`);
+    const trusted = await pasteOnHost(host(1), `export CURL_CA_BUNDLE=/run/skep/ca.pem; ${line}`);
     expect(trusted).toContain('is connected to the server');
     expect((await agentOf('plain')).status).toBe('CONNECTED');
   });
 
   it('the line says when the agent does not run in its container', async () => {
-    await typeOn(host(1), `echo SKEP_AGENT_LOG_LEVEL=loud >> ${ownFolder}/etc/agent.env`);
-    expect(await paste(host(1), `${type(addOne)} || echo "exit $?"`)).toMatch(
+    await runScriptOn(host(1), `echo SKEP_AGENT_LOG_LEVEL=loud >> ${hostDataDir}/etc/agent.env`);
+    expect(await pasteOnHost(host(1), `${type(addOne)} || echo "exit $?"`)).toMatch(
       /skep-agent: SKEP_AGENT_LOG_LEVEL.*\nskep: The agent does not run.*\nexit 1\n$/,
     );
   });
@@ -256,10 +259,10 @@ END
     await machine.type(uninstall);
     expect(await machine.type('ls /var/lib /var/lib/private /etc/skep')).not.toMatch(/skep-agent|agent.env/);
     const here = uninstallContainer
-      .replace('/var/lib/skep-agent', `${ownFolder}/agent`)
-      .replace('/etc/skep', `${ownFolder}/etc`);
-    await typeOn(host(1), here);
+      .replace('/var/lib/skep-agent', `${hostDataDir}/agent`)
+      .replace('/etc/skep', `${hostDataDir}/etc`);
+    await runScriptOn(host(1), here);
     const left = 'docker ps --all --quiet --filter name=skep-agent; docker images --quiet skep-agent-host';
-    expect(await typeOn(host(1), `${left}; ls ${ownFolder}`)).toBe('etc\ntools\n');
+    expect(await runScriptOn(host(1), `${left}; ls ${hostDataDir}`)).toBe('etc\ntools\n');
   });
 });

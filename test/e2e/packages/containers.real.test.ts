@@ -4,20 +4,26 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { LabHost } from '../../../lab/engines/host.ts';
 import { createLab, type Lab, labFolder, ownPrefix } from '../../../lab/engines/lab.ts';
 import { whyNoRealEngines } from '../../../lab/machines.ts';
-import { boxesBelow, typeOn } from '../../support/boxes.ts';
+import { readShellBlocks, runScriptOn } from '../../support/boxes.ts';
 import { docker } from '../../support/docker.ts';
 import { readAudit } from '../../support/history.ts';
 import { type Images, makeImages } from '../../support/images.ts';
 import { callServerOn, firstKeyIn, type ServerInside } from '../../support/server-inside.ts';
 
-const [startServer = '', ...moreOfInstalling] = boxesBelow('docs/install.md', '## Server in a container');
-const [, startAgent = ''] = boxesBelow('docs/install.md', '## Agents without the line');
+const [startServer = '', ...moreOfInstalling] = readShellBlocks(
+  'docs/install.md',
+  '## Server in a container',
+);
+const [, startAgent = ''] = readShellBlocks('docs/install.md', '## Agents without the line');
 const isBuild = (line: string): boolean => line.startsWith('docker build');
 const linesOf = (box: string, wanted: (line: string) => boolean): string =>
   box.split('\n').filter(wanted).join('\n');
 const withoutBuild = (box: string): string => linesOf(box, (line) => !isBuild(line));
-const [backup = '', restore = '', ...moreOfOperating] = boxesBelow('docs/operating.md', '### In containers');
-const [startService = '', ...moreOfServices] = boxesBelow(
+const [backup = '', restore = '', ...moreOfOperating] = readShellBlocks(
+  'docs/operating.md',
+  '### In containers',
+);
+const [startService = '', ...moreOfServices] = readShellBlocks(
   'docs/install.md',
   '## The server as a service of its own swarm',
 );
@@ -34,7 +40,7 @@ describe.skipIf(whyNoRealEngines() !== null)('the boxes about containers, on a r
 
   /** Types what a reader would, who has another address and keeps backups in another folder. */
   const type = (box: string, folder?: string): Promise<string> =>
-    typeOn(host, box.replaceAll('10.0.0.1', host.address).replaceAll('/backup', '/tmp/backup'), folder);
+    runScriptOn(host, box.replaceAll('10.0.0.1', host.address).replaceAll('/backup', '/tmp/backup'), folder);
   const call = async (key: string): Promise<ServerInside> => {
     await server?.close();
     server = await callServerOn(lab, host, key);

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createLab, type Lab, labFolder, ownPrefix } from '../../../lab/engines/lab.ts';
 import { type BareServer, startBareServer } from '../../support/bare-hosts.ts';
-import { type BootedMachine, bootMachine, whyNoSystemd } from '../../support/booted.ts';
+import { type BootedMachine, bootMachine, getSystemdSkipReason } from '../../support/booted.ts';
 import { callServerOn, type ServerInside } from '../../support/server-inside.ts';
 
 /*
@@ -29,7 +29,7 @@ fi
 echo "127.0.0.1 $(uname -n)" >> /etc/hosts
 `;
 
-describe.skipIf(whyNoSystemd() !== null)('the host line with systemd and without Node', () => {
+describe.skipIf(getSystemdSkipReason() !== null)('the host line with systemd and without Node', () => {
   const folder = mkdtempSync(join(tmpdir(), 'skep-no-node-'));
   let lab: Lab;
   let machine: BootedMachine;
@@ -58,7 +58,7 @@ describe.skipIf(whyNoSystemd() !== null)('the host line with systemd and without
     lab = createLab({ dir: labFolder(), prefix, subnet: '10.83.0' });
     const host = await lab.addHost({ version: '20.10' });
     hostAddress = host.address;
-    machine = await bootMachine(host, { group: `skep-${prefix}/booted`, shown: [] });
+    machine = await bootMachine(host, { group: `skep-${prefix}/booted`, mounts: [] });
     await machine.type(prepareMachine);
     running = await startBareServer({
       netns: host.netns,
@@ -73,7 +73,7 @@ describe.skipIf(whyNoSystemd() !== null)('the host line with systemd and without
 
   afterAll(async () => {
     await server?.close();
-    await running?.end();
+    await running?.stop();
     await lab?.down();
     machine?.remove();
     rmSync(folder, { recursive: true, force: true });

@@ -12,18 +12,18 @@ import type { LabHost } from '../../../lab/engines/host.ts';
 import { createLab, type Lab, labFolder, ownPrefix } from '../../../lab/engines/lab.ts';
 import { whyNoRealEngines } from '../../../lab/machines.ts';
 import { at } from '../../support/at.ts';
-import { bringCurl, makeBare, paste } from '../../support/bare-hosts.ts';
-import { boxesBelow, commandsOf, typeOn } from '../../support/boxes.ts';
+import { installCurl, pasteOnHost, resetToBareHost } from '../../support/bare-hosts.ts';
+import { findCommands, readShellBlocks, runScriptOn } from '../../support/boxes.ts';
 import { firstKeyIn } from '../../support/server-inside.ts';
 import { until } from '../../support/until.ts';
 
 const run = promisify(execFile);
 const root = fileURLToPath(new URL('../../..', import.meta.url));
 
-const readme = boxesBelow('README.md', '## Install it').join('');
-const [installFromGit = ''] = commandsOf(readme, 'npm install');
-const [startServer = ''] = commandsOf(readme, 'SKEP_HOST=');
-const [installPackages = ''] = boxesBelow('docs/install.md', '## Server with systemd');
+const readme = readShellBlocks('README.md', '## Install it').join('');
+const [installFromGit = ''] = findCommands(readme, 'npm install');
+const [startServer = ''] = findCommands(readme, 'SKEP_HOST=');
+const [installPackages = ''] = readShellBlocks('docs/install.md', '## Server with systemd');
 
 /** Commits the working tree to a new repository, so that uncommitted changes are tested too. @returns its URL */
 const publishRepository = async (folder: string): Promise<string> => {
@@ -66,7 +66,7 @@ describe.skipIf(whyNoRealEngines() !== null)('installed programs, on real engine
     lab = createLab({ dir: labFolder(), prefix: ownPrefix('in'), subnet: '10.82.0' });
     hosts = await Promise.all([0, 1].map(() => lab.addHost({ version: '20.10' })));
     hosts.sort((a, b) => a.index - b.index);
-    await Promise.all([bringCurl(hosts), ...hosts.map((host) => host.importImage())]);
+    await Promise.all([installCurl(hosts), ...hosts.map((host) => host.importImage())]);
   }, 300_000);
   afterAll(() => lab?.down());
 
@@ -80,7 +80,7 @@ describe.skipIf(whyNoRealEngines() !== null)('installed programs, on real engine
       onTestFinished(async () => {
         if (server?.kill('SIGKILL')) await once(server, 'exit');
         rmSync(folder, { recursive: true, force: true });
-        await Promise.all(hosts.map(makeBare));
+        await Promise.all(hosts.map(resetToBareHost));
       });
 
       const prefix = join(folder, 'prefix');
@@ -118,21 +118,27 @@ describe.skipIf(whyNoRealEngines() !== null)('installed programs, on real engine
       );
 
       await Promise.all([
-        paste(manager, await type('skep host add one')),
-        paste(worker, await type('skep host add two')),
+        pasteOnHost(manager, await type('skep host add one')),
+        pasteOnHost(worker, await type('skep host add two')),
       ]);
       await type(`skep swarm init --host one --advertise-addr ${manager.address}`);
       await type('skep swarm join --host two');
       await type('skep service create --name idle --replicas 2 --stop-grace-period 1s bb:1 sleep 1000');
       const countTasks = async (host: LabHost): Promise<number> =>
         Number(
-          await typeOn(host, 'docker ps --quiet --filter label=com.docker.swarm.service.name=idle | wc -l'),
+          await runScriptOn(
+            host,
+            'docker ps --quiet --filter label=com.docker.swarm.service.name=idle | wc -l',
+          ),
         );
       expect(await countTasks(worker)).toBe(1);
 
       await type(`skep drain ${worker.hostname} --reason 'new disks'`);
       expect(
-        await typeOn(manager, `docker node inspect --format '{{.Spec.Availability}}' ${worker.hostname}`),
+        await runScriptOn(
+          manager,
+          `docker node inspect --format '{{.Spec.Availability}}' ${worker.hostname}`,
+        ),
       ).toBe('drain\n');
       expect(await countTasks(worker)).toBe(0);
       await until(async () => (await countTasks(manager)) === 2, 'the task has moved');

@@ -9,7 +9,7 @@ import type { LabHost } from '../../../lab/engines/host.ts';
 import { createLab, type Lab, labFolder, ownPrefix } from '../../../lab/engines/lab.ts';
 import { whyNoRealEngines } from '../../../lab/machines.ts';
 import { at } from '../../support/at.ts';
-import { boxesBelow, commandsOf, typeOn } from '../../support/boxes.ts';
+import { findCommands, readShellBlocks, runScriptOn } from '../../support/boxes.ts';
 import { callDocker, docker } from '../../support/docker.ts';
 import { type Images, makeImages } from '../../support/images.ts';
 import { connected } from '../../support/operations.ts';
@@ -18,14 +18,14 @@ import { callServerOn, firstKeyIn, type ServerInside } from '../../support/serve
 import { until } from '../../support/until.ts';
 
 const page = 'docs/install.md';
-const [serverBox = ''] = boxesBelow(page, '## Server in a container');
-const [, agentBox = ''] = boxesBelow(page, '## Agents without the line');
+const [serverBox = ''] = readShellBlocks(page, '## Server in a container');
+const [, agentBox = ''] = readShellBlocks(page, '## Agents without the line');
 const build = serverBox + agentBox;
-const [service = ''] = boxesBelow(page, '## The server as a service of its own swarm');
+const [service = ''] = readShellBlocks(page, '## The server as a service of its own swarm');
 
 /** The one command of a box that begins so. */
 const commandOf = (box: string, start: string): string => {
-  const [command, ...more] = commandsOf(box, start);
+  const [command, ...more] = findCommands(box, start);
   if (command === undefined || more.length > 0) throw new Error(`${page} has not one ${start}`);
   return command;
 };
@@ -62,7 +62,7 @@ describe.skipIf(whyNoRealEngines() !== null)('Skep on its own swarm, on real eng
 
   const startAgent = async (index: number): Promise<void> => {
     const { payload } = await perform('createEnrolment', { name: host(index).hostname });
-    await typeOn(
+    await runScriptOn(
       host(index),
       commandOf(agentBox, 'docker run')
         .replace('10.0.0.1', host(home).address)
@@ -81,7 +81,7 @@ describe.skipIf(whyNoRealEngines() !== null)('Skep on its own swarm, on real eng
     for (const index of [home, manager, third]) {
       const checkout = await images.bring(host(index));
       for (const target of index === home ? ['server', 'agent'] : ['agent'])
-        await typeOn(
+        await runScriptOn(
           host(index),
           commandOf(build, `docker build --file packages/docker/Dockerfile --target ${target}`),
           checkout,
@@ -93,7 +93,7 @@ describe.skipIf(whyNoRealEngines() !== null)('Skep on its own swarm, on real eng
     await docker(host(home), 'swarm', 'join', '--token', token, `${host(manager).address}:2377`);
     await docker(host(manager), 'node', 'update', '--label-add', 'skep=yes', host(home).hostname);
     const create = commandOf(service, 'docker service create');
-    await typeOn(host(manager), create.replace('10.0.0.1', host(home).address));
+    await runScriptOn(host(manager), create.replace('10.0.0.1', host(home).address));
     const key = firstKeyIn(await docker(host(home), 'logs', await serverContainer()));
     server = await callServerOn(lab, host(home), key);
     ({ ask, perform } = server);

@@ -7,20 +7,20 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { LabHost } from '../../../lab/engines/host.ts';
 import { createLab, type Lab, labFolder, ownPrefix } from '../../../lab/engines/lab.ts';
-import { type BootedMachine, bootMachine, whyNoSystemd } from '../../support/booted.ts';
-import { boxesBelow } from '../../support/boxes.ts';
+import { type BootedMachine, bootMachine, getSystemdSkipReason } from '../../support/booted.ts';
+import { readShellBlocks } from '../../support/boxes.ts';
 import { firstKeyIn } from '../../support/server-inside.ts';
 import { until } from '../../support/until.ts';
 
 const root = fileURLToPath(new URL('../../..', import.meta.url));
-const [install = '', server = '', connect = '', ownKey = ''] = boxesBelow(
+const [install = '', server = '', connect = '', ownKey = ''] = readShellBlocks(
   'docs/install.md',
   '## Server with systemd',
 );
-const [agent = ''] = boxesBelow('docs/install.md', '## Agents without the line');
+const [agent = ''] = readShellBlocks('docs/install.md', '## Agents without the line');
 const [installAgent = ''] = agent.split('\n');
 
-describe.skipIf(whyNoSystemd() !== null)(
+describe.skipIf(getSystemdSkipReason() !== null)(
   'server and agent as units of systemd, on a real engine 20.10',
   () => {
     let lab: Lab;
@@ -50,7 +50,7 @@ describe.skipIf(whyNoSystemd() !== null)(
       const prefix = ownPrefix('sd');
       lab = createLab({ dir: labFolder(), prefix, subnet: '10.85.0' });
       host = await lab.addHost({ version: '20.10' });
-      machine = await bootMachine(host, { group: `skep-${prefix}/booted`, shown: [root] });
+      machine = await bootMachine(host, { group: `skep-${prefix}/booted`, mounts: [root] });
       mkdirSync(join(machine.folder, 'dist'));
       execFileSync(
         process.execPath,
@@ -158,21 +158,21 @@ describe.skipIf(whyNoSystemd() !== null)(
         await until(() => type('skep node ls'), 'the server answers', 60_000);
         await audit();
       };
-      const [upgrade = ''] = boxesBelow('docs/operating.md', '## Upgrade');
+      const [upgrade = ''] = readShellBlocks('docs/operating.md', '## Upgrade');
       await type(upgrade);
       await answers();
       // The second is of a passphrase that this machine has not.
-      const [backup = '', , verify = ''] = boxesBelow('docs/operating.md', '## Backup');
+      const [backup = '', , verify = ''] = readShellBlocks('docs/operating.md', '## Backup');
       expect(await type(`${backup}\n${verify}`)).toContain('is a valid backup');
       // The agent returns some seconds after the server.
       await isConnected();
       await type("skep node update --label-add lost=yes self --reason 'after the backup'");
-      const [, restore = ''] = boxesBelow('docs/operating.md', '## Restore');
+      const [, restore = ''] = readShellBlocks('docs/operating.md', '## Restore');
       await type(restore);
       await answers();
       expect(await audit()).not.toContain('after the backup');
       await isConnected();
-      const [leave = '', arrive = ''] = boxesBelow('docs/operating.md', '## Move to another machine');
+      const [leave = '', arrive = ''] = readShellBlocks('docs/operating.md', '## Move to another machine');
       await type(leave);
       // The other machine has never had it.
       await type('rm -rf /var/lib/skep /var/lib/private/skep');

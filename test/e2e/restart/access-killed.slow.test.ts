@@ -1,6 +1,6 @@
 // The server is killed right after it changed an account, a key or a webhook: what it says of that afterwards is true.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { askSession, signIn } from '../../support/console.ts';
+import { requestSession, signIn } from '../../support/console.ts';
 import { faultsOfHistory, readAudit } from '../../support/history.ts';
 import { killedAt } from '../../support/killed.ts';
 import { createPerform, type Performed } from '../../support/perform.ts';
@@ -28,7 +28,7 @@ describe('a server that is killed after a change of its own data', () => {
       state: 'SUCCEEDED',
     });
     await signIn(system.server, { name: 'ann', password: after });
-    const { code } = await askSession(system.server, { body: { name: 'ann', password: before } });
+    const { code } = await requestSession(system.server, { body: { name: 'ann', password: before } });
     expect(code).toBe('UNAUTHENTICATED');
   });
 

@@ -2,9 +2,9 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../support/at.ts';
-import { begunTwice, effects } from '../../support/commands.ts';
+import { findCommandsStartedTwice, listJournaledCommands } from '../../support/commands.ts';
 import { listNodes } from '../../support/docker.ts';
-import { engines, enginesNote } from '../../support/engines.ts';
+import { engines, enginesLabel } from '../../support/engines.ts';
 import { faultsOfHistory, readExternal } from '../../support/history.ts';
 import { begin, connected, ended } from '../../support/operations.ts';
 import { createRandom } from '../../support/random.ts';
@@ -15,7 +15,7 @@ import { until } from '../../support/until.ts';
 const random = createRandom();
 console.log(`SKEP_TEST_SEED=${random.seed}`);
 
-describe(`agents and engines that are killed, on ${enginesNote}`, () => {
+describe(`agents and engines that are killed, on ${enginesLabel}`, () => {
   let system: System;
   let cluster: string;
   let ids: string[];
@@ -42,7 +42,7 @@ describe(`agents and engines that are killed, on ${enginesNote}`, () => {
       // A failure that is sure of itself has changed nothing.
       else if (target.state === 'FAILED') expect(told.shown).not.toBe(value);
       else expect(told).toMatchObject({ state: expect.stringMatching(/^(UNKNOWN|PENDING)$/) });
-      const writes = effects(system.members).filter(
+      const writes = listJournaledCommands(system.members).filter(
         ({ args, result }) =>
           args?.node === target.id && args?.setLabels?.[0]?.value === value && result?.changed === true,
       );
@@ -127,7 +127,7 @@ describe(`agents and engines that are killed, on ${enginesNote}`, () => {
   });
 
   it('leaves a history without a fault', async () => {
-    expect(begunTwice(system.members)).toEqual([]);
+    expect(findCommandsStartedTwice(system.members)).toEqual([]);
     expect(await readExternal(system.ask)).toEqual([]);
     expect(await faultsOfHistory(system.ask)).toEqual([]);
   });

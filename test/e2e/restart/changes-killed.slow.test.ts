@@ -2,14 +2,14 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../support/at.ts';
 import { listNodes } from '../../support/docker.ts';
-import { engines, enginesNote } from '../../support/engines.ts';
+import { engines, enginesLabel } from '../../support/engines.ts';
 import { readAudit } from '../../support/history.ts';
 import { killedAt } from '../../support/killed.ts';
 import { createPerform } from '../../support/perform.ts';
 import { createService } from '../../support/services.ts';
 import { type System, startSystem } from '../../support/system.ts';
 
-describe(`a server that is killed after a change, on ${enginesNote}`, () => {
+describe(`a server that is killed after a change, on ${enginesLabel}`, () => {
   const env: NodeJS.ProcessEnv = {};
   let system: System;
   let cluster: string;

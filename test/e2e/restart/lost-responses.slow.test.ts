@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { FaultRule } from '../../../lab/simulated/faults.ts';
 import { openSqlite } from '../../../server/platform/database/open-sqlite.ts';
 import { at } from '../../support/at.ts';
-import { begunTwice, effects } from '../../support/commands.ts';
+import { findCommandsStartedTwice, listJournaledCommands } from '../../support/commands.ts';
 import { postgresLacks } from '../../support/database.ts';
 import { listNodes } from '../../support/docker.ts';
 import { faultsOfHistory, readExternal } from '../../support/history.ts';
@@ -43,7 +43,7 @@ describe('answers that are lost, on SIMULATED engines (which lose them when told
     (await begin(system.ask, 'updateNodeLabels', { cluster, nodes: [node], set: [{ key: 'l', value }] })).id;
   /** What agents were told to do for this value, and what they know of it. */
   const ofLabel = (value: string) =>
-    effects(system.members).filter(({ args }) => args?.setLabels?.[0]?.value === value);
+    listJournaledCommands(system.members).filter(({ args }) => args?.setLabels?.[0]?.value === value);
 
   it('says SUCCEEDED when the change is seen though its answer was lost', async () => {
     fault({ kind: 'die', when: 'after' });
@@ -86,7 +86,7 @@ describe('answers that are lost, on SIMULATED engines (which lose them when told
         failure: { code: 'OUTCOME_UNKNOWN' },
       });
     expect([await labelOf(), await labelOf(manager)]).toEqual(['unheard', undefined]);
-    expect(begunTwice(system.members)).toEqual([]);
+    expect(findCommandsStartedTwice(system.members)).toEqual([]);
   });
 
   it('brings the result of a command after a restart of the server meanwhile', async () => {

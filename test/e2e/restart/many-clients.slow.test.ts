@@ -3,9 +3,9 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { callEngine } from '../../../lab/engines/engine-http.ts';
 import { at } from '../../support/at.ts';
-import { begunTwice } from '../../support/commands.ts';
+import { findCommandsStartedTwice } from '../../support/commands.ts';
 import { type EngineNode, listNodes } from '../../support/docker.ts';
-import { engines, enginesNote } from '../../support/engines.ts';
+import { engines, enginesLabel } from '../../support/engines.ts';
 import { faultsOfHistory, readExternal } from '../../support/history.ts';
 import { byClients } from '../../support/labels.ts';
 import { begin, ended } from '../../support/operations.ts';
@@ -16,7 +16,7 @@ import { until } from '../../support/until.ts';
 const random = createRandom();
 console.log(`SKEP_TEST_SEED=${random.seed}`);
 
-describe(`five clients at once, on ${enginesNote}`, () => {
+describe(`five clients at once, on ${enginesLabel}`, () => {
   let system: System;
   let cluster: string;
   let ids: string[];
@@ -125,7 +125,7 @@ describe(`five clients at once, on ${enginesNote}`, () => {
       '{ operations(filter: { open: true }) { edges { node { id } } } }',
     );
     expect(operations.edges).toEqual([]);
-    expect(begunTwice(system.members)).toEqual([]);
+    expect(findCommandsStartedTwice(system.members)).toEqual([]);
     expect(await readExternal(system.ask)).toEqual([]);
     expect(await faultsOfHistory(system.ask)).toEqual([]);
   });

@@ -1,14 +1,14 @@
 // The server is killed while a network, a secret or a config is made: it is made once or not at all, and that is what is said.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../support/at.ts';
-import { begunTwice } from '../../support/commands.ts';
-import { type EngineApi, engineOf } from '../../support/engine-api.ts';
-import { engines, enginesNote } from '../../support/engines.ts';
+import { findCommandsStartedTwice } from '../../support/commands.ts';
+import { createEngineApi, type EngineApi } from '../../support/engine-api.ts';
+import { engines, enginesLabel } from '../../support/engines.ts';
 import { faultsOfHistory } from '../../support/history.ts';
 import { killedAt } from '../../support/killed.ts';
 import { type System, startSystem } from '../../support/system.ts';
 
-describe(`a server that is killed while it makes something, on ${enginesNote}`, () => {
+describe(`a server that is killed while it makes something, on ${enginesLabel}`, () => {
   const env: NodeJS.ProcessEnv = {};
   let system: System;
   let cluster: string;
@@ -17,7 +17,7 @@ describe(`a server that is killed while it makes something, on ${enginesNote}`, 
   beforeAll(async () => {
     system = await startSystem({ processes: 'server', engines, hosts: 1, env });
     cluster = await system.formSwarm();
-    api = engineOf(at(system.members, 0).host);
+    api = createEngineApi(at(system.members, 0).host);
   });
   afterAll(() => system?.stop());
 
@@ -66,7 +66,7 @@ describe(`a server that is killed while it makes something, on ${enginesNote}`, 
   });
 
   it('leaves a history without a fault', async () => {
-    expect(begunTwice(system.members)).toEqual([]);
+    expect(findCommandsStartedTwice(system.members)).toEqual([]);
     expect(await faultsOfHistory(system.ask)).toEqual([]);
   });
 });

@@ -1,15 +1,15 @@
 // Operations that outlive what asked for them: idempotency keys, cancellation, a server that is asked to stop under load.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../support/at.ts';
-import { begunTwice, effects } from '../../support/commands.ts';
+import { findCommandsStartedTwice, listJournaledCommands } from '../../support/commands.ts';
 import { listNodes } from '../../support/docker.ts';
-import { engines, enginesNote } from '../../support/engines.ts';
+import { engines, enginesLabel } from '../../support/engines.ts';
 import { faultsOfHistory, readAudit, readExternal } from '../../support/history.ts';
 import { begin, connected, ended, readOperation } from '../../support/operations.ts';
 import { type System, startSystem } from '../../support/system.ts';
 import { until } from '../../support/until.ts';
 
-describe(`operations, on ${enginesNote}`, () => {
+describe(`operations, on ${enginesLabel}`, () => {
   let system: System;
   let cluster: string;
   let workers: string[];
@@ -52,7 +52,9 @@ describe(`operations, on ${enginesNote}`, () => {
       begin(system.ask, 'updateNodeLabels', { ...input, set: [{ key: 'once', value: 'no' }] }),
     ).rejects.toThrow('IDEMPOTENCY_CONFLICT');
     await connected(system.ask);
-    const writes = effects(system.members).filter(({ args }) => args?.setLabels?.[0]?.key === 'once');
+    const writes = listJournaledCommands(system.members).filter(
+      ({ args }) => args?.setLabels?.[0]?.key === 'once',
+    );
     expect(writes).toHaveLength(workers.length);
     expect(await readAudit(system.ask, { operation: again.id })).toMatchObject([
       { phase: 'INTENT' },
@@ -164,7 +166,7 @@ describe(`operations, on ${enginesNote}`, () => {
   });
 
   it('leave a history without a fault', async () => {
-    expect(begunTwice(system.members)).toEqual([]);
+    expect(findCommandsStartedTwice(system.members)).toEqual([]);
     expect(await readExternal(system.ask)).toEqual([]);
     expect(await faultsOfHistory(system.ask)).toEqual([]);
   });

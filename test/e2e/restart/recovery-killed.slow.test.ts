@@ -3,8 +3,8 @@ import { describe, expect, it } from 'vitest';
 import type { EngineKind } from '../../../lab/machines.ts';
 import { clusterIs, readCluster } from '../../server/swarm/membership/recovery-steps.ts';
 import { at } from '../../support/at.ts';
-import { begunTwice, effects, readJournal } from '../../support/commands.ts';
-import { engines as asked, enginesNote } from '../../support/engines.ts';
+import { findCommandsStartedTwice, listJournaledCommands, readJournal } from '../../support/commands.ts';
+import { engines as asked, enginesLabel } from '../../support/engines.ts';
 import { faultsOfHistory, readExternal } from '../../support/history.ts';
 import { begin, ended } from '../../support/operations.ts';
 import { type System, startSystem } from '../../support/system.ts';
@@ -34,13 +34,13 @@ const recover = (system: System, cluster: string) =>
 const expectRecoveredOnce = async (system: System, cluster: string): Promise<void> => {
   const seen = await readCluster(system.ask, cluster);
   expect(seen.quorum).toMatchObject({ managers: 1, reachable: 1 });
-  expect(effects(system.members).filter(({ kind }) => kind === 'RecoverSwarm')).toHaveLength(1);
-  expect(begunTwice(system.members)).toEqual([]);
+  expect(listJournaledCommands(system.members).filter(({ kind }) => kind === 'RecoverSwarm')).toHaveLength(1);
+  expect(findCommandsStartedTwice(system.members)).toEqual([]);
   expect(await readExternal(system.ask)).toEqual([]);
   expect(await faultsOfHistory(system.ask)).toEqual([]);
 };
 
-describe.concurrent(`recoverCluster, killed (${enginesNote})`, () => {
+describe.concurrent(`recoverCluster, killed (${enginesLabel})`, () => {
   it('goes on after the server was killed while the agent carried out the command', {
     timeout: 240_000,
   }, async () => {
@@ -92,7 +92,7 @@ describe.concurrent(`recoverCluster, killed (${enginesNote})`, () => {
       await agent.start();
       const done = await ended(system.ask, id);
       expect(done).toMatchObject({ state: 'SUCCEEDED', failure: null });
-      const [told] = effects(system.members).filter(({ kind }) => kind === 'RecoverSwarm');
+      const [told] = listJournaledCommands(system.members).filter(({ kind }) => kind === 'RecoverSwarm');
       expect(told?.outcome).toBe('UNKNOWN');
       await expectRecoveredOnce(system, cluster);
     } finally {

@@ -6,17 +6,17 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { openSqlite } from '../../../server/platform/database/open-sqlite.ts';
 import { at } from '../../support/at.ts';
-import { begunTwice, effects } from '../../support/commands.ts';
+import { findCommandsStartedTwice, listJournaledCommands } from '../../support/commands.ts';
 import { postgresLacks } from '../../support/database.ts';
 import { listNodes } from '../../support/docker.ts';
-import { engines, enginesNote } from '../../support/engines.ts';
+import { engines, enginesLabel } from '../../support/engines.ts';
 import { readAudit } from '../../support/history.ts';
 import { begin, connected, ended, readOperation } from '../../support/operations.ts';
 import { type System, startSystem } from '../../support/system.ts';
 import { until } from '../../support/until.ts';
 
 describe.skipIf(postgresLacks('a file to copy and to put back'))(
-  `a restored backup, on ${enginesNote}`,
+  `a restored backup, on ${enginesLabel}`,
   () => {
     let system: System;
     let cluster: string;
@@ -113,7 +113,7 @@ describe.skipIf(postgresLacks('a file to copy and to put back'))(
       expect(await label('once', 'undone')).toMatchObject({ state: 'SUCCEEDED' });
       const { eventCursor: lostCursor } = await system.ask('{ eventCursor }');
       await witnessed();
-      const before = effects(system.members).length;
+      const before = listJournaledCommands(system.members).length;
       await system.server.kill9();
       restore(backup.database);
       await system.server.start();
@@ -151,8 +151,8 @@ describe.skipIf(postgresLacks('a file to copy and to put back'))(
       // What the backup knows of is not told as lost.
       expect(JSON.stringify(told)).not.toContain('"kept"');
       expect(await labels()).toMatchObject({ kept: 'yes', lost: 'yes', once: 'undone' });
-      expect(effects(system.members)).toHaveLength(before);
-      expect(begunTwice(system.members)).toEqual([]);
+      expect(listJournaledCommands(system.members)).toHaveLength(before);
+      expect(findCommandsStartedTwice(system.members)).toEqual([]);
       // And a command of the new generation is carried out: it is no replay.
       expect(await label('new', 'yes')).toMatchObject({ state: 'SUCCEEDED' });
       expect((await system.ask('{ verifyAudit { ok } }')).verifyAudit).toEqual({ ok: true });
@@ -233,7 +233,7 @@ describe.skipIf(postgresLacks('a file to copy and to put back'))(
       await connected(system.ask);
       const [record] = (await readAudit(system.ask, { action: 'restored' })).slice(-1);
       expect(record?.input.why).toContain('has seen record');
-      expect(begunTwice(system.members)).toEqual([]);
+      expect(findCommandsStartedTwice(system.members)).toEqual([]);
       expect(await label('fifth', 'yes')).toMatchObject({ state: 'SUCCEEDED' });
     });
 

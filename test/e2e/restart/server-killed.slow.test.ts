@@ -2,9 +2,9 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../support/at.ts';
-import { begunTwice, effects } from '../../support/commands.ts';
+import { findCommandsStartedTwice, listJournaledCommands } from '../../support/commands.ts';
 import { callDocker, listNodes } from '../../support/docker.ts';
-import { engines, enginesNote } from '../../support/engines.ts';
+import { engines, enginesLabel } from '../../support/engines.ts';
 import { faultsOfHistory, readExternal } from '../../support/history.ts';
 import { begin, connected, ended } from '../../support/operations.ts';
 import { createRandom } from '../../support/random.ts';
@@ -14,7 +14,7 @@ import { type System, startSystem } from '../../support/system.ts';
 const random = createRandom();
 console.log(`SKEP_TEST_SEED=${random.seed}`);
 
-describe(`a server that is killed, on ${enginesNote}`, () => {
+describe(`a server that is killed, on ${enginesLabel}`, () => {
   let system: System;
   let cluster: string;
 
@@ -62,7 +62,7 @@ describe(`a server that is killed, on ${enginesNote}`, () => {
       );
       expect(operation).toMatchObject({ state: 'SUCCEEDED' });
       expect((await nodes()).map(({ Spec }) => Spec.Labels?.round)).toEqual([value, value, value]);
-      const writes = effects(system.members).filter(
+      const writes = listJournaledCommands(system.members).filter(
         ({ args, result }) => args?.setLabels?.[0]?.value === value && result?.changed === true,
       );
       expect(writes.map(({ args }) => args.node).sort()).toEqual([...ids].sort());
@@ -116,7 +116,7 @@ describe(`a server that is killed, on ${enginesNote}`, () => {
   });
 
   it('leaves a history without a fault: no command begun twice, nothing EXTERNAL, one outcome each', async () => {
-    expect(begunTwice(system.members)).toEqual([]);
+    expect(findCommandsStartedTwice(system.members)).toEqual([]);
     expect(await readExternal(system.ask)).toEqual([]);
     expect(await faultsOfHistory(system.ask)).toEqual([]);
   });

@@ -4,9 +4,9 @@ import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../support/at.ts';
-import { begunTwice, effects } from '../../support/commands.ts';
-import { type EngineApi, engineOf } from '../../support/engine-api.ts';
-import { engines, enginesNote } from '../../support/engines.ts';
+import { findCommandsStartedTwice, listJournaledCommands } from '../../support/commands.ts';
+import { createEngineApi, type EngineApi } from '../../support/engine-api.ts';
+import { engines, enginesLabel } from '../../support/engines.ts';
 import { faultsOfHistory } from '../../support/history.ts';
 import { killedAt } from '../../support/killed.ts';
 import { begin, connected, ended, readOperation } from '../../support/operations.ts';
@@ -32,7 +32,7 @@ const placesOfRotation = repetitions(
   ],
 );
 
-describe(`a server that is killed while it changes services, on ${enginesNote}`, () => {
+describe(`a server that is killed while it changes services, on ${enginesLabel}`, () => {
   const env: NodeJS.ProcessEnv = {};
   let system: System;
   let cluster: string;
@@ -43,7 +43,7 @@ describe(`a server that is killed while it changes services, on ${enginesNote}`,
   const container = async (service: string): Promise<any> =>
     (await api.get(`/services/${service}`)).Spec.TaskTemplate.ContainerSpec;
   const updates = (service: string) =>
-    effects(system.members).filter(
+    listJournaledCommands(system.members).filter(
       ({ kind, args, result }) =>
         kind === 'UpdateService' && args.service === service && result?.changed === true,
     );
@@ -52,7 +52,7 @@ describe(`a server that is killed while it changes services, on ${enginesNote}`,
     system = await startSystem({ processes: 'server', engines, hosts: 1, env });
     cluster = await system.formSwarm();
     const { host } = at(system.members, 0);
-    api = engineOf(host);
+    api = createEngineApi(host);
     await host.importImage?.();
   });
   afterAll(() => system?.stop());
@@ -239,7 +239,7 @@ describe(`a server that is killed while it changes services, on ${enginesNote}`,
 
   it('leaves a history without a fault, and no value on a disk', async () => {
     await connected(system.ask);
-    expect(begunTwice(system.members)).toEqual([]);
+    expect(findCommandsStartedTwice(system.members)).toEqual([]);
     expect(await faultsOfHistory(system.ask)).toEqual([]);
     const ours = readdirSync(system.dir, { recursive: true, encoding: 'utf8' })
       .map((name) => join(system.dir, name))

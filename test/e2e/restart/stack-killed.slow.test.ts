@@ -1,7 +1,7 @@
 // The server is killed while it deploys a stack: it knows what it sent, and the next deployment finishes the rest.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../support/at.ts';
-import { type EngineApi, engineOf } from '../../support/engine-api.ts';
+import { createEngineApi, type EngineApi } from '../../support/engine-api.ts';
 import { killedAt } from '../../support/killed.ts';
 import { createPerform } from '../../support/perform.ts';
 import { obedient } from '../../support/services.ts';
@@ -17,7 +17,7 @@ describe('a server that is killed while it deploys a stack', () => {
     const engines = { kind: 'simulated', version: '29.0', speed: 10 } as const;
     system = await startSystem({ processes: 'server', engines, hosts: 1, env });
     cluster = await system.formSwarm();
-    api = engineOf(at(system.members, 0).host);
+    api = createEngineApi(at(system.members, 0).host);
   });
   afterAll(() => system?.stop());
 

@@ -8,7 +8,7 @@ import { createSkepClient, type SkepClient } from '../../../client/client.ts';
 import { createAsk } from '../../../lab/client.ts';
 import { type Postgres, startPostgres } from '../../../lab/postgres.ts';
 import { freePort, type ServerProcess, startServer } from '../../../lab/processes.ts';
-import { begunTwice, effects } from '../../support/commands.ts';
+import { findCommandsStartedTwice, listJournaledCommands } from '../../support/commands.ts';
 import { listNodes } from '../../support/docker.ts';
 import { engines } from '../../support/engines.ts';
 import { faultsOfHistory, readAudit } from '../../support/history.ts';
@@ -196,9 +196,9 @@ describe('a second server', () => {
     const names = apiKeys.map(({ name }: { name: string }) => name);
     expect(confirmed.filter((name) => !names.includes(name))).toEqual([]);
     expect(new Set(names).size).toBe(names.length);
-    expect(begunTwice(system.members)).toEqual([]);
+    expect(findCommandsStartedTwice(system.members)).toEqual([]);
     // Nor was it sent again as another command.
-    const labels = effects(system.members).flatMap(({ args }) => args?.setLabels ?? []);
+    const labels = listJournaledCommands(system.members).flatMap(({ args }) => args?.setLabels ?? []);
     expect(new Set(labels.map(({ value }) => value)).size).toBe(labels.length);
     // Agents refuse a server of an earlier term than they know (test/agent/link.test.ts).
     await connected(ask);

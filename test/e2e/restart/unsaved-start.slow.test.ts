@@ -3,7 +3,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { readLog } from '../../../lab/processes.ts';
 import { at } from '../../support/at.ts';
-import { begunTwice, effects } from '../../support/commands.ts';
+import { findCommandsStartedTwice, listJournaledCommands } from '../../support/commands.ts';
 import { callDocker, listNodes } from '../../support/docker.ts';
 import { faultsOfHistory } from '../../support/history.ts';
 import { startsAgain } from '../../support/killed.ts';
@@ -39,7 +39,8 @@ describe('an operation whose beginning was not saved, on SIMULATED engines', () 
     env.SKEP_FAILPOINTS = 'operation.beforeSave=sleep(600000)';
     await restart();
     const { id } = await begin(system.ask, 'updateCluster', { cluster, taskHistoryLimit: 7 });
-    const done = () => effects(system.members).filter((effect) => effect.kind === 'UpdateSwarm');
+    const done = () =>
+      listJournaledCommands(system.members).filter((effect) => effect.kind === 'UpdateSwarm');
     await until(() => done().at(-1)?.outcome === 'DONE', 'the agent has carried it out');
     delete env.SKEP_FAILPOINTS;
     await restart();
@@ -84,7 +85,7 @@ describe('an operation whose beginning was not saved, on SIMULATED engines', () 
   });
 
   it('leaves a history without a fault', async () => {
-    expect(begunTwice(system.members)).toEqual([]);
+    expect(findCommandsStartedTwice(system.members)).toEqual([]);
     expect(await faultsOfHistory(system.ask)).toEqual([]);
   });
 });

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type AgentProcess, startAgent } from '../../../lab/processes.ts';
 import { at } from '../../support/at.ts';
 import { listNodes } from '../../support/docker.ts';
-import { engineOf } from '../../support/engine-api.ts';
+import { createEngineApi } from '../../support/engine-api.ts';
 import { aboutRelease, fileOfRelease, programOfRelease, releases } from '../../support/releases.ts';
 import { createService } from '../../support/services.ts';
 import { createSkep, type Skep, skepOf } from '../../support/skep.ts';
@@ -69,7 +69,7 @@ describe.each(releases)('agents and skep of %s with today’s server', (name) =>
   });
 
   it('makes, changes and scales services', async () => {
-    const read = async () => (await engineOf(at(system.members, 0).host).get('/services/api')).Spec;
+    const read = async () => (await createEngineApi(at(system.members, 0).host).get('/services/api')).Spec;
     await type(
       'service create --name api --env A=secret --label a=1 --mount type=volume,source=data,target=/data --publish 8080:80 --update-delay 2s bb:1 sleep 1000',
     );
@@ -90,7 +90,7 @@ describe.each(releases)('agents and skep of %s with today’s server', (name) =>
   if (aboutRelease(name).stack)
     it('deploys a stack twice and rolls it back', async () => {
       const read = async () =>
-        (await engineOf(at(system.members, 0).host).get('/services/shop_web')).Spec.TaskTemplate
+        (await createEngineApi(at(system.members, 0).host).get('/services/shop_web')).Spec.TaskTemplate
           .ContainerSpec;
       const file = join(dir, 'stack.yml');
       for (const version of [1, 2]) {
@@ -113,7 +113,7 @@ describe.each(releases)('agents and skep of %s with today’s server', (name) =>
       writeFileSync(join(dir, 'other.txt'), content);
       writeFileSync(join(dir, 'large.yml'), 'configs: {a: {file: large.txt}, b: {file: other.txt}}');
       await type(`stack deploy -c ${join(dir, 'large.yml')} large`);
-      const { Spec } = await engineOf(at(system.members, 0).host).get('/configs/large_b');
+      const { Spec } = await createEngineApi(at(system.members, 0).host).get('/configs/large_b');
       expect(Buffer.from(Spec.Data, 'base64').equals(content)).toBe(true);
       await type('stack rm large');
     });

@@ -10,7 +10,7 @@ import { type ServerProcess, startServer } from '../../../lab/processes.ts';
 import type { Answered } from '../../fixtures/ask-all.ts';
 import { send } from '../../server/api/raw.ts';
 import { startReceiver } from '../../server/features/webhooks/receiver.ts';
-import { originOf, signIn } from '../../support/console.ts';
+import { getOrigin, signIn } from '../../support/console.ts';
 import { readAudit } from '../../support/history.ts';
 import { begin, ended, readOperation } from '../../support/operations.ts';
 import { createPerform } from '../../support/perform.ts';
@@ -129,7 +129,7 @@ export const testReleaseData = (
     expect((await createAsk(() => server.url, about.viewerKey)(viewer)).viewer).toEqual({ name: 'screens' });
     const { body } = await post(server.url, about.revokedKey, viewer);
     expect(body.errors?.[0]?.extensions?.code).toBe('UNAUTHENTICATED');
-    const headers = { cookie: about.cookie, origin: originOf(server) };
+    const headers = { cookie: about.cookie, origin: getOrigin(server) };
     const { data } = await send(server, { key: null, body: JSON.stringify({ query: viewer }), headers });
     expect(data?.viewer).toEqual({ name: 'screens' });
   });
@@ -144,7 +144,7 @@ export const testReleaseData = (
       });
       const { viewer } = await createAsk(() => server.url, stack.key)('{ viewer { stacks } }');
       expect(viewer.stacks).toEqual([stack.name]);
-      const headers = { cookie: await signIn(server, stack.account), origin: originOf(server) };
+      const headers = { cookie: await signIn(server, stack.account), origin: getOrigin(server) };
       const body = JSON.stringify({ query: '{ viewer { name } }' });
       expect((await send(server, { key: null, body, headers })).data?.viewer).toEqual({
         name: stack.account.name,

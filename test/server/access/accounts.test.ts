@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Ask, createAsk } from '../../../lab/client.ts';
-import { askSession, originOf, signIn } from '../../support/console.ts';
-import { fileOfRows } from '../../support/database.ts';
+import { getOrigin, requestSession, signIn } from '../../support/console.ts';
+import { ensureRowsFile } from '../../support/database.ts';
 import { type ServerInside, startServerInside } from '../../support/inside.ts';
 import { createPerform, type Perform } from '../../support/perform.ts';
 import { runServerCommand } from '../../support/server-command.ts';
@@ -29,7 +29,7 @@ const asPerson =
   async (query: string, variables: object = {}): Promise<any> => {
     const answer = await fetch(server.url, {
       method: 'POST',
-      headers: { 'content-type': 'application/json', origin: originOf(server), cookie },
+      headers: { 'content-type': 'application/json', origin: getOrigin(server), cookie },
       body: JSON.stringify({ query, variables }),
     });
     return answer.json();
@@ -52,11 +52,11 @@ afterAll(async () => {
 
 describe('an account', () => {
   it('signs in with its name and password, as a person with its rights', async () => {
-    expect((await askSession(server, { method: 'GET' })).body.passwords).toBe(false);
+    expect((await requestSession(server, { method: 'GET' })).body.passwords).toBe(false);
     expect(await admin('createAccount', { name: 'Alice', password: first, role: 'OPERATOR' })).toMatchObject({
       state: 'SUCCEEDED',
     });
-    expect((await askSession(server, { method: 'GET' })).body.passwords).toBe(true);
+    expect((await requestSession(server, { method: 'GET' })).body.passwords).toBe(true);
     const cookie = await signIn(server, { name: 'ALICE', password: first });
     const { viewer } = (await asPerson(cookie)(who)).data;
     expect(viewer).toEqual({ kind: 'PERSON', name: 'alice', role: 'OPERATOR', hasPassword: true });
@@ -65,8 +65,8 @@ describe('an account', () => {
   });
 
   it('a wrong password and an unknown name are answered alike', async () => {
-    const wrong = await askSession(server, { body: { name: 'alice', password: second } });
-    const unknown = await askSession(server, { body: { name: 'nobody', password: second } });
+    const wrong = await requestSession(server, { body: { name: 'alice', password: second } });
+    const unknown = await requestSession(server, { body: { name: 'nobody', password: second } });
     expect([wrong.status, wrong.body]).toEqual([unknown.status, unknown.body]);
     expect(wrong.code).toBe('UNAUTHENTICATED');
   });
@@ -109,7 +109,7 @@ describe('an account', () => {
       failure: null,
     });
     expect([await isSignedIn(one), await isSignedIn(other)]).toEqual([false, false]);
-    expect((await askSession(server, { body: { name: 'alice', password: first } })).status).toBe(401);
+    expect((await requestSession(server, { body: { name: 'alice', password: first } })).status).toBe(401);
     await signIn(server, { name: 'alice', password: second });
   });
 
@@ -121,7 +121,7 @@ describe('an account', () => {
     const cookie = await enter();
     await admin('updateAccount', { account: 'alice', disabled: true });
     expect(await isSignedIn(cookie)).toBe(false);
-    expect(await askSession(server, { body: { name: 'alice', password: second } })).toMatchObject({
+    expect(await requestSession(server, { body: { name: 'alice', password: second } })).toMatchObject({
       code: 'FORBIDDEN',
     });
     await admin('updateAccount', { account: 'alice', disabled: false });
@@ -136,15 +136,15 @@ describe('an account', () => {
     expect(await isSignedIn(kept)).toBe(true);
     await admin('deleteAccount', { account: 'alice' });
     expect(await isSignedIn(kept)).toBe(false);
-    expect((await askSession(server, { body: { name: 'alice', password: second } })).status).toBe(401);
+    expect((await requestSession(server, { body: { name: 'alice', password: second } })).status).toBe(401);
   });
 
   it('guesses are limited, and do not lock the person out where they signed in before', async () => {
     await admin('createAccount', { name: 'bob', password: first, role: 'VIEWER' });
     const from = (address: string, password: string) =>
-      askSession(server, {
+      requestSession(server, {
         body: { name: 'bob', password },
-        headers: { origin: originOf(server).replace('http:', 'https:'), 'x-forwarded-for': address },
+        headers: { origin: getOrigin(server).replace('http:', 'https:'), 'x-forwarded-for': address },
       });
     await server.stop();
     Object.assign(env, { SKEP_BEHIND_PROXY: 'yes' });
@@ -187,7 +187,7 @@ describe('an account', () => {
   });
 
   it('no password stands in a file of the server', async () => {
-    const rows = await fileOfRows(dir);
+    const rows = await ensureRowsFile(dir);
     const files = readdirSync(dir, { recursive: true, encoding: 'utf8' })
       .map((name) => join(dir, name))
       .filter((path) => statSync(path).isFile());

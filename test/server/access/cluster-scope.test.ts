@@ -13,8 +13,8 @@ import {
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../support/at.ts';
 import { signIn } from '../../support/console.ts';
-import { engineOf } from '../../support/engine-api.ts';
-import { engines, enginesNote } from '../../support/engines.ts';
+import { createEngineApi } from '../../support/engine-api.ts';
+import { engines, enginesLabel } from '../../support/engines.ts';
 import { makeObjects } from '../../support/objects.ts';
 import { createPerform, type Perform } from '../../support/perform.ts';
 import { subscribeSse } from '../../support/sse.ts';
@@ -52,7 +52,7 @@ const wholeOf = (type: GraphQLOutputType): string => {
   return (deep.match(/\w+/g)?.length ?? 0) < 450 ? deep : less;
 };
 
-describe(`what a key for one cluster sees (${enginesNote})`, () => {
+describe(`what a key for one cluster sees (${enginesLabel})`, () => {
   let system: System;
   let perform: Perform;
   let cursor: string;
@@ -120,7 +120,7 @@ describe(`what a key for one cluster sees (${enginesNote})`, () => {
     for (const mutation of ['createSecret', 'createConfig'])
       await perform(mutation, { cluster: theirs, name: 'theirs', value: 'v' });
     const ofSwarm = encodeURIComponent('{"scope":["swarm"]}');
-    theirNetwork = (await engineOf(second.host).get(`/networks?filters=${ofSwarm}`))[0].Id;
+    theirNetwork = (await createEngineApi(second.host).get(`/networks?filters=${ofSwarm}`))[0].Id;
     const labelled = await perform('updateNodeLabels', {
       nodes: [theirNode],
       set: [{ key: 'secretlabel', value: 'theirs' }],
@@ -444,7 +444,7 @@ describe(`what a key for one cluster sees (${enginesNote})`, () => {
         ),
       }));
     const leaver = at(system.members, 2);
-    expect((await engineOf(leaver.host).post('/swarm/leave')).status).toBe(200);
+    expect((await createEngineApi(leaver.host).post('/swarm/leave')).status).toBe(200);
     expect(await perform('updateNodeLabels', { nodes: [theirNode], remove: ['secretlabel'] })).toMatchObject({
       state: 'SUCCEEDED',
     });

@@ -6,7 +6,7 @@ import WebSocket from 'ws';
 import { createApiKeys } from '../../../server/access/api-keys.ts';
 import { createEvents } from '../../../server/platform/events/events.ts';
 import { createClock } from '../../../shared/clock.ts';
-import { engines, enginesNote } from '../../support/engines.ts';
+import { engines, enginesLabel } from '../../support/engines.ts';
 import { startIdleStopwatch } from '../../support/idle-time.ts';
 import { createPerform, type Perform } from '../../support/perform.ts';
 import { subscribeSse } from '../../support/sse.ts';
@@ -14,7 +14,7 @@ import { type System, startSystem } from '../../support/system.ts';
 import { until } from '../../support/until.ts';
 import { temporaryDatabase } from '../platform/temporary-database.ts';
 
-describe(`what is open with a key that ends (${enginesNote})`, () => {
+describe(`what is open with a key that ends (${enginesLabel})`, () => {
   let system: System;
   let perform: Perform;
   const document = 'subscription { auditRecorded { cursor } }';

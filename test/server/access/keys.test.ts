@@ -3,7 +3,7 @@ import { createClient } from 'graphql-ws';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import WebSocket from 'ws';
 import type { Ask } from '../../../lab/client.ts';
-import { engines, enginesNote } from '../../support/engines.ts';
+import { engines, enginesLabel } from '../../support/engines.ts';
 import { createPerform, type Perform, type Performed } from '../../support/perform.ts';
 import { subscribeSse } from '../../support/sse.ts';
 import { type Member, type System, startSystem } from '../../support/system.ts';
@@ -11,7 +11,7 @@ import { readHistory } from '../../support/transcript.ts';
 import { until } from '../../support/until.ts';
 import { overHttp, overWebSocket } from './call.ts';
 
-describe(`keys and scopes (${enginesNote})`, () => {
+describe(`keys and scopes (${enginesLabel})`, () => {
   let system: System;
   let perform: Perform;
   let mine: { cluster: string; member: Member; node: string };

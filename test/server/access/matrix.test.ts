@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { buildSchema } from 'graphql';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { engines, enginesNote } from '../../support/engines.ts';
+import { engines, enginesLabel } from '../../support/engines.ts';
 import { auditHead } from '../../support/history.ts';
 import { makeObjects } from '../../support/objects.ts';
 import { createPerform } from '../../support/perform.ts';
@@ -42,7 +42,7 @@ describe('the table of rights', () => {
   });
 });
 
-describe(`rights (${enginesNote})`, () => {
+describe(`rights (${enginesLabel})`, () => {
   let system: System;
   let after: string;
   /** The last record of what is made here: what follows is of the callers. */

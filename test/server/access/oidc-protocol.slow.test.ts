@@ -6,7 +6,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { type Ask, createAsk } from '../../../lab/client.ts';
 import { freePort, type ServerProcess, startServer } from '../../../lab/processes.ts';
 import { signInStartsPerMinute } from '../../../server/access/oidc-endpoint.ts';
-import { originOf } from '../../support/console.ts';
+import { getOrigin } from '../../support/console.ts';
 import {
   createHeadlessBrowser,
   goThroughProvider,
@@ -35,7 +35,7 @@ describe('a provider that answers what it should not', () => {
     const env = writeSettings(dir, forger.issuer, rules);
     server = await startServer({ dir, env: { SKEP_LOG_LEVEL: 'debug', ...env } });
     ask = createAsk(() => server.url, server.adminKey);
-    own = originOf(server);
+    own = getOrigin(server);
   });
   beforeEach(() => forger.set({}));
   afterAll(async () => {
@@ -189,7 +189,7 @@ describe('the way to the provider and back', () => {
   let own: string;
   beforeAll(async () => {
     world = await startWorld({ rules, accounts, method: 'client_secret_post' });
-    own = originOf(world.server);
+    own = getOrigin(world.server);
   });
   afterAll(() => world.stop());
 
@@ -354,7 +354,7 @@ it('a provider that is down when the server starts: it starts all the same, and 
   await provider.stop();
   const server = await startServer({ dir, port, env: writeSettings(dir, provider.issuer, rules) });
   try {
-    const own = originOf(server);
+    const own = getOrigin(server);
     const told = await createHeadlessBrowser().ask(`${own}/session/oidc`);
     expect([told.status, told.location]).toEqual([303, `${own}/#sign-in=PROVIDER_UNREACHABLE`]);
     await until(
@@ -402,7 +402,7 @@ it('behind TLS the cookies are for TLS alone, and the provider is told the addre
   const env = { SKEP_BEHIND_PROXY: 'yes', SKEP_CONSOLE_URL: `${console1}/` };
   const server = await startServer({ dir, env: { ...writeSettings(dir, forger.issuer, rules), ...env } });
   try {
-    const own = originOf(server);
+    const own = getOrigin(server);
     const browser = createHeadlessBrowser();
     const begun = await browser.ask(`${own}/session/oidc`);
     expect(begun.setCookies).toEqual([
@@ -429,7 +429,7 @@ it('a server without a provider has no such way in, and says so to its page', as
   const dir = mkdtempSync(join(tmpdir(), 'skep-'));
   const server = await startServer({ dir });
   try {
-    const own = originOf(server);
+    const own = getOrigin(server);
     const response = await fetch(`${own}/session`, { headers: { origin: own } });
     expect(await response.json()).toEqual({ oidc: null, passwords: false });
     const start = await fetch(`${own}/session/oidc`, { redirect: 'manual' });

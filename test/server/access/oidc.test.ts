@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../support/at.ts';
-import { askSession, originOf, signIn, signOut } from '../../support/console.ts';
+import { getOrigin, requestSession, signIn, signOut } from '../../support/console.ts';
 import { createHeadlessBrowser, signInAt } from '../../support/oidc-browser.ts';
 import {
   clientSecret,
@@ -52,7 +52,7 @@ beforeAll(async () => {
     env: { SKEP_MUTATIONS_PER_MINUTE: '40' },
   });
   perform = createPerform(world.server.url, world.server.adminKey);
-  own = originOf(world.server);
+  own = getOrigin(world.server);
 });
 afterAll(async () => {
   for (const each of sockets) each.close();
@@ -365,7 +365,7 @@ describe('a session of a person', () => {
     expect(await socket.closed).toMatchObject({ code: 4403 });
     expect(await olga.refused(who)).toEqual(['UNAUTHENTICATED']);
     // Nor is there a way back in by what was made over it.
-    expect(await askSession(world.server, { body: { ticket: payload.ticket } })).toMatchObject({
+    expect(await requestSession(world.server, { body: { ticket: payload.ticket } })).toMatchObject({
       status: 401,
     });
     expect((await staying.ask(who)).viewer.name).toBe('olga');
@@ -389,7 +389,7 @@ describe('a session of a person', () => {
     for (const { id } of kims) await perform('revokeSession', { id });
     expect(await kim.refused(who)).toEqual(['UNAUTHENTICATED']);
     // A ticket of before is worth nothing either.
-    expect(await askSession(world.server, { body: { ticket: link.payload.ticket } })).toMatchObject({
+    expect(await requestSession(world.server, { body: { ticket: link.payload.ticket } })).toMatchObject({
       status: 401,
     });
     expect((await (await enter('kim')).ask(who)).viewer.name).toBe('kim');

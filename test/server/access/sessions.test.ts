@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Ask, createAsk } from '../../../lab/client.ts';
 import { type ServerProcess, startServer } from '../../../lab/processes.ts';
-import { askSession, originOf, signIn, signOut } from '../../support/console.ts';
+import { getOrigin, requestSession, signIn, signOut } from '../../support/console.ts';
 import { queryDatabase } from '../../support/database.ts';
 import { createFreezableProcessClock } from '../../support/frozen-clock.ts';
 import { createPerform, type Perform } from '../../support/perform.ts';
@@ -36,7 +36,7 @@ beforeAll(async () => {
   server = await startServer({ dir, env: { ...env, ...clock.env } });
   perform = createPerform(server.url, server.adminKey);
   ask = createAsk(() => server.url, server.adminKey);
-  own = originOf(server);
+  own = getOrigin(server);
 });
 afterAll(async () => {
   for (const each of opened) each.close();
@@ -101,7 +101,7 @@ describe('signing in is refused', () => {
   it.each([...elsewhere, ''])('to a page of %j', async (origin) => {
     for (const method of ['POST', 'DELETE', 'GET']) {
       const asked = method === 'POST' ? { body: { key: server.adminKey } } : {};
-      const told = await askSession(server, {
+      const told = await requestSession(server, {
         method,
         headers: { origin, 'sec-fetch-site': 'cross-site' },
         ...asked,
@@ -119,7 +119,7 @@ describe('signing in is refused', () => {
     ['another type, which a form could send', '{"key": "skep_key_a"}', 'text/plain'],
     ['too much', { key: 'a'.repeat(2_000) }],
   ])('with %s', async (_, body, type = 'application/json') => {
-    const told = await askSession(server, { body, headers: { 'content-type': type } });
+    const told = await requestSession(server, { body, headers: { 'content-type': type } });
     expect(told).toMatchObject({ status: 400, code: 'BAD_USER_INPUT', cookie: null });
     expect(JSON.stringify(told.body)).not.toContain('skep_key_a');
   });
@@ -133,7 +133,7 @@ describe('signing in is refused', () => {
     const { id, key } = await newKey('guessed');
     const wrong = key.replace(/.$/, (last) => (last === 'A' ? 'B' : 'A'));
     for (const body of [{ key: wrong }, { key: 'nosuch' }, { ticket: `skep_ticket_${'a'.repeat(43)}` }])
-      expect(await askSession(server, { body })).toMatchObject({
+      expect(await requestSession(server, { body })).toMatchObject({
         status: 401,
         code: 'UNAUTHENTICATED',
         cookie: null,
@@ -147,7 +147,10 @@ describe('signing in is refused', () => {
     );
     const { key: ended, id: endedId } = await newKey('ended');
     await perform('revokeApiKey', { id: endedId });
-    expect(await askSession(server, { body: { key: ended } })).toMatchObject({ status: 401, cookie: null });
+    expect(await requestSession(server, { body: { key: ended } })).toMatchObject({
+      status: 401,
+      cookie: null,
+    });
   });
 
   it('when there were too many wrong ones, but never with the right key', async () => {
@@ -156,7 +159,7 @@ describe('signing in is refused', () => {
     try {
       const codes: unknown[] = [];
       for (const body of [{ key: 'nosuch' }, { ticket: 'nosuch' }, { ticket: 'nosuch' }, { key: 'nosuch' }]) {
-        const told = await askSession(strict, { body });
+        const told = await requestSession(strict, { body });
         codes.push(told.code);
         if (told.code === 'RATE_LIMITED') {
           expect(told.status).toBe(429);
@@ -176,7 +179,9 @@ describe('a ticket', () => {
   it('signs in once, as the key that made it, however many try at once', async () => {
     const { key } = await newKey('linked');
     const ticket = await newTicket(createPerform(server.url, key));
-    const told = await Promise.all(Array.from({ length: 5 }, () => askSession(server, { body: { ticket } })));
+    const told = await Promise.all(
+      Array.from({ length: 5 }, () => requestSession(server, { body: { ticket } })),
+    );
     expect(told.map(({ status }) => status).sort()).toEqual([200, 401, 401, 401, 401]);
     const cookie = told.find(({ status }) => status === 200)?.cookie ?? '';
     expect((await query(cookie)).data).toEqual({ viewer: { name: 'linked' } });
@@ -211,7 +216,7 @@ describe('a ticket', () => {
     const { id, key } = await newKey('gone');
     const ticket = await newTicket(createPerform(server.url, key));
     await perform('revokeApiKey', { id });
-    expect(await askSession(server, { body: { ticket } })).toMatchObject({ status: 401, cookie: null });
+    expect(await requestSession(server, { body: { ticket } })).toMatchObject({ status: 401, cookie: null });
   });
 
   it('of a key for one cluster signs in for that cluster', async () => {
@@ -234,7 +239,7 @@ describe('a session', () => {
   it('begins and ends on record, in a cookie that no script reads', async () => {
     const { id, key } = await newKey('on record');
     const begun = Date.now();
-    const told = await askSession(server, { body: { key } });
+    const told = await requestSession(server, { body: { key } });
     expect(told.status).toBe(200);
     secrets.push(told.cookie?.split('=')[1] ?? '');
     expect(told.headers.get('set-cookie')).toMatch(
@@ -280,7 +285,7 @@ describe('a session', () => {
     const { told, socket } = await clock.withFrozenClock(async () => {
       const expiresAt = new Date(Date.now() + 1_000).toISOString();
       const { key } = await newKey('expires', { expiresAt });
-      const told = await askSession(server, { body: { key } });
+      const told = await requestSession(server, { body: { key } });
       expect(told.body.expiresAt).toBe(expiresAt);
       const socket = await connected(told.cookie ?? '');
       return { told, socket };
@@ -436,7 +441,7 @@ describe('a restart', () => {
     await server.start();
     expect((await query(cookie)).data).toEqual({ viewer: { name: 'stays' } });
     expect(await query(gone)).toMatchObject({ codes: ['UNAUTHENTICATED'] });
-    expect(await askSession(server, { body: { ticket } })).toMatchObject({ status: 401 });
+    expect(await requestSession(server, { body: { ticket } })).toMatchObject({ status: 401 });
     expect((await rows()).filter(({ endedAt }) => endedAt !== null)).toEqual([]);
     expect((await rows()).length).toBeGreaterThan(0);
     const socket = await connected(cookie);

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { buildSchema, getNamedType, isLeafType, isNonNullType } from 'graphql';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../support/at.ts';
-import { type EngineApi, engineOf } from '../../support/engine-api.ts';
+import { createEngineApi, type EngineApi } from '../../support/engine-api.ts';
 import { createPerform, type Perform } from '../../support/perform.ts';
 import { obedient } from '../../support/services.ts';
 import { type System, startSystem } from '../../support/system.ts';
@@ -37,7 +37,7 @@ describe('a key for one stack', () => {
     system = await startSystem({ engines: { kind: 'simulated', version: '29.0', speed: 10 }, hosts: 1 });
     admin = createPerform(system.server.url, system.server.adminKey);
     cluster = await system.formSwarm();
-    engine = engineOf(at(system.members, 0).host);
+    engine = createEngineApi(at(system.members, 0).host);
     const made = await admin('createApiKey', {
       name: 'pipeline',
       role: 'OPERATOR',

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { brotliCompressSync, gzipSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { askSession } from '../../support/console.ts';
+import { requestSession } from '../../support/console.ts';
 import { type ServerInside, startServerInside } from '../../support/inside.ts';
 import { sendBytes } from './raw.ts';
 
@@ -182,9 +182,9 @@ describe('behind a proxy that speaks TLS', () => {
     const { host } = new URL(app.url);
     const body = { key: app.adminKey };
     for (const origin of [`http://${host}`, 'http://console.example', 'https://console.example:444'])
-      expect(await askSession(app, { body, headers: { origin } })).toMatchObject({ code: 'FORBIDDEN' });
+      expect(await requestSession(app, { body, headers: { origin } })).toMatchObject({ code: 'FORBIDDEN' });
     for (const origin of [`https://${host}`, console1]) {
-      const { status, headers } = await askSession(app, { body, headers: { origin } });
+      const { status, headers } = await requestSession(app, { body, headers: { origin } });
       expect(status).toBe(200);
       expect(headers.get('set-cookie')).toMatch(
         /^__Host-skep_session=skep_session_[\w-]{43}; Path=\/; Max-Age=\d+; HttpOnly; SameSite=Strict; Secure$/,
@@ -196,7 +196,7 @@ describe('behind a proxy that speaks TLS', () => {
         headers: { cookie, origin: console1, 'content-type': 'application/json' },
         body: JSON.stringify({ query: 'mutation { createSignInLink(input: {}) { link ticket } }' }),
       }).then((response) => response.json() as any);
-    const { cookie } = await askSession(app, { body, headers: { origin: console1 } });
+    const { cookie } = await requestSession(app, { body, headers: { origin: console1 } });
     const { createSignInLink } = (await ask(cookie ?? '')).data;
     expect(createSignInLink.link).toBe(`${console1}/#ticket=${createSignInLink.ticket}`);
     const bare = await ask((cookie ?? '').replace('__Host-', ''));

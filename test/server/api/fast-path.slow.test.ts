@@ -4,7 +4,7 @@ import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../support/at.ts';
 import { callDocker } from '../../support/docker.ts';
-import { engines, enginesNote } from '../../support/engines.ts';
+import { engines, enginesLabel } from '../../support/engines.ts';
 import { changeLabels } from '../../support/labels.ts';
 import { createPerform, type Perform } from '../../support/perform.ts';
 import { type System, startSystem } from '../../support/system.ts';
@@ -16,7 +16,7 @@ import { send, type Told } from './raw.ts';
 const beside = 'beside: __schema { queryType { name } }';
 type Variables = Record<string, unknown>;
 
-describe(`the lane before yoga (${enginesNote})`, () => {
+describe(`the lane before yoga (${enginesLabel})`, () => {
   let system: System;
   let perform: Perform;
   let clusters: string[];

@@ -3,14 +3,14 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { postgresLacks } from '../../support/database.ts';
-import { engines, enginesNote } from '../../support/engines.ts';
+import { engines, enginesLabel } from '../../support/engines.ts';
 import { verifyOffline } from '../../support/offline.ts';
 import { createPerform, type Perform } from '../../support/perform.ts';
 import { type System, startSystem } from '../../support/system.ts';
 import { readHistory } from '../../support/transcript.ts';
 import { until } from '../../support/until.ts';
 
-describe(`an export (${enginesNote})`, () => {
+describe(`an export (${enginesLabel})`, () => {
   let system: System;
   let perform: Perform;
   let url: string;

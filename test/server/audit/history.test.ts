@@ -2,12 +2,12 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { SqliteValue } from '../../../server/platform/database/open-sqlite.ts';
 import { withDatabase } from '../../support/database.ts';
-import { engines, enginesNote } from '../../support/engines.ts';
+import { engines, enginesLabel } from '../../support/engines.ts';
 import { createPerform, type Perform } from '../../support/perform.ts';
 import { type System, startSystem } from '../../support/system.ts';
 import { readHistory } from '../../support/transcript.ts';
 
-describe(`the history (${enginesNote})`, () => {
+describe(`the history (${enginesLabel})`, () => {
   let system: System;
   let perform: Perform;
   let cluster: string;

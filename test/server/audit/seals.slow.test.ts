@@ -4,14 +4,14 @@ import { join } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { postgresLacks, type Query, withDatabase } from '../../support/database.ts';
-import { engines, enginesNote } from '../../support/engines.ts';
+import { engines, enginesLabel } from '../../support/engines.ts';
 import { verifyOffline } from '../../support/offline.ts';
 import { createPerform, type Perform } from '../../support/perform.ts';
 import { type System, startSystem } from '../../support/system.ts';
 import { readHistory } from '../../support/transcript.ts';
 import { until } from '../../support/until.ts';
 
-describe(`sealed segments (${enginesNote})`, () => {
+describe(`sealed segments (${enginesLabel})`, () => {
   let system: System;
   let perform: Perform;
   // Read at each start of the server.

@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { whyNoRealEngines } from '../../../lab/machines.ts';
 import { at } from '../../support/at.ts';
-import { engineOf } from '../../support/engine-api.ts';
+import { createEngineApi } from '../../support/engine-api.ts';
 import { engines } from '../../support/engines.ts';
 import { createMarkers, readAllFiles, readAsViewer } from '../../support/markers.ts';
 import { createPerform, type Performed } from '../../support/perform.ts';
@@ -72,7 +72,7 @@ describe.skipIf(engines.kind !== 'real' || whyNoRealEngines())('errors of a real
       create('logs', { LogDriver: { Name: 'json-file', Options: { 'max-size': plant('log option') } } }),
     ]);
     const tasks = JSON.stringify(
-      (await engineOf(at(system.members, 0).host).get('/tasks')).map(({ Status }: any) => Status.Err),
+      (await createEngineApi(at(system.members, 0).host).get('/tasks')).map(({ Status }: any) => Status.Err),
     );
     expect(leaksIn(new Map([['the engine', tasks]]))).toHaveLength(2);
     expect(failures.map(({ failure }) => failure.message)).toEqual([

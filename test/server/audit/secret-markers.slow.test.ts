@@ -1,8 +1,8 @@
 // Markers are planted in every sensitive field, through every route. The engine gets them; nothing else keeps or shows one.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../support/at.ts';
-import { type EngineApi, engineOf } from '../../support/engine-api.ts';
-import { engines, enginesNote } from '../../support/engines.ts';
+import { createEngineApi, type EngineApi } from '../../support/engine-api.ts';
+import { engines, enginesLabel } from '../../support/engines.ts';
 import { readAudit } from '../../support/history.ts';
 import { createMarkers, readAllFiles, readAsViewer } from '../../support/markers.ts';
 import { startReceiver as startCollector } from '../../support/otlp.ts';
@@ -94,7 +94,7 @@ networks:
 
 const markersIn = (value: unknown): string[] => [...new Set(JSON.stringify(value).match(/MARK\w+/g))].sort();
 
-describe(`sensitive values (${enginesNote}, seed ${random.seed})`, () => {
+describe(`sensitive values (${enginesLabel}, seed ${random.seed})`, () => {
   let system: System;
   let perform: Perform;
   let api: EngineApi;
@@ -141,7 +141,7 @@ describe(`sensitive values (${enginesNote}, seed ${random.seed})`, () => {
     });
     cluster = await system.formSwarm();
     perform = createPerform(system.server.url, system.server.adminKey);
-    api = engineOf(at(system.members, 0).host);
+    api = createEngineApi(at(system.members, 0).host);
     ({ eventCursor: cursor } = await system.ask('{ eventCursor }'));
     await succeed('createNetwork', { name: 'backend' });
     await perform('createWebhook', { name: 'pager', url: webhook.url, alarms: ['OPERATION_FAILED'] });

@@ -5,9 +5,9 @@ import { join, relative } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { post } from '../../../lab/client.ts';
 import { loginHeader } from '../../../stack-file/registry.ts';
-import { fileOfRows } from '../../support/database.ts';
-import { engineOf } from '../../support/engine-api.ts';
-import { engines, enginesNote } from '../../support/engines.ts';
+import { ensureRowsFile } from '../../support/database.ts';
+import { createEngineApi } from '../../support/engine-api.ts';
+import { engines, enginesLabel } from '../../support/engines.ts';
 import { createPerform, type Perform } from '../../support/perform.ts';
 import { subscribeSse } from '../../support/sse.ts';
 import { type System, startSystem } from '../../support/system.ts';
@@ -32,7 +32,7 @@ const filesIn = (dir: string): string[] =>
     .filter((entry) => entry.isFile())
     .map((entry) => join(entry.parentPath, entry.name));
 
-describe(`secrets (${enginesNote})`, () => {
+describe(`secrets (${enginesLabel})`, () => {
   let system: System;
   let perform: Perform;
   let cursor: string;
@@ -57,7 +57,7 @@ describe(`secrets (${enginesNote})`, () => {
   it('each is told once, by its own mutation, and is the right one', async () => {
     const [first, ...others] = system.members;
     if (!first) throw new Error('a host is needed');
-    const api = engineOf(first.host);
+    const api = createEngineApi(first.host);
     const made = await perform('initCluster', { host: first.hostId, name: 'locked', autolock: true });
     const cluster = made.clusterId.id;
     await perform('joinHosts', {
@@ -177,7 +177,7 @@ describe(`secrets (${enginesNote})`, () => {
   });
 
   it('no file that the server or an agent keeps or writes has one, but for the line of the first start', async () => {
-    const rows = await fileOfRows(system.dir);
+    const rows = await ensureRowsFile(system.dir);
     const files = filesIn(system.dir);
     const names = files.map((file) => relative(system.dir, file));
     expect(names).toEqual(expect.arrayContaining(['server.log', `data/${rows}`]));

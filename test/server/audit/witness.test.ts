@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Query, withDatabase } from '../../support/database.ts';
-import { engines, enginesNote } from '../../support/engines.ts';
+import { engines, enginesLabel } from '../../support/engines.ts';
 import { createPerform, type Perform } from '../../support/perform.ts';
 import { type System, startSystem } from '../../support/system.ts';
 import { chainAnew, signAnew } from '../../support/tamper.ts';
@@ -15,7 +15,7 @@ const headFields = 'server generation seq hash at signature';
 const verification = `{ verifyAudit { ok checked signedHeads fault { seq message }
   witnesses { hostName held branched newest { seq } contradiction { seq } } } }`;
 
-describe(`agents as witnesses (${enginesNote})`, () => {
+describe(`agents as witnesses (${enginesLabel})`, () => {
   let system: System;
   let perform: Perform;
   let cutAt = 0;

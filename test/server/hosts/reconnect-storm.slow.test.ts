@@ -7,7 +7,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { type Ask, createAsk } from '../../../lab/client.ts';
 import { type ServerProcess, startServer } from '../../../lab/processes.ts';
 import { postgresLacks } from '../../support/database.ts';
-import { dialFleetHost, type FleetHost, type FleetLink, seedFleet } from '../../support/fleet.ts';
+import { connectFleetHost, type FleetConnection, type FleetHost, seedFleet } from '../../support/fleet.ts';
 import { attachText, connectByHand } from '../../support/hand-made-agent.ts';
 import { subscribeSse } from '../../support/sse.ts';
 import { until } from '../../support/until.ts';
@@ -20,7 +20,7 @@ let dir: string;
 let server: ServerProcess;
 let ask: Ask;
 let fleet: FleetHost[];
-let links: FleetLink[] = [];
+let links: FleetConnection[] = [];
 let beforeAnyCursor: string;
 
 beforeAll(async () => {
@@ -72,7 +72,7 @@ const statusesSince = async (cursor: string): Promise<Map<string, [unknown, unkn
 testFleet(
   'all that dial at once after a restart come in, and each is told of once',
   async () => {
-    links = fleet.map((host) => dialFleetHost(server.agentUrl, host));
+    links = fleet.map((host) => connectFleetHost(server.agentUrl, host));
     await Promise.all(links.map(({ ready }) => ready));
     expect(await connected()).toBe(many);
     const told = await statusesSince(beforeAnyCursor);
@@ -120,11 +120,11 @@ testFleet(
 
     links = fleet.map((host) =>
       host === forgedHost
-        ? dialFleetHost(server.agentUrl, host, {
+        ? connectFleetHost(server.agentUrl, host, {
             tamper: (signature) =>
               signature.startsWith('A') ? `B${signature.slice(1)}` : `A${signature.slice(1)}`,
           })
-        : dialFleetHost(
+        : connectFleetHost(
             server.agentUrl,
             host === copiedHost ? { ...host, engineId: 'engine-of-a-copy' } : host,
           ),

@@ -2,14 +2,14 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { type EngineApi, engineOf, setByPeople } from '../../support/engine-api.ts';
-import { enginesInRealTime, enginesNote } from '../../support/engines.ts';
+import { createEngineApi, type EngineApi, readSwarmSettings } from '../../support/engine-api.ts';
+import { enginesInRealTime, enginesLabel } from '../../support/engines.ts';
 import { createPerform, documentOf, type Perform } from '../../support/perform.ts';
 import { type Member, operationFields, type System, startSystem } from '../../support/system.ts';
 import { readHistory } from '../../support/transcript.ts';
 import { until } from '../../support/until.ts';
 
-describe(`the one door for change (${enginesNote})`, () => {
+describe(`the one door for change (${enginesLabel})`, () => {
   let system: System;
   let perform: Perform;
   let cluster: string;
@@ -51,12 +51,12 @@ describe(`the one door for change (${enginesNote})`, () => {
     const [a, b, c, d] = system.members;
     if (!a || !b || !c || !d) throw new Error('four hosts are needed');
     [first, second, third, fourth] = [a, b, c, d];
-    api = engineOf(first.host);
+    api = createEngineApi(first.host);
   });
   afterAll(() => system?.stop());
 
   it('a dry run gives the verdict, does nothing and is not on record', async () => {
-    const before = await setByPeople(api);
+    const before = await readSwarmSettings(api);
     const { verifyAudit } = await system.ask('{ verifyAudit { head { seq } } }');
     const dry = await perform('promoteNodes', { nodes: [name(second), name(third)], dryRun: true });
     expect(dry).toMatchObject({
@@ -68,7 +68,7 @@ describe(`the one door for change (${enginesNote})`, () => {
       [name(second), 'PENDING'],
       [name(third), 'PENDING'],
     ]);
-    expect(await setByPeople(api)).toEqual(before);
+    expect(await readSwarmSettings(api)).toEqual(before);
     expect(await readHistory(system.ask, { operation: dry.id })).toEqual([]);
     expect(await operationOf(dry.id)).toBeNull();
     const after = await system.ask('{ verifyAudit { head { seq } } }');
@@ -185,7 +185,7 @@ describe(`the one door for change (${enginesNote})`, () => {
   });
 
   it('an operation that is cancelled while it is judged, or waits, does nothing', async () => {
-    const before = await setByPeople(api);
+    const before = await readSwarmSettings(api);
     // All managers: whoever is asked does not answer.
     const managers = [first, second, third].map(({ host }) => host);
     await Promise.all(managers.map((host) => host.pause()));
@@ -208,7 +208,7 @@ describe(`the one door for change (${enginesNote})`, () => {
         targets: [{ state: 'PENDING' }],
       });
     expect((await waiting).state).toBe('CANCELLED');
-    expect(await setByPeople(api)).toEqual(before);
+    expect(await readSwarmSettings(api)).toEqual(before);
     await until(isWhole, 'the managers that were paused answer again, and their agents have said so');
   });
 

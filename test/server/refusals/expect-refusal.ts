@@ -1,6 +1,6 @@
 // What every refusal has in common: the same verdict dry and real, nothing changed, intent and outcome on record.
 import { expect } from 'vitest';
-import { type EngineApi, setByPeople } from '../../support/engine-api.ts';
+import { type EngineApi, readSwarmSettings } from '../../support/engine-api.ts';
 import type { Perform, Performed } from '../../support/perform.ts';
 import type { System } from '../../support/system.ts';
 import { readHistory } from '../../support/transcript.ts';
@@ -11,14 +11,14 @@ export const lookAtAll = (engines: readonly EngineApi[]): Promise<unknown> =>
     engines.map(async (engine) => {
       const info = await engine.get('/info').catch(() => null);
       const { LocalNodeState, NodeID, ControlAvailable } = info?.Swarm ?? {};
-      const set = ControlAvailable ? await setByPeople(engine).catch(() => null) : null;
+      const set = ControlAvailable ? await readSwarmSettings(engine).catch(() => null) : null;
       return { LocalNodeState, NodeID, ControlAvailable, set };
     }),
   );
 
 /** The same of managers only: a look that costs little. */
 const lookAtManagers = (engines: readonly EngineApi[]): Promise<unknown> =>
-  Promise.all(engines.map((engine) => setByPeople(engine).catch(() => null)));
+  Promise.all(engines.map((engine) => readSwarmSettings(engine).catch(() => null)));
 
 /** The verdict, without what differs from one call to the next. */
 const verdictOf = ({ state, failure, guards, warnings, impact, targets, overrides }: Performed) => ({

@@ -1,13 +1,13 @@
 // What would cost the cluster its managers, on four real ones, one of them killed; then without a leader.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { type EngineApi, engineOf } from '../../support/engine-api.ts';
-import { engines, enginesNote } from '../../support/engines.ts';
+import { createEngineApi, type EngineApi } from '../../support/engine-api.ts';
+import { engines, enginesLabel } from '../../support/engines.ts';
 import { createPerform, type Perform } from '../../support/perform.ts';
 import { type Member, type System, startSystem } from '../../support/system.ts';
 import { until } from '../../support/until.ts';
 import { expectRefusal } from './expect-refusal.ts';
 
-describe(`quorum (${enginesNote})`, () => {
+describe(`quorum (${enginesLabel})`, () => {
   let system: System;
   let perform: Perform;
   let cluster: string;
@@ -34,8 +34,8 @@ describe(`quorum (${enginesNote})`, () => {
     const [a, b, c, d] = system.members;
     if (!a || !b || !c || !d) throw new Error('four hosts are needed');
     [first, second, third, dead] = [a, b, c, d];
-    leader = engineOf(first.host);
-    apis = [first, second, third].map(({ host }) => engineOf(host));
+    leader = createEngineApi(first.host);
+    apis = [first, second, third].map(({ host }) => createEngineApi(host));
   });
   afterAll(() => system?.stop());
 

@@ -1,14 +1,14 @@
 // Every refusal of the table, on real engines, situation by situation.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { type EngineApi, engineOf } from '../../support/engine-api.ts';
-import { engines, enginesNote } from '../../support/engines.ts';
+import { createEngineApi, type EngineApi } from '../../support/engine-api.ts';
+import { engines, enginesLabel } from '../../support/engines.ts';
 import { createPerform, type Perform } from '../../support/perform.ts';
 import { type Member, type System, startSystem } from '../../support/system.ts';
 import { until } from '../../support/until.ts';
 import { expectRefusal, lookAtAll } from './expect-refusal.ts';
 import { type Refusal, refusals, type Situation, type World } from './table.ts';
 
-describe(`refusals (${enginesNote})`, () => {
+describe(`refusals (${enginesLabel})`, () => {
   let system: System;
   let perform: Perform;
   let world: World;
@@ -47,10 +47,10 @@ describe(`refusals (${enginesNote})`, () => {
     const [manager, worker, returned, free, stranger] = system.members;
     if (!manager || !worker || !returned || !free || !stranger) throw new Error('five hosts are needed');
     members = { manager, worker, returned, free, stranger };
-    apis = system.members.map(({ host }) => engineOf(host));
+    apis = system.members.map(({ host }) => createEngineApi(host));
 
     const init = { ListenAddr: '0.0.0.0:2377', AdvertiseAddr: stranger.host.address };
-    const theirs = engineOf(stranger.host);
+    const theirs = createEngineApi(stranger.host);
     await theirs.post('/swarm/init', init);
     const made = await done('initCluster', {
       host: manager.hostId,
@@ -64,16 +64,16 @@ describe(`refusals (${enginesNote})`, () => {
     });
 
     // A host that leaves by hand and joins again is a new node with the old one's name.
-    const api = engineOf(manager.host);
+    const api = createEngineApi(manager.host);
     const gone = (await api.nodes())[returned.host.hostname].ID;
     const { JoinTokens } = await api.get('/swarm');
-    await engineOf(returned.host).post('/swarm/leave');
-    await engineOf(returned.host).post('/swarm/join', {
+    await createEngineApi(returned.host).post('/swarm/leave');
+    await createEngineApi(returned.host).post('/swarm/join', {
       ListenAddr: '0.0.0.0:2377',
       JoinToken: JoinTokens.Worker,
       RemoteAddrs: [`${manager.host.address}:2377`],
     });
-    const back = (await engineOf(returned.host).get('/info')).Swarm.NodeID;
+    const back = (await createEngineApi(returned.host).get('/info')).Swarm.NodeID;
     const other = (await theirs.get('/swarm')).ID;
     const found = await until(async () => {
       const { clusters } = await system.ask(
@@ -122,7 +122,7 @@ describe(`refusals (${enginesNote})`, () => {
       });
       afterAll(restore);
       it.concurrent.each(refusals[name])('$mutation refuses $of with $code', async (row: Refusal) => {
-        const managers = [members.manager, members.stranger].map(({ host }) => engineOf(host));
+        const managers = [members.manager, members.stranger].map(({ host }) => createEngineApi(host));
         await expectRefusal(system, perform, managers, { ...row, input: row.input(world) });
       });
       it('nothing has changed on any engine', async () => {
@@ -187,7 +187,8 @@ describe(`refusals (${enginesNote})`, () => {
     async () => {
       await until(
         async () =>
-          (await engineOf(members.manager.host).get(`/nodes/${world.nodes.gone}`)).Status.State === 'down',
+          (await createEngineApi(members.manager.host).get(`/nodes/${world.nodes.gone}`)).Status.State ===
+          'down',
         'the node that left is Down',
         40_000,
       );
@@ -212,8 +213,8 @@ describe(`refusals (${enginesNote})`, () => {
     async () => {
       // Nobody has this address, so that nobody answers: the engine goes on trying.
       const silent = members.free.host.address.replace(/\d+$/, '250');
-      const { JoinTokens } = await engineOf(members.manager.host).get('/swarm');
-      await engineOf(members.free.host).post('/swarm/join', {
+      const { JoinTokens } = await createEngineApi(members.manager.host).get('/swarm');
+      await createEngineApi(members.free.host).post('/swarm/join', {
         ListenAddr: '0.0.0.0:2377',
         JoinToken: JoinTokens.Worker,
         RemoteAddrs: [`${silent}:2377`],
@@ -221,7 +222,7 @@ describe(`refusals (${enginesNote})`, () => {
       await hostIs(members.free, 'the join is pending', ({ swarm }) => swarm?.localState === 'PENDING');
     },
     async () => {
-      await engineOf(members.free.host).post('/swarm/leave');
+      await createEngineApi(members.free.host).post('/swarm/leave');
       await hostIs(members.free, 'it is free again', ({ swarm }) => swarm?.localState === 'INACTIVE');
     },
   );

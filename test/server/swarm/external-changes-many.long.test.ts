@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { LabHost } from '../../../lab/host.ts';
 import { at } from '../../support/at.ts';
 import { changeNode, docker, listNodes } from '../../support/docker.ts';
-import { engines, enginesNote } from '../../support/engines.ts';
+import { engines, enginesLabel } from '../../support/engines.ts';
 import { auditHead, faultsOfHistory, readExternal } from '../../support/history.ts';
 import { startServerInside } from '../../support/inside.ts';
 import { byClients } from '../../support/labels.ts';
@@ -33,7 +33,7 @@ const labelByHand = async (host: LabHost, id: string, key: string, value: string
   }
 };
 
-describe(`${run.ours} changes by Skep and ${run.theirs} without it, on ${enginesNote}`, () => {
+describe(`${run.ours} changes by Skep and ${run.theirs} without it, on ${enginesLabel}`, () => {
   let system: System;
   let cluster: string;
   let ids: string[];

@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { LabHost } from '../../../lab/host.ts';
 import { at } from '../../support/at.ts';
 import { callDocker, changeNode, docker, type EngineNode } from '../../support/docker.ts';
-import { engines, enginesNote } from '../../support/engines.ts';
+import { engines, enginesLabel } from '../../support/engines.ts';
 import { type AuditRecord, auditHead, faultsOfHistory, readExternal } from '../../support/history.ts';
 import { changeLabels } from '../../support/labels.ts';
 import type { Subscriber } from '../../support/live.ts';
@@ -20,7 +20,7 @@ type Case = {
 
 const isReal = engines.kind === 'real';
 
-describe(`changes made ${isReal ? 'by the docker CLI' : 'by the engine API'}, on ${enginesNote}`, () => {
+describe(`changes made ${isReal ? 'by the docker CLI' : 'by the engine API'}, on ${enginesLabel}`, () => {
   let system: System;
   let cluster: string;
   let manager: LabHost;

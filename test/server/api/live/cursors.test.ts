@@ -1,7 +1,7 @@
 // Query, then subscribe at its cursor: nothing is missed and nothing told twice, whoever writes, whatever breaks.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
-import { engines, enginesNote } from '../../../support/engines.ts';
+import { engines, enginesLabel } from '../../../support/engines.ts';
 import { byClients, changeLabels } from '../../../support/labels.ts';
 import { createRandom } from '../../../support/random.ts';
 import { type System, startSystem } from '../../../support/system.ts';
@@ -39,7 +39,7 @@ const replay = (state: ReadonlyMap<string, Labels>, events: readonly Event[]): M
   return now;
 };
 
-describe(`event cursors, on ${enginesNote}`, () => {
+describe(`event cursors, on ${enginesLabel}`, () => {
   let system: System;
   let cluster: string;
 

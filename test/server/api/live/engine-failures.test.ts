@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
 import { listNodes } from '../../../support/docker.ts';
-import { engines, enginesNote } from '../../../support/engines.ts';
+import { engines, enginesLabel } from '../../../support/engines.ts';
 import { readExternal } from '../../../support/history.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 import { transports } from '../../../support/transports.ts';
@@ -17,7 +17,7 @@ const documents = {
     'subscription($after: String) { hostChanged(after: $after) { cursor hostId status changes { path new } host { engineFailure } } }',
 };
 
-describe(`engines that break, on ${enginesNote}`, () => {
+describe(`engines that break, on ${enginesLabel}`, () => {
   let system: System;
 
   beforeAll(async () => {

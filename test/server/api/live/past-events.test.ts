@@ -1,12 +1,12 @@
 // What was seen of a node: status changes too, which are in no audit record.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
-import { engines, enginesNote } from '../../../support/engines.ts';
+import { engines, enginesLabel } from '../../../support/engines.ts';
 import { createPerform } from '../../../support/perform.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
 
-describe(`past events of a node (${enginesNote})`, () => {
+describe(`past events of a node (${enginesLabel})`, () => {
   let system: System;
   let cluster: string;
   let worker: string;

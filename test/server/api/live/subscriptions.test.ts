@@ -1,7 +1,7 @@
 // The five subscriptions, over graphql-ws and over SSE: each delivers, filters, and refuses as a query does.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
-import { engines, enginesNote } from '../../../support/engines.ts';
+import { engines, enginesLabel } from '../../../support/engines.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 import { transports } from '../../../support/transports.ts';
 import { until } from '../../../support/until.ts';
@@ -19,7 +19,7 @@ const document = (field: keyof typeof five, filter: string): string =>
   `subscription($after: String, $filter: ${filter}) { ${field}(after: $after, filter: $filter) { cursor ${five[field]} } }`;
 const nodeChanged = document('nodeChanged', 'NodeFilter');
 
-describe.each(transports)(`subscriptions over $transport, on ${enginesNote}`, ({ transport, listen }) => {
+describe.each(transports)(`subscriptions over $transport, on ${enginesLabel}`, ({ transport, listen }) => {
   let system: System;
   let cluster: string;
   let ids: string[];

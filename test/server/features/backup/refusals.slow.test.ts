@@ -21,7 +21,7 @@ import { createAsk } from '../../../../lab/client.ts';
 import { type ServerProcess, startServer } from '../../../../lab/processes.ts';
 import { lockFile } from '../../../../server/platform/database/lock-file.ts';
 import { openSqlite } from '../../../../server/platform/database/open-sqlite.ts';
-import { postgresLacks, withoutTriggers } from '../../../support/database.ts';
+import { dropTriggers, postgresLacks } from '../../../support/database.ts';
 import { auditHead } from '../../../support/history.ts';
 import { repetitions } from '../../../support/repetitions.ts';
 import { runServerCommand } from '../../../support/server-command.ts';
@@ -62,7 +62,7 @@ afterAll(async () => {
 
 const changeRows = (at: string, sql: string): void => {
   const db = openSqlite(join(at, 'skep.db'));
-  const putBack = withoutTriggers(db);
+  const putBack = dropTriggers(db);
   db.exec(sql);
   putBack();
   db.close();

@@ -3,10 +3,10 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
-import { begunTwice, effects } from '../../../support/commands.ts';
+import { findCommandsStartedTwice, listJournaledCommands } from '../../../support/commands.ts';
 import { postgresLacks } from '../../../support/database.ts';
 import { listNodes } from '../../../support/docker.ts';
-import { engines, enginesNote } from '../../../support/engines.ts';
+import { engines, enginesLabel } from '../../../support/engines.ts';
 import { readAudit } from '../../../support/history.ts';
 import { begin, connected, ended, readOperation } from '../../../support/operations.ts';
 import { runServerCommand } from '../../../support/server-command.ts';
@@ -14,7 +14,7 @@ import { type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
 
 describe.skipIf(postgresLacks('the file that a backup copies'))(
-  `skep-server backup and restore, on ${enginesNote}`,
+  `skep-server backup and restore, on ${enginesLabel}`,
   () => {
     let system: System;
     let cluster: string;
@@ -89,7 +89,7 @@ describe.skipIf(postgresLacks('the file that a backup copies'))(
       expect(await ended(system.ask, open.id)).toMatchObject({ state: 'SUCCEEDED' });
       expect(await label('lost')).toMatchObject({ state: 'SUCCEEDED' });
       const lostCursor = await cursor();
-      const before = effects(system.members).length;
+      const before = listJournaledCommands(system.members).length;
       await system.server.kill9();
 
       env.SKEP_DATA_DIR = join(system.dir, 'restored');
@@ -120,8 +120,8 @@ describe.skipIf(postgresLacks('the file that a backup copies'))(
       }, 'the agent has told what was carried out');
       expect(JSON.stringify(told)).toContain('"lost"');
       expect(await labels()).toMatchObject({ kept: 'yes', once: 'yes', lost: 'yes' });
-      expect(effects(system.members)).toHaveLength(before);
-      expect(begunTwice(system.members)).toEqual([]);
+      expect(listJournaledCommands(system.members)).toHaveLength(before);
+      expect(findCommandsStartedTwice(system.members)).toEqual([]);
       expect(await label('new')).toMatchObject({ state: 'SUCCEEDED' });
     });
 
@@ -155,7 +155,7 @@ describe.skipIf(postgresLacks('the file that a backup copies'))(
       await system.server.start();
       await connected(system.ask);
       expect(await label('fourth')).toMatchObject({ state: 'SUCCEEDED' });
-      expect(begunTwice(system.members)).toEqual([]);
+      expect(findCommandsStartedTwice(system.members)).toEqual([]);
     });
   },
 );

@@ -3,8 +3,8 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
 import { callDocker, changeNode, docker } from '../../../support/docker.ts';
-import { engineOf } from '../../../support/engine-api.ts';
-import { engines, enginesNote } from '../../../support/engines.ts';
+import { createEngineApi } from '../../../support/engine-api.ts';
+import { engines, enginesLabel } from '../../../support/engines.ts';
 import { readAudit } from '../../../support/history.ts';
 import type { Subscriber } from '../../../support/live.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
@@ -15,7 +15,7 @@ import { until } from '../../../support/until.ts';
 
 const difference = 'kind name path declared actual';
 
-describe(`applyFleet, on ${enginesNote}`, { timeout: 240_000 }, () => {
+describe(`applyFleet, on ${enginesLabel}`, { timeout: 240_000 }, () => {
   let system: System;
   let perform: Perform;
   let cluster: string;
@@ -113,7 +113,7 @@ describe(`applyFleet, on ${enginesNote}`, { timeout: 240_000 }, () => {
       'createNetwork',
       'createService',
     ]);
-    const { Swarm } = await engineOf(manager()).get('/info');
+    const { Swarm } = await createEngineApi(manager()).get('/info');
     expect(Swarm.LocalNodeState).toBe('inactive');
   });
 
@@ -137,15 +137,15 @@ describe(`applyFleet, on ${enginesNote}`, { timeout: 240_000 }, () => {
       'createService SUCCEEDED',
     ]);
     for (const { reason } of children) expect(reason).toBe(`fleet ${done.id}: the first of all`);
-    const nodes = await engineOf(manager()).nodes();
+    const nodes = await createEngineApi(manager()).nodes();
     expect(
       [0, 1, 2].map((index) => {
         const { Spec, ManagerStatus } = nodes[nameOf(index)];
         return [Spec.Role, ManagerStatus.Reachability, Spec.Labels];
       }),
     ).toEqual(['a', 'b', 'c'].map((zone) => ['manager', 'reachable', { zone }]));
-    expect(await engineOf(manager()).get('/networks/backend')).toMatchObject({ Attachable: true });
-    expect(await engineOf(manager()).get('/services/web')).toMatchObject({
+    expect(await createEngineApi(manager()).get('/networks/backend')).toMatchObject({ Attachable: true });
+    expect(await createEngineApi(manager()).get('/services/web')).toMatchObject({
       Spec: { Mode: { Replicated: { Replicas: 2 } } },
     });
     cluster = done.clusterId.id;
@@ -161,7 +161,7 @@ describe(`applyFleet, on ${enginesNote}`, { timeout: 240_000 }, () => {
 
   /** What any write would move. */
   const versions = async (): Promise<unknown> => {
-    const { get } = engineOf(manager());
+    const { get } = createEngineApi(manager());
     const [nodes, services, networks] = [await get('/nodes'), await get('/services'), await get('/networks')];
     return [
       [...nodes, ...services].map(({ ID, Version, Spec }: any) => [ID, Spec, Version.Index]),
@@ -181,7 +181,7 @@ describe(`applyFleet, on ${enginesNote}`, { timeout: 240_000 }, () => {
   });
 
   it('tells what somebody changes without Skep as drift, reverts nothing, and that it is as declared again', async () => {
-    const nodes = await engineOf(manager()).nodes();
+    const nodes = await createEngineApi(manager()).nodes();
     const { ID } = nodes[nameOf(2)];
     // An agent of the simulated engine has no CLI.
     if (engines.kind === 'real') await docker(manager(), 'node', 'update', '--label-add', 'zone=x', ID);
@@ -193,7 +193,7 @@ describe(`applyFleet, on ${enginesNote}`, { timeout: 240_000 }, () => {
         'the label drifts',
       ),
     ).toMatchObject({ kind: 'UPDATED', clusterId: cluster, drift: [label], appeared: [label], gone: [] });
-    const { ID: service, Version, Spec } = await engineOf(manager()).get('/services/web');
+    const { ID: service, Version, Spec } = await createEngineApi(manager()).get('/services/web');
     Spec.Mode.Replicated.Replicas = 1;
     await callDocker(manager(), 'POST', `/services/${service}/update?version=${Version.Index}`, Spec);
     const scaled = { kind: 'SERVICE', name: 'web', path: 'replicas', declared: 2, actual: 1 };
@@ -204,7 +204,7 @@ describe(`applyFleet, on ${enginesNote}`, { timeout: 240_000 }, () => {
       ),
     ).toMatchObject({ drift: [label, scaled], appeared: [scaled] });
     expect(await declared()).toMatchObject({ drift: [label, scaled], driftSince: expect.any(String) });
-    expect((await engineOf(manager()).nodes())[nameOf(2)].Spec.Labels).toEqual({ zone: 'x' });
+    expect((await createEngineApi(manager()).nodes())[nameOf(2)].Spec.Labels).toEqual({ zone: 'x' });
 
     await changeNode(manager(), ID, () => ({ Labels: { zone: 'c' } }));
     await drift.next(
@@ -301,6 +301,6 @@ describe(`applyFleet, on ${enginesNote}`, { timeout: 240_000 }, () => {
       state: 'REFUSED',
       failure: { code: 'NOT_FOUND' },
     });
-    expect(Object.keys(await engineOf(manager()).nodes())).toHaveLength(3);
+    expect(Object.keys(await createEngineApi(manager()).nodes())).toHaveLength(3);
   });
 });

@@ -3,15 +3,15 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { parseDocument } from '../../../../server/features/fleet/parse.ts';
 import { at } from '../../../support/at.ts';
 import { callDocker } from '../../../support/docker.ts';
-import { engineOf } from '../../../support/engine-api.ts';
-import { engines, enginesNote } from '../../../support/engines.ts';
+import { createEngineApi } from '../../../support/engine-api.ts';
+import { engines, enginesLabel } from '../../../support/engines.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 
 const fields =
   'clusterId inSync differences { kind id name path declared actual changeable } steps { position key mutation permission kind name differences { path } } undeclared { kind id name }';
 
-describe(`planFleet, on ${enginesNote}`, () => {
+describe(`planFleet, on ${enginesLabel}`, () => {
   let system: System;
   let perform: Perform;
   let cluster: string;
@@ -132,7 +132,9 @@ describe(`planFleet, on ${enginesNote}`, () => {
     expect(planned.differences.every(({ actual }: { actual: unknown }) => actual === null)).toBe(true);
     expect(await plan(declared())).toEqual(planned);
     for (const { host } of system.members)
-      expect(await engineOf(host).get('/info')).toMatchObject({ Swarm: { LocalNodeState: 'inactive' } });
+      expect(await createEngineApi(host).get('/info')).toMatchObject({
+        Swarm: { LocalNodeState: 'inactive' },
+      });
   });
 
   it('says that a cluster is made by nobody where no host fits a manager', async () => {
@@ -188,7 +190,7 @@ describe(`planFleet, on ${enginesNote}`, () => {
   });
 
   it('shows what was changed behind its back, and the steps in their order', async () => {
-    const api = engineOf(at(system.members, 0).host);
+    const api = createEngineApi(at(system.members, 0).host);
     const change = async (path: string, edit: (spec: any) => void): Promise<void> => {
       const { ID, Version, Spec } = await api.get(path);
       edit(Spec);

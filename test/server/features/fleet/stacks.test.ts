@@ -1,7 +1,7 @@
 // Stacks in a fleet document: planned, applied, and found missing when somebody removes them without Skep.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
-import { type EngineApi, engineOf } from '../../../support/engine-api.ts';
+import { createEngineApi, type EngineApi } from '../../../support/engine-api.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { obedient } from '../../../support/services.ts';
 import { type System, startSystem } from '../../../support/system.ts';
@@ -22,7 +22,7 @@ describe('stacks of a fleet document', () => {
     system = await startSystem({ engines, hosts: 1, env: { SKEP_DRIFT_INTERVAL_MS: '2000' } });
     perform = createPerform(system.server.url, system.server.adminKey);
     cluster = await system.formSwarm();
-    engine = engineOf(at(system.members, 0).host);
+    engine = createEngineApi(at(system.members, 0).host);
     const { hostname } = at(system.members, 0).host;
     document = `skepFleet: 1\ncluster: test\nnodes: [{host: ${hostname}, role: manager}]\nstacks: [{name: shop, files: [shop.yml]}]\n`;
   });

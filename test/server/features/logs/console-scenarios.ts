@@ -2,12 +2,12 @@
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import {
-  consoleOf,
+  browserSkipReason,
+  findViolations,
+  getConsoleUrl,
   openBrowser,
+  openBrowserSession,
   signIn,
-  violationsOn,
-  visit,
-  whyNoBrowser,
 } from '../../../support/browser.ts';
 import { createPerform } from '../../../support/perform.ts';
 import type { System } from '../../../support/system.ts';
@@ -16,7 +16,7 @@ import { until } from '../../../support/until.ts';
 export const consoleStories = (of: { system: () => System; cluster: () => string }): void => {
   let browser: Browser;
   beforeAll(async () => {
-    if (whyNoBrowser === null) browser = await openBrowser();
+    if (browserSkipReason === null) browser = await openBrowser();
   });
   afterAll(() => browser?.close());
 
@@ -29,12 +29,12 @@ export const consoleStories = (of: { system: () => System; cluster: () => string
   const shows = (page: Page, text: RegExp) =>
     until(async () => text.test(await shownOn(page)), `the terminal shows ${text}`);
 
-  it.skipIf(whyNoBrowser)(
+  it.skipIf(browserSkipReason)(
     'a shell opens in the page, is refused with the reason, and ends with it',
     async () => {
       const system = of.system();
-      const url = consoleOf(system);
-      const { page, faults } = await visit(browser);
+      const url = getConsoleUrl(system);
+      const { page, faults } = await openBrowserSession(browser);
       await signIn(page, url, system.server.adminKey);
       await page.keyboard.press('Control+k');
       await page.keyboard.type('shell many');
@@ -65,7 +65,7 @@ export const consoleStories = (of: { system: () => System; cluster: () => string
       await shows(page, /one\n.*echo t""wo/);
       await page.keyboard.press('Enter');
       await shows(page, /two/);
-      expect(await violationsOn(page)).toEqual([]);
+      expect(await findViolations(page)).toEqual([]);
       // As a person does: a shell takes what follows at once for the same key.
       await page.keyboard.press('Escape', { delay: 100 });
       await page.keyboard.press('Tab');
@@ -87,7 +87,7 @@ export const consoleStories = (of: { system: () => System; cluster: () => string
 
       const perform = createPerform(system.server.url, system.server.adminKey);
       const { payload } = await perform('createApiKey', { name: 'looks', role: 'ADMIN' });
-      const { page: other } = await visit(browser);
+      const { page: other } = await openBrowserSession(browser);
       await signIn(other, url, payload.key);
       await other.goto(new URL(`/services/${of.cluster()}/many/shell`, url).href);
       await other.getByText('does not have task:exec').waitFor();
@@ -95,9 +95,9 @@ export const consoleStories = (of: { system: () => System; cluster: () => string
     },
   );
 
-  it.skipIf(whyNoBrowser)('logs stay in place while one reads earlier lines', async () => {
-    const { page } = await visit(browser, { viewport: { width: 1280, height: 600 } });
-    const url = consoleOf(of.system());
+  it.skipIf(browserSkipReason)('logs stay in place while one reads earlier lines', async () => {
+    const { page } = await openBrowserSession(browser, { viewport: { width: 1280, height: 600 } });
+    const url = getConsoleUrl(of.system());
     await signIn(page, url, of.system().server.adminKey);
     await page.goto(new URL(`/services/${of.cluster()}/pair?tab=logs`, url).href);
     await page.locator('.log .line').first().waitFor();

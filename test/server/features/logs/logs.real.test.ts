@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
 import { callDocker } from '../../../support/docker.ts';
-import { engines, enginesNote } from '../../../support/engines.ts';
+import { engines, enginesLabel } from '../../../support/engines.ts';
 import { createService, runningOn } from '../../../support/services.ts';
 import { type Skep, skepOf } from '../../../support/skep.ts';
 import { type System, startSystem } from '../../../support/system.ts';
@@ -13,7 +13,7 @@ import { subscribeByHand } from './slow-reader.ts';
 
 const sleeps = 'sleep 100000 & wait';
 
-describe.skipIf(engines.kind !== 'real')(`tasks (${enginesNote})`, () => {
+describe.skipIf(engines.kind !== 'real')(`tasks (${enginesLabel})`, () => {
   let system: System;
   let skep: Skep;
   let cluster: string;

@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createSkepClient, type SkepClient } from '../../../../client/client.ts';
 import { at } from '../../../support/at.ts';
 import { callDocker } from '../../../support/docker.ts';
-import { engines, enginesNote } from '../../../support/engines.ts';
+import { engines, enginesLabel } from '../../../support/engines.ts';
 import { createPerform } from '../../../support/perform.ts';
 import { createService } from '../../../support/services.ts';
 import { createSkep, type Skep, skepFile, skepOf } from '../../../support/skep.ts';
@@ -19,7 +19,7 @@ const follow = `subscription($cluster: ID!, $service: String, $tail: Int, $follo
   }
 }`;
 
-describe(`logs, on ${enginesNote}`, () => {
+describe(`logs, on ${enginesLabel}`, () => {
   let system: System;
   let cluster: string;
   let client: SkepClient;

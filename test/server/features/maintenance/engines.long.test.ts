@@ -4,7 +4,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { callEngine } from '../../../../lab/engines/engine-http.ts';
 import { at } from '../../../support/at.ts';
 import { type EngineNode, listNodes } from '../../../support/docker.ts';
-import { enginesNote, everyEngine } from '../../../support/engines.ts';
+import { enginesLabel, everyEngine } from '../../../support/engines.ts';
 import { readExternal } from '../../../support/history.ts';
 import { begin, ended, readOperation } from '../../../support/operations.ts';
 import { type Member, type System, startSystem } from '../../../support/system.ts';
@@ -53,7 +53,7 @@ const watchCluster = (members: readonly Member[]): Watch => {
 const stuckMs = 45_000;
 
 describe.each(everyEngine)(
-  `rolling maintenance over five hosts, on $kind $version (${enginesNote})`,
+  `rolling maintenance over five hosts, on $kind $version (${enginesLabel})`,
   (engines) => {
     let system: System;
     let cluster: string;

@@ -4,7 +4,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import type { LabHost } from '../../../../lab/host.ts';
 import { at } from '../../../support/at.ts';
 import { listNodes } from '../../../support/docker.ts';
-import { engineOf } from '../../../support/engine-api.ts';
+import { createEngineApi } from '../../../support/engine-api.ts';
 import { faultsOfHistory, readAudit, readExternal } from '../../../support/history.ts';
 import { begin, connected, ended, readOperation } from '../../../support/operations.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
@@ -80,7 +80,7 @@ describe('rollMaintenance, on SIMULATED engines', () => {
     perform = createPerform(system.server.url, system.server.adminKey);
     cluster = await system.formSwarm({ managers: 3 });
     manager = at(system.members, 0).host;
-    const nodes = await engineOf(manager).nodes();
+    const nodes = await createEngineApi(manager).nodes();
     ids = system.members.map(({ host }) => nodes[host.hostname].ID);
   });
   afterAll(async () => {

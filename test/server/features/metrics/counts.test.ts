@@ -1,7 +1,7 @@
 // What is counted: operations, guards, commands, requests, subscriptions, the history. Never who asked, and no secret.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { post } from '../../../../lab/client.ts';
-import { engines, enginesNote } from '../../../support/engines.ts';
+import { engines, enginesLabel } from '../../../support/engines.ts';
 import { connect, subscribe } from '../../../support/live.ts';
 import { type Scraped, scrape } from '../../../support/metrics.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
@@ -12,7 +12,7 @@ import { until } from '../../../support/until.ts';
 
 const secretValue = Buffer.from('canary-value-1').toString('base64');
 
-describe(`counts (${enginesNote})`, () => {
+describe(`counts (${enginesLabel})`, () => {
   let system: System;
   let perform: Perform;
   let cluster: string;

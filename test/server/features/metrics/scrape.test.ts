@@ -4,14 +4,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { startServer } from '../../../../lab/processes.ts';
-import { engines, enginesNote } from '../../../support/engines.ts';
+import { engines, enginesLabel } from '../../../support/engines.ts';
 import { scrape } from '../../../support/metrics.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 import { readHistory } from '../../../support/transcript.ts';
 import { until } from '../../../support/until.ts';
 
-describe(`metrics (${enginesNote})`, () => {
+describe(`metrics (${enginesLabel})`, () => {
   let system: System;
   let perform: Perform;
   let cluster: string;

@@ -1,19 +1,19 @@
 // A machine that fails is listed once, and no longer when it is back, though its agent sees that a moment after the managers.
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
-import { type EngineDoor, openEngineDoor } from '../../../support/engine-door.ts';
+import { type EngineInterceptor, startEngineInterceptor } from '../../../support/engine-door.ts';
 import { engines } from '../../../support/engines.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
 
-const doors = new Map<string, EngineDoor>();
+const doors = new Map<string, EngineInterceptor>();
 let system: System;
 beforeAll(async () => {
   system = await startSystem({
     engines,
     hosts: 2,
     through: async (url, host) => {
-      doors.set(host.hostname, await openEngineDoor(host));
+      doors.set(host.hostname, await startEngineInterceptor(host));
       return url;
     },
     agentEnv: ({ hostname }) => ({ SKEP_AGENT_DOCKER_SOCKET: doors.get(hostname)?.path }),

@@ -1,6 +1,6 @@
 // Why tasks do not run, and the list of what is wrong, through the API.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { engines, enginesNote } from '../../../support/engines.ts';
+import { engines, enginesLabel } from '../../../support/engines.ts';
 import { connect, subscribe } from '../../../support/live.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { obedient } from '../../../support/services.ts';
@@ -8,7 +8,7 @@ import { skepOf } from '../../../support/skep.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
 
-describe(`what is wrong in a cluster (${enginesNote})`, () => {
+describe(`what is wrong in a cluster (${enginesLabel})`, () => {
   let system: System;
   let perform: Perform;
   let cluster: string;

@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
 import { callDocker } from '../../../support/docker.ts';
-import { engineOf } from '../../../support/engine-api.ts';
+import { createEngineApi } from '../../../support/engine-api.ts';
 import { createPerform } from '../../../support/perform.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 
@@ -31,8 +31,8 @@ it('gets networks that the swarm has', async () => {
   const again = await perform('deployStack', input);
   expect(again).toMatchObject({ state: 'SUCCEEDED', failure: null });
   expect(again.steps.map(({ name }: any) => name)).toContain('wait');
-  const { Spec } = await engineOf(host).get('/services/shop_web');
-  const { Id } = await engineOf(host).get('/networks/shop_default');
+  const { Spec } = await createEngineApi(host).get('/services/shop_web');
+  const { Id } = await createEngineApi(host).get('/networks/shop_default');
   expect(Spec.TaskTemplate.Networks[0].Target).toBe(Id);
 });
 

@@ -3,8 +3,8 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { post } from '../../../../lab/client.ts';
 import { at } from '../../../support/at.ts';
 import { callDocker } from '../../../support/docker.ts';
-import { type EngineApi, engineOf } from '../../../support/engine-api.ts';
-import { type EngineDoor, openEngineDoor } from '../../../support/engine-door.ts';
+import { createEngineApi, type EngineApi } from '../../../support/engine-api.ts';
+import { type EngineInterceptor, startEngineInterceptor } from '../../../support/engine-door.ts';
 import { startServerInside } from '../../../support/inside.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { obedient } from '../../../support/services.ts';
@@ -32,7 +32,7 @@ describe('a stack', () => {
   let perform: Perform;
   let cluster: string;
   let engine: EngineApi;
-  let door: EngineDoor;
+  let door: EngineInterceptor;
 
   beforeAll(async () => {
     system = await startSystem({
@@ -41,14 +41,14 @@ describe('a stack', () => {
       // A queued deployment waits for a whole other one, which can take more than ten seconds.
       launch: (options) => startServerInside({ ...options, hasRealTimeouts: true }),
       through: async (url, host) => {
-        door = await openEngineDoor(host);
+        door = await startEngineInterceptor(host);
         return url;
       },
       agentEnv: () => ({ SKEP_AGENT_DOCKER_SOCKET: door.path }),
     });
     perform = createPerform(system.server.url, system.server.adminKey);
     cluster = await system.formSwarm();
-    engine = engineOf(at(system.members, 0).host);
+    engine = createEngineApi(at(system.members, 0).host);
   });
   afterAll(async () => {
     await system?.stop();

@@ -7,7 +7,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import WebSocket from 'ws';
 import { post } from '../../../../lab/client.ts';
 import { at } from '../../../support/at.ts';
-import { engineOf } from '../../../support/engine-api.ts';
+import { createEngineApi } from '../../../support/engine-api.ts';
 import { engines } from '../../../support/engines.ts';
 import { oversizedFleetDocuments, oversizedStackFiles } from '../../../support/oversized-input.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
@@ -48,7 +48,7 @@ describe('a large stack', () => {
     })),
   });
   const expectDeployed = async (stack: string): Promise<void> => {
-    const engine = engineOf(at(system.members, 0).host);
+    const engine = createEngineApi(at(system.members, 0).host);
     for (let n = 0; n < 10; n += 1) {
       const { Spec } = await engine.get(`/configs/${stack}_c${n}`);
       expect(Buffer.from(Spec.Data, 'base64').equals(content.subarray(n))).toBe(true);

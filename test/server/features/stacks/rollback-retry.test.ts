@@ -1,7 +1,7 @@
 // A rollback of a stack that was refused, in whole or in part, can be run again.
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
-import { type EngineApi, engineOf } from '../../../support/engine-api.ts';
+import { createEngineApi, type EngineApi } from '../../../support/engine-api.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 
@@ -18,7 +18,7 @@ beforeAll(async () => {
   });
   admin = createPerform(system.server.url, system.server.adminKey);
   cluster = await system.formSwarm();
-  engine = engineOf(at(system.members, 0).host);
+  engine = createEngineApi(at(system.members, 0).host);
 });
 afterAll(() => system?.stop());
 

@@ -1,7 +1,7 @@
 // Traces, as a collector receives them: from a caller's request to what an agent asked its engine.
 import { randomBytes } from 'node:crypto';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { engines, enginesNote } from '../../../support/engines.ts';
+import { engines, enginesLabel } from '../../../support/engines.ts';
 import { connect, subscribe } from '../../../support/live.ts';
 import { type ReceivedSpan, type Receiver, startReceiver } from '../../../support/otlp.ts';
 import { createPerform, documentOf, type Perform } from '../../../support/perform.ts';
@@ -11,7 +11,7 @@ import { until } from '../../../support/until.ts';
 const secretValue = 'canary-in-a-trace';
 const reason = 'a reason that no trace tells';
 
-describe(`traces (${enginesNote})`, () => {
+describe(`traces (${enginesLabel})`, () => {
   let receiver: Receiver;
   let system: System;
   let perform: Perform;

@@ -2,14 +2,14 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
 import { callDocker, changeNode, readNode } from '../../../support/docker.ts';
-import { engines, enginesNote } from '../../../support/engines.ts';
+import { engines, enginesLabel } from '../../../support/engines.ts';
 import { createPerform, type Perform, type Performed } from '../../../support/perform.ts';
 import { createService } from '../../../support/services.ts';
 import { type Skep, skepOf } from '../../../support/skep.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
 
-describe(`undo (${enginesNote})`, () => {
+describe(`undo (${enginesLabel})`, () => {
   let system: System;
   let perform: Perform;
   let skep: Skep;

@@ -5,8 +5,8 @@ import { json } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { isPullError } from '../../../../server/swarm/nodes/pull-error.ts';
 import { at } from '../../../support/at.ts';
-import { type EngineApi, engineOf } from '../../../support/engine-api.ts';
-import { engines, enginesNote } from '../../../support/engines.ts';
+import { createEngineApi, type EngineApi } from '../../../support/engine-api.ts';
+import { engines, enginesLabel } from '../../../support/engines.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { passwordOf, startRegistry, whyNoRegistry } from '../../../support/registry.ts';
 import { skepOf } from '../../../support/skep.ts';
@@ -17,7 +17,7 @@ const missing = engines.kind === 'real' ? whyNoRegistry() : 'it means nothing on
 const isExpected = process.env.CI === 'true' && engines.kind === 'real';
 const login = { username: 'ci', password: passwordOf('first') };
 
-describe(`pulled images on ${enginesNote}${missing === null ? '' : ` (${missing})`}`, {
+describe(`pulled images on ${enginesLabel}${missing === null ? '' : ` (${missing})`}`, {
   skip: missing !== null && !isExpected,
   timeout: 120_000,
 }, () => {
@@ -32,7 +32,7 @@ describe(`pulled images on ${enginesNote}${missing === null ? '' : ` (${missing}
     const { host } = at(system.members, 0);
     registry.serveOn(host);
     perform = createPerform(system.server.url, system.server.adminKey);
-    engine = engineOf(host);
+    engine = createEngineApi(host);
     cluster = await system.formSwarm();
     await until(async () => {
       const input = { cluster, registry: registry.name, ...login };

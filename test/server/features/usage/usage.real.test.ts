@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
 import { callDocker } from '../../../support/docker.ts';
-import { engines, enginesNote } from '../../../support/engines.ts';
+import { engines, enginesLabel } from '../../../support/engines.ts';
 import { createService } from '../../../support/services.ts';
 import { skepOf } from '../../../support/skep.ts';
 import { type System, startSystem } from '../../../support/system.ts';
@@ -14,7 +14,7 @@ type Stats = {
   memory_stats: { usage: number; limit: number; stats: Record<string, number> };
 };
 
-describe.skipIf(engines.kind !== 'real')(`usage on ${enginesNote}`, () => {
+describe.skipIf(engines.kind !== 'real')(`usage on ${enginesLabel}`, () => {
   let system: System;
   let cluster: string;
   beforeAll(async () => {

@@ -1,9 +1,9 @@
 // Each kind of alarm, provoked through the front door, with its end; and who is told of what.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
-import { queryDatabase, refuseRecords } from '../../../support/database.ts';
+import { blockAuditWrites, queryDatabase } from '../../../support/database.ts';
 import { changeNode } from '../../../support/docker.ts';
-import { engineOf } from '../../../support/engine-api.ts';
+import { createEngineApi } from '../../../support/engine-api.ts';
 import { connected } from '../../../support/operations.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { type System, startSystem } from '../../../support/system.ts';
@@ -23,7 +23,7 @@ describe('alarms, on SIMULATED engines', () => {
 
   const host = (index: number) => at(system.members, index).host;
   const nodeOf = async (index: number): Promise<string> =>
-    (await engineOf(host(0)).nodes())[host(index).hostname].ID;
+    (await createEngineApi(host(0)).nodes())[host(index).hostname].ID;
   /** Both are of one alarm, and signed. */
   const areOne = (first: Received, last: Received): void => {
     expect(last.body.data.alarm).toEqual(first.body.data.alarm);
@@ -156,7 +156,7 @@ describe('alarms, on SIMULATED engines', () => {
   });
 
   it('an act that could not be put on record: told while the database takes nothing', async () => {
-    const recordAgain = await refuseRecords(system.dir);
+    const recordAgain = await blockAuditWrites(system.dir);
     let posted: Received;
     try {
       const input = { name: 'x', role: 'VIEWER' };
@@ -206,12 +206,12 @@ describe('alarms, on SIMULATED engines', () => {
   it('two swarms with one id, until one is left', async () => {
     await host(0).cut();
     await until(
-      async () => /does not have a leader/.test((await engineOf(host(0)).get('/info')).Swarm.Error),
+      async () => /does not have a leader/.test((await createEngineApi(host(0)).get('/info')).Swarm.Error),
       'it has no leader',
       60_000,
     );
     const forced = { ListenAddr: '0.0.0.0:2377', ForceNewCluster: true };
-    expect((await engineOf(host(0)).post('/swarm/init', forced)).status).toBe(200);
+    expect((await createEngineApi(host(0)).post('/swarm/init', forced)).status).toBe(200);
     const split = await receiver.of('cluster.split');
     expect(split.body.data).toMatchObject({ cluster: { id: cluster }, to: 'SPLIT' });
     const hosts = [at(system.members, 0).hostId];

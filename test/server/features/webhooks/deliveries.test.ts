@@ -2,7 +2,7 @@
 // The alarm is that of an agent that is stopped, since it needs no swarm.
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
-import { engines, enginesNote } from '../../../support/engines.ts';
+import { engines, enginesLabel } from '../../../support/engines.ts';
 import { connected } from '../../../support/operations.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { type System, startSystem } from '../../../support/system.ts';
@@ -10,7 +10,7 @@ import { readHistory } from '../../../support/transcript.ts';
 import { until } from '../../../support/until.ts';
 import { type Receiver, secretOfAddress, startReceiver, verified } from './receiver.ts';
 
-describe(`deliveries (${enginesNote})`, () => {
+describe(`deliveries (${enginesLabel})`, () => {
   let system: System;
   let perform: Perform;
   let receiver: Receiver;

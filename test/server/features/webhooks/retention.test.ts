@@ -1,7 +1,7 @@
 // The log of deliveries does not grow for ever, and what waits for a receiver that is away has an end.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { readLog } from '../../../../lab/processes.ts';
-import { queryDatabase, refuseRecords } from '../../../support/database.ts';
+import { blockAuditWrites, queryDatabase } from '../../../support/database.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
@@ -107,7 +107,7 @@ describe('what is kept of deliveries, on no engines', () => {
     await system.server.stop();
     await add(5_000, 'd-waits-', 'PENDING', Date.now());
     await system.server.start();
-    const recordAgain = await refuseRecords(system.dir);
+    const recordAgain = await blockAuditWrites(system.dir);
     try {
       const refused = await perform.error('createApiKey', { name: 'x', role: 'VIEWER' });
       expect(refused).toMatchObject({ code: 'AUDIT_UNAVAILABLE' });

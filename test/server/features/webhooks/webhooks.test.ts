@@ -1,12 +1,12 @@
 // Webhooks through the front door: what is refused, what is told of a node that dies, and who signed it.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
-import { engines, enginesNote } from '../../../support/engines.ts';
+import { engines, enginesLabel } from '../../../support/engines.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 import { type Receiver, startReceiver, verified } from './receiver.ts';
 
-describe(`webhooks (${enginesNote})`, () => {
+describe(`webhooks (${enginesLabel})`, () => {
   let system: System;
   let perform: Perform;
   let receiver: Receiver;

@@ -1,14 +1,14 @@
 // Joins are judged by their ports: a closed one refuses and is named, unless it is meant; what was not probed warns.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { engineOf } from '../../../support/engine-api.ts';
-import { engines, enginesNote } from '../../../support/engines.ts';
-import { closePort, whyNoFirewall } from '../../../support/firewall.ts';
+import { createEngineApi } from '../../../support/engine-api.ts';
+import { engines, enginesLabel } from '../../../support/engines.ts';
+import { closePort, getFirewallSkipReason } from '../../../support/firewall.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { type Member, type System, startSystem } from '../../../support/system.ts';
 
-const whyNotClosed = engines.kind === 'real' ? whyNoFirewall() : 'simulated hosts have no ports';
+const whyNotClosed = engines.kind === 'real' ? getFirewallSkipReason() : 'simulated hosts have no ports';
 
-describe(`ports before a join (${enginesNote})`, () => {
+describe(`ports before a join (${enginesLabel})`, () => {
   let system: System;
   let perform: Perform;
   let cluster: string;
@@ -19,7 +19,7 @@ describe(`ports before a join (${enginesNote})`, () => {
   const name = ({ host }: Member): string => host.hostname;
   const join = ({ hostId }: Member, more: object = {}) =>
     perform('joinHosts', { cluster, hosts: [{ host: hostId }], ...more });
-  const stateOf = async ({ host }: Member) => (await engineOf(host).get('/info')).Swarm.LocalNodeState;
+  const stateOf = async ({ host }: Member) => (await createEngineApi(host).get('/info')).Swarm.LocalNodeState;
 
   beforeAll(async () => {
     system = await startSystem({

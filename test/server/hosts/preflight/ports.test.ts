@@ -1,7 +1,7 @@
 // Preflight on hosts: the matrix, and a port that somebody closed, by its name.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { engines, enginesNote } from '../../../support/engines.ts';
-import { closePort, whyNoFirewall } from '../../../support/firewall.ts';
+import { engines, enginesLabel } from '../../../support/engines.ts';
+import { closePort, getFirewallSkipReason } from '../../../support/firewall.ts';
 import { createPerform, type Perform, readinessFields } from '../../../support/perform.ts';
 import { type Member, type System, startSystem } from '../../../support/system.ts';
 
@@ -16,9 +16,9 @@ type Link = {
 type Finding = { severity: string; code: string; message: string; hostId: string; remedy: string };
 
 const isReal = engines.kind === 'real';
-const whyNotClosed = isReal ? whyNoFirewall() : 'simulated hosts have no ports';
+const whyNotClosed = isReal ? getFirewallSkipReason() : 'simulated hosts have no ports';
 
-describe(`preflight (${enginesNote})`, () => {
+describe(`preflight (${enginesLabel})`, () => {
   let system: System;
   let perform: Perform;
   let a: Member;
@@ -80,8 +80,8 @@ describe(`preflight (${enginesNote})`, () => {
     `finds a port closed with iptables between two hosts and names it${whyNotClosed ? ` (skipped: ${whyNotClosed})` : ''}`,
     async () => {
       const open = [
-        await closePort(b.host, { from: a.host.address, port: 7_946, protocol: 'udp', how: 'DROP' }),
-        await closePort(b.host, { from: a.host.address, port: 2_377, protocol: 'tcp', how: 'REJECT' }),
+        await closePort(b.host, { from: a.host.address, port: 7_946, protocol: 'udp', target: 'DROP' }),
+        await closePort(b.host, { from: a.host.address, port: 2_377, protocol: 'tcp', target: 'REJECT' }),
       ];
       const { payload } = await perform('preflight', { hosts: of([a, b, c]) });
       expect(payload.readiness.ready).toBe(false);

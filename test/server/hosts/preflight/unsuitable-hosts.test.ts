@@ -1,7 +1,7 @@
 // Hosts that would not work in a swarm: what a join, its dry run and a preflight say before anything is sent. Simulated.
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
-import { engineOf } from '../../../support/engine-api.ts';
+import { createEngineApi } from '../../../support/engine-api.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { type Skep, skepOf } from '../../../support/skep.ts';
 import { type Member, type System, startSystem } from '../../../support/system.ts';
@@ -61,7 +61,7 @@ it('an expired certificate: the list says so, a join says to leave, and leaving 
   expect(refused.err).not.toContain('another swarm');
   expect(await skep(`swarm leave --host ${hostname}`)).toMatchObject({ code: 0 });
   expect(await skep(`swarm join --host ${hostname}`)).toMatchObject({ code: 0 });
-  expect((await engineOf(member(1).host).get('/info')).Swarm.LocalNodeState).toBe('active');
+  expect((await createEngineApi(member(1).host).get('/info')).Swarm.LocalNodeState).toBe('active');
 });
 
 it('an engine with live-restore joins no swarm: preflight, init and join say so with the setting', async () => {
@@ -111,8 +111,8 @@ it('an IPv6 address among IPv4 managers is refused by a dry run, and blocks in a
 it('a host that joins again is told what its previous node had, and gets it with --restore', async () => {
   const { hostname } = member(1).host;
   const alive = async (): Promise<Record<string, any>> => {
-    const nodes: Record<string, any>[] = await engineOf(member(0).host).get('/nodes');
-    const { NodeID } = (await engineOf(member(1).host).get('/info')).Swarm;
+    const nodes: Record<string, any>[] = await createEngineApi(member(0).host).get('/nodes');
+    const { NodeID } = (await createEngineApi(member(1).host).get('/info')).Swarm;
     return at(
       nodes.filter((node) => node.ID === NodeID),
       0,

@@ -1,7 +1,7 @@
 // What the advice says of a manager that is missing while the others go on: which one, why, and the command to type.
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
-import { engineOf } from '../../../support/engine-api.ts';
+import { createEngineApi } from '../../../support/engine-api.ts';
 import { type Member, type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
 
@@ -29,7 +29,8 @@ const adviceWith = async (...words: string[]): Promise<string> => {
     throw new Error(`the advice is: ${last}`, { cause: error });
   });
 };
-const nodeId = async ({ host }: Member): Promise<string> => (await engineOf(host).get('/info')).Swarm.NodeID;
+const nodeId = async ({ host }: Member): Promise<string> =>
+  (await createEngineApi(host).get('/info')).Swarm.NodeID;
 const isWell = () =>
   until(
     async () =>
@@ -82,7 +83,7 @@ it('a hung engine is to be restarted', async () => {
 it('one that left by force is to be removed, and can join again', async () => {
   const { host } = member(2);
   const id = await nodeId(member(2));
-  await engineOf(host).post('/swarm/leave?force=1');
+  await createEngineApi(host).post('/swarm/leave?force=1');
   await adviceWith(
     `${host.hostname} has left the swarm`,
     `skep decommission ${id}`,
@@ -97,7 +98,7 @@ it('without an agent the machine is looked at first', async () => {
 });
 
 it('without a majority for good it says at once how to start over, and not to remove managers', async () => {
-  for (const index of [1, 2]) await engineOf(member(index).host).post('/swarm/leave?force=true');
+  for (const index of [1, 2]) await createEngineApi(member(index).host).post('/swarm/leave?force=true');
   const advice = await adviceWith('left the swarm', `recoverCluster on ${member(0).host.hostname}`);
   expect(advice).not.toContain('decommission');
 });

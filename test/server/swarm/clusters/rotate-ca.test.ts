@@ -1,15 +1,15 @@
 // Rotating a swarm's root CA: what blocks it, how it is told, the pinned digest that follows it in time, late, and after
 // the server was killed on the way.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { type EngineApi, engineOf } from '../../../support/engine-api.ts';
-import { engines, enginesNote } from '../../../support/engines.ts';
+import { createEngineApi, type EngineApi } from '../../../support/engine-api.ts';
+import { engines, enginesLabel } from '../../../support/engines.ts';
 import { begin, connected, ended, readOperation } from '../../../support/operations.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { type Member, type System, startSystem } from '../../../support/system.ts';
 import { readHistory } from '../../../support/transcript.ts';
 import { until } from '../../../support/until.ts';
 
-describe(`rotating the root CA (${enginesNote})`, () => {
+describe(`rotating the root CA (${enginesLabel})`, () => {
   let system: System;
   let perform: Perform;
   let cluster: string;
@@ -50,7 +50,7 @@ describe(`rotating the root CA (${enginesNote})`, () => {
     cluster = await system.formSwarm();
     const [first, second] = system.members;
     if (!first || !second) throw new Error('two hosts are needed');
-    [api, worker] = [engineOf(first.host), second];
+    [api, worker] = [createEngineApi(first.host), second];
     await perform('updateCluster', { cluster, heartbeatPeriodSeconds: 1 });
   });
   afterAll(() => system?.stop());

@@ -2,9 +2,9 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { groupIntoSides } from '../../../../server/swarm/clusters/health/split-brain.ts';
 import { at } from '../../../support/at.ts';
-import { effects } from '../../../support/commands.ts';
-import { engineOf } from '../../../support/engine-api.ts';
-import { engines, enginesNote } from '../../../support/engines.ts';
+import { listJournaledCommands } from '../../../support/commands.ts';
+import { createEngineApi } from '../../../support/engine-api.ts';
+import { engines, enginesLabel } from '../../../support/engines.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
@@ -38,14 +38,14 @@ describe('what managers say of their group, compared', () => {
   });
 });
 
-describe(`a split cluster (${enginesNote})`, () => {
+describe(`a split cluster (${enginesLabel})`, () => {
   let system: System;
   let perform: Perform;
   let cluster: string;
 
   const host = (member: number): string => at(system.members, member).hostId;
   const name = (member: number): string => at(system.members, member).host.hostname;
-  const api = (member: number) => engineOf(at(system.members, member).host);
+  const api = (member: number) => createEngineApi(at(system.members, member).host);
 
   beforeAll(async () => {
     system = await startSystem({ processes: 'server', engines, hosts: 3 });
@@ -80,7 +80,7 @@ describe(`a split cluster (${enginesNote})`, () => {
   });
 
   it('is sent no change, by no mutation', async () => {
-    const before = effects(system.members).length;
+    const before = listJournaledCommands(system.members).length;
     const split = (mutation: string, input: Record<string, unknown>) =>
       expectRefusal(system, perform, [api(0), api(1)], { mutation, code: 'CLUSTER_SPLIT', input });
     const nodes = [(await api(1).nodes())[name(1)].ID];
@@ -93,7 +93,7 @@ describe(`a split cluster (${enginesNote})`, () => {
     await split('leaveSwarm', { hosts: [host(1)] });
     await split('recoverCluster', { cluster, host: host(1), confirm: 'test' });
     await split('dissolveCluster', { cluster, confirm: 'test' });
-    expect(effects(system.members)).toHaveLength(before);
+    expect(listJournaledCommands(system.members)).toHaveLength(before);
   });
 
   it('stays so after a restart of the server', async () => {

@@ -3,10 +3,10 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { effects } from '../../../support/commands.ts';
-import { fileOfRows } from '../../../support/database.ts';
-import { type EngineApi, engineOf } from '../../../support/engine-api.ts';
-import { engines, enginesNote } from '../../../support/engines.ts';
+import { listJournaledCommands } from '../../../support/commands.ts';
+import { ensureRowsFile } from '../../../support/database.ts';
+import { createEngineApi, type EngineApi } from '../../../support/engine-api.ts';
+import { engines, enginesLabel } from '../../../support/engines.ts';
 import { begin, connected, ended } from '../../../support/operations.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { type Member, type System, startSystem } from '../../../support/system.ts';
@@ -15,7 +15,7 @@ import { until } from '../../../support/until.ts';
 
 const wrong = `SWMKEY-1-${'A'.repeat(43)}`;
 
-describe(`unlocking managers (${enginesNote})`, () => {
+describe(`unlocking managers (${enginesLabel})`, () => {
   let system: System;
   let perform: Perform;
   let cluster: string;
@@ -27,7 +27,7 @@ describe(`unlocking managers (${enginesNote})`, () => {
     if (!found) throw new Error(`no member ${n}`);
     return found;
   };
-  const api = (n: number): EngineApi => engineOf(member(n).host);
+  const api = (n: number): EngineApi => createEngineApi(member(n).host);
   const stateOf = async (n: number) => (await api(n).get('/info')).Swarm;
   const hostOf = async (n: number) =>
     (
@@ -201,7 +201,8 @@ describe(`unlocking managers (${enginesNote})`, () => {
     const { UnlockKey } = await api(0).get('/swarm/unlockkey');
     await reachable(3);
     await restart(1);
-    const sent = (): number => effects([member(1)]).filter(({ kind }) => kind === 'UnlockSwarm').length;
+    const sent = (): number =>
+      listJournaledCommands([member(1)]).filter(({ kind }) => kind === 'UnlockSwarm').length;
     const before = sent();
     const operation = await begin(system.ask, 'unlockHosts', {
       hosts: [member(1).hostId],
@@ -224,7 +225,7 @@ describe(`unlocking managers (${enginesNote})`, () => {
         '{ operations(first: 100) { edges { node { failure { message hint } steps { name detail } warnings { message } } } } }',
       ),
     ]);
-    const rows = await fileOfRows(system.dir);
+    const rows = await ensureRowsFile(system.dir);
     const files = readdirSync(system.dir, { withFileTypes: true, recursive: true })
       .filter((entry) => entry.isFile())
       .map((entry) => join(entry.parentPath, entry.name));

@@ -1,14 +1,14 @@
 // The swarm's own settings: bad input, what is changed and what stays, somebody else in between, autolock and its key.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { type EngineApi, engineOf } from '../../../support/engine-api.ts';
-import { engines, enginesNote } from '../../../support/engines.ts';
+import { createEngineApi, type EngineApi } from '../../../support/engine-api.ts';
+import { engines, enginesLabel } from '../../../support/engines.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { subscribeSse } from '../../../support/sse.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 import { readHistory } from '../../../support/transcript.ts';
 import { until } from '../../../support/until.ts';
 
-describe(`the spec of a swarm (${enginesNote})`, () => {
+describe(`the spec of a swarm (${enginesLabel})`, () => {
   let system: System;
   let perform: Perform;
   let api: EngineApi;
@@ -28,7 +28,7 @@ describe(`the spec of a swarm (${enginesNote})`, () => {
     cluster = await system.formSwarm();
     const [first] = system.members;
     if (!first) throw new Error('a host is needed');
-    api = engineOf(first.host);
+    api = createEngineApi(first.host);
   });
   afterAll(() => system?.stop());
 

@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { LabHost } from '../../../../lab/host.ts';
 import { at } from '../../../support/at.ts';
 import { listNodes } from '../../../support/docker.ts';
-import { engineOf } from '../../../support/engine-api.ts';
+import { createEngineApi } from '../../../support/engine-api.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { type Member, type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
@@ -14,7 +14,8 @@ describe('clean-up, on SIMULATED engines', () => {
   let cluster: string;
   let manager: LabHost;
   const member = (index: number): Member => at(system.members, index);
-  const idOf = async ({ host }: Member): Promise<string> => (await engineOf(host).get('/info')).Swarm.NodeID;
+  const idOf = async ({ host }: Member): Promise<string> =>
+    (await createEngineApi(host).get('/info')).Swarm.NodeID;
   const cleanup = async (downForSeconds = 3_600): Promise<Record<string, any>[]> => {
     const answer = await system.ask(
       'query($id: ID!, $seconds: Int) { cluster(id: $id) { cleanup(downForSeconds: $seconds) { kind since advice mutation node { id downSince } host { id } } } }',
@@ -62,9 +63,9 @@ describe('clean-up, on SIMULATED engines', () => {
 
   it('a host that joined again by hand leaves a node that nobody is any more', async () => {
     const old = await idOf(member(1));
-    const { JoinTokens } = await engineOf(manager).get('/swarm');
-    await engineOf(member(1).host).post('/swarm/leave');
-    await engineOf(member(1).host).post('/swarm/join', {
+    const { JoinTokens } = await createEngineApi(manager).get('/swarm');
+    await createEngineApi(member(1).host).post('/swarm/leave');
+    await createEngineApi(member(1).host).post('/swarm/join', {
       ListenAddr: '0.0.0.0:2377',
       JoinToken: JoinTokens.Worker,
       RemoteAddrs: [`${manager.address}:2377`],
@@ -89,7 +90,7 @@ describe('clean-up, on SIMULATED engines', () => {
 
   it('a host that left by hand leaves a node, too', async () => {
     const id = await idOf(member(2));
-    await engineOf(member(2).host).post('/swarm/leave');
+    await createEngineApi(member(2).host).post('/swarm/leave');
     await isDown(id);
     const [, advice] = await advised(2);
     expect(advice).toMatchObject({ kind: 'NODE_LEFT', node: { id }, host: { id: member(2).hostId } });

@@ -2,9 +2,9 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { LabHost } from '../../../../lab/host.ts';
 import { at } from '../../../support/at.ts';
-import { begunTwice } from '../../../support/commands.ts';
+import { findCommandsStartedTwice } from '../../../support/commands.ts';
 import { listNodes } from '../../../support/docker.ts';
-import { engineOf } from '../../../support/engine-api.ts';
+import { createEngineApi } from '../../../support/engine-api.ts';
 import { faultsOfHistory, readExternal } from '../../../support/history.ts';
 import { begin, connected, ended, readOperation, runIntoDeadline } from '../../../support/operations.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
@@ -26,7 +26,7 @@ describe('decommissionNodes, on SIMULATED engines', () => {
     return (found.find(({ Status }) => Status.State === 'ready') ?? at(found, 0)).ID;
   };
   const localState = async ({ host }: Member): Promise<string> =>
-    (await engineOf(host).get('/info')).Swarm.LocalNodeState;
+    (await createEngineApi(host).get('/info')).Swarm.LocalNodeState;
   const listed = async (id: string): Promise<boolean> =>
     (await listNodes(manager)).some(({ ID }) => ID === id);
   const nodeState = (id: string, state: string) =>
@@ -168,7 +168,7 @@ describe('decommissionNodes, on SIMULATED engines', () => {
       });
       return host.swarm?.membership === 'ORPHANED';
     }, 'its host is orphaned');
-    await engineOf(member(4).host).post('/swarm/leave?force=1');
+    await createEngineApi(member(4).host).post('/swarm/leave?force=1');
     await until(async () => {
       const { host } = await system.ask('query($id: ID!) { host(id: $id) { swarm { membership } } }', {
         id: member(4).hostId,
@@ -229,7 +229,7 @@ describe('decommissionNodes, on SIMULATED engines', () => {
     ]);
     expect(await listed(id)).toBe(false);
     await member(3).agent.start();
-    await engineOf(member(3).host).post('/swarm/leave?force=1');
+    await createEngineApi(member(3).host).post('/swarm/leave?force=1');
     await until(async () => (await localState(member(3))) === 'inactive', 'it has left');
     await connected(system.ask);
   });
@@ -264,7 +264,7 @@ describe('decommissionNodes, on SIMULATED engines', () => {
       expect(await listed(id)).toBe(false);
       await connected(system.ask);
     }
-    expect(begunTwice(system.members)).toEqual([]);
+    expect(findCommandsStartedTwice(system.members)).toEqual([]);
   });
 
   it('cancelled while it drains it gives the availability back, and does no more', async () => {

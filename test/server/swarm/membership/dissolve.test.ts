@@ -1,9 +1,9 @@
 // A cluster is dissolved: refused unless it is meant, resumed after a kill of the server, what is left behind is named.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
-import { begunTwice, effects } from '../../../support/commands.ts';
-import { engineOf } from '../../../support/engine-api.ts';
-import { engines, enginesNote } from '../../../support/engines.ts';
+import { findCommandsStartedTwice, listJournaledCommands } from '../../../support/commands.ts';
+import { createEngineApi } from '../../../support/engine-api.ts';
+import { engines, enginesLabel } from '../../../support/engines.ts';
 import { faultsOfHistory, readExternal } from '../../../support/history.ts';
 import { begin, ended, readOperation } from '../../../support/operations.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
@@ -12,14 +12,14 @@ import { until } from '../../../support/until.ts';
 import { expectRefusal } from '../../refusals/expect-refusal.ts';
 import { clusterIs, readCluster } from './recovery-steps.ts';
 
-describe(`dissolveCluster (${enginesNote})`, () => {
+describe(`dissolveCluster (${enginesLabel})`, () => {
   let system: System;
   let perform: Perform;
   let cluster: string;
 
   const host = (member: number): string => at(system.members, member).hostId;
   const name = (member: number): string => at(system.members, member).host.hostname;
-  const api = (member: number) => engineOf(at(system.members, member).host);
+  const api = (member: number) => createEngineApi(at(system.members, member).host);
   const localState = async (member: number) => (await api(member).get('/info')).Swarm.LocalNodeState;
   const input = { confirm: 'test', override: ['MEMBERS_LEFT_BEHIND'], reason: 'it is no longer needed' };
   const refused = (code: string, over: Record<string, unknown> = {}) =>
@@ -75,9 +75,9 @@ describe(`dissolveCluster (${enginesNote})`, () => {
     expect(done.targets.map((target: any) => target.name)[0]).toBe(name(3));
     for (const member of [0, 1, 2, 3]) expect(await localState(member)).toBe('inactive');
     expect(await localState(4)).toBe('active');
-    const leaves = effects(system.members).filter(({ kind }) => kind === 'LeaveSwarm');
+    const leaves = listJournaledCommands(system.members).filter(({ kind }) => kind === 'LeaveSwarm');
     expect(leaves.map(({ args }) => args.force).sort()).toEqual([false, true, true, true]);
-    expect(begunTwice(system.members)).toEqual([]);
+    expect(findCommandsStartedTwice(system.members)).toEqual([]);
 
     const seen = await readCluster(system.ask, cluster);
     expect(seen).toMatchObject({ state: 'DISSOLVED', nodes: { edges: [] } });

@@ -1,22 +1,22 @@
 // Leaving by force: refused where the cluster works, and the only way out for a manager that its cluster forgot.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
-import { engineOf } from '../../../support/engine-api.ts';
-import { engines, enginesNote } from '../../../support/engines.ts';
+import { createEngineApi } from '../../../support/engine-api.ts';
+import { engines, enginesLabel } from '../../../support/engines.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
 import { expectRefusal } from '../../refusals/expect-refusal.ts';
 import { clusterIs } from './recovery-steps.ts';
 
-describe(`leaving by force (${enginesNote})`, () => {
+describe(`leaving by force (${enginesLabel})`, () => {
   let system: System;
   let perform: Perform;
   let cluster: string;
 
   const host = (member: number): string => at(system.members, member).hostId;
   const name = (member: number): string => at(system.members, member).host.hostname;
-  const api = (member: number) => engineOf(at(system.members, member).host);
+  const api = (member: number) => createEngineApi(at(system.members, member).host);
   const refused = (code: string, input: Record<string, unknown>) =>
     expectRefusal(system, perform, [api(0)], { mutation: 'leaveSwarm', code, input });
   const membershipOf = async (member: number): Promise<Record<string, any>> => {

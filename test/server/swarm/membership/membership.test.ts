@@ -1,15 +1,15 @@
 // Joining, leaving and removing beyond the seed: members already, addresses behind NAT, managers, labels before tasks,
 // some hosts failing, force.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { type EngineApi, engineOf } from '../../../support/engine-api.ts';
-import { engines, enginesNote } from '../../../support/engines.ts';
+import { createEngineApi, type EngineApi } from '../../../support/engine-api.ts';
+import { engines, enginesLabel } from '../../../support/engines.ts';
 import { ended } from '../../../support/operations.ts';
 import { createPerform, type Perform, type Performed } from '../../../support/perform.ts';
 import { type Member, type System, startSystem } from '../../../support/system.ts';
 import { readHistory } from '../../../support/transcript.ts';
 import { until } from '../../../support/until.ts';
 
-describe(`membership (${enginesNote})`, () => {
+describe(`membership (${enginesLabel})`, () => {
   let system: System;
   let perform: Perform;
   let cluster: string;
@@ -20,7 +20,7 @@ describe(`membership (${enginesNote})`, () => {
   let fourth: Member;
 
   const name = ({ host }: Member): string => host.hostname;
-  const swarmOf = async ({ host }: Member) => (await engineOf(host).get('/info')).Swarm;
+  const swarmOf = async ({ host }: Member) => (await createEngineApi(host).get('/info')).Swarm;
   const stepsOf = ({ steps }: Performed, target: string): string[] =>
     steps
       .filter((step: { target: string | null }) => step.target === target)
@@ -32,7 +32,7 @@ describe(`membership (${enginesNote})`, () => {
     const [a, b, c, d] = system.members;
     if (!a || !b || !c || !d) throw new Error('four hosts are needed');
     [first, second, third, fourth] = [a, b, c, d];
-    api = engineOf(first.host);
+    api = createEngineApi(first.host);
   });
   afterAll(() => system?.stop());
 
@@ -202,7 +202,7 @@ describe(`membership (${enginesNote})`, () => {
 
   it('nodes of two clusters are bad input, and nothing is on record', async () => {
     const other = await perform('initCluster', { host: fourth.hostId, name: 'other' });
-    const { ID } = Object.values(await engineOf(fourth.host).nodes())[0];
+    const { ID } = Object.values(await createEngineApi(fourth.host).nodes())[0];
     const mine = (await api.nodes())[name(second)].ID;
     const before = await readHistory(system.ask);
     expect(other.state).toBe('SUCCEEDED');

@@ -2,13 +2,13 @@
 import type { Client } from 'graphql-ws';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
-import { engines, enginesNote } from '../../../support/engines.ts';
+import { engines, enginesLabel } from '../../../support/engines.ts';
 import { connect, type Subscriber, subscribe } from '../../../support/live.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
 import { clusterIs, readCluster } from './recovery-steps.ts';
 
-describe(`recognition (${enginesNote})`, () => {
+describe(`recognition (${enginesLabel})`, () => {
   let system: System;
   let cluster: string;
   let client: Client;
@@ -42,7 +42,7 @@ describe(`recognition (${enginesNote})`, () => {
     const after = await isIn('AT_RISK');
     expect(after.quorum).toMatchObject({ managers: 3, reachable: 2, tolerates: 0 });
     expect(states()).not.toContain('QUORUM_LOST');
-    console.log(`in an election, on ${enginesNote}: ${states().join(', ')}`);
+    console.log(`in an election, on ${enginesLabel}: ${states().join(', ')}`);
     await at(system.members, 0).host.start();
     await isIn('HEALTHY');
   });

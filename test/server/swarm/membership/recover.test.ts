@@ -2,9 +2,9 @@
 import type { Client } from 'graphql-ws';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
-import { effects } from '../../../support/commands.ts';
-import { engineOf } from '../../../support/engine-api.ts';
-import { engines, enginesNote } from '../../../support/engines.ts';
+import { listJournaledCommands } from '../../../support/commands.ts';
+import { createEngineApi } from '../../../support/engine-api.ts';
+import { engines, enginesLabel } from '../../../support/engines.ts';
 import { faultsOfHistory, readExternal } from '../../../support/history.ts';
 import { connect, type Subscriber, subscribe } from '../../../support/live.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
@@ -13,7 +13,7 @@ import { until } from '../../../support/until.ts';
 import { expectRefusal } from '../../refusals/expect-refusal.ts';
 import { clusterIs, readCluster } from './recovery-steps.ts';
 
-describe(`recoverCluster (${enginesNote})`, () => {
+describe(`recoverCluster (${enginesLabel})`, () => {
   let system: System;
   let perform: Perform;
   let cluster: string;
@@ -27,7 +27,7 @@ describe(`recoverCluster (${enginesNote})`, () => {
 
   const host = (member: number): string => at(system.members, member).hostId;
   const name = (member: number): string => at(system.members, member).host.hostname;
-  const api = (member: number) => engineOf(at(system.members, member).host);
+  const api = (member: number) => createEngineApi(at(system.members, member).host);
   const input = (member = 0) => ({ cluster, host: host(member), confirm: 'test', waitSeconds: 120 });
   const refused = (code: string, over: Record<string, unknown> = {}) =>
     expectRefusal(system, perform, [], {
@@ -116,7 +116,7 @@ describe(`recoverCluster (${enginesNote})`, () => {
     expect(guarded.guards).toMatchObject([
       { guard: 'MAJORITY_RECOVERABLE', message: expect.stringContaining(`${name(1)}, ${name(2)}`) },
     ]);
-    expect(effects(system.members).filter(({ kind }) => kind === 'RecoverSwarm')).toEqual([]);
+    expect(listJournaledCommands(system.members).filter(({ kind }) => kind === 'RecoverSwarm')).toEqual([]);
   });
 
   it('is refused while autolock is on: the host would lose the swarm', async () => {
@@ -129,7 +129,7 @@ describe(`recoverCluster (${enginesNote})`, () => {
       confirm: 'locked',
     });
     expect(failure.hint).toContain(`(${at(locked, 1).host.hostname})`);
-    expect((await engineOf(at(locked, 0).host).get('/info')).Swarm.LocalNodeState).toBe('active');
+    expect((await createEngineApi(at(locked, 0).host).get('/info')).Swarm.LocalNodeState).toBe('active');
     expect(quorum.advice).toContain('Autolock is on');
     expect(quorum.advice).not.toContain('recoverCluster');
   });
@@ -161,7 +161,9 @@ describe(`recoverCluster (${enginesNote})`, () => {
       TLSInfo: { TrustRoot: root },
       RootRotationInProgress: false,
     });
-    expect(effects(system.members).filter(({ kind }) => kind === 'RecoverSwarm')).toHaveLength(1);
+    expect(listJournaledCommands(system.members).filter(({ kind }) => kind === 'RecoverSwarm')).toHaveLength(
+      1,
+    );
 
     const seen = await readCluster(system.ask, cluster);
     expect(seen).toMatchObject({ id: cluster, state: 'AT_RISK', watcher: { stale: false } });
@@ -217,7 +219,9 @@ describe(`recoverCluster (${enginesNote})`, () => {
     const healthy = await clusterIs(system.ask, cluster, 'HEALTHY');
     expect(healthy.quorum).toMatchObject({ managers: 3, reachable: 3, tolerates: 1, advice: null });
     expect(await readExternal(system.ask)).toEqual([]);
-    expect(effects(system.members).filter(({ kind }) => kind === 'RecoverSwarm')).toHaveLength(1);
+    expect(listJournaledCommands(system.members).filter(({ kind }) => kind === 'RecoverSwarm')).toHaveLength(
+      1,
+    );
     expect(await faultsOfHistory(system.ask)).toEqual([]);
   });
 });

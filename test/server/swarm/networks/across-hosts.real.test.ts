@@ -3,7 +3,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { LabHost } from '../../../../lab/host.ts';
 import { callDocker, docker } from '../../../support/docker.ts';
-import { engines, enginesNote } from '../../../support/engines.ts';
+import { engines, enginesLabel } from '../../../support/engines.ts';
 import { kernelHas } from '../../../support/kernel.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { createService, removeServices } from '../../../support/services.ts';
@@ -16,7 +16,7 @@ const isReal = engines.kind === 'real';
 const hasIpvs = kernelHas('IP_VS') === true;
 const hasEsp = kernelHas('INET_ESP') === true;
 
-describe.skipIf(!isReal)(`over an overlay (${enginesNote})`, () => {
+describe.skipIf(!isReal)(`over an overlay (${enginesLabel})`, () => {
   let system: System;
   let perform: Perform;
   let cluster: string;

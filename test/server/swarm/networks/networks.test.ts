@@ -1,8 +1,8 @@
 // Overlay networks through the front door: what is refused, what is made, listed and removed, and what the engine says.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { callDocker } from '../../../support/docker.ts';
-import { type EngineApi, engineOf } from '../../../support/engine-api.ts';
-import { engines, enginesNote } from '../../../support/engines.ts';
+import { createEngineApi, type EngineApi } from '../../../support/engine-api.ts';
+import { engines, enginesLabel } from '../../../support/engines.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { createService } from '../../../support/services.ts';
 import { type System, startSystem } from '../../../support/system.ts';
@@ -11,7 +11,7 @@ import { readHistory } from '../../../support/transcript.ts';
 const networkFields =
   'id name driver scope attachable encrypted ingress internal ipv6 subnets { subnet gateway ipRange } labels { key value } cluster { id } services { id name virtualIp discovery { name kind } }';
 
-describe(`networks (${enginesNote})`, () => {
+describe(`networks (${enginesLabel})`, () => {
   let system: System;
   let perform: Perform;
   let api: EngineApi;
@@ -33,7 +33,7 @@ describe(`networks (${enginesNote})`, () => {
     cluster = await system.formSwarm();
     const [first] = system.members;
     if (!first) throw new Error('a host is needed');
-    api = engineOf(first.host);
+    api = createEngineApi(first.host);
   });
   afterAll(() => system?.stop());
 

@@ -2,14 +2,14 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
 import { callDocker } from '../../../support/docker.ts';
-import { engineOf } from '../../../support/engine-api.ts';
-import { engines, enginesNote } from '../../../support/engines.ts';
+import { createEngineApi } from '../../../support/engine-api.ts';
+import { engines, enginesLabel } from '../../../support/engines.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { createService, listTasks, runningOn } from '../../../support/services.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
 
-describe(`a drain, on ${enginesNote}`, () => {
+describe(`a drain, on ${enginesLabel}`, () => {
   let system: System;
   let perform: Perform;
   let cluster: string;
@@ -37,7 +37,7 @@ describe(`a drain, on ${enginesNote}`, () => {
 
   it('moves what it said, pauses what it said, leaves what it said', async () => {
     const manager = at(system.members, 0).host;
-    const worker = (await engineOf(manager).nodes())[at(system.members, 1).host.hostname].ID;
+    const worker = (await createEngineApi(manager).nodes())[at(system.members, 1).host.hostname].ID;
     await createService(manager, { name: 'spread', replicas: 2 });
     await until(async () => (await runningOn(manager, worker)).length === 1, 'one runs there', 60_000);
     const here = { Placement: { Constraints: [`node.id == ${worker}`] } };
@@ -69,7 +69,7 @@ describe(`a drain, on ${enginesNote}`, () => {
       '/containers/json',
     );
     expect(containers.map(({ Names }) => Names)).toEqual([['/registry']]);
-    const { ID } = await engineOf(manager).get('/services/here');
+    const { ID } = await createEngineApi(manager).get('/services/here');
     await until(
       async () =>
         (await listTasks(manager)).some(

@@ -2,7 +2,7 @@
 // agents run on this machine as the server does.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
-import { engineOf } from '../../../support/engine-api.ts';
+import { createEngineApi } from '../../../support/engine-api.ts';
 import { connected } from '../../../support/operations.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { type Member, type System, startSystem } from '../../../support/system.ts';
@@ -13,7 +13,8 @@ describe('the server’s own host, on SIMULATED engines', () => {
   let perform: Perform;
   let cluster: string;
 
-  const idOf = async ({ host }: Member): Promise<string> => (await engineOf(host).get('/info')).Swarm.NodeID;
+  const idOf = async ({ host }: Member): Promise<string> =>
+    (await createEngineApi(host).get('/info')).Swarm.NodeID;
   const guardsOf = async (mutation: string, index: number, more: object = {}): Promise<string[]> => {
     const nodes = [await idOf(at(system.members, index))];
     const { guards } = await perform(mutation, { cluster, nodes, dryRun: true, ...more });

@@ -2,7 +2,7 @@
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import type { LabHost } from '../../../../lab/host.ts';
 import { at } from '../../../support/at.ts';
-import { engineOf } from '../../../support/engine-api.ts';
+import { createEngineApi } from '../../../support/engine-api.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { createService, listTasks, removeServices, runningOn } from '../../../support/services.ts';
 import { type System, startSystem } from '../../../support/system.ts';
@@ -39,7 +39,7 @@ describe('the preview of a drain, on SIMULATED engines', () => {
     perform = createPerform(system.server.url, system.server.adminKey);
     cluster = await system.formSwarm();
     manager = at(system.members, 0).host;
-    const nodes = await engineOf(manager).nodes();
+    const nodes = await createEngineApi(manager).nodes();
     ids = system.members.map(({ host }) => nodes[host.hostname].ID);
     await perform('setNodeAvailability', { cluster, nodes: [at(ids, 0)], availability: 'DRAIN' });
     await perform('updateNodeLabels', { cluster, nodes: [at(ids, 1)], set: [{ key: 'disk', value: 'ssd' }] });
@@ -79,7 +79,7 @@ describe('the preview of a drain, on SIMULATED engines', () => {
     // 2 that moved, and the one of `each`, of which there is none any more.
     expect(there).toHaveLength(3);
     expect(done.progress).toEqual({ done: 3, total: 3, unit: 'tasks' });
-    const { ID } = await engineOf(manager).get('/services/here');
+    const { ID } = await createEngineApi(manager).get('/services/here');
     await until(
       async () => (await runningOn(manager, at(ids, 2))).length === 4,
       'the tasks of spread, elsewhere and each run on the other',
@@ -123,9 +123,9 @@ describe('the preview of a drain, on SIMULATED engines', () => {
     // The simulated scheduler knows fewer rules: the tasks are placed first, then the rule is set.
     await createService(manager, { name: 'web', replicas: 2 });
     await running(2);
-    const { ID, Version, Spec } = await engineOf(manager).get('/services/web');
+    const { ID, Version, Spec } = await createEngineApi(manager).get('/services/web');
     const spec = { ...Spec, TaskTemplate: { ...Spec.TaskTemplate, ...parts.template } };
-    await engineOf(manager).post(`/services/${ID}/update?version=${Version.Index}`, spec);
+    await createEngineApi(manager).post(`/services/${ID}/update?version=${Version.Index}`, spec);
     const { impact } = await preview([at(ids, 1)]);
     expect(impact).toMatchObject({ unplaceable });
     expect(impact.tasksMoving).toBeGreaterThanOrEqual(1);
@@ -160,7 +160,7 @@ describe('the preview of a drain, on SIMULATED engines', () => {
     );
     const done = await perform('drainNodes', { cluster, nodes: [at(ids, 1)] });
     expect(done).toMatchObject({ state: 'SUCCEEDED' });
-    const left = await engineOf(engine).get('/containers/json');
+    const left = await createEngineApi(engine).get('/containers/json');
     expect(left.map(({ Names }: any) => Names[0])).toEqual(['/registry']);
   });
 

@@ -3,7 +3,7 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from
 import type { LabHost } from '../../../../lab/host.ts';
 import { at } from '../../../support/at.ts';
 import { changeNode, listNodes } from '../../../support/docker.ts';
-import { engineOf } from '../../../support/engine-api.ts';
+import { createEngineApi } from '../../../support/engine-api.ts';
 import { begin, ended, readOperation, runIntoDeadline } from '../../../support/operations.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { createService, listTasks, removeServices, runningOn, stubborn } from '../../../support/services.ts';
@@ -48,7 +48,7 @@ describe('drainNodes, on SIMULATED engines', () => {
     perform = createPerform(system.server.url, system.server.adminKey);
     cluster = await system.formSwarm();
     manager = at(system.members, 0).host;
-    const nodes = await engineOf(manager).nodes();
+    const nodes = await createEngineApi(manager).nodes();
     ids = system.members.map(({ host }) => nodes[host.hostname].ID);
     // So that all tasks are on the workers.
     await perform('setNodeAvailability', { cluster, nodes: [at(ids, 0)], availability: 'DRAIN' });

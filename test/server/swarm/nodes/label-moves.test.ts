@@ -1,14 +1,14 @@
 // A label that is changed where nobody may read what runs: it is set, and the operation says what it does not know.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
-import { engineOf } from '../../../support/engine-api.ts';
-import { engines, enginesNote } from '../../../support/engines.ts';
+import { createEngineApi } from '../../../support/engine-api.ts';
+import { engines, enginesLabel } from '../../../support/engines.ts';
 import { createPerform } from '../../../support/perform.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 
 const allow = 'ReadCluster,membership,secrets,nodes';
 
-describe(`labels where the workload is not read, on ${enginesNote}`, () => {
+describe(`labels where the workload is not read, on ${enginesLabel}`, () => {
   let system: System;
   let cluster: string;
 
@@ -27,7 +27,7 @@ describe(`labels where the workload is not read, on ${enginesNote}`, () => {
         state: 'SUCCEEDED',
         warnings: [{ code: 'WORKLOAD_UNKNOWN', message: expect.stringContaining('ReadWorkload') }],
       });
-    const nodes = await engineOf(host).nodes();
+    const nodes = await createEngineApi(host).nodes();
     expect(nodes[host.hostname].Spec.Labels).toEqual({ disk: 'ssd' });
     expect(await perform('updateNodeLabels', input)).toMatchObject({ state: 'SUCCEEDED', warnings: [] });
   });

@@ -3,9 +3,9 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { callEngine } from '../../../../lab/engines/engine-http.ts';
-import { begunTwice } from '../../../support/commands.ts';
+import { findCommandsStartedTwice } from '../../../support/commands.ts';
 import type { EngineNode } from '../../../support/docker.ts';
-import { engines, enginesNote } from '../../../support/engines.ts';
+import { engines, enginesLabel } from '../../../support/engines.ts';
 import { faultsOfHistory, readExternal } from '../../../support/history.ts';
 import { byClients } from '../../../support/labels.ts';
 import { begin, ended } from '../../../support/operations.ts';
@@ -33,7 +33,7 @@ const explained: Record<string, RegExp> = {
   removeNodes: /^(BUSY|NODE_IS_MANAGER|NODE_NOT_DOWN|NODE_NOT_FOUND|NOT_FOUND)$/,
 };
 
-describe(`five clients at once, leaves and joins too, on ${enginesNote}`, () => {
+describe(`five clients at once, leaves and joins too, on ${enginesLabel}`, () => {
   let system: System;
   let cluster: string;
 
@@ -191,7 +191,7 @@ describe(`five clients at once, leaves and joins too, on ${enginesNote}`, () => 
       '{ operations(filter: { open: true }) { edges { node { id } } } }',
     );
     expect(operations.edges).toEqual([]);
-    expect(begunTwice(system.members)).toEqual([]);
+    expect(findCommandsStartedTwice(system.members)).toEqual([]);
     expect(await readExternal(system.ask)).toEqual([]);
     expect(await faultsOfHistory(system.ask)).toEqual([]);
   });

@@ -4,7 +4,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
 import { readJournal } from '../../../support/commands.ts';
 import { changeNode, listNodes } from '../../../support/docker.ts';
-import { engineOf } from '../../../support/engine-api.ts';
+import { createEngineApi } from '../../../support/engine-api.ts';
 import { begin, ended, readOperation } from '../../../support/operations.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { type Member, type System, startSystem } from '../../../support/system.ts';
@@ -246,7 +246,7 @@ describe('the first write with two managers, on SIMULATED engines at the pace of
     expect(await drain(0)).toMatchObject({ state: 'SUCCEEDED' });
     await system.whileHolding('nodeDown', async () => {
       const gone = at(system.members, 2);
-      expect((await engineOf(gone.host).post('/swarm/leave')).status).toBe(200);
+      expect((await createEngineApi(gone.host).post('/swarm/leave')).status).toBe(200);
       await until(async () => {
         const { host } = await system.ask('query($id: ID!) { host(id: $id) { swarm { localState } } }', {
           id: gone.hostId,

@@ -2,7 +2,7 @@
 // promote, let leave and join back: Skep never takes the majority away, as the world itself counts it.
 import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { begunTwice } from '../../../support/commands.ts';
+import { findCommandsStartedTwice } from '../../../support/commands.ts';
 import { faultsOfHistory, readExternal } from '../../../support/history.ts';
 import { byClients } from '../../../support/labels.ts';
 import { begin, ended } from '../../../support/operations.ts';
@@ -134,7 +134,7 @@ describe('a storm on five managers, on SIMULATED engines', () => {
       '{ operations(filter: { open: true }) { edges { node { id } } } }',
     );
     expect(operations.edges).toEqual([]);
-    expect(begunTwice(system.members)).toEqual([]);
+    expect(findCommandsStartedTwice(system.members)).toEqual([]);
     expect(await readExternal(system.ask)).toEqual([]);
     expect(await faultsOfHistory(system.ask)).toEqual([]);
   });

@@ -4,7 +4,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { LabHost } from '../../../../lab/host.ts';
 import { at } from '../../../support/at.ts';
 import { callDocker } from '../../../support/docker.ts';
-import { engines, enginesNote } from '../../../support/engines.ts';
+import { engines, enginesLabel } from '../../../support/engines.ts';
 import { auditHead, readAudit, readExternal } from '../../../support/history.ts';
 import type { Subscriber } from '../../../support/live.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
@@ -15,7 +15,7 @@ import { until } from '../../../support/until.ts';
 
 type Spec = Record<string, any>;
 
-describe(`objects of a swarm, on ${enginesNote}`, () => {
+describe(`objects of a swarm, on ${enginesLabel}`, () => {
   let system: System;
   let perform: Perform;
   let cluster: string;

@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { registryAuthFor } from '../../../../server/swarm/registries/credentials.ts';
 import { at } from '../../../support/at.ts';
 import { readJournal } from '../../../support/commands.ts';
-import { type EngineApi, engineOf } from '../../../support/engine-api.ts';
+import { createEngineApi, type EngineApi } from '../../../support/engine-api.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { obedient } from '../../../support/services.ts';
 import { type System, startSystem } from '../../../support/system.ts';
@@ -21,7 +21,7 @@ describe('registry credentials', () => {
   beforeAll(async () => {
     system = await startSystem({ engines: { kind: 'simulated', version: '28.5', speed: 10 }, hosts: 2 });
     perform = createPerform(system.server.url, system.server.adminKey);
-    engine = engineOf(at(system.members, 0).host);
+    engine = createEngineApi(at(system.members, 0).host);
     [cluster = '', other = ''] = await Promise.all(
       system.members.map(async ({ host, hostId }) => {
         const input = { host: hostId, name: host.hostname, advertiseAddr: host.address };

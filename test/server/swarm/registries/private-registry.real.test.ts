@@ -3,8 +3,8 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
-import { type EngineApi, engineOf } from '../../../support/engine-api.ts';
-import { engines, enginesNote } from '../../../support/engines.ts';
+import { createEngineApi, type EngineApi } from '../../../support/engine-api.ts';
+import { engines, enginesLabel } from '../../../support/engines.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { passwordOf, startRegistry, whyNoRegistry } from '../../../support/registry.ts';
 import { type Skep, skepOf } from '../../../support/skep.ts';
@@ -13,7 +13,7 @@ import { type System, startSystem } from '../../../support/system.ts';
 const missing = engines.kind === 'real' ? whyNoRegistry() : 'it means nothing on simulated engines';
 const isExpected = process.env.CI === 'true' && engines.kind === 'real';
 
-describe(`a private registry on ${enginesNote}${missing === null ? '' : ` (${missing})`}`, {
+describe(`a private registry on ${enginesLabel}${missing === null ? '' : ` (${missing})`}`, {
   skip: missing !== null && !isExpected,
   timeout: 60_000,
 }, () => {
@@ -30,7 +30,7 @@ describe(`a private registry on ${enginesNote}${missing === null ? '' : ` (${mis
     for (const { host } of system.members) registry.serveOn(host);
     perform = createPerform(system.server.url, system.server.adminKey);
     type = skepOf(system);
-    engine = engineOf(at(system.members, 0).host);
+    engine = createEngineApi(at(system.members, 0).host);
     cluster = await system.formSwarm();
     digest = await registry.push('team/app', '1', 'one');
   });

@@ -1,8 +1,8 @@
 // Rotation through the front door: a new version under another name, services moved over to it, each file where it was.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { callDocker, docker } from '../../../support/docker.ts';
-import { type EngineApi, engineOf } from '../../../support/engine-api.ts';
-import { engines, enginesNote } from '../../../support/engines.ts';
+import { createEngineApi, type EngineApi } from '../../../support/engine-api.ts';
+import { engines, enginesLabel } from '../../../support/engines.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { obedient } from '../../../support/services.ts';
 import { type Member, type System, startSystem } from '../../../support/system.ts';
@@ -16,7 +16,7 @@ type Kind = (typeof kinds)[number];
 const mutationOf = (verb: string, { one }: Kind): string =>
   `${verb}${one.charAt(0).toUpperCase()}${one.slice(1)}`;
 
-describe(`rotation, on ${enginesNote}`, () => {
+describe(`rotation, on ${enginesLabel}`, () => {
   let system: System;
   let perform: Perform;
   let api: EngineApi;
@@ -30,7 +30,7 @@ describe(`rotation, on ${enginesNote}`, () => {
     const [first] = system.members;
     if (!first) throw new Error('a host is needed');
     member = first;
-    api = engineOf(first.host);
+    api = createEngineApi(first.host);
     await first.host.importImage?.();
     perform = createPerform(system.server.url, system.server.adminKey);
   });

@@ -2,10 +2,10 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { fileOfRows } from '../../../support/database.ts';
+import { ensureRowsFile } from '../../../support/database.ts';
 import { callDocker, docker } from '../../../support/docker.ts';
-import { type EngineApi, engineOf } from '../../../support/engine-api.ts';
-import { engines, enginesNote } from '../../../support/engines.ts';
+import { createEngineApi, type EngineApi } from '../../../support/engine-api.ts';
+import { engines, enginesLabel } from '../../../support/engines.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { createService, removeServices } from '../../../support/services.ts';
 import { type Member, type System, startSystem } from '../../../support/system.ts';
@@ -28,7 +28,7 @@ const secretText = (about: string): string => {
   return text;
 };
 
-describe(`secrets and configs (${enginesNote})`, () => {
+describe(`secrets and configs (${enginesLabel})`, () => {
   let system: System;
   let perform: Perform;
   let api: EngineApi;
@@ -52,7 +52,7 @@ describe(`secrets and configs (${enginesNote})`, () => {
     const [first] = system.members;
     if (!first) throw new Error('a host is needed');
     member = first;
-    api = engineOf(first.host);
+    api = createEngineApi(first.host);
     await first.host.importImage?.();
   });
   afterAll(async () => {
@@ -216,7 +216,7 @@ describe(`secrets and configs (${enginesNote})`, () => {
     expect(forms.length).toBeGreaterThan(10);
     const leaks = (text: string): string[] => forms.filter((form) => text.includes(form));
     expect(leaks(JSON.stringify(said))).toEqual([]);
-    await fileOfRows(system.dir);
+    await ensureRowsFile(system.dir);
     const files = readdirSync(system.dir, { withFileTypes: true, recursive: true })
       .filter((entry) => entry.isFile())
       .map((entry) => join(entry.parentPath, entry.name));

@@ -1,7 +1,7 @@
 // An image that is named with a digest keeps that digest, and is scheduled only on the platforms that it has.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
-import { engineOf } from '../../../support/engine-api.ts';
+import { createEngineApi } from '../../../support/engine-api.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 
@@ -24,7 +24,7 @@ describe('images with a digest, on simulated engines', () => {
   });
   afterAll(() => system?.stop());
 
-  const inspect = (name: string) => engineOf(at(system.members, 0).host).get(`/services/${name}`);
+  const inspect = (name: string) => createEngineApi(at(system.members, 0).host).get(`/services/${name}`);
   const readImage = async (name: string) => {
     const { ContainerSpec, Placement } = (await inspect(name)).Spec.TaskTemplate;
     return { image: ContainerSpec.Image, platforms: Placement?.Platforms };

@@ -5,7 +5,7 @@ import type { LabHost } from '../../../../lab/host.ts';
 import { whyNoRealEngines } from '../../../../lab/machines.ts';
 import { at } from '../../../support/at.ts';
 import { changeNode } from '../../../support/docker.ts';
-import { type EngineApi, engineOf } from '../../../support/engine-api.ts';
+import { createEngineApi, type EngineApi } from '../../../support/engine-api.ts';
 import { engines } from '../../../support/engines.ts';
 import { createPerform } from '../../../support/perform.ts';
 import { createRandom } from '../../../support/random.ts';
@@ -31,7 +31,7 @@ describe.skipIf(whyNoRealEngines() !== null)(`generated specs on a real engine, 
     });
     cluster = await system.formSwarm();
     host = at(system.members, 0).host;
-    engine = engineOf(host);
+    engine = createEngineApi(host);
     const [node] = await engine.get('/nodes');
     await changeNode(host, node.ID, () => ({ Availability: 'drain' }));
     expect((await engine.get(`/nodes/${node.ID}`)).Spec.Availability).toBe('drain');

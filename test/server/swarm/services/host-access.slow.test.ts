@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
-import { type EngineApi, engineOf } from '../../../support/engine-api.ts';
+import { createEngineApi, type EngineApi } from '../../../support/engine-api.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { programOfRelease } from '../../../support/releases.ts';
 import { createService } from '../../../support/services.ts';
@@ -46,7 +46,7 @@ describe.each(['this version', '8663e03'])('host access with an agent of %s', (v
       ...(version !== 'this version' && { agentEntry: programOfRelease(version, 'agent.cjs', dir) }),
     });
     cluster = await system.formSwarm();
-    engine = engineOf(at(system.members, 0).host);
+    engine = createEngineApi(at(system.members, 0).host);
     admin = createPerform(system.server.url, system.server.adminKey);
     const { payload } = await admin('createApiKey', {
       name: 'operator',

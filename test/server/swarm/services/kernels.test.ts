@@ -1,10 +1,10 @@
 // What this kernel cannot do for a service is said before the service is made, by hosts and by a preflight too.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { engines, enginesNote } from '../../../support/engines.ts';
+import { engines, enginesLabel } from '../../../support/engines.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 
-describe(`services and what kernels lack (${enginesNote})`, () => {
+describe(`services and what kernels lack (${enginesLabel})`, () => {
   let system: System;
   let perform: Perform;
   let cluster: string;

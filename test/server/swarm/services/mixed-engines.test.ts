@@ -1,14 +1,14 @@
 // A swarm of engines 20.10 and the newest: services are read and written through managers of the leader's version alone.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { callDocker } from '../../../support/docker.ts';
-import { engineOf } from '../../../support/engine-api.ts';
-import { engines, enginesNote } from '../../../support/engines.ts';
+import { createEngineApi } from '../../../support/engine-api.ts';
+import { engines, enginesLabel } from '../../../support/engines.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { obedient } from '../../../support/services.ts';
 import { type Member, type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
 
-describe.each(['20.10', 'newest'] as const)(`services in a swarm led by %s, on ${enginesNote}`, (leads) => {
+describe.each(['20.10', 'newest'] as const)(`services in a swarm led by %s, on ${enginesLabel}`, (leads) => {
   let system: System;
   let perform: Perform;
   let cluster: string;
@@ -64,7 +64,7 @@ describe.each(['20.10', 'newest'] as const)(`services in a swarm led by %s, on $
         waitSeconds: 60,
       });
       expect(updated).toMatchObject({ state: 'SUCCEEDED', warnings: [] });
-      const { Spec } = await engineOf(young.host).get('/services/newer');
+      const { Spec } = await createEngineApi(young.host).get('/services/newer');
       expect(Spec.Labels).toEqual({ team: 'a' });
       expect(Spec.TaskTemplate.ContainerSpec.Healthcheck).toMatchObject({ StartInterval: 1e9 });
     },

@@ -2,8 +2,8 @@
 import { once } from 'node:events';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
-import { type EngineApi, engineOf } from '../../../support/engine-api.ts';
-import { engines, enginesNote } from '../../../support/engines.ts';
+import { createEngineApi, type EngineApi } from '../../../support/engine-api.ts';
+import { engines, enginesLabel } from '../../../support/engines.ts';
 import { begin, ended, readOperation } from '../../../support/operations.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { obedient } from '../../../support/services.ts';
@@ -17,7 +17,7 @@ const stackOf = (constraint: string) => {
   return { stack: 'mended', resolveImage: 'NEVER', files: [{ name: 'stack.yml', content }] };
 };
 
-describe(`services that do not converge, on ${enginesNote}`, () => {
+describe(`services that do not converge, on ${enginesLabel}`, () => {
   let system: System;
   let perform: Perform;
   let cluster: string;
@@ -28,7 +28,7 @@ describe(`services that do not converge, on ${enginesNote}`, () => {
     perform = createPerform(system.server.url, system.server.adminKey);
     cluster = await system.formSwarm();
     const { host } = at(system.members, 0);
-    api = engineOf(host);
+    api = createEngineApi(host);
     await host.importImage?.();
   });
   afterAll(() => system?.stop());

@@ -1,13 +1,13 @@
 // A service that another API client created may have no Placement. Docker must never be sent back to such a spec.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
-import { engineOf } from '../../../support/engine-api.ts';
-import { engines, enginesNote } from '../../../support/engines.ts';
+import { createEngineApi } from '../../../support/engine-api.ts';
+import { engines, enginesLabel } from '../../../support/engines.ts';
 import { createPerform } from '../../../support/perform.ts';
 import { createService, obedient } from '../../../support/services.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 
-describe(`a service without a Placement, on ${enginesNote}`, () => {
+describe(`a service without a Placement, on ${enginesLabel}`, () => {
   let system: System;
   let cluster: string;
 
@@ -18,7 +18,7 @@ describe(`a service without a Placement, on ${enginesNote}`, () => {
   afterAll(() => system?.stop());
 
   const inspect = (name: string): Promise<any> =>
-    engineOf(at(system.members, 0).host).get(`/services/${name}`);
+    createEngineApi(at(system.members, 0).host).get(`/services/${name}`);
   const create = async (name: string): Promise<void> => {
     await createService(at(system.members, 0).host, { name, replicas: 0 });
     expect((await inspect(name)).Spec.TaskTemplate.Placement).toBeUndefined();
@@ -45,7 +45,7 @@ describe(`a service without a Placement, on ${enginesNote}`, () => {
   });
 
   it('reports a failure when Docker undoes the update that stands in for a rollback', async () => {
-    await engineOf(at(system.members, 0).host).post('/services/create', {
+    await createEngineApi(at(system.members, 0).host).post('/services/create', {
       Name: 'broken',
       TaskTemplate: {
         ContainerSpec: { Image: 'bb:1', Command: ['sh', '-c', 'exit 1'] },

@@ -3,8 +3,8 @@ import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
-import { engineOf } from '../../../support/engine-api.ts';
-import { engines, enginesNote } from '../../../support/engines.ts';
+import { createEngineApi } from '../../../support/engine-api.ts';
+import { engines, enginesLabel } from '../../../support/engines.ts';
 import { begin, connected, ended } from '../../../support/operations.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { createService, obedient } from '../../../support/services.ts';
@@ -12,7 +12,7 @@ import { type System, startSystem } from '../../../support/system.ts';
 
 const allow = 'reads,secrets,membership,nodes,services:privileged';
 
-describe(`services that reach into hosts, on ${enginesNote}`, () => {
+describe(`services that reach into hosts, on ${enginesLabel}`, () => {
   let system: System;
   let admin: Perform;
   let privileged: Perform;
@@ -80,7 +80,7 @@ describe(`services that reach into hosts, on ${enginesNote}`, () => {
       const made = await privileged('createService', { cluster, name: 'never', ...base, ...bind(source) });
       expect(made).toMatchObject({ state: 'FAILED', failure: { code: 'NOT_ALLOWED' } });
     }
-    expect(await engineOf(at(system.members, 0).host).get('/services')).toEqual([]);
+    expect(await createEngineApi(at(system.members, 0).host).get('/services')).toEqual([]);
   });
 
   it('who may gets it, and it is shown; who may not cannot give it another image', async () => {

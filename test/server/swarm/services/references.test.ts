@@ -4,15 +4,15 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { LabHost } from '../../../../lab/host.ts';
 import { at } from '../../../support/at.ts';
 import { callDocker, docker } from '../../../support/docker.ts';
-import { engineOf } from '../../../support/engine-api.ts';
-import { engines, enginesNote } from '../../../support/engines.ts';
+import { createEngineApi } from '../../../support/engine-api.ts';
+import { engines, enginesLabel } from '../../../support/engines.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
 
 const isReal = engines.kind === 'real';
 
-describe(`what services name, on ${enginesNote}`, () => {
+describe(`what services name, on ${enginesLabel}`, () => {
   let system: System;
   let perform: Perform;
   let cluster: string;
@@ -59,7 +59,7 @@ describe(`what services name, on ${enginesNote}`, () => {
     const failed = await make('lost', 0, { networks: null, ...more });
     expect(failed).toMatchObject({ state: 'REFUSED' });
     expect(failed.failure.message).toContain('nosuch');
-    expect(await engineOf(at(system.members, 0).host).get('/services')).toEqual([]);
+    expect(await createEngineApi(at(system.members, 0).host).get('/services')).toEqual([]);
   });
 
   it('tasks have secrets and configs as files, and the service tells which, never what is in them', async () => {

@@ -1,8 +1,8 @@
 // Services through the front door, on the engines of the run: made, changed, scaled, rolled back, drained, removed.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
-import { engineOf } from '../../../support/engine-api.ts';
-import { engines, enginesNote } from '../../../support/engines.ts';
+import { createEngineApi } from '../../../support/engine-api.ts';
+import { engines, enginesLabel } from '../../../support/engines.ts';
 import { runIntoDeadline } from '../../../support/operations.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { obedient } from '../../../support/services.ts';
@@ -12,7 +12,7 @@ import { until } from '../../../support/until.ts';
 const fields =
   'id name hostname workingDirectory mode replicas image command args labels { key value } env { name value } constraints preferences maxReplicasPerNode mounts { type source target } resources { cpuLimit memoryReservationBytes } restartPolicy { condition delaySeconds } updateConfig { parallelism failureAction monitorSeconds order } endpointMode ports { target published protocol mode } desiredTasks runningTasks updateStatus { state message } canRollBack version tasks { id slot state desiredState error image nodeId hostname }';
 
-describe(`services, on ${enginesNote}`, () => {
+describe(`services, on ${enginesLabel}`, () => {
   let system: System;
   let perform: Perform;
   let cluster: string;
@@ -33,7 +33,7 @@ describe(`services, on ${enginesNote}`, () => {
     return service;
   };
   const nodeIds = async (): Promise<string[]> => {
-    const nodes = await engineOf(at(system.members, 0).host).nodes();
+    const nodes = await createEngineApi(at(system.members, 0).host).nodes();
     return system.members.map(({ host }) => nodes[host.hostname].ID);
   };
   const running = async (name: string): Promise<string[]> =>
@@ -75,7 +75,7 @@ describe(`services, on ${enginesNote}`, () => {
       canRollBack: false,
       updateStatus: null,
     });
-    const { Spec } = await engineOf(at(system.members, 0).host).get('/services/web');
+    const { Spec } = await createEngineApi(at(system.members, 0).host).get('/services/web');
     expect(Spec.TaskTemplate.ContainerSpec).toMatchObject({ Image: 'bb:1', Env: ['TOKEN=open-sesame'] });
     expect((await running('web')).toSorted()).toEqual((await nodeIds()).toSorted());
     const { services } = await system.ask(
@@ -126,7 +126,7 @@ describe(`services, on ${enginesNote}`, () => {
       updateStatus: { state: 'COMPLETED' },
       canRollBack: true,
     });
-    const { Spec } = await engineOf(at(system.members, 0).host).get('/services/web');
+    const { Spec } = await createEngineApi(at(system.members, 0).host).get('/services/web');
     expect(Spec.TaskTemplate.ContainerSpec.Labels).toEqual({ build: '2' });
   });
 
@@ -158,7 +158,7 @@ describe(`services, on ${enginesNote}`, () => {
       updateStatus: { state: 'ROLLBACK_COMPLETED' },
       canRollBack: true,
     });
-    const { Spec } = await engineOf(at(system.members, 0).host).get('/services/web');
+    const { Spec } = await createEngineApi(at(system.members, 0).host).get('/services/web');
     expect(Spec.TaskTemplate.ContainerSpec.Dir).toBeUndefined();
     // Docker keeps the spec before any change, that of a scaling too, and changes the two over.
     const scaled = await perform('scaleService', { cluster, services: [{ service: 'web', replicas: 3 }] });
@@ -275,7 +275,7 @@ describe(`services, on ${enginesNote}`, () => {
     for (const service of ['web', 'two', 'picky', 'nowhere'])
       expect(await perform('removeService', { cluster, service })).toMatchObject({ state: 'SUCCEEDED' });
     expect(await read('web')).toBeNull();
-    expect(await engineOf(at(system.members, 0).host).get('/services')).toEqual([]);
+    expect(await createEngineApi(at(system.members, 0).host).get('/services')).toEqual([]);
     const { auditLog } = await system.ask(
       '{ auditLog(first: 100) { edges { node { action phase input changes { path new } } } } }',
     );

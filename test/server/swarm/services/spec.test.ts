@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
-import { type EngineApi, engineOf } from '../../../support/engine-api.ts';
+import { createEngineApi, type EngineApi } from '../../../support/engine-api.ts';
 import { ended, readOperation } from '../../../support/operations.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { obedient } from '../../../support/services.ts';
@@ -24,7 +24,7 @@ describe('the specification of a service, on SIMULATED engines 29.0', () => {
     });
     perform = createPerform(system.server.url, system.server.adminKey);
     cluster = await system.formSwarm();
-    engine = engineOf(at(system.members, 0).host);
+    engine = createEngineApi(at(system.members, 0).host);
   });
   afterAll(() => system?.stop());
 

@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
 import { callDocker } from '../../../support/docker.ts';
-import { engines, enginesNote } from '../../../support/engines.ts';
+import { engines, enginesLabel } from '../../../support/engines.ts';
 import { scrape } from '../../../support/metrics.ts';
 import { createService } from '../../../support/services.ts';
 import { type System, startSystem } from '../../../support/system.ts';
@@ -10,7 +10,7 @@ import { until } from '../../../support/until.ts';
 
 type SeenTask = { state: string; exitCode: number | null; outOfMemory: boolean; error: string | null };
 
-describe(`the known state of services and tasks, on ${enginesNote}`, () => {
+describe(`the known state of services and tasks, on ${enginesLabel}`, () => {
   let system: System;
   let cluster: string;
 

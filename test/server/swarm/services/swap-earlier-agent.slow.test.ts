@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { at } from '../../../support/at.ts';
-import { engineOf } from '../../../support/engine-api.ts';
+import { createEngineApi } from '../../../support/engine-api.ts';
 import { programOfRelease } from '../../../support/releases.ts';
 import { skepOf } from '../../../support/skep.ts';
 import { startSystem } from '../../../support/system.ts';
@@ -27,6 +27,6 @@ it('fails when the agent dropped the swap settings, and names the update that se
     err: expect.stringMatching(/without its swap settings.*skep service update --memory-swap/s),
   });
   expect(await skep('service update --detach --memory-swap 1k web')).toMatchObject({ code: 0 });
-  const { Spec } = await engineOf(at(system.members, 0).host).get('/services/web');
+  const { Spec } = await createEngineApi(at(system.members, 0).host).get('/services/web');
   expect(Spec.TaskTemplate.Resources.SwapBytes).toBe(1024);
 });

@@ -1,7 +1,7 @@
 // The swap settings of Engine 29: they reach the service, and a swarm that would drop them refuses them.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
-import { engineOf } from '../../../support/engine-api.ts';
+import { createEngineApi } from '../../../support/engine-api.ts';
 import { createPerform } from '../../../support/perform.ts';
 import { type Skep, skepOf } from '../../../support/skep.ts';
 import { type System, startSystem } from '../../../support/system.ts';
@@ -20,7 +20,7 @@ describe.each(['28.5', '29.0'] as const)('swap settings on a simulated engine %s
   });
   afterAll(() => system?.stop());
 
-  const readServices = () => engineOf(at(system.members, 0).host).get('/services');
+  const readServices = () => createEngineApi(at(system.members, 0).host).get('/services');
   const readResources = async () => (await readServices())[0].Spec.TaskTemplate.Resources;
 
   if (version === '28.5')
