@@ -17,7 +17,7 @@ export const contextOf = (nodes: readonly AskedNode[]): (() => Context) => {
   const cluster = {
     id: 'one',
     name: 'one',
-    trouble: null,
+    readError: null,
     nodes: new Map(
       nodes.map((node) => [
         node.id,

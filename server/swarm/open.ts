@@ -13,12 +13,12 @@ import { trackLockedManagers } from './clusters/health/locked-managers.ts';
 import { createRecordReadError, trackLeaderlessReports } from './clusters/health/read-errors.ts';
 import { createSplitWatcher } from './clusters/health/split-brain.ts';
 import { createManagers } from './clusters/managers/managers.ts';
-import { createReadAgreed } from './clusters/observe/confirmed-read.ts';
-import { createDiscover } from './clusters/observe/discover.ts';
-import { followMemberships } from './clusters/observe/host-membership.ts';
-import { createReadCluster } from './clusters/observe/read.ts';
+import { createConfirmedRead } from './clusters/observe/confirmed-read.ts';
+import { createClusterDiscovery } from './clusters/observe/discover.ts';
+import { trackMemberships } from './clusters/observe/host-membership.ts';
+import { createClusterReader } from './clusters/observe/read.ts';
 import { createListCluster } from './clusters/observe/read-from-host.ts';
-import { createWatch, type Watch } from './clusters/observe/watch.ts';
+import { type ClusterWatcher, createClusterWatcher } from './clusters/observe/watch.ts';
 import { createClusters } from './clusters/registry.ts';
 import { createChangeNode } from './nodes/change.ts';
 import { createDrainGuards } from './nodes/drain-guards.ts';
@@ -75,13 +75,13 @@ export const openSwarm = async ({
   const listCluster = createListCluster({ commands, links });
   const publish = createClusterPublisher({ clusters, hosts, audit, clock });
   const recordReadError = createRecordReadError({ clusters, clock, log });
-  const read = createReadCluster({ clusters, managers, listCluster, publish, recordReadError, clock });
-  followMemberships({ hosts, clusters, log });
+  const read = createClusterReader({ clusters, managers, listCluster, publish, recordReadError, clock });
+  trackMemberships({ hosts, clusters, log });
   trackLeaderlessReports({ hosts, clusters, managers, recordReadError });
   trackLockedManagers({ hosts, clusters, log });
-  const discover = createDiscover({ clusters, hosts, log });
+  const discover = createClusterDiscovery({ clusters, hosts, log });
   const unlessLeaderless = createLeaderlessGuard({ clusters, hosts, clock });
-  const watch = createWatch({
+  const watch = createClusterWatcher({
     clusters,
     hosts,
     read,
@@ -92,7 +92,7 @@ export const openSwarm = async ({
     intervalMs: config.watchIntervalMs,
   });
   const watchSplit = createSplitWatcher({ clusters, hosts, links, listCluster, read, clock, log });
-  const readAgreed = createReadAgreed({ clusters, managers, listCluster, read, clock });
+  const readConfirmed = createConfirmedRead({ clusters, managers, listCluster, read, clock });
   const kills = createKills();
   const explainKills = createExplainKills({ hosts, links, commands, kills });
   const state = createSwarmState();
@@ -118,7 +118,7 @@ export const openSwarm = async ({
     clock,
     log,
   });
-  const notice: Watch['notice'] = (hostId, event) => {
+  const notice: ClusterWatcher['notice'] = (hostId, event) => {
     watchObjects.notice(hostId, event);
     return watch.notice(hostId, event);
   };
@@ -129,7 +129,7 @@ export const openSwarm = async ({
     discover,
     findNodes: createFindNodes({ clusters, hosts, scopeOf }),
     sortedNodes: createSortedNodes(),
-    change: createChangeNode({ clusters, managers, commands, read, readAgreed, unlessLeaderless, clock }),
+    change: createChangeNode({ clusters, managers, commands, read, readConfirmed, unlessLeaderless, clock }),
     settle: createSettle({ db, clock, hosts, links }),
     joinAddresses: createReadJoinAddresses({ db }),
     guards: createDrainGuards({

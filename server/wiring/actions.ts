@@ -60,7 +60,7 @@ import { revealJoinTokenAction, rotateJoinTokenAction } from '../swarm/clusters/
 import { rotateCaAction } from '../swarm/clusters/actions/rotate-ca.ts';
 import { revealUnlockKeyAction, rotateUnlockKeyAction } from '../swarm/clusters/actions/unlock-key.ts';
 import { updateClusterAction } from '../swarm/clusters/actions/update.ts';
-import type { Discover } from '../swarm/clusters/observe/discover.ts';
+import type { ClusterDiscovery } from '../swarm/clusters/observe/discover.ts';
 import { decommissionNodesAction } from '../swarm/membership/decommission.ts';
 import { dissolveClusterAction } from '../swarm/membership/dissolve.ts';
 import type { MembershipDeps } from '../swarm/membership/join.ts';
@@ -106,7 +106,7 @@ export type ActionDeps = AccountDeps &
     apiKeys: ApiKeys;
     enrolments: Enrolments;
     agentProgram: UpdateAgentsDeps['agentProgram'];
-    discover: Discover;
+    discover: ClusterDiscovery;
     find: FindNodes;
     guards: DrainGuards;
     workload: ReadWorkload;

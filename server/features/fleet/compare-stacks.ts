@@ -1,7 +1,7 @@
 // Compares declared stacks with those of the swarm, by planning a deployment of their files.
 import type { Requester } from '../../audit/actor.ts';
 import { Failure } from '../../platform/failure.ts';
-import { stackNamed } from '../../swarm/clusters/object-rules/stack-scope.ts';
+import { getStackName } from '../../swarm/clusters/object-rules/stack-scope.ts';
 import type { Service } from '../../swarm/services/swarm-service.ts';
 import { mayWrite, type StacksDeps } from '../stacks/checks.ts';
 import { planStack } from '../stacks/make-plan.ts';
@@ -56,7 +56,7 @@ export const compareStacks = async (
           'send them in `stacks`, as skep fleet does',
         );
       const input = stackFiles ? { ...stackFiles.input, prune } : null;
-      const exists = services.some((service) => stackNamed(service) === name);
+      const exists = services.some((service) => getStackName(service) === name);
       const missing = {
         kind: 'STACK' as const,
         id: null,

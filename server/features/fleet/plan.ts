@@ -1,7 +1,7 @@
 // Plans a fleet document: computes every difference and the ordered mutations that resolve them.
 import { LRUCache } from 'lru-cache';
 import { namespaceLabel } from '../../../stack-file/converting.ts';
-import { stackNamed } from '../../swarm/clusters/object-rules/stack-scope.ts';
+import { getStackName } from '../../swarm/clusters/object-rules/stack-scope.ts';
 import { compareNetworks } from './compare-networks.ts';
 import { compareNodes, findUndeclaredNodes, type NodeComparison } from './compare-nodes.ts';
 import { compareServices } from './compare-services.ts';
@@ -101,7 +101,7 @@ export const compareFleet = (document: FleetDocument, state: FleetState): FleetP
       ),
       ...findUndeclaredObjects(
         'SERVICE',
-        (services ?? []).filter((service) => !isDeclaredStack(stackNamed(service))),
+        (services ?? []).filter((service) => !isDeclaredStack(getStackName(service))),
         document.services,
       ),
     ],

@@ -9,7 +9,7 @@ import { Failure } from '../../platform/failure.ts';
 import type { Cluster } from '../../swarm/clusters/cluster.ts';
 import { listClustersInScope } from '../../swarm/clusters/find.ts';
 import type { NodeObservation } from '../../swarm/clusters/observe/observation.ts';
-import type { ReadCluster } from '../../swarm/clusters/observe/read.ts';
+import type { ClusterReader } from '../../swarm/clusters/observe/read.ts';
 import { readNetworks } from '../../swarm/networks/network.ts';
 import type { Service } from '../../swarm/services/swarm-service.ts';
 import type { StacksDeps } from '../stacks/checks.ts';
@@ -30,7 +30,7 @@ export type FleetState = {
   stacks: readonly StackComparison[];
 };
 
-export type FleetDeps = StacksDeps & { read: ReadCluster; parseStack: ParseStack };
+export type FleetDeps = StacksDeps & { read: ClusterReader; parseStack: ParseStack };
 
 /** Matches the format of Docker's ids, which is unlikely to be a cluster name. */
 const isDockerId = (ref: string): boolean => /^[a-z0-9]{25}$/.test(ref);

@@ -2,7 +2,7 @@
 
 import type { Clock } from '../../../shared/clock.ts';
 import { Failure } from '../../platform/failure.ts';
-import { isInStacks, stackNamed } from '../../swarm/clusters/object-rules/stack-scope.ts';
+import { getStackName, isInStacks } from '../../swarm/clusters/object-rules/stack-scope.ts';
 import type { Clusters } from '../../swarm/clusters/registry.ts';
 import { hasNotEnded, type Task } from '../../swarm/nodes/tasks.ts';
 import type { ReadServices } from '../../swarm/services/read.ts';
@@ -89,7 +89,7 @@ export const createTaskFinder = ({ clusters, services, state, clock }: TaskFinde
     if (kind === 'STACK') {
       const members = state
         .services(clusterId)
-        .filter((service) => stackNamed(service) === ref && isInStacks(stacks, service));
+        .filter((service) => getStackName(service) === ref && isInStacks(stacks, service));
       return members.length === 0 ? null : members.flatMap(({ id }) => state.tasks(clusterId, id));
     }
     const slot = kind === 'TASK' ? parseSlotRef(ref) : null;

@@ -52,7 +52,7 @@ export const clusterMetrics = (
     one(
       'skep_cluster_stale',
       '1: the cluster did not answer the last time.',
-      ({ trouble }) => trouble !== null,
+      ({ readError }) => readError !== null,
     ),
     ofFleet(
       'skep_fleet_differences',

@@ -59,7 +59,7 @@ export const nodeMetrics = (clusters: Pick<Clusters, 'list'>): readonly Source[]
     one(
       'skep_node_stale',
       '1: the cluster did not answer, so data may be old.',
-      ({ cluster }) => cluster.trouble !== null,
+      ({ cluster }) => cluster.readError !== null,
     ),
   ];
 };

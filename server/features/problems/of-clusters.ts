@@ -35,7 +35,7 @@ const ofState = (
   fact: Pick<Fact, 'clusterId' | 'subject'>,
   shortMs: number,
 ): Fact[] => {
-  const { name, trouble, split } = cluster;
+  const { name, readError, split } = cluster;
   const state = getClusterState(cluster);
   const broken = brokenStates[state];
   const advice = (): { cause: string; next: NextStep } => {
@@ -49,7 +49,7 @@ const ofState = (
   // left, and agents do if it is not.
   const { managers, reachable, tolerates } = getClusterQuorum(cluster);
   const seen = listManagers(cluster, hosts);
-  const away = trouble?.leaderlessSince ? findOfflineMajority(seen).length : 0;
+  const away = readError?.leaderlessSince ? findOfflineMajority(seen).length : 0;
   const isLost = away > 0 || (managers >= 3 && tolerates < 0);
   if (broken && !(isLost && broken.graceMs > 0))
     return [
@@ -60,7 +60,7 @@ const ofState = (
         severity: 'ERROR',
         kind: broken.kind,
         what: `${name} ${broken.what}`,
-        since: split ? new Date(split.since) : (trouble?.leaderlessSince ?? trouble?.since ?? null),
+        since: split ? new Date(split.since) : (readError?.leaderlessSince ?? readError?.since ?? null),
         // With all machines off, no election can help.
         graceMs: seen.some(({ state }) => state !== 'AGENT_AWAY')
           ? broken.graceMs

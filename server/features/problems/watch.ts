@@ -89,7 +89,7 @@ export const createProblems = async ({
       if (cluster.dissolvedAt) continue;
       facts.push(...factsOfCluster(cluster, hosts, declarations.find(cluster.id), now, shortMs));
       // Of a cluster that cannot be read nothing newer is known.
-      if (cluster.trouble) continue;
+      if (cluster.readError) continue;
       for (const node of cluster.nodes.values()) facts.push(...factsOfNode(cluster, node, hosts, shortMs));
       const of = { clusterId: cluster.id, whyTask, now };
       facts.push(
@@ -97,7 +97,7 @@ export const createProblems = async ({
       );
     }
     const tasksOf = (clusterId: string, service: string) =>
-      !clusters.find(clusterId)?.trouble && state.knowsTasks(clusterId, service)
+      !clusters.find(clusterId)?.readError && state.knowsTasks(clusterId, service)
         ? state.tasks(clusterId, service)
         : null;
     for (const host of hosts.list()) {
@@ -124,8 +124,8 @@ export const createProblems = async ({
     const cluster = clusterId === null ? null : clusters.find(clusterId);
     if (!cluster || cluster.dissolvedAt) return false;
     const wasRead = cluster.observedAt !== null && cluster.observedAt > startedAt;
-    if (subject.kind === 'CLUSTER') return !wasRead && !cluster.trouble;
-    if (!wasRead || cluster.trouble) return true;
+    if (subject.kind === 'CLUSTER') return !wasRead && !cluster.readError;
+    if (!wasRead || cluster.readError) return true;
     return subject.kind === 'SERVICE' && state.readAt(cluster.id).tasks === null;
   };
 

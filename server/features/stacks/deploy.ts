@@ -8,7 +8,7 @@ import { optional } from '../../operations/input.ts';
 import { Failure, interrupted } from '../../platform/failure.ts';
 import { findWritableCluster, getWritableCluster } from '../../swarm/clusters/find.ts';
 import { canQueryManager } from '../../swarm/clusters/managers/query-manager.ts';
-import { stackNamed } from '../../swarm/clusters/object-rules/stack-scope.ts';
+import { getStackName } from '../../swarm/clusters/object-rules/stack-scope.ts';
 import { deadlineInput } from '../../swarm/services/input.ts';
 import { lockOf } from '../../swarm/services/parts.ts';
 import { rightsOf } from '../../swarm/services/privileged.ts';
@@ -45,7 +45,7 @@ type Targets = ResolvedAction<DeployPlan>['targets'];
  */
 const intended = (stack: Stack, known: readonly Service[], prune: boolean): Targets => {
   const of = (kind: string, made: readonly Made[]) => made.map(({ name }) => ({ kind, id: null, name }));
-  const own = known.filter((service) => stackNamed(service) === stack.name);
+  const own = known.filter((service) => getStackName(service) === stack.name);
   const [current, desired] = [byName(own), byName(stack.services)];
   return [
     ...of('NETWORK', stack.networks),

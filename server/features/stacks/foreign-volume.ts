@@ -1,7 +1,7 @@
 // Volumes have no stack that could be looked up. For a caller who is limited to stacks, names and users tell whose they are.
 import { hasArbitraryTemplate, hasTemplate } from '../../../shared/spec-policy/templates.ts';
 import type { Made } from '../../../stack-file/stack.ts';
-import { isInStacks, stackNamed } from '../../swarm/clusters/object-rules/stack-scope.ts';
+import { getStackName, isInStacks } from '../../swarm/clusters/object-rules/stack-scope.ts';
 import { seenOf } from '../../swarm/services/options.ts';
 import type { Service } from '../../swarm/services/swarm-service.ts';
 import { createForeignPrefixTest } from './stack-scope.ts';
@@ -20,7 +20,7 @@ export const createVolumeCheck = (
   const own = new Set(sourcesOf(known.filter((service) => isInStacks([stack], service))));
   const otherServices = known.filter((service) => !isInStacks(within, service));
   const otherVolumes = [...new Set(sourcesOf(otherServices))];
-  const otherPrefixes = [...new Set(otherServices.flatMap((service) => stackNamed(service) ?? []))].map(
+  const otherPrefixes = [...new Set(otherServices.flatMap((service) => getStackName(service) ?? []))].map(
     (name) => `${name}_`,
   );
   const hasForeignPrefix = createForeignPrefixTest(within, known);

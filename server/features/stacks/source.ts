@@ -4,7 +4,7 @@ import * as z from 'zod';
 import type { Stack } from '../../../stack-file/stack.ts';
 import { optional } from '../../operations/input.ts';
 import type { ManagerDeps } from '../../swarm/clusters/managers/query-manager.ts';
-import { objectName } from '../../swarm/clusters/object-rules/object-name.ts';
+import { objectNameRule } from '../../swarm/clusters/object-rules/object-name.ts';
 import { credentialsList } from '../../swarm/registries/credentials.ts';
 import type { Registries } from '../../swarm/registries/saved.ts';
 import { resolveImageInput, withDigests } from './images.ts';
@@ -27,7 +27,7 @@ export const stackName = z
   .trim()
   .min(1, 'must not be empty')
   .max(60, 'is longer than 60 characters')
-  .regex(...objectName);
+  .regex(...objectNameRule);
 
 export type StackFileInput = z.output<typeof file>;
 export type AttachmentInput = z.output<typeof attached>;

@@ -6,7 +6,7 @@ import type { Target } from '../../operations/operation.ts';
 import type { CheckLimits, Operations } from '../../operations/operations.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { ManagerDeps } from '../../swarm/clusters/managers/query-manager.ts';
-import { stackNamed } from '../../swarm/clusters/object-rules/stack-scope.ts';
+import { getStackName } from '../../swarm/clusters/object-rules/stack-scope.ts';
 import { readNetworks } from '../../swarm/networks/network.ts';
 import { readKept } from '../../swarm/secrets/secret-or-config.ts';
 import type { ReadServices } from '../../swarm/services/read.ts';
@@ -96,7 +96,7 @@ export const createStackLimits = ({
   /** The stack of each object of a kind, by id. */
   const stacksIn = async (clusterId: string, kind: string): Promise<Map<string, string | null>> => {
     if (kind === 'SERVICE')
-      return new Map((await services.all(clusterId)).map((service) => [service.id, stackNamed(service)]));
+      return new Map((await services.all(clusterId)).map((service) => [service.id, getStackName(service)]));
     const found =
       kind === 'NETWORK'
         ? (await readNetworks(parts, clusterId, true)).networks

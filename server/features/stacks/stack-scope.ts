@@ -1,5 +1,5 @@
 // Which networks, secrets and configs a deployment may use when its key is limited to stacks.
-import { stackNamed } from '../../swarm/clusters/object-rules/stack-scope.ts';
+import { getStackName } from '../../swarm/clusters/object-rules/stack-scope.ts';
 import type { Service } from '../../swarm/services/swarm-service.ts';
 import type { Step } from './plan.ts';
 import { type Present, stackOf } from './present.ts';
@@ -37,7 +37,7 @@ export const createForeignPrefixTest = (
   services: readonly Service[],
 ): ((name: string) => boolean) => {
   const longestFirst = [
-    ...new Set([...stacks, ...services.flatMap((service) => stackNamed(service) ?? [])]),
+    ...new Set([...stacks, ...services.flatMap((service) => getStackName(service) ?? [])]),
   ].sort((a, b) => b.length - a.length);
   return (name) => {
     const owner = longestFirst.find((stack) => name.toLowerCase().startsWith(`${stack.toLowerCase()}_`));

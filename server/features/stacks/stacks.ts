@@ -1,5 +1,5 @@
 // The stacks of a cluster, by docker's label of their services.
-import { stackNamed } from '../../swarm/clusters/object-rules/stack-scope.ts';
+import { getStackName } from '../../swarm/clusters/object-rules/stack-scope.ts';
 import type { Service } from '../../swarm/services/swarm-service.ts';
 
 /** As docker sorts them: a2 before a10. */
@@ -12,7 +12,7 @@ export const stacksOf = <Of extends Pick<Service, 'name' | 'labels'>>(
 ): { name: string; services: Of[] }[] => {
   const found = new Map<string, Of[]>();
   for (const service of services.toSorted(byNaturalName)) {
-    const name = stackNamed(service);
+    const name = getStackName(service);
     if (name !== null) found.set(name, [...(found.get(name) ?? []), service]);
   }
   return [...found].map(([name, own]) => ({ name, services: own })).sort(byNaturalName);

@@ -100,7 +100,7 @@ export type Cluster = {
   nodes: ReadonlyMap<string, ObservedNode>;
   /** The host whose agent responded last. */
   watchedThrough: string | null;
-  trouble: ReadError;
+  readError: ReadError;
   /**
    * Ids of the nodes that were managers before recoverCluster. An id stays until its node is removed or is a
    * manager again.
@@ -160,10 +160,11 @@ export const isLockedOut = (cluster: Cluster): boolean => {
 export const getClusterState = (cluster: Cluster): ClusterState => {
   if (cluster.dissolvedAt) return 'DISSOLVED';
   if (cluster.split) return 'SPLIT';
-  if ((!cluster.trouble || cluster.trouble.code === 'NO_LEADER') && isLockedOut(cluster))
+  if ((!cluster.readError || cluster.readError.code === 'NO_LEADER') && isLockedOut(cluster))
     return 'QUORUM_LOST';
-  if (cluster.trouble?.code === 'NO_LEADER') return cluster.trouble.quorumLost ? 'QUORUM_LOST' : 'NO_LEADER';
-  if (cluster.trouble) return 'UNREACHABLE';
+  if (cluster.readError?.code === 'NO_LEADER')
+    return cluster.readError.quorumLost ? 'QUORUM_LOST' : 'NO_LEADER';
+  if (cluster.readError) return 'UNREACHABLE';
   if (!cluster.adoptedAt) return 'DISCOVERED';
   return getClusterQuorum(cluster).tolerates > 0 ? 'HEALTHY' : 'AT_RISK';
 };
@@ -203,7 +204,7 @@ export const toClusterScalars = (cluster: Cluster) => {
     unlockKey: cluster.swarm?.unlockKeyDigest ? toFingerprint(cluster.swarm.unlockKeyDigest) : null,
     caDigest: cluster.swarm?.caDigest ?? null,
     rootRotationInProgress: cluster.swarm?.rootRotationInProgress ?? false,
-    watcher: { host: cluster.watchedThrough, stale: cluster.trouble !== null },
+    watcher: { host: cluster.watchedThrough, stale: cluster.readError !== null },
   };
 };
 /** The fields of a cluster that are available to events and filters. */

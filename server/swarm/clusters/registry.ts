@@ -46,7 +46,7 @@ const fromRow = (row: Row, nodes: ReadonlyMap<string, ObservedNode>, now: Date):
   split: row.splitJson === null ? null : JSON.parse(row.splitJson),
   // Agents report this again when they connect.
   lockedManagers: [],
-  trouble: {
+  readError: {
     code: 'CLUSTER_UNREACHABLE',
     message: 'not read yet',
     since: now,

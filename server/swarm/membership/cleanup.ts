@@ -1,14 +1,17 @@
-// What is left over in a cluster, by the identity of hosts: nodes that nobody is any more, hosts that nobody lists.
+// Finds leftovers in a cluster by host identity: nodes without a host, and hosts whose node is no longer
+// listed.
 
 import type { Host } from '../../hosts/host.ts';
 import type { Hosts } from '../../hosts/registry.ts';
 import type { Cluster, ObservedNode } from '../clusters/cluster.ts';
-import { membershipOf, nodesLeft } from '../clusters/observe/host-membership.ts';
+import { findLeftNodeIds, getMembership } from '../clusters/observe/host-membership.ts';
 import type { Clusters } from '../clusters/registry.ts';
 
 /**
- * NODE_SUPERSEDED: its host is another node by now. NODE_LEFT: its host has left the swarm. NODE_DOWN: Down for long.
- * HOST_ORPHANED: its engine takes itself for a member, the cluster does not list it.
+ * - NODE_SUPERSEDED: its host has joined again as a different node.
+ * - NODE_LEFT: its host has left the swarm.
+ * - NODE_DOWN: it has been Down for a long time.
+ * - HOST_ORPHANED: the engine considers itself a member, but the cluster does not list it.
  */
 export const cleanupKinds = ['NODE_SUPERSEDED', 'NODE_LEFT', 'NODE_DOWN', 'HOST_ORPHANED'] as const;
 
@@ -18,55 +21,61 @@ export type CleanupAdvice = {
   hostId: string | null;
   since: Date | null;
   advice: string;
-  /** What does it; null: nothing of it is safe now. */
+  /** The mutation that cleans it up, or null if none is safe now. */
   mutation: 'decommissionNodes' | 'leaveSwarm' | null;
 };
 
-/** Since when it has been Down; also of a node that was stored before this was looked at. */
-export const downSinceOf = ({ status, downSince, updatedAt }: ObservedNode): Date | null =>
+/**
+ * Returns when the node went Down. Falls back to `updatedAt` for nodes that were stored before `downSince`
+ * existed.
+ */
+export const getDownSinceDate = ({ status, downSince, updatedAt }: ObservedNode): Date | null =>
   status.state === 'DOWN' ? new Date(downSince ?? updatedAt) : null;
 
-/** The host is a member as another node: nothing comes back as the old one. */
-const isAnother = (host: Host, nodeId: string, clusters: Clusters): boolean => {
-  const now = host.report?.swarm?.nodeId ?? null;
-  return now !== null && now !== nodeId && clusters.findByNode(now) !== null;
+/** Whether the host has joined again as a different node, so that the old node cannot come back. */
+const hasRejoined = (host: Host, nodeId: string, clusters: Clusters): boolean => {
+  const currentNodeId = host.report?.swarm?.nodeId ?? null;
+  return currentNodeId !== null && currentNodeId !== nodeId && clusters.findByNode(currentNodeId) !== null;
 };
 
-/** No engine runs as this node any more: its host has left the swarm, or is another node by now. */
+/**
+ * Whether no engine runs as this node any more, because its host has left the swarm or is a different node
+ * now.
+ */
 export const hasLeft = (
   { clusters, hosts }: { clusters: Clusters; hosts: Hosts },
   nodeId: string,
 ): boolean => {
   const hostId = clusters.findByNode(nodeId)?.nodes.get(nodeId)?.hostId ?? null;
   const host = hostId === null ? null : hosts.find(hostId);
-  return nodesLeft(hosts).has(nodeId) || (host !== null && isAnother(host, nodeId, clusters));
+  return findLeftNodeIds(hosts).has(nodeId) || (host !== null && hasRejoined(host, nodeId, clusters));
 };
 
-const adviceOnNode = (
+const adviseOnNode = (
   { clusters, hosts }: { clusters: Clusters; hosts: Hosts },
   node: ObservedNode,
-  isLong: boolean,
+  isDownLong: boolean,
 ): Omit<CleanupAdvice, 'since' | 'nodeId'> | null => {
   const host = hosts.ofMember(node.id) ?? (node.hostId === null ? null : hosts.find(node.hostId));
-  const counts =
+  const managerNote =
     node.role === 'MANAGER' || node.managerStatus
       ? ' It still counts as a manager; decommissioning demotes it first.'
       : '';
   const hostId = host?.id ?? null;
   const remove = { hostId, mutation: 'decommissionNodes' as const };
-  if (host && isAnother(host, node.id, clusters))
+  if (host && hasRejoined(host, node.id, clusters))
     return {
       kind: 'NODE_SUPERSEDED',
       ...remove,
-      advice: `node ${node.id} is safe to remove: its host ${host.name} has joined again as node ${host.report?.swarm?.nodeId}.${counts}`,
+      advice: `node ${node.id} is safe to remove: its host ${host.name} has joined again as node ${host.report?.swarm?.nodeId}.${managerNote}`,
     };
-  if (nodesLeft(hosts).has(node.id))
+  if (findLeftNodeIds(hosts).has(node.id))
     return {
       kind: 'NODE_LEFT',
       ...remove,
-      advice: `node ${node.id} is safe to remove: its host ${host?.name ?? ''} has left the swarm.${counts}`,
+      advice: `node ${node.id} is safe to remove: its host ${host?.name ?? ''} has left the swarm.${managerNote}`,
     };
-  if (!isLong) return null;
+  if (!isDownLong) return null;
   if (host?.status === 'CONNECTED' && host.report?.swarm?.nodeId === node.id)
     return {
       kind: 'NODE_DOWN',
@@ -77,31 +86,33 @@ const adviceOnNode = (
   return {
     kind: 'NODE_DOWN',
     ...remove,
-    advice: `node ${node.id} is safe to remove if its machine (${node.hostname}) does not come back: no engine answers as this node.${counts}`,
+    advice: `node ${node.id} is safe to remove if its machine (${node.hostname}) does not come back: no engine answers as this node.${managerNote}`,
   };
 };
 
-/** All that is left over, as last seen: what nobody comes back as first, then by how long. */
-export const cleanupOf = (
-  parts: { clusters: Clusters; hosts: Hosts },
+/**
+ * Lists all leftovers as of the last read, sorted by kind (nodes that cannot come back first), then by age.
+ */
+export const getCleanupAdvice = (
+  deps: { clusters: Clusters; hosts: Hosts },
   cluster: Cluster,
   downForSeconds: number,
   now: Date,
 ): CleanupAdvice[] => {
   const nodes = [...cluster.nodes.values()].flatMap((node): CleanupAdvice[] => {
-    const since = downSinceOf(node);
+    const since = getDownSinceDate(node);
     if (since === null) return [];
-    const isLong = now.getTime() - since.getTime() >= downForSeconds * 1_000;
-    const advice = adviceOnNode(parts, node, isLong);
+    const isDownLong = now.getTime() - since.getTime() >= downForSeconds * 1_000;
+    const advice = adviseOnNode(deps, node, isDownLong);
     return advice ? [{ ...advice, nodeId: node.id, since }] : [];
   });
-  const orphans = parts.hosts
+  const orphans = deps.hosts
     .list()
     .filter(
       (host) =>
         host.revokedAt === null &&
         host.membership?.clusterId === cluster.id &&
-        membershipOf(host, parts.clusters) === 'ORPHANED',
+        getMembership(host, deps.clusters) === 'ORPHANED',
     )
     .map(
       (host): CleanupAdvice => ({
@@ -118,8 +129,8 @@ export const cleanupOf = (
       cleanupKinds.indexOf(a.kind) - cleanupKinds.indexOf(b.kind) ||
       (a.since?.getTime() ?? 0) - (b.since?.getTime() ?? 0),
   );
-  // What is shown may be old: nothing is safe that rests on it.
-  return cluster.trouble
+  // The cached state may be stale, so no cleanup that is based on it is safe.
+  return cluster.readError
     ? all.map((advice) => ({
         ...advice,
         advice: `${cluster.name} cannot be read now, so this may be out of date: ${advice.advice}`,

@@ -1,5 +1,6 @@
-// decommissionNodes: takes nodes out of the cluster for good, by the steps that fit: drain, demote, leave, wait for Down,
-// remove. What is done is seen in the cluster, so that it goes on from there after a restart.
+// The decommissionNodes action removes nodes from the cluster permanently, running the steps that apply:
+// drain, demote, leave, wait for Down, remove. Progress is derived from the cluster's state, so the action
+// can resume after a restart.
 
 import * as z from 'zod';
 import { hints } from '../../../shared/hints.ts';
@@ -31,34 +32,38 @@ import type { MembershipDeps } from './join.ts';
 import { awaitDown, leaveOne } from './leave.ts';
 import { hostToLeave, leaveCutOff, mayStillRun, removeOne } from './remove.ts';
 
-const input = nodesInput.extend({
+const inputSchema = nodesInput.extend({
   force: optional(z.boolean(), false),
   deadlineSeconds,
 });
 type Plan = NodesPlan & {
   force: boolean;
-  /** Of each node's drain, from its beginning. */
+  /** The deadline of each node's drain, counted from the start of that drain. */
   deadlineSeconds: number;
-  /** As of the judgement, by node id: what a cancelled drain gives back. */
+  /** Each node's availability at validation, by node id. A cancelled drain restores it. */
   earlier: Record<string, Availability>;
-  /** As of the judgement: hosts whose agents are to let them leave. */
+  /** The hosts that will leave through their agents, as of validation. */
   leaving: string[];
 };
 
 /**
- * Which steps fit. DOWN: nothing there answers. CUT_OFF: Down for the managers, but its agent can let it leave, which
- * ends the containers that still run there. LEAVES: Ready, and its host's agent can let it leave. LEFT: its host has left,
- * its managers may not know yet. FORCED: not Down, and no agent to let it leave.
+ * Determines which steps apply to a node.
+ * - DOWN: nothing on the host responds.
+ * - CUT_OFF: Down for the managers, but its agent can make it leave, which stops the containers that still
+ * run there.
+ * - LEAVES: Ready, and its agent can make it leave.
+ * - LEFT: its host has left, although the managers may not have noticed yet.
+ * - FORCED: not Down, and it has no agent that could make it leave.
  */
-type Way = 'DOWN' | 'CUT_OFF' | 'LEAVES' | 'LEFT' | 'FORCED';
+type RemovalMode = 'DOWN' | 'CUT_OFF' | 'LEAVES' | 'LEFT' | 'FORCED';
 
-/** What the caller must hold beside the action's own permission: it does what these allow. */
-const partsPermissions = ['node:availability', 'node:demote', 'host:leave'];
+/** The permissions for the individual steps, which the caller needs in addition to the action's own. */
+const stepPermissions = ['node:availability', 'node:demote', 'host:leave'];
 
 export const decommissionNodesAction = (deps: MembershipDeps & DrainDeps) => {
   const { change, guards, hosts, workload, clock } = deps;
 
-  const wayOf = ({ id, status }: NodeObservation): Way => {
+  const getRemovalMode = ({ id, status }: NodeObservation): RemovalMode => {
     if (hasLeft(deps, id)) return 'LEFT';
     const host = hostToLeave(deps, id);
     if (status.state === 'DOWN') return host ? 'CUT_OFF' : 'DOWN';
@@ -66,7 +71,7 @@ export const decommissionNodesAction = (deps: MembershipDeps & DrainDeps) => {
   };
 
   const checkNode = (node: NodeObservation, force: boolean): void => {
-    if (wayOf(node) === 'FORCED' && !force)
+    if (getRemovalMode(node) === 'FORCED' && !force)
       throw new Failure(
         'NODE_NOT_DOWN',
         `node ${node.hostname} is ${node.status.state}, but has no connected agent that could make its engine leave`,
@@ -81,18 +86,18 @@ export const decommissionNodesAction = (deps: MembershipDeps & DrainDeps) => {
     const roles = await weighDemotion(deps, plan.clusterId, state.nodes, targets);
     plan.earlier = Object.fromEntries(targets.map(({ id, availability }) => [id, availability]));
     plan.leaving = targets
-      .filter((node) => ['LEAVES', 'CUT_OFF'].includes(wayOf(node)))
+      .filter((node) => ['LEAVES', 'CUT_OFF'].includes(getRemovalMode(node)))
       .flatMap(({ id }) => hosts.ofMember(id)?.id ?? []);
-    const drained = targets.filter((node) => ['LEAVES', 'FORCED'].includes(wayOf(node)));
+    const drained = targets.filter((node) => ['LEAVES', 'FORCED'].includes(getRemovalMode(node)));
     const preview = await previewDrain(workload, plan.clusterId, state.nodes, drained);
-    const left = targets.filter((node) => wayOf(node) === 'FORCED');
+    const forced = targets.filter((node) => getRemovalMode(node) === 'FORCED');
     return {
       guards: [...roles.guards, ...guards.validate(operation, state.nodes, drained)],
       warnings: [
         ...roles.warnings,
         ...preview.warnings,
-        ...targets.filter((node) => wayOf(node) === 'DOWN').map(mayStillRun),
-        ...left.map(({ id, hostname }) => ({
+        ...targets.filter((node) => getRemovalMode(node) === 'DOWN').map(mayStillRun),
+        ...forced.map(({ id, hostname }) => ({
           code: 'ENGINE_NOT_TOLD',
           message: `the engine of ${hostname} cannot be reached and will still think it is a member; when it is back, run on it: docker swarm leave --force`,
           target: id,
@@ -109,40 +114,40 @@ export const decommissionNodesAction = (deps: MembershipDeps & DrainDeps) => {
     };
   };
 
-  const begun = ({ operation }: Run, name: string, ids: readonly string[]): string | null =>
+  const getStepStart = ({ operation }: Run, name: string, ids: readonly string[]): string | null =>
     operation.steps.find(
       (step) => step.name === name && step.state !== 'SKIPPED' && ids.includes(step.target ?? ''),
     )?.startedAt ?? null;
 
-  /** @returns false: cancelled, and the node is as it was. */
+  /** @returns false if the drain was cancelled and the node was restored. */
   const drain = async (
     run: Run,
     plan: Plan,
     node: NodeObservation,
-    way: Way,
-    told: (left: number) => void,
+    mode: RemovalMode,
+    onProgress: (left: number) => void,
   ) => {
     const { id, hostname } = node;
-    if (way === 'DOWN' || way === 'CUT_OFF' || way === 'LEFT') {
-      if (begun(run, 'drain', [id]) === null)
+    if (mode === 'DOWN' || mode === 'CUT_OFF' || mode === 'LEFT') {
+      if (getStepStart(run, 'drain', [id]) === null)
         run.skip(
           'drain',
           id,
-          way === 'LEFT'
+          mode === 'LEFT'
             ? `the host of ${hostname} has already left`
             : `${hostname} is Down, so its tasks already run elsewhere`,
         );
       return true;
     }
-    const since = begun(run, 'drain', [id]) ?? clock.now().toISOString();
-    const emptied = run.cancel.aborted
+    const since = getStepStart(run, 'drain', [id]) ?? clock.now().toISOString();
+    const drainResult = run.cancel.aborted
       ? 'CANCELLED'
       : await run.step('drain', id, async () => {
           if (node.availability !== 'DRAIN') await setAvailability(deps, run, plan.clusterId, id, 'DRAIN');
           const deadline = computeDeadline(clock, new Date(since), plan.deadlineSeconds);
-          return awaitEmpty(deps, run, plan.clusterId, id, deadline, told);
+          return awaitEmpty(deps, run, plan.clusterId, id, deadline, onProgress);
         });
-    if (emptied === 'EMPTY' && !run.cancel.aborted) return true;
+    if (drainResult === 'EMPTY' && !run.cancel.aborted) return true;
     const earlier = plan.earlier[id] ?? 'ACTIVE';
     if (earlier !== 'DRAIN') await restore(deps, run, plan.clusterId, id, earlier);
     return false;
@@ -157,7 +162,7 @@ export const decommissionNodesAction = (deps: MembershipDeps & DrainDeps) => {
     const state = await change.readForChange(clusterId);
     const [node] = presentNodes(state, [id]);
     if (!node || (node.role === 'WORKER' && node.managerStatus === null)) {
-      if (begun(run, 'demote', [id]) === null) run.skip('demote', id, `${hostname} is a worker`);
+      if (getStepStart(run, 'demote', [id]) === null) run.skip('demote', id, `${hostname} is a worker`);
       return;
     }
     const cluster = deps.clusters.find(clusterId);
@@ -168,12 +173,12 @@ export const decommissionNodesAction = (deps: MembershipDeps & DrainDeps) => {
     await run.step('demote', id, () => demoteToLeave(deps, run, clusterId, id, id, isCutOff));
   };
 
-  const decommissionOne = async (
+  const decommissionNode = async (
     run: Run,
     plan: Plan,
     target: Target,
     nodeId: string,
-    told: (left: number) => void,
+    onProgress: (left: number) => void,
   ): Promise<void> => {
     const { clusterId } = plan;
     const state = await change.readForChange(clusterId);
@@ -183,38 +188,39 @@ export const decommissionNodesAction = (deps: MembershipDeps & DrainDeps) => {
       return;
     }
     checkNode(node, plan.force);
-    const way = wayOf(node);
+    const mode = getRemovalMode(node);
     const host = hosts.ofMember(nodeId);
-    const both = host ? [nodeId, host.id] : [nodeId];
-    const pastDrain = begun(run, 'demote', both) !== null || begun(run, 'leave', both) !== null;
-    if (!pastDrain && !(await drain(run, plan, node, way, told)))
+    const targetIds = host ? [nodeId, host.id] : [nodeId];
+    const pastDrain =
+      getStepStart(run, 'demote', targetIds) !== null || getStepStart(run, 'leave', targetIds) !== null;
+    if (!pastDrain && !(await drain(run, plan, node, mode, onProgress)))
       return skipTarget(target, `cancelled; ${target.name} is ${plan.earlier[nodeId]} again`);
-    await demote(run, plan, node, way === 'CUT_OFF');
-    const leaves = (way === 'LEAVES' || way === 'CUT_OFF') && host !== null;
-    if (run.cancel.aborted && begun(run, 'leave', both) === null)
+    await demote(run, plan, node, mode === 'CUT_OFF');
+    const leaves = (mode === 'LEAVES' || mode === 'CUT_OFF') && host !== null;
+    if (run.cancel.aborted && getStepStart(run, 'leave', targetIds) === null)
       return skipTarget(target, `cancelled; ${target.name} is a drained worker and still a member`);
-    if (leaves && way === 'CUT_OFF') await leaveCutOff(deps, run, host);
+    if (leaves && mode === 'CUT_OFF') await leaveCutOff(deps, run, host);
     else if (leaves) await leaveOne(deps, run, host.id, nodeId);
-    else if (begun(run, 'leave', both) === null)
+    else if (getStepStart(run, 'leave', targetIds) === null)
       run.skip(
         'leave',
         nodeId,
-        way === 'LEFT'
+        mode === 'LEFT'
           ? `the host of ${node.hostname} has already left`
-          : way === 'DOWN'
+          : mode === 'DOWN'
             ? `${node.hostname} is Down, so its engine cannot be reached`
             : `${node.hostname} has no connected agent`,
       );
-    if (way === 'LEAVES' || way === 'LEFT') await awaitDown(deps, run, clusterId, nodeId);
+    if (mode === 'LEAVES' || mode === 'LEFT') await awaitDown(deps, run, clusterId, nodeId);
     if (run.cancel.aborted)
       return skipTarget(target, `cancelled; ${target.name} has left the swarm but is still listed`);
-    await removeOne(deps, run, clusterId, nodeId, way === 'FORCED');
+    await removeOne(deps, run, clusterId, nodeId, mode === 'FORCED');
   };
 
   return defineAction({
     name: 'decommissionNodes',
     permission: 'node:remove',
-    input,
+    input: inputSchema,
     namedTargets: namedNodes,
     resolve: async ({ force, deadlineSeconds: seconds, ...nodes }, requester) => {
       const resolved = resolveNodes(
@@ -225,17 +231,18 @@ export const decommissionNodesAction = (deps: MembershipDeps & DrainDeps) => {
         (cluster) => [`role:${cluster}`, `availability:${cluster}`],
         { allowPrefix: false },
       );
-      const lacking = partsPermissions.find(
+      const missingPermission = stepPermissions.find(
         (permission) => !deps.authorize(requester.actor, permission, resolved.clusterId),
       );
-      if (lacking) throw needsPermission('decommissionNodes also', lacking);
+      if (missingPermission) throw needsPermission('decommissionNodes also', missingPermission);
       const members = resolved.plan.nodeIds.flatMap((id) => hosts.ofMember(id)?.id ?? []);
       return { ...resolved, locks: [...(resolved.locks ?? []), ...members.map((id) => `host:${id}`)] };
     },
     isReachable: async (plan) =>
       plan.leaving.every((id) => deps.links.of(id) !== null) && (await demotionReachable(deps, plan)),
     validate,
-    // One by one, the leader last: each may be a manager, and what runs on one may move to the next.
+    // Processes nodes one at a time, the leader last: each may be a manager, and tasks from one may move to
+    // the next.
     execute: async (run, plan) => {
       const first = await change.readForChange(plan.clusterId);
       const order = demotionOrder(asAsked(first.nodes, plan.nodeIds)).map(({ id }) => id);
@@ -243,7 +250,7 @@ export const decommissionNodesAction = (deps: MembershipDeps & DrainDeps) => {
       const progress = createTaskProgress(run);
       await run.forEachTarget(async (target) => {
         const { id } = target;
-        if (id !== null) await decommissionOne(run, plan, target, id, (left) => progress(id, left));
+        if (id !== null) await decommissionNode(run, plan, target, id, (left) => progress(id, left));
       });
     },
   });

@@ -1,4 +1,4 @@
-// dissolveCluster: every host with an agent leaves, the workers first, the managers down to the last by force.
+// The dissolveCluster action makes every host with an agent leave: workers first, then all managers by force.
 // https://docs.docker.com/reference/cli/docker/swarm/leave/
 import * as z from 'zod';
 import { clusterOf, type Host } from '../../hosts/host.ts';
@@ -13,12 +13,12 @@ import { impactOf } from '../nodes/role-rules.ts';
 import type { MembershipDeps } from './join.ts';
 import { leaveOne } from './leave.ts';
 
-const input = z.object({ cluster: z.string().min(1), confirm: z.string() });
-type Input = z.infer<typeof input>;
-/** In the order of leaving; `nodeId`: the membership that is left and no other. */
+const inputSchema = z.object({ cluster: z.string().min(1), confirm: z.string() });
+type Input = z.infer<typeof inputSchema>;
+/** `members` is in leaving order. A host leaves only if it is still the node `nodeId`. */
 type Plan = Input & { members: { hostId: string; nodeId: string; manager: boolean }[] };
 
-/** Neither the swarm nor its leader needs to answer for these: each engine leaves by itself. */
+/** Members leave through their own engines, so neither the swarm nor its leader needs to respond. */
 const isMember = (host: Host, cluster: Cluster): boolean =>
   host.revokedAt === null &&
   clusterOf(host) === cluster.id &&
@@ -28,22 +28,22 @@ const isMember = (host: Host, cluster: Cluster): boolean =>
 export const dissolveClusterAction = (deps: MembershipDeps) => {
   const { clusters, hosts, links, read, clock } = deps;
 
-  const connectedMembers = (cluster: Cluster): Host[] =>
+  const listConnectedMembers = (cluster: Cluster): Host[] =>
     hosts.list().filter((host) => links.of(host.id) !== null && isMember(host, cluster));
 
-  /** Nodes that no connected agent stands for; those that have left already are not among them. */
-  const leftBehind = (cluster: Cluster) =>
+  /** Returns the nodes without a connected agent, except those that have already left. */
+  const findNodesLeftBehind = (cluster: Cluster) =>
     [...cluster.nodes.values()].filter(({ id }) => {
       const host = hosts.ofMember(id);
       const hasLeft = host?.report?.swarm != null && host.report.swarm.nodeId !== id;
       return !(host && links.of(host.id) && host.report?.swarm) && !hasLeft;
     });
 
-  /** Workers before managers, the leader last: it answers for the longest. */
-  const inOrder = (cluster: Cluster, members: readonly Host[]): Plan['members'] => {
-    const nodeOf = ({ report }: Host) => cluster.nodes.get(report?.swarm?.nodeId ?? '');
+  /** Workers come before managers, and the leader is last so that it can respond for as long as possible. */
+  const sortForLeaving = (cluster: Cluster, members: readonly Host[]): Plan['members'] => {
+    const findNode = ({ report }: Host) => cluster.nodes.get(report?.swarm?.nodeId ?? '');
     const rank = (host: Host): number => {
-      const status = nodeOf(host)?.managerStatus;
+      const status = findNode(host)?.managerStatus;
       return status?.leader ? 2 : status || host.report?.swarm?.controlAvailable ? 1 : 0;
     };
     return [...members]
@@ -56,17 +56,17 @@ export const dissolveClusterAction = (deps: MembershipDeps) => {
   };
 
   const validate = async ({ cluster: id, confirm, members }: Plan): Promise<ValidationResult> => {
-    const known = requireCluster(clusters, id);
-    checkWritable(known);
-    checkConfirmed(known, confirm);
-    // A cluster that nobody can read any more is dissolved all the same, by what was seen last.
+    const cached = requireCluster(clusters, id);
+    checkWritable(cached);
+    checkConfirmed(cached, confirm);
+    // A cluster that can no longer be read is still dissolved, based on its last observed state.
     await read.fresh(id).catch(ignoreFailure);
-    const cluster = clusters.find(id) ?? known;
-    const away = members.find(({ hostId }) => links.of(hostId) === null);
-    if (away)
+    const cluster = clusters.find(id) ?? cached;
+    const offline = members.find(({ hostId }) => links.of(hostId) === null);
+    if (offline)
       throw new Failure(
         'HOST_OFFLINE',
-        `the agent of host ${hosts.find(away.hostId)?.name ?? away.hostId} is not connected`,
+        `the agent of host ${hosts.find(offline.hostId)?.name ?? offline.hostId} is not connected`,
         'start the agent, or continue without this host',
       );
     if (members.length === 0)
@@ -75,7 +75,7 @@ export const dissolveClusterAction = (deps: MembershipDeps) => {
         `no member of ${cluster.name} has a connected agent`,
         'start the agents, or run forgetCluster',
       );
-    const behind = leftBehind(cluster);
+    const behind = findNodesLeftBehind(cluster);
     const alive = behind.filter(({ status }) => status.state !== 'DOWN').map(({ hostname }) => hostname);
     const guards: Guard[] =
       alive.length > 0
@@ -95,7 +95,7 @@ export const dissolveClusterAction = (deps: MembershipDeps) => {
     return { guards, warnings, impact: impactOf(before, computeQuorum(0, 0)) };
   };
 
-  /** Its nodes are gone with it; the history keeps them. */
+  /** Also removes the cluster's nodes. They remain in the audit log. */
   const markDissolved = (run: Run, clusterId: string): Promise<void> =>
     clusters.change(
       clusterId,
@@ -120,14 +120,14 @@ export const dissolveClusterAction = (deps: MembershipDeps) => {
   return defineAction({
     name: 'dissolveCluster',
     permission: 'cluster:force',
-    input,
+    input: inputSchema,
     namedTargets: ({ cluster }) => [{ kind: 'CLUSTER', name: cluster }],
-    resolve: async (asked, requester) => {
-      const cluster = findCluster(clusters, asked.cluster, deps.scopeOf, requester);
-      const members = inOrder(cluster, connectedMembers(cluster));
+    resolve: async (input, requester) => {
+      const cluster = findCluster(clusters, input.cluster, deps.scopeOf, requester);
+      const members = sortForLeaving(cluster, listConnectedMembers(cluster));
       return {
         clusterId: cluster.id,
-        plan: { ...asked, members },
+        plan: { ...input, members },
         targets: members.map(({ hostId }) => ({
           kind: 'HOST',
           id: hostId,
@@ -153,12 +153,12 @@ export const dissolveClusterAction = (deps: MembershipDeps) => {
           unit: 'hosts',
         });
       });
-      // With one manager left it lives on, and can be dissolved again.
+      // If a manager remains, the cluster still exists and can be dissolved again.
       const managers = new Set(members.filter(({ manager }) => manager).map(({ hostId }) => hostId));
-      const stays = run.operation.targets.some(
+      const hasRemainingManager = run.operation.targets.some(
         ({ id, state }) => id !== null && managers.has(id) && state !== 'SUCCEEDED',
       );
-      if (!stays) await run.step('mark dissolved', null, () => markDissolved(run, cluster));
+      if (!hasRemainingManager) await run.step('mark dissolved', null, () => markDissolved(run, cluster));
     },
   });
 };

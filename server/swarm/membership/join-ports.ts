@@ -1,4 +1,4 @@
-// Before hosts join: whether they and the managers reach each other on the ports that a swarm needs.
+// Checks before a join that the hosts and the managers can reach each other on the ports that a swarm needs.
 
 import { addressBeside, addressMeant, bareAddress, isUnusable, onlyAddress } from '../../hosts/addresses.ts';
 import type { Host } from '../../hosts/host.ts';
@@ -13,80 +13,87 @@ import { isReachable } from '../clusters/health/quorum.ts';
 import type { SwarmObservation } from '../clusters/observe/observation.ts';
 import type { FreshRead } from '../clusters/observe/read.ts';
 
-/** A host that is about to join, and how it is to be reached. */
-export type Joining = {
+/** A host that is about to join, with its addresses. */
+export type JoiningHost = {
   host: Host;
   advertiseAddr: string | null;
   listenAddr: string | null;
   dataPathAddr: string | null;
 };
 
-/** Of more, the others are not probed, and a warning says so. */
+/** Hosts beyond this number are not probed, and a warning reports that. */
 const maxProbed = 200;
 
-const portOf = (address: string | null): number => Number(/:(\d+)$/.exec(address ?? '')?.[1] ?? managerPort);
+const parsePort = (address: string | null): number =>
+  Number(/:(\d+)$/.exec(address ?? '')?.[1] ?? managerPort);
 
-type ManagerEnd = ProbeEnd & { port: number };
+type ManagerEndpoint = ProbeEnd & { port: number };
 
-const managersOf = (
+const toManagerEndpoints = (
   { nodes }: FreshRead,
   hosts: readonly Host[],
   isConnected: (host: Host) => boolean,
-): ManagerEnd[] =>
+): ManagerEndpoint[] =>
   nodes.filter(isReachable).map(({ id, hostname, managerStatus, status }) => {
-    const told = bareAddress(managerStatus?.address ?? '');
-    const address = isUnusable(told) || told === '' ? status.address : told;
-    const host = hosts.find((one) => one.report?.swarm?.nodeId === id && isConnected(one));
+    const advertised = bareAddress(managerStatus?.address ?? '');
+    const address = isUnusable(advertised) || advertised === '' ? status.address : advertised;
+    const host = hosts.find((host) => host.report?.swarm?.nodeId === id && isConnected(host));
     return {
       hostId: host?.id ?? null,
       name: host?.name ?? hostname,
       address,
-      // Where its data path is, only its own engine knows: as a rule the same.
+      // Only the manager's own engine knows its data path address, which is usually the same.
       dataPath: host ? address : null,
       isMember: true,
-      port: portOf(managerStatus?.address ?? null),
+      port: parsePort(managerStatus?.address ?? null),
     };
   });
 
-/** As the engine finds it when none is named: the one that leads to the manager. */
-const endOf = ({ host, advertiseAddr, dataPathAddr }: Joining, managers: readonly ManagerEnd[]): ProbeEnd => {
+/**
+ * Without an explicit address, this picks the one that the engine would: the address that routes to the
+ * manager.
+ */
+const toJoiningEndpoint = (
+  { host, advertiseAddr, dataPathAddr }: JoiningHost,
+  managers: readonly ManagerEndpoint[],
+): ProbeEnd => {
   const { report } = host;
-  const meant = (wanted: string): string | null => {
-    const address = report && addressMeant(report, wanted);
+  const resolveAddress = (requested: string): string | null => {
+    const address = report && addressMeant(report, requested);
     return address && !isUnusable(address) ? address : null;
   };
-  const found = (): string | null =>
+  const detectAddress = (): string | null =>
     report &&
     (onlyAddress(report) ??
       managers
         .map(({ address }) => address && addressBeside(report, address))
         .find((address) => address !== null && address !== '') ??
       null);
-  const address = advertiseAddr === null ? found() : meant(advertiseAddr);
+  const address = advertiseAddr === null ? detectAddress() : resolveAddress(advertiseAddr);
   return {
     hostId: host.id,
     name: host.name,
     address,
-    dataPath: dataPathAddr === null ? address : meant(dataPathAddr),
+    dataPath: dataPathAddr === null ? address : resolveAddress(dataPathAddr),
     isMember: false,
   };
 };
 
-const asGuard = ({ code, message, remedy }: Finding): Guard => ({
+const toGuard = ({ code, message, remedy }: Finding): Guard => ({
   guard: code === 'CLOCK_DIFFERENCE' || code === 'ADDRESS_FAMILY' ? code : 'PORT_BLOCKED',
   message: remedy === null ? message : `${message}; ${remedy}`,
 });
-export const asWarning = ({ code, message, remedy, hostId }: Finding): Warning => ({
+export const toWarning = ({ code, message, remedy, hostId }: Finding): Warning => ({
   code,
   message: remedy === null ? message : `${message}; ${remedy}`,
   target: hostId,
 });
 
 /**
- * Both directions between each host and each reachable manager. Open ports answer in milliseconds; one that is blocked
- * costs 4.5 seconds, all of them together.
+ * Probes both directions between each host and each reachable manager. Open ports respond in milliseconds.
+ * Blocked ports cost 4.5 seconds in total, however many there are.
  */
-export const judgePorts = async ({
+export const validateJoinPorts = async ({
   probePorts,
   state,
   joining,
@@ -96,42 +103,42 @@ export const judgePorts = async ({
 }: {
   probePorts: ProbePorts;
   state: FreshRead;
-  joining: readonly Joining[];
+  joining: readonly JoiningHost[];
   asManagers: boolean;
   hosts: readonly Host[];
   isConnected: (host: Host) => boolean;
 }): Promise<{ guards: Guard[]; warnings: Warning[] }> => {
-  const managers = managersOf(state, hosts, isConnected);
+  const managers = toManagerEndpoints(state, hosts, isConnected);
   const probed = joining.slice(0, maxProbed);
-  const ends: ProbeEnd[] = [...managers, ...probed.map((one) => endOf(one, managers))];
-  const dataPathPort = dataPathPortOf(state.swarm);
+  const ends: ProbeEnd[] = [...managers, ...probed.map((entry) => toJoiningEndpoint(entry, managers))];
+  const dataPathPort = getDataPathPort(state.swarm);
   const links = probed.flatMap(({ listenAddr }, index): ProbeLink[] => {
-    const own = managers.length + index;
+    const hostIndex = managers.length + index;
     return managers.flatMap(({ port }, manager) => [
-      ...linksOf(own, manager, port, dataPathPort),
-      ...linksOf(manager, own, asManagers ? portOf(listenAddr) : null, dataPathPort),
+      ...linksOf(hostIndex, manager, port, dataPathPort),
+      ...linksOf(manager, hostIndex, asManagers ? parsePort(listenAddr) : null, dataPathPort),
     ]);
   });
   const { links: found, seen } = await probePorts(ends, links);
   const blocked = blockedPorts(ends, found);
-  const silent = seen.flatMap((one, index): Warning[] =>
-    one instanceof Failure
+  const unprobedWarnings = seen.flatMap((entry, index): Warning[] =>
+    entry instanceof Failure
       ? [
           {
             code: 'NOT_PROBED',
-            message: `the ports of host ${ends[index]?.name} were not tested: ${one.message}`,
+            message: `the ports of host ${ends[index]?.name} were not tested: ${entry.message}`,
             target: ends[index]?.hostId ?? null,
           },
         ]
       : [],
   );
-  const left = joining.length - probed.length;
+  const skippedCount = joining.length - probed.length;
   const timed = ends.map((end, index): Timed => {
-    const said = seen[index];
+    const result = seen[index];
     return {
       id: end.hostId,
       name: end.name,
-      clockAheadMs: said && !(said instanceof Failure) ? said.clockAheadMs : null,
+      clockAheadMs: result && !(result instanceof Failure) ? result.clockAheadMs : null,
     };
   });
   const findings = [
@@ -146,21 +153,21 @@ export const judgePorts = async ({
   ];
   const withoutAddress = ends.slice(managers.length).filter(({ address }) => address === null);
   return {
-    guards: findings.filter(({ severity }) => severity === 'BLOCKS').map(asGuard),
+    guards: findings.filter(({ severity }) => severity === 'BLOCKS').map(toGuard),
     warnings: [
-      ...findings.filter(({ severity }) => severity === 'WARNS').map(asWarning),
+      ...findings.filter(({ severity }) => severity === 'WARNS').map(toWarning),
       ...withoutAddress.map(({ hostId, name }) => ({
         code: 'NOT_PROBED',
         message: `the ports of host ${name} were not tested, because it has several addresses; set one with --advertise-addr`,
         target: hostId,
       })),
-      ...takenPorts(ends, found).map(asWarning),
-      ...silent,
-      ...(left > 0
+      ...takenPorts(ends, found).map(toWarning),
+      ...unprobedWarnings,
+      ...(skippedCount > 0
         ? [
             {
               code: 'NOT_PROBED',
-              message: `the ports of ${left} hosts were not tested; a join tests at most ${maxProbed} hosts`,
+              message: `the ports of ${skippedCount} hosts were not tested; a join tests at most ${maxProbed} hosts`,
               target: null,
             },
           ]
@@ -169,5 +176,5 @@ export const judgePorts = async ({
   };
 };
 
-/** 0 stands for the default. */
-const dataPathPortOf = ({ dataPathPort }: SwarmObservation): number => dataPathPort || defaultDataPathPort;
+/** 0 means the default port. */
+const getDataPathPort = ({ dataPathPort }: SwarmObservation): number => dataPathPort || defaultDataPathPort;

@@ -1,4 +1,4 @@
-// joinHosts: docker swarm join on each host, by a token that nobody sees.
+// The joinHosts action runs `docker swarm join` on each host, with a token that is never shown to the caller.
 // https://docs.docker.com/engine/swarm/join-nodes/
 
 import * as z from 'zod';
@@ -31,26 +31,26 @@ import { anyValue, joinedPath } from '../clusters/changes/attribution.ts';
 import { findCluster, getWritableCluster } from '../clusters/find.ts';
 import { computeQuorum, getCurrentQuorum } from '../clusters/health/quorum.ts';
 import type { ObjectDeps } from '../clusters/managers/query-manager.ts';
-import { membershipOf } from '../clusters/observe/host-membership.ts';
+import { getMembership } from '../clusters/observe/host-membership.ts';
 import type { Availability } from '../clusters/observe/observation.ts';
 import type { Clusters } from '../clusters/registry.ts';
 import { engineAvailability, setAvailability } from '../nodes/availability.ts';
 import { hasLabels, labelsInput, lastOfEach } from '../nodes/labels.ts';
 import { evenOrMany, impactOf } from '../nodes/role-rules.ts';
 import type { RoleDeps } from '../nodes/roles.ts';
-import { asWarning, type Joining, judgePorts } from './join-ports.ts';
+import { type JoiningHost, toWarning, validateJoinPorts } from './join-ports.ts';
 import { previousNode, warnOfLoss } from './previous-node.ts';
 
-const hostInput = z.object({
+const hostInputSchema = z.object({
   host: z.string().min(1),
   ...joinAddressFields,
   labels: labelsInput,
 });
 
-const input = z
+const inputSchema = z
   .object({
     cluster: z.string().min(1),
-    hosts: z.array(hostInput).min(1, 'must name at least one host').max(1_000),
+    hosts: z.array(hostInputSchema).min(1, 'must name at least one host').max(1_000),
     role: optional(z.enum(['WORKER', 'MANAGER']), 'WORKER' as const),
     availability: optional(z.enum(['ACTIVE', 'PAUSE', 'DRAIN'])),
     restore: optional(z.boolean(), false),
@@ -59,14 +59,17 @@ const input = z
     message: 'names a host twice',
     path: ['hosts'],
   });
-type Input = z.infer<typeof input>;
+type Input = z.infer<typeof inputSchema>;
 type Role = Input['role'];
-/** `kept`: the availability of the host's previous node, which is restored where the join names none. */
+/** `kept` is the availability of the host's previous node. It is restored if the input sets none. */
 type Plan = Omit<Input, 'hosts'> & { hosts: (Input['hosts'][number] & { kept?: Availability })[] };
 
-/** A join answers in 0.1 to 0.7 seconds, a wrong address in 20; then the node appears within a second. */
-const observeMs = 60_000;
-const joinPatienceMs = 75_000;
+/**
+ * A join responds in 0.1 to 0.7 seconds, or in 20 with a wrong address. The node then appears within a
+ * second.
+ */
+const observeTimeoutMs = 60_000;
+const joinTimeoutMs = 75_000;
 
 export type MembershipDeps = ObjectDeps &
   Omit<RoleDeps, 'find'> & {
@@ -76,21 +79,21 @@ export type MembershipDeps = ObjectDeps &
     authorize: Authorize;
   };
 
-/** The node that this host is in the cluster, when it is a member of it already. */
-const memberId = (host: Host, clusters: Clusters, clusterId: string): string | null => {
+/** Returns the host's node id if it is already a member of the cluster. */
+const findMemberNodeId = (host: Host, clusters: Clusters, clusterId: string): string | null => {
   const nodeId = host.report?.swarm?.nodeId ?? null;
   return nodeId !== null &&
-    membershipOf(host, clusters) === 'MEMBER' &&
+    getMembership(host, clusters) === 'MEMBER' &&
     clusters.findByNode(nodeId)?.id === clusterId
     ? nodeId
     : null;
 };
 
 const checkJoin = (deps: MembershipDeps, host: Host, clusterId: string): void => {
-  if (memberId(host, deps.clusters, clusterId)) return;
+  if (findMemberNodeId(host, deps.clusters, clusterId)) return;
   if (host.report?.swarm?.localState !== 'ACTIVE') return void requireFreeHost(deps, host.id);
-  // It may be a member of the very same cluster, which no longer lists it.
-  if (membershipOf(host, deps.clusters) === 'ORPHANED')
+  // The host may have been a member of this same cluster, which no longer lists it.
+  if (getMembership(host, deps.clusters) === 'ORPHANED')
     throw new Failure(
       'ALREADY_IN_SWARM',
       `host ${host.name} still runs as node ${host.membership?.nodeId}, which was removed from its cluster`,
@@ -103,34 +106,34 @@ const checkJoin = (deps: MembershipDeps, host: Host, clusterId: string): void =>
   );
 };
 
-const judge = async (
+const validateJoin = async (
   deps: MembershipDeps,
-  { cluster: id, hosts: asked, role, availability, restore }: Plan,
+  { cluster: id, hosts: requested, role, availability, restore }: Plan,
 ): Promise<ValidationResult> => {
   const cluster = getWritableCluster(deps, id);
   const state = await deps.read.fresh(id);
   const { nodes } = state;
   const guards: Guard[] = [];
   const warnings: Warning[] = [];
-  const joining: Joining[] = [];
-  for (const { host: hostId, ...places } of asked) {
+  const joining: JoiningHost[] = [];
+  for (const { host: hostId, ...options } of requested) {
     const host = findHost(deps.hosts, hostId, null);
     checkJoin(deps, host, id);
-    if (memberId(host, deps.clusters, id))
+    if (findMemberNodeId(host, deps.clusters, id))
       warnings.push({
         code: 'ALREADY_MEMBER',
         message: `host ${host.name} is already a member`,
         target: hostId,
       });
     else {
-      joining.push({ host, ...places });
+      joining.push({ host, ...options });
       const previous = restore ? null : previousNode(deps.clusters.find(id) ?? cluster, host);
-      if (previous) warnings.push(...warnOfLoss(host, previous, { labels: places.labels, availability }));
+      if (previous) warnings.push(...warnOfLoss(host, previous, { labels: options.labels, availability }));
     }
-    guards.push(...checkAddressIsLocal(host, places.advertiseAddr));
+    guards.push(...checkAddressIsLocal(host, options.advertiseAddr));
   }
   if (joining.length > 0) {
-    const ports = await judgePorts({
+    const ports = await validateJoinPorts({
       probePorts: deps.probePorts,
       state,
       joining,
@@ -140,12 +143,12 @@ const judge = async (
     });
     guards.push(...ports.guards);
     warnings.push(...ports.warnings);
-    const within = await networkFindings(
+    const networkIssues = await networkFindings(
       joining.map(({ host }) => host),
       id,
       deps.networksOf,
     );
-    warnings.push(...[...within, ...firewallFindings(joining.map(({ host }) => host))].map(asWarning));
+    warnings.push(...[...networkIssues, ...firewallFindings(joining.map(({ host }) => host))].map(toWarning));
   }
   const before = getCurrentQuorum(nodes);
   const after =
@@ -163,14 +166,17 @@ const judge = async (
 export const joinHostsAction = (deps: MembershipDeps) => {
   const { clusters, hosts, commands, read, change } = deps;
 
-  /** Lets the engine join. @returns the new node's id. */
+  /**
+   * Makes the engine join.
+   * @returns the new node's id.
+   */
   const join = async (
     run: Run,
     plan: Plan,
-    asked: Plan['hosts'][number],
+    requested: Plan['hosts'][number],
     availability: string,
   ): Promise<string> => {
-    const hostId = asked.host;
+    const hostId = requested.host;
     const { token } = await readJoinToken(deps, plan.cluster, plan.role);
     const { nodes } = await read.fresh(plan.cluster);
     const reachable = nodes.filter(({ managerStatus }) => managerStatus?.reachability === 'REACHABLE');
@@ -185,21 +191,21 @@ export const joinHostsAction = (deps: MembershipDeps) => {
         kind: 'JoinSwarm',
         token,
         remoteAddrs,
-        advertiseAddr: asked.advertiseAddr,
-        listenAddr: asked.listenAddr ?? defaultListenAddr,
-        dataPathAddr: asked.dataPathAddr,
+        advertiseAddr: requested.advertiseAddr,
+        listenAddr: requested.listenAddr ?? defaultListenAddr,
+        dataPathAddr: requested.dataPathAddr,
         availability,
         cluster: plan.cluster,
       },
       expectations: [{ clusterId: plan.cluster, subjectId: hostId, path: joinedPath, value: anyValue }],
-      workTimeoutMs: joinPatienceMs,
+      workTimeoutMs: joinTimeoutMs,
     });
     if (outcome === 'DONE') return result.nodeId;
     return waitUntilObserved(
       run,
       async () => {
         await read.fresh(plan.cluster).catch(ignoreFailure);
-        return memberId(findHost(hosts, hostId, null), clusters, plan.cluster);
+        return findMemberNodeId(findHost(hosts, hostId, null), clusters, plan.cluster);
       },
       () =>
         new Failure(
@@ -207,18 +213,21 @@ export const joinHostsAction = (deps: MembershipDeps) => {
           'the host did not become a member in time',
           'check the host: skep host ls',
         ),
-      { timeoutMs: observeMs },
+      { timeoutMs: observeTimeoutMs },
     );
   };
 
-  /** Whether the host's own report says so too, unless its agent is gone: what is asked next is judged by it. */
+  /**
+   * Whether the host's own report confirms the join, or its agent is offline. The next operation is validated
+   * against that report.
+   */
   const isReported = (hostId: string, nodeId: string, role: Role): boolean => {
     if (!deps.links.of(hostId)) return true;
     const swarm = hosts.find(hostId)?.report?.swarm;
     return swarm?.nodeId === nodeId && (role === 'WORKER' || swarm.controlAvailable);
   };
 
-  const appeared = (run: Run, plan: Plan, hostId: string, nodeId: string) =>
+  const waitUntilReady = (run: Run, plan: Plan, hostId: string, nodeId: string) =>
     waitUntilObserved(
       run,
       async () => {
@@ -235,27 +244,27 @@ export const joinHostsAction = (deps: MembershipDeps) => {
           'the engine has joined, but its node did not become Ready in time',
           'check the node: skep node ls',
         ),
-      { timeoutMs: observeMs, intervalMs: 50 },
+      { timeoutMs: observeTimeoutMs, intervalMs: 50 },
     );
 
   return defineAction({
     name: 'joinHosts',
     permission: 'host:join',
-    input,
-    namedTargets: ({ hosts: asked }) => asked.map(({ host }) => ({ kind: 'HOST', name: host })),
+    input: inputSchema,
+    namedTargets: ({ hosts: requested }) => requested.map(({ host }) => ({ kind: 'HOST', name: host })),
     resolve: async (plan, requester): Promise<ResolvedAction<Plan>> => {
       const cluster = findCluster(clusters, plan.cluster, deps.scopeOf, requester);
       const found = plan.hosts.map(({ host }) => findHost(hosts, host, deps.scopeOf(requester)));
-      const restored = plan.hosts.map((asked, index) => {
+      const restored = plan.hosts.map((requested, index) => {
         const host = found[index];
         const previous = host && previousNode(cluster, host);
         return previous
           ? {
-              ...asked,
-              labels: lastOfEach([...previous.labels, ...asked.labels]),
+              ...requested,
+              labels: lastOfEach([...previous.labels, ...requested.labels]),
               kept: previous.availability,
             }
-          : asked;
+          : requested;
       });
       return {
         clusterId: cluster.id,
@@ -268,33 +277,33 @@ export const joinHostsAction = (deps: MembershipDeps) => {
       };
     },
     isReachable: async (plan) =>
-      plan.hosts.every(({ host }) => deps.links.of(host) !== null) && (await read.reachable(plan.cluster)),
-    validate: (plan) => judge(deps, plan),
-    // Managers one by one: each of them changes the raft group.
+      plan.hosts.every(({ host }) => deps.links.of(host) !== null) && (await read.isReachable(plan.cluster)),
+    validate: (plan) => validateJoin(deps, plan),
+    // Managers join one at a time, because each of them changes the raft group.
     execute: (run, plan) =>
       run.forEachTarget(
         async (target) => {
-          const asked = plan.hosts.find(({ host }) => host === target.id);
-          const host = asked && hosts.find(asked.host);
-          if (!asked || !host) throw new Failure('NOT_FOUND', `no host ${target.name}`);
-          const already = memberId(host, clusters, plan.cluster);
-          if (already && !run.resumed) return;
-          const later = asked.labels.length > 0;
-          const availability = plan.availability ?? asked.kept ?? 'ACTIVE';
-          const joinsAs = engineAvailability(later ? 'DRAIN' : availability);
+          const requested = plan.hosts.find(({ host }) => host === target.id);
+          const host = requested && hosts.find(requested.host);
+          if (!requested || !host) throw new Failure('NOT_FOUND', `no host ${target.name}`);
+          const existingNodeId = findMemberNodeId(host, clusters, plan.cluster);
+          if (existingNodeId && !run.resumed) return;
+          const hasLabelsToSet = requested.labels.length > 0;
+          const availability = plan.availability ?? requested.kept ?? 'ACTIVE';
+          const initialAvailability = engineAvailability(hasLabelsToSet ? 'DRAIN' : availability);
           const nodeId =
-            already ??
+            existingNodeId ??
             (await run.step(
               'join',
               host.id,
-              () => join(run, plan, asked, joinsAs),
+              () => join(run, plan, requested, initialAvailability),
               (id) => `node ${id}`,
             ));
-          await run.step('observe', host.id, () => appeared(run, plan, host.id, nodeId));
+          await run.step('observe', host.id, () => waitUntilReady(run, plan, host.id, nodeId));
           await hosts.change(host.id, { membership: { nodeId, clusterId: plan.cluster } }, run.operation.id);
-          if (!later) return;
-          await change.apply(run, plan.cluster, nodeId, { setLabels: asked.labels }, (node) =>
-            hasLabels(node.labels, { set: asked.labels, remove: [] }),
+          if (!hasLabelsToSet) return;
+          await change.apply(run, plan.cluster, nodeId, { setLabels: requested.labels }, (node) =>
+            hasLabels(node.labels, { set: requested.labels, remove: [] }),
           );
           await setAvailability(deps, run, plan.cluster, nodeId, availability);
         },

@@ -4,7 +4,7 @@ import { clusterOf, type Host } from '../../hosts/host.ts';
 import { Failure } from '../../platform/failure.ts';
 import { isFormerManager } from '../clusters/cluster.ts';
 import { listManagers } from '../clusters/health/manager-states.ts';
-import { membershipOf } from '../clusters/observe/host-membership.ts';
+import { getMembership } from '../clusters/observe/host-membership.ts';
 import type { MembershipDeps } from './join.ts';
 
 type Deps = Pick<MembershipDeps, 'clusters' | 'hosts'>;
@@ -19,7 +19,7 @@ const isStuck = ({ report }: Host): boolean =>
  * @throws Failure FORCE_NEEDLESS, NO_LEADER
  */
 const checkHost = ({ clusters }: Deps, host: Host): void => {
-  if (membershipOf(host, clusters) === 'ORPHANED') return;
+  if (getMembership(host, clusters) === 'ORPHANED') return;
   const id = clusterOf(host);
   const cluster = id === null ? null : clusters.find(id);
   const node = cluster?.nodes.get(host.report?.swarm?.nodeId ?? host.membership?.nodeId ?? '');
@@ -27,10 +27,10 @@ const checkHost = ({ clusters }: Deps, host: Host): void => {
     ? cluster.dissolvedAt ||
       cluster.split?.sides.some(({ hosts }) => hosts.includes(host.id)) ||
       (node && isFormerManager(cluster, node)) ||
-      cluster.trouble?.quorumLost
+      cluster.readError?.quorumLost
     : isStuck(host);
   if (isLost) return;
-  if (cluster?.trouble?.code === 'NO_LEADER')
+  if (cluster?.readError?.code === 'NO_LEADER')
     throw new Failure(
       'NO_LEADER',
       `${cluster.name} has had no leader for less than 30 seconds; an election may be running`,
@@ -59,7 +59,7 @@ export const checkByForce = (
   // With these gone nobody would be left who knows the cluster's state.
   const stays = cluster.split
     ? cluster.split.sides.some((side) => !side.hosts.some((id) => leaving.has(id)))
-    : !cluster.trouble?.quorumLost ||
+    : !cluster.readError?.quorumLost ||
       listManagers(cluster, deps.hosts).some(
         ({ host, state }) => state === 'UP' && host && !leaving.has(host.id),
       );

@@ -14,7 +14,7 @@ import { Failure, needsPermission } from '../../platform/failure.ts';
 import type { Cluster } from '../clusters/cluster.ts';
 import { checkWritable } from '../clusters/find.ts';
 import { isLeavingRaft, isRaftMember } from '../clusters/health/quorum.ts';
-import { nodesLeft } from '../clusters/observe/host-membership.ts';
+import { findLeftNodeIds } from '../clusters/observe/host-membership.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
 import { parseSwarmSettings } from '../clusters/settings.ts';
 import { judgeAvailability } from '../nodes/drain-guards.ts';
@@ -120,7 +120,7 @@ const leaveOneByForce = async (
 ): Promise<void> => {
   await leaveOne(deps, run, hostId, nodeId, true);
   const cluster = clusterId === null ? null : deps.clusters.find(clusterId);
-  if (!cluster || cluster.dissolvedAt || cluster.split || cluster.trouble || !cluster.nodes.has(nodeId))
+  if (!cluster || cluster.dissolvedAt || cluster.split || cluster.readError || !cluster.nodes.has(nodeId))
     return;
   await awaitDown(deps, run, cluster.id, nodeId);
 };
@@ -135,7 +135,7 @@ export const leaveSwarmAction = (deps: MembershipDeps) => {
   ): Promise<Required<ValidationResult>> => {
     const leaving = nodes.filter(({ id }) => ids.has(id));
     const roles = await weighDemotion(deps, clusterId, nodes, leaving);
-    const active = judgeAvailability(nodes, leaving, 'DRAIN', nodesLeft(hosts));
+    const active = judgeAvailability(nodes, leaving, 'DRAIN', findLeftNodeIds(hosts));
     return { ...roles, guards: [...roles.guards, ...active] };
   };
 
@@ -211,7 +211,7 @@ export const leaveSwarmAction = (deps: MembershipDeps) => {
         const { hostId, nodeId } = member;
         const nodes = known === null ? [] : (await deps.change.readForRoles(known)).nodes;
         const node = nodes.find(({ id }) => id === nodeId);
-        if (known !== null && node && !nodesLeft(hosts).has(nodeId)) {
+        if (known !== null && node && !findLeftNodeIds(hosts).has(nodeId)) {
           // Those before it took a while: the rule is applied to what is so now, unless it is on its way out already.
           if (!isLeavingRaft(node))
             checkGuards(await weighLeave(known, nodes, new Set([nodeId])), run.operation);

@@ -94,7 +94,7 @@ export const recoverClusterAction = (deps: MembershipDeps) => {
         'demote and remove the lost managers instead',
       );
     }
-    if (!clusters.find(cluster.id)?.trouble?.quorumLost)
+    if (!clusters.find(cluster.id)?.readError?.quorumLost)
       throw new Failure(
         'NO_LEADER',
         `${cluster.name} has had no leader for less than 30 seconds; an election may be running`,

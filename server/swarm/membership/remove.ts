@@ -12,7 +12,7 @@ import { waitUntilObserved } from '../../operations/wait.ts';
 import { Failure } from '../../platform/failure.ts';
 import { isFormerManager } from '../clusters/cluster.ts';
 import { changeThroughManager } from '../clusters/managers/change-through-manager.ts';
-import { nodesLeft } from '../clusters/observe/host-membership.ts';
+import { findLeftNodeIds } from '../clusters/observe/host-membership.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
 import { judgeAvailability } from '../nodes/drain-guards.ts';
 import { namedNodes, nodesInput, presentNodes, resolveNodes } from '../nodes/plan.ts';
@@ -100,7 +100,7 @@ export const removeNodesAction = (deps: MembershipDeps & { find: FindNodes }) =>
         `node ${node.hostname} is a manager`,
         `run: skep node demote ${node.hostname}`,
       );
-    if (node.status.state !== 'DOWN' && !force && !nodesLeft(hosts).has(node.id))
+    if (node.status.state !== 'DOWN' && !force && !findLeftNodeIds(hosts).has(node.id))
       throw new Failure(
         'NODE_NOT_DOWN',
         `node ${node.hostname} is ${node.status.state}, not DOWN`,
@@ -119,9 +119,9 @@ export const removeNodesAction = (deps: MembershipDeps & { find: FindNodes }) =>
       .map(mayStillRun),
     guards: judgeAvailability(
       nodes,
-      targets.filter(({ id, status }) => status.state === 'READY' && !nodesLeft(hosts).has(id)),
+      targets.filter(({ id, status }) => status.state === 'READY' && !findLeftNodeIds(hosts).has(id)),
       'DRAIN',
-      nodesLeft(hosts),
+      findLeftNodeIds(hosts),
     ),
   });
 

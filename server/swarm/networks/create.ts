@@ -27,8 +27,8 @@ import { changeThroughManager } from '../clusters/managers/change-through-manage
 import { canQueryManager, type ObjectDeps } from '../clusters/managers/query-manager.ts';
 import { findSuitableManagers } from '../clusters/managers/suitable-managers.ts';
 import { authorizeHostAccess, requiredAllowances } from '../clusters/object-rules/host-access.ts';
-import { objectName } from '../clusters/object-rules/object-name.ts';
-import { normalizedInput } from '../clusters/object-rules/spec-input.ts';
+import { objectNameRule } from '../clusters/object-rules/object-name.ts';
+import { createSpecInputSchema } from '../clusters/object-rules/spec-input.ts';
 import { labelsInput } from '../nodes/labels.ts';
 import { judgeKernels } from './kernels.ts';
 import { readNetworks } from './network.ts';
@@ -60,7 +60,7 @@ export const createNetworkParts = z.object({
     .string()
     .trim()
     .max(63, 'is longer than 63 characters')
-    .regex(...objectName),
+    .regex(...objectNameRule),
   attachable: flag,
   encrypted: flag,
   internal: flag,
@@ -81,7 +81,7 @@ export const createNetworkParts = z.object({
 });
 const input = createNetworkParts.extend({
   cluster: z.string().min(1),
-  spec: optional(normalizedInput(networkFields)),
+  spec: optional(createSpecInputSchema(networkFields)),
 });
 /** `spec`: absent in plans of earlier versions. */
 type Plan = Omit<z.infer<typeof input>, 'spec'> & { spec?: Json | null; mayControlEngine?: boolean };

@@ -2,15 +2,15 @@
 
 import type { Hosts } from '../../hosts/registry.ts';
 import type { Guard, Warning } from '../../operations/operation.ts';
-import { lacking } from '../clusters/object-rules/kernel-support.ts';
+import { findKernelSupportGaps } from '../clusters/object-rules/kernel-support.ts';
 import type { Clusters } from '../clusters/registry.ts';
 
 export const judgeKernels = (
   parts: { clusters: Clusters; hosts: Hosts },
   { cluster, encrypted }: { cluster: string; encrypted: boolean },
 ) => {
-  const esp = lacking(parts, cluster, 'encryption');
-  const vxlan = lacking(parts, cluster, 'overlay');
+  const esp = findKernelSupportGaps(parts, cluster, 'encryption');
+  const vxlan = findKernelSupportGaps(parts, cluster, 'overlay');
   const guards: Guard[] =
     encrypted && esp.missing.length > 0
       ? [

@@ -10,9 +10,9 @@ import { getWritableCluster, requireCluster } from '../clusters/find.ts';
 import type { LeaderlessGuard } from '../clusters/health/leaderless.ts';
 import { changeThroughManager, type ManagerChange } from '../clusters/managers/change-through-manager.ts';
 import type { ManagerDeps } from '../clusters/managers/query-manager.ts';
-import type { ReadAgreed } from '../clusters/observe/confirmed-read.ts';
+import type { ConfirmedRead } from '../clusters/observe/confirmed-read.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
-import type { FreshRead, ReadCluster, SeenAlone } from '../clusters/observe/read.ts';
+import type { ClusterReader, FreshRead, SingleNodeRead } from '../clusters/observe/read.ts';
 
 export type NodeChange = {
   role?: 'worker' | 'manager';
@@ -75,19 +75,19 @@ const commandOf = (clusterId: string, nodeId: string, change: NodeChange): Manag
 
 export const createChangeNode = ({
   read,
-  readAgreed,
+  readConfirmed,
   unlessLeaderless,
   clock,
   ...parts
 }: ManagerDeps & {
-  read: ReadCluster;
-  readAgreed: ReadAgreed;
+  read: ClusterReader;
+  readConfirmed: ConfirmedRead;
   unlessLeaderless: LeaderlessGuard;
   clock: Clock;
 }) => {
   return {
     /** Whether the cluster can be read now. */
-    reachable: read.reachable,
+    reachable: read.isReachable,
     /** A fresh read that the judge works on. @throws Failure NOT_ADOPTED and what a read throws. */
     readForChange: async (clusterId: string): Promise<FreshRead> => {
       getWritableCluster(parts, clusterId);
@@ -98,15 +98,15 @@ export const createChangeNode = ({
      * agent reads the node itself before it writes. @throws Failure as above.
      */
     seenForChange: async (clusterId: string): Promise<Pick<FreshRead, 'nodes'>> => {
-      const { observedAt, trouble, nodes } = getWritableCluster(parts, clusterId);
+      const { observedAt, readError, nodes } = getWritableCluster(parts, clusterId);
       const isRecent = observedAt !== null && clock.now().getTime() - observedAt.getTime() < recentMs;
-      if (isRecent && trouble === null) return { nodes: [...nodes.values()] };
+      if (isRecent && readError === null) return { nodes: [...nodes.values()] };
       return unlessLeaderless(clusterId, read.fresh(clusterId));
     },
     /** The same for a change of managers. @throws Failure NO_LEADER too, where managers contradict each other. */
     readForRoles: async (clusterId: string): Promise<FreshRead> => {
       getWritableCluster(parts, clusterId);
-      return unlessLeaderless(clusterId, readAgreed(clusterId));
+      return unlessLeaderless(clusterId, readConfirmed(clusterId));
     },
     /**
      * Carries out and observes.
@@ -128,7 +128,7 @@ export const createChangeNode = ({
         run.observed(at);
         if (before && after) run.changed(nodeId, diffValues(setByPeople(before), setByPeople(after)));
       };
-      let shown: SeenAlone | null = null;
+      let shown: SingleNodeRead | null = null;
       const unknown = await run.step('update', nodeId, async (tell) => {
         const command = commandOf(clusterId, nodeId, change);
         const { outcome, seen: afterwards } = await changeThroughManager(
@@ -139,7 +139,7 @@ export const createChangeNode = ({
           tell,
         );
         if (change.role === undefined && afterwards !== undefined)
-          shown = read.written(clusterId, nodeId, afterwards);
+          shown = read.publishWrittenNode(clusterId, nodeId, afterwards);
         return outcome === 'UNKNOWN';
       });
       await run.step('observe', nodeId, async (tell) => {

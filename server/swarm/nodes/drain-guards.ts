@@ -3,7 +3,7 @@
 import type { IsOwnHost } from '../../hosts/own-host.ts';
 import type { Hosts } from '../../hosts/registry.ts';
 import type { Guard, Operation } from '../../operations/operation.ts';
-import { nodesLeft } from '../clusters/observe/host-membership.ts';
+import { findLeftNodeIds } from '../clusters/observe/host-membership.ts';
 import type { Availability, NodeObservation } from '../clusters/observe/observation.ts';
 
 const takesTasks = ({ availability, status }: NodeObservation): boolean =>
@@ -82,7 +82,7 @@ export const createDrainGuards = ({
     drains.has(other.action) && (!oneByOne.has(other.action) || nodesOf(other).length > 0);
 
   const leaving = (operation: Operation): ReadonlySet<string> =>
-    new Set([...nodesLeft(hosts), ...before(operation).flatMap(nodesOf)]);
+    new Set([...findLeftNodeIds(hosts), ...before(operation).flatMap(nodesOf)]);
 
   return {
     /** Ids of the nodes that other open operations are about to take out of service, or just have, and of those that left. */

@@ -6,13 +6,13 @@ import type { Run } from '../../operations/action.ts';
 import { waitFor } from '../../operations/wait.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { Availability, NodeObservation } from '../clusters/observe/observation.ts';
-import type { ReadCluster } from '../clusters/observe/read.ts';
+import type { ClusterReader } from '../clusters/observe/read.ts';
 import { setAvailability } from './availability.ts';
 import type { ChangeNode } from './change.ts';
 import { hasNotEnded, type Task } from './tasks.ts';
 import type { ReadWorkload } from './workload.ts';
 
-export type EmptyDeps = { change: ChangeNode; read: ReadCluster; workload: ReadWorkload; clock: Clock };
+export type EmptyDeps = { change: ChangeNode; read: ClusterReader; workload: ReadWorkload; clock: Clock };
 
 /** EMPTY: no task is left. CANCELLED: somebody cancelled before, the node is still in drain. */
 export type Emptied = 'EMPTY' | 'CANCELLED';

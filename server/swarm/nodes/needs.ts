@@ -1,6 +1,6 @@
 // What the scheduler looks at of a task, taken from a ServiceSpec or from a task of Docker's API. Pure.
 import { getAtPath, type Json } from '../../../shared/json.ts';
-import { type Generic, genericOf } from '../clusters/observe/generic-resources.ts';
+import { countGenericResources, type GenericResources } from '../clusters/observe/generic-resources.ts';
 
 export type Needs = {
   constraints: readonly string[];
@@ -10,7 +10,7 @@ export type Needs = {
   /** Reservations, never limits. */
   nanoCpus: number;
   memoryBytes: number;
-  generic?: Generic;
+  generic?: GenericResources;
   /** `Volume/rexray`, `Log/fluentd`: drivers that a node must have. */
   plugins?: readonly string[];
   /** `8080/tcp`: published on the node itself. */
@@ -55,7 +55,7 @@ export const needsOf = (template: Json, ports: readonly Port[]): Needs => {
     maxReplicas: number(getAtPath(template, 'Placement.MaxReplicas')),
     nanoCpus: number(getAtPath(reserved, 'NanoCPUs')),
     memoryBytes: number(getAtPath(reserved, 'MemoryBytes')),
-    generic: genericOf(getAtPath(reserved, 'GenericResources')),
+    generic: countGenericResources(getAtPath(reserved, 'GenericResources')),
     plugins: pluginsOf(template),
     hostPorts: hostPortsOf(ports),
   };

@@ -1,6 +1,6 @@
 // Where a task may run, and what keeps it from the other nodes. Pure. The rules and their order are those of swarmkit's
 // scheduler: manager/scheduler/filter.go and nodeinfo.go. Not evaluated: network drivers, and cluster volumes (CSI).
-import type { Generic } from '../clusters/observe/generic-resources.ts';
+import type { GenericResources } from '../clusters/observe/generic-resources.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
 import { holds, labelOf, meets, mismatchOf } from './constraints.ts';
 import type { Needs } from './needs.ts';
@@ -49,7 +49,7 @@ export type PlacedTask = {
   isEnding?: boolean;
   nanoCpus: number;
   memoryBytes: number;
-  generic?: Generic;
+  generic?: GenericResources;
 };
 
 /** A node with what is free on it. */
@@ -57,7 +57,7 @@ export type Room = {
   node: NodeObservation;
   nanoCpus: number;
   memoryBytes: number;
-  generic: Generic;
+  generic: GenericResources;
   /** The service that has a port of the node. */
   ports: ReadonlyMap<string, string>;
   /** Replicas by service. */

@@ -6,7 +6,7 @@ import { checkGuards } from '../../operations/verdict.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { ClusterDeps } from '../clusters/deps.ts';
 import { getCurrentQuorum, isReachable } from '../clusters/health/quorum.ts';
-import type { FreshRead, ReadCluster } from '../clusters/observe/read.ts';
+import type { ClusterReader, FreshRead } from '../clusters/observe/read.ts';
 import type { ChangeNode, Watching } from './change.ts';
 import { promotionOrder, type ReadJoinAddresses } from './join-addresses.ts';
 import { asAsked, namedNodes, nodesInput, presentNodes, resolveNodes } from './plan.ts';
@@ -27,7 +27,7 @@ export type RoleDeps = Pick<ClusterDeps, 'managers' | 'clusters' | 'hosts'> & {
   find: FindNodes;
   change: ChangeNode;
   settle: Settle;
-  read: ReadCluster;
+  read: ClusterReader;
   joinAddresses: ReadJoinAddresses;
 };
 

@@ -2,7 +2,7 @@
 
 import * as z from 'zod';
 import { optional } from '../../operations/input.ts';
-import { objectName } from '../clusters/object-rules/object-name.ts';
+import { objectNameRule } from '../clusters/object-rules/object-name.ts';
 
 /**
  * A secret of the caller: it leaves here as one text, which `act` finds in `run.given` and nobody else does. The message
@@ -47,6 +47,6 @@ export const serviceName = z
   .string()
   .trim()
   .max(63)
-  .regex(...objectName);
+  .regex(...objectNameRule);
 
 export const serviceRef = z.string().trim().min(1, 'must not be empty').max(255);

@@ -2,7 +2,7 @@
 
 import type { Hosts } from '../../hosts/registry.ts';
 import type { Warning } from '../../operations/operation.ts';
-import { lacking } from '../clusters/object-rules/kernel-support.ts';
+import { findKernelSupportGaps } from '../clusters/object-rules/kernel-support.ts';
 import type { Clusters } from '../clusters/registry.ts';
 
 /** As it will be. `endpointMode`, `mode`: the engine's words, in any case. */
@@ -24,7 +24,7 @@ export const unanswered = (
   const byVirtualIp = networks.length > 0 && endpointMode?.toUpperCase() !== 'DNSRR';
   const byIngress = ports.some(({ mode }) => mode.toUpperCase() === 'INGRESS');
   if (!byVirtualIp && !byIngress) return [];
-  const { missing } = lacking(parts, clusterId, 'virtualIps');
+  const { missing } = findKernelSupportGaps(parts, clusterId, 'virtualIps');
   if (missing.length === 0) return [];
   const what = [
     ...(byVirtualIp ? ['tasks there cannot reach its virtual IP; use DNSRR, or the name tasks.NAME'] : []),

@@ -8,12 +8,12 @@ import { optional } from '../../operations/input.ts';
 import { diffValues } from '../../platform/changes.ts';
 import type { Change } from '../../platform/events/event.ts';
 import { Failure } from '../../platform/failure.ts';
-import { normalizedInput } from '../clusters/object-rules/spec-input.ts';
+import { createSpecInputSchema } from '../clusters/object-rules/spec-input.ts';
 import { type Given, type Label, nothingGiven, type OptionName, options } from './options.ts';
 
 const variables = 'TaskTemplate.ContainerSpec.Env';
 /** Variables may be secrets, and this is stored. */
-const rawSpec = normalizedInput(serviceFields).refine(
+const rawSpec = createSpecInputSchema(serviceFields).refine(
   (spec) => getAtPath(spec, variables) === undefined,
   `must not have ${variables}; use env or setEnv`,
 );

@@ -109,7 +109,7 @@ export const createReadServices = ({
     /** Whether what is kept in memory follows the cluster: all was read, nothing failed since, and a manager can be asked. */
     isCurrent: (clusterId: string): boolean => {
       const cluster = requireCluster(parts.clusters, clusterId);
-      if (!state.readAt(clusterId).services || state.hasFailed(clusterId) || cluster.trouble) return false;
+      if (!state.readAt(clusterId).services || state.hasFailed(clusterId) || cluster.readError) return false;
       try {
         return findSuitableManagers(parts.managers, cluster, ['ReadServices']).length > 0;
       } catch (error) {

@@ -119,7 +119,7 @@ const contextOf = (nodes: readonly object[], services: readonly object[]): Conte
     dissolvedAt: null,
     swarm: index ? { spec: { Raft: { SnapshotInterval: 7 }, Name: '"' }, caDigest: 'd' } : null,
     split: null,
-    trouble: index ? null : { code: 'CLUSTER_UNREACHABLE' },
+    readError: index ? null : { code: 'CLUSTER_UNREACHABLE' },
     formerManagers: [],
     lockedManagers: [],
     nodes: new Map(

@@ -85,7 +85,7 @@ export const AuditRecordRow = ({ record }: { record: AuditRecord }) => {
         {hasExecuted && operationId && canUndo(record) && (
           <UndoButton
             id={operationId}
-            what={`This undoes what ${formatActor(actor)} did: ${describeRecord(record)}.`}
+            description={`This undoes what ${formatActor(actor)} did: ${describeRecord(record)}.`}
           />
         )}
         <LinkButton look="bare" href={operationId ? `/activity/${operationId}` : `/activity/${seq}`}>

@@ -94,7 +94,7 @@ const OperationButtons = ({ operation }: { operation: Operation }) => {
     return canUndo(operation) && (state === 'SUCCEEDED' || state === 'FAILED') ? (
       <UndoButton
         id={id}
-        what={`This undoes what ${formatActor(actor)} did: ${describeAction(action, targets, 'done')}.`}
+        description={`This undoes what ${formatActor(actor)} did: ${describeAction(action, targets, 'done')}.`}
       />
     ) : null;
   return <StopButton operation={operation} />;

@@ -1,7 +1,7 @@
 // A stack: the services with docker's label of one name, whoever made them.
 import { builder } from '../../../graphql/builder.ts';
 import { dependsOn } from '../../../graphql/projection.ts';
-import { stackNamed } from '../../../swarm/clusters/object-rules/stack-scope.ts';
+import { getStackName } from '../../../swarm/clusters/object-rules/stack-scope.ts';
 import { ServiceRef, type ServiceView } from '../../../swarm/services/schema/swarm-service.ts';
 
 export type StackView = { name: string; services: ServiceView[] };
@@ -19,6 +19,6 @@ builder.objectField(ServiceRef, 'stack', (t) =>
     nullable: true,
     ...dependsOn('itself'),
     description: 'Name of its stack. Null: it is in none.',
-    resolve: stackNamed,
+    resolve: getStackName,
   }),
 );

@@ -7,10 +7,10 @@ import { Failure, nameTaken } from '../../../platform/failure.ts';
 import type { Cluster } from '../cluster.ts';
 import type { ClusterDeps } from '../deps.ts';
 import { findCluster, requireCluster } from '../find.ts';
-import type { ReadCluster } from '../observe/read.ts';
+import type { ClusterReader } from '../observe/read.ts';
 import { clusterNameSchema } from './init.ts';
 
-type Deps = Pick<ClusterDeps, 'clusters' | 'managers' | 'scopeOf' | 'clock'> & { read: ReadCluster };
+type Deps = Pick<ClusterDeps, 'clusters' | 'managers' | 'scopeOf' | 'clock'> & { read: ClusterReader };
 
 const checkName = ({ clusters }: Deps, id: string, name: string | null): void => {
   if (clusters.list().some((other) => other.id !== id && other.name === name))
@@ -49,7 +49,7 @@ const defineClusterAction = <Extra>(
 
 /** Adopts a cluster that Skep did not create: allows changes to it and pins its CA digest. */
 export const adoptClusterAction = (deps: Deps) => ({
-  isReachable: ({ cluster }: { cluster: string }) => deps.read.reachable(cluster),
+  isReachable: ({ cluster }: { cluster: string }) => deps.read.isReachable(cluster),
   ...defineClusterAction(deps, {
     name: 'adoptCluster',
     extra: z.object({

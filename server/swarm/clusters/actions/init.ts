@@ -16,7 +16,7 @@ import { optional } from '../../../operations/input.ts';
 import type { Guard } from '../../../operations/operation.ts';
 import { waitUntilObserved } from '../../../operations/wait.ts';
 import { Failure, nameTaken } from '../../../platform/failure.ts';
-import { type Discover, nameOf } from '../observe/discover.ts';
+import { type ClusterDiscovery, defaultClusterName } from '../observe/discover.ts';
 import type { SpecDeps } from './write-swarm-spec.ts';
 
 export const clusterNameSchema = z.string().trim().min(1).max(100);
@@ -101,7 +101,7 @@ export const initClusterAction = ({
   read,
   discover,
   scopeOf,
-}: SpecDeps & { hosts: Hosts; links: Links; discover: Discover }) =>
+}: SpecDeps & { hosts: Hosts; links: Links; discover: ClusterDiscovery }) =>
   defineAction({
     name: 'initCluster',
     permission: 'cluster:init',
@@ -181,7 +181,7 @@ export const initClusterAction = ({
             if (!clusters.find(clusterId))
               await clusters.create({
                 id: clusterId,
-                name: name ?? nameOf(clusterId),
+                name: name ?? defaultClusterName(clusterId),
                 adopted: true,
                 caDigest: created.caDigest,
               });

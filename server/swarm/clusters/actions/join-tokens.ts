@@ -84,7 +84,7 @@ export const revealJoinTokenAction = (deps: SpecDeps) =>
 export const rotateJoinTokenAction = (deps: SpecDeps) =>
   defineAction({
     ...tokenActionBase('rotateJoinToken', 'secret:rotate', deps),
-    isReachable: ({ cluster: id }) => deps.read.reachable(id),
+    isReachable: ({ cluster: id }) => deps.read.isReachable(id),
     validate: async (plan) => {
       plan.digestBefore = (await readWritableCluster(deps, plan.cluster)).swarm.tokens[plan.role];
     },

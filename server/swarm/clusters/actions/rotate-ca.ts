@@ -84,7 +84,7 @@ export const rotateCaAction = (deps: SpecDeps) =>
       const { id, name } = findCluster(deps.clusters, plan.cluster, deps.scopeOf, requester);
       return { clusterId: id, plan, targets: [{ kind: 'CLUSTER', id, name }], locks: [`spec:${id}`] };
     },
-    isReachable: ({ cluster }) => deps.read.reachable(cluster),
+    isReachable: ({ cluster }) => deps.read.isReachable(cluster),
     validate: async ({ cluster: id }) => {
       const { swarm, nodes } = await readWritableCluster(deps, id);
       return {

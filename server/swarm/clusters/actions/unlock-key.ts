@@ -83,7 +83,7 @@ export const revealUnlockKeyAction = (deps: SpecDeps) =>
 export const rotateUnlockKeyAction = (deps: SpecDeps) =>
   defineAction({
     ...keyActionBase('rotateUnlockKey', 'secret:rotate', deps),
-    isReachable: ({ cluster: id }) => deps.read.reachable(id),
+    isReachable: ({ cluster: id }) => deps.read.isReachable(id),
     validate: async (plan) => {
       const { cluster: id } = plan;
       const { swarm, nodes } = await readWritableCluster(deps, id);

@@ -73,7 +73,7 @@ export const updateClusterAction = (deps: SpecDeps) =>
         locks: [`spec:${id}`],
       };
     },
-    isReachable: ({ cluster }) => deps.read.reachable(cluster),
+    isReachable: ({ cluster }) => deps.read.isReachable(cluster),
     validate: async ({ cluster: id, wanted: desired }) => {
       const { swarm } = await readWritableCluster(deps, id);
       return {

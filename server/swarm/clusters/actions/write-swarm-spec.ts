@@ -8,9 +8,9 @@ import type { Change } from '../../../platform/events/event.ts';
 import { getWritableCluster } from '../find.ts';
 import { changeThroughManager } from '../managers/change-through-manager.ts';
 import type { ManagerDeps, ObjectDeps } from '../managers/query-manager.ts';
-import type { FreshRead, ReadCluster } from '../observe/read.ts';
+import type { ClusterReader, FreshRead } from '../observe/read.ts';
 
-export type SpecDeps = ObjectDeps & { read: ReadCluster };
+export type SpecDeps = ObjectDeps & { read: ClusterReader };
 
 type UpdateSwarmBody = Extract<CommandBody, { kind: 'UpdateSwarm' }>;
 

@@ -121,7 +121,7 @@ export const createClusterPublisher = ({
       cached.swarm !== null &&
       // Observations that were stored by older versions lack this field.
       'trustRoot' in cached.swarm &&
-      cached.trouble === null &&
+      cached.readError === null &&
       differences.length === 0 &&
       compareSwarm(cached.swarm, observation).length === 0 &&
       cached.swarm.version === observation.swarm.version &&
@@ -272,7 +272,7 @@ export const createClusterPublisher = ({
       caDigest: rotation.caDigest ?? (before.adoptedAt ? observation.swarm.caDigest : null),
       observedAt: began,
       watchedThrough: hostId,
-      trouble: null,
+      readError: null,
       formerManagers: before.formerManagers.filter((id) => {
         const node = nodes.get(id);
         return node && isFormerManager(before, node);

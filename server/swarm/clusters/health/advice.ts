@@ -255,7 +255,7 @@ export const getClusterAdvice = (cluster: Cluster, hosts: Hosts): Advice | null 
  */
 export const getObservedQuorum = (cluster: Cluster, hosts: Hosts): Quorum => {
   const quorum = getClusterQuorum(cluster);
-  if (cluster.trouble?.code !== 'NO_LEADER') return quorum;
+  if (cluster.readError?.code !== 'NO_LEADER') return quorum;
   const up = filterByState(listManagers(cluster, hosts), 'UP').length;
   return computeQuorum(quorum.managers, Math.min(up, quorum.needed - 1));
 };

@@ -17,9 +17,11 @@ export const createRecordReadError =
   ({ clusters, clock, log }: Pick<ClusterDeps, 'clusters' | 'clock' | 'log'>): RecordReadError =>
   (clusterId, failure) =>
     clusters
-      .change(clusterId, ({ trouble: before }) => {
-        const trouble = nextReadError(before, failure, clock.now());
-        return before?.code === trouble.code && before.quorumLost === trouble.quorumLost ? null : { trouble };
+      .change(clusterId, ({ readError: before }) => {
+        const readError = nextReadError(before, failure, clock.now());
+        return before?.code === readError.code && before.quorumLost === readError.quorumLost
+          ? null
+          : { readError };
       })
       .catch((error: unknown) =>
         log.warn({ err: error, cluster: clusterId }, 'a cluster’s trouble was not stored'),
@@ -58,7 +60,7 @@ export const trackLeaderlessReports = ({
     // A worker's report, connection or disconnection does not affect the managers' state.
     if (!current?.swarm?.controlAvailable && !before?.report?.swarm?.controlAvailable) return;
     const cluster = membership && clusters.find(membership.clusterId);
-    if (!cluster || cluster.dissolvedAt || cluster.trouble) return;
+    if (!cluster || cluster.dissolvedAt || cluster.readError) return;
     const errors = managers.listConnected(cluster).map(({ report }) => report?.swarm?.error ?? '');
     const [first] = errors;
     if (first === undefined || !errors.every((error) => noLeaderPattern.test(error))) return;

@@ -5,7 +5,7 @@
 import type { Host } from '../../../hosts/host.ts';
 import type { Cluster, SplitSide } from '../cluster.ts';
 import type { ClusterDeps } from '../deps.ts';
-import type { ReadCluster } from '../observe/read.ts';
+import type { ClusterReader } from '../observe/read.ts';
 import type { ListCluster } from '../observe/read-from-host.ts';
 import { getCurrentQuorum, isReachable } from './quorum.ts';
 
@@ -60,7 +60,7 @@ export const createSplitWatcher = ({
   log,
 }: Pick<ClusterDeps, 'clusters' | 'hosts' | 'links' | 'clock' | 'log'> & {
   listCluster: ListCluster;
-  read: ReadCluster;
+  read: ClusterReader;
 }): SplitWatcher => {
   const stopping = new AbortController();
   const suspicions = new Map<string, { key: string; times: number; since: number }>();

@@ -1,7 +1,10 @@
-// What names of services, networks and stacks are made of.
+// The naming rule for services, networks and stacks.
 
-/** For `regex`. No repetition stands in another one: on a long name, that takes hours. */
-export const objectName = [
+/**
+ * Arguments for zod's `regex`. The pattern avoids nested quantifiers, which would backtrack for hours on a
+ * long name.
+ */
+export const objectNameRule = [
   /^[a-zA-Z0-9](?:[\w-]*[a-zA-Z0-9])?$/,
   'must have only letters and digits, with - and _ between them',
 ] as const;

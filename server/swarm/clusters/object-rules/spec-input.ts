@@ -4,7 +4,7 @@ import type { Json } from '../../../../shared/json.ts';
 import type { StructField } from '../../../../shared/spec-policy/fields.ts';
 import { InvalidSpecError, normalizeSpec } from '../../../../shared/spec-policy/normalize.ts';
 
-export const normalizedInput = (fields: StructField) =>
+export const createSpecInputSchema = (fields: StructField) =>
   z.record(z.string(), z.unknown()).transform((spec, context): Json => {
     try {
       return normalizeSpec(fields, spec);

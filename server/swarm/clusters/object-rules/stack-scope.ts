@@ -1,40 +1,43 @@
-// The stack that a service belongs to, by docker's label.
+// Restricts objects to the stacks that a caller may see, based on Docker's stack label.
 import { namespaceLabel } from '../../../../stack-file/converting.ts';
 import type { Actor } from '../../../audit/actor.ts';
 
 type Labelled = { labels: readonly { key: string; value: string }[] };
 
-export const stackNamed = ({ labels }: Labelled): string | null =>
+export const getStackName = ({ labels }: Labelled): string | null =>
   labels.find(({ key }) => key === namespaceLabel)?.value ?? null;
 
-/** @param stacks that a caller is limited to; null: none, so all services are meant. */
+/** @param stacks the stacks that the caller is limited to, or null for no limit. */
 export const isInStacks = (stacks: readonly string[] | null, service: Labelled): boolean => {
-  const name = stackNamed(service);
+  const name = getStackName(service);
   return stacks === null || (name !== null && stacks.includes(name));
 };
 
-/** Who asks, and the services that are known: what every resolver has. */
-type Sight = {
+/** The caller and the cached services. Every resolver's context has these. */
+type VisibilityContext = {
   holders: { stacksOf(actor: Actor): readonly string[] | null };
   requester: { actor: Actor };
   state: { service(clusterId: string, id: string): Labelled | null | undefined };
 };
-type Found = { clusterId: string; services: readonly { id: string }[] };
+type ServiceDependency = { clusterId: string; services: readonly { id: string }[] };
 
-/** Networks, secrets and configs as the caller sees them: a key for stacks only theirs, and of their users only its own. */
-export const seenByStack = <Of extends Found>(
-  { holders, requester, state }: Sight,
-  all: readonly Of[],
-  labelsOf: (one: Of) => Readonly<Record<string, string>>,
-): Of[] => {
+/**
+ * Filters networks, secrets or configs for the caller. A key that is limited to stacks sees only their
+ * objects, and only their services as users of each object.
+ */
+export const filterByStackScope = <Item extends ServiceDependency>(
+  { holders, requester, state }: VisibilityContext,
+  items: readonly Item[],
+  getLabels: (item: Item) => Readonly<Record<string, string>>,
+): Item[] => {
   const stacks = holders.stacksOf(requester.actor);
-  if (stacks === null) return [...all];
-  return all
-    .filter((one) => stacks.includes(labelsOf(one)[namespaceLabel] ?? ''))
-    .map((one) => ({
-      ...one,
-      services: one.services.filter(({ id }) => {
-        const service = state.service(one.clusterId, id);
+  if (stacks === null) return [...items];
+  return items
+    .filter((item) => stacks.includes(getLabels(item)[namespaceLabel] ?? ''))
+    .map((item) => ({
+      ...item,
+      services: item.services.filter(({ id }) => {
+        const service = state.service(item.clusterId, id);
         return service != null && isInStacks(stacks, service);
       }),
     }));

@@ -13,8 +13,8 @@ export type VisibilityDeps = {
 export const hiddenServiceName = 'another service';
 
 /**
- * @param stacks that the caller is limited to, or null for no limit.
- * @returns a function from the name of a service to the name that the caller may see.
+ * @param stacks the stacks that the caller is limited to, or null for no limit.
+ * @returns a function that maps a service's name to the name that the caller may see.
  */
 export const createNameFilter = (
   stacks: readonly string[] | null,

@@ -1,33 +1,36 @@
-// The read that changes of managers are judged on: it knows the leader, and no other manager contradicts it.
+// The read that changes to managers are validated against: it has a leader, and a second manager does not
+// contradict it.
 import type { Host } from '../../../hosts/host.ts';
 import { waitFor } from '../../../operations/wait.ts';
 import { Failure, ignoreFailure } from '../../../platform/failure.ts';
 import type { ClusterDeps } from '../deps.ts';
 import type { NodeObservation } from './observation.ts';
-import type { FreshRead, ReadCluster } from './read.ts';
+import type { ClusterReader, FreshRead } from './read.ts';
 import type { ListCluster } from './read-from-host.ts';
 
 /**
- * A fresh read, compared with what a second manager lists where there is one with an agent. A leader that is cut off
- * answers for up to 16 seconds as if nothing were (measured); while the two differ nobody knows who the managers are.
- * @throws Failure NO_LEADER when no leader is named, or the two differ, for five seconds; and what a read throws.
+ * Reads the cluster and compares the result with a second manager's list, if one has an agent. A partitioned
+ * leader responds normally for up to 16 seconds (measured), and while the two lists differ, the set of
+ * managers is uncertain.
+ * @throws Failure NO_LEADER if there is no leader, or the lists differ, for five seconds; or the read's
+ * error.
  */
-export type ReadAgreed = (clusterId: string) => Promise<FreshRead>;
+export type ConfirmedRead = (clusterId: string) => Promise<FreshRead>;
 
-/** A change of leader is over in a second when it was asked for. */
-const agreeMs = 5_000;
-/** A second manager that is silent for longer contradicts nobody. */
-const secondMs = 2_000;
+/** A requested change of leader completes within a second. */
+const agreementTimeoutMs = 5_000;
+/** A second manager that does not respond in this time is ignored. */
+const secondManagerTimeoutMs = 2_000;
 
-/** Who is a manager, by wish and in fact, and who leads: what two managers must agree on. */
-const managersIn = (nodes: readonly NodeObservation[]): string =>
+/** Serializes what two managers must agree on: desired roles, raft membership and the leader. */
+const summarizeManagers = (nodes: readonly NodeObservation[]): string =>
   nodes
     .filter(({ role, managerStatus }) => role === 'MANAGER' || managerStatus !== null)
     .map(({ id, role, managerStatus }) => `${id} ${role} ${managerStatus?.leader ?? 'not in the raft group'}`)
     .sort()
     .join('\n');
 
-export const createReadAgreed = ({
+export const createConfirmedRead = ({
   clusters,
   managers,
   listCluster,
@@ -35,14 +38,14 @@ export const createReadAgreed = ({
   clock,
 }: Pick<ClusterDeps, 'clusters' | 'managers' | 'clock'> & {
   listCluster: ListCluster;
-  read: ReadCluster;
-}): ReadAgreed => {
-  const asked = async (host: Host, clusterId: string): Promise<readonly NodeObservation[] | null> => {
-    const seen = await listCluster(host.id, secondMs).catch(ignoreFailure);
-    return seen?.swarm.id === clusterId ? seen.nodes : null;
+  read: ClusterReader;
+}): ConfirmedRead => {
+  const listNodes = async (host: Host, clusterId: string): Promise<readonly NodeObservation[] | null> => {
+    const observation = await listCluster(host.id, secondManagerTimeoutMs).catch(ignoreFailure);
+    return observation?.swarm.id === clusterId ? observation.nodes : null;
   };
 
-  const contradicts = async (state: FreshRead, clusterId: string): Promise<Failure | null> => {
+  const findContradiction = async (state: FreshRead, clusterId: string): Promise<Failure | null> => {
     if (!state.nodes.some(({ managerStatus }) => managerStatus?.leader))
       return new Failure(
         'NO_LEADER',
@@ -51,8 +54,8 @@ export const createReadAgreed = ({
       );
     const cluster = clusters.find(clusterId);
     const second = cluster && managers.listConnected(cluster).find(({ id }) => id !== state.hostId);
-    const nodes = second && (await asked(second, clusterId));
-    if (!nodes || managersIn(nodes) === managersIn(state.nodes)) return null;
+    const nodes = second && (await listNodes(second, clusterId));
+    if (!nodes || summarizeManagers(nodes) === summarizeManagers(state.nodes)) return null;
     return new Failure(
       'NO_LEADER',
       `the managers disagree about who is a manager or leader; one of them is ${second.name}`,
@@ -61,19 +64,20 @@ export const createReadAgreed = ({
   };
 
   return async (clusterId) => {
-    let why: Failure | null = null;
+    let failure: Failure | null = null;
     const agreed = await waitFor(
       { clock },
       async () => {
         const state = await read.fresh(clusterId);
-        why = await contradicts(state, clusterId);
-        return why ? null : state;
+        failure = await findContradiction(state, clusterId);
+        return failure ? null : state;
       },
-      { timeoutMs: agreeMs, intervalMs: 250 },
+      { timeoutMs: agreementTimeoutMs, intervalMs: 250 },
     );
     if (agreed) return agreed;
     throw (
-      why ?? new Failure('NO_LEADER', 'the managers have no leader', 'wait for the election, then try again')
+      failure ??
+      new Failure('NO_LEADER', 'the managers have no leader', 'wait for the election, then try again')
     );
   };
 };

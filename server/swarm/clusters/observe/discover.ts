@@ -1,18 +1,22 @@
-// A cluster appears when an agent reports an active manager of one that is not known yet.
+// Registers a cluster when an agent reports an active manager of an unknown one.
 import type { Host } from '../../../hosts/host.ts';
 import type { ClusterDeps } from '../deps.ts';
 
-export type Discover = ReturnType<typeof createDiscover>;
+export type ClusterDiscovery = ReturnType<typeof createClusterDiscovery>;
 
-/** Of clusters that were only found: a broken agent could report new ones without end. */
+/** Limits the clusters that are not adopted, because a broken agent could report new ones indefinitely. */
 const maxDiscovered = 100;
 
-/** A name until somebody gives one: ids are what tells clusters apart. */
-export const nameOf = (clusterId: string): string => `swarm-${clusterId.slice(0, 8)}`;
+/** The name that a cluster has until a user sets one. Clusters are identified by id. */
+export const defaultClusterName = (clusterId: string): string => `swarm-${clusterId.slice(0, 8)}`;
 
-export const createDiscover = ({ clusters, hosts, log }: Pick<ClusterDeps, 'clusters' | 'hosts' | 'log'>) => {
+export const createClusterDiscovery = ({
+  clusters,
+  hosts,
+  log,
+}: Pick<ClusterDeps, 'clusters' | 'hosts' | 'log'>) => {
   const claimed = new Set<string>();
-  const look = (host: Host): void => {
+  const checkHost = (host: Host): void => {
     const swarm = host.report?.swarm;
     if (!swarm?.controlAvailable || !swarm.clusterId || host.revokedAt || claimed.has(host.id)) return;
     if (clusters.find(swarm.clusterId)) return;
@@ -23,24 +27,27 @@ export const createDiscover = ({ clusters, hosts, log }: Pick<ClusterDeps, 'clus
     clusters
       .create({
         id: swarm.clusterId,
-        name: nameOf(swarm.clusterId),
+        name: defaultClusterName(swarm.clusterId),
         adopted: false,
         caDigest: null,
         discoveredThrough: host.name,
       })
-      // Two managers of it may report at once: the second finds it made.
+      // Two managers may report at the same time; the second finds that the cluster already exists.
       .catch((error: unknown) => log.debug({ err: error, cluster: swarm.clusterId }, 'already discovered'));
   };
-  hosts.onChange(look);
-  for (const host of hosts.list()) if (host.status === 'CONNECTED') look(host);
+  hosts.onChange(checkHost);
+  for (const host of hosts.list()) if (host.status === 'CONNECTED') checkHost(host);
   return {
-    /** While an operation makes a cluster on this host, what the host reports is that operation's to tell. */
+    /**
+     * Suspends discovery on a host while an operation creates a cluster there, because the operation
+     * registers it.
+     */
     claim: (hostId: string): (() => void) => {
       claimed.add(hostId);
       return () => {
         claimed.delete(hostId);
         const host = hosts.find(hostId);
-        if (host) look(host);
+        if (host) checkHost(host);
       };
     },
   };

@@ -1,17 +1,17 @@
 // Generic resources such as GPUs, as Docker lists them: https://docs.docker.com/reference/cli/docker/service/create/#generic-resource
 import { getAtPath, type Json } from '../../../../shared/json.ts';
 
-/** How many of each kind. */
-export type Generic = Readonly<Record<string, number>>;
+/** The count per resource kind. */
+export type GenericResources = Readonly<Record<string, number>>;
 
-/** @param found GenericResources of a node or of a reservation. */
-export const genericOf = (found: unknown): Generic => {
+/** @param resources the GenericResources of a node or a reservation. */
+export const countGenericResources = (resources: unknown): GenericResources => {
   const counts: Record<string, number> = {};
-  for (const each of Array.isArray(found) ? (found as Json[]) : []) {
-    const named = getAtPath(each, 'NamedResourceSpec.Kind');
-    const kind = named ?? getAtPath(each, 'DiscreteResourceSpec.Kind');
+  for (const resource of Array.isArray(resources) ? (resources as Json[]) : []) {
+    const namedKind = getAtPath(resource, 'NamedResourceSpec.Kind');
+    const kind = namedKind ?? getAtPath(resource, 'DiscreteResourceSpec.Kind');
     if (typeof kind !== 'string') continue;
-    const count = named === undefined ? Number(getAtPath(each, 'DiscreteResourceSpec.Value')) : 1;
+    const count = namedKind === undefined ? Number(getAtPath(resource, 'DiscreteResourceSpec.Value')) : 1;
     counts[kind] = (counts[kind] ?? 0) + count;
   }
   return counts;

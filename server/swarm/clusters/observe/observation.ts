@@ -1,17 +1,18 @@
-// What a manager's engine answered, in Skep's words. The shapes are Docker's (GET /swarm, GET /nodes; API 1.41 and later).
+// Parses the responses of a manager's engine into Skep's types. The schemas follow Docker's GET /swarm and
+// GET /nodes (API 1.41 and later).
 
 import { createHash } from 'node:crypto';
 import * as z from 'zod';
 import type { ResultOf } from '../../../../protocol/results.ts';
 import { redactFields } from '../../../../shared/redact.ts';
 import { optional } from '../../../operations/input.ts';
-import { genericOf } from './generic-resources.ts';
+import { countGenericResources } from './generic-resources.ts';
 
-const map = optional(z.record(z.string(), z.string()), {});
-const text = optional(z.string(), '');
+const stringMapSchema = optional(z.record(z.string(), z.string()), {});
+const textSchema = optional(z.string(), '');
 
-const tls = z
-  .object({ TrustRoot: text, CertIssuerSubject: text, CertIssuerPublicKey: text })
+const tlsSchema = z
+  .object({ TrustRoot: textSchema, CertIssuerSubject: textSchema, CertIssuerPublicKey: textSchema })
   .nullish()
   .transform((info) =>
     info?.TrustRoot
@@ -23,23 +24,25 @@ const tls = z
       : null,
   );
 
-const upper = z.string().transform((value) => value.toUpperCase());
-const role = upper.pipe(z.enum(['MANAGER', 'WORKER']).catch('WORKER'));
-const availability = upper.pipe(z.enum(['ACTIVE', 'PAUSE', 'DRAIN']));
-/** `disconnected` and `unknown` are told apart by nobody: neither is ready, neither is known to be down. */
-const state = upper.pipe(z.enum(['READY', 'DOWN', 'DISCONNECTED', 'UNKNOWN']).catch('UNKNOWN'));
-const reachability = upper.pipe(z.enum(['REACHABLE', 'UNREACHABLE', 'UNKNOWN']).catch('UNKNOWN'));
+const upperCaseSchema = z.string().transform((value) => value.toUpperCase());
+const roleSchema = upperCaseSchema.pipe(z.enum(['MANAGER', 'WORKER']).catch('WORKER'));
+const availabilitySchema = upperCaseSchema.pipe(z.enum(['ACTIVE', 'PAUSE', 'DRAIN']));
+/** Skep treats `disconnected` and `unknown` alike: the node is neither ready nor known to be down. */
+const state = upperCaseSchema.pipe(z.enum(['READY', 'DOWN', 'DISCONNECTED', 'UNKNOWN']).catch('UNKNOWN'));
+const reachabilitySchema = upperCaseSchema.pipe(
+  z.enum(['REACHABLE', 'UNREACHABLE', 'UNKNOWN']).catch('UNKNOWN'),
+);
 
-const engineNode = z.object({
+const engineNodeSchema = z.object({
   ID: z.string().min(1),
   Version: z.object({ Index: z.number() }),
   CreatedAt: z.string(),
   UpdatedAt: z.string(),
-  Spec: z.object({ Labels: map, Role: role, Availability: availability }),
+  Spec: z.object({ Labels: stringMapSchema, Role: roleSchema, Availability: availabilitySchema }),
   Description: z
     .object({
-      Hostname: text,
-      Platform: z.object({ Architecture: text, OS: text }).nullish(),
+      Hostname: textSchema,
+      Platform: z.object({ Architecture: textSchema, OS: textSchema }).nullish(),
       Resources: z
         .object({
           NanoCPUs: z.number().nullish(),
@@ -49,47 +52,58 @@ const engineNode = z.object({
         .nullish(),
       Engine: z
         .object({
-          EngineVersion: text,
-          Labels: map,
-          Plugins: z.array(z.object({ Type: text, Name: text })).nullish(),
+          EngineVersion: textSchema,
+          Labels: stringMapSchema,
+          Plugins: z.array(z.object({ Type: textSchema, Name: textSchema })).nullish(),
         })
         .nullish(),
-      TLSInfo: tls,
+      TLSInfo: tlsSchema,
     })
     .nullish(),
-  Status: z.object({ State: state, Message: text, Addr: text }),
+  Status: z.object({ State: state, Message: textSchema, Addr: textSchema }),
   ManagerStatus: z
-    .object({ Leader: z.boolean().nullish(), Reachability: reachability, Addr: text })
+    .object({ Leader: z.boolean().nullish(), Reachability: reachabilitySchema, Addr: textSchema })
     .nullish(),
 });
 
-const engineSwarm = z.object({
+const engineSwarmSchema = z.object({
   ID: z.string().min(1),
   Version: z.object({ Index: z.number() }),
   CreatedAt: z.string(),
   UpdatedAt: z.string(),
   Spec: z.record(z.string(), z.unknown()),
-  TLSInfo: tls,
+  TLSInfo: tlsSchema,
   RootRotationInProgress: z.boolean().nullish(),
   DefaultAddrPool: z.array(z.string()).nullish(),
   SubnetSize: z.number().nullish(),
   DataPathPort: z.number().nullish(),
 });
 
-const byKey = (labels: Record<string, string>): Record<string, string> =>
+const sortByKey = (labels: Record<string, string>): Record<string, string> =>
   Object.fromEntries(Object.entries(labels).sort(([a], [b]) => (a < b ? -1 : 1)));
 
-/** SHA-256, hex, of a root certificate as Docker digests it: `docker swarm ca | sha256sum`, and part of each token. */
-export const caDigestOf = (trustRoot: string): string => createHash('sha256').update(trustRoot).digest('hex');
+/**
+ * Returns the hex SHA-256 of a root certificate as Docker computes it (`docker swarm ca | sha256sum`). It is
+ * part of each join token.
+ */
+export const computeCaDigest = (trustRoot: string): string =>
+  createHash('sha256').update(trustRoot).digest('hex');
 
-const nodeOf = ({ ID, Spec, Description, Status, ManagerStatus, ...node }: z.infer<typeof engineNode>) => {
+const toNodeObservation = ({
+  ID,
+  Spec,
+  Description,
+  Status,
+  ManagerStatus,
+  ...node
+}: z.infer<typeof engineNodeSchema>) => {
   const { Platform, Resources, Engine } = Description ?? {};
   return {
     id: ID,
     hostname: Description?.Hostname ?? '',
-    /** Desired (`Spec.Role`). */
+    /** The desired role (`Spec.Role`). */
     role: Spec.Role,
-    /** MANAGER when `ManagerStatus` is there: it is in the raft group. */
+    /** MANAGER if `ManagerStatus` is present, which means that the node is in the raft group. */
     observedRole: ManagerStatus ? ('MANAGER' as const) : ('WORKER' as const),
     managerStatus: ManagerStatus
       ? {
@@ -100,33 +114,33 @@ const nodeOf = ({ ID, Spec, Description, Status, ManagerStatus, ...node }: z.inf
       : null,
     availability: Spec.Availability,
     status: { state: Status.State, message: Status.Message, address: Status.Addr },
-    labels: byKey(Spec.Labels),
-    engineLabels: byKey(Engine?.Labels ?? {}),
+    labels: sortByKey(Spec.Labels),
+    engineLabels: sortByKey(Engine?.Labels ?? {}),
     platform: { os: Platform?.OS ?? '', architecture: Platform?.Architecture ?? '' },
     resources: {
       cpus: (Resources?.NanoCPUs ?? 0) / 1e9,
       memoryBytes: Resources?.MemoryBytes ?? 0,
       // GPUs and the like.
-      ...(Resources?.GenericResources ? { generic: genericOf(Resources.GenericResources) } : {}),
+      ...(Resources?.GenericResources ? { generic: countGenericResources(Resources.GenericResources) } : {}),
     },
     engineVersion: Engine?.EngineVersion ?? '',
     plugins: (Engine?.Plugins ?? []).map(({ Type, Name }) => ({ type: Type, name: Name })),
     tlsInfo: Description?.TLSInfo ?? null,
     joinedAt: node.CreatedAt,
     updatedAt: node.UpdatedAt,
-    /** `Version.Index`: moves with every write, also of its status. */
+    /** `Version.Index`, which increases with every write, including status updates. */
     version: node.Version.Index,
   };
 };
 /** One node as a manager listed it. */
-export type NodeObservation = ReturnType<typeof nodeOf>;
+export type NodeObservation = ReturnType<typeof toNodeObservation>;
 export type NodeState = NodeObservation['status']['state'];
 export type NodeRole = NodeObservation['role'];
 export type Availability = NodeObservation['availability'];
 export type Reachability = NonNullable<NodeObservation['managerStatus']>['reachability'];
 
-const swarmOf = (
-  swarm: z.infer<typeof engineSwarm>,
+const toSwarmObservation = (
+  swarm: z.infer<typeof engineSwarmSchema>,
   { joinTokenDigests, unlockKeyDigest }: ResultOf<'ReadCluster'>,
 ) => ({
   id: swarm.ID,
@@ -135,12 +149,15 @@ const swarmOf = (
   /** TaskDefaults can have a log driver with options. */
   spec: redactFields(swarm.Spec),
   /** SHA-256, hex, of the root certificate. */
-  caDigest: swarm.TLSInfo ? caDigestOf(swarm.TLSInfo.trustRoot) : null,
+  caDigest: swarm.TLSInfo ? computeCaDigest(swarm.TLSInfo.trustRoot) : null,
   /** The root certificate, PEM. */
   trustRoot: swarm.TLSInfo?.trustRoot ?? null,
-  /** Public key of who signs certificates now, base64 of SPKI DER: while the root is rotated, already the new one. */
+  /**
+   * Public key of the current certificate issuer (base64 of SPKI DER). During a root rotation, this is
+   * already the new key.
+   */
   issuer: swarm.TLSInfo?.certIssuerPublicKey || null,
-  /** SHA-256, hex, of the unlock key; null: autolock is off; undefined: the agent does not tell. */
+  /** Hex SHA-256 of the unlock key. Null if autolock is off, undefined if the agent does not report it. */
   unlockKeyDigest,
   /** SHA-256, hex, of each join token. */
   tokens: { WORKER: joinTokenDigests.worker, MANAGER: joinTokenDigests.manager },
@@ -149,34 +166,40 @@ const swarmOf = (
   subnetSize: swarm.SubnetSize ?? 0,
   dataPathPort: swarm.DataPathPort ?? 0,
 });
-export type SwarmObservation = ReturnType<typeof swarmOf>;
+export type SwarmObservation = ReturnType<typeof toSwarmObservation>;
 
-/** One node as GET /nodes/{id} answers it. */
-export const nodeObservation = engineNode.transform(nodeOf);
+/** Parses the response of GET /nodes/{id}. */
+export const nodeObservationSchema = engineNodeSchema.transform(toNodeObservation);
 
 export type Observation = { swarm: SwarmObservation; nodes: readonly NodeObservation[] };
 
-/** `state` names it to the agent, which then sends only what changed; null: the agent always sends all. */
+/**
+ * `state` identifies this list to the agent, which then sends only the changes. If it is null, the agent
+ * always sends the full list.
+ */
 export type ListedCluster = Observation & { state: string | null };
 
 const byId = (a: NodeObservation, b: NodeObservation): number => (a.id < b.id ? -1 : 1);
 
 /**
- * @param before what the agent was told that is known.
- * @throws z.ZodError when it is not what the Docker API promises.
+ * @param before the previous list, whose `state` was sent to the agent.
+ * @throws z.ZodError if the result does not match the Docker API.
  */
-export const observationOf = (
+export const parseObservation = (
   result: ResultOf<'ReadCluster'>,
   before: ListedCluster | null,
 ): ListedCluster => {
-  const { nodes, gone = [], since, state = null } = result;
-  const changed = nodes.map((node) => nodeOf(engineNode.parse(node)));
-  const other = new Set([...gone, ...changed.map(({ id }) => id)]);
-  // Unchanged nodes keep their identity: nobody has to compare them again.
-  const kept = since && before?.state === since ? before.nodes : [];
+  const { nodes, gone = [], since, state: agentState = null } = result;
+  const changed = nodes.map((node) => toNodeObservation(engineNodeSchema.parse(node)));
+  const replacedIds = new Set([...gone, ...changed.map(({ id }) => id)]);
+  // Unchanged nodes keep their object identity, so that they need not be compared again.
+  const cached = since && before?.state === since ? before.nodes : [];
   return {
-    state,
-    swarm: swarmOf(engineSwarm.parse(result.swarm), result),
-    nodes: other.size === 0 ? kept : [...kept.filter(({ id }) => !other.has(id)), ...changed].sort(byId),
+    state: agentState,
+    swarm: toSwarmObservation(engineSwarmSchema.parse(result.swarm), result),
+    nodes:
+      replacedIds.size === 0
+        ? cached
+        : [...cached.filter(({ id }) => !replacedIds.has(id)), ...changed].sort(byId),
   };
 };

@@ -1,9 +1,13 @@
-// What one host's engine lists of its cluster now. Its agent sends only the nodes that changed since it was asked last.
+// Reads a cluster through one host's engine. The agent sends only the nodes that changed since the previous
+// request.
 import type { Links } from '../../../hosts/agents/agent-connections.ts';
 import type { Commands } from '../../../hosts/agents/commands.ts';
-import { type ListedCluster, type Observation, observationOf } from './observation.ts';
+import { type ListedCluster, type Observation, parseObservation } from './observation.ts';
 
-/** A read begun now. @throws Failure HOST_OFFLINE, ENGINE_TIMEOUT, or the engine's. */
+/**
+ * Starts a new read.
+ * @throws Failure HOST_OFFLINE, ENGINE_TIMEOUT, or the engine's error.
+ */
 export type ListCluster = (hostId: string, timeoutMs?: number) => Promise<Observation>;
 
 export const createListCluster = ({ commands, links }: { commands: Commands; links: Links }): ListCluster => {
@@ -12,7 +16,7 @@ export const createListCluster = ({ commands, links }: { commands: Commands; lin
   return async (hostId, timeoutMs) => {
     const before = last.get(hostId) ?? null;
     const body = { kind: 'ReadCluster', known: before?.state ?? null } as const;
-    const listed = observationOf(await commands.read(hostId, body, timeoutMs), before);
+    const listed = parseObservation(await commands.read(hostId, body, timeoutMs), before);
     last.set(hostId, listed);
     return listed;
   };

@@ -1,4 +1,5 @@
-// Reading a cluster afresh through a manager. One read at a time: their order is the order of what is published.
+// Reads a cluster through a manager, bypassing the cache. Reads run one at a time, so they are published in
+// order.
 import type { Host } from '../../../hosts/host.ts';
 import { DatabaseError } from '../../../platform/database/database-error.ts';
 import { Failure } from '../../../platform/failure.ts';
@@ -9,25 +10,25 @@ import type { ClusterDeps } from '../deps.ts';
 import { requireCluster } from '../find.ts';
 import type { RecordReadError } from '../health/read-errors.ts';
 import { queryWithFailover } from '../managers/query-manager.ts';
-import { type NodeObservation, nodeObservation, type Observation } from './observation.ts';
+import { type NodeObservation, nodeObservationSchema, type Observation } from './observation.ts';
 import type { ListCluster } from './read-from-host.ts';
 
 export type FreshRead = Observation & {
-  /** The read began then, never before it was asked for. */
+  /** When the read started, which is never before it was requested. */
   began: Date;
-  /** When its answer was here: what it saw is of a moment in between. */
+  /** When the response arrived. The observation was true at some point between `began` and `ended`. */
   ended: Date;
   hostId: string;
 };
 
-export type ReadCluster = ReturnType<typeof createReadCluster>;
+export type ClusterReader = ReturnType<typeof createClusterReader>;
 
-/** `at`: when the answer came; the read was begun before, and after the write. */
-export type SeenAlone = { node: NodeObservation; at: Date };
+/** `at` is when the response arrived. The read started before that, and after the write. */
+export type SingleNodeRead = { node: NodeObservation; at: Date };
 
-type Answered = Observation & { hostId: string };
+type HostObservation = Observation & { hostId: string };
 
-export const createReadCluster = ({
+export const createClusterReader = ({
   clusters,
   managers,
   listCluster,
@@ -39,21 +40,24 @@ export const createReadCluster = ({
   publish: ClusterPublisher;
   recordReadError: RecordReadError;
 }) => {
-  const share = createReadCoalescer(1);
+  const coalesce = createReadCoalescer(1);
   let paused = false;
 
-  const readThrough = async (cluster: Cluster, host: Host): Promise<Answered> => {
+  const readThrough = async (cluster: Cluster, host: Host): Promise<HostObservation> => {
     const observation = await listCluster(host.id);
     if (observation.swarm.id !== cluster.id)
       throw new Failure('NOT_MANAGER', `${host.name} is now in another cluster`);
     return { ...observation, hostId: host.id };
   };
 
-  /** Published before it is answered. Nobody is told what could not be: who waits for it looks again. */
-  const told = async (
+  /**
+   * Publishes a read before returning it. If publishing fails, the read fails too, and a caller that is
+   * polling reads again.
+   */
+  const publishRead = async (
     clusterId: string,
     began: Date,
-    { hostId, ...observation }: Answered,
+    { hostId, ...observation }: HostObservation,
   ): Promise<FreshRead> => {
     const ended = clock.now();
     if (!paused)
@@ -68,7 +72,7 @@ export const createReadCluster = ({
     return { ...observation, began, ended, hostId };
   };
 
-  const readThroughAny = async (cluster: Cluster): Promise<Answered> => {
+  const readThroughAny = async (cluster: Cluster): Promise<HostObservation> => {
     try {
       return await queryWithFailover({ clusters, managers }, cluster.id, 'ReadCluster', (host) =>
         readThrough(cluster, host),
@@ -82,66 +86,72 @@ export const createReadCluster = ({
   const readOnce = async (clusterId: string): Promise<FreshRead> => {
     const cluster = requireCluster(clusters, clusterId);
     const began = clock.now();
-    return told(clusterId, began, await readThroughAny(cluster));
+    return publishRead(clusterId, began, await readThroughAny(cluster));
   };
 
-  /** False: only a read can tell, and says why where it cannot either. */
-  const publishSome = (clusterId: string, nodes: readonly NodeObservation[]): Promise<boolean> =>
+  /** Returns false if a full read is required. If that read fails too, it reports the error. */
+  const publishNodes = (clusterId: string, nodes: readonly NodeObservation[]): Promise<boolean> =>
     publish.nodes(clusterId, nodes).catch((error: unknown) => {
       if (error instanceof DatabaseError) return false;
       throw error;
     });
 
-  const fresh = (clusterId: string): Promise<FreshRead> => share(clusterId, () => readOnce(clusterId));
+  const fresh = (clusterId: string): Promise<FreshRead> => coalesce(clusterId, () => readOnce(clusterId));
 
   return {
     /**
-     * A read begun after this call; calls that wait for the same read share it. What it saw is published before it is
-     * answered, so that a query right after an operation shows what the operation saw.
+     * Returns a read that starts after this call; callers that wait for the same read share it. The result is
+     * published first, so that a query right after an operation shows what the operation observed.
      * @throws Failure CLUSTER_UNREACHABLE, NO_LEADER, SWARM_LOCKED, ENGINE_…, DATABASE_UNAVAILABLE
      */
     fresh,
-    /** The same through one host and no other, for a cluster that was begun anew there. */
+    /** Reads through one specific host, for a cluster that was recovered there. */
     through: async (clusterId: string, host: Host): Promise<FreshRead> => {
       const cluster = requireCluster(clusters, clusterId);
       const began = clock.now();
-      return told(clusterId, began, await readThrough(cluster, host));
+      return publishRead(clusterId, began, await readThrough(cluster, host));
     },
     /**
-     * Publishes what the agent of a manager read of single nodes by itself.
-     * @returns false: it says not all, so a read has to tell; the host is not one that would be read through, or a node is
-     * not known yet.
+     * Publishes individual nodes that a manager's agent read on its own.
+     * @returns false if a full read is required, because the host is not a trusted manager or a node is not
+     * known yet.
      */
-    seen: async (clusterId: string, hostId: string, nodes: readonly unknown[]): Promise<boolean> => {
+    publishReportedNodes: async (
+      clusterId: string,
+      hostId: string,
+      nodes: readonly unknown[],
+    ): Promise<boolean> => {
       const cluster = clusters.find(clusterId);
       if (paused || !cluster || !managers.listConnected(cluster).some(({ id }) => id === hostId))
         return false;
-      const { data } = nodeObservation.array().safeParse(nodes);
-      return data !== undefined && publishSome(clusterId, data);
+      const { data } = nodeObservationSchema.array().safeParse(nodes);
+      return data !== undefined && publishNodes(clusterId, data);
     },
     /**
-     * Answers what the agent read of a node after it had written it, which is published with the next write or before it.
-     * @returns null: it told nothing of the node, or nothing that can be published alone; so a read has to.
+     * Returns the node as the agent read it after a write, and publishes it no later than the next database
+     * write.
+     * @returns null if a full read is required, because the agent did not return the node or it cannot be
+     * published on its own.
      */
-    written: (clusterId: string, nodeId: string, seen: unknown): SeenAlone | null => {
-      const { data: node } = nodeObservation.safeParse(seen);
+    publishWrittenNode: (clusterId: string, nodeId: string, observed: unknown): SingleNodeRead | null => {
+      const { data: node } = nodeObservationSchema.safeParse(observed);
       if (node?.id !== nodeId) return null;
       const at = clock.now();
       if (paused) return { node, at };
       if (!publish.canPublishNodes(clusterId, [node])) return null;
-      void publishSome(clusterId, [node]).then((isTold) => {
-        // The database failed: the next read publishes it.
-        if (!isTold) return fresh(clusterId).catch(() => undefined);
+      void publishNodes(clusterId, [node]).then((isPublished) => {
+        // The database write failed, so the next read publishes the node.
+        if (!isPublished) return fresh(clusterId).catch(() => undefined);
       });
       return { node, at };
     },
-    /** Whether it can be read now. */
-    reachable: (clusterId: string): Promise<boolean> =>
+    /** Whether the cluster can be read now. */
+    isReachable: (clusterId: string): Promise<boolean> =>
       fresh(clusterId).then(
         () => true,
         () => false,
       ),
-    /** While true, reads are answered and not published (a test's way to pause the watcher). */
+    /** While paused, reads are returned but not published. Tests use this to pause the watcher. */
     pause: (value: boolean): void => {
       paused = value;
     },

@@ -1,21 +1,25 @@
-// One watcher a cluster: reads on every hint and on a timer, so that what the engine's lossy events miss is seen too.
+// Runs one watcher per cluster. It reads after every event and also on a timer, because the engine's events
+// can be lost.
 import type { Notice } from '../../../../protocol/messages.ts';
 import { Failure } from '../../../platform/failure.ts';
 import { createWakeSignal, type WakeSignal } from '../../../platform/wake-signal.ts';
 import type { ClusterDeps } from '../deps.ts';
 import type { LeaderlessGuard } from '../health/leaderless.ts';
 import type { RecordReadError } from '../health/read-errors.ts';
-import type { ReadCluster } from './read.ts';
+import type { ClusterReader } from './read.ts';
 
-export type Watch = ReturnType<typeof createWatch>;
+export type ClusterWatcher = ReturnType<typeof createClusterWatcher>;
 
-/** Events come in bursts of a few milliseconds; one read answers them all. */
+/** Events arrive in bursts of a few milliseconds, and one read covers a whole burst. */
 const debounceMs = 5;
-/** What the event told of is published already: a read looks soon whether anything else is new. */
-const afterSeenMs = 250;
+/** If the event's change is already published, a read follows after this delay to check for other changes. */
+const followUpDelayMs = 250;
 
-/** @param intervalMs between two reads without a hint: leader, reachability and tokens send no events. */
-export const createWatch = ({
+/**
+ * @param intervalMs the time between reads when there is no event. Docker emits no events for the leader,
+ * reachability or tokens.
+ */
+export const createClusterWatcher = ({
   clusters,
   hosts,
   read,
@@ -25,37 +29,37 @@ export const createWatch = ({
   clock,
   log,
 }: Pick<ClusterDeps, 'clusters' | 'hosts' | 'clock' | 'log'> & {
-  read: ReadCluster;
+  read: ClusterReader;
   unlessLeaderless: LeaderlessGuard;
   recordReadError: RecordReadError;
   intervalMs: number;
 }) => {
   const stopping = new AbortController();
-  const hints = new Map<string, WakeSignal>();
-  const later = new Map<string, () => void>();
+  const wakeSignals = new Map<string, WakeSignal>();
+  const delayedWakes = new Map<string, () => void>();
 
   const watch = async (clusterId: string, wakeSignal: WakeSignal): Promise<void> => {
     while (!stopping.signal.aborted && clusters.find(clusterId)?.dissolvedAt === null) {
-      // Listening before reading: what happens meanwhile is read again.
-      const hint = wakeSignal.wait(intervalMs, stopping.signal);
-      const reading = read.fresh(clusterId);
-      // Long before the read itself fails, which notes its trouble too.
-      unlessLeaderless(clusterId, reading).catch((error: unknown) => {
+      // Start listening before the read, so that an event during the read triggers another one.
+      const wakeup = wakeSignal.wait(intervalMs, stopping.signal);
+      const pendingRead = read.fresh(clusterId);
+      // This records the error long before the read itself fails and records it too.
+      unlessLeaderless(clusterId, pendingRead).catch((error: unknown) => {
         if (error instanceof Failure && error.code === 'NO_LEADER') void recordReadError(clusterId, error);
       });
-      await reading.catch((error: unknown) => {
+      await pendingRead.catch((error: unknown) => {
         if (!(error instanceof Failure))
           log.error({ err: error, cluster: clusterId }, 'the watcher could not read');
       });
-      if ((await hint) === 'woken') await clock.delay(debounceMs);
+      if ((await wakeup) === 'woken') await clock.delay(debounceMs);
     }
-    hints.delete(clusterId);
+    wakeSignals.delete(clusterId);
   };
 
-  const begin = (clusterId: string): void => {
-    if (hints.has(clusterId)) return;
+  const startWatching = (clusterId: string): void => {
+    if (wakeSignals.has(clusterId)) return;
     const wakeSignal = createWakeSignal(clock);
-    hints.set(clusterId, wakeSignal);
+    wakeSignals.set(clusterId, wakeSignal);
     watch(clusterId, wakeSignal).catch((error: unknown) =>
       log.error({ err: error, cluster: clusterId }, 'a watcher ended'),
     );
@@ -63,41 +67,46 @@ export const createWatch = ({
 
   const hint = (clusterId: string | null | undefined): void => {
     if (!clusterId) return;
-    later.get(clusterId)?.();
-    later.delete(clusterId);
-    hints.get(clusterId)?.wake();
+    delayedWakes.get(clusterId)?.();
+    delayedWakes.delete(clusterId);
+    wakeSignals.get(clusterId)?.wake();
   };
-  const hintLater = (clusterId: string): void => {
-    if (!later.has(clusterId))
-      later.set(
+  const wakeLater = (clusterId: string): void => {
+    if (!delayedWakes.has(clusterId))
+      delayedWakes.set(
         clusterId,
-        clock.after(afterSeenMs, () => hint(clusterId)),
+        clock.after(followUpDelayMs, () => hint(clusterId)),
       );
   };
 
-  for (const { id } of clusters.list()) begin(id);
-  clusters.onChange(({ id }) => begin(id));
+  for (const { id } of clusters.list()) startWatching(id);
+  clusters.onChange(({ id }) => startWatching(id));
   hosts.onChange((host, before) => {
     const isSame = before?.report === host.report && before?.membership === host.membership;
-    // That a worker's agent came or went says nothing of its cluster; a thousand of them would have it read again and again.
+    // A worker's agent connecting or disconnecting does not change the cluster, and a thousand of them would
+    // trigger constant reads.
     if (isSame && !host.report?.swarm?.controlAvailable) return;
     hint(host.report?.swarm?.clusterId);
     hint(host.membership?.clusterId);
   });
   return {
-    /** An agent heard something of its swarm. Resolves when what it read by itself is published. */
+    /**
+     * Handles a swarm event from an agent. Resolves when the nodes that the agent read on its own are
+     * published.
+     */
     notice: async (hostId: string, { gap, seen, nodes, objects, containers }: Notice): Promise<void> => {
-      // Of services and the like: nothing that is watched here.
+      // The event concerns only services and other objects, which are not watched here.
       if (!gap && nodes.length === 0 && objects.length + containers.length > 0) return;
       const clusterId = hosts.find(hostId)?.report?.swarm?.clusterId;
       if (!clusterId) return;
-      const isTold = !gap && seen && seen.length > 0 && (await read.seen(clusterId, hostId, seen));
-      if (isTold) hintLater(clusterId);
+      const isPublished =
+        !gap && seen && seen.length > 0 && (await read.publishReportedNodes(clusterId, hostId, seen));
+      if (isPublished) wakeLater(clusterId);
       else hint(clusterId);
     },
     stop: (): void => {
       stopping.abort();
-      for (const cancel of later.values()) cancel();
+      for (const cancel of delayedWakes.values()) cancel();
     },
   };
 };

@@ -1,4 +1,4 @@
-// A cluster and its counts.
+// The Cluster and ClusterCounts types.
 import { builder } from '../../../graphql/builder.ts';
 import { ofProjection } from '../../../graphql/projection.ts';
 import { type Cluster, getClusterState } from '../cluster.ts';
@@ -34,7 +34,7 @@ const CountsRef = builder.objectRef<Cluster>('ClusterCounts').implement({
 });
 
 export const ClusterRef = builder.objectRef<Cluster>('Cluster').implement({
-  // Not what depends on time (reminders), on hosts (quorum) or on how fresh it is (watcher).
+  // Excludes fields that depend on time (reminders), hosts (quorum) or freshness (watcher).
   ...ofProjection({
     itself: [
       'id',

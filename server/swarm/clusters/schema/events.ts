@@ -1,4 +1,4 @@
-// The live feed of clusters.
+// The clusterChanged subscription.
 
 import { builder } from '../../../graphql/builder.ts';
 import {
@@ -9,8 +9,8 @@ import {
 import type { ClusterScalars } from '../cluster.ts';
 import { ClusterRef } from './cluster.ts';
 import { ClusterStateEnum } from './enums.ts';
-import { ClusterFilter, clusterMatches } from './filter.ts';
-import { visible } from './queries.ts';
+import { ClusterFilter, matchesClusterFilter } from './filter.ts';
+import { findVisibleCluster } from './queries.ts';
 
 const ClusterEvent = builder.objectRef<ChangeEvent & { of: ClusterScalars }>('ClusterEvent').implement({
   interfaces: [ChangeEventRef],
@@ -33,7 +33,7 @@ const ClusterEvent = builder.objectRef<ChangeEvent & { of: ClusterScalars }>('Cl
       type: ClusterRef,
       nullable: true,
       description: 'The cluster as it is now. Null if forgotten.',
-      resolve: ({ of }, _, context) => visible(of.id, context),
+      resolve: ({ of }, _, context) => findVisibleCluster(of.id, context),
     }),
   }),
 });
@@ -44,5 +44,5 @@ addChangeSubscription('clusterChanged', {
   permission: 'cluster:read',
   description: 'Sends every change of a cluster itself, not of its nodes.',
   args: (arg) => ({ filter: arg({ type: ClusterFilter }) }),
-  matches: (cluster, { filter }) => clusterMatches(filter, cluster),
+  matches: (cluster, { filter }) => matchesClusterFilter(filter, cluster),
 });

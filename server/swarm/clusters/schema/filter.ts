@@ -1,4 +1,4 @@
-// The filter of clusters, as an input and as a rule.
+// The ClusterFilter input type and its predicate.
 import { builder } from '../../../graphql/builder.ts';
 import type { ClusterScalars } from '../cluster.ts';
 import { ClusterStateEnum } from './enums.ts';
@@ -8,6 +8,6 @@ export const ClusterFilter = builder.inputType('ClusterFilter', {
   fields: (t) => ({ ids: t.idList(), state: t.field({ type: [ClusterStateEnum] }) }),
 });
 type Filter = typeof ClusterFilter.$inferInput;
-export const clusterMatches = (filter: Filter | null | undefined, cluster: ClusterScalars): boolean =>
+export const matchesClusterFilter = (filter: Filter | null | undefined, cluster: ClusterScalars): boolean =>
   (filter?.ids == null || filter.ids.includes(cluster.id)) &&
   (filter?.state == null || filter.state.includes(cluster.state));

@@ -1,4 +1,4 @@
-// What is known of a join token.
+// The JoinToken type: metadata of a token, without its value.
 import { builder } from '../../../graphql/builder.ts';
 import { type Cluster, type TokenRole, toFingerprint } from '../cluster.ts';
 import { NodeRoleEnum } from './enums.ts';

@@ -1,4 +1,4 @@
-// Mutations of clusters: made, adopted, changed, their secrets rotated and revealed.
+// Mutations that create, adopt and update clusters, and that rotate and reveal their secrets.
 
 import { builder } from '../../../graphql/builder.ts';
 import {

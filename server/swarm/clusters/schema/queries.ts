@@ -7,7 +7,10 @@ import type { Cluster } from '../cluster.ts';
 import { listClustersInScope } from '../find.ts';
 import { ClusterRef } from './cluster.ts';
 
-export const visible = (id: string | null, { clusters, scopeOf, requester }: Context): Cluster | null =>
+export const findVisibleCluster = (
+  id: string | null,
+  { clusters, scopeOf, requester }: Context,
+): Cluster | null =>
   id === null
     ? null
     : (listClustersInScope(clusters, scopeOf(requester)).find((cluster) => cluster.id === id) ?? null);
@@ -26,6 +29,6 @@ builder.queryFields((t) => ({
     nullable: true,
     ...guarded('cluster:read', 'One cluster. Null if it does not exist or you may not see it.'),
     args: { id: t.arg.id({ required: true }) },
-    resolve: (_, { id }, context) => visible(id, context),
+    resolve: (_, { id }, context) => findVisibleCluster(id, context),
   }),
 }));

@@ -1,4 +1,4 @@
-// What should be done about a cluster.
+// The Reminder type: pending maintenance of a cluster.
 import { builder } from '../../../graphql/builder.ts';
 import type { Reminder } from '../health/reminders.ts';
 import { ReminderCodeEnum } from './enums.ts';

@@ -1,4 +1,4 @@
-// What of a cluster's spec can be set.
+// The ClusterSettings type: the configurable part of a swarm's spec.
 import { builder } from '../../../graphql/builder.ts';
 import { ofProjection } from '../../../graphql/projection.ts';
 import type { SwarmSettings } from '../settings.ts';

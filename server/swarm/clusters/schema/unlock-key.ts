@@ -1,4 +1,4 @@
-// What is known of the unlock key.
+// The UnlockKey type: metadata of the key, without its value.
 import { builder } from '../../../graphql/builder.ts';
 import { type Cluster, toFingerprint } from '../cluster.ts';
 

@@ -1,4 +1,4 @@
-// Who reads a cluster, and how old that is.
+// The Watcher type: which host a cluster is read through, and how old the data is.
 import { builder, guarded } from '../../../graphql/builder.ts';
 import { HostRef, visibleHost } from '../../../hosts/schema/host.ts';
 import type { Cluster } from '../cluster.ts';
@@ -19,12 +19,12 @@ export const WatcherRef = builder.objectRef<Cluster>('Watcher').implement({
     }),
     stale: t.boolean({
       description: 'The last read failed, so the data may be out of date.',
-      resolve: ({ trouble }) => trouble !== null,
+      resolve: ({ readError }) => readError !== null,
     }),
     trouble: t.string({
       nullable: true,
       description: 'Why the last read failed.',
-      resolve: ({ trouble }) => trouble?.message ?? null,
+      resolve: ({ readError }) => readError?.message ?? null,
     }),
   }),
 });

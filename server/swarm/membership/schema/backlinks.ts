@@ -3,7 +3,7 @@
 import { builder } from '../../../graphql/builder.ts';
 import { Failure } from '../../../platform/failure.ts';
 import { ClusterRef } from '../../clusters/schema/cluster.ts';
-import { cleanupOf } from '../cleanup.ts';
+import { getCleanupAdvice } from '../cleanup.ts';
 import { CleanupAdviceRef } from './cleanup.ts';
 
 builder.objectField(ClusterRef, 'cleanup', (t) =>
@@ -21,7 +21,7 @@ builder.objectField(ClusterRef, 'cleanup', (t) =>
       const seconds = downForSeconds ?? 3_600;
       if (seconds < 0)
         throw new Failure('BAD_USER_INPUT', '`downForSeconds` must not be negative', 'use 0 or more');
-      return cleanupOf({ clusters, hosts }, cluster, seconds, clock.now()).map((advice) => ({
+      return getCleanupAdvice({ clusters, hosts }, cluster, seconds, clock.now()).map((advice) => ({
         ...advice,
         clusterId: cluster.id,
       }));

@@ -5,7 +5,7 @@ import { builder, guarded, pageArgs } from '../../../graphql/builder.ts';
 import type { Context } from '../../../graphql/context.ts';
 import { pageOfSorted } from '../../../graphql/pagination.ts';
 import { byName, sortedBy } from '../../../platform/order.ts';
-import { seenByStack } from '../../clusters/object-rules/stack-scope.ts';
+import { filterByStackScope } from '../../clusters/object-rules/stack-scope.ts';
 import { listQueriedClusters } from '../../clusters/query-scope.ts';
 import { readNetworks } from '../network.ts';
 import { NetworkConnection, NetworkRef, type NetworkView } from './network.ts';
@@ -37,7 +37,7 @@ const readAll = async (context: Context, cluster: string | null | undefined): Pr
       return networks.map((network) => ({ ...network, clusterId, services }));
     }),
   );
-  return seenByStack(context, all.flat(), ({ labels }) => labels);
+  return filterByStackScope(context, all.flat(), ({ labels }) => labels);
 };
 
 builder.queryFields((t) => ({

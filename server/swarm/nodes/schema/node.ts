@@ -150,7 +150,7 @@ export const NodeRef = builder.objectRef<NodeView>('Node').implement({
     }),
     stale: t.boolean({
       description: 'The last read of the cluster failed, so this may be out of date.',
-      resolve: ({ clusterId }, _, { clusters }) => clusters.find(clusterId)?.trouble != null,
+      resolve: ({ clusterId }, _, { clusters }) => clusters.find(clusterId)?.readError != null,
     }),
     tasks: t.field({
       type: [TaskRef],

@@ -4,7 +4,7 @@ import { type Arg, builder, guarded, pageArgs } from '../../../graphql/builder.t
 import type { Context } from '../../../graphql/context.ts';
 import { type PageArgs, pageOfSorted } from '../../../graphql/pagination.ts';
 import { sortedBy } from '../../../platform/order.ts';
-import { seenByStack } from '../../clusters/object-rules/stack-scope.ts';
+import { filterByStackScope } from '../../clusters/object-rules/stack-scope.ts';
 import { listQueriedClusters } from '../../clusters/query-scope.ts';
 import { type KeptKind, readKept } from '../secret-or-config.ts';
 import { ConfigConnection, type KeptView, SecretConnection } from './secret-or-config.ts';
@@ -20,7 +20,7 @@ const pageOfKept = async (context: Context, kind: KeptKind, { cluster, text, ...
     }),
   );
   const wanted = (text ?? '').toLowerCase();
-  const seen = seenByStack(context, all.flat(), ({ kept }) => kept.labels);
+  const seen = filterByStackScope(context, all.flat(), ({ kept }) => kept.labels);
   const found = seen.filter(({ kept }) => kept.name.toLowerCase().includes(wanted));
   return pageOfSorted(sortedBy(found, order), order, page);
 };

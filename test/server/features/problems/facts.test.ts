@@ -254,14 +254,14 @@ it('clusters: most managers are lost long before they say that they have no lead
       role: 'MANAGER',
       managerStatus: { reachability, leader: id === 'a' },
     }) as ObservedNode;
-  const facts = (others: string, trouble: object | null) => {
+  const facts = (others: string, readError: object | null) => {
     const lost = {
       ...cluster(manager('a', 'REACHABLE'), manager('b', others), manager('c', 'UNREACHABLE')),
       name: 'test',
       lockedManagers: [],
       formerManagers: [],
       adoptedAt: now,
-      trouble,
+      readError,
       swarm: null,
       unlockKey: {},
       tokens: {},

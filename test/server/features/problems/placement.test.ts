@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import {
   type NodeObservation,
-  nodeObservation,
+  nodeObservationSchema,
 } from '../../../../server/swarm/clusters/observe/observation.ts';
 import { placementOf, reasonsOf, whyNowhere } from '../../../../server/swarm/nodes/explain-placement.ts';
 import { hostPortsOf, needsOf } from '../../../../server/swarm/nodes/needs.ts';
@@ -11,7 +11,7 @@ import { stepFor, stepForStartFirst } from '../../../../server/swarm/nodes/place
 
 /** As GET /nodes of engine 28.5 has it, as far as the scheduler looks at it. */
 const node = (name: string, more: { spec?: object; description?: object; status?: object } = {}) =>
-  nodeObservation.parse({
+  nodeObservationSchema.parse({
     ID: name,
     Version: { Index: 1 },
     CreatedAt: '2026-12-01T00:00:00Z',

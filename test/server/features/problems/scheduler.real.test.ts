@@ -2,7 +2,7 @@
 // SKEP_TEST_SEED.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { whyNoRealEngines } from '../../../../lab/machines.ts';
-import { nodeObservation } from '../../../../server/swarm/clusters/observe/observation.ts';
+import { nodeObservationSchema } from '../../../../server/swarm/clusters/observe/observation.ts';
 import { hostPortsOf, needsOf } from '../../../../server/swarm/nodes/needs.ts';
 import { refusalsOf, roomsOf } from '../../../../server/swarm/nodes/placement.ts';
 import { engineTask, type Task } from '../../../../server/swarm/nodes/tasks.ts';
@@ -159,7 +159,7 @@ describe.runIf(whyNoRealEngines() === null)('placement, on real engines', () => 
     const running = all.filter(({ state }) => state === 'RUNNING');
     expect(running.length).toBeGreaterThan(2);
     await changeNode(manager, third, () => ({ Availability: 'active' }));
-    const seen = (await nodes()).map((node) => nodeObservation.parse(node));
+    const seen = (await nodes()).map((node) => nodeObservationSchema.parse(node));
     for (const task of running) {
       const rooms = roomsOf(
         seen,

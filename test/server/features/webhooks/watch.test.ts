@@ -30,7 +30,7 @@ const cluster = {
   adoptedAt: new Date(0),
   dissolvedAt: null,
   split: null,
-  trouble: null,
+  readError: null,
   formerManagers: [],
   lockedManagers: [],
   swarm: null,

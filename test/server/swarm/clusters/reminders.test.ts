@@ -72,7 +72,7 @@ const cluster: Cluster = {
   caRotation: null,
   nodes: new Map([node('a'), node('b'), node('c')]),
   watchedThrough: null,
-  trouble: null,
+  readError: null,
   formerManagers: [],
   lockedManagers: [],
   split: null,

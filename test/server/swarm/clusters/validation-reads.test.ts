@@ -3,7 +3,7 @@
 import { expect, it } from 'vitest';
 import type { Run } from '../../../../server/operations/action.ts';
 import { Failure } from '../../../../server/platform/failure.ts';
-import { createReadAgreed } from '../../../../server/swarm/clusters/observe/confirmed-read.ts';
+import { createConfirmedRead } from '../../../../server/swarm/clusters/observe/confirmed-read.ts';
 import { createListCluster } from '../../../../server/swarm/clusters/observe/read-from-host.ts';
 import { createSettle } from '../../../../server/swarm/nodes/settle.ts';
 import { createClock } from '../../../../shared/clock.ts';
@@ -45,13 +45,13 @@ const agreed = (first: string, second: (string | null)[]) => {
       },
     },
   } as unknown as Parameters<typeof createListCluster>[0]);
-  const readAgreed = createReadAgreed({
+  const readAgreed = createConfirmedRead({
     clock: createClock(),
     clusters: { find: () => ({ id: 'c' }) },
     managers: { of: () => [{ id: 'host a' }, { id: 'host b', name: 'b' }] },
     read: { fresh: async () => ({ hostId: 'host a', nodes: ['a', 'b', 'c'].map(node) }) },
     listCluster,
-  } as unknown as Parameters<typeof createReadAgreed>[0]);
+  } as unknown as Parameters<typeof createConfirmedRead>[0]);
   return readAgreed('c').then(
     () => 'agreed',
     (error: unknown) => (error as Failure).code,
