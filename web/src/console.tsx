@@ -3,10 +3,10 @@ import type { Client as Socket } from 'graphql-ws';
 import { useEffect, useMemo } from 'react';
 import { Frame } from './frame/frame.tsx';
 import { SituationProvider } from './frame/situation.tsx';
-import { followChanges } from './live/changes.ts';
+import { subscribeToChanges } from './live/changes.ts';
 import { LiveProvider } from './live/live.tsx';
-import { createReads } from './live/reads.ts';
-import { createStore } from './live/store.ts';
+import { createQueryCache } from './live/reads.ts';
+import { createLiveStore } from './live/store.ts';
 import { ask, createSocket } from './live/transport.ts';
 import { Routes } from './routes.tsx';
 import { type Refusal, signOut } from './session/session.ts';
@@ -31,26 +31,26 @@ export const Console = ({
   onEnd: (refusal: Refusal | null) => void;
 }) => {
   const { shared, start } = useMemo(() => {
-    const store = createStore();
+    const store = createLiveStore();
     let currentSocket: Socket | null = null;
     const start = () => {
       const setConnectionState = (state: 'live' | 'reconnecting') =>
-        store.change((live) =>
-          live.link.state === state ? live : { ...live, link: { state, since: Date.now() } },
+        store.update((live) =>
+          live.connection.state === state ? live : { ...live, connection: { state, since: Date.now() } },
         );
       const socket = createSocket({
         onOpen: () => setConnectionState('live'),
-        onCut: () => setConnectionState('reconnecting'),
-        onEnded: () => onEnd(sessionEnded),
+        onDisconnect: () => setConnectionState('reconnecting'),
+        onSessionEnd: () => onEnd(sessionEnded),
       });
       currentSocket = socket;
-      const stopFollowing = followChanges({ store, ask, socket, after });
+      const stopFollowing = subscribeToChanges({ store, ask, socket, after });
       return () => {
         stopFollowing();
         void socket.dispose();
       };
     };
-    return { start, shared: { store, reads: createReads(), ask, socket: () => currentSocket } };
+    return { start, shared: { store, reads: createQueryCache(), ask, socket: () => currentSocket } };
   }, [after, onEnd]);
   useEffect(start, [start]);
   return (

@@ -1,8 +1,8 @@
 // Loads the audit log page by page, newest first. New records are prepended automatically.
 import { useCallback, useEffect, useRef, useState } from 'react';
 import { type AuditFilter, HistoryDocument, type HistoryQuery } from '../../generated/documents.ts';
-import { useLive } from '../live/live.tsx';
-import { type ApiError, request } from '../live/transport.ts';
+import { useLiveState } from '../live/live.tsx';
+import { type ApiError, tryRequest } from '../live/transport.ts';
 
 export type AuditRecord = HistoryQuery['auditLog']['edges'][number]['node'];
 
@@ -33,7 +33,7 @@ export const useAuditLog = (
       merge: (previous: AuditLogState, page: AuditLogState) => AuditLogState,
     ): Promise<void> => {
       setState((previous) => ({ ...previous, isLoading: true }));
-      const { data, errors } = await request(HistoryDocument, {
+      const { data, errors } = await tryRequest(HistoryDocument, {
         filter: JSON.parse(key) as AuditFilter,
         after,
       });
@@ -42,7 +42,7 @@ export const useAuditLog = (
       if (!page) return setState((previous) => ({ ...previous, errors, isLoading: false }));
       const { hasNextPage, endCursor } = page.pageInfo;
       const records = page.edges.map(({ node }) => node);
-      const next = { records, end: hasNextPage ? endCursor : null, errors, isReading: false };
+      const next = { records, end: hasNextPage ? endCursor : null, errors, isLoading: false };
       setState((previous) => merge(previous, next));
     },
     [key],
@@ -52,7 +52,7 @@ export const useAuditLog = (
     setState(initialState);
     reload();
   }, [reload]);
-  const tick = useLive(({ ticks }) => ticks.audit);
+  const tick = useLiveState(({ ticks }) => ticks.audit);
   const handledTick = useRef(tick);
   useEffect(() => {
     if (handledTick.current === tick) return;

@@ -138,7 +138,7 @@ export default () => {
   const { data, errors, loading, reload } = useLiveQuery(
     DeclarationsDocument,
     {},
-    { topics: ['drift'], everySeconds: pollSeconds },
+    { topics: ['drift'], pollSeconds },
   );
   return (
     <Page title="Fleet" text="Describe how clusters should be. Skep shows what differs, and applies it.">

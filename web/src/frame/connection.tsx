@@ -1,6 +1,6 @@
 // Tracks whether the displayed data is live. If it is not, a banner shows when the connection was lost.
 import { useEffect, useState } from 'react';
-import { useLive } from '../live/live.tsx';
+import { useLiveState } from '../live/live.tsx';
 import { useWebSocketBlocked } from '../live/websocket-blocked.ts';
 import { Strip } from '../ui/notice.tsx';
 
@@ -13,7 +13,7 @@ export const useConnection = (): {
   isStale: boolean;
   text: string;
 } => {
-  const { state, since } = useLive((live) => live.link);
+  const { state, since } = useLiveState((live) => live.connection);
   const [, forceRender] = useState(0);
   useEffect(() => {
     if (state !== 'reconnecting') return;

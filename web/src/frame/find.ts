@@ -109,7 +109,7 @@ export const searchServer = async (
         nodes({ text }),
         nodes({ labels: [{ key: text }] }),
         searchHosts(),
-        ...clusters.flatMap((each) => [searchServices(each), searchSecrets(each), searchConfigs(each)]),
+        ...clusters.flatMap((item) => [searchServices(item), searchSecrets(item), searchConfigs(item)]),
       ];
   const outcomes = await Promise.allSettled(searches);
   const found = outcomes.flatMap((outcome) => {
@@ -119,5 +119,5 @@ export const searchServer = async (
     throw outcome.reason;
   });
   // Removes duplicates, because a node can match both by name and by label.
-  return [...new Map(found.map((each) => [`${each.kind} ${each.href}`, each])).values()];
+  return [...new Map(found.map((item) => [`${item.kind} ${item.href}`, item])).values()];
 };

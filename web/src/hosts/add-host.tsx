@@ -17,8 +17,8 @@ import { CreateSwarmDialog } from './create-swarm-dialog.tsx';
 import { HostChecks } from './host-checks.tsx';
 import { JoinDialog } from './join-dialog.tsx';
 import { type InstallCommand, InstallCommandForm } from './line-form.tsx';
-import { Rejected } from './rejected.tsx';
-import { type HostSeen, isFree } from './state.ts';
+import { RejectedAgents } from './rejected.tsx';
+import { type HostSummary, isAvailableToJoin } from './state.ts';
 
 /** A host stays in the guide for this long after its enrolment, even if the page is reloaded. */
 const recentMs = 3_600_000;
@@ -40,7 +40,7 @@ const Step = ({
   </li>
 );
 
-const HostStatus = ({ host: { name, engine, node } }: { host: HostSeen }) => (
+const HostStatus = ({ host: { name, engine, node } }: { host: HostSummary }) => (
   <p>
     {node ? (
       <State is="ok">
@@ -56,7 +56,7 @@ const HostStatus = ({ host: { name, engine, node } }: { host: HostSeen }) => (
   </p>
 );
 
-const JoinButton = ({ hosts: freeHosts }: { hosts: readonly HostSeen[] }) => {
+const JoinButton = ({ hosts: freeHosts }: { hosts: readonly HostSummary[] }) => {
   const cluster = useCluster();
   const openDialog = useDialog();
   const [first, ...others] = freeHosts;
@@ -91,7 +91,7 @@ const WaitingNotice = ({ command, count }: { command: InstallCommand; count: num
       Nothing after a minute? Read what the line printed. A machine that Skep knows already is under{' '}
       <Link href="/hosts">Hosts</Link>.
     </p>
-    <Rejected since={command.createdAt} />
+    <RejectedAgents since={command.createdAt} />
   </>
 );
 
@@ -100,11 +100,11 @@ export default () => {
   const [recentSince] = useState(() => new Date(Date.now() - recentMs).toISOString());
   const { items } = useLiveList(HostListDocument, {}, ({ hosts }) => hosts, { topics: ['host', 'node'] });
   const cluster = useCluster();
-  const isNew = ({ enrolledAt }: HostSeen): boolean => command !== null && enrolledAt >= command.createdAt;
+  const isNew = ({ enrolledAt }: HostSummary): boolean => command !== null && enrolledAt >= command.createdAt;
   const addedHosts = (items ?? []).filter(
-    (host) => isNew(host) || (host.enrolledAt >= recentSince && isFree(host)),
+    (host) => isNew(host) || (host.enrolledAt >= recentSince && isAvailableToJoin(host)),
   );
-  const freeHosts = addedHosts.filter((host) => isFree(host) && host.engine !== null);
+  const freeHosts = addedHosts.filter((host) => isAvailableToJoin(host) && host.engine !== null);
   const missingCount = command === null ? 0 : command.hosts - addedHosts.filter(isNew).length;
   return (
     <Page

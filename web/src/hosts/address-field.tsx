@@ -2,7 +2,7 @@
 // with a port.
 import { useId } from 'react';
 import { Field } from '../ui/field.tsx';
-import { type HostSeen, ownAddresses } from './state.ts';
+import { getReachableAddresses, type HostSummary } from './state.ts';
 
 export const AddressField = ({
   host,
@@ -12,7 +12,7 @@ export const AddressField = ({
   value,
   onChange,
 }: {
-  host: HostSeen;
+  host: HostSummary;
   label: string;
   hint?: string;
   placeholder?: string;
@@ -31,7 +31,7 @@ export const AddressField = ({
         onChange={({ currentTarget }) => onChange(currentTarget.value)}
       />
       <datalist id={id}>
-        {ownAddresses(host).map(({ address, interface: name }) => (
+        {getReachableAddresses(host).map(({ address, interface: name }) => (
           <option key={address} value={address} label={name} />
         ))}
       </datalist>

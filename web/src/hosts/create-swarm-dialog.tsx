@@ -11,7 +11,7 @@ import { AddressField } from './address-field.tsx';
 import { createMultiHostSwarmAction, describeHostRoles } from './create-swarm.ts';
 import { DataPathPortField } from './data-path-port-field.tsx';
 import { formatHostNames } from './host-actions.ts';
-import { type HostSeen, ownAddresses } from './state.ts';
+import { getReachableAddresses, type HostSummary } from './state.ts';
 
 const trimOrNull = (text: string): string | null => text.trim() || null;
 const parseOptionalNumber = (text: string): number | null => (text.trim() === '' ? null : Number(text));
@@ -21,13 +21,13 @@ export const CreateSwarmDialog = ({
   hosts,
   onClose,
 }: {
-  hosts: readonly [HostSeen, ...HostSeen[]];
+  hosts: readonly [HostSummary, ...HostSummary[]];
   onClose: () => void;
 }) => {
   const [host, ...others] = hosts;
   const ask = useAsk();
   const [name, setName] = useState('');
-  const [advertise, setAdvertise] = useState(() => ownAddresses(host)[0]?.address ?? '');
+  const [advertise, setAdvertise] = useState(() => getReachableAddresses(host)[0]?.address ?? '');
   const [listen, setListen] = useState('');
   const [dataPath, setDataPath] = useState('');
   const [dataPort, setDataPort] = useState('');

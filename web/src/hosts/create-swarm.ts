@@ -3,18 +3,18 @@ import { JoinHostsDocument, type NodeRole } from '../../generated/documents.ts';
 import type { Action } from '../actions/action.ts';
 import type { Ask } from '../live/transport.ts';
 import { list } from '../ui/words.ts';
-import type { HostSeen } from './state.ts';
+import type { HostSummary } from './state.ts';
 
 /** A new swarm gets three managers if possible, so that one can fail. */
 const getManagerCount = (count: number): number => (count < 3 ? 1 : 3);
 
-const listHostNames = (hosts: readonly HostSeen[]): string => list(hosts.map(({ name }) => name));
+const listHostNames = (hosts: readonly HostSummary[]): string => list(hosts.map(({ name }) => name));
 
 /** Returns text such as `a, b and c become managers, so one of them can fail. d becomes a worker.` */
-export const describeHostRoles = (hosts: readonly HostSeen[]): string => {
+export const describeHostRoles = (hosts: readonly HostSummary[]): string => {
   const managers = hosts.slice(0, getManagerCount(hosts.length));
   const workers = hosts.slice(managers.length);
-  const describeRole = (group: readonly HostSeen[], singular: string, plural: string): string =>
+  const describeRole = (group: readonly HostSummary[], singular: string, plural: string): string =>
     `${listHostNames(group)} ${group.length === 1 ? `becomes ${singular}` : `become ${plural}`}`;
   return [
     `${describeRole(managers, 'the manager', 'managers, so one of them can fail')}.`,
@@ -26,12 +26,12 @@ export const describeHostRoles = (hosts: readonly HostSeen[]): string => {
 export const createMultiHostSwarmAction = (
   ask: Ask,
   initAction: Action,
-  hosts: readonly HostSeen[],
+  hosts: readonly HostSummary[],
 ): Action => {
   const others = hosts.slice(1);
   if (others.length === 0) return initAction;
   const joiningManagerCount = getManagerCount(hosts.length) - 1;
-  const groups: readonly (readonly [NodeRole, readonly HostSeen[]])[] = [
+  const groups: readonly (readonly [NodeRole, readonly HostSummary[]])[] = [
     ['MANAGER', others.slice(0, joiningManagerCount)],
     ['WORKER', others.slice(joiningManagerCount)],
   ];

@@ -9,23 +9,23 @@ import {
 import { type Action, createAction } from '../actions/action.ts';
 import type { Ask } from '../live/transport.ts';
 import { names, plural } from '../ui/words.ts';
-import type { HostSeen } from './state.ts';
+import type { HostSummary } from './state.ts';
 
-export const formatHostNames = (hosts: readonly HostSeen[]): string =>
+export const formatHostNames = (hosts: readonly HostSummary[]): string =>
   names(
     hosts.map(({ name }) => name),
     'host',
   );
 
 /** Returns the text that the user must type to confirm. */
-const getConfirmationText = (hosts: readonly HostSeen[]): string | null =>
+const getConfirmationText = (hosts: readonly HostSummary[]): string | null =>
   hosts.length === 1 ? (hosts[0]?.hostname ?? hosts[0]?.name ?? null) : plural(hosts.length, 'host');
 
 /** Whether no swarm lists any of these hosts, in which case no swarm can approve their leaving. */
-export const isOrphaned = (hosts: readonly HostSeen[]): boolean =>
+export const isOrphaned = (hosts: readonly HostSummary[]): boolean =>
   hosts.every(({ swarm }) => swarm?.membership === 'ORPHANED');
 
-export const leaveSwarmAction = (ask: Ask, hosts: readonly HostSeen[], force: boolean): Action =>
+export const leaveSwarmAction = (ask: Ask, hosts: readonly HostSummary[], force: boolean): Action =>
   createAction(
     ask,
     LeaveSwarmDocument,
@@ -41,7 +41,7 @@ export const leaveSwarmAction = (ask: Ask, hosts: readonly HostSeen[], force: bo
     },
   );
 
-export const renameHostAction = (ask: Ask, { id, name }: HostSeen, newName: string): Action =>
+export const renameHostAction = (ask: Ask, { id, name }: HostSummary, newName: string): Action =>
   createAction(
     ask,
     RenameHostDocument,
@@ -57,7 +57,7 @@ export const renameHostAction = (ask: Ask, { id, name }: HostSeen, newName: stri
 /** @param engine the new engine to bind the host to, or null to keep the current one. */
 export const releaseHostAction = (
   ask: Ask,
-  { id, name, quarantine }: HostSeen,
+  { id, name, quarantine }: HostSummary,
   engine: string | null,
 ): Action =>
   createAction(
@@ -75,7 +75,7 @@ export const releaseHostAction = (
     },
   );
 
-export const revokeHostAction = (ask: Ask, host: HostSeen): Action =>
+export const revokeHostAction = (ask: Ask, host: HostSummary): Action =>
   createAction(
     ask,
     RevokeHostDocument,
@@ -90,7 +90,7 @@ export const revokeHostAction = (ask: Ask, host: HostSeen): Action =>
     },
   );
 
-export const forgetHostAction = (ask: Ask, host: HostSeen): Action =>
+export const forgetHostAction = (ask: Ask, host: HostSummary): Action =>
   createAction(
     ask,
     ForgetHostDocument,

@@ -8,7 +8,7 @@ import { usePermission } from '../session/viewer.tsx';
 import { Errors } from '../ui/notice.tsx';
 import { Mark, State } from '../ui/state.tsx';
 import { list, plural } from '../ui/words.ts';
-import type { HostSeen } from './state.ts';
+import type { HostSummary } from './state.ts';
 
 /** The check is delayed because hosts usually appear several at a time. */
 const debounceMs = 1_500;
@@ -20,7 +20,7 @@ type Finding = Readiness['findings'][number] & {
 };
 
 /** Merges findings that are the same for several hosts. */
-const groupFindings = (findings: Readiness['findings'], hosts: readonly HostSeen[]): Finding[] => {
+const groupFindings = (findings: Readiness['findings'], hosts: readonly HostSummary[]): Finding[] => {
   const groups = new Map<string, Finding>();
   for (const finding of findings) {
     const name = hosts.find(({ id }) => id === finding.hostId)?.name;
@@ -43,7 +43,7 @@ const FindingLine = ({ finding: { severity, message, remedy, otherHosts } }: { f
   </div>
 );
 
-export const HostChecks = ({ hosts, cluster }: { hosts: readonly HostSeen[]; cluster: string | null }) => {
+export const HostChecks = ({ hosts, cluster }: { hosts: readonly HostSummary[]; cluster: string | null }) => {
   const ask = useAsk();
   const isAllowed = usePermission()('host:preflight') === null;
   const [readiness, setReadiness] = useState<Readiness | null>(null);

@@ -18,11 +18,11 @@ import {
   revokeHostAction,
 } from './host-actions.ts';
 import { JoinDialog } from './join-dialog.tsx';
-import type { HostSeen } from './state.ts';
+import type { HostSummary } from './state.ts';
 
-type HostDialogProps = { host: HostSeen; onClose: () => void };
+type HostDialogProps = { host: HostSummary; onClose: () => void };
 
-const LeaveDialog = ({ hosts, onClose }: { hosts: readonly HostSeen[]; onClose: () => void }) => {
+const LeaveDialog = ({ hosts, onClose }: { hosts: readonly HostSummary[]; onClose: () => void }) => {
   const permissionError = usePermission()('cluster:force');
   const [force, setForce] = useState(isOrphaned(hosts) && permissionError === null);
   return (
@@ -71,7 +71,7 @@ const ReleaseDialog = ({ host, onClose }: HostDialogProps) => {
   );
 };
 
-export const useHostMenu = (hosts: readonly HostSeen[]): (MenuItem | null)[] => {
+export const useHostMenu = (hosts: readonly HostSummary[]): (MenuItem | null)[] => {
   const ask = useAsk();
   const openDialog = useDialog();
   const checkPermission = usePermission();
@@ -79,7 +79,7 @@ export const useHostMenu = (hosts: readonly HostSeen[]): (MenuItem | null)[] => 
   const [host, ...others] = hosts;
   if (!host) return [];
   const isSingleHost = hosts.length === 1;
-  const everyHost = (predicate: (host: HostSeen) => boolean): boolean => hosts.every(predicate);
+  const everyHost = (predicate: (host: HostSummary) => boolean): boolean => hosts.every(predicate);
   const selectionError = isSingleHost ? null : 'Select only one host';
   return [
     {

@@ -15,7 +15,7 @@ import { Span, When } from '../ui/time.tsx';
 import { bytes, plural, words } from '../ui/words.ts';
 import { useHostMenu } from './host-menu.tsx';
 import { JoinDialog } from './join-dialog.tsx';
-import { clusterText, isFree, stateOf } from './state.ts';
+import { describeHostCluster, getHostState, isAvailableToJoin } from './state.ts';
 
 const path = [{ title: 'Hosts', href: '/hosts' }];
 
@@ -54,7 +54,7 @@ export default ({ id }: { id: string }) => {
         </Link>
       </Page>
     );
-  const [stateName, stateText] = stateOf(host);
+  const [stateName, stateText] = getHostState(host);
   const { engine, node, kernel, auditWitness, quarantine } = host;
   const hostProblems = problems.filter(({ subject }) => subject.id === host.id);
   return (
@@ -77,13 +77,13 @@ export default ({ id }: { id: string }) => {
               <Link href={`/nodes/${node.id}`}>{node.hostname}</Link> in {node.cluster.name}.
             </>
           ) : (
-            `Cluster: ${clusterText(host).toLowerCase()}.`
+            `Cluster: ${describeHostCluster(host).toLowerCase()}.`
           )}
         </>
       }
       actions={
         <>
-          {isFree(host) && (
+          {isAvailableToJoin(host) && (
             <Button
               look="main"
               onClick={() => openDialog((close) => <JoinDialog hosts={[host]} onClose={close} />)}

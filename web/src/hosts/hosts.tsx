@@ -16,18 +16,24 @@ import { type Column, Table } from '../ui/table.tsx';
 import { When } from '../ui/time.tsx';
 import { useHostMenu } from './host-menu.tsx';
 import { JoinDialog } from './join-dialog.tsx';
-import { Rejected } from './rejected.tsx';
-import { clusterText, type HostSeen, isFree, ownAddresses, stateOf } from './state.ts';
+import { RejectedAgents } from './rejected.tsx';
+import {
+  describeHostCluster,
+  getHostState,
+  getReachableAddresses,
+  type HostSummary,
+  isAvailableToJoin,
+} from './state.ts';
 
 const urgencyRanks = { bad: 0, warn: 1, busy: 2, off: 4, ok: 3 } as const;
-const getUrgencyRank = (host: HostSeen): number => urgencyRanks[stateOf(host)[0]];
+const getUrgencyRank = (host: HostSummary): number => urgencyRanks[getHostState(host)[0]];
 
-const compareHosts = (a: HostSeen, b: HostSeen): number =>
+const compareHosts = (a: HostSummary, b: HostSummary): number =>
   getUrgencyRank(a) - getUrgencyRank(b) ||
-  Number(isFree(b)) - Number(isFree(a)) ||
+  Number(isAvailableToJoin(b)) - Number(isAvailableToJoin(a)) ||
   compareNames(a.name, b.name);
 
-const columns: readonly Column<HostSeen>[] = [
+const columns: readonly Column<HostSummary>[] = [
   {
     title: 'Name',
     cell: ({ id, name }) => <Link href={`/hosts/${id}`}>{name}</Link>,
@@ -36,10 +42,10 @@ const columns: readonly Column<HostSeen>[] = [
   {
     title: 'Agent',
     cell: (host) => {
-      const [is, text] = stateOf(host);
+      const [is, text] = getHostState(host);
       return <State is={is}>{text}</State>;
     },
-    order: (host) => `${getUrgencyRank(host)} ${stateOf(host)[1]}`,
+    order: (host) => `${getUrgencyRank(host)} ${getHostState(host)[1]}`,
   },
   {
     title: 'Cluster',
@@ -47,14 +53,14 @@ const columns: readonly Column<HostSeen>[] = [
       host.node ? (
         <Link href={`/nodes/${host.node.id}`}>{host.node.cluster.name}</Link>
       ) : (
-        <span className="quiet">{clusterText(host)}</span>
+        <span className="quiet">{describeHostCluster(host)}</span>
       ),
-    order: clusterText,
+    order: describeHostCluster,
   },
   {
     title: 'Address',
-    cell: (host) => <span className="quiet">{ownAddresses(host)[0]?.address ?? '–'}</span>,
-    order: (host) => ownAddresses(host)[0]?.address ?? '',
+    cell: (host) => <span className="quiet">{getReachableAddresses(host)[0]?.address ?? '–'}</span>,
+    order: (host) => getReachableAddresses(host)[0]?.address ?? '',
     from: 'w',
   },
   {
@@ -81,21 +87,28 @@ const columns: readonly Column<HostSeen>[] = [
   },
 ];
 
-const groups: readonly Group<HostSeen>[] = [
+const groups: readonly Group<HostSummary>[] = [
   { id: 'problems', title: 'Problems', has: (host) => getUrgencyRank(host) < 2 },
-  { id: 'free', title: 'In no swarm', has: isFree },
+  { id: 'free', title: 'In no swarm', has: isAvailableToJoin },
 ];
 
-const getSearchText = (host: HostSeen): string =>
+const getSearchText = (host: HostSummary): string =>
   [
-    ...[host.name, host.hostname, host.id, stateOf(host)[1], clusterText(host), host.engine?.operatingSystem],
+    ...[
+      host.name,
+      host.hostname,
+      host.id,
+      getHostState(host)[1],
+      describeHostCluster(host),
+      host.engine?.operatingSystem,
+    ],
     ...host.addresses.map(({ address }) => address),
   ].join(' ');
 
 export default () => {
   const { items, errors, loading, reload } = useLiveList(HostListDocument, {}, ({ hosts }) => hosts, {
     topics: ['host', 'node'],
-    single: 'host',
+    partialTopic: 'host',
   });
   const hosts = useMemo(() => [...(items ?? [])].sort(compareHosts), [items]);
   const { shown, filter } = useFilter({
@@ -140,14 +153,14 @@ export default () => {
         </>
       )}
       <SelectionBar count={selectedHosts.length} onClear={() => setSelected(new Set())}>
-        {selectedHosts.every(isFree) && (
+        {selectedHosts.every(isAvailableToJoin) && (
           <Button onClick={() => openDialog((close) => <JoinDialog hosts={selectedHosts} onClose={close} />)}>
             Join swarm
           </Button>
         )}
         <Menu label="More actions" items={menu} />
       </SelectionBar>
-      <Rejected />
+      <RejectedAgents />
     </Page>
   );
 };

@@ -11,7 +11,7 @@ import { useAsk } from '../live/live.tsx';
 import { Choice, Field, TextField } from '../ui/field.tsx';
 import { names } from '../ui/words.ts';
 import { AddressField } from './address-field.tsx';
-import type { HostSeen } from './state.ts';
+import type { HostSummary } from './state.ts';
 
 const availabilityChoices = [
   ['ACTIVE', 'Takes tasks'],
@@ -29,7 +29,7 @@ const parseLabels = (text: string): { key: string; value: string }[] =>
       return { key, value: value.join('=') };
     });
 
-export const JoinDialog = ({ hosts, onClose }: { hosts: readonly HostSeen[]; onClose: () => void }) => {
+export const JoinDialog = ({ hosts, onClose }: { hosts: readonly HostSummary[]; onClose: () => void }) => {
   const { clusters } = useSituation();
   const [cluster, setCluster] = useState(useCluster()?.id ?? '');
   const [role, setRole] = useState<Role>('WORKER');

@@ -1,12 +1,12 @@
-// Machines that tried to connect and were turned away, with what to do.
+// Lists the agents whose connection was rejected, each with a remedy.
 import { RejectedDocument } from '../../generated/documents.ts';
 import { capitalize } from '../activity/verbs.ts';
 import { useLiveQuery } from '../live/live.tsx';
 import { Section } from '../ui/page.tsx';
 import { Span } from '../ui/time.tsx';
 
-/** @param since only those from then on @default the last 24 hours */
-export const Rejected = ({ since }: { since?: string }) => {
+/** @param since shows only rejections from this time on. The default is the last 24 hours. */
+export const RejectedAgents = ({ since }: { since?: string }) => {
   const { data } = useLiveQuery(RejectedDocument, {}, { topics: ['problem', 'host'] });
   const rejected = (data?.rejectedAgents ?? []).filter(({ at }) => since === undefined || at >= since);
   if (rejected.length === 0) return null;

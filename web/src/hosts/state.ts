@@ -1,10 +1,10 @@
-// The state of a host in a few words.
+// Derives a host's display state, swarm membership and usable addresses.
 import type { HostSummaryFragment } from '../../generated/documents.ts';
 import type { StateName } from '../ui/state.tsx';
 
-export type HostSeen = HostSummaryFragment;
+export type HostSummary = HostSummaryFragment;
 
-export const stateOf = ({ status, engineFailure, swarm }: HostSeen): readonly [StateName, string] => {
+export const getHostState = ({ status, engineFailure, swarm }: HostSummary): readonly [StateName, string] => {
   if (status === 'QUARANTINED') return ['bad', 'In quarantine'];
   if (status === 'DISCONNECTED') return ['bad', 'Not connected'];
   if (status === 'REVOKED') return ['off', 'Revoked'];
@@ -15,20 +15,22 @@ export const stateOf = ({ status, engineFailure, swarm }: HostSeen): readonly [S
   return ['ok', 'Connected'];
 };
 
-export const clusterText = ({ node, swarm }: HostSeen): string => {
+export const describeHostCluster = ({ node, swarm }: HostSummary): string => {
   if (node) return node.cluster.name;
   if (swarm?.membership === 'ORPHANED') return 'Left behind by its swarm';
   return swarm?.membership === 'NONE' ? 'None' : 'Not known';
 };
 
-/** In no swarm, and able to join one. */
-export const isFree = ({ status, swarm }: HostSeen): boolean =>
+/** Whether the host is connected and not in a swarm. */
+export const isAvailableToJoin = ({ status, swarm }: HostSummary): boolean =>
   status === 'CONNECTED' && swarm?.membership === 'NONE';
 
-/** Addresses that others may reach it by. Those of Docker’s own bridges come last. */
-export const ownAddresses = ({ addresses }: HostSeen): HostSeen['addresses'] => {
-  const isDockers = (name: string) => /^(docker|br-|veth)/.test(name);
+/**
+ * Returns the addresses at which other hosts may reach this one. Addresses of Docker’s own bridges come last.
+ */
+export const getReachableAddresses = ({ addresses }: HostSummary): HostSummary['addresses'] => {
+  const isDockerInterface = (name: string) => /^(docker|br-|veth)/.test(name);
   return addresses
     .filter(({ address }) => !/^(127\.|169\.254\.|::1$|fe[89ab])/i.test(address))
-    .toSorted((a, b) => Number(isDockers(a.interface)) - Number(isDockers(b.interface)));
+    .toSorted((a, b) => Number(isDockerInterface(a.interface)) - Number(isDockerInterface(b.interface)));
 };

@@ -1,4 +1,4 @@
-// Follows what changes on the server and counts it by topic, so that pages read again what they show.
+// Subscribes to the server's change events and counts them by topic, so that pages can refetch their data.
 import type { Client as Socket } from 'graphql-ws';
 import {
   AuditTickDocument,
@@ -14,8 +14,8 @@ import {
   SecretTickDocument,
   ServiceTickDocument,
 } from '../../generated/documents.ts';
-import { type Store, type Topic, ticked } from './store.ts';
-import { type SubscriptionDocument, subscribeTo } from './subscribe.ts';
+import { type LiveStore, recordChange, type Topic } from './store.ts';
+import { type SubscriptionDocument, subscribeWithCursor } from './subscribe.ts';
 import { type Ask, RequestError } from './transport.ts';
 
 const documents: Readonly<Record<Topic, SubscriptionDocument<object>>> = {
@@ -33,60 +33,62 @@ const documents: Readonly<Record<Topic, SubscriptionDocument<object>>> = {
 };
 const topics = Object.keys(documents) as Topic[];
 
-type Tick = { cursor: string; node?: { id: string }; service?: { id: string }; hostId?: string };
+type ChangeEvent = { cursor: string; node?: { id: string }; service?: { id: string }; hostId?: string };
 
-const idOf = ({ node, service, hostId }: Tick): string | null => node?.id ?? service?.id ?? hostId ?? null;
+const getChangedId = ({ node, service, hostId }: ChangeEvent): string | null =>
+  node?.id ?? service?.id ?? hostId ?? null;
 
-/** @returns what ends it. */
-export const followChanges = ({
+/** @returns a function that unsubscribes. */
+export const subscribeToChanges = ({
   store,
   ask,
   socket,
-  after: first,
+  after: initialCursor,
 }: {
-  store: Store;
+  store: LiveStore;
   ask: Ask;
   socket: Socket;
-  /** A cursor from before the pages’ first read. */
+  /** An event cursor from before the pages’ first query. */
   after: string;
 }): (() => void) => {
-  let ends: (() => void)[] = [];
-  let isEnded = false;
-  let isStarting = false;
-  let retry: ReturnType<typeof setTimeout> | undefined;
-  const tick = (topic: Topic, id: string | null): void => store.change((live) => ticked(live, topic, id));
+  let unsubscribes: (() => void)[] = [];
+  let isStopped = false;
+  let isRestarting = false;
+  let retryTimer: ReturnType<typeof setTimeout> | undefined;
+  const notifyChange = (topic: Topic, id: string | null): void =>
+    store.update((live) => recordChange(live, topic, id));
   const subscribe = (after: string): void => {
-    ends = topics.map((topic) =>
-      subscribeTo(socket, {
+    unsubscribes = topics.map((topic) =>
+      subscribeWithCursor(socket, {
         document: documents[topic],
         after,
-        take: (event: Tick) => tick(topic, idOf(event)),
-        onTooOld: () => void startAgain(),
+        onEvent: (event: ChangeEvent) => notifyChange(topic, getChangedId(event)),
+        onCursorTooOld: () => void restart(),
       }),
     );
   };
-  const startAgain = async (): Promise<void> => {
-    if (isStarting || isEnded) return;
-    isStarting = true;
-    for (const end of ends) end();
-    ends = [];
+  const restart = async (): Promise<void> => {
+    if (isRestarting || isStopped) return;
+    isRestarting = true;
+    for (const unsubscribe of unsubscribes) unsubscribe();
+    unsubscribes = [];
     try {
       const { eventCursor: after } = await ask(EventCursorDocument, {});
-      if (isEnded) return;
+      if (isStopped) return;
       subscribe(after);
-      // What was read before the cursor may be old.
-      for (const topic of topics) tick(topic, null);
+      // Data fetched before the new cursor may be stale.
+      for (const topic of topics) notifyChange(topic, null);
     } catch (error) {
       if (!(error instanceof RequestError)) throw error;
-      retry = setTimeout(() => void startAgain(), 2_000);
+      retryTimer = setTimeout(() => void restart(), 2_000);
     } finally {
-      isStarting = false;
+      isRestarting = false;
     }
   };
-  subscribe(first);
+  subscribe(initialCursor);
   return () => {
-    isEnded = true;
-    clearTimeout(retry);
-    for (const end of ends) end();
+    isStopped = true;
+    clearTimeout(retryTimer);
+    for (const unsubscribe of unsubscribes) unsubscribe();
   };
 };

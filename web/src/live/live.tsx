@@ -1,4 +1,4 @@
-// What pages read: queries that are sent again when what they show has changed.
+// Hooks for live queries, which are refetched when the data they show changes.
 
 import type { Client as Socket } from 'graphql-ws';
 import {
@@ -11,177 +11,193 @@ import {
   useSyncExternalStore,
 } from 'react';
 import type { TypedDocument } from '../../../client/document.ts';
-import type { Read, Reads } from './reads.ts';
-import { changedBetween, type Live, type Store, type Topic } from './store.ts';
-import { type Answer, type ApiError, type Ask, request } from './transport.ts';
+import type { QueryCache, QueryState } from './reads.ts';
+import { getChangedIdsBetween, type LiveState, type LiveStore, type Topic } from './store.ts';
+import { type ApiError, type ApiResponse, type Ask, tryRequest } from './transport.ts';
 
-type Shared = {
-  store: Store;
-  reads: Reads;
+type LiveContextValue = {
+  store: LiveStore;
+  cache: QueryCache;
   ask: Ask;
-  /** Null until the console is drawn. */
+  /** Returns null until the console has mounted. */
   socket: () => Socket | null;
 };
-const Context = createContext<Shared | null>(null);
+const LiveContext = createContext<LiveContextValue | null>(null);
 
-export const LiveProvider = ({ shared, children }: { shared: Shared; children: ReactNode }) => (
-  <Context.Provider value={shared}>{children}</Context.Provider>
+export const LiveProvider = ({ shared, children }: { shared: LiveContextValue; children: ReactNode }) => (
+  <LiveContext.Provider value={shared}>{children}</LiveContext.Provider>
 );
 
-const useShared = (): Shared => {
-  const shared = useContext(Context);
+const useLiveContext = (): LiveContextValue => {
+  const shared = useContext(LiveContext);
   if (!shared) throw new Error('outside of a LiveProvider');
   return shared;
 };
 
-/** A part of the store; the component is drawn again when that part is another object. */
-export const useLive = <Part,>(part: (live: Live) => Part): Part => {
-  const { store } = useShared();
-  return useSyncExternalStore(store.listen, () => part(store.get()));
+/** Selects a value from the store. The component re-renders when the value's identity changes. */
+export const useLiveState = <Selected,>(selector: (live: LiveState) => Selected): Selected => {
+  const { store } = useLiveContext();
+  return useSyncExternalStore(store.subscribe, () => selector(store.get()));
 };
 
-export const useAsk = (): Ask => useShared().ask;
+export const useAsk = (): Ask => useLiveContext().ask;
 
-/** For subscriptions of one page. */
-export const useSocket = (): (() => Socket | null) => useShared().socket;
+/** Returns a getter for the socket, for subscriptions that belong to one page. */
+export const useSocket = (): (() => Socket | null) => useLiveContext().socket;
 
-type Options = {
-  /** Which changes make it be read again. */
+type LiveQueryOptions = {
+  /** The topics whose changes trigger a refetch. */
   topics: readonly Topic[];
-  /** Also read so often while the page is in sight, for what no event tells, such as usage. */
-  everySeconds?: number;
-  /** Do not read yet. */
+  /** Also polls at this interval while the page is visible, for data without events, such as usage. */
+  pollSeconds?: number;
+  /** Skips the query while true. */
   pause?: boolean;
-  /** Ids of the only things that are shown. Changes of others do not make it be read again. */
-  about?: readonly string[] | undefined;
+  /** The ids of the objects shown. Changes to other objects do not trigger a refetch. */
+  onlyIds?: readonly string[] | undefined;
 };
 
-export type LiveRead<Data> = {
+export type LiveQueryResult<Data> = {
   data: Data | undefined;
-  /** If there is data too, it may be old or incomplete. */
+  /** If there are both errors and data, the data may be stale or incomplete. */
   errors: readonly ApiError[];
-  /** There is nothing to show yet. */
+  /** True until the first response arrives. */
   loading: boolean;
   reload: () => void;
 };
 
-/** @param key the same for the same answer */
-const useLiveRead = <Data,>(
+/** @param key the cache key. Queries with the same key share their result. */
+const useCachedQuery = <Data,>(
   key: string,
-  run: (known: unknown) => Promise<Answer<Data>>,
-  { topics, everySeconds, pause = false, about }: Options,
-): LiveRead<Data> => {
-  const { reads, store } = useShared();
-  const listen = useCallback((listener: () => void) => reads.listen(key, listener), [reads, key]);
-  const { data, errors, isReading } = useSyncExternalStore(listen, () => reads.get(key)) as Read<Data>;
-  const latest = useRef(run);
-  latest.current = run;
-  /** Whether all that changed between the two is of others. */
-  const isOfOthers = (before: Live, now: Live): boolean =>
-    about !== undefined &&
-    topics.every((topic) => changedBetween(before, now, topic)?.every((id) => !about.includes(id)));
-  const ticksOf = ({ ticks }: Live): number => topics.reduce((sum, topic) => sum + ticks[topic], 0);
-  const tick = useLive(ticksOf);
-  const seen = useRef(store.get());
-  const isLive = useLive(({ link }) => link.state === 'live');
-  // biome-ignore lint/correctness/useExhaustiveDependencies: the first read has what changed until then
+  run: (cached: unknown) => Promise<ApiResponse<Data>>,
+  { topics, pollSeconds, pause = false, onlyIds }: LiveQueryOptions,
+): LiveQueryResult<Data> => {
+  const { cache, store } = useLiveContext();
+  const subscribe = useCallback((listener: () => void) => cache.subscribe(key, listener), [cache, key]);
+  const { data, errors, isLoading } = useSyncExternalStore(subscribe, () =>
+    cache.get(key),
+  ) as QueryState<Data>;
+  const latestRun = useRef(run);
+  latestRun.current = run;
+  /** Whether all changes between the two states concern objects outside `onlyIds`. */
+  const areChangesUnrelated = (before: LiveState, now: LiveState): boolean =>
+    onlyIds !== undefined &&
+    topics.every((topic) => getChangedIdsBetween(before, now, topic)?.every((id) => !onlyIds.includes(id)));
+  const sumTicks = ({ ticks }: LiveState): number => topics.reduce((sum, topic) => sum + ticks[topic], 0);
+  const tick = useLiveState(sumTicks);
+  const handledState = useRef(store.get());
+  const isLive = useLiveState(({ connection }) => connection.state === 'live');
+  // biome-ignore lint/correctness/useExhaustiveDependencies: the initial fetch covers all earlier changes
   useEffect(() => {
     if (pause) return;
-    seen.current = store.get();
-    reads.read(key, (known) => latest.current(known));
-  }, [reads, key, pause]);
-  // biome-ignore lint/correctness/useExhaustiveDependencies: a tick decides with what is known then
+    handledState.current = store.get();
+    cache.fetch(key, (cached) => latestRun.current(cached));
+  }, [cache, key, pause]);
+  // biome-ignore lint/correctness/useExhaustiveDependencies: only a new tick triggers this, with the options that are current then
   useEffect(() => {
-    if (pause || ticksOf(seen.current) === tick) return;
-    const before = seen.current;
-    seen.current = store.get();
-    if (isOfOthers(before, seen.current)) return;
-    reads.readSoon(key, (known) => latest.current(known));
-  }, [reads, key, tick, pause]);
+    if (pause || sumTicks(handledState.current) === tick) return;
+    const before = handledState.current;
+    handledState.current = store.get();
+    if (areChangesUnrelated(before, handledState.current)) return;
+    cache.scheduleFetch(key, (cached) => latestRun.current(cached));
+  }, [cache, key, tick, pause]);
   useEffect(() => {
-    if (everySeconds === undefined || pause || !isLive) return;
+    if (pollSeconds === undefined || pause || !isLive) return;
     const timer = setInterval(() => {
       if (document.visibilityState === 'visible')
-        reads.readSoon(key, (known) => latest.current(known), { isWhole: true });
-    }, everySeconds * 1_000);
+        cache.scheduleFetch(key, (cached) => latestRun.current(cached), { needsFullFetch: true });
+    }, pollSeconds * 1_000);
     return () => clearInterval(timer);
-  }, [reads, key, everySeconds, pause, isLive]);
-  const reload = (): void => reads.read(key, (known) => latest.current(known));
-  return { data, errors, loading: isReading && !pause, reload };
+  }, [cache, key, pollSeconds, pause, isLive]);
+  const reload = (): void => cache.fetch(key, (cached) => latestRun.current(cached));
+  return { data, errors, loading: isLoading && !pause, reload };
 };
 
 export const useLiveQuery = <Data, Variables extends object>(
   document: TypedDocument<Data, Variables>,
   variables: Variables,
-  options: Options,
-): LiveRead<Data> =>
-  useLiveRead(`${document} ${JSON.stringify(variables)}`, () => request(document, variables), options);
+  options: LiveQueryOptions,
+): LiveQueryResult<Data> =>
+  useCachedQuery(`${document} ${JSON.stringify(variables)}`, () => tryRequest(document, variables), options);
 
 type Page<Item> = {
   pageInfo: { hasNextPage: boolean; endCursor: string | null };
   edges: readonly { node: Item }[];
 };
 
-/** More that changed at once are read with all others. */
-const maxSingle = 100;
+/** If more items than this changed at once, the entire list is refetched. */
+const maxPartialRefetchIds = 100;
 
-/** The state of things when a list was read. */
-const readAt = new WeakMap<object, Live>();
+/** The store's state at the time each list was fetched. */
+const stateAtFetch = new WeakMap<object, LiveState>();
 
-/** Puts what was read again into its place. `ids` that are not in `items` are gone. */
-const patch = <Item extends { id: string }>(
-  known: readonly Item[],
+/**
+ * Merges refetched items into the cached list. Entries of `ids` that are missing from `items` were deleted.
+ */
+const patchItems = <Item extends { id: string }>(
+  cached: readonly Item[],
   ids: readonly string[],
   items: readonly Item[],
 ): readonly Item[] => {
-  const now = new Map(items.map((item) => [item.id, item]));
-  const asked = new Set(ids);
-  const kept = known.flatMap((item) => (asked.has(item.id) ? (now.get(item.id) ?? []) : item));
-  const before = new Set(known.map(({ id }) => id));
-  return [...kept, ...items.filter(({ id }) => !before.has(id))];
+  const fetched = new Map(items.map((item) => [item.id, item]));
+  const requestedIds = new Set(ids);
+  const retained = cached.flatMap((item) =>
+    requestedIds.has(item.id) ? (fetched.get(item.id) ?? []) : item,
+  );
+  const cachedIds = new Set(cached.map(({ id }) => id));
+  return [...retained, ...items.filter(({ id }) => !cachedIds.has(id))];
 };
 
 /**
- * A whole list, page after page. The document takes `after` and asks for 1,000 at a time.
- * @param pageOf null: there is nothing that you may see
- * @param options `single`: a topic whose events name what changed. Only that is read again, so the document takes `ids` too.
+ * Fetches all pages of a list. The document must accept `after` and request 1,000 items per page.
+ * @param getPage returns null if there is nothing that the user may see.
+ * @param options `partialTopic` is a topic whose events identify the changed items. Only those are refetched,
+ * so the document must also accept `ids`.
  */
 export const useLiveList = <Data, Variables extends object, Item extends { id: string }>(
   document: TypedDocument<Data, Variables & { after?: string | null; ids?: string[] | null }>,
   variables: Variables,
-  pageOf: (data: Data) => Page<Item> | null,
-  { single, ...options }: Options & { single?: Topic },
-): Omit<LiveRead<readonly Item[]>, 'data'> & { items: readonly Item[] | undefined } => {
-  const { store } = useShared();
-  const changedSince = (known: readonly Item[] | undefined): string[] | null => {
-    const before = known && readAt.get(known);
-    if (!before || !single) return null;
+  getPage: (data: Data) => Page<Item> | null,
+  { partialTopic, ...options }: LiveQueryOptions & { partialTopic?: Topic },
+): Omit<LiveQueryResult<readonly Item[]>, 'data'> & { items: readonly Item[] | undefined } => {
+  const { store } = useLiveContext();
+  const getChangedIds = (cached: readonly Item[] | undefined): string[] | null => {
+    const before = cached && stateAtFetch.get(cached);
+    if (!before || !partialTopic) return null;
     const now = store.get();
-    if (options.topics.some((topic) => topic !== single && now.ticks[topic] !== before.ticks[topic]))
+    if (options.topics.some((topic) => topic !== partialTopic && now.ticks[topic] !== before.ticks[topic]))
       return null;
-    const ids = changedBetween(before, now, single);
-    return ids && ids.length <= maxSingle ? ids : null;
+    const ids = getChangedIdsBetween(before, now, partialTopic);
+    return ids && ids.length <= maxPartialRefetchIds ? ids : null;
   };
-  const run = async (known: unknown): Promise<Answer<readonly Item[]>> => {
-    const old = known as readonly Item[] | undefined;
-    const ids = changedSince(old);
+  const run = async (cached: unknown): Promise<ApiResponse<readonly Item[]>> => {
+    const cachedItems = cached as readonly Item[] | undefined;
+    const ids = getChangedIds(cachedItems);
     const now = store.get();
     const items: Item[] = [];
-    const end = (): readonly Item[] => {
-      const all = old && ids ? patch(old, ids, items) : items;
-      readAt.set(all, now);
+    const buildResult = (): readonly Item[] => {
+      const all = cachedItems && ids ? patchItems(cachedItems, ids, items) : items;
+      stateAtFetch.set(all, now);
       return all;
     };
     let after: string | null = null;
     for (;;) {
-      const answer: Answer<Data> = await request(document, { ...variables, after, ...(ids && { ids }) });
-      const page: Page<Item> | null = answer.data === undefined ? null : pageOf(answer.data);
-      if (!page) return { data: answer.errors.length > 0 ? undefined : end(), errors: answer.errors };
+      const response: ApiResponse<Data> = await tryRequest(document, {
+        ...variables,
+        after,
+        ...(ids && { ids }),
+      });
+      const page: Page<Item> | null = response.data === undefined ? null : getPage(response.data);
+      if (!page)
+        return { data: response.errors.length > 0 ? undefined : buildResult(), errors: response.errors };
       for (const { node } of page.edges) items.push(node);
-      if (!page.pageInfo.hasNextPage) return { data: end(), errors: answer.errors };
+      if (!page.pageInfo.hasNextPage) return { data: buildResult(), errors: response.errors };
       after = page.pageInfo.endCursor;
     }
   };
-  const { data: items, ...rest } = useLiveRead(`all ${document} ${JSON.stringify(variables)}`, run, options);
+  const { data: items, ...rest } = useCachedQuery(
+    `all ${document} ${JSON.stringify(variables)}`,
+    run,
+    options,
+  );
   return { items, ...rest };
 };

@@ -1,84 +1,85 @@
-// What was read from the server, by query: shown at once when a page is opened again, and read once for all who show it.
+// Caches query results. A reopened page renders immediately, and components with the same query share one
+// request.
 import type { ApiError } from './transport.ts';
 
-export type Read<Data> = { data: Data | undefined; errors: readonly ApiError[]; isReading: boolean };
-type Answer = { data: unknown; errors: readonly ApiError[] };
+export type QueryState<Data> = { data: Data | undefined; errors: readonly ApiError[]; isLoading: boolean };
+type QueryResponse = { data: unknown; errors: readonly ApiError[] };
 
-/** @param known what was read before, if only what the events told of has changed since then */
-export type Run = (known: unknown) => Promise<Answer>;
+/** @param cached the previous result, passed only if all changes since then were reported by events. */
+export type QueryFetcher = (cached: unknown) => Promise<QueryResponse>;
 
-type Entry = {
-  seen: Read<unknown>;
+type CacheEntry = {
+  state: QueryState<unknown>;
   listeners: Set<() => void>;
-  /** Something changed since the last read began. */
-  isOld: boolean;
-  /** What is known does not help to read it again. */
-  isWhole: boolean;
-  /** Milliseconds that the last read took. */
-  tookMs: number;
+  /** Whether something has changed since the last fetch started. */
+  isStale: boolean;
+  /** Whether the next fetch must ignore the cached data. */
+  needsFullFetch: boolean;
+  /** The duration of the last fetch. */
+  durationMs: number;
   timer: ReturnType<typeof setTimeout> | undefined;
 };
 
-export type Reads = {
-  get(key: string): Read<unknown>;
-  listen(key: string, listener: () => void): () => void;
-  /** Reads now, or again after the read that is under way. */
-  read(key: string, run: Run): void;
-  /** Reads soon: a burst of changes is one read, and a slow query is read less often. */
-  readSoon(key: string, run: Run, options?: { isWhole?: boolean }): void;
+export type QueryCache = {
+  get(key: string): QueryState<unknown>;
+  subscribe(key: string, listener: () => void): () => void;
+  /** Fetches now, or again after the fetch in progress. */
+  fetch(key: string, run: QueryFetcher): void;
+  /** Fetches after a delay, so that a burst of changes causes one fetch and slow queries run less often. */
+  scheduleFetch(key: string, run: QueryFetcher, options?: { needsFullFetch?: boolean }): void;
 };
 
-const nothing: Read<unknown> = { data: undefined, errors: [], isReading: true };
+const initialState: QueryState<unknown> = { data: undefined, errors: [], isLoading: true };
 
-/** Milliseconds that changes are gathered for. */
-const gatherMs = 150;
+/** The minimum delay for batching changes into one fetch. */
+const debounceMs = 150;
 
-/** Of queries that no page shows any more. */
-const maxKept = 60;
+/** Above this size, entries that no component uses are evicted. */
+const maxEntries = 60;
 
-export const createReads = (): Reads => {
-  const entries = new Map<string, Entry>();
-  const forget = (): void => {
+export const createQueryCache = (): QueryCache => {
+  const entries = new Map<string, CacheEntry>();
+  const evictUnused = (): void => {
     for (const [key, { listeners }] of entries) {
-      if (entries.size <= maxKept) return;
+      if (entries.size <= maxEntries) return;
       if (listeners.size === 0) entries.delete(key);
     }
   };
-  const entryOf = (key: string): Entry => {
-    const known = entries.get(key);
-    if (known) return known;
-    const entry: Entry = {
-      seen: nothing,
+  const getOrCreateEntry = (key: string): CacheEntry => {
+    const cached = entries.get(key);
+    if (cached) return cached;
+    const entry: CacheEntry = {
+      state: initialState,
       listeners: new Set(),
-      isOld: false,
-      isWhole: true,
-      tookMs: 0,
+      isStale: false,
+      needsFullFetch: true,
+      durationMs: 0,
       timer: undefined,
     };
     entries.set(key, entry);
-    forget();
+    evictUnused();
     return entry;
   };
-  const publish = (entry: Entry, seen: Read<unknown>): void => {
-    entry.seen = seen;
+  const publish = (entry: CacheEntry, state: QueryState<unknown>): void => {
+    entry.state = state;
     for (const listener of entry.listeners) listener();
   };
-  const running = new Set<Entry>();
-  const start = (entry: Entry, run: Run): void => {
-    entry.isOld = true;
+  const running = new Set<CacheEntry>();
+  const start = (entry: CacheEntry, run: QueryFetcher): void => {
+    entry.isStale = true;
     if (running.has(entry)) return;
     running.add(entry);
     void (async () => {
       try {
-        while (entry.isOld) {
-          const known = entry.isWhole ? undefined : entry.seen.data;
-          entry.isOld = false;
-          entry.isWhole = false;
-          const began = performance.now();
-          const { data, errors } = await run(known);
-          entry.tookMs = performance.now() - began;
-          // What was seen before is better than nothing; the error says that it is old.
-          publish(entry, { data: data ?? entry.seen.data, errors, isReading: false });
+        while (entry.isStale) {
+          const cached = entry.needsFullFetch ? undefined : entry.state.data;
+          entry.isStale = false;
+          entry.needsFullFetch = false;
+          const startedAt = performance.now();
+          const { data, errors } = await run(cached);
+          entry.durationMs = performance.now() - startedAt;
+          // After a failure the previous data stays visible, and the error indicates that it is stale.
+          publish(entry, { data: data ?? entry.state.data, errors, isLoading: false });
         }
       } finally {
         running.delete(entry);
@@ -86,26 +87,26 @@ export const createReads = (): Reads => {
     })();
   };
   return {
-    get: (key) => entries.get(key)?.seen ?? nothing,
-    listen: (key, listener) => {
-      const { listeners } = entryOf(key);
+    get: (key) => entries.get(key)?.state ?? initialState,
+    subscribe: (key, listener) => {
+      const { listeners } = getOrCreateEntry(key);
       listeners.add(listener);
       return () => listeners.delete(listener);
     },
-    read: (key, run) => {
-      const entry = entryOf(key);
-      entry.isWhole = true;
+    fetch: (key, run) => {
+      const entry = getOrCreateEntry(key);
+      entry.needsFullFetch = true;
       start(entry, run);
     },
-    readSoon: (key, run, { isWhole = false } = {}) => {
-      const entry = entryOf(key);
-      entry.isWhole ||= isWhole;
+    scheduleFetch: (key, run, { needsFullFetch = false } = {}) => {
+      const entry = getOrCreateEntry(key);
+      entry.needsFullFetch ||= needsFullFetch;
       entry.timer ??= setTimeout(
         () => {
           entry.timer = undefined;
           start(entry, run);
         },
-        Math.max(gatherMs, 2 * entry.tookMs),
+        Math.max(debounceMs, 2 * entry.durationMs),
       );
     },
   };

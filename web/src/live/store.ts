@@ -1,9 +1,9 @@
-// What every page stands on: the connection, and how often each topic has changed.
+// The store shared by all pages: the connection state and a change counter for each topic.
 import type { OperationPartsFragment } from '../../generated/documents.ts';
 
 export type LiveOperation = OperationPartsFragment;
 
-/** What can change. */
+/** A category of change events. */
 export type Topic =
   | 'node'
   | 'host'
@@ -17,20 +17,20 @@ export type Topic =
   | 'audit'
   | 'problem';
 
-export type Link =
+export type ConnectionState =
   | { state: 'connecting'; since: number }
   | { state: 'live'; since: number }
   | { state: 'reconnecting'; since: number };
 
-export type Live = {
-  /** Counts up whenever the topic changed. */
+export type LiveState = {
+  /** Incremented whenever the topic changes. */
   ticks: Readonly<Record<Topic, number>>;
-  /** The ids of the last changes, the newest last. Null: anything may have changed. */
-  changed: Readonly<Partial<Record<Topic, readonly (string | null)[]>>>;
-  link: Link;
+  /** The ids of the most recently changed objects, newest last. Null means that anything may have changed. */
+  changedIds: Readonly<Partial<Record<Topic, readonly (string | null)[]>>>;
+  connection: ConnectionState;
 };
 
-export const nothingYet = (): Live => ({
+export const createInitialState = (): LiveState => ({
   ticks: {
     node: 0,
     host: 0,
@@ -44,22 +44,22 @@ export const nothingYet = (): Live => ({
     audit: 0,
     problem: 0,
   },
-  changed: {},
-  link: { state: 'connecting', since: Date.now() },
+  changedIds: {},
+  connection: { state: 'connecting', since: Date.now() },
 });
 
-export type Store = {
-  get(): Live;
-  /** Several changes of one moment are published as one. */
-  change(next: (live: Live) => Live): void;
-  listen(listener: () => void): () => void;
+export type LiveStore = {
+  get(): LiveState;
+  /** Updates in quick succession are published together. */
+  update(updater: (live: LiveState) => LiveState): void;
+  subscribe(listener: () => void): () => void;
 };
 
-/** Milliseconds that changes are gathered for before pages are told. */
-const gatherMs = 16;
+/** How long updates are batched before listeners are notified. */
+const batchMs = 16;
 
-export const createStore = (): Store => {
-  let published = nothingYet();
+export const createLiveStore = (): LiveStore => {
+  let published = createInitialState();
   let current = published;
   let timer: ReturnType<typeof setTimeout> | undefined;
   const listeners = new Set<() => void>();
@@ -70,31 +70,31 @@ export const createStore = (): Store => {
   };
   return {
     get: () => published,
-    change: (next) => {
-      current = next(current);
-      if (timer === undefined) timer = setTimeout(publish, gatherMs);
+    update: (updater) => {
+      current = updater(current);
+      if (timer === undefined) timer = setTimeout(publish, batchMs);
     },
-    listen: (listener) => {
+    subscribe: (listener) => {
       listeners.add(listener);
       return () => listeners.delete(listener);
     },
   };
 };
 
-/** So many ids are kept for each topic. */
-const maxKnown = 200;
+/** The number of ids retained per topic. */
+const maxChangedIds = 200;
 
-/** @param id of what changed; null: anything may have changed */
-export const ticked = (live: Live, topic: Topic, id: string | null): Live => ({
+/** @param id the id of the changed object, or null if anything may have changed. */
+export const recordChange = (live: LiveState, topic: Topic, id: string | null): LiveState => ({
   ...live,
   ticks: { ...live.ticks, [topic]: live.ticks[topic] + 1 },
-  changed: { ...live.changed, [topic]: [...(live.changed[topic] ?? []), id].slice(-maxKnown) },
+  changedIds: { ...live.changedIds, [topic]: [...(live.changedIds[topic] ?? []), id].slice(-maxChangedIds) },
 });
 
-/** The ids of what changed between two moments. Null: not known. */
-export const changedBetween = (before: Live, now: Live, topic: Topic): string[] | null => {
+/** Returns the ids of the objects that changed between two states, or null if they are unknown. */
+export const getChangedIdsBetween = (before: LiveState, now: LiveState, topic: Topic): string[] | null => {
   const count = now.ticks[topic] - before.ticks[topic];
-  const ids = now.changed[topic] ?? [];
-  const last = ids.slice(ids.length - count);
-  return count > ids.length || last.includes(null) ? null : [...new Set(last as string[])];
+  const ids = now.changedIds[topic] ?? [];
+  const recentIds = ids.slice(ids.length - count);
+  return count > ids.length || recentIds.includes(null) ? null : [...new Set(recentIds as string[])];
 };

@@ -1,56 +1,63 @@
-// One subscription that survives disconnects: after each, it continues behind the last event that came.
+// A subscription that survives disconnects by resuming after the last event it received.
 import type { Client as Socket } from 'graphql-ws';
 import type { TypedDocument } from '../../../client/document.ts';
 
-export type SubscriptionDocument<Data, More = object> = TypedDocument<
+export type SubscriptionDocument<Data, ExtraVariables = object> = TypedDocument<
   Data,
-  More & { after?: string | null | undefined }
+  ExtraVariables & { after?: string | null | undefined }
 >;
 
-/** @returns what ends it. */
-export const subscribeTo = <Data extends object, Event extends { cursor: string }, More extends object>(
+/** @returns a function that unsubscribes. */
+export const subscribeWithCursor = <
+  Data extends object,
+  Event extends { cursor: string },
+  ExtraVariables extends object,
+>(
   socket: Socket,
   {
     document,
     after,
-    more,
-    take,
-    onTooOld,
+    extraVariables,
+    onEvent,
+    onCursorTooOld,
     onEnd,
   }: {
-    document: SubscriptionDocument<Data, More>;
-    /** Null: from the beginning. */
+    document: SubscriptionDocument<Data, ExtraVariables>;
+    /** The cursor to start after, or null to start at the beginning. */
     after: string | null;
-    /** What the document takes besides. */
-    more?: More;
-    take: (event: Event) => void;
-    /** More was missed than the server keeps: read everything again, with a new cursor. */
-    onTooOld: () => void;
-    /** The server has nothing more to say, or refused. */
+    /** The document's variables other than `after`. */
+    extraVariables?: ExtraVariables;
+    onEvent: (event: Event) => void;
+    /**
+     * Called if more events were missed than the server retains. The caller must refetch everything with a
+     * new cursor.
+     */
+    onCursorTooOld: () => void;
+    /** Called when the server completes or refuses the subscription. */
     onEnd?: (message: string | null) => void;
   },
 ): (() => void) => {
-  // graphql-ws sends the same object again after a disconnect.
-  const variables = { ...more, after };
-  const fail = (errors: unknown): void => {
-    const codes = Array.isArray(errors) ? errors.map((each) => each?.extensions?.code) : [];
-    if (codes.includes('CURSOR_TOO_OLD')) onTooOld();
-    // Without the permission, the pages show nothing of it either.
+  // graphql-ws resends this same object after a reconnect, so updating `after` in place resumes the stream.
+  const variables = { ...extraVariables, after };
+  const handleErrors = (errors: unknown): void => {
+    const codes = Array.isArray(errors) ? errors.map((error) => error?.extensions?.code) : [];
+    if (codes.includes('CURSOR_TOO_OLD')) onCursorTooOld();
+    // FORBIDDEN is not logged: without the permission, the pages do not show that data either.
     else if (onEnd) onEnd(Array.isArray(errors) ? (errors[0]?.message ?? null) : null);
     else if (!codes.includes('FORBIDDEN')) console.error('a subscription ended', errors);
   };
   return socket.subscribe<Data>(
     { query: document.toString(), variables },
     {
-      // A refused cursor comes as a result without data.
+      // A rejected cursor arrives as a result without data.
       next: ({ data, errors }) => {
-        if (errors) fail(errors);
+        if (errors) handleErrors(errors);
         const [event] = Object.values(data ?? {}) as (Event | undefined)[];
         if (!event) return;
         variables.after = event.cursor;
-        take(event);
+        onEvent(event);
       },
-      error: fail,
+      error: handleErrors,
       complete: () => onEnd?.(null),
     },
   );

@@ -1,4 +1,5 @@
-// The two ways to the server: requests over HTTP, subscriptions over one socket. The browser's cookie says who asks.
+// The console's transports: HTTP for requests and one WebSocket for subscriptions. The browser's session
+// cookie authenticates both.
 import type { Client as Socket } from 'graphql-ws';
 import type { TypedDocument } from '../../../client/document.ts';
 import type { ApiError as ResponseError } from '../../../client/errors.ts';
@@ -12,7 +13,7 @@ export type ApiError = {
   stackErrors?: readonly StackError[];
 };
 
-/** Of a request that was not answered. */
+/** Thrown when a request fails or its response contains errors. */
 export class RequestError extends Error {
   override name = 'RequestError';
   readonly errors: readonly ApiError[];
@@ -22,23 +23,26 @@ export class RequestError extends Error {
   }
 }
 
-export type Answer<Data> = { data: Data | undefined; errors: readonly ApiError[] };
+export type ApiResponse<Data> = { data: Data | undefined; errors: readonly ApiError[] };
 
-const unreachable = (message: string, hint: string): ApiError[] => [{ code: 'UNREACHABLE', message, hint }];
+const createUnreachableErrors = (message: string, hint: string): ApiError[] => [
+  { code: 'UNREACHABLE', message, hint },
+];
 
-const apiError = ({ message, extensions: { code, hint, stackErrors } = {} }: ResponseError): ApiError => ({
+const toApiError = ({ message, extensions: { code, hint, stackErrors } = {} }: ResponseError): ApiError => ({
   code: typeof code === 'string' ? code : 'INTERNAL',
-  // `input.name: must not be empty`: people fill in a form.
+  // Strips the prefix from messages such as `input.name: must not be empty`, because users see a form, not
+  // the input object.
   message: message.replace(/^input\./, ''),
   hint: typeof hint === 'string' ? hint : null,
   ...(Array.isArray(stackErrors) && { stackErrors }),
 });
 
-/** One request. Never throws: what went wrong is in `errors`. */
-export const request = async <Data, Variables>(
+/** Sends a request. It never throws, and returns failures in `errors`. */
+export const tryRequest = async <Data, Variables>(
   document: TypedDocument<Data, Variables>,
   variables: Variables,
-): Promise<Answer<Data>> => {
+): Promise<ApiResponse<Data>> => {
   let status = 0;
   try {
     const response = await fetch('/graphql', {
@@ -48,68 +52,74 @@ export const request = async <Data, Variables>(
     });
     status = response.status;
     const { data, errors = [] } = (await response.json()) as { data?: Data | null; errors?: ResponseError[] };
-    return { data: data ?? undefined, errors: errors.map(apiError) };
+    return { data: data ?? undefined, errors: errors.map(toApiError) };
   } catch (error) {
-    // Of a proxy’s answer, or none at all: what the JSON parser says helps nobody.
+    // The response came from a proxy, or there was none. The JSON parser's message would not help the user.
     const errors =
       status > 0
-        ? unreachable(`The server returned status ${status}.`, 'Try again.')
-        : unreachable('The server does not answer.', error instanceof Error ? error.message : 'Try again.');
+        ? createUnreachableErrors(`The server returned status ${status}.`, 'Try again.')
+        : createUnreachableErrors(
+            'The server does not answer.',
+            error instanceof Error ? error.message : 'Try again.',
+          );
     return { data: undefined, errors };
   }
 };
 
-/** @throws RequestError */
+/**
+ * Sends a request and returns its data.
+ * @throws RequestError if the response has errors or no data.
+ */
 export type Ask = <Data, Variables>(
   document: TypedDocument<Data, Variables>,
   variables: Variables,
 ) => Promise<Data>;
 
 export const ask: Ask = async (document, variables) => {
-  const { data, errors } = await request(document, variables);
+  const { data, errors } = await tryRequest(document, variables);
   if (errors.length > 0) throw new RequestError(errors);
   if (!data)
     throw new RequestError([{ code: 'INTERNAL', message: 'The server returned no data.', hint: null }]);
   return data;
 };
 
-/** Of a WebSocket of the server. */
-export const socketAddress = (path: string): string =>
+/** Returns the URL of a WebSocket endpoint on the server. */
+export const getSocketUrl = (path: string): string =>
   `${location.protocol === 'https:' ? 'wss' : 'ws'}://${location.host}${path}`;
 
-const longestWaitMs = 5_000;
+const maxRetryDelayMs = 5_000;
 
-/** Closed by the server because the session or its key ended. */
-export const forbidden = 4403;
+/** The close code that the server sends when the session or its key has ended. */
+export const forbiddenCloseCode = 4403;
 
-/** @param onEnded the session is over: no use to try again. */
+/** @param onSessionEnd called when the session has ended, so reconnecting cannot succeed. */
 export const createSocket = ({
   onOpen,
-  onCut,
-  onEnded,
+  onDisconnect,
+  onSessionEnd,
 }: {
   onOpen: () => void;
-  onCut: () => void;
-  onEnded: () => void;
+  onDisconnect: () => void;
+  onSessionEnd: () => void;
 }): Socket => {
-  let open: WebSocket | null = null;
+  let currentSocket: WebSocket | null = null;
   return createReconnectingSocket({
-    url: socketAddress('/graphql'),
+    url: getSocketUrl('/graphql'),
     pingMs: 10_000,
-    onPongTimeout: () => open?.close(4408, 'No answer to a ping'),
+    onPongTimeout: () => currentSocket?.close(4408, 'No answer to a ping'),
     shouldRetry: () => true,
     retryWait: (retries) =>
       new Promise((resolve) =>
-        setTimeout(resolve, Math.min(longestWaitMs, 250 * 2 ** retries) * (0.75 + Math.random() / 2)),
+        setTimeout(resolve, Math.min(maxRetryDelayMs, 250 * 2 ** retries) * (0.75 + Math.random() / 2)),
       ),
     on: {
       connected: (socket) => {
-        open = socket as WebSocket;
+        currentSocket = socket as WebSocket;
         onOpen();
       },
       closed: (event) => {
-        if ((event as CloseEvent).code === forbidden) onEnded();
-        else onCut();
+        if ((event as CloseEvent).code === forbiddenCloseCode) onSessionEnd();
+        else onDisconnect();
       },
     },
   });

@@ -1,6 +1,7 @@
-// Tells a proxy that forwards no WebSockets from a server that is away. Browsers hide why a handshake failed.
+// Distinguishes a proxy that does not forward WebSockets from a server that is offline. Browsers hide why a
+// handshake failed.
 import { useEffect, useState } from 'react';
-import { socketAddress } from './transport.ts';
+import { getSocketUrl } from './transport.ts';
 
 const probeIntervalMs = 5_000;
 
@@ -12,7 +13,7 @@ const isServerReady = (): Promise<boolean> =>
 
 const canOpenWebSocket = (): Promise<boolean> =>
   new Promise((resolve) => {
-    const socket = new WebSocket(socketAddress('/graphql'), 'graphql-transport-ws');
+    const socket = new WebSocket(getSocketUrl('/graphql'), 'graphql-transport-ws');
     socket.onerror = () => resolve(false);
     socket.onopen = () => {
       resolve(true);
@@ -20,11 +21,14 @@ const canOpenWebSocket = (): Promise<boolean> =>
     };
   });
 
-/** The server is asked before and after the handshake, so that one that starts or stops meanwhile is not blamed. */
+/**
+ * Readiness is checked before and after the handshake, so that a server that is starting or stopping is not
+ * mistaken for a blocking proxy.
+ */
 const isWebSocketBlocked = async (): Promise<boolean> =>
   (await isServerReady()) && !(await canOpenWebSocket()) && (await isServerReady());
 
-/** @param isDisconnected nothing is probed while it is false. */
+/** @param isDisconnected probing runs only while this is true. */
 export const useWebSocketBlocked = (isDisconnected: boolean): boolean => {
   const [isBlocked, setBlocked] = useState(false);
   useEffect(() => {

@@ -1,94 +1,95 @@
-// Lines of logs, of which only those in sight are drawn.
+// A virtualized list of log lines: only the visible ones are rendered.
 import { useVirtualizer } from '@tanstack/react-virtual';
 import { type ReactNode, useCallback, useLayoutEffect, useRef } from 'react';
-import type { Line } from './line.ts';
+import type { LogLine } from './line.ts';
 
-/** Colours that tell tasks apart. */
-const colours = 6;
-/** Pixels from the end that still count as the end. */
-const nearEnd = 30;
-/** Pixels, unless a line is wrapped. */
-const lineHeight = 20;
+/** The number of colours used to distinguish tasks. */
+const colourCount = 6;
+/** Positions within this distance of the end count as the end. */
+const nearEndPx = 30;
+/** The height of a line that is not wrapped. */
+const lineHeightPx = 20;
 
-const withMarks = (text: string, search: string): ReactNode => {
-  const at = search === '' ? -1 : text.toLowerCase().indexOf(search.toLowerCase());
-  if (at < 0) return text;
-  const end = at + search.length;
+const highlightMatches = (text: string, search: string): ReactNode => {
+  const matchIndex = search === '' ? -1 : text.toLowerCase().indexOf(search.toLowerCase());
+  if (matchIndex < 0) return text;
+  const end = matchIndex + search.length;
   return (
     <>
-      {text.slice(0, at)}
-      <mark>{text.slice(at, end)}</mark>
-      {withMarks(text.slice(end), search)}
+      {text.slice(0, matchIndex)}
+      <mark>{text.slice(matchIndex, end)}</mark>
+      {highlightMatches(text.slice(end), search)}
     </>
   );
 };
 
-export const LineList = ({
+export const LogLineList = ({
   lines,
   tasks,
   search,
   isWrapped,
-  isHeld,
+  isPaused,
   onScrollUp,
-  onEnd,
+  onReachEnd,
 }: {
-  lines: readonly Line[];
+  lines: readonly LogLine[];
   tasks: readonly string[];
   search: string;
   isWrapped: boolean;
-  /** It stays where it is when lines come. */
-  isHeld: boolean;
-  /** The reader looks at earlier lines, and came back from there. */
+  /** Keeps the scroll position when new lines arrive. */
+  isPaused: boolean;
+  /** Called when the user scrolls up to earlier lines. `onReachEnd` is called when they return to the end. */
   onScrollUp: () => void;
-  onEnd: () => void;
+  onReachEnd: () => void;
 }) => {
-  const box = useRef<HTMLElement>(null);
-  const top = useRef(0);
-  // Another function would have all lines measured again, with each turn of the wheel.
+  const scrollRef = useRef<HTMLElement>(null);
+  const lastScrollTop = useRef(0);
+  // This is memoized because a new function would remeasure all lines on every scroll event.
   const getItemKey = useCallback((index: number) => lines[index]?.id ?? index, [lines]);
-  const sight = useVirtualizer({
+  const virtualizer = useVirtualizer({
     count: lines.length,
-    getScrollElement: () => box.current,
+    getScrollElement: () => scrollRef.current,
     getItemKey,
-    estimateSize: () => lineHeight,
+    estimateSize: () => lineHeightPx,
     overscan: 20,
   });
-  const last = lines.at(-1)?.id;
-  // biome-ignore lint/correctness/useExhaustiveDependencies: after each new line
+  const lastLineId = lines.at(-1)?.id;
+  // biome-ignore lint/correctness/useExhaustiveDependencies: this must run after each new line
   useLayoutEffect(() => {
-    if (!isHeld && lines.length > 0) sight.scrollToIndex(lines.length - 1, { align: 'end' });
-  }, [last, isWrapped, isHeld]);
-  const drawn = sight.getVirtualItems();
+    if (!isPaused && lines.length > 0) virtualizer.scrollToIndex(lines.length - 1, { align: 'end' });
+  }, [lastLineId, isWrapped, isPaused]);
+  const virtualItems = virtualizer.getVirtualItems();
   return (
     <section
-      ref={box}
+      ref={scrollRef}
       className={`log${isWrapped ? ' wrap' : ''}`}
       aria-label="Lines"
-      // biome-ignore lint/a11y/noNoninteractiveTabindex: it is scrolled by keys
+      // biome-ignore lint/a11y/noNoninteractiveTabindex: the list is scrolled with the keyboard
       tabIndex={0}
-      // At once: the next lines would scroll to the end again before it has moved far.
+      // Pauses immediately, because new lines would scroll back to the end before the list has moved far
+      // enough.
       onWheel={({ deltaY, currentTarget }) => deltaY < 0 && currentTarget.scrollTop > 0 && onScrollUp()}
       onKeyDown={({ key, currentTarget }) =>
         /^(ArrowUp|PageUp|Home)$/.test(key) && currentTarget.scrollTop > 0 && onScrollUp()
       }
       onScroll={({ currentTarget: { scrollHeight, scrollTop, clientHeight } }) => {
-        const isUp = scrollTop < top.current;
-        top.current = scrollTop;
-        const left = scrollHeight - scrollTop - clientHeight;
-        if (left < (isUp ? 1 : nearEnd)) onEnd();
-        else if (isUp && left > nearEnd) onScrollUp();
+        const isScrollingUp = scrollTop < lastScrollTop.current;
+        lastScrollTop.current = scrollTop;
+        const remainingPx = scrollHeight - scrollTop - clientHeight;
+        if (remainingPx < (isScrollingUp ? 1 : nearEndPx)) onReachEnd();
+        else if (isScrollingUp && remainingPx > nearEndPx) onScrollUp();
       }}
     >
-      <div style={{ height: sight.getTotalSize() }}>
-        <div style={{ transform: `translateY(${drawn[0]?.start ?? 0}px)` }}>
-          {drawn.map(({ index, key }) => {
+      <div style={{ height: virtualizer.getTotalSize() }}>
+        <div style={{ transform: `translateY(${virtualItems[0]?.start ?? 0}px)` }}>
+          {virtualItems.map(({ index, key }) => {
             const line = lines[index];
             if (!line) return null;
-            const colour = `var(--task-${(tasks.indexOf(line.task) % colours) + 1})`;
+            const colour = `var(--task-${(tasks.indexOf(line.task) % colourCount) + 1})`;
             return (
               <div
                 key={key}
-                ref={sight.measureElement}
+                ref={virtualizer.measureElement}
                 data-index={index}
                 className={`line${line.isError ? ' error' : ''}${line.raw === null ? ' note' : ''}`}
               >
@@ -98,7 +99,7 @@ export const LineList = ({
                 <b style={{ color: colour }} title={line.task}>
                   {line.task}
                 </b>
-                <span>{withMarks(line.text, search)}</span>
+                <span>{highlightMatches(line.text, search)}</span>
               </div>
             );
           })}

@@ -1,41 +1,44 @@
-// One line of a log as a page shows it.
+// Converts log lines from the server for display and download.
 import type { FollowLogsSubscription } from '../../generated/documents.ts';
 
-export type Batch = NonNullable<FollowLogsSubscription['logLines']>;
+export type LogBatch = NonNullable<FollowLogsSubscription['logLines']>;
 
-export type Line = {
-  /** Counts up. */
+export type LogLine = {
+  /** A sequential number. */
   id: number;
   at: string;
-  /** `web.1`, or `agent.w-2` for a service that runs on every node. */
+  /** The task's name: `web.1`, or `agent.w-2` for a global service. */
   task: string;
-  /** As written. Null: Skep says it, between the lines. */
+  /** The original text, or null for a note that Skep inserts between lines. */
   raw: string | null;
-  /** Without colours and other control characters, and not endless. */
+  /** The text without colour codes and control characters, truncated to `maxLineLength`. */
   text: string;
   isError: boolean;
 };
 
-/** Characters of a line that are drawn. */
-const longest = 4_000;
+/** The number of characters displayed per line. */
+const maxLineLength = 4_000;
 
-// biome-ignore lint/suspicious/noControlCharactersInRegex: these are what it removes
-const controls = /\u001b\[[0-?]*[ -/]*[@-~]|[\u0000-\u0008\u000b-\u001f\u007f]/g;
-const errorWords = /\b(error|fatal|panic|exception)\b/i;
+// biome-ignore lint/suspicious/noControlCharactersInRegex: the pattern exists to remove them
+const controlCharacters = /\u001b\[[0-?]*[ -/]*[@-~]|[\u0000-\u0008\u000b-\u001f\u007f]/g;
+const errorPattern = /\b(error|fatal|panic|exception)\b/i;
 
-export const lineOf = ({ at, text: raw, task }: Batch['lines'][number], id: number): Line => {
-  const whole = raw.replace(controls, '');
-  const text = whole.length > longest ? `${whole.slice(0, longest)} … (download it to see the rest)` : whole;
+export const toLogLine = ({ at, text: raw, task }: LogBatch['lines'][number], id: number): LogLine => {
+  const cleaned = raw.replace(controlCharacters, '');
+  const text =
+    cleaned.length > maxLineLength
+      ? `${cleaned.slice(0, maxLineLength)} … (download it to see the rest)`
+      : cleaned;
   return {
     id,
     at,
     raw,
     text,
     task: `${task.service}.${task.slot ?? task.node}`,
-    isError: errorWords.test(text.slice(0, 300)),
+    isError: errorPattern.test(text.slice(0, 300)),
   };
 };
 
-/** For a file. */
-export const linesAsText = (lines: readonly Line[]): string =>
+/** Formats lines for download, without Skep's notes. */
+export const formatLogFile = (lines: readonly LogLine[]): string =>
   lines.map(({ at, task, raw }) => (raw === null ? '' : `${at} ${task} ${raw}\n`)).join('');

@@ -1,22 +1,23 @@
-// Logs of all tasks in one list: follow, search, pause, wrap, one task only, download.
+// Shows the logs of all tasks in one list, with following, search, pause, wrapping, a task filter and
+// download.
 import '../style/logs.css';
 import { useMemo, useState } from 'react';
 import { usePermission } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
 import { compareNames } from '../ui/columns.ts';
 import { plural } from '../ui/words.ts';
-import { linesAsText } from './line.ts';
-import { LineList } from './line-list.tsx';
-import { maxLines, type Source, useLines } from './use-lines.ts';
+import { formatLogFile } from './line.ts';
+import { LogLineList } from './line-list.tsx';
+import { type LogSource, maxLines, useLogLines } from './use-lines.ts';
 
-const pasts = {
+const rangeLabels = {
   tail: 'Last 200 lines of each task',
   hour: 'Last hour',
   all: 'Everything that Docker kept',
 } as const;
-type Past = keyof typeof pasts;
+type LogRange = keyof typeof rangeLabels;
 
-const save = (text: string, name: string): void => {
+const downloadText = (text: string, name: string): void => {
   const link = document.createElement('a');
   link.href = URL.createObjectURL(new Blob([text], { type: 'text/plain' }));
   link.download = name;
@@ -24,27 +25,34 @@ const save = (text: string, name: string): void => {
   URL.revokeObjectURL(link.href);
 };
 
-const Reader = ({ of }: { of: Source }) => {
-  const [past, setPast] = useState<Past>('tail');
+const LogViewer = ({ source }: { source: LogSource }) => {
+  const [range, setRange] = useState<LogRange>('tail');
   const [hourAgo] = useState(() => new Date(Date.now() - 3_600_000).toISOString());
-  /** By the button, or by the reader who scrolled up: that one ends at the last line. */
-  const [paused, setPaused] = useState<'button' | 'scroll' | null>(null);
+  /** What paused the log. A pause caused by scrolling up ends when the user returns to the last line. */
+  const [pausedBy, setPausedBy] = useState<'button' | 'scroll' | null>(null);
   const [isWrapped, setWrapped] = useState(false);
   const [text, setText] = useState('');
   const [task, setTask] = useState('');
-  const from = { tail: { tail: 200 }, hour: { since: hourAgo }, all: {} }[past];
-  const isPaused = paused !== null;
-  const { lines, tasks: writers, held, notices, isEnded, failure } = useLines({ ...of, ...from }, isPaused);
-  const tasks = useMemo(() => writers.toSorted(compareNames), [writers]);
-  const shown = useMemo(() => {
-    const wanted = text.trim();
-    if (wanted === '' && task === '') return lines;
-    // Faster than small letters of 100,000 lines.
-    const pattern = new RegExp(wanted.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&'), 'i');
+  const rangeOptions = { tail: { tail: 200 }, hour: { since: hourAgo }, all: {} }[range];
+  const isPaused = pausedBy !== null;
+  const {
+    lines,
+    tasks: taskNames,
+    pendingCount,
+    notices,
+    isEnded,
+    failure,
+  } = useLogLines({ ...source, ...rangeOptions }, isPaused);
+  const tasks = useMemo(() => taskNames.toSorted(compareNames), [taskNames]);
+  const visibleLines = useMemo(() => {
+    const query = text.trim();
+    if (query === '' && task === '') return lines;
+    // A case-insensitive pattern is faster than lowercasing 100,000 lines.
+    const pattern = new RegExp(query.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&'), 'i');
     return lines.filter((line) => (task === '' || line.task === task) && pattern.test(line.text));
   }, [lines, text, task]);
-  const news = held > 0 ? `, ${plural(held, 'new line')}` : '';
-  const state = isPaused ? `Paused${news}` : isEnded ? 'Ended' : 'Following';
+  const pendingText = pendingCount > 0 ? `, ${plural(pendingCount, 'new line')}` : '';
+  const state = isPaused ? `Paused${pendingText}` : isEnded ? 'Ended' : 'Following';
   return (
     <>
       <search className="tools">
@@ -63,16 +71,16 @@ const Reader = ({ of }: { of: Source }) => {
         </select>
         <select
           aria-label="From when on"
-          value={past}
-          onChange={({ currentTarget }) => setPast(currentTarget.value as Past)}
+          value={range}
+          onChange={({ currentTarget }) => setRange(currentTarget.value as LogRange)}
         >
-          {Object.entries(pasts).map(([id, title]) => (
+          {Object.entries(rangeLabels).map(([id, title]) => (
             <option key={id} value={id}>
               {title}
             </option>
           ))}
         </select>
-        <Button icon={isPaused ? 'play' : 'pause'} onClick={() => setPaused(isPaused ? null : 'button')}>
+        <Button icon={isPaused ? 'play' : 'pause'} onClick={() => setPausedBy(isPaused ? null : 'button')}>
           {isPaused ? 'Continue' : 'Pause'}
         </Button>
         <Button icon="wrap" aria-pressed={isWrapped} onClick={() => setWrapped(!isWrapped)}>
@@ -81,9 +89,9 @@ const Reader = ({ of }: { of: Source }) => {
         <Button
           icon="download"
           label="Download these lines"
-          onClick={() => save(linesAsText(shown), `${of.service ?? of.stack}.log`)}
+          onClick={() => downloadText(formatLogFile(visibleLines), `${source.service ?? source.stack}.log`)}
         />
-        <span className="end small" data-lines={shown.length}>
+        <span className="end small" data-lines={visibleLines.length}>
           {lines.length >= maxLines ? `The last ${maxLines.toLocaleString('en')} lines. ` : ''}
           {state}
         </span>
@@ -93,20 +101,20 @@ const Reader = ({ of }: { of: Source }) => {
           {message}
         </div>
       ))}
-      <LineList
-        lines={shown}
+      <LogLineList
+        lines={visibleLines}
         tasks={tasks}
         search={text.trim()}
         isWrapped={isWrapped}
-        isHeld={isPaused}
-        onScrollUp={() => setPaused((before) => before ?? 'scroll')}
-        onEnd={() => setPaused((before) => (before === 'scroll' ? null : before))}
+        isPaused={isPaused}
+        onScrollUp={() => setPausedBy((before) => before ?? 'scroll')}
+        onReachEnd={() => setPausedBy((before) => (before === 'scroll' ? null : before))}
       />
     </>
   );
 };
 
-export const Logs = (of: Source) => {
-  const whyNot = usePermission()('log:read');
-  return whyNot ? <p className="quiet">{whyNot}.</p> : <Reader of={of} />;
+export const Logs = (source: LogSource) => {
+  const permissionError = usePermission()('log:read');
+  return permissionError ? <p className="quiet">{permissionError}.</p> : <LogViewer source={source} />;
 };

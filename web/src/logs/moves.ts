@@ -1,26 +1,29 @@
-// Says between the lines when a task was replaced: Docker starts a new one, often on another node.
-import type { Batch } from './line.ts';
+// Detects from log lines that a task was replaced. Docker starts a new task, often on another node.
+import type { LogBatch } from './line.ts';
 
-type Task = Batch['lines'][number]['task'];
+type Task = LogBatch['lines'][number]['task'];
 
 /**
- * Told of each line in order.
- * @param reasons why tasks left a node, by its hostname
- * @returns what happened before the line: `moved from w-1 to w-2`
+ * Creates a function that must be called with the task of each line, in order.
+ * @param reasons why tasks left a node, by hostname.
+ * @returns a function that gives the note to insert before the line, such as `moved from w-1 to w-2`, or
+ * null.
  */
-export const createMoves = (reasons: ReadonlyMap<string, string>): ((task: Task) => string | null) => {
-  const seen = new Set<string>();
-  const last = new Map<string, Task>();
+export const createTaskMoveTracker = (
+  reasons: ReadonlyMap<string, string>,
+): ((task: Task) => string | null) => {
+  const seenTaskIds = new Set<string>();
+  const lastTaskBySlot = new Map<string, Task>();
   return (task) => {
-    // While one replaces the other, both write.
-    if (task.slot === null || seen.has(task.id)) return null;
-    seen.add(task.id);
+    // Both tasks write during a replacement, so only a task's first line counts.
+    if (task.slot === null || seenTaskIds.has(task.id)) return null;
+    seenTaskIds.add(task.id);
     const slot = `${task.service}.${task.slot}`;
-    const before = last.get(slot);
-    last.set(slot, task);
-    if (!before) return null;
-    if (before.node === task.node) return `replaced by a new task on ${task.node}`;
-    const why = reasons.get(before.node);
-    return `moved from ${before.node} to ${task.node}${why ? `, because ${why}` : ''}`;
+    const previous = lastTaskBySlot.get(slot);
+    lastTaskBySlot.set(slot, task);
+    if (!previous) return null;
+    if (previous.node === task.node) return `replaced by a new task on ${task.node}`;
+    const reason = reasons.get(previous.node);
+    return `moved from ${previous.node} to ${task.node}${reason ? `, because ${reason}` : ''}`;
   };
 };

@@ -1,94 +1,104 @@
-// The lines of a service or stack, as they are written. After a lost connection, reading continues where it stopped.
+// Streams the log lines of a service or stack. After a lost connection, it resumes where it stopped.
 import { useEffect, useState } from 'react';
 import { FollowLogsDocument } from '../../generated/documents.ts';
-import { useLive, useSocket } from '../live/live.tsx';
-import { subscribeTo } from '../live/subscribe.ts';
-import { type Batch, type Line, lineOf } from './line.ts';
-import { createMoves } from './moves.ts';
-import { useWhyMoved } from './why-moved.ts';
+import { useLiveState, useSocket } from '../live/live.tsx';
+import { subscribeWithCursor } from '../live/subscribe.ts';
+import { type LogBatch, type LogLine, toLogLine } from './line.ts';
+import { createTaskMoveTracker } from './moves.ts';
+import { useTaskMoveReasons } from './why-moved.ts';
 
-/** Lines that a page keeps: the newest. */
+/** The maximum number of lines retained. The oldest are dropped. */
 export const maxLines = 100_000;
-/** Milliseconds that lines are gathered for. */
-const gatherMs = 100;
+/** How often buffered lines are rendered. */
+const flushIntervalMs = 100;
 
-/** What is read: of a service or of a stack, from when on. */
-export type Source = { cluster: string; service?: string; stack?: string; tail?: number; since?: string };
+/** Selects the logs of a service or a stack, and where they start. */
+export type LogSource = { cluster: string; service?: string; stack?: string; tail?: number; since?: string };
 
-type Seen = {
-  lines: readonly Line[];
-  /** All that have written something, in the order that they came. */
+type LogState = {
+  lines: readonly LogLine[];
+  /** The tasks that have written a line, in order of first appearance. */
   tasks: readonly string[];
-  /** New lines that are not in `lines`, because it is paused. */
-  held: number;
-  notices: Batch['notices'];
+  /** The number of new lines that are buffered while paused. */
+  pendingCount: number;
+  notices: LogBatch['notices'];
   isEnded: boolean;
   failure: string | null;
 };
-const nothing: Seen = { lines: [], tasks: [], held: 0, notices: [], isEnded: false, failure: null };
+const initialState: LogState = {
+  lines: [],
+  tasks: [],
+  pendingCount: 0,
+  notices: [],
+  isEnded: false,
+  failure: null,
+};
 
-const withTasksOf = (tasks: readonly string[], lines: readonly Line[]): readonly string[] => {
+const mergeTaskNames = (tasks: readonly string[], lines: readonly LogLine[]): readonly string[] => {
   const all = new Set(tasks);
   for (const { task } of lines) all.add(task);
   return all.size === tasks.length ? tasks : [...all];
 };
 
-export const useLines = (source: Source, isPaused: boolean): Seen => {
-  const socketOf = useSocket();
-  const isConnected = useLive(({ link }) => link.state !== 'connecting');
-  const reasons = useWhyMoved(source.cluster);
-  const [seen, setSeen] = useState(nothing);
-  const [waiting] = useState({ lines: [] as Line[], isPaused });
-  waiting.isPaused = isPaused;
+export const useLogLines = (source: LogSource, isPaused: boolean): LogState => {
+  const getSocket = useSocket();
+  const isConnected = useLiveState(({ connection }) => connection.state !== 'connecting');
+  const reasons = useTaskMoveReasons(source.cluster);
+  const [state, setState] = useState(initialState);
+  const [buffer] = useState({ lines: [] as LogLine[], isPaused });
+  buffer.isPaused = isPaused;
   const key = JSON.stringify(source);
-  // biome-ignore lint/correctness/useExhaustiveDependencies: the key says when it is another source
+  // biome-ignore lint/correctness/useExhaustiveDependencies: the source is identified by its key
   useEffect(() => {
-    const socket = socketOf();
+    const socket = getSocket();
     if (!isConnected || !socket) return;
-    let count = 0;
-    let isLeft = false;
-    const moveOf = createMoves(reasons);
-    waiting.lines = [];
-    setSeen(nothing);
-    // Whoever stops reading is told so too, when the next source is read already.
-    const end = (failure: string | null): void =>
-      setSeen((before) => (isLeft ? before : { ...before, isEnded: true, failure }));
-    const stop = subscribeTo(socket, {
+    let nextId = 0;
+    let isDisposed = false;
+    const detectMove = createTaskMoveTracker(reasons);
+    buffer.lines = [];
+    setState(initialState);
+    // Unsubscribing also calls this, possibly after the next source has started streaming.
+    const handleEnd = (failure: string | null): void =>
+      setState((previous) => (isDisposed ? previous : { ...previous, isEnded: true, failure }));
+    const unsubscribe = subscribeWithCursor(socket, {
       document: FollowLogsDocument,
       after: null,
-      more: source,
-      take: ({ lines, notices }: Batch) => {
+      extraVariables: source,
+      onEvent: ({ lines, notices }: LogBatch) => {
         for (const line of lines) {
-          const moved = moveOf(line.task);
-          if (moved) waiting.lines.push({ ...lineOf({ ...line, text: moved }, count++), raw: null });
-          waiting.lines.push(lineOf(line, count++));
+          const moveNote = detectMove(line.task);
+          if (moveNote) buffer.lines.push({ ...toLogLine({ ...line, text: moveNote }, nextId++), raw: null });
+          buffer.lines.push(toLogLine(line, nextId++));
         }
-        if (waiting.lines.length > 2 * maxLines) waiting.lines = waiting.lines.slice(-maxLines);
-        if (notices.length > 0) setSeen((before) => ({ ...before, notices }));
+        if (buffer.lines.length > 2 * maxLines) buffer.lines = buffer.lines.slice(-maxLines);
+        if (notices.length > 0) setState((previous) => ({ ...previous, notices }));
       },
-      onTooOld: () => end('Too much was written while the connection was lost. Open the logs again.'),
-      onEnd: end,
+      onCursorTooOld: () =>
+        handleEnd('Too much was written while the connection was lost. Open the logs again.'),
+      onEnd: handleEnd,
     });
     const timer = setInterval(() => {
-      const next = waiting.lines;
-      if (waiting.isPaused) {
-        setSeen((before) => (before.held === next.length ? before : { ...before, held: next.length }));
+      const next = buffer.lines;
+      if (buffer.isPaused) {
+        setState((previous) =>
+          previous.pendingCount === next.length ? previous : { ...previous, pendingCount: next.length },
+        );
         return;
       }
       if (next.length === 0) return;
-      waiting.lines = [];
-      setSeen((before) => ({
-        ...before,
-        lines: [...before.lines, ...next].slice(-maxLines),
-        tasks: withTasksOf(before.tasks, next),
-        held: 0,
+      buffer.lines = [];
+      setState((previous) => ({
+        ...previous,
+        lines: [...previous.lines, ...next].slice(-maxLines),
+        tasks: mergeTaskNames(previous.tasks, next),
+        pendingCount: 0,
       }));
-    }, gatherMs);
+    }, flushIntervalMs);
     return () => {
-      isLeft = true;
+      isDisposed = true;
       clearInterval(timer);
-      stop();
+      unsubscribe();
     };
   }, [key, isConnected]);
-  return seen;
+  return state;
 };

@@ -1,4 +1,5 @@
-// Why tasks leave a node while their logs are read: what is done to it, or what is wrong with it.
+// Collects the reasons why tasks leave a node while their logs are shown: an operation on the node, or a
+// problem with it.
 import { useRef } from 'react';
 import { RunningDocument } from '../../generated/documents.ts';
 import { formatActor } from '../activity/sentence.ts';
@@ -6,8 +7,11 @@ import { describeAction } from '../activity/verbs.ts';
 import { useSituation } from '../frame/situation.tsx';
 import { useLiveQuery } from '../live/live.tsx';
 
-/** By hostname: `platform drained w-2: “new kernel”`. It stays when the operation has ended: tasks start after that. */
-export const useWhyMoved = (cluster: string): ReadonlyMap<string, string> => {
+/**
+ * Returns reasons by hostname, such as `platform drained w-2: “new kernel”`. A reason is retained after its
+ * operation ends, because replacement tasks start later.
+ */
+export const useTaskMoveReasons = (cluster: string): ReadonlyMap<string, string> => {
   const { data } = useLiveQuery(RunningDocument, { cluster }, { topics: ['operation'] });
   const { problems } = useSituation();
   const reasons = useRef(new Map<string, string>()).current;

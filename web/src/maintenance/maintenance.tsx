@@ -1,4 +1,5 @@
-// Rolling maintenance: a few nodes at a time are drained, so that their machines can be updated or restarted.
+// The page for rolling maintenance, which drains a few nodes at a time so that their machines can be updated
+// or restarted.
 import { Link } from 'wouter';
 import { MaintenancesDocument } from '../../generated/documents.ts';
 import { ChangeRow } from '../activity/rows.tsx';
@@ -11,17 +12,17 @@ import { useDialog } from '../ui/dialog.tsx';
 import { Empty, Errors, Loading } from '../ui/notice.tsx';
 import { Page, Section } from '../ui/page.tsx';
 import { words } from '../ui/words.ts';
-import { Running } from './running.tsx';
-import { StartDialog } from './start-dialog.tsx';
+import { RunningMaintenance } from './running.tsx';
+import { StartMaintenanceDialog } from './start-dialog.tsx';
 
-const Past = () => {
+const PastMaintenance = () => {
   const { data } = useLiveQuery(MaintenancesDocument, { open: false, first: 10 }, { topics: ['operation'] });
-  const past = data?.operations.edges.map(({ node }) => node) ?? [];
-  if (past.length === 0) return null;
+  const operations = data?.operations.edges.map(({ node }) => node) ?? [];
+  if (operations.length === 0) return null;
   return (
     <Section title="Past maintenance" end={<Link href="/activity?action=rollMaintenance">All</Link>}>
       <ul className="lately">
-        {past.map(({ id, startedAt, state, cluster, targets, actor, reason }) => (
+        {operations.map(({ id, startedAt, state, cluster, targets, actor, reason }) => (
           <ChangeRow
             key={id}
             at={startedAt}
@@ -38,9 +39,9 @@ const Past = () => {
 };
 
 export default () => {
-  const open = useDialog();
+  const openDialog = useDialog();
   const cluster = useCluster();
-  const whyNot = usePermission()('maintenance:run') ?? (cluster ? null : 'There is no swarm yet');
+  const disabledReason = usePermission()('maintenance:run') ?? (cluster ? null : 'There is no swarm yet');
   const { data, errors, loading, reload } = useLiveQuery(
     MaintenancesDocument,
     { open: true, first: 100 },
@@ -54,8 +55,10 @@ export default () => {
       actions={
         <Button
           look={running.length === 0 ? 'main' : undefined}
-          whyNot={whyNot}
-          onClick={() => cluster && open((close) => <StartDialog cluster={cluster} onClose={close} />)}
+          whyNot={disabledReason}
+          onClick={() =>
+            cluster && openDialog((close) => <StartMaintenanceDialog cluster={cluster} onClose={close} />)
+          }
         >
           Start maintenance
         </Button>
@@ -68,10 +71,10 @@ export default () => {
           <p>Skep drains a few nodes, waits while you work on them, and activates them again.</p>
         </Empty>
       )}
-      {running.map((maintaining) => (
-        <Running key={maintaining.id} maintaining={maintaining} />
+      {running.map((operation) => (
+        <RunningMaintenance key={operation.id} operation={operation} />
       ))}
-      <Past />
+      <PastMaintenance />
     </Page>
   );
 };

@@ -1,4 +1,4 @@
-// One rolling maintenance that runs: where each node is, and what can be done.
+// Shows a running maintenance: the progress of each node, and buttons to control it.
 import { Link } from 'wouter';
 import type { Action } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
@@ -13,41 +13,52 @@ import { State, type StateName } from '../ui/state.tsx';
 import { type Column, Table } from '../ui/table.tsx';
 import { When } from '../ui/time.tsx';
 import { plural, words } from '../ui/words.ts';
-import { cancelAction, continueAction, pauseAction, resumeAction } from './steering.ts';
-import { awaitedTurn, type Maintaining, type Progressing, progressOf } from './waiting.ts';
+import {
+  cancelMaintenanceAction,
+  continueMaintenanceAction,
+  pauseMaintenanceAction,
+  resumeMaintenanceAction,
+} from './steering.ts';
+import {
+  getNextNodeWaitReason,
+  getNodeProgress,
+  type MaintenanceOperation,
+  type NodeProgress,
+} from './waiting.ts';
 
-const phases: Readonly<Record<string, string>> = {
+const phaseLabels: Readonly<Record<string, string>> = {
   DRAIN: 'Its tasks move away',
   GO_AHEAD: 'Drained',
   BACK: 'Should come back',
   ACTIVATE: 'Takes tasks again soon',
 };
 
-const stateOf = ({ state, phase, isWaiting }: Progressing): readonly [StateName, string] => {
+const getNodeState = ({ state, phase, isWaiting }: NodeProgress): readonly [StateName, string] => {
   if (state === 'FAILED') return ['bad', 'Failed'];
   if (state === 'SUCCEEDED') return ['ok', 'Done'];
   if (isWaiting) return ['warn', 'Waits for you'];
   if (phase === null) return ['off', state === 'PENDING' ? 'Not started' : words(state)];
-  return ['busy', phases[phase] ?? words(phase)];
+  return ['busy', phaseLabels[phase] ?? words(phase)];
 };
 
-export const Running = ({ maintaining }: { maintaining: Maintaining }) => {
+export const RunningMaintenance = ({ operation }: { operation: MaintenanceOperation }) => {
   const ask = useAsk();
-  const open = useDialog();
-  const permission = usePermission();
-  const whyNot = permission('maintenance:run');
-  const { id, maintenance, cluster, progress, actor, startedAt, reason } = maintaining;
-  const nodes = progressOf(maintaining);
+  const openDialog = useDialog();
+  const checkPermission = usePermission();
+  const permissionError = checkPermission('maintenance:run');
+  const { id, maintenance, cluster, progress, actor, startedAt, reason } = operation;
+  const nodes = getNodeProgress(operation);
   const waiting = nodes.filter(({ isWaiting }) => isWaiting);
-  const turn = awaitedTurn(maintaining);
+  const waitReason = getNextNodeWaitReason(operation);
   const isPaused = maintenance?.pausedBy != null;
-  const start = (action: Action) => () => open((close) => <ActionDialog action={action} onClose={close} />);
-  const columns: readonly Column<Progressing>[] = [
+  const createClickHandler = (action: Action) => () =>
+    openDialog((close) => <ActionDialog action={action} onClose={close} />);
+  const columns: readonly Column<NodeProgress>[] = [
     { title: 'Node', cell: ({ id: node, name }) => <Link href={`/nodes/${node}`}>{name}</Link> },
     {
       title: 'State',
       cell: (node) => {
-        const [is, text] = stateOf(node);
+        const [is, text] = getNodeState(node);
         return (
           <span data-phase={node.phase}>
             <State is={is}>{text}</State>
@@ -66,8 +77,8 @@ export const Running = ({ maintaining }: { maintaining: Maintaining }) => {
         node.isWaiting && (
           <Button
             label={`Continue with ${node.name}`}
-            whyNot={whyNot}
-            onClick={start(continueAction(ask, id, [node]))}
+            whyNot={permissionError}
+            onClick={createClickHandler(continueMaintenanceAction(ask, id, [node]))}
           >
             Continue
           </Button>
@@ -81,14 +92,26 @@ export const Running = ({ maintaining }: { maintaining: Maintaining }) => {
       text={progress && `${progress.done} of ${progress.total} ${progress.unit}`}
       end={
         <span className="acts">
-          <Button whyNot={whyNot} onClick={start(isPaused ? resumeAction(ask, id) : pauseAction(ask, id))}>
+          <Button
+            whyNot={permissionError}
+            onClick={createClickHandler(
+              isPaused ? resumeMaintenanceAction(ask, id) : pauseMaintenanceAction(ask, id),
+            )}
+          >
             {isPaused ? 'Resume' : 'Pause'}
           </Button>
-          <Button whyNot={permission('operation:cancel')} onClick={start(cancelAction(ask, id))}>
+          <Button
+            whyNot={checkPermission('operation:cancel')}
+            onClick={createClickHandler(cancelMaintenanceAction(ask, id))}
+          >
             Stop
           </Button>
           {waiting.length > 1 && (
-            <Button look="main" whyNot={whyNot} onClick={start(continueAction(ask, id, waiting))}>
+            <Button
+              look="main"
+              whyNot={permissionError}
+              onClick={createClickHandler(continueMaintenanceAction(ask, id, waiting))}
+            >
               Continue with {waiting.length}
             </Button>
           )}
@@ -100,7 +123,9 @@ export const Running = ({ maintaining }: { maintaining: Maintaining }) => {
         By {formatActor(actor)}, <When at={startedAt} />
         {reason && `: “${reason}”`}.{' '}
         {maintenance && `At most ${plural(maintenance.maxUnavailable, 'node')} at the same time.`}{' '}
-        {isPaused ? `Paused by ${maintenance?.pausedBy}.` : turn && `The next node waits: ${turn}.`}{' '}
+        {isPaused
+          ? `Paused by ${maintenance?.pausedBy}.`
+          : waitReason && `The next node waits: ${waitReason}.`}{' '}
         <Link href={`/activity/${id}`}>All steps</Link>
       </p>
       <Table label="Nodes" items={nodes} columns={columns} isDense={false} />

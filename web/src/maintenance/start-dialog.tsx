@@ -1,4 +1,5 @@
-// Starting a rolling maintenance: which nodes, how many at once, and what a drained node waits for.
+// The dialog that starts a rolling maintenance: which nodes, how many at once, and what a drained node waits
+// for.
 import '../style/form.css';
 import { useState } from 'react';
 import {
@@ -14,7 +15,7 @@ import { useAsk, useLiveList, useLiveQuery } from '../live/live.tsx';
 import { Check, Choice, Field, TextField } from '../ui/field.tsx';
 import { names, plural } from '../ui/words.ts';
 
-const proceeds: Readonly<Record<ProceedOn, string>> = {
+const proceedLabels: Readonly<Record<ProceedOn, string>> = {
   GO_AHEAD: 'until you continue on this page',
   RESTART: 'until Docker or the host has restarted',
   HOOK: 'until an HTTP hook answers',
@@ -30,7 +31,7 @@ const selections = [
 ] as const;
 type Selection = (typeof selections)[number][0];
 
-const labelsOf = (text: string): { key: string; value: string }[] =>
+const parseLabels = (text: string): { key: string; value: string }[] =>
   text
     .split(/[\s,]+/)
     .filter(Boolean)
@@ -39,42 +40,49 @@ const labelsOf = (text: string): { key: string; value: string }[] =>
       return { key, value: value.join('=') };
     });
 
-export const StartDialog = ({
+export const StartMaintenanceDialog = ({
   cluster: { id: cluster, name },
-  nodes: given = [],
+  nodes: initialNodeIds = [],
   onClose,
 }: {
   cluster: ClusterSummary;
-  /** Ids of nodes that are selected already. */
+  /** The ids of preselected nodes. */
   nodes?: readonly string[];
   onClose: () => void;
 }) => {
-  const [selection, setSelection] = useState<Selection>(given.length > 0 ? 'NODES' : 'WORKER');
+  const [selection, setSelection] = useState<Selection>(initialNodeIds.length > 0 ? 'NODES' : 'WORKER');
   const [labels, setLabels] = useState('');
-  const [chosen, setChosen] = useState(given);
+  const [selectedIds, setSelectedIds] = useState(initialNodeIds);
   const [proceed, setProceed] = useState<ProceedOn>('GO_AHEAD');
   const [hook, setHook] = useState('');
-  const [most, setMost] = useState('1');
+  const [maxUnavailable, setMaxUnavailable] = useState('1');
   const [drainMinutes, setDrainMinutes] = useState('10');
   const [backMinutes, setBackMinutes] = useState('60');
   const { data } = useLiveQuery(MaintenanceHooksDocument, {}, { topics: [] });
-  const { items: nodes = [] } = useLiveList(MaintenanceNodesDocument, { cluster }, (found) => found.nodes, {
-    topics: ['node'],
-  });
+  const { items: nodes = [] } = useLiveList(
+    MaintenanceNodesDocument,
+    { cluster },
+    (response) => response.nodes,
+    {
+      topics: ['node'],
+    },
+  );
   const hooks = data?.maintenanceHooks ?? [];
-  const wanted = labelsOf(labels);
-  const fitting = nodes.filter((node) => {
+  const requiredLabels = parseLabels(labels);
+  const matchingNodes = nodes.filter((node) => {
     if (selection === 'ALL') return true;
-    if (selection === 'NODES') return chosen.includes(node.id);
+    if (selection === 'NODES') return selectedIds.includes(node.id);
     if (selection !== 'LABELS') return node.role === selection;
     return (
-      wanted.length > 0 &&
-      wanted.every(({ key, value }) => node.labels.some((has) => has.key === key && has.value === value))
+      requiredLabels.length > 0 &&
+      requiredLabels.every(({ key, value }) =>
+        node.labels.some((label) => label.key === key && label.value === value),
+      )
     );
   });
   const selector = {
     ALL: { all: true },
-    LABELS: { labels: wanted },
+    LABELS: { labels: requiredLabels },
     WORKER: null,
     MANAGER: null,
     NODES: null,
@@ -85,9 +93,9 @@ export const StartDialog = ({
     {
       cluster,
       ...(selection === 'NODES'
-        ? { nodes: [...chosen] }
+        ? { nodes: [...selectedIds] }
         : { selector: selector[selection] ?? { role: selection as 'WORKER' | 'MANAGER' } }),
-      maxUnavailable: Number(most),
+      maxUnavailable: Number(maxUnavailable),
       proceed,
       ...(proceed === 'HOOK' && { hook: hook || hooks[0] }),
       drainDeadlineSeconds: Number(drainMinutes) * 60,
@@ -95,7 +103,7 @@ export const StartDialog = ({
     },
     {
       title: 'Start maintenance',
-      subject: `of ${plural(fitting.length, 'node')}`,
+      subject: `of ${plural(matchingNodes.length, 'node')}`,
       meaning:
         'Skep drains a few nodes at a time, waits while you work on them, and activates them again. Workers come first, the leader last.',
       permission: 'maintenance:run',
@@ -103,7 +111,8 @@ export const StartDialog = ({
     },
   );
   const isComplete =
-    fitting.length > 0 && [most, drainMinutes, backMinutes].every((each) => Number(each) >= 1);
+    matchingNodes.length > 0 &&
+    [maxUnavailable, drainMinutes, backMinutes].every((item) => Number(item) >= 1);
   return (
     <ActionDialog action={action} isComplete={isComplete} onClose={onClose}>
       <div>
@@ -125,17 +134,19 @@ export const StartDialog = ({
             <Check
               key={id}
               label={hostname}
-              isOn={chosen.includes(id)}
-              onChange={(isOn) => setChosen(isOn ? [...chosen, id] : chosen.filter((each) => each !== id))}
+              isOn={selectedIds.includes(id)}
+              onChange={(isOn) =>
+                setSelectedIds(isOn ? [...selectedIds, id] : selectedIds.filter((item) => item !== id))
+              }
             />
           ))}
         </fieldset>
       )}
       <p role="status" className="quiet">
-        {fitting.length === 0
+        {matchingNodes.length === 0
           ? 'No node fits.'
           : `${names(
-              fitting.map(({ hostname }) => hostname),
+              matchingNodes.map(({ hostname }) => hostname),
               'node',
               6,
             )}.`}
@@ -145,11 +156,11 @@ export const StartDialog = ({
           value={proceed}
           onChange={({ currentTarget }) => setProceed(currentTarget.value as ProceedOn)}
         >
-          {(Object.keys(proceeds) as ProceedOn[])
+          {(Object.keys(proceedLabels) as ProceedOn[])
             .filter((value) => value !== 'HOOK' || hooks.length > 0)
             .map((value) => (
               <option key={value} value={value}>
-                {proceeds[value]}
+                {proceedLabels[value]}
               </option>
             ))}
         </select>
@@ -157,8 +168,8 @@ export const StartDialog = ({
       {proceed === 'HOOK' && hooks.length > 1 && (
         <Field label="Hook">
           <select value={hook} onChange={({ currentTarget }) => setHook(currentTarget.value)}>
-            {hooks.map((each) => (
-              <option key={each}>{each}</option>
+            {hooks.map((item) => (
+              <option key={item}>{item}</option>
             ))}
           </select>
         </Field>
@@ -169,8 +180,8 @@ export const StartDialog = ({
         type="number"
         min={1}
         max={100}
-        value={most}
-        onChange={setMost}
+        value={maxUnavailable}
+        onChange={setMaxUnavailable}
         required
       />
       <details className="past">

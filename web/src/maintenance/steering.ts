@@ -1,4 +1,4 @@
-// What can be done with a rolling maintenance while it runs.
+// Actions that control a running maintenance.
 import {
   CancelOperationDocument,
   PauseMaintenanceDocument,
@@ -8,11 +8,11 @@ import {
 import { type Action, createAction } from '../actions/action.ts';
 import type { Ask } from '../live/transport.ts';
 import { names } from '../ui/words.ts';
-import type { Progressing } from './waiting.ts';
+import type { NodeProgress } from './waiting.ts';
 
 const permission = 'maintenance:run';
 
-export const pauseAction = (ask: Ask, operation: string): Action =>
+export const pauseMaintenanceAction = (ask: Ask, operation: string): Action =>
   createAction(
     ask,
     PauseMaintenanceDocument,
@@ -25,7 +25,7 @@ export const pauseAction = (ask: Ask, operation: string): Action =>
     },
   );
 
-export const resumeAction = (ask: Ask, operation: string): Action =>
+export const resumeMaintenanceAction = (ask: Ask, operation: string): Action =>
   createAction(
     ask,
     ResumeMaintenanceDocument,
@@ -38,8 +38,15 @@ export const resumeAction = (ask: Ask, operation: string): Action =>
     },
   );
 
-/** @param nodes all that are seen to wait, so that none continues that came to wait meanwhile */
-export const continueAction = (ask: Ask, operation: string, nodes: readonly Progressing[]): Action =>
+/**
+ * @param nodes the nodes displayed as waiting. They are listed explicitly so that a node that started waiting
+ * since then does not continue.
+ */
+export const continueMaintenanceAction = (
+  ask: Ask,
+  operation: string,
+  nodes: readonly NodeProgress[],
+): Action =>
   createAction(
     ask,
     ProceedMaintenanceDocument,
@@ -55,7 +62,7 @@ export const continueAction = (ask: Ask, operation: string, nodes: readonly Prog
     },
   );
 
-export const cancelAction = (ask: Ask, operation: string): Action =>
+export const cancelMaintenanceAction = (ask: Ask, operation: string): Action =>
   createAction(
     ask,
     CancelOperationDocument,

@@ -1,4 +1,4 @@
-// A new overlay network.
+// The dialog that creates an overlay network.
 import { useState } from 'react';
 import { CreateNetworkDocument } from '../../generated/documents.ts';
 import { createAction } from '../actions/action.ts';
@@ -7,21 +7,21 @@ import { useAsk } from '../live/live.tsx';
 import { Check, TextField } from '../ui/field.tsx';
 import { RowsField } from '../ui/rows-field.tsx';
 
-type Subnet = { id: number; subnet: string; gateway: string; ipRange: string };
+type SubnetRow = { id: number; subnet: string; gateway: string; ipRange: string };
 
-const options = {
+const optionLabels = {
   attachable: ['Attachable', 'Containers outside the swarm can join.'],
   encrypted: ['Encrypted', 'Encrypts traffic between hosts. Each kernel needs ESP.'],
   internal: ['Internal', 'No way out of the network.'],
   ipv6: ['IPv6', 'Needs an IPv6 subnet.'],
 } as const;
-type Option = keyof typeof options;
+type NetworkOption = keyof typeof optionLabels;
 
 export const CreateNetworkDialog = ({ cluster, onClose }: { cluster: string; onClose: () => void }) => {
   const [name, setName] = useState('');
-  const [subnets, setSubnets] = useState<Subnet[]>([]);
-  const [chosen, setChosen] = useState<Readonly<Partial<Record<Option, boolean>>>>({});
-  const given = subnets.flatMap(({ subnet, gateway, ipRange }) =>
+  const [subnets, setSubnets] = useState<SubnetRow[]>([]);
+  const [enabledOptions, setEnabledOptions] = useState<Readonly<Partial<Record<NetworkOption, boolean>>>>({});
+  const subnetInputs = subnets.flatMap(({ subnet, gateway, ipRange }) =>
     subnet.trim() === ''
       ? []
       : [{ subnet: subnet.trim(), gateway: gateway.trim() || null, ipRange: ipRange.trim() || null }],
@@ -29,7 +29,7 @@ export const CreateNetworkDialog = ({ cluster, onClose }: { cluster: string; onC
   const action = createAction(
     useAsk(),
     CreateNetworkDocument,
-    { cluster, name: name.trim(), ...chosen, subnets: given.length > 0 ? given : null },
+    { cluster, name: name.trim(), ...enabledOptions, subnets: subnetInputs.length > 0 ? subnetInputs : null },
     {
       title: 'Create network',
       subject: name.trim(),
@@ -37,9 +37,9 @@ export const CreateNetworkDialog = ({ cluster, onClose }: { cluster: string; onC
       permission: 'network:write',
     },
   );
-  const field = (
-    row: Subnet,
-    change: (part: Partial<Subnet>) => void,
+  const renderField = (
+    row: SubnetRow,
+    change: (patch: Partial<SubnetRow>) => void,
     key: 'subnet' | 'gateway' | 'ipRange',
   ) => (
     <input
@@ -52,13 +52,13 @@ export const CreateNetworkDialog = ({ cluster, onClose }: { cluster: string; onC
   return (
     <ActionDialog action={action} isComplete={name.trim() !== ''} onClose={onClose}>
       <TextField label="Name" value={name} onChange={setName} spellCheck={false} required data-focus />
-      {(Object.keys(options) as Option[]).map((option) => (
+      {(Object.keys(optionLabels) as NetworkOption[]).map((option) => (
         <Check
           key={option}
-          label={options[option][0]}
-          text={options[option][1]}
-          isOn={chosen[option] ?? false}
-          onChange={(isOn) => setChosen({ ...chosen, [option]: isOn })}
+          label={optionLabels[option][0]}
+          text={optionLabels[option][1]}
+          isOn={enabledOptions[option] ?? false}
+          onChange={(isOn) => setEnabledOptions({ ...enabledOptions, [option]: isOn })}
         />
       ))}
       <details className="past">
@@ -72,9 +72,9 @@ export const CreateNetworkDialog = ({ cluster, onClose }: { cluster: string; onC
         >
           {(row, change) => (
             <>
-              {field(row, change, 'subnet')}
-              {field(row, change, 'gateway')}
-              {field(row, change, 'ipRange')}
+              {renderField(row, change, 'subnet')}
+              {renderField(row, change, 'gateway')}
+              {renderField(row, change, 'ipRange')}
             </>
           )}
         </RowsField>

@@ -1,4 +1,4 @@
-// One network: its addresses, and the names of its services on it.
+// The page of a network: its addresses and the names of the services on it.
 import { Link } from 'wouter';
 import {
   NetworkMissingDocument,
@@ -11,15 +11,21 @@ import { Errors, Loading, Strip } from '../ui/notice.tsx';
 import { Facts, Page, Section } from '../ui/page.tsx';
 import { type Column, Table } from '../ui/table.tsx';
 import { words } from '../ui/words.ts';
-import { RemoveButton, Traits } from './parts.tsx';
+import { NetworkTraits, RemoveNetworkButton } from './parts.tsx';
 
 type Service = NonNullable<NetworkPageQuery['network']>['services'][number];
-type Row = Service & { href: string; missingOn: readonly { id: string; name: string }[] };
+type ServiceRow = Service & { href: string; missingOn: readonly { id: string; name: string }[] };
 
 const path = [{ title: 'Networks', href: '/networks' }];
 
-/** Hosts from which a service is not reached. Needs another permission. */
-const useMissing = (cluster: string, id: string): ReadonlyMap<string, Row['missingOn']> => {
+/**
+ * Returns, by service id, the hosts from which the service is unreachable. This is a separate query because
+ * it requires `host:read`.
+ */
+const useHostsMissingService = (
+  cluster: string,
+  id: string,
+): ReadonlyMap<string, ServiceRow['missingOn']> => {
   const pause = usePermission()('host:read') !== null;
   const { data } = useLiveQuery(
     NetworkMissingDocument,
@@ -38,7 +44,7 @@ const useMissing = (cluster: string, id: string): ReadonlyMap<string, Row['missi
   );
 };
 
-const columns: readonly Column<Row>[] = [
+const columns: readonly Column<ServiceRow>[] = [
   { title: 'Service', cell: ({ name, href }) => <Link href={href}>{name}</Link>, order: ({ name }) => name },
   {
     title: 'Names on this network',
@@ -74,7 +80,7 @@ export default ({ cluster, id }: { cluster: string; id: string }) => {
     { cluster, id },
     { topics: ['network', 'service'] },
   );
-  const missing = useMissing(cluster, id);
+  const missingHosts = useHostsMissingService(cluster, id);
   if (loading) return <Loading what="the network" />;
   const network = data?.network;
   if (!network)
@@ -89,14 +95,14 @@ export default ({ cluster, id }: { cluster: string; id: string }) => {
   const rows = network.services.map((service) => ({
     ...service,
     href: `/services/${cluster}/${encodeURIComponent(service.name)}`,
-    missingOn: missing.get(service.id) ?? [],
+    missingOn: missingHosts.get(service.id) ?? [],
   }));
   return (
     <Page
       title={network.name}
       path={path}
-      text={<Traits network={network} />}
-      actions={<RemoveButton network={network} />}
+      text={<NetworkTraits network={network} />}
+      actions={<RemoveNetworkButton network={network} />}
     >
       <Errors errors={errors} onRetry={reload} />
       {network.driver === null && (

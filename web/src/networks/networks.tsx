@@ -1,4 +1,4 @@
-// The networks of a swarm, and which services reach each other on them.
+// The Networks page. It lists a swarm's networks and the services attached to each.
 import { useMemo } from 'react';
 import { Link } from 'wouter';
 import { NetworksDocument } from '../../generated/documents.ts';
@@ -15,9 +15,9 @@ import { Page } from '../ui/page.tsx';
 import { State } from '../ui/state.tsx';
 import { type Column, Table } from '../ui/table.tsx';
 import { CreateNetworkDialog } from './create-dialog.tsx';
-import { type NetworkSeen, RemoveButton, Traits, traitNames } from './parts.tsx';
+import { getNetworkTraitNames, type NetworkSummary, NetworkTraits, RemoveNetworkButton } from './parts.tsx';
 
-const columns: readonly Column<NetworkSeen>[] = [
+const columns: readonly Column<NetworkSummary>[] = [
   {
     title: 'Name',
     cell: ({ id, name, cluster }) => <Link href={`/networks/${cluster.id}/${id}`}>{name}</Link>,
@@ -49,21 +49,21 @@ const columns: readonly Column<NetworkSeen>[] = [
     order: ({ subnets }) => subnets[0]?.subnet ?? '',
     from: 'm',
   },
-  { title: 'Options', cell: (network) => <Traits network={network} />, from: 'w' },
-  { title: '', cell: (network) => <RemoveButton network={network} />, isNumber: true, from: 'm' },
+  { title: 'Options', cell: (network) => <NetworkTraits network={network} />, from: 'w' },
+  { title: '', cell: (network) => <RemoveNetworkButton network={network} />, isNumber: true, from: 'm' },
 ];
 
-const textOf = (network: NetworkSeen): string =>
+const getSearchText = (network: NetworkSummary): string =>
   [
-    ...[network.name, network.driver, ...traitNames(network)],
+    ...[network.name, network.driver, ...getNetworkTraitNames(network)],
     ...network.services.map(({ name }) => name),
     ...network.subnets.map(({ subnet }) => subnet),
   ].join(' ');
 
 export default () => {
   const cluster = useCluster();
-  const open = useDialog();
-  const whyNot = usePermission()('network:write');
+  const openDialog = useDialog();
+  const permissionError = usePermission()('network:write');
   const { items, errors, loading, reload } = useLiveList(
     NetworksDocument,
     { cluster: cluster?.id ?? '' },
@@ -71,7 +71,11 @@ export default () => {
     { topics: ['network', 'service'], pause: !cluster },
   );
   const networks = useMemo(() => [...(items ?? [])].sort((a, b) => compareNames(a.name, b.name)), [items]);
-  const { shown, filter } = useFilter({ items: networks, textOf, placeholder: 'Name, service or address' });
+  const { shown, filter } = useFilter({
+    items: networks,
+    textOf: getSearchText,
+    placeholder: 'Name, service or address',
+  });
   if (!cluster)
     return (
       <Page title="Networks">
@@ -85,8 +89,8 @@ export default () => {
       actions={
         <Button
           icon="plus"
-          whyNot={whyNot}
-          onClick={() => open((close) => <CreateNetworkDialog cluster={cluster.id} onClose={close} />)}
+          whyNot={permissionError}
+          onClick={() => openDialog((close) => <CreateNetworkDialog cluster={cluster.id} onClose={close} />)}
         >
           Create network
         </Button>

@@ -1,4 +1,4 @@
-// What networks have in common in the list and on their page.
+// Components shared by the network list and the network page.
 import { type NetworkPartsFragment, RemoveNetworkDocument } from '../../generated/documents.ts';
 import { createAction } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
@@ -7,9 +7,9 @@ import { usePermission } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
 
-export type NetworkSeen = NetworkPartsFragment;
+export type NetworkSummary = NetworkPartsFragment;
 
-const traits = {
+const traitDescriptions = {
   ingress: 'Carries the published ports of services',
   encrypted: 'Encrypted between hosts. Hosts without ESP in their kernel drop its packets',
   attachable: 'Containers outside the swarm can join',
@@ -17,32 +17,35 @@ const traits = {
   ipv6: 'Containers have IPv6 addresses',
 } as const;
 
-export const traitNames = (network: NetworkSeen): string[] =>
-  (Object.keys(traits) as (keyof typeof traits)[])
+export const getNetworkTraitNames = (network: NetworkSummary): string[] =>
+  (Object.keys(traitDescriptions) as (keyof typeof traitDescriptions)[])
     .filter((trait) => network[trait])
     .map((trait) => (trait === 'ipv6' ? 'IPv6' : trait));
 
-export const Traits = ({ network }: { network: NetworkSeen }) => (
+export const NetworkTraits = ({ network }: { network: NetworkSummary }) => (
   <span className="tags">
-    {(Object.keys(traits) as (keyof typeof traits)[])
+    {(Object.keys(traitDescriptions) as (keyof typeof traitDescriptions)[])
       .filter((trait) => network[trait])
       .map((trait) => (
-        <span key={trait} className="tag" title={traits[trait]}>
+        <span key={trait} className="tag" title={traitDescriptions[trait]}>
           {trait === 'ipv6' ? 'IPv6' : trait}
         </span>
       ))}
   </span>
 );
 
-/** Why it cannot be removed, as far as it is known. The dry run of the dialog says the rest. */
-const whyNotRemoved = ({ ingress, services }: NetworkSeen): string | null => {
+/**
+ * Returns why the network cannot be removed, as far as the loaded data shows. The dialog's dry run checks the
+ * rest.
+ */
+const findRemovalBlocker = ({ ingress, services }: NetworkSummary): string | null => {
   if (ingress) return 'The swarm needs it for published ports';
   return services.length > 0 ? `In use by ${services.map(({ name }) => name).join(', ')}` : null;
 };
 
-export const RemoveButton = ({ network }: { network: NetworkSeen }) => {
-  const open = useDialog();
-  const whyNot = usePermission()('network:write') ?? whyNotRemoved(network);
+export const RemoveNetworkButton = ({ network }: { network: NetworkSummary }) => {
+  const openDialog = useDialog();
+  const disabledReason = usePermission()('network:write') ?? findRemovalBlocker(network);
   const action = createAction(
     useAsk(),
     RemoveNetworkDocument,
@@ -59,8 +62,8 @@ export const RemoveButton = ({ network }: { network: NetworkSeen }) => {
     <Button
       look="bare"
       label={`Remove ${network.name}`}
-      whyNot={whyNot}
-      onClick={() => open((close) => <ActionDialog action={action} onClose={close} />)}
+      whyNot={disabledReason}
+      onClick={() => openDialog((close) => <ActionDialog action={action} onClose={close} />)}
     >
       Remove
     </Button>

@@ -1,4 +1,4 @@
-// Labels of one node or many: a row for each, changed in one action.
+// The dialog that edits the labels of one or more nodes in a single action.
 import '../style/form.css';
 import { useState } from 'react';
 import { UpdateNodeLabelsDocument } from '../../generated/documents.ts';
@@ -6,13 +6,13 @@ import { createAction } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
 import { useAsk } from '../live/live.tsx';
 import { Button } from '../ui/button.tsx';
-import { nodeNames } from './node-actions.ts';
+import { formatNodeNames } from './node-actions.ts';
 import type { NodeSeen } from './state.ts';
 
-/** @param value null: the nodes differ, and keep what they have */
-type Row = { id: number; key: string; value: string | null; isNew: boolean };
+/** A null `value` means that the nodes have different values, which stay unchanged. */
+type LabelRow = { id: number; key: string; value: string | null; isNew: boolean };
 
-const rowsOf = (nodes: readonly NodeSeen[]): Row[] => {
+const toLabelRows = (nodes: readonly NodeSeen[]): LabelRow[] => {
   const keys = [...new Set(nodes.flatMap(({ labels }) => labels.map(({ key }) => key)))].sort();
   return keys.map((key, id) => {
     const values = new Set(nodes.map(({ labels }) => labels.find((label) => label.key === key)?.value));
@@ -22,27 +22,29 @@ const rowsOf = (nodes: readonly NodeSeen[]): Row[] => {
 };
 
 export const LabelsDialog = ({ nodes, onClose }: { nodes: readonly NodeSeen[]; onClose: () => void }) => {
-  const [before] = useState(() => rowsOf(nodes));
-  const [rows, setRows] = useState<Row[]>(() => [
-    ...before,
-    { id: before.length, key: '', value: '', isNew: true },
+  const [initialRows] = useState(() => toLabelRows(nodes));
+  const [rows, setRows] = useState<LabelRow[]>(() => [
+    ...initialRows,
+    { id: initialRows.length, key: '', value: '', isNew: true },
   ]);
-  const change = (id: number, part: Partial<Row>): void =>
-    setRows(rows.map((row) => (row.id === id ? { ...row, ...part } : row)));
-  const named = rows.filter(({ key }) => key.trim() !== '');
-  const set = named.flatMap(({ key, value }) =>
-    value === null || before.some((row) => row.key === key.trim() && row.value === value)
+  const updateRow = (id: number, patch: Partial<LabelRow>): void =>
+    setRows(rows.map((row) => (row.id === id ? { ...row, ...patch } : row)));
+  const filledRows = rows.filter(({ key }) => key.trim() !== '');
+  const set = filledRows.flatMap(({ key, value }) =>
+    value === null || initialRows.some((row) => row.key === key.trim() && row.value === value)
       ? []
       : [{ key: key.trim(), value }],
   );
-  const remove = before.map(({ key }) => key).filter((key) => !named.some((row) => row.key.trim() === key));
+  const remove = initialRows
+    .map(({ key }) => key)
+    .filter((key) => !filledRows.some((row) => row.key.trim() === key));
   const action = createAction(
     useAsk(),
     UpdateNodeLabelsDocument,
     { nodes: nodes.map(({ id }) => id), cluster: nodes[0]?.cluster.id ?? null, set, remove },
     {
       title: 'Change labels',
-      subject: `of ${nodeNames(nodes)}`,
+      subject: `of ${formatNodeNames(nodes)}`,
       meaning: 'Services that are placed by labels may move their tasks.',
       permission: 'node:label',
     },
@@ -57,13 +59,13 @@ export const LabelsDialog = ({ nodes, onClose }: { nodes: readonly NodeSeen[]; o
               placeholder="zone"
               value={key}
               readOnly={!isNew}
-              onChange={({ currentTarget }) => change(id, { key: currentTarget.value })}
+              onChange={({ currentTarget }) => updateRow(id, { key: currentTarget.value })}
             />
             <input
               aria-label={`Value of ${key || 'the label'}`}
               placeholder={value === null ? 'Different values' : 'north'}
               value={value ?? ''}
-              onChange={({ currentTarget }) => change(id, { value: currentTarget.value })}
+              onChange={({ currentTarget }) => updateRow(id, { value: currentTarget.value })}
             />
             <Button
               look="bare"

@@ -1,4 +1,5 @@
-// The dialog of an action on nodes: what this action asks beside the reason, and a safer way where there is one.
+// The dialog for an action on nodes. It adds the action's own fields and suggests a safer alternative if
+// there is one.
 import { useState } from 'react';
 import { PromotionCandidatesDocument } from '../../generated/documents.ts';
 import { ActionDialog, type SaferAlternative } from '../actions/action-dialog.tsx';
@@ -6,10 +7,10 @@ import { useAsk, useLiveQuery } from '../live/live.tsx';
 import type { LiveOperation } from '../live/store.ts';
 import { useDialog } from '../ui/dialog.tsx';
 import { Check, TextField } from '../ui/field.tsx';
-import { type NodeActionName, nodeAction } from './node-actions.ts';
+import { createNodeAction, type NodeActionName } from './node-actions.ts';
 import type { NodeSeen } from './state.ts';
 
-const deadlineSetting = 'skep-drain-minutes';
+const deadlineStorageKey = 'skep-drain-minutes';
 const defaultMinutes = '10';
 
 export const NodeActionDialog = ({
@@ -24,15 +25,15 @@ export const NodeActionDialog = ({
   onClose: () => void;
 }) => {
   const ask = useAsk();
-  const open = useDialog();
-  /** A worker that could vote instead. */
-  const standIn = useLiveQuery(
+  const openDialog = useDialog();
+  /** Finds a worker that could replace the demoted manager. */
+  const promotionCandidates = useLiveQuery(
     PromotionCandidatesDocument,
     { cluster: nodes[0]?.cluster.id ?? '' },
     { topics: [], pause: name !== 'demote' },
   );
-  // The last choice is the next one’s default.
-  const [minutes, setMinutes] = useState(() => localStorage.getItem(deadlineSetting) ?? defaultMinutes);
+  // The last value used is the default.
+  const [minutes, setMinutes] = useState(() => localStorage.getItem(deadlineStorageKey) ?? defaultMinutes);
   const [parallel, setParallel] = useState(false);
   const [force, setForce] = useState(false);
   const hasDeadline = name === 'drain' || name === 'decommission';
@@ -43,33 +44,33 @@ export const NodeActionDialog = ({
     ...(name === 'drain' && nodes.length > 1 && { parallel }),
     ...(hasForce && { force }),
   };
-  const instead = (other: NodeActionName, on: readonly NodeSeen[]) => () =>
-    open((close) => <NodeActionDialog name={other} nodes={on} onClose={close} />);
-  const betterOf = ({ guards, impact }: LiveOperation): SaferAlternative | null => {
-    const next = standIn.data?.nodes.edges[0]?.node;
-    if (name === 'demote' && next && guards.some(({ guard }) => guard === 'NO_FAULT_TOLERANCE'))
+  const switchTo = (otherAction: NodeActionName, targets: readonly NodeSeen[]) => () =>
+    openDialog((close) => <NodeActionDialog name={otherAction} nodes={targets} onClose={close} />);
+  const getAlternative = ({ guards, impact }: LiveOperation): SaferAlternative | null => {
+    const candidate = promotionCandidates.data?.nodes.edges[0]?.node;
+    if (name === 'demote' && candidate && guards.some(({ guard }) => guard === 'NO_FAULT_TOLERANCE'))
       return {
-        title: `Better: promote ${next.hostname} first`,
+        title: `Better: promote ${candidate.hostname} first`,
         text: 'Then one manager can still fail.',
-        button: `Promote ${next.hostname}`,
-        onChoose: instead('promote', [next]),
+        button: `Promote ${candidate.hostname}`,
+        onChoose: switchTo('promote', [candidate]),
       };
     if (name === 'drain' && impact?.servicesWithGap?.length)
       return {
         title: 'Better, if you do not restart it: pause',
         text: 'It gets no new tasks, and nothing is interrupted.',
         button: 'Pause instead',
-        onChoose: instead('pause', nodes),
+        onChoose: switchTo('pause', nodes),
       };
     return null;
   };
   return (
     <ActionDialog
-      action={nodeAction(name, { ask, nodes, options })}
-      getAlternative={betterOf}
+      action={createNodeAction(name, { ask, nodes, options })}
+      getAlternative={getAlternative}
       isComplete={isValid}
       onStart={() => {
-        if (hasDeadline) localStorage.setItem(deadlineSetting, minutes);
+        if (hasDeadline) localStorage.setItem(deadlineStorageKey, minutes);
         onStart?.();
       }}
       onClose={onClose}

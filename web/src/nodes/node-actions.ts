@@ -1,4 +1,4 @@
-// What can be done with nodes: one list for one node and for many.
+// Actions on nodes. The same definitions serve one node or many.
 import {
   DecommissionNodesDocument,
   DemoteNodesDocument,
@@ -23,7 +23,7 @@ export type NodeActionName =
 
 export type NodeActionOptions = { deadlineSeconds?: number; parallel?: boolean; force?: boolean };
 
-/** What the menu says, below it a word more, and the permission. */
+/** The menu title, description and required permission of each action. */
 export const nodeActions: Readonly<
   Record<NodeActionName, { title: string; text: string; permission: string; isRisky?: boolean }>
 > = {
@@ -46,30 +46,32 @@ export const nodeActions: Readonly<
   },
 };
 
-export const nodeNames = (nodes: readonly Pick<NodeSeen, 'hostname'>[]): string =>
+export const formatNodeNames = (nodes: readonly Pick<NodeSeen, 'hostname'>[]): string =>
   names(
     nodes.map(({ hostname }) => hostname),
     'node',
   );
 
-/** Why it cannot be asked for at all; null: the server says whether it is possible. */
-export const whyNotOf = (name: NodeActionName, nodes: readonly NodeSeen[]): string | null => {
-  const all = (is: (node: NodeSeen) => boolean): boolean => nodes.every(is);
-  const they = nodes.length === 1 ? 'It is' : 'They are';
-  if (name === 'activate' && all(({ availability }) => availability === 'ACTIVE'))
-    return `${they} active already`;
-  if (name === 'pause' && all(({ availability }) => availability === 'PAUSE'))
-    return `${they} paused already`;
-  if (name === 'drain' && all(({ availability }) => availability === 'DRAIN'))
-    return `${they} drained already`;
-  if (name === 'promote' && all(({ role }) => role === 'MANAGER'))
+/**
+ * Returns why the action does not apply to these nodes. If null, the server decides whether it is possible.
+ */
+export const findNodeActionBlocker = (name: NodeActionName, nodes: readonly NodeSeen[]): string | null => {
+  const everyNode = (predicate: (node: NodeSeen) => boolean): boolean => nodes.every(predicate);
+  const subject = nodes.length === 1 ? 'It is' : 'They are';
+  if (name === 'activate' && everyNode(({ availability }) => availability === 'ACTIVE'))
+    return `${subject} active already`;
+  if (name === 'pause' && everyNode(({ availability }) => availability === 'PAUSE'))
+    return `${subject} paused already`;
+  if (name === 'drain' && everyNode(({ availability }) => availability === 'DRAIN'))
+    return `${subject} drained already`;
+  if (name === 'promote' && everyNode(({ role }) => role === 'MANAGER'))
     return nodes.length === 1 ? 'It is a manager already' : 'They are managers already';
-  if (name === 'demote' && all(({ role }) => role === 'WORKER'))
+  if (name === 'demote' && everyNode(({ role }) => role === 'WORKER'))
     return nodes.length === 1 ? 'It is a worker already' : 'They are workers already';
   return null;
 };
 
-const meanings: Readonly<Record<NodeActionName, readonly [one: string, many: string]>> = {
+const descriptions: Readonly<Record<NodeActionName, readonly [one: string, many: string]>> = {
   activate: [
     'It takes new tasks again. Running tasks are not moved back.',
     'They take new tasks again. Running tasks are not moved back.',
@@ -102,24 +104,24 @@ const documents = {
   remove: RemoveNodesDocument,
 } as const;
 
-export const nodeAction = (
+export const createNodeAction = (
   name: NodeActionName,
   { ask, nodes, options = {} }: { ask: Ask; nodes: readonly NodeSeen[]; options?: NodeActionOptions },
 ): Action => {
   const input = { nodes: nodes.map(({ id }) => id), cluster: nodes[0]?.cluster.id ?? null, ...options };
   const { title, permission, isRisky } = nodeActions[name];
-  const [one] = nodes;
-  const isOne = nodes.length === 1;
-  const about = {
+  const [firstNode] = nodes;
+  const isSingleNode = nodes.length === 1;
+  const details = {
     title,
     permission,
-    subject: nodeNames(nodes),
-    meaning: meanings[name][isOne ? 0 : 1],
-    confirm: isRisky ? (isOne ? (one?.hostname ?? null) : plural(nodes.length, 'node')) : null,
+    subject: formatNodeNames(nodes),
+    meaning: descriptions[name][isSingleNode ? 0 : 1],
+    confirm: isRisky ? (isSingleNode ? (firstNode?.hostname ?? null) : plural(nodes.length, 'node')) : null,
   };
   if (name === 'activate' || name === 'pause') {
     const availability = name === 'pause' ? 'PAUSE' : 'ACTIVE';
-    return createAction(ask, SetNodeAvailabilityDocument, { ...input, availability } as const, about);
+    return createAction(ask, SetNodeAvailabilityDocument, { ...input, availability } as const, details);
   }
-  return createAction(ask, documents[name], input, about);
+  return createAction(ask, documents[name], input, details);
 };

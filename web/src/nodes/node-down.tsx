@@ -1,10 +1,12 @@
-// How to get a node back that is down.
+// Shows the steps to recover a node that is down.
 import '../style/guide.css';
 import { Section } from '../ui/page.tsx';
 import { Paste } from '../ui/paste.tsx';
 
-/** @param hasAgent its agent answers, so the machine and its network work */
-export const NodeDown = ({ address, hasAgent }: { address: string; hasAgent: boolean }) => {
+/**
+ * @param hasAgent whether the node's agent is connected, which means that the machine and its network work.
+ */
+export const NodeRecoveryGuide = ({ address, hasAgent }: { address: string; hasAgent: boolean }) => {
   const steps = [
     !hasAgent && (
       <>
@@ -30,7 +32,7 @@ export const NodeDown = ({ address, hasAgent }: { address: string; hasAgent: boo
     <Section title="How to get it back">
       <ol className="guide">
         {steps.map((step, index) => (
-          // biome-ignore lint/suspicious/noArrayIndexKey: the number is what it is
+          // biome-ignore lint/suspicious/noArrayIndexKey: a step is identified by its position
           <li key={index} data-n={index + 1}>
             {step}
           </li>

@@ -1,4 +1,4 @@
-// What was done to a node, and when it went down and came back.
+// Lists the changes made to a node, and when it went down or came back.
 import { Link } from 'wouter';
 import { NodeHistoryDocument, type NodeHistoryQuery } from '../../generated/documents.ts';
 import { ChangeRow, CompletedRow } from '../activity/rows.tsx';
@@ -8,27 +8,27 @@ import { words } from '../ui/words.ts';
 
 type NodeEvent = NonNullable<NodeHistoryQuery['node']>['events'][number];
 
-/** Only what nobody did: the rest is in the history. */
-const eventText = ({ changes }: NodeEvent): string | null => {
-  const changed = (path: string) => changes.find((change) => change.path === path)?.new;
-  const state = changed('status.state');
+/** Describes only events that no user caused. The others are in the audit log. */
+const describeEvent = ({ changes }: NodeEvent): string | null => {
+  const getNewValue = (path: string) => changes.find((change) => change.path === path)?.new;
+  const state = getNewValue('status.state');
   if (state === 'READY') return 'Came back';
   if (state === 'DOWN') return 'Went down';
   if (typeof state === 'string') return `Its state became ${words(state)}`;
-  if (changed('managerStatus.leader') === true) return 'Became the leader';
+  if (getNewValue('managerStatus.leader') === true) return 'Became the leader';
   return null;
 };
 
-const shown = 12;
+const maxRows = 12;
 
 export const NodeHistory = ({ id }: { id: string }) => {
-  const { data } = useLiveQuery(NodeHistoryDocument, { id }, { topics: ['node', 'audit'], about: [id] });
+  const { data } = useLiveQuery(NodeHistoryDocument, { id }, { topics: ['node', 'audit'], onlyIds: [id] });
   const { history, events = [] } = data?.node ?? {};
-  const done = (history ?? []).filter(({ phase }) => phase === 'OUTCOME' || phase === 'OBSERVED');
+  const records = (history ?? []).filter(({ phase }) => phase === 'OUTCOME' || phase === 'OBSERVED');
   const rows = [
-    ...done.map((record) => ({ at: record.at, row: <CompletedRow key={record.seq} record={record} /> })),
+    ...records.map((record) => ({ at: record.at, row: <CompletedRow key={record.seq} record={record} /> })),
     ...events.flatMap((event) => {
-      const text = eventText(event);
+      const text = describeEvent(event);
       const { at, cursor } = event;
       return text === null
         ? []
@@ -47,7 +47,7 @@ export const NodeHistory = ({ id }: { id: string }) => {
   if (rows.length === 0) return null;
   return (
     <Section title="History" end={<Link href={`/activity?target=${id}`}>All</Link>}>
-      <ul className="lately">{rows.slice(0, shown).map(({ row }) => row)}</ul>
+      <ul className="lately">{rows.slice(0, maxRows).map(({ row }) => row)}</ul>
     </Section>
   );
 };

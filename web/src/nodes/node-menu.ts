@@ -1,4 +1,4 @@
-// The menu of actions on nodes. The server says what is possible when it opens.
+// The menu of actions on nodes. When it opens, dry runs determine which actions are possible.
 import { createElement } from 'react';
 import { findActionRefusal } from '../actions/judge.ts';
 import { useAsk } from '../live/live.tsx';
@@ -6,10 +6,10 @@ import { usePermission } from '../session/viewer.tsx';
 import { useDialog } from '../ui/dialog.tsx';
 import type { MenuItem } from '../ui/menu.tsx';
 import { NodeActionDialog } from './node-action-dialog.tsx';
-import { type NodeActionName, nodeAction, nodeActions, whyNotOf } from './node-actions.ts';
+import { createNodeAction, findNodeActionBlocker, type NodeActionName, nodeActions } from './node-actions.ts';
 import type { NodeSeen } from './state.ts';
 
-const order: readonly (NodeActionName | null)[] = [
+const menuOrder: readonly (NodeActionName | null)[] = [
   'activate',
   'pause',
   'drain',
@@ -23,22 +23,23 @@ const order: readonly (NodeActionName | null)[] = [
 
 export const useNodeMenu = (nodes: readonly NodeSeen[]): (MenuItem | null)[] => {
   const ask = useAsk();
-  const open = useDialog();
-  const permission = usePermission();
-  return order.map((name) => {
+  const openDialog = useDialog();
+  const checkPermission = usePermission();
+  return menuOrder.map((name) => {
     if (name === null) return null;
-    const { title, text, permission: needed, isRisky } = nodeActions[name];
-    // Force is a choice of the dialog: without it, removing a node that is up would look impossible.
+    const { title, text, permission: requiredPermission, isRisky } = nodeActions[name];
+    // The dry run uses force because the dialog offers it. Otherwise, removing a node that is up would appear
+    // impossible.
     const options = isRisky ? { force: true } : {};
     return {
       title,
       text,
       isRisky,
       whyNot:
-        permission(needed) ??
-        whyNotOf(name, nodes) ??
-        (() => findActionRefusal(nodeAction(name, { ask, nodes, options }))),
-      onChoose: () => open((onClose) => createElement(NodeActionDialog, { name, nodes, onClose })),
+        checkPermission(requiredPermission) ??
+        findNodeActionBlocker(name, nodes) ??
+        (() => findActionRefusal(createNodeAction(name, { ask, nodes, options }))),
+      onChoose: () => openDialog((onClose) => createElement(NodeActionDialog, { name, nodes, onClose })),
     };
   });
 };

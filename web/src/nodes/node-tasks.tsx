@@ -1,4 +1,4 @@
-// The tasks on a node: those that run, and why others do not.
+// Lists the tasks on a node, with the errors of those that are not running.
 import { Link } from 'wouter';
 import { NodeTasksDocument, type NodeTasksQuery } from '../../generated/documents.ts';
 import { capitalize } from '../activity/verbs.ts';
@@ -16,14 +16,14 @@ import { Span } from '../ui/time.tsx';
 import { bytes, words } from '../ui/words.ts';
 
 type Task = NonNullable<NonNullable<NodeTasksQuery['node']>['tasks']>[number];
-type Row = Task & {
+type TaskRow = Task & {
   service: { name: string; stack: string | null };
   href: string;
-  /** Its node is down, so that nobody knows. */
+  /** The task's node is down, so its state is unknown. */
   isLost: boolean;
 };
 
-const columns: readonly Column<Row>[] = [
+const columns: readonly Column<TaskRow>[] = [
   {
     title: 'Task',
     cell: ({ service, slot, href }) => (
@@ -92,15 +92,15 @@ export const NodeTasks = ({ id, cluster, isDown }: { id: string; cluster: string
   const { data, errors, loading, reload } = useLiveQuery(
     NodeTasksDocument,
     { id },
-    { topics: ['service'], everySeconds: 10 },
+    { topics: ['service'], pollSeconds: 10 },
   );
   const tasks = (data?.node?.tasks ?? []).filter((task) => isPresent(task) || task.state === 'RUNNING');
-  const nameOf = useServiceNames(
+  const getService = useServiceNames(
     cluster,
     tasks.map(({ serviceId }) => serviceId),
   );
-  const rows = tasks.map((task): Row => {
-    const service = task.serviceId ? nameOf(task.serviceId) : { name: 'No service', stack: null };
+  const rows = tasks.map((task): TaskRow => {
+    const service = task.serviceId ? getService(task.serviceId) : { name: 'No service', stack: null };
     const href = `/services/${cluster}/${encodeURIComponent(service.name)}`;
     return { ...task, service, href, isLost: isDown };
   });

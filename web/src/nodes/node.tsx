@@ -1,4 +1,4 @@
-// One node: is it well, how full is it, what runs on it, and what was done to it.
+// The page of a node: its health, resource usage, tasks and history.
 import { useRef } from 'react';
 import { Link } from 'wouter';
 import { NodePageDocument } from '../../generated/documents.ts';
@@ -18,7 +18,7 @@ import { bytes, words } from '../ui/words.ts';
 import { LabelsDialog } from './labels-dialog.tsx';
 import { NodeActionDialog } from './node-action-dialog.tsx';
 import { nodeActions } from './node-actions.ts';
-import { NodeDown } from './node-down.tsx';
+import { NodeRecoveryGuide } from './node-down.tsx';
 import { NodeHistory } from './node-history.tsx';
 import { useNodeMenu } from './node-menu.ts';
 import { NodeTasks } from './node-tasks.tsx';
@@ -28,21 +28,22 @@ import { labelText, roleText, stateOf } from './state.ts';
 const path = [{ title: 'Nodes', href: '/nodes' }];
 
 export default ({ id }: { id: string }) => {
-  const known = useRef<string>(undefined);
+  const hostId = useRef<string>(undefined);
   const { data, errors, loading, reload } = useLiveQuery(
     NodePageDocument,
     { id },
-    { topics: ['node', 'host'], about: known.current ? [id, known.current] : undefined },
+    { topics: ['node', 'host'], onlyIds: hostId.current ? [id, hostId.current] : undefined },
   );
-  known.current = data?.node?.host?.id;
+  hostId.current = data?.node?.host?.id;
   const { problems } = useSituation();
-  const open = useDialog();
-  const permission = usePermission();
+  const openDialog = useDialog();
+  const checkPermission = usePermission();
   const node = data?.node;
   const menu = useNodeMenu(node ? [node] : []);
   useActionFromUrl(nodeActions, {
     isTargetLoaded: node != null,
-    start: (name) => node && open((close) => <NodeActionDialog name={name} nodes={[node]} onClose={close} />),
+    start: (name) =>
+      node && openDialog((close) => <NodeActionDialog name={name} nodes={[node]} onClose={close} />),
   });
   if (loading) return <Loading what="the node" />;
   if (!node)
@@ -54,21 +55,21 @@ export default ({ id }: { id: string }) => {
         </Link>
       </Page>
     );
-  const [is, state] = stateOf(node);
+  const [stateName, stateText] = stateOf(node);
   const { host, labels, managerStatus, status, platform, resources } = node;
   const isDown = status.state === 'DOWN';
-  const next = node.availability === 'ACTIVE' ? 'pause' : 'activate';
+  const toggleAction = node.availability === 'ACTIVE' ? 'pause' : 'activate';
   const plugins = node.plugins
     .filter(({ type }) => type === 'Volume' || type === 'Network')
     .map(({ name }) => name);
-  const mine = problems.filter(({ subject }) => subject.id === node.id || subject.id === host?.id);
+  const nodeProblems = problems.filter(({ subject }) => subject.id === node.id || subject.id === host?.id);
   return (
     <Page
       title={node.hostname}
       path={path}
       text={
         <>
-          <State is={is}>{state}</State>
+          <State is={stateName}>{stateText}</State>
           {node.downSince && (
             <>
               {' '}
@@ -81,16 +82,18 @@ export default ({ id }: { id: string }) => {
       actions={
         <>
           <Button
-            icon={next === 'pause' ? 'pause' : 'play'}
-            whyNot={permission('node:availability')}
-            onClick={() => open((close) => <NodeActionDialog name={next} nodes={[node]} onClose={close} />)}
+            icon={toggleAction === 'pause' ? 'pause' : 'play'}
+            whyNot={checkPermission('node:availability')}
+            onClick={() =>
+              openDialog((close) => <NodeActionDialog name={toggleAction} nodes={[node]} onClose={close} />)
+            }
           >
-            {next === 'pause' ? 'Pause' : 'Activate'}
+            {toggleAction === 'pause' ? 'Pause' : 'Activate'}
           </Button>
           <Button
             icon="edit"
-            whyNot={permission('node:label')}
-            onClick={() => open((close) => <LabelsDialog nodes={[node]} onClose={close} />)}
+            whyNot={checkPermission('node:label')}
+            onClick={() => openDialog((close) => <LabelsDialog nodes={[node]} onClose={close} />)}
           >
             Edit labels
           </Button>
@@ -98,11 +101,11 @@ export default ({ id }: { id: string }) => {
         </>
       }
     >
-      <ProblemsSection problems={mine} />
+      <ProblemsSection problems={nodeProblems} />
       {!isDown && <NodeUsage id={node.id} cpus={resources.cpus} />}
       <div className="split">
         <div>
-          {isDown && <NodeDown address={status.address} hasAgent={host?.status === 'CONNECTED'} />}
+          {isDown && <NodeRecoveryGuide address={status.address} hasAgent={host?.status === 'CONNECTED'} />}
           <NodeTasks id={node.id} cluster={node.cluster.id} isDown={isDown} />
           <NodeHistory id={node.id} />
         </div>

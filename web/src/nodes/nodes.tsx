@@ -4,7 +4,7 @@ import { Link } from 'wouter';
 import { NodeListDocument } from '../../generated/documents.ts';
 import { useCluster } from '../frame/cluster.ts';
 import { useLiveList } from '../live/live.tsx';
-import { StartDialog } from '../maintenance/start-dialog.tsx';
+import { StartMaintenanceDialog } from '../maintenance/start-dialog.tsx';
 import { NoSwarm } from '../overview/no-swarm.tsx';
 import { usePermission } from '../session/viewer.tsx';
 import { Button, LinkButton } from '../ui/button.tsx';
@@ -168,7 +168,7 @@ export default () => {
     NodeListDocument,
     { cluster: cluster?.id ?? '' },
     ({ nodes }) => nodes,
-    { topics: ['node'], single: 'node', everySeconds: 15, pause: !cluster },
+    { topics: ['node'], partialTopic: 'node', pollSeconds: 15, pause: !cluster },
   );
   const nodes = useMemo(() => [...(items ?? [])].sort(inOrder), [items]);
   const { shown, filter } = useFilter({
@@ -228,7 +228,7 @@ export default () => {
           whyNot={permission('maintenance:run')}
           onClick={() =>
             open((close) => (
-              <StartDialog cluster={cluster} nodes={chosen.map(({ id }) => id)} onClose={close} />
+              <StartMaintenanceDialog cluster={cluster} nodes={chosen.map(({ id }) => id)} onClose={close} />
             ))
           }
         >

@@ -100,7 +100,7 @@ const Managers = ({ cluster, leader }: { cluster: string; leader: NodeCell | und
 const useTaskText = (cluster: string): string | null => {
   const { items } = useLiveList(OverviewServicesDocument, { cluster }, ({ services }) => services, {
     topics: ['service'],
-    single: 'service',
+    partialTopic: 'service',
   });
   if (items?.length === 0) return 'No services yet';
   return items ? `${runningText(items)}, in ${plural(items.length, 'service')}` : null;
@@ -117,8 +117,8 @@ export const Health = ({ cluster: { id, counts } }: { cluster: ClusterSummary })
     (data) => data.nodes,
     {
       topics: ['node'],
-      single: 'node',
-      everySeconds: 30,
+      partialTopic: 'node',
+      pollSeconds: 30,
     },
   );
   const tasks = useTaskText(id);

@@ -28,7 +28,7 @@ export const Configuration = ({ cluster, id }: { cluster: string; id: string }) 
   const { data, errors, loading, reload } = useLiveQuery(
     ServiceOptionsDocument,
     { cluster, id, toEdit: false },
-    { topics: ['service'], about: [id] },
+    { topics: ['service'], onlyIds: [id] },
   );
   const { nameOf } = useNetworkNames(cluster);
   if (loading) return <Loading what="its configuration" />;

@@ -71,7 +71,7 @@ export const EditServiceDialog = ({ service, onClose }: { service: ServiceSeen; 
   const { data, errors, loading, reload } = useLiveQuery(
     ServiceOptionsDocument,
     { cluster, id, toEdit: true },
-    { topics: ['service'], about: [id] },
+    { topics: ['service'], onlyIds: [id] },
   );
   const { nameOf, names, isLoaded } = useNetworkNames(cluster);
   if (data?.service?.docker) last.current = data.service;

@@ -25,7 +25,7 @@ const useDone = ({ clusterId, id, desiredTasks }: ServiceSeen, pause: boolean) =
   const { data } = useLiveQuery(
     ServiceProgressDocument,
     { cluster: clusterId, id },
-    { topics: ['service'], about: [id], everySeconds: 2, pause },
+    { topics: ['service'], onlyIds: [id], pollSeconds: 2, pause },
   );
   const update = data?.service?.updateStatus;
   const done = (data?.service?.tasks ?? []).filter(

@@ -169,7 +169,7 @@ export const ServiceTasks = ({
     ServiceTasksDocument,
     { cluster: clusterId, id },
     // No event tells of a task that moved within its service.
-    { topics: ['service'], about: [id], everySeconds: 5 },
+    { topics: ['service'], onlyIds: [id], pollSeconds: 5 },
   );
   const tasks = data?.service?.tasks;
   const href = `/services/${clusterId}/${encodeURIComponent(name)}`;

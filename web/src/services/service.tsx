@@ -103,7 +103,7 @@ export default ({ cluster, id }: { cluster: string; id: string }) => {
   const { data, errors, loading, reload } = useLiveQuery(
     ServicePageDocument,
     { cluster, id },
-    { topics: ['service'], about: known.current ? [known.current] : undefined, everySeconds: 5 },
+    { topics: ['service'], onlyIds: known.current ? [known.current] : undefined, pollSeconds: 5 },
   );
   known.current = data?.service?.id;
   if (loading) return <Loading what="the service" />;

@@ -79,14 +79,14 @@ const textOf = ({ name, tasks }: Row): string => [name, ...tasks.map((task) => t
 export const TasksByNode = ({ cluster }: { cluster: string }) => {
   const nodes = useLiveList(NodeListDocument, { cluster }, (data) => data.nodes, {
     topics: ['node'],
-    single: 'node',
+    partialTopic: 'node',
   });
   const services = useLiveList(
     TasksByNodeDocument,
     { cluster },
     (data) => data.services,
     // No event tells of a task that moved within its service.
-    { topics: ['service', 'node'], everySeconds: 5 },
+    { topics: ['service', 'node'], pollSeconds: 5 },
   );
   const rows = useMemo(() => {
     const tasks = tasksOf(services.items ?? [], cluster);

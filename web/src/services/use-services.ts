@@ -2,7 +2,7 @@
 import { useMemo } from 'react';
 import { ServiceListDocument } from '../../generated/documents.ts';
 import { useSituation } from '../frame/situation.tsx';
-import { type LiveRead, useLiveList } from '../live/live.tsx';
+import { type LiveQueryResult, useLiveList } from '../live/live.tsx';
 import { type ListedService, withProblems } from '../stacks/state.ts';
 import { compareNames } from '../ui/columns.ts';
 import { urgencyOf } from './columns.tsx';
@@ -14,13 +14,13 @@ const stackLabel = 'com.docker.stack.namespace';
 export const useServices = (
   cluster: string | undefined,
   stack?: string,
-): Omit<LiveRead<never>, 'data'> & { services: readonly ListedService[] | undefined } => {
+): Omit<LiveQueryResult<never>, 'data'> & { services: readonly ListedService[] | undefined } => {
   const { problems } = useSituation();
   const { items, ...rest } = useLiveList(
     ServiceListDocument,
     { cluster: cluster ?? '', ...(stack !== undefined && { label: { key: stackLabel, value: stack } }) },
     ({ services }) => services,
-    { topics: ['service'], single: 'service', everySeconds: 15, pause: cluster === undefined },
+    { topics: ['service'], partialTopic: 'service', pollSeconds: 15, pause: cluster === undefined },
   );
   const services = useMemo(
     () =>

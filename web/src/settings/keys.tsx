@@ -133,7 +133,7 @@ export default () => {
   const { data, errors, loading, reload } = useLiveQuery(
     ApiKeysDocument,
     {},
-    { topics: ['operation'], everySeconds: 60, pause: whyNot !== null },
+    { topics: ['operation'], pollSeconds: 60, pause: whyNot !== null },
   );
   const isOver = ({ revokedAt, expiresAt }: Key): boolean =>
     revokedAt !== null || (expiresAt !== null && Date.parse(expiresAt) < Date.now());

@@ -218,7 +218,7 @@ const Sessions = () => {
     SessionsDocument,
     {},
     // No event says that somebody signed in, if you may not read the history.
-    { topics: ['operation', 'audit'], everySeconds: 30 },
+    { topics: ['operation', 'audit'], pollSeconds: 30 },
   );
   const columns: readonly Column<Session>[] = [
     {

@@ -245,7 +245,7 @@ export default () => {
   const { data, errors, loading, reload } = useLiveQuery(
     WebhooksDocument,
     {},
-    { topics: ['operation'], everySeconds: 20 },
+    { topics: ['operation'], pollSeconds: 20 },
   );
   const columns: readonly Column<Webhook>[] = [
     { title: 'Name', cell: ({ name }) => <b>{name}</b>, order: ({ name }) => name },

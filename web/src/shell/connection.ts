@@ -1,5 +1,5 @@
 // The way to a program in a task: what is typed goes there, what it writes comes back (server/features/shell/endpoint.ts).
-import { type ApiError, forbidden, socketAddress } from '../live/transport.ts';
+import { type ApiError, forbiddenCloseCode, getSocketUrl } from '../live/transport.ts';
 
 export type Size = { columns: number; rows: number };
 export type ShellRequest = {
@@ -35,7 +35,7 @@ export const connectShell = (
   size: Size,
   { onOutput, onEnd }: { onOutput(bytes: Uint8Array, shown: () => void): void; onEnd(ending: Ending): void },
 ): Connection => {
-  const socket = new WebSocket(socketAddress('/exec'));
+  const socket = new WebSocket(getSocketUrl('/exec'));
   socket.binaryType = 'arraybuffer';
   let hasEnded = false;
   let silent = 0;
@@ -77,7 +77,7 @@ export const connectShell = (
   };
   socket.onclose = ({ code }) =>
     finish(
-      code === forbidden
+      code === forbiddenCloseCode
         ? { error: { code: 'UNAUTHENTICATED', message: 'Your session has ended', hint: 'Sign in again' } }
         : 'lost',
     );

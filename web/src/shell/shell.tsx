@@ -137,7 +137,7 @@ export default ({ cluster, id }: { cluster: string; id: string }) => {
   const { data, errors, loading, reload } = useLiveQuery(
     ShellTasksDocument,
     { cluster, id },
-    { topics: ['service', 'node'], everySeconds: 5 },
+    { topics: ['service', 'node'], pollSeconds: 5 },
   );
   if (loading) return <Loading what="the service" />;
   if (data?.service) return <Found cluster={cluster} service={data.service} />;

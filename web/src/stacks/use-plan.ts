@@ -1,7 +1,7 @@
 // The plan of a stack, which follows each edit.
 import { useEffect, useState } from 'react';
 import { PlanStackDocument } from '../../generated/documents.ts';
-import { type ApiError, request } from '../live/transport.ts';
+import { type ApiError, tryRequest } from '../live/transport.ts';
 import type { Plan } from './plan.tsx';
 import { checkAttachments, inputOf, type Source } from './source.ts';
 
@@ -29,7 +29,7 @@ export const usePlan = (cluster: string, source: Source, prune: boolean): Planne
     let isOld = false;
     setPlanned((before) => ({ ...before, isPlanning: true }));
     const timer = setTimeout(async () => {
-      const { data, errors } = await request(PlanStackDocument, {
+      const { data, errors } = await tryRequest(PlanStackDocument, {
         input: { ...inputOf(cluster, source), prune },
       });
       if (!isOld) setPlanned({ plan: data?.planStack ?? null, errors, isPlanning: false });
