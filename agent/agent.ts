@@ -1,10 +1,11 @@
-// The agent put together: engine, journal, commands, report, events and the link to the server.
+// Assembles the agent from its engine client, journal, commands, reports, event watcher and server
+// connection.
 import { type Clock, createClockFromSpec } from '../shared/clock.ts';
 import { createCommands } from './commands/commands.ts';
 import { createExecute } from './commands/executors.ts';
 import { openJournal } from './commands/journal.ts';
 import { createServiceRules } from './commands/service-rules.ts';
-import type { Config } from './config.ts';
+import type { AgentConfig } from './config.ts';
 import { createEngine } from './engine/engine.ts';
 import { createEngineTrace } from './engine/engine-trace.ts';
 import { createLastRead, type LastRead } from './engine/last-read.ts';
@@ -28,15 +29,15 @@ import { createUpdateAgent } from './update.ts';
 
 /** A running agent. */
 export interface Agent {
-  /** Lets the running effect end for at most `graceMs`, then lets go of everything. */
+  /** Waits up to `graceMs` for running effects to finish, then releases all resources. */
   stop(graceMs: number): Promise<void>;
 }
 
 /**
- * Starts the agent. Whatever fails later (server, engine, network) is tried again; only a state folder that cannot be
- * used, or is used by another agent, rejects.
+ * Starts the agent. Later failures of the server, engine or network are retried. It rejects only if the state
+ * folder is unusable or in use by another agent.
  *
- * @param dialled - under the host id that the state folder had then
+ * @param dialled - a connection opened early, with the host id that the state folder had at that time
  */
 export async function startAgent({
   config,
@@ -46,7 +47,7 @@ export async function startAgent({
   clock = createClockFromSpec(config.clockSpeed, log),
   lastRead = createLastRead(),
 }: {
-  config: Config;
+  config: AgentConfig;
   version: string;
   log: Log;
   dialled?: Dialled | undefined;
@@ -83,7 +84,7 @@ export async function startAgent({
     own: [config.dockerSocket, config.stateFolder],
   });
   const reporter = createReporter({ observe, clock, log });
-  const tellUsage = createTellUsage({
+  const usageReporter = createTellUsage({
     read: createReadUsage({ engine, hostRoot: config.hostRoot }),
     clock,
     log,
@@ -105,13 +106,13 @@ export async function startAgent({
     allow: config.allow,
     log,
   });
-  /** In the order in which they speak. */
-  const attachable = [reporter, commands, witness, tellUsage, channels];
+  /** The order determines which component sends first after attaching. */
+  const components = [reporter, commands, witness, usageReporter, channels];
 
   const stopping = new AbortController();
   let session: Session | undefined;
 
-  const linking = runLink({
+  const connectionLoop = runLink({
     servers: config.servers,
     identity,
     enrolment: config.enrolment,
@@ -121,14 +122,14 @@ export async function startAgent({
     signal: stopping.signal,
     clock,
     describe: async () => {
-      const seen = await observe();
-      return { hostname: seen.hostname, bootId: seen.bootId, engineId: seen.engine?.id ?? null };
+      const report = await observe();
+      return { hostname: report.hostname, bootId: report.bootId, engineId: report.engine?.id ?? null };
     },
     newestHead: () => heads.all().at(-1) ?? null,
     remembered: () => journal.all(),
     onAttached: async (next) => {
       session = next;
-      for (const part of attachable) await part.attached(next);
+      for (const component of components) await component.attached(next);
     },
     recordStatus: createRecordStatus({ folder: config.stateFolder, log }),
     onCommand: commands.receive,
@@ -136,11 +137,11 @@ export async function startAgent({
     onChannel: channels.receive,
     onDetached: () => {
       session = undefined;
-      for (const part of attachable) part.detached();
+      for (const component of components) component.detached();
     },
   });
-  // After the link, which is under way while this loads what speaks to the engine.
-  const watching = watchEvents({
+  // Started after the connection, so that connecting proceeds while the engine client loads.
+  const eventLoop = watchEvents({
     engine,
     log,
     signal: stopping.signal,
@@ -148,11 +149,11 @@ export async function startAgent({
     lastRead,
     onBreak: reporter.broke,
     onNotice: async (notice) => {
-      // Lost without a connection: the server reads everything anew when there is one again.
-      const told = session?.ask('notice', notice).catch(() => {});
+      // Without a connection the notice is dropped, because the server reads everything again on reconnect.
+      const noticeSent = session?.ask('notice', notice).catch(() => {});
       if (notice.seen?.length) reporter.lookSoon();
       else if (notice.gap || notice.nodes.length > 0) reporter.look();
-      await told;
+      await noticeSent;
     },
   });
 
@@ -160,8 +161,8 @@ export async function startAgent({
     await Promise.race([commands.stop(), new Promise((resolve) => setTimeout(resolve, graceMs).unref())]);
     reporter.stop();
     stopping.abort();
-    // A program in a task must not outlive who can end it.
-    await Promise.all([watching, linking, channels.stopped()]);
+    // Wait for the channels, so that no program in a task outlives the agent that can terminate it.
+    await Promise.all([eventLoop, connectionLoop, channels.stopped()]);
     journal.close();
     await lock.release();
   };

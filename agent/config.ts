@@ -1,4 +1,4 @@
-// The agent's configuration: environment variables, each also a flag but the secret one.
+// Reads the agent's configuration from environment variables and flags. The enrolment secret has no flag.
 import { readFileSync, readSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { parseArgs } from 'node:util';
@@ -18,10 +18,10 @@ import type { ServerAddress } from './link/dial.ts';
 import { readMembership } from './link/identity.ts';
 import type { Enrolment } from './link/link.ts';
 
-/** The configuration cannot be used; the message says which setting and why, without its value where that is secret. */
-export class BadConfig extends Error {}
+/** The configuration is invalid. The message names the setting and the reason, but never a secret value. */
+export class ConfigError extends Error {}
 
-const loopback = /^(?:localhost|127(?:\.\d+){3}|\[::1\])$/;
+const loopbackPattern = /^(?:localhost|127(?:\.\d+){3}|\[::1\])$/;
 
 const settingsShape = z.object({
   /** `wss://server:4000/agent`, or `ws+unix:/path/to.sock:/agent`. Several, separated by commas, are tried in turn. Required. */
@@ -61,20 +61,21 @@ const settingsShape = z.object({
 });
 
 /** Settings of the server and of the installation, which can be in the same environment. */
-const ofOthers: readonly string[] = ['SKEP_AGENT_URL', 'SKEP_AGENT_SETTINGS'];
+const foreignSettings: readonly string[] = ['SKEP_AGENT_URL', 'SKEP_AGENT_SETTINGS'];
 
-const notFlags: ReadonlySet<string> = new Set(['SKEP_AGENT_ENROLMENT', 'SKEP_AGENT_FAILPOINTS']);
-/** For `parseArgs`: a setting as a flag is its variable's name without SKEP_AGENT_. */
-export const flags: Readonly<Record<string, { readonly type: 'string' }>> = Object.fromEntries(
+const envOnlySettings: ReadonlySet<string> = new Set(['SKEP_AGENT_ENROLMENT', 'SKEP_AGENT_FAILPOINTS']);
+/** The options for `parseArgs`. A flag is named after its variable, without the SKEP_AGENT_ prefix. */
+export const flagOptions: Readonly<Record<string, { readonly type: 'string' }>> = Object.fromEntries(
   Object.keys(settingsShape.shape)
-    .filter((name) => name.startsWith('SKEP_AGENT_') && !notFlags.has(name))
+    .filter((name) => name.startsWith('SKEP_AGENT_') && !envOnlySettings.has(name))
     .map((name) => [name.slice('SKEP_AGENT_'.length).toLowerCase().replaceAll('_', '-'), { type: 'string' }]),
 );
 
 /**
- * Reads flags (`--docker-socket x`) over environment variables (`SKEP_AGENT_DOCKER_SOCKET=x`).
+ * Reads flags (`--docker-socket x`), which take precedence, and environment variables
+ * (`SKEP_AGENT_DOCKER_SOCKET=x`).
  *
- * @throws BadConfig
+ * @throws ConfigError
  */
 export function readConfig({
   args,
@@ -84,18 +85,18 @@ export function readConfig({
   environment: Readonly<Record<string, string | undefined>>;
 }) {
   if (/(?:^|[\s,])(?:\*|modem)/.test(environment.DEBUG ?? '')) {
-    throw new BadConfig('unset DEBUG; it prints every engine call, including join tokens');
+    throw new ConfigError('unset DEBUG; it prints every engine call, including join tokens');
   }
   const parsed = settingsShape.safeParse({ ...environment, ...readFlags(args) });
   if (!parsed.success) {
-    throw new BadConfig(
+    throw new ConfigError(
       parsed.error.issues.map((issue) => `${issue.path.join('.')}: ${issue.message}`).join('; '),
     );
   }
   const settings = parsed.data;
-  const allowed = list(settings.SKEP_AGENT_ALLOW);
+  const allowed = splitList(settings.SKEP_AGENT_ALLOW);
   return {
-    /** At least one; tried in turn. */
+    /** At least one server. They are tried in order. */
     servers: readServers(settings),
     stateFolder: settings.SKEP_AGENT_STATE,
     dockerSocket: settings.SKEP_AGENT_DOCKER_SOCKET.replace(/^unix:\/\//, ''),
@@ -103,32 +104,31 @@ export function readConfig({
       ? undefined
       : readEnrolment(settings.SKEP_AGENT_ENROLMENT, settings.SKEP_AGENT_ENROLMENT_FILE),
     allow: new Set(allowed.flatMap(readAllowed)) as ReadonlySet<AllowedName>,
-    /** Whether services may have what reaches into their hosts. */
+    /** Whether services may have privileged access to their hosts. */
     allowsPrivileged: allowed.some((name) => [privilegedGrant, engineControlGrant].includes(name)),
-    /** Whether services may have what controls the engine. */
+    /** Whether services may have access that controls the engine. */
     allowsEngine: allowed.includes(engineControlGrant),
-    extraAddresses: list(settings.SKEP_AGENT_ADDRESSES).map(readAddress),
-    /** Null: all. */
-    interfaces: readInterfaces(list(settings.SKEP_AGENT_INTERFACES)),
+    extraAddresses: splitList(settings.SKEP_AGENT_ADDRESSES).map(readAddress),
+    /** Null means all interfaces. */
+    interfaces: readInterfaces(splitList(settings.SKEP_AGENT_INTERFACES)),
     hostname: settings.SKEP_AGENT_HOSTNAME,
     bootId: settings.SKEP_AGENT_BOOT_ID,
-    /** Where `proc` and `sys` of the host are. */
+    /** The folder that contains the host's `proc` and `sys`. */
     hostRoot: settings.SKEP_AGENT_HOST_ROOT,
     logLevel: settings.SKEP_AGENT_LOG_LEVEL,
     failpoints: settings.SKEP_AGENT_FAILPOINTS,
     clockSpeed: settings.SKEP_CLOCK_SPEED,
-    /** Names in the environment that are no settings: probably mistyped. */
+    /** SKEP_AGENT_ variables that are not settings, and are probably typos. */
     unknownSettings: Object.keys(environment).filter(
       (name) =>
         name.startsWith('SKEP_AGENT_') &&
         !Object.hasOwn(settingsShape.shape, name) &&
-        !ofOthers.includes(name),
+        !foreignSettings.includes(name),
     ),
   };
 }
 
-/** What the agent was told at its start. */
-export type Config = ReturnType<typeof readConfig>;
+export type AgentConfig = ReturnType<typeof readConfig>;
 
 function readInterfaces(names: readonly string[]): ReadonlySet<string> | null {
   if (names.length === 0) return null;
@@ -136,24 +136,24 @@ function readInterfaces(names: readonly string[]): ReadonlySet<string> | null {
 }
 
 function readFlags(args: readonly string[]): Record<string, string> {
-  // Node's parser is a module of its own.
+  // Avoids loading Node's argument parser, which is a separate module.
   if (args.length === 0) return {};
   try {
-    const { values } = parseArgs({ args: [...args], options: flags, strict: true });
+    const { values } = parseArgs({ args: [...args], options: flagOptions, strict: true });
     return Object.fromEntries(
       Object.entries(values).flatMap(([name, value]) =>
         typeof value === 'string' ? [[`SKEP_AGENT_${name.toUpperCase().replaceAll('-', '_')}`, value]] : [],
       ),
     );
   } catch (error) {
-    throw new BadConfig(error instanceof Error ? error.message : String(error));
+    throw new ConfigError(error instanceof Error ? error.message : String(error));
   }
 }
 
 function readServers(settings: z.infer<typeof settingsShape>): readonly ServerAddress[] {
-  const addresses = list(settings.SKEP_AGENT_SERVER);
+  const addresses = splitList(settings.SKEP_AGENT_SERVER);
   if (addresses.length === 0)
-    throw new BadConfig('SKEP_AGENT_SERVER: set it to the server’s URL, wss://…/agent');
+    throw new ConfigError('SKEP_AGENT_SERVER: set it to the server’s URL, wss://…/agent');
   const ca = settings.SKEP_AGENT_CA_FILE ? readCa(settings.SKEP_AGENT_CA_FILE) : undefined;
   return addresses.map((text) => {
     const url = readServerUrl(text, settings.SKEP_AGENT_PLAINTEXT === 'yes');
@@ -168,37 +168,40 @@ function readCa(file: string): string[] {
   try {
     pem = readFileSync(file, 'utf8');
   } catch (error) {
-    throw new BadConfig(`SKEP_AGENT_CA_FILE: ${error instanceof Error ? error.message : String(error)}`);
+    throw new ConfigError(`SKEP_AGENT_CA_FILE: ${error instanceof Error ? error.message : String(error)}`);
   }
   // Node ignores anything else without an error.
   if (!/-----BEGIN (?:TRUSTED )?CERTIFICATE-----/.test(pem))
-    throw new BadConfig(
+    throw new ConfigError(
       `SKEP_AGENT_CA_FILE: ${file} has no PEM certificate. Convert a DER file with: openssl x509 -inform der -in ${file}`,
     );
   // The module is not imported, so that an agent without this setting starts without loading it.
   return [...process.getBuiltinModule('node:tls').rootCertificates, pem];
 }
 
-function readServerUrl(text: string, isPlaintextFine: boolean): string {
+function readServerUrl(text: string, allowsPlaintext: boolean): string {
   if (/^ws\+unix:\/[^:]+:\/.*$/.test(text)) return text;
   const url = URL.canParse(text) ? new URL(text) : undefined;
   if (url === undefined || !['ws:', 'wss:'].includes(url.protocol)) {
-    throw new BadConfig(
+    throw new ConfigError(
       'SKEP_AGENT_SERVER: must be a URL such as wss://…, ws://… or ws+unix:/path/to.sock:/agent',
     );
   }
   if (url.hash !== '' || url.username !== '' || url.password !== '') {
-    throw new BadConfig('SKEP_AGENT_SERVER: remove the user, password and fragment from the URL');
+    throw new ConfigError('SKEP_AGENT_SERVER: remove the user, password and fragment from the URL');
   }
-  if (url.protocol === 'ws:' && !loopback.test(url.hostname) && !isPlaintextFine) {
-    throw new BadConfig(
+  if (url.protocol === 'ws:' && !loopbackPattern.test(url.hostname) && !allowsPlaintext) {
+    throw new ConfigError(
       'SKEP_AGENT_SERVER: use wss://, or SKEP_AGENT_PLAINTEXT=yes for ws:// to another machine',
     );
   }
   return withAgentPath(text) === text ? url.href : `${url.origin}/agent`;
 }
 
-/** Then the secret is done with, and its file may be gone. A folder that is not sound is not enrolled anew. */
+/**
+ * An enrolled agent no longer needs the secret, whose file may be gone. A corrupt state folder counts as
+ * enrolled, so that it is not enrolled again.
+ */
 function isEnrolled(stateFolder: string): boolean {
   try {
     return readMembership(stateFolder) !== undefined;
@@ -212,23 +215,23 @@ function readEnrolment(value: string | undefined, file: string | undefined): Enr
   if (text === undefined || text.trim() === '') return undefined;
   const match = /^(skep_enr_[^.]+\.[^.]+)\.([A-Za-z0-9_-]{43})$/.exec(text.trim());
   if (match?.[1] === undefined || match[2] === undefined) {
-    throw new BadConfig('SKEP_AGENT_ENROLMENT: not an enrolment secret (skep_enr_….….…)');
+    throw new ConfigError('SKEP_AGENT_ENROLMENT: not an enrolment secret (skep_enr_….….…)');
   }
   return { secret: match[1], pin: match[2] };
 }
 
 function readSecretFile(file: string): string {
   try {
-    return file === '-' ? askForLine('Enrolment secret: ') : readFileSync(file, 'utf8');
+    return file === '-' ? promptLine('Enrolment secret: ') : readFileSync(file, 'utf8');
   } catch (error) {
-    throw new BadConfig(
+    throw new ConfigError(
       `SKEP_AGENT_ENROLMENT_FILE: ${error instanceof Error ? error.message : String(error)}`,
     );
   }
 }
 
-// Byte by byte: what stands behind the line is not ours to take.
-function askForLine(question: string): string {
+// Reads byte by byte, so that no input after the line is consumed.
+function promptLine(question: string): string {
   if (process.getBuiltinModule('node:tty').isatty(0)) process.stderr.write(question);
   const byte = Buffer.alloc(1);
   let line = '';
@@ -238,7 +241,8 @@ function askForLine(question: string): string {
 
 function readAllowed(name: string): readonly AllowedName[] {
   if (name === 'default')
-    // Not in the group reads: an agent that was restricted to it must not gain a right by an update.
+    // The service reads are not in the `reads` group, because an agent restricted to that group must not gain
+    // permissions through an update.
     return [
       ...[...allowGroups].flatMap(([group, names]) => (groupsOffByDefault.has(group) ? [] : names)),
       ...serviceReadCommands,
@@ -247,7 +251,7 @@ function readAllowed(name: string): readonly AllowedName[] {
     allowGroups.get([privilegedGrant, engineControlGrant].includes(name) ? 'services' : name) ??
     allowedNames.filter((command) => command === name);
   if (names.length > 0) return names;
-  throw new BadConfig(
+  throw new ConfigError(
     `SKEP_AGENT_ALLOW: unknown command or group '${name}'; use ${['default', ...allowGroups.keys(), privilegedGrant, engineControlGrant, ...allowedNames].join(', ')}`,
   );
 }
@@ -255,15 +259,15 @@ function readAllowed(name: string): readonly AllowedName[] {
 function readAddress(text: string): HostAddress {
   const [address = '', length] = text.split('/');
   const family = isIP(address);
-  const longest = family === 4 ? 32 : 128;
-  const prefixLength = length === undefined ? longest : Number(length);
-  if (family === 0 || !Number.isInteger(prefixLength) || prefixLength < 0 || prefixLength > longest) {
-    throw new BadConfig(`SKEP_AGENT_ADDRESSES: '${text}' is not an IP address or CIDR`);
+  const maxPrefixLength = family === 4 ? 32 : 128;
+  const prefixLength = length === undefined ? maxPrefixLength : Number(length);
+  if (family === 0 || !Number.isInteger(prefixLength) || prefixLength < 0 || prefixLength > maxPrefixLength) {
+    throw new ConfigError(`SKEP_AGENT_ADDRESSES: '${text}' is not an IP address or CIDR`);
   }
   return { interface: 'configured', address, prefixLength };
 }
 
-function list(text: string): string[] {
+function splitList(text: string): string[] {
   return text
     .split(',')
     .map((part) => part.trim())

@@ -1,11 +1,11 @@
-// Files that are still there, and whole, after a power cut.
+// Writes files so that they survive a power cut intact.
 import { closeSync, existsSync, fsyncSync, openSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { syncPath } from '../shared/sync-path.ts';
 
 /**
- * Replaces a file at once: a reader, or a crash, meets the old content or the new, never a part. Mode 0600. One that has
- * this content is left alone: a start then costs no fsync.
+ * Replaces a file atomically, with mode 0600: readers and crashes see either the old or the new content. A
+ * file that already has this content is not written, which saves an fsync at startup.
  */
 export function replaceFile(path: string, content: string): void {
   if (existsSync(path) && readFileSync(path, 'utf8') === content) return;

@@ -1,7 +1,10 @@
 // The agent's failpoints, which SKEP_AGENT_FAILPOINTS arms for tests.
 import { createFailpoints } from '../shared/failpoints.ts';
 
-/** All of them, in the order in which a command passes them. A test holds that each stands in the code once. */
+/**
+ * All failpoints, in the order in which a command passes them. A test checks that each appears exactly once
+ * in the code.
+ */
 export const failpointNames = [
   'link.beforeEnrol',
   'link.enrolled',

@@ -1,20 +1,22 @@
-// One agent a state folder: two on one journal would each run what the other began.
+// Ensures one agent per state folder. Two agents sharing a journal would each run commands that the other had
+// started.
 import { createHash } from 'node:crypto';
 import { realpathSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { createFolder } from '../shared/make-folder.ts';
 
 /**
- * Takes the folder, made where it is missing, for this process until it ends, however it ends. Linux frees the name with the process, so a kill
- * leaves nothing stale; elsewhere nothing is locked. Processes in other network namespaces are not seen.
+ * Creates the folder if needed and locks it until this process exits. Linux frees the lock with the process,
+ * so a kill leaves no stale lock. On other platforms nothing is locked, and processes in other network
+ * namespaces are not detected.
  *
- * @throws Error when another agent has the folder
+ * @throws Error if another agent has locked the folder
  */
 export async function lockFolder(folder: string): Promise<{ release(): Promise<void> }> {
   createFolder(folder);
   if (process.platform !== 'linux') return { release: async () => {} };
   const name = createHash('sha256').update(realpathSync(folder)).digest('hex').slice(0, 32);
-  // An abstract socket: a name without a file, that nobody connects to.
+  // The lock is an abstract socket, which has a name but no file. Nothing connects to it.
   const server = createServer((socket) => socket.destroy()).unref();
   await new Promise<void>((resolve, reject) => {
     server.once('error', (error) =>

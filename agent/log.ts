@@ -1,14 +1,14 @@
-// The agent's log: JSON lines on standard output, every line scrubbed of secrets as a whole.
+// The agent's logger. It writes JSON lines to standard output and redacts each complete line.
 import { type Logger, pino } from 'pino';
 import { redactLogLine } from '../shared/redact.ts';
 
-/** What the agent logs to. */
 export type Log = Logger;
 
 /**
- * A pino logger whose finished lines are redacted: pino's redact paths miss a token inside a message or an error text.
+ * Creates a pino logger that redacts the finished lines, because pino's redact paths miss a token inside a
+ * message or an error text.
  *
- * @param write - takes one line with its newline; standard output by default
+ * @param write - receives one line with its newline; defaults to standard output
  */
 export function createLog({
   level = 'info',

@@ -1,22 +1,25 @@
-// The agent's process: configuration in, signals, exit codes (0 after SIGTERM, 2 for a bad configuration, 1 otherwise).
+// The agent's entry point. It reads the configuration and handles signals. It exits with 0 after SIGTERM, 2
+// for an invalid configuration, and 1 otherwise.
 import { en } from 'zod/locales';
 import * as z from 'zod/mini';
 import packageJson from '../package.json' with { type: 'json' };
 import type { Agent } from './agent.ts';
-import { BadConfig, type Config, readConfig } from './config.ts';
+import { type AgentConfig, ConfigError, readConfig } from './config.ts';
 import { type Dialled, dial } from './link/dial.ts';
 import { readMembership } from './link/identity.ts';
-import { readUsage } from './usage.ts';
+import { getHelpOrVersion } from './usage.ts';
 
 const graceMs = 5000;
-const loadAnywayMs = 100;
+const maxLoadDelayMs = 100;
 const { version } = packageJson;
 
-// zod/mini says why in no language unless told to. Compiled checks pay for many values, not for an agent's few.
+// zod/mini has no error messages until a locale is set. JIT compilation pays off only for many more values
+// than an agent validates.
 z.config({ ...en(), jitless: true });
 
-// Whether the folder is sound, and ours, is for `startAgent` to say; until then the server is told nothing that it acts on.
-function dialEarly({ servers: [server], stateFolder, enrolment }: Config): Dialled | undefined {
+// Opens the connection early. `startAgent` checks that the state folder is valid and unlocked; until then,
+// nothing is sent that the server would act on.
+function dialEarly({ servers: [server], stateFolder, enrolment }: AgentConfig): Dialled | undefined {
   try {
     const host = readMembership(stateFolder)?.host ?? '';
     const isUnknown = host === '' && enrolment === undefined;
@@ -27,7 +30,7 @@ function dialEarly({ servers: [server], stateFolder, enrolment }: Config): Diall
 }
 
 async function main(): Promise<void> {
-  const usage = readUsage(process.argv.slice(2), version);
+  const usage = getHelpOrVersion(process.argv.slice(2), version);
   if (usage !== null) {
     process.stdout.write(usage);
     return;
@@ -38,14 +41,14 @@ async function main(): Promise<void> {
     // Libraries read DEBUG when they are loaded, and would print join tokens and proxy passwords.
     delete process.env.DEBUG;
     const dialled = dialEarly(config);
-    // All else is loaded when the first frame is on its way.
-    const isLate = new Promise((resolve) => setTimeout(resolve, loadAnywayMs).unref());
-    await Promise.race([dialled?.isUnderWay, isLate]);
-    const { run } = await import('./run.ts');
-    agent = await run({ config, version, dialled });
+    // The rest of the agent is loaded once the first frame is sent.
+    const loadTimeout = new Promise((resolve) => setTimeout(resolve, maxLoadDelayMs).unref());
+    await Promise.race([dialled?.isUnderWay, loadTimeout]);
+    const { runAgent } = await import('./run.ts');
+    agent = await runAgent({ config, version, dialled });
   } catch (error) {
     process.stderr.write(`skep-agent: ${error instanceof Error ? error.message : String(error)}\n`);
-    process.exit(error instanceof BadConfig ? 2 : 1);
+    process.exit(error instanceof ConfigError ? 2 : 1);
   }
   let isStopping = false;
   const stop = (): void => {

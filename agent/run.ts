@@ -1,17 +1,17 @@
-// What is loaded after the agent has dialled: the log, and the agent itself.
+// The part of the agent that is loaded after it has started connecting: the logger and the agent itself.
 import { type Agent, startAgent } from './agent.ts';
-import type { Config } from './config.ts';
+import type { AgentConfig } from './config.ts';
 import { armFailpoints } from './failpoints.ts';
 import type { Dialled } from './link/dial.ts';
 import { createLog } from './log.ts';
 
-/** Starts the agent of this process. Rejects as `startAgent` does, and when a failpoint is not known. */
-export const run = async ({
+/** Starts this process's agent. Rejects if `startAgent` does, or if a failpoint is unknown. */
+export const runAgent = async ({
   config,
   version,
   dialled,
 }: {
-  config: Config;
+  config: AgentConfig;
   version: string;
   dialled: Dialled | undefined;
 }): Promise<Agent> => {

@@ -1,4 +1,4 @@
-// The agent replaces its own program by the server's, where the host's settings allow it.
+// Lets the agent replace its own program with the server's version, if the host's settings allow it.
 
 import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
@@ -11,44 +11,55 @@ import { CommandFailure } from './commands/failure.ts';
 import type { ServerAddress } from './link/dial.ts';
 import { loadTunnelAgent } from './link/tunnel.ts';
 
-/** Becomes the program with this SHA-256 (hex). `isCurrent` false: it is replaced, and this process ends to start it. */
+/**
+ * Updates to the program with this SHA-256 (hex). If `isCurrent` is false, the program was replaced and this
+ * process exits so that the new one starts.
+ */
 export type UpdateAgent = (sha256: string) => Promise<ResultOf<'UpdateAgent'>>;
 
-const downloadMs = 60_000;
-/** For the answer to reach the server. */
-const endInMs = 300;
+const downloadTimeoutMs = 60_000;
+/** Leaves time for the result to reach the server. */
+const exitDelayMs = 300;
 
-const refuse = (message: string): never => {
+const fail = (message: string): never => {
   throw new CommandFailure('FAILED', 'ENGINE_ERROR', message);
 };
-const hashOf = (bytes: Buffer): string => createHash('sha256').update(bytes).digest('hex');
+const sha256Hex = (bytes: Buffer): string => createHash('sha256').update(bytes).digest('hex');
 
-/** The hash says what to trust: it came from the server that this agent knows by its key. */
+/**
+ * The certificate is not verified, because the download is checked against a hash from the server, which the
+ * agent authenticated by its key.
+ */
 const download = async (serverUrl: string): Promise<Buffer> => {
   const url = new URL(`${serverUrl.replace(/^ws/, 'http').replace(/\/$/, '')}/install/agent.cjs`);
-  // Not imported: a start does without it.
+  // Loaded lazily, because startup does not need it.
   const { get } = process.getBuiltinModule(url.protocol === 'https:' ? 'node:https' : 'node:http');
   const proxy = findProxy(url);
   const agent = proxy ? await loadTunnelAgent(url, proxy) : undefined;
   return new Promise((resolve, reject) => {
-    const request = get(url, { agent, rejectUnauthorized: false, timeout: downloadMs }, async (response) => {
-      try {
-        if (response.statusCode !== 200) throw new Error(`${url.href} answered ${response.statusCode}`);
-        const parts: Buffer[] = [];
-        for await (const part of response) parts.push(part);
-        resolve(Buffer.concat(parts));
-      } catch (error) {
-        reject(error);
-      }
-    });
+    const request = get(
+      url,
+      { agent, rejectUnauthorized: false, timeout: downloadTimeoutMs },
+      async (response) => {
+        try {
+          if (response.statusCode !== 200) throw new Error(`${url.href} answered ${response.statusCode}`);
+          const chunks: Buffer[] = [];
+          for await (const chunk of response) chunks.push(chunk);
+          resolve(Buffer.concat(chunks));
+        } catch (error) {
+          reject(error);
+        }
+      },
+    );
     request.once('timeout', () => request.destroy(new Error(`${url.href} did not answer in time`)));
     request.once('error', reject);
   });
 };
 
 /**
- * @param program this process's own file. Only one that the install line put into the state folder is replaced.
- * @param end ends this process in good order; what supervises it starts the new program.
+ * @param program this process's own file. It is replaced only if the install command put it into the state
+ * folder.
+ * @param end shuts this process down gracefully. Its supervisor then starts the new program.
  */
 export const createUpdateAgent = ({
   servers,
@@ -61,32 +72,32 @@ export const createUpdateAgent = ({
   program?: string;
   end?: () => void;
 }): UpdateAgent => {
-  let isEnding = false;
+  let isExiting = false;
   return async (sha256) => {
-    if (isEnding) refuse('the agent is about to start its new program');
+    if (isExiting) fail('the agent is about to start its new program');
     const installed = join(stateFolder, 'bin/agent.cjs');
     if (!existsSync(installed) || realpathSync(program) !== realpathSync(installed))
-      refuse('this agent was not installed by the line of skep host add: paste that line on its host');
-    if (hashOf(readFileSync(installed)) === sha256) return { isCurrent: true };
+      fail('this agent was not installed by the line of skep host add: paste that line on its host');
+    if (sha256Hex(readFileSync(installed)) === sha256) return { isCurrent: true };
     const bytes = await servers
       .reduce(
-        (before, { url }) => before.catch(() => download(url)),
+        (previousAttempt, { url }) => previousAttempt.catch(() => download(url)),
         Promise.reject<Buffer>(new Error('there is no server address')),
       )
-      .catch((error: Error) => refuse(error.message));
-    if (hashOf(bytes) !== sha256) refuse('the program that the server sent is not the one that it named');
-    const next = `${installed}.new`;
-    writeFileSync(next, bytes, { mode: 0o755 });
-    // One that this host's Node cannot run is not put in place.
-    await promisify(execFile)(process.execPath, [next, '--version'], { timeout: 30_000 }).catch(
+      .catch((error: Error) => fail(error.message));
+    if (sha256Hex(bytes) !== sha256) fail('the program that the server sent is not the one that it named');
+    const newPath = `${installed}.new`;
+    writeFileSync(newPath, bytes, { mode: 0o755 });
+    // Do not install a program that this host's Node cannot run.
+    await promisify(execFile)(process.execPath, [newPath, '--version'], { timeout: 30_000 }).catch(
       (error: Error) => {
-        rmSync(next, { force: true });
-        refuse(`the new program does not start here: ${error.message}`);
+        rmSync(newPath, { force: true });
+        fail(`the new program does not start here: ${error.message}`);
       },
     );
-    renameSync(next, installed);
-    isEnding = true;
-    setTimeout(end, endInMs);
+    renameSync(newPath, installed);
+    isExiting = true;
+    setTimeout(end, exitDelayMs);
     return { isCurrent: false };
   };
 };

@@ -1,8 +1,7 @@
-// What the agent says about itself instead of starting.
-import type { flags } from './config.ts';
+// The output of --help and --version.
+import type { flagOptions } from './config.ts';
 
-/** Each flag with its value and what it does. */
-const explained: Readonly<Record<keyof typeof flags, string>> = {
+const flagDescriptions: Readonly<Record<keyof typeof flagOptions, string>> = {
   server: 'URL of the server: wss://skep.example:4000/agent (required)',
   state: 'folder for the key and the journal (default /var/lib/skep-agent)',
   'docker-socket': 'socket of the Docker Engine (default /var/run/docker.sock)',
@@ -19,8 +18,8 @@ const explained: Readonly<Record<keyof typeof flags, string>> = {
   'log-level': 'trace, debug, info, warn, error or fatal (default info)',
 };
 
-const help = (): string => {
-  const rows = Object.entries(explained).map(([flag, text]) => `  --${flag.padEnd(16)} ${text}`);
+const formatHelp = (): string => {
+  const rows = Object.entries(flagDescriptions).map(([flag, text]) => `  --${flag.padEnd(16)} ${text}`);
   return `Connects the Docker Engine of this host to a Skep server, and runs until SIGTERM.
 
   skep-agent --server URL [--FLAG VALUE …]
@@ -33,9 +32,9 @@ SKEP_AGENT_ENROLMENT can hold the enrolment secret itself.
 `;
 };
 
-/** What to print and end with 0; null: the agent is to start. */
-export function readUsage(args: readonly string[], version: string): string | null {
+/** Returns the text to print before exiting with 0, or null if the agent should start. */
+export function getHelpOrVersion(args: readonly string[], version: string): string | null {
   if (args.length !== 1) return null;
   if (args[0] === '--version') return `skep-agent ${version}\n`;
-  return args[0] === '--help' ? help() : null;
+  return args[0] === '--help' ? formatHelp() : null;
 }

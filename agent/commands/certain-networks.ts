@@ -1,5 +1,6 @@
-// Networks as the managers have them. The engine answers with its local ones alone, or with "not found", when no manager
-// answers it (moby daemon/server/router/network/network_routes.go): neither may be taken for the truth.
+// Reads networks as the managers have them. If no manager responds, the engine returns only its local
+// networks or "not found" (moby daemon/server/router/network/network_routes.go), so neither result can be
+// trusted by itself.
 import { setImmediate } from 'node:timers/promises';
 import type * as z from 'zod/mini';
 import type { Engine } from '../engine/engine.ts';
@@ -7,73 +8,79 @@ import type { networkShape } from '../engine/engine-shapes.ts';
 import type { networksShape } from '../engine/network-shapes.ts';
 import { CommandFailure } from './failure.ts';
 
-/** A read that took longer may have waited for a leader in vain, although there is one again. */
-const promptMs = 1_000;
-const maximumReads = 5;
+/** A slower read may have timed out waiting for a leader, even if there is one again now. */
+const fastReadMs = 1_000;
+const maxReads = 5;
 
 /**
- * All networks of the swarm.
- * @throws CommandFailure NO_LEADER and the like: they could not be read
+ * Returns all networks of the swarm.
+ * @throws CommandFailure, such as NO_LEADER, if they could not be read
  */
-export async function swarmNetworks(engine: Engine): Promise<z.infer<typeof networksShape>> {
-  let before: string | null = null;
-  for (let reads = 0; reads < maximumReads; reads++) {
-    const began = performance.now();
+export async function readSwarmNetworks(engine: Engine): Promise<z.infer<typeof networksShape>> {
+  let previousIds: string | null = null;
+  for (let reads = 0; reads < maxReads; reads++) {
+    const startedAt = performance.now();
     const networks = await engine.swarmNetworks();
-    const isPrompt = performance.now() - began < promptMs;
-    // Tells what is wrong with the managers.
+    const isFast = performance.now() - startedAt < fastReadMs;
+    // This throws if the managers have a problem.
     await engine.swarm();
     const ids = networks
       .map(({ Id }) => Id)
       .sort()
       .join();
-    // A slow engine says the same again.
-    if (isPrompt || ids === before) return networks;
-    before = ids;
+    // If a second read has the same result, the engine is merely slow.
+    if (isFast || ids === previousIds) return networks;
+    previousIds = ids;
   }
   throw new CommandFailure('FAILED', 'NO_LEADER', 'two reads of the networks gave different lists');
 }
 
 type Network = z.infer<typeof networkShape>;
 
-interface Looked {
-  /** Reads that begin in the next turn, by what they look for: services of a stack name the same networks at once. */
-  readonly next: Map<string, Promise<Network>>;
-  /** By id: it never changes. */
+interface NetworkCache {
+  /**
+   * Reads that start in the next event loop iteration, by reference. They are shared, because the services of
+   * a stack look up the same networks at once.
+   */
+  readonly pendingReads: Map<string, Promise<Network>>;
+  /** Drivers by network id. A network's driver never changes. */
   readonly drivers: Map<string, string>;
 }
-const lookedByEngine = new WeakMap<Engine, Looked>();
+const cacheByEngine = new WeakMap<Engine, NetworkCache>();
 const maxDrivers = 10_000;
 
-function lookedFor(engine: Engine): Looked {
-  const looked = lookedByEngine.get(engine) ?? { next: new Map(), drivers: new Map() };
-  lookedByEngine.set(engine, looked);
-  return looked;
+function getCache(engine: Engine): NetworkCache {
+  const cache = cacheByEngine.get(engine) ?? { pendingReads: new Map(), drivers: new Map() };
+  cacheByEngine.set(engine, cache);
+  return cache;
 }
 
 function readNetwork(engine: Engine, ref: string): Promise<Network> {
-  const { next, drivers } = lookedFor(engine);
-  const shared = next.get(ref);
+  const { pendingReads, drivers } = getCache(engine);
+  const shared = pendingReads.get(ref);
   if (shared) return shared;
   const read = setImmediate().then(async () => {
-    next.delete(ref);
+    pendingReads.delete(ref);
     const network = await engine.network(ref);
     if (drivers.size >= maxDrivers) drivers.clear();
     drivers.set(network.Id, network.Driver);
     return network;
   });
-  next.set(ref, read);
+  pendingReads.set(ref, read);
   return read;
 }
 
-/** The driver of a network by id or name; null: the managers know none. @throws as `findNetwork` */
-export async function driverOf(engine: Engine, ref: string): Promise<string | null> {
-  return lookedFor(engine).drivers.get(ref) ?? (await findNetwork(engine, ref))?.Driver ?? null;
+/**
+ * Returns the driver of a network by id or name, or null if the managers have no such network.
+ * @throws like `findNetwork`
+ */
+export async function findNetworkDriver(engine: Engine, ref: string): Promise<string | null> {
+  return getCache(engine).drivers.get(ref) ?? (await findNetwork(engine, ref))?.Driver ?? null;
 }
 
 /**
- * A network by id, name or prefix; null: the managers know none.
- * @throws CommandFailure NO_LEADER and the like: it could not be read
+ * Finds a network by id, name or prefix. Returns null if the managers have none.
+ * @throws CommandFailure, such as NO_LEADER, if it could not be read
  */
 export async function findNetwork(engine: Engine, ref: string): Promise<Network | null> {
   const find = async () =>

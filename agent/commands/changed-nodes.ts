@@ -1,4 +1,5 @@
-// Which nodes changed since an earlier list, so that a list of a thousand is not sent again and again.
+// Computes which nodes changed since an earlier list, so that a list of a thousand nodes is not sent
+// repeatedly.
 
 import { randomUUID } from 'node:crypto';
 import type { ResultOf } from '../../protocol/results.ts';
@@ -6,32 +7,38 @@ import type { Json } from '../../shared/json.ts';
 
 type ChangedNodes = Required<Pick<ResultOf<'ReadCluster'>, 'state' | 'since' | 'nodes' | 'gone'>>;
 
-/** @returns compares a list with the one that the server knows. Lists of an earlier process are not known. */
-export function createChangedNodes(): (
+/**
+ * @returns a function that compares a list with the one that the server has. If that came from an earlier
+ * process, it returns all nodes.
+ */
+export function createNodeDiffer(): (
   nodes: (Json & { readonly ID: string })[],
-  known: string | null,
+  knownState: string | null,
 ) => ChangedNodes {
-  const life = randomUUID();
-  let lists = 0;
-  /** By id: the node as text, null when it is gone, and the list that showed this first. */
-  const last = new Map<string, { readonly text: string | null; readonly list: number }>();
-  return (nodes, known) => {
-    lists += 1;
-    const note = (id: string, text: string | null): void => {
-      if (last.get(id)?.text !== text) last.set(id, { text, list: lists });
+  const processId = randomUUID();
+  let listCount = 0;
+  /**
+   * For each node: its JSON, or null if it is gone, and the number of the list in which that first appeared.
+   */
+  const lastByNodeId = new Map<string, { readonly text: string | null; readonly list: number }>();
+  return (nodes, knownState) => {
+    listCount += 1;
+    const recordNode = (id: string, text: string | null): void => {
+      if (lastByNodeId.get(id)?.text !== text) lastByNodeId.set(id, { text, list: listCount });
     };
-    const present = new Set(nodes.map(({ ID }) => ID));
-    for (const node of nodes) note(node.ID, JSON.stringify(node));
-    for (const id of last.keys()) if (!present.has(id)) note(id, null);
-    const state = `${life}:${lists}`;
-    if (known === null || !known.startsWith(`${life}:`)) return { state, since: null, nodes, gone: [] };
-    const before = Number(known.slice(life.length + 1));
-    const isNew = (id: string): boolean => (last.get(id)?.list ?? 0) > before;
+    const currentIds = new Set(nodes.map(({ ID }) => ID));
+    for (const node of nodes) recordNode(node.ID, JSON.stringify(node));
+    for (const id of lastByNodeId.keys()) if (!currentIds.has(id)) recordNode(id, null);
+    const state = `${processId}:${listCount}`;
+    if (knownState === null || !knownState.startsWith(`${processId}:`))
+      return { state, since: null, nodes, gone: [] };
+    const knownList = Number(knownState.slice(processId.length + 1));
+    const hasChanged = (id: string): boolean => (lastByNodeId.get(id)?.list ?? 0) > knownList;
     return {
       state,
-      since: known,
-      nodes: nodes.filter(({ ID }) => isNew(ID)),
-      gone: [...last.keys()].filter((id) => !present.has(id) && isNew(id)),
+      since: knownState,
+      nodes: nodes.filter(({ ID }) => hasChanged(ID)),
+      gone: [...lastByNodeId.keys()].filter((id) => !currentIds.has(id) && hasChanged(id)),
     };
   };
 }

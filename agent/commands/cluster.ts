@@ -1,4 +1,4 @@
-// Carries out what a manager reads of its cluster, and the rotation of a join token.
+// Executes the commands that read a cluster through a manager, and the rotation of a join token.
 
 import { createHash } from 'node:crypto';
 import type { CommandBodyOf } from '../../protocol/commands.ts';
@@ -7,30 +7,36 @@ import type { Engine } from '../engine/engine.ts';
 import { type EngineSwarm, isAutolocked, writeSwarm } from '../engine/write-swarm.ts';
 import { afterWrite, CommandFailure } from './failure.ts';
 
-/** GET /swarm without its tokens, digests of them and of the unlock key instead, and GET /nodes. */
+/** Reads GET /swarm and GET /nodes. The join tokens and the unlock key are returned only as digests. */
 export async function readCluster(engine: Engine) {
   const [[{ JoinTokens: tokens, ...swarm }, unlockKeyDigest], nodes] = await Promise.all([
-    swarmAndKey(engine),
+    readSwarmAndKeyDigest(engine),
     engine.nodes(),
   ]);
   return {
     swarm,
     nodes,
-    joinTokenDigests: { worker: digest(tokens.Worker), manager: digest(tokens.Manager) },
+    joinTokenDigests: { worker: sha256Hex(tokens.Worker), manager: sha256Hex(tokens.Manager) },
     unlockKeyDigest,
   };
 }
 
-/** GET /swarm, and then the digest of the unlock key where autolock is on: never a key newer than the spec says. */
-async function swarmAndKey(engine: Engine) {
+/**
+ * Reads GET /swarm and then, if autolock is on, the digest of the unlock key. The reads are sequential to
+ * keep the key consistent with the spec.
+ */
+async function readSwarmAndKeyDigest(engine: Engine) {
   const swarm = await engine.swarm();
   return [swarm, isAutolocked(swarm.Spec) ? await readUnlockKeyDigest(engine) : null] as const;
 }
 
-/** SHA-256, hex, of the unlock key, 32 random bytes: tells two keys apart, finds none. Null with autolock off. */
+/**
+ * Returns the SHA-256 (hex) of the unlock key, or null if autolock is off. The key is 32 random bytes, so the
+ * digest identifies it without revealing it.
+ */
 export async function readUnlockKeyDigest(engine: Engine): Promise<string | null> {
   const { UnlockKey: key } = await engine.unlockKey();
-  return key ? digest(key) : null;
+  return key ? sha256Hex(key) : null;
 }
 
 /** The join token of a role and this manager's address, as `docker swarm join-token` prints them. */
@@ -42,7 +48,7 @@ export async function readJoinToken(
   const self = await engine.node(info.Swarm.NodeID ?? '');
   const address = self.ManagerStatus?.Addr;
   if (!address) throw new CommandFailure('FAILED', 'NOT_IN_RAFT_YET', 'this manager has no address yet');
-  return { token: tokenOf(swarm, body.role), address };
+  return { token: getJoinToken(swarm, body.role), address };
 }
 
 /** GET /swarm/unlockkey. */
@@ -50,7 +56,7 @@ export async function readUnlockKey(engine: Engine): Promise<ResultOf<'ReadUnloc
   return { unlockKey: (await engine.unlockKey()).UnlockKey ?? '' };
 }
 
-/** Writes the spec as it is, with the flag that rotates. Answers the digest of the new token. */
+/** Writes the unchanged spec with the rotation flag, and returns the digest of the new token. */
 export async function rotateJoinToken(
   engine: Engine,
   { role }: CommandBodyOf<'RotateJoinToken'>,
@@ -59,26 +65,27 @@ export async function rotateJoinToken(
     role === 'worker' ? { rotateWorkerToken: 'true' } : { rotateManagerToken: 'true' };
   let before = '';
   await writeSwarm(engine, (swarm) => {
-    before = tokenOf(swarm, role);
+    before = getJoinToken(swarm, role);
     return { spec: swarm.Spec, rotate };
   });
   return await afterWrite(async () => {
-    const after = tokenOf(await engine.swarm(), role);
-    // A yes that changed nothing is no yes: whoever asked for this may fear that the old one is known.
+    const after = getJoinToken(await engine.swarm(), role);
+    // An accepted rotation that changed nothing must not count as success, because the old token may be
+    // compromised.
     if (after === before)
       throw new CommandFailure(
         'UNKNOWN',
         'ENGINE_BAD_ANSWER',
         'the engine accepted the rotation, but still shows the old token',
       );
-    return { digest: digest(after) };
+    return { digest: sha256Hex(after) };
   });
 }
 
-function tokenOf({ JoinTokens }: EngineSwarm, role: 'worker' | 'manager'): string {
+function getJoinToken({ JoinTokens }: EngineSwarm, role: 'worker' | 'manager'): string {
   return role === 'worker' ? JoinTokens.Worker : JoinTokens.Manager;
 }
 
-function digest(text: string): string {
+function sha256Hex(text: string): string {
   return createHash('sha256').update(text).digest('hex');
 }

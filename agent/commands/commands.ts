@@ -1,4 +1,4 @@
-// What happens to a command between its arrival and the server's confirmation of its result.
+// Handles a command from its arrival until the server confirms its result.
 import { createHash } from 'node:crypto';
 import {
   type CommandBody,
@@ -12,30 +12,33 @@ import type { EngineTrace } from '../engine/engine-trace.ts';
 import { failpoint } from '../failpoints.ts';
 import type { Envelope, Session } from '../link/link.ts';
 import type { Log } from '../log.ts';
-import type { Completion, Ending } from './completion.ts';
+import type { Completion, CompletionReport } from './completion.ts';
 import type { Execute } from './executors.ts';
-import { CommandFailure, completionOf } from './failure.ts';
+import { CommandFailure, toFailedCompletion } from './failure.ts';
 import type { Journal } from './journal.ts';
 import { createLanes } from './parallel-effects.ts';
 
-const offerAgainMs = 1_000;
+const resendDelayMs = 1_000;
 
-/** Takes commands from the link, carries them out and brings their results back. */
+/** Receives commands from the connection, executes them and reports their results. */
 export interface Commands {
-  /** A command arrived, for the first time or again. */
+  /** Handles a new or repeated command. */
   receive(command: Envelope): void;
-  /** The connection is attached: results not yet confirmed are sent again. */
+  /** Called when the connection is attached. It resends unconfirmed results. */
   attached(session: Session): void;
   detached(): void;
-  /** Begins no further command; resolves when the running effects have ended and their results were offered to the server. */
+  /**
+   * Stops starting commands. Resolves once the running effects have ended and an attempt was made to send
+   * their results.
+   */
   stop(): Promise<void>;
 }
 
 /**
- * @param allow - command types that this agent carries out
- * @param traced - carries out, and tells of the calls of the engine, where the server asks for it
- * @param onEffect - called after each effect, whatever its outcome: the host may look different now, or with `isOfNode`
- * a node of the cluster, of which the result tells
+ * @param allow - the command types that this agent executes
+ * @param traced - runs a command and collects its engine calls, if the server requests a trace
+ * @param onEffect - called after an effect, whatever its outcome, because the host may have changed. With
+ * `isOfNode`, it changed a cluster node, which the result describes.
  */
 export function createCommands({
   journal,
@@ -54,16 +57,16 @@ export function createCommands({
   onEffect: (isOfNode: boolean) => void;
   clock: Clock;
 }): Commands {
-  const results = new Map<string, Ending>();
+  const results = new Map<string, CompletionReport>();
   const pending = new Set<string>();
   let session: Session | undefined;
   const lanes = createLanes();
   let isStopping = false;
 
-  for (const id of journal.interrupted()) journal.result(id, interruption());
+  for (const id of journal.interrupted()) journal.result(id, createInterruption());
   for (const { id, completion } of journal.unconfirmed()) results.set(id, completion);
 
-  const offer = async (id: string): Promise<void> => {
+  const sendResult = async (id: string): Promise<void> => {
     const completion = results.get(id);
     const receiver = session;
     if (receiver === undefined || completion === undefined) return;
@@ -76,28 +79,29 @@ export function createCommands({
       journal.confirmed(id);
       await failpoint('command.confirmed');
     } catch (error) {
-      log.warn({ command: id, error: messageOf(error) }, 'the server did not take a result yet');
-      // Its disk may be full, or locked: the connection stands, and nobody else would bring the result.
-      if (session === receiver && !isStopping) clock.after(offerAgainMs, () => void offer(id));
+      log.warn({ command: id, error: getErrorMessage(error) }, 'the server did not take a result yet');
+      // The server's disk may be full or its database locked. The connection is still up, so nothing else
+      // would resend the result.
+      if (session === receiver && !isStopping) clock.after(resendDelayMs, () => void sendResult(id));
     }
   };
 
-  const settle = async (id: string, completion: Ending): Promise<void> => {
-    // Reads come every other second; what has an effect is worth a line.
+  const settle = async (id: string, completion: CompletionReport): Promise<void> => {
+    // Reads arrive every two seconds, so only effects are logged at info level.
     const level = journal.get(id) === undefined ? 'debug' : 'info';
-    log[level]({ command: id, ...summaryOf(completion) }, 'command ended');
+    log[level]({ command: id, ...summarizeCompletion(completion) }, 'command ended');
     results.set(id, completion);
-    await offer(id);
+    await sendResult(id);
   };
 
-  const carryOut = (body: CommandBody, isTraced: boolean): Promise<Ending> =>
-    isTraced ? traced(() => tryOut(body)) : tryOut(body);
+  const runCommand = (body: CommandBody, isTraced: boolean): Promise<CompletionReport> =>
+    isTraced ? traced(() => tryExecute(body)) : tryExecute(body);
 
-  const tryOut = async (body: CommandBody): Promise<Ending> => {
+  const tryExecute = async (body: CommandBody): Promise<CompletionReport> => {
     try {
       return { outcome: 'DONE', ...(await execute(body)) };
     } catch (error) {
-      return completionOf(error, body);
+      return toFailedCompletion(error, body);
     }
   };
 
@@ -108,7 +112,7 @@ export function createCommands({
     isTraced: boolean,
   ): Promise<void> => {
     if (isStopping) return;
-    let completion: Ending | undefined = expiry(performance.now(), notAfter);
+    let completion: CompletionReport | undefined = checkExpiry(performance.now(), notAfter);
     try {
       if (completion === undefined) {
         await failpoint('command.beforeStarted');
@@ -116,40 +120,42 @@ export function createCommands({
         await journal.synced();
         await failpoint('command.started');
         log.info({ command: id, kind: body.kind }, 'command started');
-        completion = await carryOut(body, isTraced);
+        completion = await runCommand(body, isTraced);
         await failpoint('command.executed');
       }
-      const { seen: _, engine: __, ...kept } = completion;
-      journal.result(id, kept);
+      const { seen: _, engine: __, ...journaled } = completion;
+      journal.result(id, journaled);
       await failpoint('command.resultWritten');
     } catch (error) {
-      log.error({ command: id, error: messageOf(error) }, 'the journal could not be written');
-      completion ??= journalFailure(error);
+      log.error({ command: id, error: getErrorMessage(error) }, 'the journal could not be written');
+      completion ??= toJournalFailure(error);
     }
     const settled = settle(id, completion);
-    // The result comes first.
-    if (mayShowInReport(body)) onEffect(laneOf(body) !== null);
+    // The result is sent before the report.
+    if (mayAffectReport(body)) onEffect(getLane(body) !== null);
     await settled;
   };
 
   const receiveEffect = (id: string, body: CommandBody, expiresInMs: number, isTraced: boolean): void => {
     const notAfter = performance.now() + expiresInMs;
-    const known = journal.get(id);
-    // Its result could not be written down, and the server has taken it: nothing is left to do.
-    if (known?.state === 'started') return void settle(id, interruption());
+    const entry = journal.get(id);
+    // The result could not be journaled, and the server has already received it, so the command must not run
+    // again.
+    if (entry?.state === 'started') return void settle(id, createInterruption());
     try {
-      // Known and only accepted: an earlier process was stopped before it began. Nothing was sent: it may run now.
+      // An entry that is only accepted means that an earlier process stopped before starting the command. The
+      // engine was not called, so it may run now.
       failpoint('command.beforeAccepted');
-      if (known === undefined) journal.accepted(id, journalled(body));
+      if (entry === undefined) journal.accepted(id, toJournalFields(body));
       failpoint('command.accepted');
     } catch (error) {
-      log.error({ command: id, error: messageOf(error) }, 'the journal could not be written');
-      void settle(id, journalFailure(error));
+      log.error({ command: id, error: getErrorMessage(error) }, 'the journal could not be written');
+      void settle(id, toJournalFailure(error));
       return;
     }
     pending.add(id);
     void lanes
-      .run(laneOf(body), () => runEffect(id, body, notAfter, isTraced))
+      .run(getLane(body), () => runEffect(id, body, notAfter, isTraced))
       .finally(() => pending.delete(id));
   };
 
@@ -160,9 +166,10 @@ export function createCommands({
     isTraced: boolean,
   ): Promise<void> => {
     pending.add(id);
-    const completion = expiry(0, expiresInMs) ?? (await carryOut(body, isTraced));
+    const completion = checkExpiry(0, expiresInMs) ?? (await runCommand(body, isTraced));
     await settle(id, completion);
-    // A read that nobody waits for any more is worth nothing, and its answer may be a secret.
+    // The result of a read is not retained: it is useless once the server stops waiting, and it may be a
+    // secret.
     results.delete(id);
     pending.delete(id);
   };
@@ -173,22 +180,25 @@ export function createCommands({
       failpoint('command.received');
       const known = journal.get(id)?.completion;
       if (known !== undefined) results.set(id, known);
-      if (results.has(id)) return void offer(id);
+      if (results.has(id)) return void sendResult(id);
       if (pending.has(id)) return;
       if (!isCommand(body.kind) || !allow.has(body.kind))
-        return void settle(id, refusal('NOT_ALLOWED', `this agent does not support ${body.kind}; update it`));
+        return void settle(
+          id,
+          toRefusal('NOT_ALLOWED', `this agent does not support ${body.kind}; update it`),
+        );
       const command = parseCommand(body);
       if (command === null)
         return void settle(
           id,
-          refusal('INVALID_ARGUMENT', `the agent does not understand the arguments of ${body.kind}`),
+          toRefusal('INVALID_ARGUMENT', `the agent does not understand the arguments of ${body.kind}`),
         );
       if (commands[command.kind].mode === 'effect') receiveEffect(id, command, expiresInMs, isTraced);
       else void receiveRead(id, command, expiresInMs, isTraced);
     },
     attached: (next) => {
       session = next;
-      for (const id of results.keys()) void offer(id);
+      for (const id of results.keys()) void sendResult(id);
     },
     detached: () => {
       session = undefined;
@@ -200,39 +210,39 @@ export function createCommands({
   };
 }
 
-function laneOf(body: CommandBody): string | null {
+function getLane(body: CommandBody): string | null {
   if ('service' in body) return `service:${body.service}`;
   if (body.kind === 'FreeDisk') return 'disk';
   if (body.kind === 'CreateService') return `service:${String(body.spec.Name)}`;
   return body.kind === 'UpdateNode' || body.kind === 'RemoveNode' ? body.node : null;
 }
 
-/** Services, disks, and the labels and availability of nodes are in no report of the host. */
-function mayShowInReport(body: CommandBody): boolean {
+/** The host report does not include services, disks, or the labels and availability of nodes. */
+function mayAffectReport(body: CommandBody): boolean {
   if (body.kind === 'UpdateNode') return body.role != null;
   return !('service' in body || body.kind === 'CreateService' || body.kind === 'FreeDisk');
 }
 
-function refusal(code: 'NOT_ALLOWED' | 'INVALID_ARGUMENT' | 'EXPIRED', message: string): Completion {
-  return completionOf(new CommandFailure('REFUSED', code, message));
+function toRefusal(code: 'NOT_ALLOWED' | 'INVALID_ARGUMENT' | 'EXPIRED', message: string): Completion {
+  return toFailedCompletion(new CommandFailure('REFUSED', code, message));
 }
 
-function interruption(): Completion {
-  return completionOf(
+function createInterruption(): Completion {
+  return toFailedCompletion(
     new CommandFailure('UNKNOWN', 'INTERRUPTED', 'the agent stopped before the engine answered'),
   );
 }
 
-function expiry(now: number, notAfter: number): Completion | undefined {
-  return now < notAfter ? undefined : refusal('EXPIRED', 'the command arrived too late and did not run');
+function checkExpiry(now: number, notAfter: number): Completion | undefined {
+  return now < notAfter ? undefined : toRefusal('EXPIRED', 'the command arrived too late and did not run');
 }
 
-function journalFailure(error: unknown): Completion {
-  const message = `the agent cannot write its journal, so it did nothing: ${messageOf(error)}`;
-  return completionOf(new CommandFailure('REFUSED', 'JOURNAL_FAILED', message));
+function toJournalFailure(error: unknown): Completion {
+  const message = `the agent cannot write its journal, so it did nothing: ${getErrorMessage(error)}`;
+  return toFailedCompletion(new CommandFailure('REFUSED', 'JOURNAL_FAILED', message));
 }
 
-function journalled(body: CommandBody): { kind: string; argsHash: string; args: unknown } {
+function toJournalFields(body: CommandBody): { kind: string; argsHash: string; args: unknown } {
   const { kind } = body;
   const args = redactArguments(body);
   const argsHash = createHash('sha256')
@@ -241,12 +251,12 @@ function journalled(body: CommandBody): { kind: string; argsHash: string; args: 
   return { kind, argsHash, args };
 }
 
-function summaryOf(completion: Completion): object {
+function summarizeCompletion(completion: Completion): object {
   return completion.outcome === 'DONE'
     ? { outcome: completion.outcome }
     : { outcome: completion.outcome, ...completion.failure };
 }
 
-function messageOf(error: unknown): string {
+function getErrorMessage(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }

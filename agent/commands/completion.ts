@@ -1,11 +1,11 @@
-// How a command ended, as the journal keeps it and the server is told.
+// The outcome of a command, as it is journaled and reported to the server.
 
 import * as z from 'zod/mini';
 import type { CommandName } from '../../protocol/commands.ts';
 import { type EngineTimes, failureCodes } from '../../protocol/messages.ts';
 import type { ResultOf } from '../../protocol/results.ts';
 
-export const completion = z.discriminatedUnion('outcome', [
+export const completionSchema = z.discriminatedUnion('outcome', [
   z.object({ outcome: z.literal('DONE'), result: z.unknown() }),
   z.object({
     outcome: z.enum(['FAILED', 'REFUSED', 'UNKNOWN']),
@@ -13,17 +13,16 @@ export const completion = z.discriminatedUnion('outcome', [
   }),
 ]);
 
-/** How a command ended. */
-export type Completion = z.infer<typeof completion>;
+export type Completion = z.infer<typeof completionSchema>;
 
-/** With what is of its moment, and never journaled. */
-export type Ending = Completion & {
+/** A completion plus transient data that is sent to the server but never journaled. */
+export type CompletionReport = Completion & {
   readonly seen?: object | undefined;
   readonly engine?: EngineTimes | undefined;
 };
 
-/** What came of a command: its answer, and what a read begun after its effect showed. */
-export interface Carried<Name extends CommandName = CommandName> {
+/** The result of a command. `seen` is the state from a read that started after its effect. */
+export interface ExecutionResult<Name extends CommandName = CommandName> {
   readonly result: ResultOf<Name>;
   readonly seen?: object | undefined;
 }

@@ -1,4 +1,4 @@
-// What lies on this host's disk for the engine, and its removal.
+// Reads and frees the engine's disk usage on this host.
 
 import type { CommandBodyOf } from '../../protocol/commands.ts';
 import type { DiskContainer, DiskImage } from '../../protocol/results/disk.ts';
@@ -9,43 +9,43 @@ import { CommandFailure } from './failure.ts';
 type EngineImage = Awaited<ReturnType<Engine['images']>>[number];
 type EngineContainer = Awaited<ReturnType<Engine['allContainers']>>[number];
 
-/** `<none>:<none>` is how older engines write that there is no name. */
-const namesOf = (names: readonly string[]): string[] => names.filter((name) => !name.includes('<none>'));
-const sizeOf = (size: number | null | undefined): number | null =>
+/** Older engines write `<none>:<none>` for an image without a name. */
+const omitUnnamed = (names: readonly string[]): string[] => names.filter((name) => !name.includes('<none>'));
+const toSize = (size: number | null | undefined): number | null =>
   size === null || size === undefined || size < 0 ? null : size;
 
-const toldImage = ({ Id, RepoTags, RepoDigests, Size, SharedSize }: EngineImage): DiskImage => ({
+const toDiskImage = ({ Id, RepoTags, RepoDigests, Size, SharedSize }: EngineImage): DiskImage => ({
   id: Id,
-  tags: namesOf(RepoTags),
-  digests: namesOf(RepoDigests),
-  bytes: sizeOf(Size),
-  sharedBytes: sizeOf(SharedSize),
+  tags: omitUnnamed(RepoTags),
+  digests: omitUnnamed(RepoDigests),
+  bytes: toSize(Size),
+  sharedBytes: toSize(SharedSize),
 });
 
-const toldContainer = ({ Id, Names, ImageID, State, Labels, SizeRw }: EngineContainer): DiskContainer => ({
+const toDiskContainer = ({ Id, Names, ImageID, State, Labels, SizeRw }: EngineContainer): DiskContainer => ({
   id: Id,
   name: (Names[0] ?? Id.slice(0, 12)).replace(/^\//, ''),
   image: ImageID,
   state: State,
   task: Labels['com.docker.swarm.task.id'] ?? null,
-  bytes: sizeOf(SizeRw),
+  bytes: toSize(SizeRw),
 });
 
 /**
- * GET /system/df, once at a time: who asks meanwhile gets the same answer. Engines before 23.0 refuse a second one, and all
- * walk the disk for each.
+ * Calls GET /system/df, sharing one call among concurrent callers. Engines before 23.0 refuse a second call,
+ * and all engines scan the disk for each one.
  */
-export function readDisk(engine: Engine): () => Promise<ResultOf<'ReadDisk'>> {
-  let reading: Promise<ResultOf<'ReadDisk'>> | undefined;
+export function createDiskReader(engine: Engine): () => Promise<ResultOf<'ReadDisk'>> {
+  let pendingRead: Promise<ResultOf<'ReadDisk'>> | undefined;
   const read = async (): Promise<ResultOf<'ReadDisk'>> => {
     const { LayersSize, Images, Containers, Volumes, BuildCache } = await engine.diskUsage();
     return {
-      layersBytes: sizeOf(LayersSize),
-      images: Images.map(toldImage),
-      containers: Containers.map(toldContainer),
+      layersBytes: toSize(LayersSize),
+      images: Images.map(toDiskImage),
+      containers: Containers.map(toDiskContainer),
       volumes: Volumes.map(({ Name, UsageData }) => ({
         name: Name,
-        bytes: sizeOf(UsageData?.Size),
+        bytes: toSize(UsageData?.Size),
         isUsed: (UsageData?.RefCount ?? 1) > 0,
       })),
       buildCache: BuildCache.map(({ Size, InUse, Shared }) => ({
@@ -56,14 +56,14 @@ export function readDisk(engine: Engine): () => Promise<ResultOf<'ReadDisk'>> {
     };
   };
   return () => {
-    reading ??= read().finally(() => {
-      reading = undefined;
+    pendingRead ??= read().finally(() => {
+      pendingRead = undefined;
     });
-    return reading;
+    return pendingRead;
   };
 }
 
-/** What can be removed, without a walk over the disk. */
+/** Lists what can be removed, without scanning the disk. */
 export async function readRemovable(engine: Engine): Promise<ResultOf<'ReadRemovable'>> {
   const { ApiVersion } = await engine.version();
   const [images, containers, { Volumes }, cache] = await Promise.all([
@@ -73,8 +73,8 @@ export async function readRemovable(engine: Engine): Promise<ResultOf<'ReadRemov
     Number(ApiVersion.split('.')[1]) < 42 ? null : engine.buildCache(),
   ]);
   return {
-    images: images.map(toldImage),
-    containers: containers.map(toldContainer),
+    images: images.map(toDiskImage),
+    containers: containers.map(toDiskContainer),
     volumes: Volumes.map(({ Name }) => Name),
     buildCacheBytes:
       cache?.BuildCache.reduce(
@@ -84,14 +84,14 @@ export async function readRemovable(engine: Engine): Promise<ResultOf<'ReadRemov
   };
 }
 
-/** Removes one after the other. What is in use by now stays, and the answer lists it. */
+/** Removes the objects one by one. Those that are in use by now stay, and the result lists them in `kept`. */
 export async function freeDisk(
   engine: Engine,
   body: CommandBodyOf<'FreeDisk'>,
 ): Promise<ResultOf<'FreeDisk'>> {
-  const kept: ResultOf<'FreeDisk'>['kept'] = [];
+  const retained: ResultOf<'FreeDisk'>['kept'] = [];
   let removed = 0;
-  // Containers first: they use images and volumes.
+  // Containers are removed first, because they use images and volumes.
   for (const kind of ['containers', 'images', 'volumes'] as const)
     for (const name of body[kind])
       try {
@@ -99,8 +99,8 @@ export async function freeDisk(
         removed += 1;
       } catch (error) {
         if (!(error instanceof CommandFailure) || error.outcome === 'UNKNOWN') throw error;
-        if (error.code !== 'NOT_FOUND') kept.push({ name, reason: error.message });
+        if (error.code !== 'NOT_FOUND') retained.push({ name, reason: error.message });
       }
   const freed = body.buildCache === 'none' ? null : await engine.pruneBuildCache(body.buildCache === 'all');
-  return { removed, freedBytes: freed?.SpaceReclaimed ?? 0, kept };
+  return { removed, freedBytes: freed?.SpaceReclaimed ?? 0, kept: retained };
 }

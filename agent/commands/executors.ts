@@ -1,4 +1,4 @@
-// One executor a command type.
+// Maps each command type to its executor.
 
 import type { CommandBody, CommandBodyOf, CommandName } from '../../protocol/commands.ts';
 import type { ResultOf } from '../../protocol/results.ts';
@@ -6,10 +6,10 @@ import type { Engine } from '../engine/engine.ts';
 import { createLastRead, type LastRead } from '../engine/last-read.ts';
 import { createLastServices } from '../engine/last-services.ts';
 import type { UpdateAgent } from '../update.ts';
-import { createChangedNodes } from './changed-nodes.ts';
+import { createNodeDiffer } from './changed-nodes.ts';
 import { readCluster, readJoinToken, readUnlockKey, rotateJoinToken } from './cluster.ts';
-import type { Carried } from './completion.ts';
-import { freeDisk, readDisk, readRemovable } from './disk.ts';
+import type { ExecutionResult } from './completion.ts';
+import { createDiskReader, freeDisk, readRemovable } from './disk.ts';
 import { CommandFailure } from './failure.ts';
 import { initSwarm, joinSwarm, leaveSwarm, recoverSwarm, unlockSwarm } from './membership.ts';
 import { createNetwork, readNetworks, removeNetwork } from './networks.ts';
@@ -32,19 +32,21 @@ import {
 import { updateSwarm } from './swarm-spec.ts';
 import { readContainers, readWorkload } from './workload.ts';
 
-/** All but the one that also tells what it saw. */
-type Answering = Exclude<CommandName, 'UpdateNode'>;
+/** All commands except UpdateNode, which also returns the observed node. */
+type ResultOnlyCommand = Exclude<CommandName, 'UpdateNode'>;
 
 /** An executor of a result with fields that older agents omit returns `Required<…>`, so that it cannot omit one itself. */
-type Executors = { readonly [Name in Answering]: (body: CommandBodyOf<Name>) => Promise<ResultOf<Name>> };
+type Executors = {
+  readonly [Name in ResultOnlyCommand]: (body: CommandBodyOf<Name>) => Promise<ResultOf<Name>>;
+};
 
-/** Carries out one command. Rejects with CommandFailure. */
-export type Execute = (body: CommandBody) => Promise<Carried>;
+/** Executes one command. Rejects with CommandFailure. */
+export type Execute = (body: CommandBody) => Promise<ExecutionResult>;
 
 /**
- * The executors over one engine.
+ * Creates the executors for one engine.
  *
- * @param serviceRules - what services may reach; without it nothing of the host
+ * @param serviceRules - the host access that services may have; none by default
  * @param update - replaces this agent's program
  */
 export function createExecute({
@@ -61,15 +63,15 @@ export function createExecute({
   update?: UpdateAgent;
 }): Execute {
   const listener = createProbeListener();
-  const readDiskOnce = readDisk(engine);
-  const changedNodes = createChangedNodes();
+  const readDiskOnce = createDiskReader(engine);
+  const diffNodes = createNodeDiffer();
   const lastServices = createLastServices();
-  const listed = async ({
+  const readClusterChanges = async ({
     known = null,
   }: CommandBodyOf<'ReadCluster'>): Promise<Required<ResultOf<'ReadCluster'>>> => {
     const { nodes, ...cluster } = await readCluster(engine);
     lastRead.list(nodes);
-    return { ...cluster, ...changedNodes(nodes, known) };
+    return { ...cluster, ...diffNodes(nodes, known) };
   };
   const executors: Executors = {
     AnswerProbes: (body) => answerProbes(listener, body),
@@ -84,7 +86,7 @@ export function createExecute({
     InitSwarm: (body) => listener.close().then(() => initSwarm(engine, body)),
     JoinSwarm: (body) => listener.close().then(() => joinSwarm(engine, body)),
     LeaveSwarm: (body) => leaveSwarm(engine, body),
-    ReadCluster: listed,
+    ReadCluster: readClusterChanges,
     ReadConfigs: (body) => readKept(engine, 'configs', body),
     ReadContainers: (body) => readContainers(engine, body),
     ReadDisk: readDiskOnce,
@@ -115,8 +117,10 @@ export function createExecute({
     UpdateService: (body) => updateService(engine, body, serviceRules),
     UpdateSwarm: (body) => updateSwarm(engine, body),
   };
-  const dispatch = <Name extends Answering>(kind: Name, body: CommandBodyOf<Name>): Promise<ResultOf<Name>> =>
-    executors[kind](body);
+  const dispatch = <Name extends ResultOnlyCommand>(
+    kind: Name,
+    body: CommandBodyOf<Name>,
+  ): Promise<ResultOf<Name>> => executors[kind](body);
   return async (body) => {
     if (body.kind === 'UpdateNode') return updateNode(engine, body, lastRead);
     return { result: await dispatch(body.kind, body) };

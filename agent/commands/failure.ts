@@ -1,4 +1,4 @@
-// The one error that says why a command did not end as DONE, and how it becomes a completion.
+// The error for a command that did not end as DONE, and its conversion to a completion.
 
 import { type CommandBody, redactCommandError } from '../../protocol/commands.ts';
 import type { FailureCode } from '../../protocol/messages.ts';
@@ -7,10 +7,10 @@ import { redactText } from '../../shared/redact.ts';
 import type { Completion } from './completion.ts';
 
 /**
- * A command, or a call to the engine, did not succeed.
- *
- * `outcome`: FAILED, the engine said no and nothing changed; REFUSED, nothing was sent; UNKNOWN, it was sent and may
- * have happened or still happen (no answer, a broken answer, or one that swarmkit gives for a lost raft proposal).
+ * A command or an engine call did not succeed.
+ * `outcome` is FAILED if the engine refused and nothing changed, and REFUSED if the engine was not called. It
+ * is UNKNOWN if the change may have happened or may still happen: the response was missing or malformed, or
+ * was swarmkit's error for a lost raft proposal.
  */
 export class CommandFailure extends Error {
   readonly outcome: 'FAILED' | 'REFUSED' | 'UNKNOWN';
@@ -28,34 +28,39 @@ export function hasCode(error: unknown, code: FailureCode): boolean {
   return error instanceof CommandFailure && error.code === code;
 }
 
-/** Answers a removal. What is gone already, as the failure `gone` says: done. */
-export async function removed(gone: FailureCode, remove: () => Promise<unknown>): Promise<RemoveResult> {
+/** Runs a removal. A failure with `notFoundCode` counts as success, because the object is already gone. */
+export async function removeIfExists(
+  notFoundCode: FailureCode,
+  remove: () => Promise<unknown>,
+): Promise<RemoveResult> {
   await remove().catch((error: unknown) => {
-    if (!hasCode(error, gone)) throw error;
+    if (!hasCode(error, notFoundCode)) throw error;
   });
   return { removed: true };
 }
 
-const maximumMessageLength = 2000;
+const maxMessageLength = 2000;
 
-/** The completion for what an executor threw; the message does not repeat the secrets of `command`. */
-export function completionOf(error: unknown, command?: CommandBody): Completion {
+/**
+ * Converts what an executor threw into a completion, with the secrets of `command` redacted from the message.
+ */
+export function toFailedCompletion(error: unknown, command?: CommandBody): Completion {
   const failure =
     error instanceof CommandFailure
       ? error
       : new CommandFailure('UNKNOWN', 'ENGINE_ERROR', error instanceof Error ? error.message : String(error));
   const redacted = command ? redactCommandError(failure.message, command) : redactText(failure.message);
-  const message = redacted.slice(0, maximumMessageLength);
+  const message = redacted.slice(0, maxMessageLength);
   return { outcome: failure.outcome, failure: { code: failure.code, message } };
 }
 
 /**
- * Runs what follows a write that the engine accepted: whatever goes wrong there, the write happened, so a plain
- * failure would be a lie.
+ * Runs work that follows a write that the engine accepted. Its failures become UNKNOWN, because FAILED would
+ * wrongly claim that nothing changed.
  */
-export async function afterWrite<T>(follow: () => Promise<T>): Promise<T> {
+export async function afterWrite<T>(work: () => Promise<T>): Promise<T> {
   try {
-    return await follow();
+    return await work();
   } catch (error) {
     if (error instanceof CommandFailure && error.outcome !== 'UNKNOWN') {
       throw new CommandFailure(

@@ -8,7 +8,7 @@ import * as z from 'zod/mini';
 import { parseJson } from '../../shared/json.ts';
 import { redact, redactFields } from '../../shared/redact.ts';
 import { replaceFile } from '../durable-file.ts';
-import { type Completion, completion } from './completion.ts';
+import { type Completion, completionSchema } from './completion.ts';
 
 const lineShape = z.discriminatedUnion('state', [
   z.object({
@@ -20,7 +20,7 @@ const lineShape = z.discriminatedUnion('state', [
     args: z.unknown(),
   }),
   z.object({ state: z.literal('started'), id: z.string(), at: z.number() }),
-  z.object({ state: z.literal('result'), id: z.string(), at: z.number(), completion }),
+  z.object({ state: z.literal('result'), id: z.string(), at: z.number(), completion: completionSchema }),
   z.object({ state: z.literal('confirmed'), id: z.string(), at: z.number() }),
 ]);
 

@@ -6,7 +6,7 @@ import type { AttachedService, Network } from '../../protocol/results/networks.t
 import type { ResultOf } from '../../protocol/results.ts';
 import type { Engine } from '../engine/engine.ts';
 import type { attachedServicesShape, networksShape } from '../engine/network-shapes.ts';
-import { swarmNetworks } from './certain-networks.ts';
+import { readSwarmNetworks } from './certain-networks.ts';
 import { hasCode } from './failure.ts';
 import type { ServiceRules } from './service-rules.ts';
 
@@ -19,7 +19,7 @@ export async function readNetworks(
   { withoutServices }: CommandBodyOf<'ReadNetworks'>,
 ): Promise<ResultOf<'ReadNetworks'>> {
   const [networks, services] = await Promise.all([
-    swarmNetworks(engine),
+    readSwarmNetworks(engine),
     withoutServices ? [] : engine.attachedServices(),
   ]);
   return { networks: networks.map(told), services: services.map(attached) };
@@ -69,7 +69,7 @@ export async function removeNetwork(
   } catch (error) {
     if (!hasCode(error, 'NOT_FOUND')) throw error;
     // The engine also says so when no manager answers it.
-    const networks = await swarmNetworks(engine);
+    const networks = await readSwarmNetworks(engine);
     if (networks.some(({ Id }) => Id === body.network)) throw error;
   }
   return { removed: true };

@@ -5,8 +5,8 @@ import type { ResultOf } from '../../protocol/results.ts';
 import type { Engine, EngineNode } from '../engine/engine.ts';
 import type { LastRead } from '../engine/last-read.ts';
 import { writeAgain } from '../engine/write-again.ts';
-import type { Carried } from './completion.ts';
-import { CommandFailure, removed } from './failure.ts';
+import type { ExecutionResult } from './completion.ts';
+import { CommandFailure, removeIfExists } from './failure.ts';
 
 /**
  * Reads the node, changes what is given and nothing else, writes with the version read. Where it was read a moment ago,
@@ -18,7 +18,7 @@ export async function updateNode(
   engine: Engine,
   body: CommandBodyOf<'UpdateNode'>,
   lastRead: LastRead,
-): Promise<Carried<'UpdateNode'>> {
+): Promise<ExecutionResult<'UpdateNode'>> {
   const last = lastRead.take(body.node);
   let known = last && body.role == null && wantedSpec(last, body) ? last : undefined;
   return await writeAgain(async (attempts) => {
@@ -46,7 +46,7 @@ export async function removeNode(
   engine: Engine,
   body: CommandBodyOf<'RemoveNode'>,
 ): Promise<ResultOf<'RemoveNode'>> {
-  return await removed('NODE_NOT_FOUND', async () =>
+  return await removeIfExists('NODE_NOT_FOUND', async () =>
     engine.removeNode((await nodeOf(engine, body.node)).ID, body.force),
   );
 }

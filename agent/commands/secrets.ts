@@ -3,7 +3,7 @@
 import type { CommandBodyOf } from '../../protocol/commands.ts';
 import type { ResultOf } from '../../protocol/results.ts';
 import type { Engine, Kept } from '../engine/engine.ts';
-import { CommandFailure, removed } from './failure.ts';
+import { CommandFailure, removeIfExists } from './failure.ts';
 
 /** GET /secrets or GET /configs without any value, and of the services which of them they use. */
 export async function readKept(
@@ -87,5 +87,5 @@ export async function removeKept(
   kind: Kept,
   id: string,
 ): Promise<ResultOf<'RemoveSecret' | 'RemoveConfig'>> {
-  return await removed('NOT_FOUND', async () => engine.removeKept(kind, id));
+  return await removeIfExists('NOT_FOUND', async () => engine.removeKept(kind, id));
 }

@@ -1,7 +1,7 @@
 // What a service's specification names: networks, secrets and configs, looked up before anything is written.
 
 import { getAtPath, isObject, type Json } from '../../shared/json.ts';
-import { networksOf } from '../../shared/spec-policy/classify.ts';
+import { listSpecNetworks } from '../../shared/spec-policy/classify.ts';
 import type { Engine, EngineService } from '../engine/engine.ts';
 import { findNetwork, isNotFound } from './certain-networks.ts';
 import { CommandFailure } from './failure.ts';
@@ -115,7 +115,7 @@ function namedBy(spec: object): { kind: 'Network' | 'Secret' | 'Config'; id: str
       name: String(file[`${kind}Name`]),
     }));
   return [
-    ...networksOf(spec).map((id) => ({ kind: 'Network' as const, id, name: id })),
+    ...listSpecNetworks(spec).map((id) => ({ kind: 'Network' as const, id, name: id })),
     ...files('Secret'),
     ...files('Config'),
   ];

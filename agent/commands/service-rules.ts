@@ -1,11 +1,11 @@
 // Enforces the spec policy on this host: the agent's allow list and the caller's rights must both cover a spec.
 import { realpathSync } from 'node:fs';
 import type { Json } from '../../shared/json.ts';
-import { findDenial, type Rights } from '../../shared/spec-policy/authorize.ts';
+import { findDenial, type HostAccessPermissions } from '../../shared/spec-policy/authorize.ts';
 import { classifyService, classifyWrite } from '../../shared/spec-policy/classify.ts';
 import { networkFields, type StructField, serviceFields } from '../../shared/spec-policy/fields.ts';
 import type { Finding } from '../../shared/spec-policy/finding.ts';
-import { canonical, enginePaths, overlap } from '../../shared/spec-policy/host-paths.ts';
+import { canonicalizePath, enginePaths, pathsOverlap } from '../../shared/spec-policy/host-paths.ts';
 import { InvalidSpecError, normalizeSpec } from '../../shared/spec-policy/normalize.ts';
 import { classifyUnknownFields } from '../../shared/spec-policy/unknown-fields.ts';
 import { CommandFailure } from './failure.ts';
@@ -19,7 +19,7 @@ export interface ServiceRules {
    * @param stored - the spec that the engine has now
    * @throws CommandFailure NOT_ALLOWED, INVALID_ARGUMENT
    */
-  check(spec: object, hostNetworks: ReadonlySet<string>, may: Rights, stored?: object): void;
+  check(spec: object, hostNetworks: ReadonlySet<string>, may: HostAccessPermissions, stored?: object): void;
   /** Returns the normalized request. @throws CommandFailure NOT_ALLOWED, INVALID_ARGUMENT */
   checkNetwork(request: Json): Json;
 }
@@ -38,10 +38,13 @@ export function createServiceRules({
   allowsEngine?: boolean;
   own: readonly string[];
 }): ServiceRules {
-  const spellingsOf = (path: string): string[] => [canonical(path), canonical(resolveLinks(path))];
+  const spellingsOf = (path: string): string[] => [
+    canonicalizePath(path),
+    canonicalizePath(resolveLinks(path)),
+  ];
   const protectedPaths = [...enginePaths, ...own.flatMap(spellingsOf)];
   const isEnginePath = (source: string): boolean =>
-    spellingsOf(source).some((path) => protectedPaths.some((place) => overlap(place, path)));
+    spellingsOf(source).some((path) => protectedPaths.some((place) => pathsOverlap(place, path)));
 
   const assertAgentAllows = (findings: readonly Finding[]): void => {
     const denial = findDenial(findings, { mayPrivileged: allowsPrivileged, mayControlEngine: allowsEngine });

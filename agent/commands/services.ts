@@ -6,14 +6,14 @@ import type { ServiceAnnotations, ServiceWriteResult } from '../../protocol/resu
 import type { ResultOf } from '../../protocol/results.ts';
 import { getAtPath, type Json } from '../../shared/json.ts';
 import { applySpecChange } from '../../shared/spec-policy/apply-change.ts';
-import { withDifference, withVariables } from '../../shared/spec-policy/apply-difference.ts';
-import { changesHostAccess, networksOf } from '../../shared/spec-policy/classify.ts';
+import { applyEnvChanges, applySpecDifference } from '../../shared/spec-policy/apply-difference.ts';
+import { changesHostAccess, listSpecNetworks } from '../../shared/spec-policy/classify.ts';
 import { hasPlacement, needsPlacementFirst, withPlacement } from '../../shared/spec-policy/placement.ts';
 import type { Engine, EngineService } from '../engine/engine.ts';
 import type { LastServices } from '../engine/last-services.ts';
 import { writeAgain } from '../engine/write-again.ts';
-import { driverOf } from './certain-networks.ts';
-import { CommandFailure, removed } from './failure.ts';
+import { findNetworkDriver } from './certain-networks.ts';
+import { CommandFailure, removeIfExists } from './failure.ts';
 import { changedServices } from './service-changes.ts';
 import { missingToRollBack, withReferences } from './service-references.ts';
 import { normalizeService, type ServiceRules } from './service-rules.ts';
@@ -124,9 +124,9 @@ export async function updateService(
     const ForceUpdate = Number(getAtPath(service.Spec, 'TaskTemplate.ForceUpdate') ?? 0) + 1;
     const restart = body.forceUpdate ? { TaskTemplate: { ForceUpdate } } : {};
     const changed = before
-      ? withDifference(service.Spec, before, change)
+      ? applySpecDifference(service.Spec, before, change)
       : applySpecChange(service.Spec, change);
-    const spec = withPlacement(applySpecChange(withVariables(withEnv(changed, body.env), body), restart));
+    const spec = withPlacement(applySpecChange(applyEnvChanges(withEnv(changed, body.env), body), restart));
     if (isDeepStrictEqual(spec, withPlacement(service.Spec)) && !body.renewAuth)
       return { changed: false, version, attempts, warnings: [] };
     return await checkAndWrite(engine, rules, { service, spec, attempts }, body);
@@ -220,7 +220,7 @@ export async function removeService(
   engine: Engine,
   body: CommandBodyOf<'RemoveService'>,
 ): Promise<ResultOf<'RemoveService'>> {
-  return await removed('SERVICE_NOT_FOUND', async () =>
+  return await removeIfExists('SERVICE_NOT_FOUND', async () =>
     engine.removeService((await serviceOf(engine, body.service)).ID),
   );
 }
@@ -254,9 +254,11 @@ async function serviceOf(engine: Engine, id: string): Promise<EngineService> {
 
 /** Those networks of the specs that are the host's own: it has a name and, in a spec that was stored, an id. */
 async function hostNetworksOf(engine: Engine, specs: readonly object[]): Promise<ReadonlySet<string>> {
-  const names = [...new Set(specs.flatMap(networksOf))];
+  const names = [...new Set(specs.flatMap(listSpecNetworks))];
   // Of one that is not there the engine will say so itself.
-  const drivers = await Promise.all(names.map((name) => (name === 'host' ? name : driverOf(engine, name))));
+  const drivers = await Promise.all(
+    names.map((name) => (name === 'host' ? name : findNetworkDriver(engine, name))),
+  );
   return new Set(names.filter((_, index) => drivers[index] === 'host'));
 }
 

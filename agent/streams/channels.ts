@@ -6,7 +6,7 @@ import {
   type StreamBody,
   type StreamName,
 } from '../../protocol/streams.ts';
-import { completionOf } from '../commands/failure.ts';
+import { toFailedCompletion } from '../commands/failure.ts';
 import type { ChannelTold, Sender } from '../link/link.ts';
 import type { Log } from '../log.ts';
 
@@ -87,7 +87,7 @@ export function createChannels({
 }
 
 function failureOf(error: unknown): ChannelFailure {
-  const completion = completionOf(error);
+  const completion = toFailedCompletion(error);
   return completion.outcome === 'DONE'
     ? { code: 'ENGINE_ERROR', message: String(error) }
     : completion.failure;

@@ -9,7 +9,7 @@ import {
   type ShellOutput,
   type StreamArgs,
 } from '../../protocol/streams.ts';
-import type { Rights } from '../../shared/spec-policy/authorize.ts';
+import type { HostAccessPermissions } from '../../shared/spec-policy/authorize.ts';
 import { CommandFailure } from '../commands/failure.ts';
 import type { ServiceRules } from '../commands/service-rules.ts';
 import type { Engine } from '../engine/engine.ts';
@@ -74,7 +74,7 @@ export async function runInTask(
 function check(
   { Config, HostConfig }: Awaited<ReturnType<Engine['wholeContainer']>>,
   serviceRules: ServiceRules,
-  may: Rights,
+  may: HostAccessPermissions,
 ): void {
   const refuse = (why: string): CommandFailure =>
     new CommandFailure('REFUSED', 'NOT_ALLOWED', `no program is run in this task: ${why}`);

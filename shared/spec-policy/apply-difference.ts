@@ -1,45 +1,51 @@
-// A change that was worked out from an earlier read of a service, made on the service as it is now: what others changed
-// in between stays.
+// A three-way merge of service specs. It applies a change that was computed from an earlier read to the
+// current spec, and preserves what others changed in between.
 import { isDeepStrictEqual } from 'node:util';
 import { getAtPath, isObject, type Json } from '../json.ts';
 
-/** The present specification with what differs between the other two. They may be parts of one. */
-export function withDifference(now: Json, before: Json, after: Json): Json {
-  const result: Record<string, unknown> = { ...now };
+/**
+ * Applies the difference between `before` and `after` to `current`. The arguments may also be parts of a
+ * spec.
+ */
+export function applySpecDifference(current: Json, before: Json, after: Json): Json {
+  const result: Record<string, unknown> = { ...current };
   for (const key of new Set([...Object.keys(before), ...Object.keys(after)])) {
-    const value = merged(now[key], before[key], after[key]);
+    const value = mergeValue(current[key], before[key], after[key]);
     if (value == null) delete result[key];
     else result[key] = value;
   }
   return result;
 }
 
-function merged(now: unknown, before: unknown, after: unknown): unknown {
-  if (isDeepStrictEqual(before, after)) return now;
-  if (isDeepStrictEqual(now, before)) return after;
-  if (Array.isArray(now) && Array.isArray(before) && Array.isArray(after)) {
-    const isIn = (list: readonly unknown[], entry: unknown): boolean =>
-      list.some((one) => isDeepStrictEqual(one, entry));
+function mergeValue(current: unknown, before: unknown, after: unknown): unknown {
+  if (isDeepStrictEqual(before, after)) return current;
+  if (isDeepStrictEqual(current, before)) return after;
+  if (Array.isArray(current) && Array.isArray(before) && Array.isArray(after)) {
+    const contains = (list: readonly unknown[], entry: unknown): boolean =>
+      list.some((item) => isDeepStrictEqual(item, entry));
     return [
-      ...now.filter((entry) => !isIn(before, entry) || isIn(after, entry)),
-      ...after.filter((entry) => !isIn(before, entry) && !isIn(now, entry)),
+      ...current.filter((entry) => !contains(before, entry) || contains(after, entry)),
+      ...after.filter((entry) => !contains(before, entry) && !contains(current, entry)),
     ];
   }
-  if (isObject(now) && isObject(after)) return withDifference(now, isObject(before) ? before : {}, after);
+  if (isObject(current) && isObject(after))
+    return applySpecDifference(current, isObject(before) ? before : {}, after);
   return after;
 }
 
-/** The same specification with single variables of its environment set or removed. */
-export function withVariables(
+/** Returns the spec with individual environment variables set or removed. */
+export function applyEnvChanges(
   spec: Json,
   { setEnv, removeEnv }: { setEnv?: readonly string[] | null; removeEnv?: readonly string[] | null },
 ): Json {
   if (!setEnv && !removeEnv) return spec;
-  const nameOf = (variable: unknown): string => String(variable).split('=', 1)[0] ?? '';
-  const gone = new Set([...(removeEnv ?? []), ...(setEnv ?? []).map(nameOf)]);
-  const present = getAtPath(spec, 'TaskTemplate.ContainerSpec.Env');
-  const kept = (Array.isArray(present) ? present : []).filter((variable) => !gone.has(nameOf(variable)));
+  const getVariableName = (variable: unknown): string => String(variable).split('=', 1)[0] ?? '';
+  const droppedNames = new Set([...(removeEnv ?? []), ...(setEnv ?? []).map(getVariableName)]);
+  const currentEnv = getAtPath(spec, 'TaskTemplate.ContainerSpec.Env');
+  const retained = (Array.isArray(currentEnv) ? currentEnv : []).filter(
+    (variable) => !droppedNames.has(getVariableName(variable)),
+  );
   const task = Object(spec.TaskTemplate);
-  const ContainerSpec = { ...Object(task.ContainerSpec), Env: [...kept, ...(setEnv ?? [])] };
+  const ContainerSpec = { ...Object(task.ContainerSpec), Env: [...retained, ...(setEnv ?? [])] };
   return { ...spec, TaskTemplate: { ...task, ContainerSpec } };
 }

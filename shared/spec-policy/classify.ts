@@ -1,5 +1,6 @@
-// Decides what of a normalized ServiceSpec gives its tasks access to their hosts. Server and agent both use it.
-// Sysctls need no permission: the runtime accepts only those of the container's own namespaces.
+// Finds the settings of a normalized ServiceSpec that give its tasks access to their hosts. Server and agent
+// both use it. Sysctls need no permission, because the runtime accepts only those of the container's own
+// namespaces.
 import { isDeepStrictEqual } from 'node:util';
 import { getAtPath, isObject, type Json } from '../json.ts';
 import { serviceFields } from './fields.ts';
@@ -13,13 +14,16 @@ import { classifyUnknownFields } from './unknown-fields.ts';
 export type HostContext = {
   /** Ids and other names of the host network. */
   readonly hostNetworks?: ReadonlySet<string>;
-  /** An agent knows more paths than the usual ones. */
+  /** Lets an agent add its own paths to the default ones. */
   readonly isEnginePath?: EnginePathTest;
 };
 
-/** Also a value of the protocol: agents of all versions report the host network with it, so it never changes. */
+/**
+ * This text is part of the protocol: agents of all versions report the host network with it, so it must not
+ * change.
+ */
 export const hostNetworkDescription = 'the host network';
-const container = 'TaskTemplate.ContainerSpec';
+const containerSpecPath = 'TaskTemplate.ContainerSpec';
 
 /** Classifies a spec that is about to be written. @param stored the spec that it replaces */
 export function classifyWrite(spec: Json, stored: Json | undefined, context: HostContext = {}): Finding[] {
@@ -31,16 +35,20 @@ export function classifyService(
   spec: Json,
   { hostNetworks, isEnginePath = isUsualEnginePath }: HostContext = {},
 ): Finding[] {
-  const capabilities = listAt(spec, `${container}.CapabilityAdd`);
-  const privileges = addedPrivileges(getAtPath(spec, `${container}.Privileges`));
-  const isOnHostNetwork = networksOf(spec).some((target) => target === 'host' || hostNetworks?.has(target));
+  const capabilities = getListAt(spec, `${containerSpecPath}.CapabilityAdd`);
+  const privileges = listAddedPrivileges(getAtPath(spec, `${containerSpecPath}.Privileges`));
+  const isOnHostNetwork = listSpecNetworks(spec).some(
+    (target) => target === 'host' || hostNetworks?.has(target),
+  );
   const privileged = [
     ...(capabilities.length > 0 ? [`added capabilities (${capabilities.join(', ')})`] : []),
     ...(isOnHostNetwork ? [hostNetworkDescription] : []),
     ...(privileges.length > 0 ? [`privileges (${privileges.join(', ')})`] : []),
   ];
   return [
-    ...listAt(spec, `${container}.Mounts`).flatMap((mount) => classifyMount(Object(mount), isEnginePath)),
+    ...getListAt(spec, `${containerSpecPath}.Mounts`).flatMap((mount) =>
+      classifyMount(Object(mount), isEnginePath),
+    ),
     ...privileged.map((description): Finding => ({ level: 'privileged', description })),
     ...classifyRuntime(spec),
     ...classifyLogOptions(spec, isEnginePath),
@@ -49,13 +57,16 @@ export function classifyService(
 
 /** Whether a write needs the permissions of the whole spec. Scaling a service or changing its ports does not. */
 export function changesHostAccess(stored: Json, next: Json): boolean {
-  const tasksOf = (spec: Json): unknown => [withPlacement(spec).TaskTemplate, listAt(spec, 'Networks')];
-  if (!isDeepStrictEqual(tasksOf(stored), tasksOf(next))) return true;
+  const getTaskSettings = (spec: Json): unknown => [
+    withPlacement(spec).TaskTemplate,
+    getListAt(spec, 'Networks'),
+  ];
+  if (!isDeepStrictEqual(getTaskSettings(stored), getTaskSettings(next))) return true;
   if (classifyUnknownFields(serviceFields, next, stored).length > 0) return true;
   // A template can take a host path from the labels of the service.
   return (
     !isDeepStrictEqual(stored.Labels ?? {}, next.Labels ?? {}) &&
-    listAt(next, `${container}.Mounts`).some(
+    getListAt(next, `${containerSpecPath}.Mounts`).some(
       (mount) =>
         hasArbitraryTemplate(JSON.stringify(mount)) &&
         classifyMount(Object(mount), isUsualEnginePath).length > 0,
@@ -64,14 +75,14 @@ export function changesHostAccess(stored: Json, next: Json): boolean {
 }
 
 /** The names or ids of the networks of a spec, including the deprecated top-level list. */
-export function networksOf(spec: object): string[] {
-  return [...listAt(spec, 'TaskTemplate.Networks'), ...listAt(spec, 'Networks')].map((network) =>
+export function listSpecNetworks(spec: object): string[] {
+  return [...getListAt(spec, 'TaskTemplate.Networks'), ...getListAt(spec, 'Networks')].map((network) =>
     String(getAtPath(network, 'Target') ?? ''),
   );
 }
 
 /** The engine returns unset options as null, false or empty, and its default profiles as the mode `default`. */
-function addedPrivileges(privileges: unknown): string[] {
+function listAddedPrivileges(privileges: unknown): string[] {
   const isSet = ([key, value]: [string, unknown]): boolean =>
     Boolean(value) && !(key === 'Mode' && value === 'default');
   return ['CredentialSpec', 'SELinuxContext', 'Seccomp', 'AppArmor'].filter((name) =>
@@ -86,7 +97,7 @@ function classifyRuntime(spec: Json): Finding[] {
     return [{ level: 'engine', description: `the runtime ${String(runtime)}` }];
   if (!isObject(plugin)) return [];
   // A plugin gets the mounts, devices and capabilities that the spec grants it.
-  return listAt(plugin, 'privileges').length > 0
+  return getListAt(plugin, 'privileges').length > 0
     ? [{ level: 'engine', description: 'an engine plugin with privileges' }]
     : [{ level: 'privileged', description: 'an engine plugin' }];
 }
@@ -113,7 +124,7 @@ function classifyLogOptions(spec: Json, isEnginePath: EnginePathTest): Finding[]
   });
 }
 
-function listAt(from: unknown, path: string): readonly unknown[] {
-  const value = getAtPath(from, path);
+function getListAt(source: unknown, path: string): readonly unknown[] {
+  const value = getAtPath(source, path);
   return Array.isArray(value) ? value : [];
 }

@@ -1,7 +1,10 @@
 // The fields of Docker's ServiceSpec and of a network's create request that Skep knows, up to API 1.52 (moby api/types).
 // This table is the allow list: a field that is missing here is treated as full access to the host.
 
-/** `sensitive`: the values may be secrets. Of a map, the keys are not; of `Env`, the names before `=` are not. */
+/**
+ * `sensitive` marks fields whose values may be secrets. The keys of a map and the names before `=` in `Env`
+ * are not sensitive.
+ */
 export type Field = { readonly sensitive?: true } & (
   | { readonly kind: 'scalar' }
   /** `fallback` is what the engine assumes for a missing or empty value, where that decides about host access. */
@@ -14,7 +17,7 @@ export type Field = { readonly sensitive?: true } & (
 
 export type StructField = {
   readonly kind: 'struct';
-  /** By folded key. */
+  /** The members by case-folded key. */
   readonly members: ReadonlyMap<string, Member>;
 };
 

@@ -1,8 +1,8 @@
 // The result of classifying a spec.
 
 /**
- * `privileged` needs the permission service:privileged and an agent that allows services:privileged, `engine` needs
- * service:engine and services:engine. `invalid` is refused for everybody.
+ * `privileged` needs the permission service:privileged and an agent that allows services:privileged. `engine`
+ * needs service:engine and services:engine. `invalid` is always refused.
  */
 export type AccessLevel = 'privileged' | 'engine' | 'invalid';
 

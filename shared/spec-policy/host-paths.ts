@@ -1,10 +1,10 @@
-// Folders of a host that no task should reach, and how a path is compared with them.
+// The host paths that tasks should not reach, and helpers to compare a path with them.
 import { normalize } from 'node:path';
 
 /**
- * Who has one of these, anything inside, or a folder that it lies in, has the engine or the agent: a right of its own.
- * A task may land on any host, so they are judged by how they are written, with the usual places
- * of every host; `/proc` leads everywhere.
+ * Access to one of these paths, to anything inside it or to a parent folder gives control of the engine or
+ * the agent, so it needs a separate permission. A task may be scheduled on any host, so paths are compared as
+ * written, against the default locations. `/proc` gives access to everything.
  */
 export const enginePaths = [
   '/run/docker.sock',
@@ -19,25 +19,27 @@ export const enginePaths = [
   '/proc',
 ];
 
-/** As the path is written, without what means nothing; `/var/run` is `/run` on every Linux of today. */
-export function canonical(path: string): string {
-  const plain = normalize(`/${path}`)
+/** Normalizes a path without touching the file system. `/var/run` is `/run` on every current Linux. */
+export function canonicalizePath(path: string): string {
+  const normalized = normalize(`/${path}`)
     .replace(/^\/+/, '/')
     .replace(/(.)\/$/, '$1');
-  return plain === '/var/run' || plain.startsWith('/var/run/') ? plain.slice('/var'.length) : plain;
+  return normalized === '/var/run' || normalized.startsWith('/var/run/')
+    ? normalized.slice('/var'.length)
+    : normalized;
 }
 
 function isWithin(path: string, folder: string): boolean {
   return folder === '/' || path === folder || path.startsWith(`${folder}/`);
 }
 
-/** Whether one of them is the other, or lies in it. */
-export function overlap(one: string, other: string): boolean {
-  return isWithin(one, other) || isWithin(other, one);
+/** Whether the paths are equal or one contains the other. */
+export function pathsOverlap(a: string, b: string): boolean {
+  return isWithin(a, b) || isWithin(b, a);
 }
 
 /** Whether access to an absolute path of a host gives control of its engine or agent. */
 export type EnginePathTest = (path: string) => boolean;
 
 export const isEnginePath: EnginePathTest = (path) =>
-  enginePaths.some((place) => overlap(place, canonical(path)));
+  enginePaths.some((enginePath) => pathsOverlap(enginePath, canonicalizePath(path)));

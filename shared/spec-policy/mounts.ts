@@ -5,7 +5,7 @@ import type { AccessLevel, Finding } from './finding.ts';
 import type { EnginePathTest } from './host-paths.ts';
 import { hasArbitraryTemplate, hasTemplate } from './templates.ts';
 
-/** File systems that hold nothing of the host. */
+/** File systems that expose nothing of the host. */
 const harmlessTypes: ReadonlySet<string> = new Set(['nfs', 'nfs4', 'cifs', 'smb3', 'ceph', 'tmpfs']);
 /** File systems that show only their device. Others, such as proc and overlay, ignore it. */
 const diskType = /^(?:ext[234]|xfs|btrfs|f2fs|vfat|exfat|ntfs3?|iso9660|squashfs)$/;
@@ -55,20 +55,24 @@ function hasParentSegment(path: string): boolean {
 /** The local driver passes `type`, `device` and `o` to mount(2): moby daemon/volume/local/local_unix.go. */
 function classifyVolume(mount: Json, isEnginePath: EnginePathTest): Finding[] {
   const driver = getAtPath(mount, 'VolumeOptions.DriverConfig');
-  const option = (name: string): string => String(getAtPath(driver, `Options.${name}`) ?? '');
-  const [type, device, flags] = [option('type'), option('device'), option('o')];
-  const finding = (level: AccessLevel, what: string): Finding[] => [
-    { level, description: `a volume that ${what} (${String(mount.Source || mount.Target || 'anonymous')})` },
+  const getOption = (name: string): string => String(getAtPath(driver, `Options.${name}`) ?? '');
+  const [type, device, flags] = [getOption('type'), getOption('device'), getOption('o')];
+  const toFindings = (level: AccessLevel, behaviour: string): Finding[] => [
+    {
+      level,
+      description: `a volume that ${behaviour} (${String(mount.Source || mount.Target || 'anonymous')})`,
+    },
   ];
-  const hostPath = (): Finding[] => finding(classifyRawPath(device, isEnginePath), 'mounts a host path');
+  const classifyDevice = (): Finding[] =>
+    toFindings(classifyRawPath(device, isEnginePath), 'mounts a host path');
 
-  if (flags.split(',').some((flag) => bindFlags.has(foldCase(flag.trim())))) return hostPath();
+  if (flags.split(',').some((flag) => bindFlags.has(foldCase(flag.trim())))) return classifyDevice();
   // An admin installed the plugin, and only the plugin knows what its options mean. Some take those of the local driver.
   if (foldCase(String(getAtPath(driver, 'Name') || 'local')) !== 'local')
-    return /^\/(?!\/)/.test(device) && !harmlessTypes.has(type) ? hostPath() : [];
+    return /^\/(?!\/)/.test(device) && !harmlessTypes.has(type) ? classifyDevice() : [];
   if (hasArbitraryTemplate(flags) || flags.split(',').some((flag) => hasTemplate(flag.split('=')[0] ?? '')))
-    return finding('engine', 'has a template in its mount options');
+    return toFindings('engine', 'has a template in its mount options');
   if (harmlessTypes.has(type) || (type === '' && device === '')) return [];
-  if (diskType.test(type)) return hostPath();
-  return finding('engine', 'is not NFS, CIFS, Ceph, tmpfs or a disk');
+  if (diskType.test(type)) return classifyDevice();
+  return toFindings('engine', 'is not NFS, CIFS, Ceph, tmpfs or a disk');
 }

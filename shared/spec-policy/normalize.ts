@@ -44,13 +44,16 @@ function normalizeValue(field: Field, value: unknown, path: string): unknown {
       if (!Array.isArray(value)) throw new InvalidSpecError(`${path} must be a list`);
       return value.map((item, index) => normalizeValue(field.item, item, `${path}[${index}]`));
     case 'map':
-      if (!isObject(value) || Object.values(value).some((each) => each != null && typeof each !== 'string'))
+      if (
+        !isObject(value) ||
+        Object.values(value).some((entry) => entry != null && typeof entry !== 'string')
+      )
         throw new InvalidSpecError(`${path} must be an object with string values`);
       return value;
     case 'enum':
       if (typeof value !== 'string') throw new InvalidSpecError(`${path} must be a string`);
       // A newer engine may know more values. The classification decides about those.
-      return field.values.find((known) => known === foldCase(value)) ?? value;
+      return field.values.find((allowed) => allowed === foldCase(value)) ?? value;
     case 'scalar':
       if (typeof value === 'object')
         throw new InvalidSpecError(`${path} must be a string, a number or a boolean`);

@@ -12,8 +12,8 @@ export function withPlacement(spec: Json): Json {
 }
 
 /** Whether the tasks of two specs differ in their placement at most. */
-export function differsOnlyInPlacement(one: Json, other: Json): boolean {
-  return isDeepStrictEqual(replacePlacement(one).TaskTemplate, replacePlacement(other).TaskTemplate);
+export function differsOnlyInPlacement(a: Json, b: Json): boolean {
+  return isDeepStrictEqual(replacePlacement(a).TaskTemplate, replacePlacement(b).TaskTemplate);
 }
 
 /**

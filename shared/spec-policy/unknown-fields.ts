@@ -6,12 +6,12 @@ import type { Finding } from './finding.ts';
 /** `identity` is equal for a field that has the same place and value in another spec. */
 type UnknownField = { path: string; identity: string };
 
-/** @param stored what the engine has now. Unknown fields that stay as they are there need no permission. */
+/** @param stored the engine's current spec. Unknown fields that are unchanged from it need no permission. */
 export function classifyUnknownFields(fields: StructField, spec: Json, stored: Json = {}): Finding[] {
-  const found = findUnknown(fields, spec, '', '');
-  if (found.length === 0) return [];
+  const unknownFields = findUnknown(fields, spec, '', '');
+  if (unknownFields.length === 0) return [];
   const untouched = new Set(findUnknown(fields, stored, '', '').map(({ identity }) => identity));
-  return found
+  return unknownFields
     .filter(({ identity }) => !untouched.has(identity))
     .map(({ path }) => ({ level: 'engine', description: `the unknown field ${path}` }));
 }
@@ -28,11 +28,11 @@ function findUnknown(field: Field, value: unknown, path: string, owner: string):
   return Object.entries(value).flatMap(([key, entry]) => {
     if (entry == null) return [];
     const member = findMember(field, key);
-    const at = path === '' ? key : `${path}.${key}`;
+    const fieldPath = path === '' ? key : `${path}.${key}`;
     // Another spelling counts as unknown, so that a spec that was not normalized fails closed.
     return member?.name === key
-      ? findUnknown(member.field, entry, at, owner)
-      : [{ path: at, identity: JSON.stringify([at, owner, entry], sortKeys) }];
+      ? findUnknown(member.field, entry, fieldPath, owner)
+      : [{ path: fieldPath, identity: JSON.stringify([fieldPath, owner, entry], sortKeys) }];
   });
 }
 

@@ -5,9 +5,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
-import { BadConfig, flags, readConfig } from '../../agent/config.ts';
+import { ConfigError, flagOptions, readConfig } from '../../agent/config.ts';
 import { lockFolder } from '../../agent/folder-lock.ts';
-import { readUsage } from '../../agent/usage.ts';
+import { getHelpOrVersion } from '../../agent/usage.ts';
 import { allowedNames, allowGroups } from '../../protocol/allow.ts';
 
 const base = { SKEP_AGENT_SERVER: 'wss://server:4000/agent' };
@@ -47,8 +47,8 @@ test('the path of the server can be left out, and a mistyped setting is named', 
 });
 
 test('--help explains each flag', () => {
-  const help = readUsage(['--help'], '1.0.0') ?? '';
-  for (const flag of Object.keys(flags)) expect(help).toMatch(new RegExp(`^  --${flag} +\\w+`, 'm'));
+  const help = getHelpOrVersion(['--help'], '1.0.0') ?? '';
+  for (const flag of Object.keys(flagOptions)) expect(help).toMatch(new RegExp(`^  --${flag} +\\w+`, 'm'));
 });
 
 test('a flag goes before its variable', () => {
@@ -110,7 +110,7 @@ test.each([
   [{ SKEP_AGENT_LOG_LEVEL: 'loud' }, 'SKEP_AGENT_LOG_LEVEL'],
   [{ DEBUG: 'modem' }, 'DEBUG'],
 ])('%o is refused', (environment, reason) => {
-  expect(() => read(environment)).toThrow(BadConfig);
+  expect(() => read(environment)).toThrow(ConfigError);
   expect(() => read(environment)).toThrow(reason);
   expect(() => read(environment)).not.toThrow('canary');
 });

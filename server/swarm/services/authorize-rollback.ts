@@ -1,5 +1,5 @@
 // Checks the spec to which a rollback would return. Service rollbacks, stack rollbacks and restores all use it.
-import type { Rights } from '../../../shared/spec-policy/authorize.ts';
+import type { HostAccessPermissions } from '../../../shared/spec-policy/authorize.ts';
 import { classifyService } from '../../../shared/spec-policy/classify.ts';
 import { differsOnlyInPlacement, hasPlacement } from '../../../shared/spec-policy/placement.ts';
 import { Failure } from '../../platform/failure.ts';
@@ -13,7 +13,10 @@ import type { ServiceRead } from './read.ts';
  * @returns the entries that the agent must allow besides the command.
  * @throws Failure FORBIDDEN, NOT_ALLOWED
  */
-export const authorizeRollback = ({ service, stored }: ServiceRead, rights: Rights): string[] => {
+export const authorizeRollback = (
+  { service, stored }: ServiceRead,
+  rights: HostAccessPermissions,
+): string[] => {
   const { spec, previous, hostNetworks, isFromOlderAgent } = stored;
   if (previous === null) return [];
   const needs = authorizeHostAccess(
@@ -39,7 +42,7 @@ export const assertMayRollBack = (
   { managers, clusters }: Pick<ServicesDeps, 'managers' | 'clusters'>,
   clusterId: string,
   read: ServiceRead,
-  rights: Rights,
+  rights: HostAccessPermissions,
 ): void => {
   const needs = authorizeRollback(read, rights);
   findSuitableManagers(managers, requireCluster(clusters, clusterId), ['RollBackService', ...needs]);

@@ -1,7 +1,7 @@
 // Applies the spec policy to services on the server, before anything is sent. Older agents have a weaker check.
 import type { Network } from '../../../protocol/results/networks.ts';
 import type { Json } from '../../../shared/json.ts';
-import { classifyWrite, networksOf } from '../../../shared/spec-policy/classify.ts';
+import { classifyWrite, listSpecNetworks } from '../../../shared/spec-policy/classify.ts';
 import type { Finding } from '../../../shared/spec-policy/finding.ts';
 import type { Actor } from '../../audit/actor.ts';
 import type { Authorize } from '../../operations/action.ts';
@@ -52,9 +52,9 @@ export const findHostAccess = async (
   spec: Json,
   stored?: StoredSpec,
 ): Promise<Finding[]> => {
-  const known = new Set(['host', ...networksOf(stored?.spec ?? {})]);
+  const known = new Set(['host', ...listSpecNetworks(stored?.spec ?? {})]);
   // If the networks cannot be read here, the agent still recognizes the host network. All versions do.
-  const networks = networksOf(spec).every((target) => known.has(target))
+  const networks = listSpecNetworks(spec).every((target) => known.has(target))
     ? []
     : (await readNetworks(parts, clusterId, true).catch(noNetworks)).networks;
   const hostNetworks = new Set([...(stored?.hostNetworks ?? []), ...hostNetworksIn(networks)]);

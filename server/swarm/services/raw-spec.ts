@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { getAtPath, isObject, type Json } from '../../../shared/json.ts';
 import { findSensitiveValues, redactFields } from '../../../shared/redact.ts';
-import { networksOf } from '../../../shared/spec-policy/classify.ts';
+import { listSpecNetworks } from '../../../shared/spec-policy/classify.ts';
 import { serviceFields } from '../../../shared/spec-policy/fields.ts';
 import { optional } from '../../operations/input.ts';
 import { diffValues } from '../../platform/changes.ts';
@@ -52,7 +52,7 @@ export const givenOf = (spec: Json, from: Json = {}): Given => {
     return [[name, read(spec)]];
   });
   const given = { ...nothingGiven, ...(Object.fromEntries(found) as Pick<Given, OptionName>) };
-  return spec.Networks == null ? given : { ...given, networks: networksOf(spec) };
+  return spec.Networks == null ? given : { ...given, networks: listSpecNetworks(spec) };
 };
 
 /** Whether tasks become other ones by it. */

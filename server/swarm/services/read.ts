@@ -6,7 +6,7 @@ import type { ResultOf } from '../../../protocol/results.ts';
 import type { Clock } from '../../../shared/clock.ts';
 import type { Json } from '../../../shared/json.ts';
 import { redactFields } from '../../../shared/redact.ts';
-import { hostNetworkDescription, networksOf } from '../../../shared/spec-policy/classify.ts';
+import { hostNetworkDescription, listSpecNetworks } from '../../../shared/spec-policy/classify.ts';
 import { Failure } from '../../platform/failure.ts';
 import { mapInSlices } from '../../platform/time-slices.ts';
 import { requireCluster } from '../clusters/find.ts';
@@ -32,7 +32,7 @@ const storedSpecsOf = (
   return {
     spec,
     previous: PreviousSpec ?? null,
-    hostNetworks: hostNetworks ?? (privileged.includes(hostNetworkDescription) ? networksOf(spec) : []),
+    hostNetworks: hostNetworks ?? (privileged.includes(hostNetworkDescription) ? listSpecNetworks(spec) : []),
     isFromOlderAgent: hostNetworks === undefined,
   };
 };

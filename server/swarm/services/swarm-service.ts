@@ -4,7 +4,11 @@ import * as z from 'zod';
 import { serviceAnnotations } from '../../../protocol/results/services.ts';
 import type { Json } from '../../../shared/json.ts';
 import { findSensitiveValues } from '../../../shared/redact.ts';
-import { classifyService, hostNetworkDescription, networksOf } from '../../../shared/spec-policy/classify.ts';
+import {
+  classifyService,
+  hostNetworkDescription,
+  listSpecNetworks,
+} from '../../../shared/spec-policy/classify.ts';
 import { optional } from '../../operations/input.ts';
 import { type Seen, seenOf } from './options.ts';
 
@@ -116,7 +120,9 @@ export const engineService = z
     const { RunningTasks = null, DesiredTasks = null, CompletedTasks = null } = found.ServiceStatus ?? {};
     const completedTasks = parts.mode.endsWith('_JOB') ? CompletedTasks : null;
     // Only an agent can tell the host network by its id.
-    const hostNetworks = new Set(found.Privileged?.includes(hostNetworkDescription) ? networksOf(Spec) : []);
+    const hostNetworks = new Set(
+      found.Privileged?.includes(hostNetworkDescription) ? listSpecNetworks(Spec) : [],
+    );
     return {
       id: found.ID,
       ...parts,

@@ -4,7 +4,7 @@
 import * as z from 'zod';
 import { getAtPath, type Json } from '../../../shared/json.ts';
 import { applySpecChange } from '../../../shared/spec-policy/apply-change.ts';
-import { withDifference } from '../../../shared/spec-policy/apply-difference.ts';
+import { applySpecDifference } from '../../../shared/spec-policy/apply-difference.ts';
 import { changesHostAccess } from '../../../shared/spec-policy/classify.ts';
 import { hasPlacement, withPlacement } from '../../../shared/spec-policy/placement.ts';
 import { defineAction } from '../../operations/action.ts';
@@ -66,7 +66,7 @@ const buildChange = (
 
 /** The spec that the agent will make of the change, apart from the environment and the ids of references. */
 const applyTo = ({ stored }: ServiceRead, edit: Edit | null, change: Json): Json =>
-  edit ? withDifference(stored.spec, edit.from, change) : applySpecChange(stored.spec, change);
+  edit ? applySpecDifference(stored.spec, edit.from, change) : applySpecChange(stored.spec, change);
 
 export const updateServiceAction = (deps: ServicesDeps) =>
   defineAction({

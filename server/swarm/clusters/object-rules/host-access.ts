@@ -1,5 +1,5 @@
 // Turns the findings of the spec policy into a refusal, or into what a manager's agent must allow.
-import { findDenial, type Rights } from '../../../../shared/spec-policy/authorize.ts';
+import { findDenial, type HostAccessPermissions } from '../../../../shared/spec-policy/authorize.ts';
 import type { Finding } from '../../../../shared/spec-policy/finding.ts';
 import { Failure } from '../../../platform/failure.ts';
 
@@ -10,7 +10,10 @@ export const requiredAllowances = (findings: readonly Finding[]): string[] => [
 ];
 
 /** Returns null if the caller's permissions cover all findings. */
-export const hostAccessFailure = (findings: readonly Finding[], permissions: Rights): Failure | null => {
+export const hostAccessFailure = (
+  findings: readonly Finding[],
+  permissions: HostAccessPermissions,
+): Failure | null => {
   const denial = findDenial(findings, permissions);
   if (denial === null) return null;
   if (denial.level === 'invalid')
@@ -29,7 +32,10 @@ export const hostAccessFailure = (findings: readonly Finding[], permissions: Rig
 };
 
 /** @returns the entries that the agent must allow. @throws Failure FORBIDDEN, NOT_ALLOWED */
-export const authorizeHostAccess = (findings: readonly Finding[], permissions: Rights): string[] => {
+export const authorizeHostAccess = (
+  findings: readonly Finding[],
+  permissions: HostAccessPermissions,
+): string[] => {
   const failure = hostAccessFailure(findings, permissions);
   if (failure) throw failure;
   return requiredAllowances(findings);
