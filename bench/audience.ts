@@ -2,7 +2,7 @@
 import { until } from '../test/support/until.ts';
 import type { MeasureContext } from './measure.ts';
 import { startPeer } from './peer.ts';
-import type { Subscribing } from './peers/subscribers.ts';
+import type { SubscriberOptions } from './peers/subscribers.ts';
 
 type Counts = { ready: number; frames: number; sample: string };
 
@@ -17,7 +17,7 @@ export type SubscriberGroup = {
 /** Starts the subscribers and waits until all of them have subscribed. */
 export const startSubscribers = async (
   context: MeasureContext,
-  options: Subscribing,
+  options: SubscriberOptions,
 ): Promise<SubscriberGroup> => {
   const { port } = await startPeer(context, 'subscribers', options);
   const fetchCounts = async (): Promise<Counts> => (await fetch(`http://127.0.0.1:${port}/`)).json();

@@ -26,11 +26,11 @@ export const startFleetServer = async (
   context: MeasureContext,
   count: number,
 ): Promise<{ server: ServerProcess; fleet: Peer; hosts: readonly SerializedFleetHost[] }> => {
-  const dir = await context.own(
+  const dir = await context.manage(
     async () => mkdtempSync(join(tmpdir(), 'skep-fleet-')),
     (path) => rmSync(path, { recursive: true, force: true }),
   );
-  const server = await context.own(
+  const server = await context.manage(
     () => startServer({ dir }),
     (started) => started.stop(),
   );

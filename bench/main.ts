@@ -44,7 +44,7 @@ const runMeasure = async (measure: Measure, rounds: number): Promise<RowResult[]
     rounds: Math.min(rounds, measure.maxRounds ?? rounds),
     short: values.short,
     log,
-    own: measureLifetime.own,
+    manage: measureLifetime.manage,
   };
   try {
     const samples = await measure.run(context);

@@ -46,7 +46,7 @@ export type MeasureContext = {
    * Starts a resource and disposes of it when the measure ends, even if it fails. Resources are disposed of
    * in reverse order.
    */
-  own<T>(start: () => Promise<T>, dispose: (resource: T) => Promise<void> | void): Promise<T>;
+  manage<T>(start: () => Promise<T>, dispose: (resource: T) => Promise<void> | void): Promise<T>;
 };
 
 /** A benchmark setup and the rows that are measured on it. Most setups have a single row. */

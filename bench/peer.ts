@@ -16,7 +16,7 @@ export type Peer = { pid: number; port: number };
  * @throws Error if the peer exits before it has printed its port.
  */
 export const startPeer = (context: MeasureContext, name: string, input: unknown): Promise<Peer> =>
-  context.own(
+  context.manage(
     () =>
       new Promise<Peer>((resolve, reject) => {
         const program = fileURLToPath(new URL(`./peers/${name}.ts`, import.meta.url));

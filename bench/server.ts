@@ -1,5 +1,5 @@
 // Starts the built server for a measure, with a cluster in its projection.
-import type { Ask } from '../lab/client.ts';
+import type { GraphQLRequester } from '../lab/client.ts';
 import { callEngine } from '../lab/engines/engine-http.ts';
 import { type System, startSystem } from '../test/support/system.ts';
 import { until } from '../test/support/until.ts';
@@ -11,7 +11,7 @@ export type BenchServer = {
   url: string;
   socketUrl: string;
   adminKey: string;
-  request: Ask;
+  request: GraphQLRequester;
   /** The id of the cluster. */
   cluster: string;
   system: System;
@@ -44,7 +44,7 @@ export const startBenchServer = async (
   context: MeasureContext,
   { nodes, env = {} }: { nodes: number; env?: NodeJS.ProcessEnv },
 ): Promise<BenchServer> => {
-  const system = await context.own(
+  const system = await context.manage(
     () =>
       startSystem({
         processes: 'all',

@@ -8,8 +8,8 @@ import { createLifetime } from '../lab/lifetime.ts';
 import { startSystem } from '../test/support/system.ts';
 import { connectInspector, inspectorEnv } from './inspector.ts';
 import { createSoakLoad } from './soak/load.ts';
-import { type Sample, sampleOf } from './soak/sample.ts';
-import { slopeOf } from './soak/slope.ts';
+import { type SoakSample, takeSoakSample } from './soak/sample.ts';
+import { estimateSlope } from './soak/slope.ts';
 
 /**
  * The limit for heap growth in kB per minute, at the upper end of the 95% confidence interval. A ten-minute
@@ -33,7 +33,7 @@ const lifetime = createLifetime();
 
 const main = async (): Promise<void> => {
   mkdirSync(outputDir, { recursive: true });
-  const system = await lifetime.own(
+  const system = await lifetime.manage(
     () =>
       startSystem({
         processes: 'all',
@@ -51,7 +51,7 @@ const main = async (): Promise<void> => {
   const agent = system.members[1]?.agent;
   if (!agent) throw new Error('two hosts at least');
   const inspect = async (logPath: string) =>
-    lifetime.own(
+    lifetime.manage(
       () => connectInspector(logPath),
       (inspector) => inspector.close(),
     );
@@ -59,18 +59,18 @@ const main = async (): Promise<void> => {
   const agentInspector = await inspect(agent.logPath);
   const load = createSoakLoad(system);
   log('the load begins by filling what has a limit');
-  await load.fill();
-  await lifetime.own(
-    async () => load.begin(),
-    () => load.end(),
+  await load.fillCaches();
+  await lifetime.manage(
+    async () => load.start(),
+    () => load.stop(),
   );
 
   const startedAt = performance.now();
   const outputPath = `${outputDir}/soak-${new Date().toISOString().replaceAll(':', '-').slice(0, 19)}`;
   const csv = createWriteStream(`${outputPath}.csv`);
-  const samples: Sample[] = [];
+  const samples: SoakSample[] = [];
   const recordSample = async (): Promise<void> => {
-    const sample = await sampleOf({
+    const sample = await takeSoakSample({
       minute: (performance.now() - startedAt) / 60_000,
       server,
       agent: agentInspector,
@@ -95,7 +95,7 @@ const main = async (): Promise<void> => {
   const steadySamples = samples.filter(({ minute }) => minute >= minutes / 3);
   const slopes = (['heapUsedKb', 'rssKb', 'agentHeapUsedKb', 'handles', 'fds'] as const).map((field) => ({
     field,
-    ...slopeOf(steadySamples.map((sample) => ({ x: sample.minute, y: sample[field] }))),
+    ...estimateSlope(steadySamples.map((sample) => ({ x: sample.minute, y: sample[field] }))),
   }));
   const heap = slopes.find(({ field }) => field === 'heapUsedKb');
   const agentHeap = slopes.find(({ field }) => field === 'agentHeapUsedKb');

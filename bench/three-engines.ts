@@ -25,7 +25,7 @@ export const startThreeEngines = async (context: MeasureContext): Promise<ThreeE
   if (unavailableReason !== null && !context.short)
     throw new Error(`needs real engines: ${unavailableReason}`);
   if (unavailableReason !== null) context.log(`on simulated engines: ${unavailableReason}`);
-  const system = await context.own(
+  const system = await context.manage(
     () =>
       startSystem({
         processes: 'all',
@@ -40,7 +40,7 @@ export const startThreeEngines = async (context: MeasureContext): Promise<ThreeE
   );
   await system.formSwarm();
   const socketPath = system.members[0]?.host.socketPath ?? '';
-  const agent = await context.own(
+  const agent = await context.manage(
     async () => new Agent({ keepAlive: true }),
     (httpAgent) => httpAgent.destroy(),
   );

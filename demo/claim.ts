@@ -2,8 +2,8 @@
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { z } from 'zod';
-import { labFolder } from '../lab/engines/lab.ts';
-import { sweep } from '../lab/engines/lab-claims.ts';
+import { getLabFolder } from '../lab/engines/lab.ts';
+import { removeAbandonedLabs } from '../lab/engines/lab-claims.ts';
 import { identifyProcess } from '../lab/engines/processes.ts';
 
 const claimSchema = z.object({
@@ -54,7 +54,9 @@ export const claimDemo = async (path: string): Promise<DemoClaim> => {
     throw new Error(`A demo of this checkout is already running (process ${previous.pid}). Stop it first.`);
   if (previous?.folder) rmSync(previous.folder, { recursive: true, force: true });
   const removedLabs =
-    process.platform === 'linux' && process.getuid?.() === 0 ? await sweep({ dir: labFolder() }) : [];
+    process.platform === 'linux' && process.getuid?.() === 0
+      ? await removeAbandonedLabs({ dir: getLabFolder() })
+      : [];
   rmSync(path, { force: true });
   mkdirSync(dirname(path), { recursive: true });
   const identity = await identifyProcess(process.pid);

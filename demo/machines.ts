@@ -1,5 +1,5 @@
 // Starts the demo's machines, with real engines where they can run and simulated ones otherwise.
-import { labFolder, ownPrefix } from '../lab/engines/lab.ts';
+import { createProcessPrefix, getLabFolder } from '../lab/engines/lab.ts';
 import { prepareEngine, stableVersion } from '../lab/engines/packages.ts';
 import type { Lifetime } from '../lab/lifetime.ts';
 import {
@@ -27,12 +27,12 @@ export const startDemoMachines = async ({
   print: (line: string) => void;
 }): Promise<Machines> => {
   const start = (engines: EngineKind): Promise<Machines> =>
-    lifetime.own(
+    lifetime.manage(
       () =>
         startMachines({
           engines,
           count,
-          prefix: ownPrefix('d'),
+          prefix: createProcessPrefix('d'),
           hostnamePrefix: 'web-',
           onProgress: print,
         }),
@@ -45,10 +45,10 @@ export const startDemoMachines = async ({
   const reason = whyNoRealEngines();
   if (reason !== null) return startSimulated(reason);
   try {
-    await lifetime.own(
+    await lifetime.manage(
       () =>
         withProgress(print, () =>
-          prepareEngine({ dir: labFolder(), version: stableVersion, onProgress: print }),
+          prepareEngine({ dir: getLabFolder(), version: stableVersion, onProgress: print }),
         ),
       () => undefined,
     );

@@ -72,14 +72,14 @@ const printNextSteps = async (
 };
 
 const run = async (options: DemoOptions, lifetime: Lifetime): Promise<void> => {
-  const claim = await lifetime.own(
+  const claim = await lifetime.manage(
     () => claimDemo(join(dataDir, 'demo.lock')),
     ({ release }) => release(),
   );
   if (claim.removedLeftovers) print('removed leftovers of killed demos');
   const dir = join(dataDir, 'demo');
   if (!options.keep) rmSync(dir, { recursive: true, force: true, maxRetries: 5 });
-  await lifetime.own(
+  await lifetime.manage(
     async () => rmSync(demoJsonPath, { force: true }),
     () => rmSync(demoJsonPath, { force: true }),
   );

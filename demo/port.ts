@@ -1,7 +1,7 @@
 // Chooses the port of the demo's server.
 import { createServer } from 'node:net';
 import { setTimeout as delay } from 'node:timers/promises';
-import { freePort } from '../lab/processes.ts';
+import { reservePort } from '../lab/processes.ts';
 
 const isFree = (port: number): Promise<boolean> =>
   new Promise((resolve) => {
@@ -26,7 +26,7 @@ export const choosePort = async (
     if (performance.now() >= deadline) break;
     await delay(100);
   }
-  const fallbackPort = await freePort();
+  const fallbackPort = await reservePort();
   print(`server: port ${port} is in use; using ${fallbackPort}`);
   return fallbackPort;
 };

@@ -1,5 +1,5 @@
 // Prints the demo's summary: the state of the cluster and of the audit log.
-import type { Ask } from '../lab/client.ts';
+import type { GraphQLRequester } from '../lab/client.ts';
 
 type Summary = {
   cluster: { state: string; quorum: { managers: number; tolerates: number } };
@@ -7,7 +7,7 @@ type Summary = {
 };
 
 export const printSummary = async (
-  request: Ask,
+  request: GraphQLRequester,
   id: string,
   print: (line: string) => void,
 ): Promise<void> => {

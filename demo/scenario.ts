@@ -1,6 +1,6 @@
 // Runs the demo's scenario through the API. Each step prints one line.
 import { setTimeout as delay } from 'node:timers/promises';
-import type { Ask } from '../lab/client.ts';
+import type { GraphQLRequester } from '../lab/client.ts';
 import { printSummary } from './report.ts';
 import type { DemoHost, DemoSystem } from './system.ts';
 
@@ -26,7 +26,7 @@ const toLiteral = (value: string | readonly string[]): string => JSON.stringify(
 const shopScript =
   "trap 'exit 0' TERM; echo the shop is open; while :; do sleep 1; echo an order shipped; done";
 
-const createStepRunner = (request: Ask, print: (line: string) => void): RunStep => {
+const createStepRunner = (request: GraphQLRequester, print: (line: string) => void): RunStep => {
   let count = 0;
   return async (title, field, expected = 'SUCCEEDED') => {
     const startedAt = performance.now();
@@ -105,7 +105,7 @@ const createProblem = async (step: RunStep, node: string, cluster: string): Prom
 };
 
 /** Skep ignores short outages, so the problem is listed only after a moment. */
-const waitForProblem = async (request: Ask): Promise<void> => {
+const waitForProblem = async (request: GraphQLRequester): Promise<void> => {
   for (let attempt = 0; attempt < 100; attempt += 1) {
     const { problems } = await request<{ problems: { severity: string }[] }>('{ problems { severity } }');
     if (problems.some(({ severity }) => severity === 'ERROR')) return;
@@ -115,7 +115,7 @@ const waitForProblem = async (request: Ask): Promise<void> => {
 };
 
 /** With --keep, the clusters of earlier demos still have their names. */
-const findFreeName = async (request: Ask): Promise<string> => {
+const findFreeName = async (request: GraphQLRequester): Promise<string> => {
   const { clusters } = await request<{ clusters: { name: string }[] }>('{ clusters { name } }');
   const taken = new Set(clusters.map(({ name }) => name));
   let name = 'demo';

@@ -2,7 +2,7 @@
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { type Ask, createAsk } from '../lab/client.ts';
+import { createRequester, type GraphQLRequester } from '../lab/client.ts';
 import type { LabHost } from '../lab/host.ts';
 import type { Lifetime } from '../lab/lifetime.ts';
 import type { Machines } from '../lab/machines.ts';
@@ -20,7 +20,7 @@ export type DemoSystem = {
   adminKey: string;
   engines: Machines['kind'];
   hosts: readonly DemoHost[];
-  request: Ask;
+  request: GraphQLRequester;
 };
 
 const exitWithParentUrl = new URL('../lab/end-with-parent.mjs', import.meta.url).href;
@@ -50,7 +50,7 @@ const getSocketFolder = ({ kind, hosts }: Machines): string => {
 
 type HostSummary = { id: string; hostname: string; engine: unknown };
 
-const listHosts = async (request: Ask): Promise<HostSummary[]> => {
+const listHosts = async (request: GraphQLRequester): Promise<HostSummary[]> => {
   const { hosts } = await request<{ hosts: { edges: { node: HostSummary }[] } }>(
     '{ hosts(first: 1000) { edges { node { id hostname engine { id } } } } }',
   );
@@ -59,7 +59,7 @@ const listHosts = async (request: Ask): Promise<HostSummary[]> => {
 
 /** @param earlierIds the hosts of earlier demos, which --keep retains and which have the same hostnames. */
 const waitForReport = async (
-  request: Ask,
+  request: GraphQLRequester,
   agent: AgentProcess,
   hostname: string,
   earlierIds: ReadonlySet<string>,
@@ -107,7 +107,7 @@ export const startDemoSystem = async ({
   const exitWithParentEnv = {
     NODE_OPTIONS: `${process.env.NODE_OPTIONS ?? ''} --import=${exitWithParentUrl}`,
   };
-  const server = await lifetime.own(
+  const server = await lifetime.manage(
     // `development` enables GraphiQL.
     () =>
       startServer({ dir, port, env: { ...exitWithParentEnv, SKEP_SOCKET: socket, NODE_ENV: 'development' } }),
@@ -117,7 +117,7 @@ export const startDemoSystem = async ({
   const keyFile = join(dir, 'admin-key');
   if (server.adminKey) writeFileSync(keyFile, server.adminKey, { mode: 0o600 });
   const adminKey = server.adminKey || (existsSync(keyFile) ? readFileSync(keyFile, 'utf8') : '');
-  const request = createAsk(() => server.url, adminKey);
+  const request = createRequester(() => server.url, adminKey);
 
   const earlierIds = new Set((await listHosts(request)).map(({ id }) => id));
   const enrolAndStartAgent = async (host: LabHost): Promise<AgentProcess> => {
@@ -135,7 +135,7 @@ export const startDemoSystem = async ({
   };
   const hosts = await Promise.all(
     machines.hosts.map(async (machine) => {
-      const agent = await lifetime.own(() => enrolAndStartAgent(machine), stopProcess);
+      const agent = await lifetime.manage(() => enrolAndStartAgent(machine), stopProcess);
       void restartOnExit(agent, lifetime);
       return { id: await waitForReport(request, agent, machine.hostname, earlierIds), machine };
     }),

@@ -1,4 +1,5 @@
-// Loaded by `--import` into the demo's server and agents: they end soon after the demo does, also when that was kill -9.
+// Makes a process exit soon after its parent, even if the parent was killed with SIGKILL. The demo loads it
+// into its server and agents with `--import`.
 const parent = process.ppid;
 const watch = setInterval(() => {
   if (process.ppid === parent) return;

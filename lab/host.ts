@@ -1,45 +1,50 @@
-// The handle of one lab machine: the same for a real engine in a namespace and for a simulated one.
+// The interface of a lab machine, shared by real engines in namespaces and simulated engines.
 
 /**
- * A machine with a Docker Engine that a test or the demo can break. All methods settle when the change has been
- * made, not when the swarm has noticed it; each is safe to call twice.
+ * A machine with a Docker Engine that a test or the demo can break. Each method settles when the change has
+ * been made, not when the swarm has noticed it, and is safe to call twice.
  */
 export type LabHost = {
-  /** Counts from 1 within its lab. */
+  /** The position of the host in its lab, starting at 1. */
   readonly index: number;
   readonly hostname: string;
-  /** IPv4 address that other hosts of the lab reach it at. */
+  /** The IPv4 address at which the other hosts of the lab reach this one. */
   readonly address: string;
-  /** Unix socket of the Engine API. */
+  /** The Unix socket of the Engine API. */
   readonly socketPath: string;
-  /** Engine version, for example `28.5`. */
+  /** The engine version, for example `28.5`. */
   readonly version: string;
-  /** Name of the network namespace; absent for a simulated host. */
+  /** The network namespace. Simulated hosts have none. */
   readonly netns?: string;
-  /** Where its files are seen on this machine, until its power goes; absent for a simulated host. */
+  /**
+   * Returns the local path of the host's file system, which is valid until the host is powered off. Simulated
+   * hosts have none.
+   */
   files?(): string;
-  /** Kills the engine process; its data stays. */
+  /** Kills the engine process but keeps its data. */
   kill9(): Promise<void>;
-  /** Starts a stopped engine; settles when it answers. */
+  /** Starts a stopped engine and waits until it responds. */
   start(): Promise<void>;
-  /** Stops the engine in good order. */
+  /** Stops the engine gracefully. */
   stop(): Promise<void>;
-  /** Freezes the engine: its socket accepts and never answers (SIGSTOP). */
+  /** Freezes the engine (SIGSTOP), so that its socket accepts connections but never responds. */
   pause(): Promise<void>;
-  /** Ends `pause`. */
+  /** Reverts `pause`. */
   resume(): Promise<void>;
-  /** Pulls the power cord: the whole machine is gone until `start`. */
+  /** Simulates a power failure. The whole machine is down until `start` is called. */
   powerOff(): Promise<void>;
-  /** Pulls the network cable; the local socket goes on answering. */
+  /** Disconnects the host from the network. The local socket still responds. */
   cut(): Promise<void>;
-  /** Ends `cut`. */
+  /** Reverts `cut`. */
   heal(): Promise<void>;
-  /** Settles when the engine answers; throws after `timeoutMs`. */
+  /** Waits until the engine responds, and throws after `timeoutMs`. */
   ready(timeoutMs: number): Promise<void>;
-  /** Removes the machine and all that it left. */
+  /** Removes the machine and all its data. */
   down(): Promise<void>;
-  /** Runs a command on the machine and returns its standard output; absent for a simulated host. */
+  /**
+   * Runs a command on the machine and returns its standard output. Simulated hosts do not have this method.
+   */
   exec?(command: readonly string[]): Promise<string>;
-  /** Brings the image bb:1 into the engine; absent for a simulated host, which asks for no image. */
+  /** Imports the image bb:1 into the engine. Simulated hosts need no images and do not have this method. */
   importImage?(): Promise<void>;
 };

@@ -1,48 +1,51 @@
-// Owns what a program has started, and ends it in the opposite order, whenever that is asked for.
+// Tracks the resources that a program has started, and disposes of them in reverse order on request.
 
-/** Asked to start something while the end was under way. */
-export class Ended extends Error {}
+/** Thrown when a resource is started while the lifetime is ending. */
+export class LifetimeEndedError extends Error {}
 
-/** What has been started and must not outlive the program. */
+/** The resources that must not outlive the program. */
 export type Lifetime = {
   /**
-   * Starts a thing and remembers how to end it. What is still starting when the end comes is awaited, then ended.
-   * @throws Ended once the end has begun.
+   * Starts a resource and registers how to dispose of it. If the lifetime ends while the resource is
+   * starting, it is awaited and then disposed of.
+   * @throws LifetimeEndedError if `end` has been called.
    */
-  own<T>(start: () => Promise<T>, end: (thing: T) => Promise<void> | void): Promise<T>;
+  manage<T>(start: () => Promise<T>, end: (resource: T) => Promise<void> | void): Promise<T>;
   isEnding(): boolean;
-  /** Ends all, the newest first; the same promise for each call. Rejects with the first error when all was tried. */
+  /**
+   * Disposes of all resources, newest first. Every call returns the same promise, which rejects with the
+   * first error after all disposers have run.
+   */
   end(): Promise<void>;
 };
 
-/** Begins an empty lifetime. */
 export const createLifetime = (): Lifetime => {
-  const ends: (() => Promise<void>)[] = [];
-  let ending: Promise<void> | null = null;
-  const endAll = async (): Promise<void> => {
+  const disposers: (() => Promise<void>)[] = [];
+  let endPromise: Promise<void> | null = null;
+  const disposeAll = async (): Promise<void> => {
     const failures: unknown[] = [];
-    for (const end of ends.reverse()) await end().catch((error) => failures.push(error));
+    for (const dispose of disposers.reverse()) await dispose().catch((error) => failures.push(error));
     if (failures.length > 0) throw failures[0];
   };
   return {
-    own: async (start, end) => {
-      if (ending) throw new Ended('this is ending');
+    manage: async (start, dispose) => {
+      if (endPromise) throw new LifetimeEndedError('this is ending');
       const starting = start();
-      ends.push(async () => {
+      disposers.push(async () => {
         const started = await starting.then(
-          (thing) => ({ thing }),
+          (resource) => ({ resource }),
           () => null,
         );
-        if (started) await end(started.thing);
+        if (started) await dispose(started.resource);
       });
-      const thing = await starting;
-      if (ending) throw new Ended('this is ending');
-      return thing;
+      const resource = await starting;
+      if (endPromise) throw new LifetimeEndedError('this is ending');
+      return resource;
     },
-    isEnding: () => ending !== null,
+    isEnding: () => endPromise !== null,
     end: () => {
-      ending ??= endAll();
-      return ending;
+      endPromise ??= disposeAll();
+      return endPromise;
     },
   };
 };

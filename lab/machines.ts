@@ -1,9 +1,10 @@
-// Machines to run Skep on: real engines in namespaces, or simulated ones. The same handle for both (host.ts).
+// Starts machines to run Skep on, with either real engines in namespaces or simulated ones. Both have the
+// same interface (host.ts).
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { whyNoRealEngines } from './engines/can-run.ts';
-import { createLab, labFolder } from './engines/lab.ts';
+import { findRealEngineBlocker } from './engines/can-run.ts';
+import { createLab, getLabFolder } from './engines/lab.ts';
 import { type EngineVersion, prepareEngine } from './engines/packages.ts';
 import type { LabHost } from './host.ts';
 import {
@@ -22,21 +23,23 @@ export type Machines = {
   kind: EngineKind['kind'];
   hosts: readonly LabHost[];
   addHost(version?: EngineVersion): Promise<LabHost>;
-  /** The simulated world's own truth; null for real engines. */
+  /** The actual state of the simulation, or null for real engines. */
   world: World | null;
-  /** For the environment of a server and agents that are to live as fast as these engines. */
-  pace: NodeJS.ProcessEnv;
-  /** The date by which they live. */
+  /**
+   * The environment variables that make a server or an agent run at the same clock speed as these engines.
+   */
+  clockEnv: NodeJS.ProcessEnv;
+  /** Returns the current time on the engines' clock. */
   now(): Date;
   down(): Promise<void>;
 };
 
-export { whyNoRealEngines };
+export { findRealEngineBlocker as whyNoRealEngines };
 
 /** The simulated engine that the contract tests compare with the newest real one. */
 const newestSimulated = '28.5';
 
-/** @throws Error when no engine of that version is simulated. */
+/** @throws Error if there is no simulated engine of that version. */
 export const toSimulatedVersion = (version: EngineVersion): SimulatedVersion => {
   if (version === 'newest') return newestSimulated;
   if (isSimulatedVersion(version)) return version;
@@ -44,8 +47,8 @@ export const toSimulatedVersion = (version: EngineVersion): SimulatedVersion => 
 };
 
 /**
- * @param prefix names the lab on this machine: letters, at most 8 (engines/lab.ts).
- * @param hostnamePrefix precedes each host's index in its hostname; `prefix` by default.
+ * @param prefix identifies the lab on this machine, with at most 8 letters (see engines/lab.ts).
+ * @param hostnamePrefix precedes each host's index in its hostname. Defaults to `prefix`.
  */
 export const startMachines = async ({
   engines,
@@ -64,7 +67,7 @@ export const startMachines = async ({
 }): Promise<Machines> => {
   const hosts: LabHost[] = [];
   if (engines.kind === 'real') {
-    const dir = labFolder();
+    const dir = getLabFolder();
     await prepareEngine({ dir, version: engines.version, ...(onProgress ? { onProgress } : {}) });
     const lab = createLab({ dir, prefix, hostnamePrefix, subnet, ...(onProgress ? { onProgress } : {}) });
     const addHost: Machines['addHost'] = async (version = engines.version) => {
@@ -84,15 +87,15 @@ export const startMachines = async ({
       hosts,
       addHost,
       world: null,
-      pace: {},
+      clockEnv: {},
       now: () => new Date(),
       down: () => lab.down(),
     };
   }
   const folder = mkdtempSync(join(tmpdir(), 'skep-sim-'));
   const { speed = 1 } = engines;
-  const since = Date.now();
-  const world = createWorld({ version: toSimulatedVersion(engines.version), speed, since });
+  const startedAt = Date.now();
+  const world = createWorld({ version: toSimulatedVersion(engines.version), speed, since: startedAt });
   const addHost = async (version: EngineVersion = engines.version): Promise<LabHost> => {
     const index = hosts.length + 1;
     const hostname = `${hostnamePrefix}${index}`;
@@ -111,7 +114,7 @@ export const startMachines = async ({
     hosts,
     addHost,
     world,
-    pace: speed === 1 ? {} : { SKEP_CLOCK_SPEED: `${speed}@${since}` },
+    clockEnv: speed === 1 ? {} : { SKEP_CLOCK_SPEED: `${speed}@${startedAt}` },
     now: world.now,
     down: async () => {
       await world.close();

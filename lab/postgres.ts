@@ -1,4 +1,5 @@
-// A PostgreSQL of Debian's or conda-forge's packages, started for tests in a folder of its own, as a user without rights.
+// Starts PostgreSQL from Debian's or conda-forge's packages for tests, in a temporary folder and as an
+// unprivileged user.
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import {
   chmodSync,
@@ -13,40 +14,48 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import pg from 'pg';
-import { freePort } from './processes.ts';
+import { reservePort } from './processes.ts';
 
-const debian = '/usr/lib/postgresql';
-/** Where the programs are: beside `postgres` on the path, or where Debian puts them. */
-const programs = (): string => {
+const debianRoot = '/usr/lib/postgresql';
+/**
+ * Returns the folder of PostgreSQL's programs: that of the newest Debian installation, or else one on the
+ * PATH.
+ */
+const findBinDir = (): string => {
   const onPath = (process.env.PATH ?? '')
     .split(':')
     .find((folder) => existsSync(join(folder, 'pg_basebackup')) && existsSync(join(folder, 'initdb')));
-  const newest = existsSync(debian)
-    ? readdirSync(debian)
+  const newest = existsSync(debianRoot)
+    ? readdirSync(debianRoot)
         .sort((a, b) => Number(a) - Number(b))
         .at(-1)
     : undefined;
-  if (newest !== undefined) return join(debian, newest, 'bin');
+  if (newest !== undefined) return join(debianRoot, newest, 'bin');
   if (onPath !== undefined) return onPath;
   throw new Error('PostgreSQL is missing: apt-get install postgresql');
 };
 
-/** The path of one of PostgreSQL's programs, such as `pg_dump`. */
-export const postgresProgram = (name: string): string => join(programs(), name);
+/** Returns the path of one of PostgreSQL's programs, such as `pg_dump`. */
+export const getPostgresProgramPath = (name: string): string => join(findBinDir(), name);
 
-/** PostgreSQL refuses to run as root: `nobody` then. */
-const user = process.getuid?.() === 0 ? { uid: 65_534, gid: 65_534 } : {};
+/** PostgreSQL refuses to run as root, so root runs it as the user `nobody`. */
+const processOwner = process.getuid?.() === 0 ? { uid: 65_534, gid: 65_534 } : {};
 
 export type Postgres = {
-  /** Without the database's name. */
+  /** The connection URL without a database name. */
   url: string;
   port: number;
   pid(): number;
-  /** A new, empty database. @returns its address. */
+  /**
+   * Creates an empty database.
+   * @returns its URL.
+   */
   createDatabase(name: string): Promise<string>;
-  /** Another one that follows this one; `commit` waits for it when `synchronous` is set. */
-  copy(port?: number): Promise<Postgres>;
-  /** Makes a copy take writes. */
+  /**
+   * Starts a streaming replica of this server. Commits wait for it if synchronous replication is configured.
+   */
+  startReplica(port?: number): Promise<Postgres>;
+  /** Promotes a replica, so that it accepts writes. */
   promote(): Promise<void>;
   query(text: string): Promise<Record<string, unknown>[]>;
   kill(signal: NodeJS.Signals): Promise<void>;
@@ -54,25 +63,29 @@ export type Postgres = {
 };
 
 const start = async (folder: string, port: number): Promise<Postgres> => {
-  const bin = programs();
+  const bin = findBinDir();
   const run = (program: string, ...args: string[]): void =>
     void execFileSync(join(bin, program), args, {
-      ...user,
+      ...processOwner,
       cwd: folder,
       stdio: ['ignore', 'ignore', 'pipe'],
     });
-  const data = join(folder, 'data');
+  const dataDir = join(folder, 'data');
   const log: string[] = [];
-  const child: ChildProcess = spawn(join(bin, 'postgres'), ['-D', data, '-p', String(port), '-k', folder], {
-    ...user,
-    cwd: folder,
-    stdio: ['ignore', 'ignore', 'pipe'],
-  });
-  child.stderr?.on('data', (part) => {
-    log.push(String(part));
+  const child: ChildProcess = spawn(
+    join(bin, 'postgres'),
+    ['-D', dataDir, '-p', String(port), '-k', folder],
+    {
+      ...processOwner,
+      cwd: folder,
+      stdio: ['ignore', 'ignore', 'pipe'],
+    },
+  );
+  child.stderr?.on('data', (chunk) => {
+    log.push(String(chunk));
     if (log.length > 50) log.shift();
   });
-  const ended = new Promise<void>((resolve) => child.once('exit', () => resolve()));
+  const exited = new Promise<void>((resolve) => child.once('exit', () => resolve()));
   const url = `postgres://skep@127.0.0.1:${port}`;
   const query = async (text: string): Promise<Record<string, unknown>[]> => {
     const client = new pg.Client({ connectionString: `${url}/postgres` });
@@ -86,7 +99,7 @@ const start = async (folder: string, port: number): Promise<Postgres> => {
   };
   const kill = async (signal: NodeJS.Signals): Promise<void> => {
     child.kill(signal);
-    await ended;
+    await exited;
   };
   for (;;) {
     if (child.exitCode !== null) throw new Error(`PostgreSQL ended: ${log.join('')}`);
@@ -105,12 +118,12 @@ const start = async (folder: string, port: number): Promise<Postgres> => {
       await query(`CREATE DATABASE "${name}"`);
       return `${url}/${name}`;
     },
-    copy: async (at) => {
-      const beside = newFolder();
+    startReplica: async (replicaPort) => {
+      const replicaFolder = createTempFolder();
       run(
         'pg_basebackup',
         '-D',
-        join(beside, 'data'),
+        join(replicaFolder, 'data'),
         '-R',
         '-X',
         'stream',
@@ -119,7 +132,7 @@ const start = async (folder: string, port: number): Promise<Postgres> => {
         '-d',
         `${url}/postgres?application_name=copy`,
       );
-      return start(beside, at ?? (await freePort()));
+      return start(replicaFolder, replicaPort ?? (await reservePort()));
     },
     promote: async () => void (await query('SELECT pg_promote()')),
     query,
@@ -131,29 +144,32 @@ const start = async (folder: string, port: number): Promise<Postgres> => {
   };
 };
 
-const newFolder = (): string => {
+const createTempFolder = (): string => {
   const folder = mkdtempSync(join(tmpdir(), 'skep-pg-'));
   chmodSync(folder, 0o700);
-  if (user.uid !== undefined) chownSync(folder, user.uid, user.gid);
+  if (processOwner.uid !== undefined) chownSync(folder, processOwner.uid, processOwner.gid);
   return folder;
 };
 
-/** On loopback, for the user `skep` without a password. @param settings lines for postgresql.conf. */
+/**
+ * Starts a server on loopback that accepts the user `skep` without a password.
+ * @param settings lines for postgresql.conf.
+ */
 export const startPostgres = async (settings: readonly string[] = ['fsync = off']): Promise<Postgres> => {
-  const folder = newFolder();
-  const data = join(folder, 'data');
-  mkdirSync(data, { mode: 0o700 });
-  if (user.uid !== undefined) chownSync(data, user.uid, user.gid);
+  const folder = createTempFolder();
+  const dataDir = join(folder, 'data');
+  mkdirSync(dataDir, { mode: 0o700 });
+  if (processOwner.uid !== undefined) chownSync(dataDir, processOwner.uid, processOwner.gid);
   execFileSync(
-    join(programs(), 'initdb'),
-    ['-D', data, '-U', 'skep', '-A', 'trust', '-N', '--no-locale', '-E', 'UTF8'],
+    join(findBinDir(), 'initdb'),
+    ['-D', dataDir, '-U', 'skep', '-A', 'trust', '-N', '--no-locale', '-E', 'UTF8'],
     {
-      ...user,
+      ...processOwner,
       cwd: folder,
       stdio: 'ignore',
     },
   );
-  const common = ["listen_addresses = '127.0.0.1'", 'max_connections = 200', 'shared_buffers = 32MB'];
-  writeFileSync(join(data, 'postgresql.auto.conf'), `${[...common, ...settings].join('\n')}\n`);
-  return start(folder, await freePort());
+  const baseSettings = ["listen_addresses = '127.0.0.1'", 'max_connections = 200', 'shared_buffers = 32MB'];
+  writeFileSync(join(dataDir, 'postgresql.auto.conf'), `${[...baseSettings, ...settings].join('\n')}\n`);
+  return start(folder, await reservePort());
 };

@@ -1,15 +1,17 @@
-// A small table for a terminal.
+// Prints a small table to a terminal.
 
-/** Prints rows below a head, each column as wide as its longest cell. */
+/** Prints the rows below a header. Each column is as wide as its longest cell. */
 export const printTable = (
-  head: readonly string[],
+  header: readonly string[],
   rows: readonly (readonly string[])[],
-  say: (line: string) => void,
+  print: (formatRow: string) => void,
 ): void => {
-  const widths = head.map((title, at) => Math.max(title.length, ...rows.map((row) => row[at]?.length ?? 0)));
-  const line = (cells: readonly string[]): string =>
-    `  ${cells.map((cell, at) => cell.padEnd(widths[at] ?? 0)).join('  ')}`.trimEnd();
-  say(line(head));
-  say(line(widths.map((width) => '─'.repeat(width))));
-  for (const row of rows) say(line(row));
+  const widths = header.map((title, column) =>
+    Math.max(title.length, ...rows.map((row) => row[column]?.length ?? 0)),
+  );
+  const formatRow = (cells: readonly string[]): string =>
+    `  ${cells.map((cell, column) => cell.padEnd(widths[column] ?? 0)).join('  ')}`.trimEnd();
+  print(formatRow(header));
+  print(formatRow(widths.map((width) => '─'.repeat(width))));
+  for (const row of rows) print(formatRow(row));
 };

@@ -1,4 +1,4 @@
-// Skep's own processes, as they run in production: the built server, and the built agent in its host's network.
+// Runs Skep's processes as in production: the built server, and the built agent in the network of its host.
 import { type ChildProcess, spawn } from 'node:child_process';
 import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
@@ -8,18 +8,18 @@ import { dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import type { LabHost } from './host.ts';
-import { databaseSettings } from './test-database.ts';
+import { prepareDatabaseEnv } from './test-database.ts';
 
-const built = (name: string): string => fileURLToPath(new URL(`../dist/${name}`, import.meta.url));
+const getDistPath = (name: string): string => fileURLToPath(new URL(`../dist/${name}`, import.meta.url));
 
 /**
  * Node flags for the server processes of tests; vitest.config.ts sets them. NODE_OPTIONS does not accept these V8 flags.
  * The demo and the benchmarks have none.
  */
-export const serverNodeFlags = (): string[] => process.env.SKEP_TEST_SERVER_FLAGS?.split(' ') ?? [];
+export const getServerNodeFlags = (): string[] => process.env.SKEP_TEST_SERVER_FLAGS?.split(' ') ?? [];
 
-/** A child whose every line goes to a log file. */
-const launch = (
+/** Spawns a child process and appends every line of its output to a log file. */
+const spawnWithLog = (
   command: string,
   args: readonly string[],
   env: NodeJS.ProcessEnv,
@@ -27,7 +27,8 @@ const launch = (
   onLine: (line: string) => void,
 ): ChildProcess => {
   mkdirSync(dirname(logPath), { recursive: true });
-  // Written synchronously: a test that has seen a line through `onLine` expects it in the file.
+  // Lines are written synchronously, because a test that has received a line through `onLine` expects to find
+  // it in the file.
   const log = openSync(logPath, 'a');
   const child = spawn(command, args, { stdio: ['ignore', 'pipe', 'pipe'], env: { ...process.env, ...env } });
   for (const stream of [child.stdout, child.stderr]) {
@@ -41,116 +42,128 @@ const launch = (
   return child;
 };
 
-const ended = (child: ChildProcess): Promise<End> =>
+const waitForExit = (child: ChildProcess): Promise<ExitStatus> =>
   child.exitCode !== null || child.signalCode !== null
     ? Promise.resolve({ code: child.exitCode, signal: child.signalCode })
     : new Promise((resolve) => child.once('exit', (code, signal) => resolve({ code, signal })));
 
-const end = async (child: ChildProcess, signal: NodeJS.Signals): Promise<void> => {
+const killAndWait = async (child: ChildProcess, signal: NodeJS.Signals): Promise<void> => {
   child.kill(signal);
-  await ended(child);
+  await waitForExit(child);
 };
 
-/** How a process ended. */
-export type End = { code: number | null; signal: NodeJS.Signals | null };
+export type ExitStatus = { code: number | null; signal: NodeJS.Signals | null };
 
 export type ServerProcess = {
   url: string;
   socketUrl: string;
-  /** What agents dial: the server's unix socket, which is reached from every network namespace. */
+  /**
+   * The URL that agents connect to. It is the server's Unix socket, which is reachable from every network
+   * namespace.
+   */
   agentUrl: string;
   adminKey: string;
   logPath: string;
   pid(): number;
-  /** Settles when the process that runs now ends, whoever ended it. */
-  whenEnded(): Promise<End>;
+  /** Settles when the current process exits, for whatever reason. */
+  whenEnded(): Promise<ExitStatus>;
   kill9(): Promise<void>;
   stop(): Promise<void>;
   start(): Promise<void>;
 };
 
-const listen = async (at: ListenOptions): Promise<Server> => {
+const listen = async (options: ListenOptions): Promise<Server> => {
   const server = createServer();
-  await once(server.listen(at), 'listening');
+  await once(server.listen(options), 'listening');
   return server;
 };
 
 /**
- * A port that is free now and given to no other caller on this machine while this process runs: a server that is started again must have the same one.
- * Linux gives outgoing connections ports from 32,768 on, so none of them takes it either.
+ * Returns a free port and reserves it against other callers on this machine until this process exits, because
+ * a restarted server needs the same port. Linux assigns ports from 32,768 up to outgoing connections, so they
+ * cannot take it either.
  */
-export const freePort = async (): Promise<number> => {
-  // Above 10,080, which fetch refuses (https://fetch.spec.whatwg.org/#port-blocking).
+export const reservePort = async (): Promise<number> => {
+  // The range starts above 10,080, the highest port that fetch blocks
+  // (https://fetch.spec.whatwg.org/#port-blocking).
   const port = randomInt(10_081, 32_768);
   try {
     const probe = await listen({ host: '127.0.0.1', port });
     probe.close();
-    // A name without a file, which the kernel frees with the process.
+    // The reservation is an abstract socket, which has no file and which the kernel frees when the process
+    // exits.
     (await listen({ path: `\0skep-port-${port}` })).unref();
     return port;
   } catch (error) {
-    if (error instanceof Error && 'code' in error && error.code === 'EADDRINUSE') return freePort();
+    if (error instanceof Error && 'code' in error && error.code === 'EADDRINUSE') return reservePort();
     throw error;
   }
 };
 
 /**
- * @param dir folder of data, log and socket; short, for a socket's path has 108 characters at most.
- * @param entry @default the one that this checkout built
+ * @param dir the folder for data, log and socket. It must be short, because a socket path is limited to 108
+ * characters.
+ * @param entry the server bundle. Defaults to the build of this checkout.
  */
 export const startServer = async ({
   dir,
   port,
   env = {},
-  entry = built('server.cjs'),
+  entry = getDistPath('server.cjs'),
 }: {
   dir: string;
   port?: number;
   env?: NodeJS.ProcessEnv;
   entry?: string;
 }): Promise<ServerProcess> => {
-  const bound = port ?? (await freePort());
+  const serverPort = port ?? (await reservePort());
   const socket = join(dir, 'server.sock');
   const logPath = join(dir, 'server.log');
-  const database = await databaseSettings(dir);
+  const database = await prepareDatabaseEnv(dir);
   let adminKey = '';
   let child: ChildProcess | null = null;
   const start = async (): Promise<void> => {
     const settings = {
       SKEP_DATA_DIR: join(dir, 'data'),
-      SKEP_PORT: String(bound),
+      SKEP_PORT: String(serverPort),
       SKEP_SOCKET: socket,
       ...database,
       ...env,
     };
     const tail: string[] = [];
     await new Promise<void>((resolve, reject) => {
-      const started = launch(process.execPath, [...serverNodeFlags(), entry], settings, logPath, (line) => {
-        tail.push(line);
-        if (tail.length > 5) tail.shift();
-        adminKey = /skep_key_\w{8}_[\w-]{43}/.exec(line)?.[0] ?? adminKey;
-        // The first start prints the key before this line.
-        if (line.includes('"msg":"listening"')) resolve();
-      });
+      const started = spawnWithLog(
+        process.execPath,
+        [...getServerNodeFlags(), entry],
+        settings,
+        logPath,
+        (line) => {
+          tail.push(line);
+          if (tail.length > 5) tail.shift();
+          adminKey = /skep_key_\w{8}_[\w-]{43}/.exec(line)?.[0] ?? adminKey;
+          // The first start prints the key before this line.
+          if (line.includes('"msg":"listening"')) resolve();
+        },
+      );
       child = started;
       started.once('exit', () => reject(new Error(`the server ended: ${tail.join('\n')}`)));
     });
   };
   await start();
-  const running = (): ChildProcess => {
+  const getChild = (): ChildProcess => {
     if (!child) throw new Error('the server was not started');
     return child;
   };
   return {
-    url: `http://127.0.0.1:${bound}/graphql`,
-    socketUrl: `ws://127.0.0.1:${bound}/graphql`,
+    url: `http://127.0.0.1:${serverPort}/graphql`,
+    socketUrl: `ws://127.0.0.1:${serverPort}/graphql`,
     agentUrl: `ws+unix:${socket}:/agent`,
     adminKey,
     logPath,
-    pid: () => running().pid ?? 0,
-    whenEnded: () => ended(running()),
-    kill9: () => end(running(), 'SIGKILL'),
-    stop: () => end(running(), 'SIGTERM'),
+    pid: () => getChild().pid ?? 0,
+    whenEnded: () => waitForExit(getChild()),
+    kill9: () => killAndWait(getChild(), 'SIGKILL'),
+    stop: () => killAndWait(getChild(), 'SIGTERM'),
     start,
   };
 };
@@ -159,12 +172,12 @@ export type AgentProcess = {
   stateDir: string;
   logPath: string;
   pid(): number;
-  /** Settles when the process that runs now ends, whoever ended it. */
-  whenEnded(): Promise<End>;
+  /** Settles when the current process exits, for whatever reason. */
+  whenEnded(): Promise<ExitStatus>;
   kill9(): Promise<void>;
   stop(): Promise<void>;
   start(): Promise<void>;
-  /** Ends it the quickest way; for the end of a test. */
+  /** Stops the agent as quickly as possible, for the teardown of a test. */
   end(): Promise<void>;
 };
 
@@ -172,13 +185,13 @@ type AgentOptions = {
   dir: string;
   host: LabHost;
   server: string;
-  /** The one-time secret; needed at the first start only. */
+  /** The one-time enrolment secret, which is needed only on the first start. */
   enrolment?: string;
   env?: NodeJS.ProcessEnv;
 };
 
-/** What the agent of a lab host is told. */
-export const agentSettings = ({
+/** Returns the environment variables for the agent of a lab host. */
+export const createAgentEnv = ({
   dir,
   host,
   server,
@@ -186,53 +199,51 @@ export const agentSettings = ({
   env = {},
 }: AgentOptions): NodeJS.ProcessEnv => ({
   SKEP_AGENT_SERVER: server,
-  SKEP_AGENT_STATE: agentFiles(dir, host).stateDir,
+  SKEP_AGENT_STATE: getAgentPaths(dir, host).stateDir,
   SKEP_AGENT_DOCKER_SOCKET: host.socketPath,
   SKEP_AGENT_ALLOW: 'default,services',
   ...(enrolment === undefined ? {} : { SKEP_AGENT_ENROLMENT: enrolment }),
-  // A simulated host has no network of its own to look at.
+  // A simulated host has no network interfaces that the agent could inspect.
   ...(host.netns === undefined ? { SKEP_AGENT_ADDRESSES: host.address, SKEP_AGENT_INTERFACES: 'none' } : {}),
   ...(host.files && { SKEP_AGENT_HOST_ROOT: host.files() }),
   ...env,
 });
 
-export const agentFiles = (dir: string, host: LabHost): { stateDir: string; logPath: string } => ({
+export const getAgentPaths = (dir: string, host: LabHost): { stateDir: string; logPath: string } => ({
   stateDir: join(dir, `agent-${host.hostname}`),
   logPath: join(dir, `agent-${host.hostname}.log`),
 });
 
-/**
- * @param entry @default the one that this checkout built
- */
+/** @param entry the agent bundle. Defaults to the build of this checkout. */
 export const startAgent = async ({
-  entry = built('agent.cjs'),
+  entry = getDistPath('agent.cjs'),
   ...options
 }: AgentOptions & { entry?: string }): Promise<AgentProcess> => {
   const { dir, host } = options;
-  const { stateDir, logPath } = agentFiles(dir, host);
+  const { stateDir, logPath } = getAgentPaths(dir, host);
   let child: ChildProcess | null = null;
   const start = async (): Promise<void> => {
-    const run = [process.execPath, entry];
+    const nodeCommand = [process.execPath, entry];
     const [command = '', ...args] =
-      host.netns === undefined ? run : ['nsenter', `--net=${host.netns}`, ...run];
-    child = launch(command, args, agentSettings(options), logPath, () => undefined);
+      host.netns === undefined ? nodeCommand : ['nsenter', `--net=${host.netns}`, ...nodeCommand];
+    child = spawnWithLog(command, args, createAgentEnv(options), logPath, () => undefined);
   };
   await start();
-  const running = (): ChildProcess => {
+  const getChild = (): ChildProcess => {
     if (!child) throw new Error('the agent was not started');
     return child;
   };
   return {
     stateDir,
     logPath,
-    pid: () => running().pid ?? 0,
-    whenEnded: () => ended(running()),
-    kill9: () => end(running(), 'SIGKILL'),
-    stop: () => end(running(), 'SIGTERM'),
+    pid: () => getChild().pid ?? 0,
+    whenEnded: () => waitForExit(getChild()),
+    kill9: () => killAndWait(getChild(), 'SIGKILL'),
+    stop: () => killAndWait(getChild(), 'SIGTERM'),
     start,
-    end: () => end(running(), 'SIGKILL'),
+    end: () => killAndWait(getChild(), 'SIGKILL'),
   };
 };
 
-/** A log file's text, for tests that look for what must not be there. */
+/** Reads a log file, for tests that check that it does not contain something. */
 export const readLog = (path: string): string => readFileSync(path, 'utf8');

@@ -1,11 +1,15 @@
-// The database of a server of the tests: SQLite, unless the run asks for PostgreSQL (test/support/postgres-setup.ts).
+// Selects the database of a test server: SQLite, unless the run is configured for PostgreSQL
+// (test/support/postgres-setup.ts).
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import pg from 'pg';
 
-/** Of the server with this folder, made at the first call. A folder with SQLite's file, such as an earlier release's, keeps it. */
-export const databaseSettings = async (dir: string): Promise<{ SKEP_DATABASE?: string }> => {
+/**
+ * Returns the database setting for the server in `dir`, and creates the database on the first call. A folder
+ * that already has a SQLite file, such as one from an earlier release, continues to use it.
+ */
+export const prepareDatabaseEnv = async (dir: string): Promise<{ SKEP_DATABASE?: string }> => {
   const server = process.env.SKEP_TEST_POSTGRES;
   if (server === undefined || existsSync(join(dir, 'data/skep.db'))) return {};
   const name = `skep_${createHash('sha256').update(dir).digest('hex').slice(0, 16)}`;

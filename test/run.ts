@@ -3,9 +3,9 @@
 // the line `N passed, N failed`.
 import { fileURLToPath } from 'node:url';
 import { type CliOptions, parseCLI, startVitest } from 'vitest/node';
-import { whyNoRealEngines } from '../lab/engines/can-run.ts';
-import { labFolder } from '../lab/engines/lab.ts';
-import { sweep } from '../lab/engines/lab-claims.ts';
+import { findRealEngineBlocker } from '../lab/engines/can-run.ts';
+import { getLabFolder } from '../lab/engines/lab.ts';
+import { removeAbandonedLabs } from '../lab/engines/lab-claims.ts';
 import { isEngineVersion, prepareEngine, versionOfRoot } from '../lab/engines/packages.ts';
 import { createFailureReporter, failureMark } from './failure-reporter.ts';
 import { suiteProjects } from './suites.config.ts';
@@ -35,10 +35,10 @@ const runVitest = async (filters: string[], options: CliOptions): Promise<void> 
 /** @returns why the engine is unavailable, or null if it is ready */
 const prepare = async (version: string): Promise<string | null> => {
   if (!isEngineVersion(version)) return null;
-  const reason = whyNoRealEngines();
+  const reason = findRealEngineBlocker();
   if (reason !== null) return reason;
   try {
-    log(`using Docker Engine ${versionOfRoot(await prepareEngine({ dir: labFolder(), version }))}`);
+    log(`using Docker Engine ${versionOfRoot(await prepareEngine({ dir: getLabFolder(), version }))}`);
     return null;
   } catch (error) {
     return messageOf(error);
@@ -74,9 +74,9 @@ const runTargets = async (
 };
 
 const main = async (args: readonly string[]): Promise<void> => {
-  const reason = whyNoRealEngines();
+  const reason = findRealEngineBlocker();
   if (reason !== null && isCI) throw new Error(`CI needs real engines: ${reason}`);
-  const removed = reason === null ? await sweep({ dir: labFolder() }) : [];
+  const removed = reason === null ? await removeAbandonedLabs({ dir: getLabFolder() }) : [];
   if (removed.length > 0) log(`removed labs of interrupted runs: ${removed.join(', ')}`);
   if (browserSkipReason !== null) log(`tests of the console are SKIPPED: ${browserSkipReason}`);
 

@@ -24,17 +24,17 @@ const neverMs = 10 ** 9;
 const run = async (context: MeasureContext) => {
   const dir = mkdtempSync(join(tmpdir(), 'skep-usage-'));
   const host = createHostRoot(2);
-  await context.own(
+  await context.manage(
     async () => [dir, host.path],
     (folders) => {
       for (const folder of folders) rmSync(folder, { recursive: true });
     },
   );
-  const server = await context.own(
+  const server = await context.manage(
     () => startStandInServer(join(dir, 'server.sock')),
     (started) => started.close(),
   );
-  const engine = await context.own(
+  const engine = await context.manage(
     () => startEngineDouble(join(dir, 'engine.sock')),
     (started) => started.close(),
   );

@@ -77,7 +77,7 @@ export const consoleFilter: Measure = {
       'all services are known',
       120_000,
     );
-    const browser = await context.own(openBrowser, (started) => started.close());
+    const browser = await context.manage(openBrowser, (started) => started.close());
     const { page } = await openBrowserSession(browser);
     await signIn(page, getConsoleUrl(system), system.server.adminKey);
 

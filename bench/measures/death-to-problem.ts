@@ -27,7 +27,7 @@ export const deathToProblem: Measure = {
     const [manager] = system.machines.hosts;
     if (!manager) throw new Error('no host');
     const reportedAtByService = new Map<string, number>();
-    const client = await context.own(
+    const client = await context.manage(
       async () =>
         createClient({
           url: system.server.socketUrl,

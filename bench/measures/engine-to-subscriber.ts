@@ -37,7 +37,7 @@ export const engineToSubscriber: Measure = {
   run: async (context) => {
     const { system, nodes, docker } = await startThreeEngines(context);
     const arrivals = createArrivalTracker();
-    const client = await context.own(
+    const client = await context.manage(
       async () =>
         createClient({
           url: system.server.socketUrl,
@@ -58,7 +58,7 @@ export const engineToSubscriber: Measure = {
         complete: () => undefined,
       },
     );
-    const stream = await context.own(
+    const stream = await context.manage(
       () => docker.getEvents({ filters: { type: ['node'] } }) as Promise<NodeJS.ReadableStream>,
       (opened) => void (opened as NodeJS.ReadableStream & { destroy(): void }).destroy(),
     );

@@ -1,7 +1,7 @@
 // Measures sending one event to many subscribers over graphql-ws, compared with sending the same bytes with
 // plain ws. Skep's event is caused by a mutation, so the cost of the same mutation without subscribers is
 // subtracted.
-import { type Ask, createAsk } from '../../lab/client.ts';
+import { createRequester, type GraphQLRequester } from '../../lab/client.ts';
 import { startSubscribers } from '../audience.ts';
 import { measureCpuMs } from '../cpu.ts';
 import type { Measure, MeasureContext } from '../measure.ts';
@@ -51,7 +51,7 @@ const startSkepSide = async (
   }
   const [watched, unwatched] = keys.map(({ apiKey, key }) => ({
     id: apiKey.id,
-    request: createAsk(() => server.url, key),
+    request: createRequester(() => server.url, key),
   }));
   if (!watched || !unwatched) throw new Error('no keys');
   const { waitForFrames } = await startSubscribers(context, {
@@ -66,7 +66,7 @@ const startSkepSide = async (
   /**
    * This mutation is refused but audited, so it produces an audit record without the cost of an engine call.
    */
-  const triggerAuditRecord = async (request: Ask): Promise<void> =>
+  const triggerAuditRecord = async (request: GraphQLRequester): Promise<void> =>
     void (await request('mutation { cancelOperation(input: { id: "none", reason: "fan-out" }) { state } }'));
   await triggerAuditRecord(unwatched.request);
   const sample = await waitForFrames(subscribers, () => triggerAuditRecord(watched.request));

@@ -1,6 +1,6 @@
 // Measures pages of nodes from the server with all its limits enabled, compared with plain node:http and with
 // mercurius using JIT.
-import { post } from '../../lab/client.ts';
+import { postGraphQL } from '../../lab/client.ts';
 import { measureCpuMs } from '../cpu.ts';
 import { runLoad } from '../load.ts';
 import type { Measure, MeasureContext, MeasureRow, Sample } from '../measure.ts';
@@ -39,7 +39,7 @@ export const nodes: Measure = {
   run: async (context: MeasureContext) => {
     const server = await startBenchServer(context, { nodes: 50 });
     const fetchPage = async (query: string, first: number) =>
-      (await post(server.url, server.adminKey, query, { first })).body;
+      (await postGraphQL(server.url, server.adminKey, query, { first })).body;
     const page = (await fetchPage(peerDataQuery, 50)).data?.nodes as { edges: { node: unknown }[] };
     const input = { nodes: page.edges.map(({ node }) => node) };
     const mercurius = await startPeer(context, 'nodes-mercurius', input);

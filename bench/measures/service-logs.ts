@@ -28,7 +28,7 @@ export const serviceLogs: Measure = {
   ],
   run: async (context) => {
     const linesPerTask = context.short ? 50 : 2_000;
-    const system = await context.own(
+    const system = await context.manage(
       () => startSystem({ engines: { kind: 'real', version: '20.10' }, hosts: 3, processes: 'all' }),
       (started) => started.stop(),
     );

@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { labFolder } from '../../lab/engines/lab.ts';
+import { getLabFolder } from '../../lab/engines/lab.ts';
 import { callDocker } from '../../test/support/docker.ts';
 import { type System, startSystem } from '../../test/support/system.ts';
 import { until } from '../../test/support/until.ts';
@@ -17,7 +17,7 @@ type EngineCall = { readonly method: string; readonly path: string };
 type Service = { ID: string; Version: { Index: number }; Spec: { Labels?: Record<string, string> } };
 
 const skepPath = fileURLToPath(new URL('../../dist/skep.cjs', import.meta.url));
-const dockerPath = join(labFolder(), 'roots/20.10/usr/bin/docker');
+const dockerPath = join(getLabFolder(), 'roots/20.10/usr/bin/docker');
 const pageQuery =
   'query($cluster: ID!, $after: String) { services(cluster: $cluster, first: 50, after: $after) { totalCount stale edges { node { id name replicas runningTasks tasks { id nodeId state desiredState error } } } pageInfo { hasNextPage endCursor } } }';
 
@@ -43,7 +43,7 @@ const countOutputLines = async (
 };
 
 const startSwarm = async (context: MeasureContext, count: number, replicas: number) => {
-  const system = await context.own(
+  const system = await context.manage(
     () =>
       startSystem({
         processes: 'all',

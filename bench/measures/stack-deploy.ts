@@ -4,7 +4,7 @@ import { execFile } from 'node:child_process';
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { labFolder } from '../../lab/engines/lab.ts';
+import { getLabFolder } from '../../lab/engines/lab.ts';
 import { callDocker } from '../../test/support/docker.ts';
 import { passwordOf, startRegistry, whyNoRegistry } from '../../test/support/registry.ts';
 import { skepOf } from '../../test/support/skep.ts';
@@ -12,7 +12,7 @@ import { until } from '../../test/support/until.ts';
 import type { Measure, Sample } from '../measure.ts';
 import { startThreeEngines } from '../three-engines.ts';
 
-const dockerPath = join(labFolder(), 'roots/20.10/usr/bin/docker');
+const dockerPath = join(getLabFolder(), 'roots/20.10/usr/bin/docker');
 const serviceCount = 20;
 const repository = 'team/app';
 /**
@@ -58,7 +58,7 @@ export const stackDeploy: Measure = {
       ? whyNoRegistry()
       : `the docker client is missing: ${dockerPath}`;
     if (unavailableReason !== null) throw new Error(unavailableReason);
-    const registry = await context.own(startRegistry, (started) => started.stop());
+    const registry = await context.manage(startRegistry, (started) => started.stop());
     registry.serveOn(manager);
     for (let tag = 0; tag < serviceCount; tag += 1) await registry.push(repository, String(tag), String(tag));
     const path = join(system.dir, 'stack.json');

@@ -1,7 +1,7 @@
 // Measures a reconnect storm: 1,000 agents lose their connections and all reconnect at once, without the
 // jitter that real agents add.
 import { setTimeout as delay } from 'node:timers/promises';
-import { post } from '../../lab/client.ts';
+import { postGraphQL } from '../../lab/client.ts';
 import { sendFleetCommand, startFleetServer } from '../fleet-server.ts';
 import type { Measure, Sample } from '../measure.ts';
 import { type Peer, startPeer } from '../peer.ts';
@@ -60,7 +60,7 @@ export const storm: Measure = {
         }
         return durationsMs;
       };
-      const polling = pollUntilOver(() => post(server.url, server.adminKey, query));
+      const polling = pollUntilOver(() => postGraphQL(server.url, server.adminKey, query));
       const attachedMs = await reconnectFleet(fleet);
       isOver = true;
       querySamples.push({ ours: p99(await polling), reference: 0 });

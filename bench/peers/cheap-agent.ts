@@ -5,14 +5,14 @@ import { randomBytes, sign } from 'node:crypto';
 import { connect } from 'node:net';
 import { formatAgentProof, protocolName } from '../../protocol/messages.ts';
 import type { FleetConnection, FleetHost } from '../../test/support/fleet.ts';
-import { createFrameReader, frameOf, opcodes, textFrame } from './frames.ts';
+import { createFrameReader, encodeFrame, encodeTextFrame, opcodes } from './frames.ts';
 
 export type AgentConnection = Pick<FleetConnection, 'ready' | 'attachedAtMs' | 'head' | 'ping' | 'cut'>;
 
 const createRequestFrame = (id: number, name: string, input: object = {}): Buffer =>
-  textFrame({ id, ask: name, input });
+  encodeTextFrame({ id, ask: name, input });
 
-const pingFrame = frameOf(opcodes.ping, Buffer.alloc(0));
+const pingFrame = encodeFrame(opcodes.ping, Buffer.alloc(0));
 const [attachId, reportId, listenId, witnessId] = [1, 2, 3, 4];
 const listenFrame = createRequestFrame(listenId, 'listen');
 
@@ -60,7 +60,7 @@ export const prepareAgent = (
       };
       const readFrames = createFrameReader((opcode, payload) => {
         if (opcode === opcodes.text) onMessage(payload.toString());
-        else if (opcode === opcodes.ping) socket.write(frameOf(opcodes.pong, payload));
+        else if (opcode === opcodes.ping) socket.write(encodeFrame(opcodes.pong, payload));
         else if (opcode === opcodes.close) fail(`closed ${payload.readUInt16BE(0)}`);
       });
       socket.on('error', fail).once('close', () => fail('cut'));
@@ -68,7 +68,7 @@ export const prepareAgent = (
         // The server sends no frames before the agent's first message.
         if (!response.includes('HTTP/1.1 101 ')) fail(response);
         socket.on('data', readFrames);
-        socket.write(textFrame({ hello: { agent: host, nonce, binding: 'none' } }));
+        socket.write(encodeTextFrame({ hello: { agent: host, nonce, binding: 'none' } }));
       });
       socket.write(upgrade);
     });

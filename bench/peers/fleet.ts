@@ -1,4 +1,5 @@
-// The agents of a fleet in one process of their own, told over HTTP what to do: /dial and /cut.
+// Simulates the agents of a fleet in a separate process. POST /dial connects them and POST /cut disconnects
+// them.
 import { createServer } from 'node:http';
 import { deserializeFleetHost, type SerializedFleetHost } from '../../test/support/fleet.ts';
 import { listenAndPrintPort, readInput } from './begin.ts';
@@ -6,27 +7,31 @@ import { type AgentConnection, prepareAgent } from './cheap-agent.ts';
 
 const { url, hosts } = await readInput<{ url: string; hosts: readonly SerializedFleetHost[] }>();
 const fleet = hosts.map((host) => prepareAgent(url, deserializeFleetHost(host)));
-let links: AgentConnection[] = [];
+let connections: AgentConnection[] = [];
 
-/** All at once. @returns how long until the last was attached, and until the last had reported. */
-const dial = async (): Promise<{ attachedMs: number; readyMs: number }> => {
-  const beganMs = performance.now();
-  const heads = links.map((link) => link.head());
-  links = fleet.map((dialHost, number) => dialHost(heads[number] ?? null));
-  await Promise.all(links.map(({ ready }) => ready));
-  const attachedAtMs = Math.max(...links.map((link) => link.attachedAtMs() ?? 0));
-  return { attachedMs: attachedAtMs - beganMs, readyMs: performance.now() - beganMs };
+/**
+ * Connects all agents at once.
+ * @returns the time until the last one was attached, and until the last one had reported.
+ */
+const connectAll = async (): Promise<{ attachedMs: number; readyMs: number }> => {
+  const startedAtMs = performance.now();
+  const heads = connections.map((connection) => connection.head());
+  connections = fleet.map((connectHost, index) => connectHost(heads[index] ?? null));
+  await Promise.all(connections.map(({ ready }) => ready));
+  const attachedAtMs = Math.max(...connections.map((connection) => connection.attachedAtMs() ?? 0));
+  return { attachedMs: attachedAtMs - startedAtMs, readyMs: performance.now() - startedAtMs };
 };
 
-const cut = (): void => {
-  for (const link of links) link.cut();
+const disconnectAll = (): void => {
+  for (const connection of connections) connection.cut();
 };
 
 listenAndPrintPort(
   createServer((request, response) => {
-    const done = async (): Promise<unknown> => (request.url === '/dial' ? dial() : cut());
-    done().then(
-      (answer) => response.end(JSON.stringify(answer ?? null)),
+    const runCommand = async (): Promise<unknown> =>
+      request.url === '/dial' ? connectAll() : disconnectAll();
+    runCommand().then(
+      (result) => response.end(JSON.stringify(result ?? null)),
       (error: unknown) => response.writeHead(500).end(String(error)),
     );
   }),

@@ -1,9 +1,10 @@
-// WebSocket frames of a client (RFC 6455, 5.2) on a bare socket: text, ping and close, none in parts, none of 64 kB.
+// Encodes and decodes a client's WebSocket frames (RFC 6455, 5.2) on a raw socket. Supports text, ping and
+// close frames that are unfragmented and smaller than 64 kB.
 
 export const opcodes = { text: 1, close: 8, ping: 9, pong: 10 } as const;
 
-/** The mask is zero: it is there, as it must be, and changes nothing. */
-export const frameOf = (opcode: number, payload: Buffer): Buffer => {
+/** The protocol requires a mask. A mask of zero leaves the payload unchanged. */
+export const encodeFrame = (opcode: number, payload: Buffer): Buffer => {
   const isShort = payload.length < 126;
   const header = Buffer.alloc(isShort ? 6 : 8);
   header[0] = 0x80 | opcode;
@@ -12,25 +13,25 @@ export const frameOf = (opcode: number, payload: Buffer): Buffer => {
   return Buffer.concat([header, payload]);
 };
 
-export const textFrame = (message: object): Buffer =>
-  frameOf(opcodes.text, Buffer.from(JSON.stringify(message)));
+export const encodeTextFrame = (message: object): Buffer =>
+  encodeFrame(opcodes.text, Buffer.from(JSON.stringify(message)));
 
-/** Takes chunks as they come, and tells of each whole frame. */
+/** Returns a function that consumes chunks and calls `onFrame` for each complete frame. */
 export const createFrameReader = (
-  told: (opcode: number, payload: Buffer) => void,
+  onFrame: (opcode: number, payload: Buffer) => void,
 ): ((chunk: Buffer) => void) => {
-  let kept: Buffer | null = null;
+  let remainder: Buffer | null = null;
   return (chunk) => {
-    let left = kept ? Buffer.concat([kept, chunk]) : chunk;
+    let buffer = remainder ? Buffer.concat([remainder, chunk]) : chunk;
     for (;;) {
-      const short = (left[1] ?? 0) & 0x7f;
-      const begin = short === 126 ? 4 : 2;
-      if (left.length < begin) break;
-      const end = begin + (short === 126 ? left.readUInt16BE(2) : short);
-      if (left.length < end) break;
-      told((left[0] ?? 0) & 0x0f, left.subarray(begin, end));
-      left = left.subarray(end);
+      const lengthField = (buffer[1] ?? 0) & 0x7f;
+      const payloadStart = lengthField === 126 ? 4 : 2;
+      if (buffer.length < payloadStart) break;
+      const payloadEnd = payloadStart + (lengthField === 126 ? buffer.readUInt16BE(2) : lengthField);
+      if (buffer.length < payloadEnd) break;
+      onFrame((buffer[0] ?? 0) & 0x0f, buffer.subarray(payloadStart, payloadEnd));
+      buffer = buffer.subarray(payloadEnd);
     }
-    kept = left.length > 0 ? left : null;
+    remainder = buffer.length > 0 ? buffer : null;
   };
 };

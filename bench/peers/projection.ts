@@ -1,4 +1,5 @@
-// The server's own schema over a projection made by hand, for peers that answer the same queries of the same data.
+// Provides the server's schema over a hand-built projection, for peers that serve the same queries from the
+// same data.
 
 import type { Context } from '../../server/graphql/context.ts';
 import type { Cluster } from '../../server/swarm/clusters/cluster.ts';
@@ -7,13 +8,16 @@ import { createSortedNodes } from '../../server/swarm/nodes/list.ts';
 export { schema } from '../../server/api/schema.ts';
 
 type Label = { key: string; value: string };
-/** As the query of bench/measures/nodes.ts has it. */
-export type AskedNode = Record<string, unknown> & { id: string; labels: Label[]; engineLabels: Label[] };
+/** A node as returned by the query in bench/measures/nodes.ts. */
+export type QueriedNode = Record<string, unknown> & { id: string; labels: Label[]; engineLabels: Label[] };
 
-const labelsOf = (labels: Label[]) => Object.fromEntries(labels.map(({ key, value }) => [key, value]));
+const toLabelRecord = (labels: Label[]) => Object.fromEntries(labels.map(({ key, value }) => [key, value]));
 
-/** @returns a context for each request: one is that of one viewer, who may see all. */
-export const contextOf = (nodes: readonly AskedNode[]): (() => Context) => {
+/**
+ * @returns a function that creates the context of each request, for a single viewer who has access to
+ * everything.
+ */
+export const createContextFactory = (nodes: readonly QueriedNode[]): (() => Context) => {
   const cluster = {
     id: 'one',
     name: 'one',
@@ -21,11 +25,11 @@ export const contextOf = (nodes: readonly AskedNode[]): (() => Context) => {
     nodes: new Map(
       nodes.map((node) => [
         node.id,
-        { ...node, labels: labelsOf(node.labels), engineLabels: labelsOf(node.engineLabels) },
+        { ...node, labels: toLabelRecord(node.labels), engineLabels: toLabelRecord(node.engineLabels) },
       ]),
     ),
   } as unknown as Cluster;
-  const parts = {
+  const baseContext = {
     clusters: { list: () => [cluster], find: () => cluster },
     holders: { authorize: () => true },
     requester: { actor: { kind: 'API_KEY', id: 'one', name: 'one' } },
@@ -33,5 +37,5 @@ export const contextOf = (nodes: readonly AskedNode[]): (() => Context) => {
     events: { head: () => 'head' },
     sortedNodes: createSortedNodes(),
   };
-  return () => ({ ...parts }) as unknown as Context;
+  return () => ({ ...baseContext }) as unknown as Context;
 };

@@ -1,4 +1,5 @@
-// A bare node:http server that has its answer as bytes before it is asked: the least that an answer over HTTP can cost.
+// A plain node:http server with a precomputed response, which is the lowest possible cost of an HTTP
+// response.
 import { createServer } from 'node:http';
 import { listenAndPrintPort, readInput } from './begin.ts';
 
@@ -7,7 +8,7 @@ const bytes = Buffer.from(text);
 
 listenAndPrintPort(
   createServer((request, response) => {
-    // Read as a server must read it, and not looked at.
+    // Read the request body, as any server must, but do not parse it.
     request.resume().once('end', () => {
       response
         .writeHead(200, { 'content-type': 'application/json', 'content-length': bytes.length })

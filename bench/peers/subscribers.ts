@@ -1,17 +1,18 @@
-// Subscribers by the thousand, in a process of their own: they count what they are sent, and say it to who asks by HTTP.
+// Runs thousands of subscribers in a separate process. It counts the frames that they receive and serves the
+// counts over HTTP.
 import { createServer } from 'node:http';
 import WebSocket from 'ws';
 import { listenAndPrintPort, readInput } from './begin.ts';
 
-/** What a peer of subscribers is given. */
-export type Subscribing = {
+/** The input of the subscribers peer. */
+export type SubscriberOptions = {
   url: string;
   count: number;
-  /** Null: they only listen. */
+  /** If null, the sockets only listen and do not use the graphql-ws protocol. */
   graphql: { key: string; query: string; variables: Record<string, unknown> } | null;
 };
 
-const { url, count, graphql } = await readInput<Subscribing>();
+const { url, count, graphql } = await readInput<SubscriberOptions>();
 let ready = 0;
 let frames = 0;
 let sample = '';
@@ -20,12 +21,12 @@ const subscribe = (): Promise<void> =>
   new Promise((resolve, reject) => {
     const socket = new WebSocket(url, ['graphql-transport-ws'], { perMessageDeflate: false });
     socket.once('error', reject).once('close', () => process.exit(1));
-    const begun = (): void => {
+    const markReady = (): void => {
       ready += 1;
       resolve();
     };
     socket.once('open', () => {
-      if (!graphql) return begun();
+      if (!graphql) return markReady();
       const payload = { authorization: `Bearer ${graphql.key}` };
       socket.send(JSON.stringify({ type: 'connection_init', payload }));
     });
@@ -33,14 +34,14 @@ const subscribe = (): Promise<void> =>
       const { query, variables } = graphql;
       socket.once('message', () => {
         socket.send(JSON.stringify({ type: 'subscribe', id: '1', payload: { query, variables } }));
-        // The answer to a ping comes after what was sent before it was looked at.
+        // The pong arrives only after the server has processed the messages before the ping.
         socket.ping();
-        socket.once('pong', begun);
-        socket.on('message', counted);
+        socket.once('pong', markReady);
+        socket.on('message', countFrame);
       });
-    } else socket.on('message', counted);
+    } else socket.on('message', countFrame);
   });
-const counted = (data: unknown): void => {
+const countFrame = (data: unknown): void => {
   frames += 1;
   if (sample === '') sample = String(data);
 };
@@ -48,12 +49,12 @@ const counted = (data: unknown): void => {
 listenAndPrintPort(
   createServer((_, response) => void response.end(JSON.stringify({ ready, frames, sample }))),
 );
-// Few at a time: those that have not said who they are, are limited.
-const open = async (): Promise<void> => {
-  while (begun < count) {
-    begun += 1;
+// Connect a few at a time, because the server limits the number of unauthenticated sockets.
+const subscribeRemaining = async (): Promise<void> => {
+  while (startedCount < count) {
+    startedCount += 1;
     await subscribe();
   }
 };
-let begun = 0;
-await Promise.all(Array.from({ length: 20 }, open));
+let startedCount = 0;
+await Promise.all(Array.from({ length: 20 }, subscribeRemaining));

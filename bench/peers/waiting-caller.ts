@@ -1,4 +1,5 @@
-// A caller that sends one small query after another, and reports its longest wait since it was last asked.
+// A caller that sends small queries in a loop. Each HTTP request to it returns the longest wait since the
+// previous request.
 import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -7,8 +8,8 @@ import { listenAndPrintPort, readInput } from './begin.ts';
 const { url, key, pid } = await readInput<{ url: string; key: string; pid: number }>();
 const pauseMs = 5;
 
-/** On a busy machine this says more than the wait itself. */
-const mainThreadCpuMs = (): number =>
+/** On a busy machine, CPU time is more informative than the wait itself. */
+const readMainThreadCpuMs = (): number =>
   Number(readFileSync(`/proc/${pid}/task/${pid}/schedstat`, 'utf8').split(' ', 1)[0]) / 1e6;
 
 const query = async (): Promise<void> => {
@@ -21,13 +22,13 @@ const query = async (): Promise<void> => {
   if (!text.includes('"serverVersion":"')) throw new Error(text);
 };
 
-let longest = { waitMs: 0, cpuMs: 0 };
-const measureOne = async (): Promise<void> => {
-  const [beganMs, beganCpuMs] = [performance.now(), mainThreadCpuMs()];
+let maxima = { waitMs: 0, cpuMs: 0 };
+const measureQuery = async (): Promise<void> => {
+  const [startedAtMs, cpuMsBefore] = [performance.now(), readMainThreadCpuMs()];
   await query();
-  longest = {
-    waitMs: Math.max(longest.waitMs, performance.now() - beganMs),
-    cpuMs: Math.max(longest.cpuMs, mainThreadCpuMs() - beganCpuMs),
+  maxima = {
+    waitMs: Math.max(maxima.waitMs, performance.now() - startedAtMs),
+    cpuMs: Math.max(maxima.cpuMs, readMainThreadCpuMs() - cpuMsBefore),
   };
 };
 
@@ -35,14 +36,14 @@ let pending = query();
 await pending;
 listenAndPrintPort(
   createServer(async (_, response) => {
-    // The query that is waiting now belongs to the period that ends.
+    // The pending query belongs to the period that is ending.
     await pending;
-    response.end(JSON.stringify(longest));
-    longest = { waitMs: 0, cpuMs: 0 };
+    response.end(JSON.stringify(maxima));
+    maxima = { waitMs: 0, cpuMs: 0 };
   }),
 );
 for (;;) {
-  pending = measureOne();
+  pending = measureQuery();
   await pending;
   await delay(pauseMs);
 }

@@ -1,27 +1,28 @@
-// One look at the server and at an agent under soak: heaps after a forced garbage collection, handles, files.
+// Samples the server and an agent during a soak test: heap sizes after a forced garbage collection, handles
+// and files.
 import { readdirSync, statSync } from 'node:fs';
 import { readMemoryUsage } from '../cpu.ts';
 import type { Inspector } from '../inspector.ts';
-import type { Counts } from './load.ts';
+import type { LoadCounts } from './load.ts';
 
-export type Sample = {
+export type SoakSample = {
   minute: number;
   heapUsedKb: number;
   externalKb: number;
   rssKb: number;
-  /** What keeps the server's loop alive: sockets, timers. */
+  /** The resources that keep the server's event loop alive, such as sockets and timers. */
   handles: number;
   fds: number;
   agentHeapUsedKb: number;
   databaseKb: number;
   logKb: number;
-} & Counts;
+} & LoadCounts;
 
-const kb = (bytes: number): number => Math.round(bytes / 1_024);
-const sizeOf = (path: string): number => statSync(path, { throwIfNoEntry: false })?.size ?? 0;
-const memory = 'process.memoryUsage()';
+const toKb = (bytes: number): number => Math.round(bytes / 1_024);
+const getFileSize = (path: string): number => statSync(path, { throwIfNoEntry: false })?.size ?? 0;
+const memoryExpression = 'process.memoryUsage()';
 
-export const sampleOf = async ({
+export const takeSoakSample = async ({
   minute,
   server,
   agent,
@@ -36,20 +37,20 @@ export const sampleOf = async ({
   pid: number;
   dataDir: string;
   logPath: string;
-  counts: Counts;
-}): Promise<Sample> => {
+  counts: LoadCounts;
+}): Promise<SoakSample> => {
   await Promise.all([server.collectGarbage(), agent.collectGarbage()]);
-  const { heapUsed, external } = await server.evaluate<NodeJS.MemoryUsage>(memory);
+  const { heapUsed, external } = await server.evaluate<NodeJS.MemoryUsage>(memoryExpression);
   return {
     minute: Number(minute.toFixed(3)),
-    heapUsedKb: kb(heapUsed),
-    externalKb: kb(external),
+    heapUsedKb: toKb(heapUsed),
+    externalKb: toKb(external),
     rssKb: readMemoryUsage(pid).rssKb,
     handles: await server.evaluate<number>('process.getActiveResourcesInfo().length'),
     fds: readdirSync(`/proc/${pid}/fd`).length,
-    agentHeapUsedKb: kb((await agent.evaluate<NodeJS.MemoryUsage>(memory)).heapUsed),
-    databaseKb: kb(readdirSync(dataDir).reduce((sum, file) => sum + sizeOf(`${dataDir}/${file}`), 0)),
-    logKb: kb(sizeOf(logPath)),
+    agentHeapUsedKb: toKb((await agent.evaluate<NodeJS.MemoryUsage>(memoryExpression)).heapUsed),
+    databaseKb: toKb(readdirSync(dataDir).reduce((sum, file) => sum + getFileSize(`${dataDir}/${file}`), 0)),
+    logKb: toKb(getFileSize(logPath)),
     ...counts,
   };
 };

@@ -1,8 +1,8 @@
-// Says whether real Docker Engines can run on this machine, and if not, why.
+// Checks whether real Docker Engines can run on this machine.
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 
-const programs = [
+const requiredPrograms = [
   'unshare',
   'nsenter',
   'mount',
@@ -18,15 +18,18 @@ const programs = [
 ];
 
 /**
- * Null where the lab can run real engines, otherwise one sentence that says what is missing. Takes milliseconds: it
- * downloads nothing, but really makes and mounts in namespaces, because containers often forbid that even to root.
+ * Returns null if the lab can run real engines, or else a sentence that explains what is missing. The check
+ * takes milliseconds and downloads nothing. It does create namespaces and mount in them, because containers
+ * often forbid that even for root.
  */
-export function whyNoRealEngines(): string | null {
+export function findRealEngineBlocker(): string | null {
   if (process.env.SKEP_ENGINES === 'simulated') return 'SKEP_ENGINES=simulated asks for simulated ones.';
   if (process.platform !== 'linux') return `Real engines need Linux; this is ${process.platform}.`;
   if (process.getuid?.() !== 0) return 'Real engines need root, to make namespaces and mounts.';
-  const find = 'for p; do command -v "$p" > /dev/null || echo "$p"; done';
-  const missing = spawnSync('sh', ['-c', find, 'find', ...programs], { encoding: 'utf8' }).stdout.trim();
+  const findMissingScript = 'for p; do command -v "$p" > /dev/null || echo "$p"; done';
+  const missing = spawnSync('sh', ['-c', findMissingScript, 'find', ...requiredPrograms], {
+    encoding: 'utf8',
+  }).stdout.trim();
   if (missing)
     return `Real engines need these programs, which are missing here: ${missing.split('\n').join(', ')}.`;
   if (!existsSync('/sys/fs/cgroup'))

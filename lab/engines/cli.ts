@@ -1,8 +1,8 @@
-// The lab for a developer's hands: `node --import tsx lab/engines/cli.ts up 3 newest`, `... down`.
+// A command line for running the lab by hand: `node --import tsx lab/engines/cli.ts up 3 newest`, `... down`.
 import { parseArgs } from 'node:util';
-import { whyNoRealEngines } from './can-run.ts';
-import { createLab, labFolder } from './lab.ts';
-import { readClaim, removeLab, sweep } from './lab-claims.ts';
+import { findRealEngineBlocker } from './can-run.ts';
+import { createLab, getLabFolder } from './lab.ts';
+import { readClaim, removeAbandonedLabs, removeLab } from './lab-claims.ts';
 import { type EngineVersion, engineVersions, isEngineVersion, prepareEveryEngine } from './packages.ts';
 
 const usage = `Real Docker Engines on this machine, apart from its own.
@@ -14,9 +14,9 @@ const usage = `Real Docker Engines on this machine, apart from its own.
 `;
 
 async function up(count: number, version: EngineVersion, prefix: string, subnet: string): Promise<void> {
-  const why = whyNoRealEngines();
-  if (why) throw new Error(why);
-  const lab = createLab({ dir: labFolder(), prefix, subnet, keep: true, onProgress: console.error });
+  const blocker = findRealEngineBlocker();
+  if (blocker) throw new Error(blocker);
+  const lab = createLab({ dir: getLabFolder(), prefix, subnet, keep: true, onProgress: console.error });
   try {
     const hosts = await Promise.all(Array.from({ length: count }, () => lab.addHost({ version })));
     for (const host of hosts) {
@@ -34,14 +34,14 @@ async function down(prefix: string): Promise<void> {
   const claim = await readClaim(prefix);
   if (claim?.owner) throw new Error(`Lab ${prefix} belongs to process ${claim.owner.pid}: end that one`);
   if (claim) await removeLab(prefix, claim.dir);
-  const removed = await sweep({ dir: labFolder() });
+  const removed = await removeAbandonedLabs({ dir: getLabFolder() });
   console.log(`removed: ${[...(claim ? [prefix] : []), ...removed].join(', ') || 'nothing was there'}`);
 }
 
 async function prepare(): Promise<void> {
-  const why = whyNoRealEngines();
-  if (why) throw new Error(why);
-  await prepareEveryEngine({ dir: labFolder(), onProgress: console.error });
+  const blocker = findRealEngineBlocker();
+  if (blocker) throw new Error(blocker);
+  await prepareEveryEngine({ dir: getLabFolder(), onProgress: console.error });
 }
 
 async function main(): Promise<void> {
@@ -52,8 +52,8 @@ async function main(): Promise<void> {
   const [command, count = '', version = '20.10'] = positionals;
   if (command === 'down' && positionals.length === 1) return down(values.prefix);
   if (command === 'prepare' && positionals.length === 1) return prepare();
-  const isUp = command === 'up' && /^[1-9]\d{0,2}$/.test(count) && isEngineVersion(version);
-  if (isUp) return up(Number(count), version, values.prefix, values.subnet);
+  const isValidUpCommand = command === 'up' && /^[1-9]\d{0,2}$/.test(count) && isEngineVersion(version);
+  if (isValidUpCommand) return up(Number(count), version, values.prefix, values.subnet);
   throw new Error(`Not understood: ${positionals.join(' ') || '(nothing)'}\n\n${usage}`);
 }
 

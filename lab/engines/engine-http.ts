@@ -1,30 +1,30 @@
-// Speaks plain HTTP to an engine's socket: enough to ask whether it answers and to bring an image.
+// A minimal HTTP client for an engine's socket, sufficient to ping the engine and to import an image.
 import { request } from 'node:http';
 import type { Readable } from 'node:stream';
 
-/** One call to the Engine API. */
+/** A request to the Engine API. */
 export interface EngineCall {
-  /** Default GET. */
+  /** Defaults to GET. */
   method?: string;
-  /** With or without an API version, for example `/_ping`. */
+  /** The path, with or without an API version, for example `/_ping`. */
   path: string;
-  /** Sent as JSON, or as it is when it is a stream (a tar archive). */
+  /** An object is sent as JSON. A stream (a tar archive) is sent unchanged. */
   body?: object | Readable;
-  /** How long the engine may be silent; default 30,000. */
+  /** The idle timeout. Defaults to 30,000. */
   timeoutMs?: number;
 }
 
-/** The engine's answer, whatever its status. */
-export interface EngineAnswer {
+/** The engine's response, with any status. */
+export interface EngineResponse {
   status: number;
   text: string;
 }
 
 /**
- * Makes one call on a connection of its own.
- * @throws Error when the socket does not answer (ENOENT, ECONNREFUSED, ETIMEDOUT).
+ * Sends one request on a new connection.
+ * @throws Error if the socket does not respond (ENOENT, ECONNREFUSED, ETIMEDOUT).
  */
-export function callEngine(socketPath: string, call: EngineCall): Promise<EngineAnswer> {
+export function callEngine(socketPath: string, call: EngineCall): Promise<EngineResponse> {
   const { method = 'GET', path, body, timeoutMs = 30_000 } = call;
   return new Promise((resolve, reject) => {
     const isStream = body !== undefined && 'pipe' in body;

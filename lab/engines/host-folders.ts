@@ -1,24 +1,27 @@
-// A host's folders on this machine, and the files in them that its sandbox mounts over /etc.
+// Creates a host's folders on this machine, and the files that its sandbox mounts over /etc.
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
-/** What the host is called and where its files are. */
-export interface HostPlace {
+/** The name and address of a host, and the location of its files. */
+export interface HostLayout {
   hostname: string;
   address: string;
-  /** The host's disk: data/, etc-docker/, log/, hosts and resolv.conf. */
+  /**
+   * The folder that serves as the host's disk. It contains data/, etc-docker/, log/, hosts and resolv.conf.
+   */
   folder: string;
-  /** The folder of its socket; its path is short. */
+  /** The folder of the engine's socket, which must have a short path. */
   socketFolder: string;
 }
 
-/** Makes what is not there yet; data is left as it is. */
-export async function makeHostFolders(host: HostPlace): Promise<void> {
+/** Creates whatever is missing and leaves existing data unchanged. */
+export async function createHostFolders(host: HostLayout): Promise<void> {
   const { folder, socketFolder, address, hostname } = host;
-  const inside = ['data', 'etc-docker', 'log'].map((name) => join(folder, name));
-  await Promise.all([...inside, socketFolder].map((path) => mkdir(path, { recursive: true })));
-  // Each task start tries to pull its image. A resolver that refuses at once makes that 0.5 s instead of 20 s.
+  const subfolders = ['data', 'etc-docker', 'log'].map((name) => join(folder, name));
+  await Promise.all([...subfolders, socketFolder].map((path) => mkdir(path, { recursive: true })));
+  // Each task tries to pull its image when it starts. With a resolver that refuses immediately, that takes
+  // 0.5 s instead of 20 s.
   await writeFile(join(folder, 'resolv.conf'), 'nameserver 127.0.0.1\noptions timeout:1 attempts:1\n');
-  const registry = 'registry-1.docker.io index.docker.io auth.docker.io';
-  await writeFile(join(folder, 'hosts'), `127.0.0.1 localhost ${registry}\n${address} ${hostname}\n`);
+  const registryHosts = 'registry-1.docker.io index.docker.io auth.docker.io';
+  await writeFile(join(folder, 'hosts'), `127.0.0.1 localhost ${registryHosts}\n${address} ${hostname}\n`);
 }

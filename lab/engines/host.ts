@@ -1,69 +1,78 @@
-// One host of the lab: a real Docker Engine in a sandbox, and what can happen to such a machine.
+// A lab host with a real Docker Engine in a sandbox, and the failures that can be injected into it.
 import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { importBusybox } from './busybox-image.ts';
 import { callEngine } from './engine-http.ts';
-import { type HostPlace, makeHostFolders } from './host-folders.ts';
-import { type LabSwitch, plugIn, setCable, unplug } from './lab-network.ts';
+import { createHostFolders, type HostLayout } from './host-folders.ts';
+import { attachHost, detachHost, type LabSwitch, setLinkState } from './lab-network.ts';
 import { addNetns, deleteNetns, netnsPath } from './net-namespaces.ts';
 import type { ExactVersion } from './packages.ts';
 import { bootSandbox, runInSandbox } from './sandbox.ts';
 
-/** A real Docker Engine on a machine of its own. Every act resolves when it has taken effect. */
+/** A real Docker Engine on its own sandboxed machine. Each method resolves when it has taken effect. */
 export interface LabHost {
   readonly index: number;
   readonly hostname: string;
   /** The host's only address, in the lab's /24. */
   readonly address: string;
-  /** The Engine API's socket, for every process of this machine that may read it. */
+  /** The socket of the Engine API, available to every local process that has permission to read it. */
   readonly socketPath: string;
   /** The host's network namespace, for `nsenter --net=<netns>`. */
   readonly netns: string;
   readonly version: ExactVersion;
-  /** Where the engine writes its log. */
+  /** The path of the engine's log. */
   readonly logPath: string;
-  /** Where its files are seen on this machine, until its power goes. */
+  /** Returns the local path of the host's file system, which is valid until the host is powered off. */
   files(): string;
-  /** Kills the engine (SIGKILL); its containerd and containers live on, as on a real host. */
+  /** Kills the engine with SIGKILL. Its containerd and its containers keep running, as on a real host. */
   kill9(): Promise<void>;
-  /** Starts the engine, and the host when it is off; resolves when the engine answers. Does nothing when it runs. */
+  /**
+   * Starts the engine, after booting the host if it is off, and resolves when the engine responds. Does
+   * nothing if it is already running.
+   */
   start(): Promise<void>;
-  /** Ends the engine with SIGTERM and waits for its end. */
+  /** Stops the engine with SIGTERM and waits for it to exit. */
   stop(): Promise<void>;
-  /** Freezes the engine (SIGSTOP): its socket accepts and never answers. */
+  /** Freezes the engine (SIGSTOP), so that its socket accepts connections but never responds. */
   pause(): Promise<void>;
   resume(): Promise<void>;
-  /** Pulls the power cord: every process in the host's network dies at once, an agent's too. The disk stays. */
+  /**
+   * Simulates a power failure: every process in the host's network namespace is killed at once, including an
+   * agent. The disk is preserved.
+   */
   powerOff(): Promise<void>;
-  /** Pulls the network cable; the local socket goes on working. */
+  /** Disconnects the host from the network. The local socket still works. */
   cut(): Promise<void>;
   heal(): Promise<void>;
-  /** Runs a program inside the sandbox and gives back its standard output; rejects when it fails. */
+  /** Runs a program inside the sandbox and returns its standard output. Rejects if the program fails. */
   exec(command: readonly string[]): Promise<string>;
-  /** Waits until the engine answers; rejects, with the end of its log, when it has ended or after `timeoutMs` (default 60,000). */
+  /**
+   * Waits until the engine responds. Rejects with the tail of its log if the engine has exited, or after
+   * `timeoutMs` (default 60,000).
+   */
   ready(timeoutMs?: number): Promise<void>;
-  /** Brings the image bb:1 (static busybox) into the engine. */
+  /** Imports the image bb:1 (static busybox) into the engine. */
   importImage(): Promise<void>;
   /** Removes the host and its data. */
   down(): Promise<void>;
 }
 
-/** What a host is made of; `createLab` fills it in. */
-export interface LabHostOptions extends HostPlace {
+/** The configuration of a host, provided by `createLab`. */
+export interface LabHostOptions extends HostLayout {
   index: number;
   version: ExactVersion;
   /** The engine root, see `prepareEngine`. */
   root: string;
   netnsName: string;
   lab: LabSwitch;
-  /** Flags of dockerd, besides those that say where things are inside a sandbox. */
+  /** Flags for dockerd, in addition to those that set its paths inside the sandbox. */
   dockerdFlags: readonly string[];
-  /** Gives the archive of bb:1. */
-  imageArchive: () => Promise<string>;
+  /** Returns the path of the bb:1 archive. */
+  getImageArchive: () => Promise<string>;
 }
 
-const placeFlags = [
+const sandboxFlags = [
   '--data-root=/var/lib/docker',
   '--exec-root=/run/docker',
   '--pidfile=/run/docker.pid',
@@ -71,32 +80,34 @@ const placeFlags = [
   '--exec-opt=native.cgroupdriver=cgroupfs',
 ];
 
-// The engine is started by a shell inside: a child of an outside process would, as an orphan, go to the machine's own
-// pid 1, and where that one does not reap, the zombie keeps the pid namespace from ever ending.
-const startEngine = `
+// A shell inside the sandbox starts the engine. An orphaned child of an outside process would be reparented
+// to the machine's own pid 1, and if that does not reap it, the zombie prevents the pid namespace from ever
+// ending.
+const startEngineScript = `
 pid=$(cat /run/docker.pid 2> /dev/null || true)
 [ "$(cat "/proc/$pid/comm" 2> /dev/null)" != dockerd ] || exit 0
 rm -f /run/docker.pid /run/skep/ended /run/skep/docker.sock
 setsid sh -c 'dockerd "$@" < /dev/null >> /var/log/dockerd.log 2>&1; echo $? > /run/skep/ended' dockerd "$@" > /dev/null 2>&1 &
 `;
 
-// A frozen engine takes SIGTERM only once it is thawed. The pid file must go: its pid may be another process by then. How
-// it ended is written by the shell around it a moment later: on a busy machine after a new one has been started.
-const endEngine = `
+// A frozen engine handles SIGTERM only after SIGCONT. The pid file must be removed, because its pid may be
+// reused. The script also waits for the wrapper shell to write the exit code, which on a busy machine could
+// otherwise happen after a new engine has started.
+const stopEngineScript = `
 pid=$(cat /run/docker.pid) || exit 0
 kill -s "$1" "$pid"; kill -s CONT "$pid" 2> /dev/null
 while [ -d "/proc/$pid" ] || ! [ -s /run/skep/ended ]; do sleep 0.05; done
 rm -f /run/docker.pid
 `;
 
-/** A stop is over when each thread has stopped: until then one of them still answers. */
-const signalEngine = `pid=$(cat /run/docker.pid)
+/** SIGSTOP has taken effect only when every thread has stopped. Until then, a thread may still respond. */
+const signalEngineScript = `pid=$(cat /run/docker.pid)
 kill -s "$1" "$pid"
 if [ "$1" = STOP ]; then
   while grep -L 'State:.T' /proc/$pid/task/*/status 2> /dev/null | grep -q .; do sleep 0.01; done
 fi`;
 
-/** Makes a host that is off: `start()` boots it. */
+/** Creates a host that is powered off. `start()` boots it. */
 export function createLabHost(options: LabHostOptions): LabHost {
   const { index, hostname, address, version, folder, socketFolder, netnsName, lab } = options;
   const socketPath = join(socketFolder, 'docker.sock');
@@ -105,10 +116,10 @@ export function createLabHost(options: LabHostOptions): LabHost {
   let hasNetns = false;
 
   async function boot(): Promise<number> {
-    await makeHostFolders(options);
+    await createHostFolders(options);
     await addNetns(netnsName);
     hasNetns = true;
-    await plugIn(lab, { index, netnsName, address });
+    await attachHost(lab, { index, netnsName, address });
     return bootSandbox(options);
   }
 
@@ -117,23 +128,27 @@ export function createLabHost(options: LabHostOptions): LabHost {
     return runInSandbox(bootedPid, command);
   }
 
-  const signal = async (name: 'STOP' | 'CONT') => {
-    await exec(['sh', '-c', signalEngine, 'signal-engine', name]);
+  const signalEngine = async (name: 'STOP' | 'CONT') => {
+    await exec(['sh', '-c', signalEngineScript, 'signal-engine', name]);
   };
-  const end = async (name: 'TERM' | 'KILL') => {
-    await exec(['sh', '-c', endEngine, 'end-engine', name]);
+  const stopEngine = async (name: 'TERM' | 'KILL') => {
+    await exec(['sh', '-c', stopEngineScript, 'end-engine', name]);
   };
 
   async function ready(timeoutMs = 60_000): Promise<void> {
     const deadline = Date.now() + timeoutMs;
     for (;;) {
-      const answer = await callEngine(socketPath, { path: '/_ping', timeoutMs: 2_000 }).catch(() => null);
-      if (answer?.status === 200) return;
-      const ended = await readFile(join(socketFolder, 'ended'), 'utf8').catch(() => null);
-      if (ended !== null || Date.now() > deadline) {
-        const what =
-          ended === null ? `does not answer after ${timeoutMs} ms` : `has ended with code ${ended.trim()}`;
-        throw new Error(`The engine of ${hostname} ${what}; the end of its log:\n${await endOfLog(logPath)}`);
+      const response = await callEngine(socketPath, { path: '/_ping', timeoutMs: 2_000 }).catch(() => null);
+      if (response?.status === 200) return;
+      const exitCode = await readFile(join(socketFolder, 'ended'), 'utf8').catch(() => null);
+      if (exitCode !== null || Date.now() > deadline) {
+        const problem =
+          exitCode === null
+            ? `does not answer after ${timeoutMs} ms`
+            : `has ended with code ${exitCode.trim()}`;
+        throw new Error(
+          `The engine of ${hostname} ${problem}; the end of its log:\n${await readLogTail(logPath)}`,
+        );
       }
       await delay(50);
     }
@@ -141,7 +156,8 @@ export function createLabHost(options: LabHostOptions): LabHost {
 
   async function powerOff(): Promise<void> {
     bootedPid = null;
-    // One of that name which addNetns refused is somebody else's.
+    // If `addNetns` failed, an existing namespace with this name belongs to another owner and must not be
+    // deleted.
     if (hasNetns) await deleteNetns(netnsName);
     hasNetns = false;
   }
@@ -158,28 +174,28 @@ export function createLabHost(options: LabHostOptions): LabHost {
     exec,
     ready,
     powerOff,
-    kill9: () => end('KILL'),
+    kill9: () => stopEngine('KILL'),
     async start() {
       bootedPid ??= await boot();
-      await exec(['sh', '-c', startEngine, 'start-engine', ...placeFlags, ...options.dockerdFlags]);
+      await exec(['sh', '-c', startEngineScript, 'start-engine', ...sandboxFlags, ...options.dockerdFlags]);
       await ready();
     },
-    stop: () => end('TERM'),
-    pause: () => signal('STOP'),
-    resume: () => signal('CONT'),
-    cut: () => setCable(lab, index, 'down'),
-    heal: () => setCable(lab, index, 'up'),
-    importImage: async () => importBusybox(socketPath, await options.imageArchive()),
+    stop: () => stopEngine('TERM'),
+    pause: () => signalEngine('STOP'),
+    resume: () => signalEngine('CONT'),
+    cut: () => setLinkState(lab, index, 'down'),
+    heal: () => setLinkState(lab, index, 'up'),
+    importImage: async () => importBusybox(socketPath, await options.getImageArchive()),
     async down() {
       await powerOff();
-      await unplug(lab, index);
+      await detachHost(lab, index);
       await rm(folder, { recursive: true, force: true, maxRetries: 5 });
       await rm(socketFolder, { recursive: true, force: true });
     },
   };
 }
 
-async function endOfLog(path: string): Promise<string> {
+async function readLogTail(path: string): Promise<string> {
   const text = await readFile(path, 'utf8').catch(() => '(no log)');
   return text.trimEnd().split('\n').slice(-5).join('\n');
 }

@@ -1,45 +1,49 @@
-// Who owns which lab on this machine: a claim per prefix under /run, so that a reboot forgets claims and namespaces together.
+// Tracks which process owns which lab on this machine. Each prefix has a claim under /run, so a reboot clears
+// claims and namespaces together.
 import { access, mkdir, mkdtemp, readdir, readFile, rename, rm, rmdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { z } from 'zod';
 import { deleteNetns } from './net-namespaces.ts';
 import { identifyProcess, isRunning } from './processes.ts';
 
-/** Where the claims and the engines' sockets are; short, because a socket's path has at most 107 characters. */
+/**
+ * The folder of the claims and the engine sockets. It is short because a socket path is limited to 107
+ * characters.
+ */
 export const claimsFolder = '/run/skep';
 
 const claimSchema = z.object({
   dir: z.string(),
-  /** Null: the lab outlives the process that made it, until it is taken down by name. */
+  /** If null, the lab outlives the process that created it and runs until it is removed by name. */
   owner: z.object({ pid: z.number(), startedTicks: z.string() }).nullable(),
 });
 
-/** A lab's claim: the folder that it works in and the process that it belongs to. */
+/** The working folder of a lab and the process that owns it. */
 export type LabClaim = z.infer<typeof claimSchema>;
 
-/** The claim on a prefix, or null when there is none. */
+/** Returns the claim on a prefix, or null if there is none. */
 export async function readClaim(prefix: string): Promise<LabClaim | null> {
   const text = await readFile(join(claimsFolder, prefix, 'lab.json'), 'utf8').catch(() => null);
   return text === null ? null : claimSchema.parse(JSON.parse(text));
 }
 
 /**
- * Claims a prefix for a lab. What a dead owner left under that prefix is removed first.
- * @throws Error when the prefix belongs to a lab that lives.
+ * Claims a prefix for a lab, after removing what a dead owner left under that prefix.
+ * @throws Error if a running lab has the prefix.
  */
 export async function claimPrefix(prefix: string, dir: string, keep: boolean): Promise<void> {
-  const present = await readClaim(prefix);
-  if (present && (await isAbandoned(present))) await removeLab(prefix, present.dir);
-  else if (present) throw new Error(inUse(prefix, present));
+  const existing = await readClaim(prefix);
+  if (existing && (await isAbandoned(existing))) await removeLab(prefix, existing.dir);
+  else if (existing) throw new Error(formatInUseMessage(prefix, existing));
   await mkdir(claimsFolder, { recursive: true });
-  const fresh = await mkdtemp(join(claimsFolder, '.claim-'));
+  const tempFolder = await mkdtemp(join(claimsFolder, '.claim-'));
   const claim: LabClaim = { dir, owner: keep ? null : await identifyProcess(process.pid) };
-  await writeFile(join(fresh, 'lab.json'), JSON.stringify(claim));
+  await writeFile(join(tempFolder, 'lab.json'), JSON.stringify(claim));
   try {
-    // Atomic: a folder is never renamed over one that is not empty.
-    await rename(fresh, join(claimsFolder, prefix));
+    // This is atomic, because renaming a folder onto a non-empty one fails.
+    await rename(tempFolder, join(claimsFolder, prefix));
   } catch (cause) {
-    await rm(fresh, { recursive: true });
+    await rm(tempFolder, { recursive: true });
     throw new Error(
       `Lab ${prefix} was claimed by another process at the same moment: choose another prefix`,
       { cause },
@@ -47,16 +51,19 @@ export async function claimPrefix(prefix: string, dir: string, keep: boolean): P
   }
 }
 
-function inUse(prefix: string, { owner, dir }: LabClaim): string {
-  const holder = owner ? `process ${owner.pid}` : 'a lab that was started to stay';
-  return `Lab prefix ${prefix} is in use by ${holder} (${dir}): choose another, or take that lab down`;
+function formatInUseMessage(prefix: string, { owner, dir }: LabClaim): string {
+  const ownerName = owner ? `process ${owner.pid}` : 'a lab that was started to stay';
+  return `Lab prefix ${prefix} is in use by ${ownerName} (${dir}): choose another, or take that lab down`;
 }
 
 async function isAbandoned({ owner }: LabClaim): Promise<boolean> {
   return owner !== null && !(await isRunning(owner));
 }
 
-/** Removes a lab whole: processes, namespaces, control groups, sockets and data. Does nothing when there is none. */
+/**
+ * Removes a lab's processes, namespaces, control groups, sockets and data. Does nothing if the lab does not
+ * exist.
+ */
 export async function removeLab(prefix: string, dir: string): Promise<void> {
   const entries: string[] = await readdir(join(claimsFolder, prefix)).catch(() => []);
   const hosts = entries.filter((name) => /^\d+$/.test(name));
@@ -68,11 +75,11 @@ export async function removeLab(prefix: string, dir: string): Promise<void> {
 }
 
 /**
- * Removes what crashed runs left: every lab whose owner is dead and which worked in `dir`, or in a folder that is gone.
- * Labs of living processes and labs that were started to stay are not touched.
- * @returns the prefixes that were removed.
+ * Removes the leftovers of crashed runs: every lab whose owner is dead and whose working folder is `dir` or
+ * no longer exists. Labs of running processes and labs created with `keep` are not touched.
+ * @returns the removed prefixes.
  */
-export async function sweep({ dir }: { dir: string }): Promise<string[]> {
+export async function removeAbandonedLabs({ dir }: { dir: string }): Promise<string[]> {
   const removed: string[] = [];
   const prefixes = (await readdir(claimsFolder).catch(() => [])).filter((name) => !name.startsWith('.'));
   for (const prefix of prefixes) {
@@ -94,7 +101,7 @@ export async function sweep({ dir }: { dir: string }): Promise<string[]> {
   return removed;
 }
 
-/** Removes a group of that name, with all groups below it, from each hierarchy (one in version 2, many in version 1). */
+/** Removes the named control group and its descendants from each hierarchy (one in cgroup v2, many in v1). */
 async function removeControlGroups(name: string): Promise<void> {
   const root = '/sys/fs/cgroup';
   const hierarchies = [root, ...(await readdir(root)).map((entry) => join(root, entry))];
@@ -103,6 +110,8 @@ async function removeControlGroups(name: string): Promise<void> {
 
 async function removeGroup(path: string): Promise<void> {
   const entries = await readdir(path, { withFileTypes: true }).catch(() => []);
-  await Promise.all(entries.filter((e) => e.isDirectory()).map((e) => removeGroup(join(path, e.name))));
+  await Promise.all(
+    entries.filter((entry) => entry.isDirectory()).map((entry) => removeGroup(join(path, entry.name))),
+  );
   await rmdir(path).catch(() => {});
 }

@@ -1,9 +1,10 @@
-// Lets an ordinary process of this machine, a test for example, meet the lab's network without joining it.
+// Lets an ordinary local process, such as a test, listen in and connect to the lab's network without joining
+// its namespace.
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createServer, Server } from 'node:net';
 
-/** A port of this machine's loopback that leads into a lab. */
+/** A loopback port that is forwarded into a lab. */
 export interface ForwardedPort {
   /** The port at 127.0.0.1. */
   port: number;
@@ -11,16 +12,17 @@ export interface ForwardedPort {
   close(): Promise<void>;
 }
 
-// Sockets belong to the network namespace in which they were made, not to the process that holds them: a child inside
-// makes the listening socket and hands it over.
-const listenInside = `
+// A socket belongs to the network namespace in which it was created, not to the process that holds it. A
+// child inside the namespace therefore creates the listening socket and passes it to the parent.
+const listenScript = `
 const server = require('node:net').createServer();
 server.on('error', (error) => { console.error(error.message); process.exit(1); });
 server.listen(Number(process.argv[2]), process.argv[1], () => process.send('listening', server));
 `;
 
-// The other way round: the parent hands over each accepted connection, the child connects on from inside.
-const connectInside = `
+// For the opposite direction, the parent passes each accepted connection to a child, which proxies it from
+// inside the namespace.
+const connectScript = `
 const { connect } = require('node:net');
 process.on('disconnect', () => process.exit());
 process.on('message', (_, incoming) => {
@@ -32,60 +34,63 @@ process.on('message', (_, incoming) => {
 process.send('ready');
 `;
 
-function spawnInside(netns: string, script: string, address: string, port: number): ChildProcess {
+function spawnInNetns(netns: string, script: string, address: string, port: number): ChildProcess {
   return spawn('nsenter', [`--net=${netns}`, process.execPath, '-e', script, address, String(port)], {
     stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
   });
 }
 
 /**
- * Opens a listening socket at `address` inside a network namespace, for `http.createServer().listen(socket)` in this
- * process. Port 0 takes a free one: see `socket.address()`.
- * @throws Error when the address cannot be listened on.
+ * Opens a listening socket at `address` inside a network namespace, for use with
+ * `http.createServer().listen(socket)` in this process. Port 0 selects a free port, see `socket.address()`.
+ * @throws Error if listening on the address fails.
  */
 export async function listenInNetns(netns: string, address: string, port: number): Promise<Server> {
-  const child = spawnInside(netns, listenInside, address, port);
-  const ended = once(child, 'exit');
+  const child = spawnInNetns(netns, listenScript, address, port);
+  const exited = once(child, 'exit');
   const opened = new Promise<Server>((resolve, reject) => {
     child.once('message', (_, handle) => {
       if (handle instanceof Server) resolve(handle);
     });
-    ended.then(
+    exited.then(
       () => reject(new Error(`No socket could be opened at ${address}:${port} in ${netns}`)),
       reject,
     );
   });
   const server = await opened;
-  // As long as the child lives, the kernel gives it a share of the connections.
+  // The kernel would pass some of the connections to the child for as long as it runs.
   child.kill('SIGKILL');
-  await ended;
+  await exited;
   return server;
 }
 
-/** Forwards a free port of 127.0.0.1 to `address:port` inside a network namespace, until closed or the lab is gone. */
+/**
+ * Forwards a free port of 127.0.0.1 to `address:port` inside a network namespace, until it is closed or the
+ * lab is removed.
+ */
 export async function forwardIntoNetns(netns: string, address: string, port: number): Promise<ForwardedPort> {
-  const child = spawnInside(netns, connectInside, address, port);
-  const ended = once(child, 'exit');
+  const child = spawnInNetns(netns, connectScript, address, port);
+  const exited = once(child, 'exit');
   await Promise.race([
     once(child, 'message'),
-    ended.then(() =>
+    exited.then(() =>
       Promise.reject(new Error(`${netns} cannot be entered: a lab has no network before its first host`)),
     ),
   ]);
   const server = createServer({ pauseOnConnect: true }, (socket) => {
-    // Once the child is gone with its lab, the connection has nowhere to go.
+    // The child exits when its lab is removed, after which connections cannot be forwarded.
     if (child.connected) child.send('connection', socket);
     else socket.destroy();
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
-  const local = server.address();
-  if (local === null || typeof local === 'string') throw new Error('A TCP server has no port');
+  const localAddress = server.address();
+  if (localAddress === null || typeof localAddress === 'string') throw new Error('A TCP server has no port');
   return {
-    port: local.port,
+    port: localAddress.port,
     async close() {
       server.close();
       if (child.exitCode === null && child.signalCode === null) child.kill();
-      await ended;
+      await exited;
     },
   };
 }

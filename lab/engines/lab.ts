@@ -1,82 +1,99 @@
-// A lab: several hosts with real Docker Engines on one network, apart from this machine's own and from other labs.
+// Creates a lab: several hosts with real Docker Engines on one network, isolated from this machine's network
+// and from other labs.
 import { mkdir, rmdir } from 'node:fs/promises';
 import type { Server } from 'node:net';
 import { join, resolve } from 'node:path';
-import { busyboxArchive } from './busybox-image.ts';
+import { ensureBusyboxArchive } from './busybox-image.ts';
 import { createLabHost, type LabHost } from './host.ts';
-import { imageStoreFlags } from './image-store.ts';
+import { getImageStoreFlags } from './image-store.ts';
 import { claimPrefix, claimsFolder, removeLab } from './lab-claims.ts';
 import { type ForwardedPort, forwardIntoNetns, listenInNetns } from './lab-door.ts';
 import { addSwitch } from './lab-network.ts';
-import { raiseWatcherLimit, type StorageDriver, storageDriverFor } from './machine-limits.ts';
+import { detectStorageDriver, raiseWatcherLimit, type StorageDriver } from './machine-limits.ts';
 import { netnsPath } from './net-namespaces.ts';
 import { type EngineVersion, prepareEngine, versionOfRoot } from './packages.ts';
 
-/** What tells one lab from another. */
 export interface LabOptions {
-  /** Where engine roots and the hosts' data are; many labs share one. See `labFolder`. */
+  /** The folder of the engine roots and the hosts' data. Several labs can share it. See `getLabFolder`. */
   dir: string;
-  /** Names the lab on this machine: 1 to 8 characters a-z0-9, not ending in a digit. One lab at a time per prefix. */
+  /**
+   * Identifies the lab on this machine: 1 to 8 characters a-z0-9, not ending in a digit. Only one lab can use
+   * a prefix at a time.
+   */
   prefix: string;
   /** Precedes a host's index in its default hostname. Default: `prefix`. */
   hostnamePrefix?: string;
-  /** The first three octets of the lab's /24, for example `10.88.0`. Labs may share one: their networks never meet. */
+  /**
+   * The first three octets of the lab's /24, for example `10.88.0`. Labs can share a subnet, because their
+   * networks are isolated.
+   */
   subnet: string;
-  /** Told, in one line each, about steps that take seconds. */
+  /** Receives one line for each step that takes seconds. */
   onProgress?: (line: string) => void;
-  /** Leaves the lab running when this process ends, until it is taken down by name. Default false. */
+  /** Leaves the lab running after this process exits, until it is removed by name. Default: false. */
   keep?: boolean;
 }
 
-/** What may be chosen for a host. */
-export interface HostChoice {
-  /** 1 to 253; the last octet of the address. Default: the next free one. */
+export interface AddHostOptions {
+  /** The last octet of the address, from 1 to 253. Default: the next free index. */
   index?: number;
   /** Default 20.10. */
   version?: EngineVersion;
   /** Default `<hostnamePrefix><index>`. */
   hostname?: string;
-  /** Replaces the default `--bridge=none --iptables=false` (swarm services work with it, plain containers have no network). */
+  /**
+   * Replaces the default `--bridge=none --iptables=false`, with which swarm services work but plain
+   * containers have no network.
+   */
   dockerdFlags?: readonly string[];
 }
 
 /** A running lab. */
 export interface Lab {
-  /** The network namespace with the lab's bridge: a server started in it reaches all hosts and is reached by them. */
+  /**
+   * The network namespace of the lab's bridge. A server that runs in it and all hosts can reach each other.
+   */
   readonly netns: string;
   /** The address of that namespace in the lab's network. */
   readonly address: string;
   /**
-   * A listening socket at `address` in the lab's network, held by this process: `http.createServer().listen(socket)`
-   * serves the hosts' agents. Default port 0: a free one.
+   * Opens a listening socket at `address` in the lab's network, held by this process, so that
+   * `http.createServer().listen(socket)` serves the hosts' agents. The default port 0 selects a free one.
    */
   listen(port?: number): Promise<Server>;
-  /** A port of 127.0.0.1 that leads to `address:port` in the lab's network, to reach a server that was started in `netns`. */
+  /**
+   * Forwards a port of 127.0.0.1 to `address:port` in the lab's network, to reach a server that was started
+   * in `netns`.
+   */
   forward(port: number): Promise<ForwardedPort>;
-  /** Adds a host and resolves when its engine answers. Several may be added at once. */
-  addHost(choice?: HostChoice): Promise<LabHost>;
+  /** Adds a host and resolves when its engine responds. Hosts can be added concurrently. */
+  addHost(hostOptions?: AddHostOptions): Promise<LabHost>;
   /** Removes every process, namespace, mount, control group and folder of the lab. */
   down(): Promise<void>;
 }
 
-/** The folder of engine roots and labs: SKEP_LAB_DIR, or `.lab` in the checkout. Checkouts may share one. */
-export function labFolder(): string {
+/**
+ * Returns the folder of engine roots and labs: SKEP_LAB_DIR, or `.lab` in the checkout. Several checkouts can
+ * share it.
+ */
+export function getLabFolder(): string {
   return resolve(process.env.SKEP_LAB_DIR || join(import.meta.dirname, '../../.lab'));
 }
 
 /**
- * A prefix that no other living process has: `start` (1 or 2 letters, one per lab of this process) and this process's
- * id written in letters. For tests, which run side by side and in several checkouts.
+ * Returns a prefix that no other running process uses: `tag` (1 or 2 letters, unique per lab of this process)
+ * followed by the process id encoded in letters. Tests need this because they run concurrently and in several
+ * checkouts.
  */
-export function ownPrefix(start: string): string {
-  const letter = (digit: string) => String.fromCharCode(97 + Number.parseInt(digit, 26));
-  return start + [...process.pid.toString(26)].map(letter).join('');
+export function createProcessPrefix(tag: string): string {
+  const toLetter = (digit: string) => String.fromCharCode(97 + Number.parseInt(digit, 26));
+  return tag + [...process.pid.toString(26)].map(toLetter).join('');
 }
 
 /**
- * Makes a lab; nothing happens on the machine before its first host.
- * Left-overs of a dead process under the same prefix are removed then.
- * @throws Error when the prefix cannot name network namespaces.
+ * Creates a lab. The machine is not changed until the first host is added, which also removes the leftovers
+ * of a dead process with the same prefix.
+ * @throws Error if the prefix is not valid in the name of a network namespace.
  */
 export function createLab(options: LabOptions): Lab {
   const { dir, prefix, hostnamePrefix = prefix, subnet, onProgress, keep = false } = options;
@@ -85,43 +102,47 @@ export function createLab(options: LabOptions): Lab {
   }
   const switchName = `${prefix}sw`;
   const address = `${subnet}.254`;
-  const taken = new Set<number>();
-  const adding = new Set<Promise<unknown>>();
+  const usedIndexes = new Set<number>();
+  const pendingHosts = new Set<Promise<unknown>>();
   let opening: Promise<StorageDriver> | null = null;
   let isClaimed = false;
 
-  /** Claims the lab and makes its network; gives the storage driver that fits its disk. */
+  /**
+   * Claims the lab and creates its network.
+   * @returns the storage driver that its disk supports.
+   */
   async function open(root: string): Promise<StorageDriver> {
     await claimPrefix(prefix, dir, keep);
     isClaimed = true;
     const folder = join(dir, 'labs', prefix);
     await mkdir(folder, { recursive: true });
     await raiseWatcherLimit(onProgress);
-    // The mark comes first, so that a crash in between leaves nothing that removeLab would not find.
-    const mark = join(claimsFolder, prefix, 'switch');
-    await mkdir(mark);
+    // Create the marker first, so that `removeLab` still finds the switch after a crash between the two
+    // steps.
+    const markerPath = join(claimsFolder, prefix, 'switch');
+    await mkdir(markerPath);
     try {
       await addSwitch({ netnsName: switchName, root }, address);
     } catch (error) {
-      await rmdir(mark);
+      await rmdir(markerPath);
       throw error;
     }
-    return storageDriverFor(folder);
+    return detectStorageDriver(folder);
   }
 
-  function takeIndex(wanted?: number): number {
-    let index = wanted ?? 1;
-    while (wanted === undefined && taken.has(index)) index += 1;
-    if (taken.has(index) || index < 1 || index > 253)
+  function allocateIndex(requestedIndex?: number): number {
+    let index = requestedIndex ?? 1;
+    while (requestedIndex === undefined && usedIndexes.has(index)) index += 1;
+    if (usedIndexes.has(index) || index < 1 || index > 253)
       throw new Error(`Host index ${index} is taken or not 1 to 253`);
-    taken.add(index);
+    usedIndexes.add(index);
     return index;
   }
 
-  async function addHost(choice: HostChoice = {}): Promise<LabHost> {
-    const { dockerdFlags = ['--bridge=none', '--iptables=false'] } = choice;
-    const index = takeIndex(choice.index);
-    const root = await prepareEngine({ dir, version: choice.version ?? '20.10', onProgress });
+  async function addHost(hostOptions: AddHostOptions = {}): Promise<LabHost> {
+    const { dockerdFlags = ['--bridge=none', '--iptables=false'] } = hostOptions;
+    const index = allocateIndex(hostOptions.index);
+    const root = await prepareEngine({ dir, version: hostOptions.version ?? '20.10', onProgress });
     const version = versionOfRoot(root);
     opening ??= open(root);
     const driver = await opening;
@@ -130,24 +151,24 @@ export function createLab(options: LabOptions): Lab {
       index,
       version,
       root,
-      hostname: choice.hostname ?? `${hostnamePrefix}${index}`,
+      hostname: hostOptions.hostname ?? `${hostnamePrefix}${index}`,
       address: hostAddress,
       folder: join(dir, 'labs', prefix, String(index)),
       socketFolder: join(claimsFolder, prefix, String(index)),
       netnsName: `${prefix}${index}`,
       lab: { netnsName: switchName, root },
       dockerdFlags: [
-        ...imageStoreFlags(version, driver),
-        // A group of the lab's own, so that what a crash leaves is found.
+        ...getImageStoreFlags(version, driver),
+        // The lab has its own control group, so that leftovers can be found after a crash.
         `--cgroup-parent=/skep-${prefix}/${index}`,
         `--swarm-default-advertise-addr=${hostAddress}`,
         ...dockerdFlags,
       ],
-      imageArchive: () => busyboxArchive(dir, root),
+      getImageArchive: () => ensureBusyboxArchive(dir, root),
     });
     const down = async () => {
       await engine.down();
-      taken.delete(index);
+      usedIndexes.delete(index);
     };
     try {
       await engine.start();
@@ -163,20 +184,20 @@ export function createLab(options: LabOptions): Lab {
     address,
     listen: (port = 0) => listenInNetns(netnsPath(switchName), address, port),
     forward: (port) => forwardIntoNetns(netnsPath(switchName), address, port),
-    addHost(choice) {
-      const added = addHost(choice);
-      adding.add(added);
-      const forget = () => adding.delete(added);
+    addHost(hostOptions) {
+      const added = addHost(hostOptions);
+      pendingHosts.add(added);
+      const forget = () => pendingHosts.delete(added);
       added.then(forget, forget);
       return added;
     },
     async down() {
-      await Promise.allSettled(adding);
-      // Not claimed: the prefix may be another lab's.
+      await Promise.allSettled(pendingHosts);
+      // If the claim failed, the prefix may belong to another lab.
       if (isClaimed) await removeLab(prefix, dir);
       isClaimed = false;
       opening = null;
-      taken.clear();
+      usedIndexes.clear();
     },
   };
 }

@@ -12,7 +12,7 @@ import { type Journal, openJournal } from '../../agent/commands/journal.ts';
 import { createEngine, type Engine } from '../../agent/engine/engine.ts';
 import { createEngineTrace } from '../../agent/engine/engine-trace.ts';
 import { createLog } from '../../agent/log.ts';
-import { freePort } from '../../lab/processes.ts';
+import { reservePort } from '../../lab/processes.ts';
 import { createWorld } from '../../lab/simulated/world.ts';
 import { commandNames, commands as known } from '../../protocol/commands.ts';
 import { createClock } from '../../shared/clock.ts';
@@ -20,7 +20,7 @@ import { until } from './until.ts';
 
 const world = createWorld({ version: '28.5', speed: 1_000 });
 const folder = mkdtempSync(join(tmpdir(), 'skep-any-'));
-const ownPort = await freePort();
+const ownPort = await reservePort();
 const answers = new Map<string, Completion>();
 const thrown: unknown[] = [];
 const keep = (error: unknown) => thrown.push(error);

@@ -6,9 +6,9 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { createExecute, type Execute } from '../../agent/commands/executors.ts';
 import { createEngine } from '../../agent/engine/engine.ts';
-import { whyNoRealEngines } from '../../lab/engines/can-run.ts';
+import { findRealEngineBlocker } from '../../lab/engines/can-run.ts';
 import { callEngine } from '../../lab/engines/engine-http.ts';
-import { createLab, labFolder, ownPrefix } from '../../lab/engines/lab.ts';
+import { createLab, createProcessPrefix, getLabFolder } from '../../lab/engines/lab.ts';
 import type { LabHost } from '../../lab/host.ts';
 import { createWorld } from '../../lab/simulated/world.ts';
 import type { CommandBody, CommandBodyOf } from '../../protocol/commands.ts';
@@ -41,12 +41,12 @@ async function simulated(): Promise<Rig> {
 }
 
 async function real(): Promise<Rig> {
-  const lab = createLab({ dir: labFolder(), prefix: ownPrefix('ax'), subnet: '10.91.7' });
+  const lab = createLab({ dir: getLabFolder(), prefix: createProcessPrefix('ax'), subnet: '10.91.7' });
   const hosts = await Promise.all([lab.addHost(), lab.addHost(), lab.addHost()]);
   return { hosts, close: () => lab.down() };
 }
 
-const whyNotReal = whyNoRealEngines();
+const whyNotReal = findRealEngineBlocker();
 
 describe.each([
   { kind: 'simulated engines', start: simulated, isSkipped: false },

@@ -16,7 +16,7 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import { freePort } from '../../lab/processes.ts';
+import { reservePort } from '../../lab/processes.ts';
 import { type SecureApp, startSecureApp } from '../support/secure-app.ts';
 import { until } from '../support/until.ts';
 import { type EngineDouble, inactiveInfo, startEngineDouble } from './fake-engine.ts';
@@ -31,8 +31,8 @@ const shells: ChildProcess[] = [];
 
 beforeAll(async () => {
   folder = mkdtempSync(join(tmpdir(), 'skep-install-'));
-  const port = await freePort();
-  serverUrls = [port, await freePort()].map((each) => `wss://127.0.0.1:${each}/agent`);
+  const port = await reservePort();
+  serverUrls = [port, await reservePort()].map((each) => `wss://127.0.0.1:${each}/agent`);
   server = await startSecureApp(folder, {
     SKEP_TLS: 'self-signed',
     SKEP_LOG_LEVEL: 'debug',

@@ -6,7 +6,7 @@ import { afterEach, expect, it } from 'vitest';
 import { createProbeListener } from '../../agent/commands/probe-listen.ts';
 import { type Probe, sendProbes } from '../../agent/commands/probe-send.ts';
 import { type ProbePoint, probeBytes, probeWords } from '../../agent/commands/probe-wire.ts';
-import { freePort } from '../../lab/processes.ts';
+import { reservePort } from '../../lab/processes.ts';
 import { until } from '../support/until.ts';
 
 const nonce = 'nonce of one preflight';
@@ -32,7 +32,7 @@ const send = async (points: readonly ProbePoint[], more: Partial<Probe> & { with
 };
 
 it('answers by TCP and UDP who has the nonce, on the address that was asked for and on no other', async () => {
-  const points = bothAt(await freePort());
+  const points = bothAt(await reservePort());
   const states = await listener.answer({ nonce, points, seconds: 10 });
   expect(states.map(({ state }) => state)).toEqual(['LISTENING', 'LISTENING']);
   expect(await send(points)).toEqual(['ANSWERED', 'ANSWERED']);
@@ -41,11 +41,11 @@ it('answers by TCP and UDP who has the nonce, on the address that was asked for 
 });
 
 it('a stranger is not answered, and does not answer for the agent', async () => {
-  const points = bothAt(await freePort());
+  const points = bothAt(await reservePort());
   await listener.answer({ nonce, points, seconds: 10 });
   expect(await send(points, { with: 'another nonce' })).toEqual(['CONNECTED', 'SILENT']);
 
-  const port = await freePort();
+  const port = await reservePort();
   const server = createServer((socket) => socket.write(Buffer.alloc(probeBytes)));
   const udp: UdpSocket = createSocket('udp4');
   cleanUps.push(
@@ -69,7 +69,7 @@ it('nothing is amplified, and the nonce itself does not cross the network', () =
 });
 
 it('ends when the time is over, and when it is told to', async () => {
-  const points = bothAt(await freePort());
+  const points = bothAt(await reservePort());
   await listener.answer({ nonce, points, seconds: 0.2 });
   await until(
     async () => (await send(points)).every((outcome) => outcome === 'REFUSED'),
@@ -82,7 +82,7 @@ it('ends when the time is over, and when it is told to', async () => {
 });
 
 it('two preflights ask of one port at once, and the end of one leaves the other', async () => {
-  const points = bothAt(await freePort());
+  const points = bothAt(await reservePort());
   const second = 'another preflight';
   for (const of of [nonce, second]) {
     const states = await listener.answer({ nonce: of, points, seconds: 10 });
@@ -94,7 +94,7 @@ it('two preflights ask of one port at once, and the end of one leaves the other'
 });
 
 it('says what holds a port, and which address is not the host’s; a port that is held is connected to and told nothing', async () => {
-  const port = await freePort();
+  const port = await reservePort();
   const heard: Buffer[] = [];
   const server = createServer((socket) => socket.on('data', (bytes) => heard.push(bytes)));
   cleanUps.push(() => server.close());
@@ -111,7 +111,7 @@ it('says what holds a port, and which address is not the host’s; a port that i
 });
 
 it('a probe from an address that is not the host’s fails with the system’s word', async () => {
-  const points = bothAt(await freePort());
+  const points = bothAt(await reservePort());
   const probes = points.map((point) => ({ ...point, source: '203.0.113.5', greet: true }));
   expect(await sendProbes({ nonce, probes, timeoutMs })).toEqual([
     { outcome: 'FAILED', detail: 'EADDRNOTAVAIL' },
@@ -121,7 +121,7 @@ it('a probe from an address that is not the host’s fails with the system’s w
 
 it('a probe to an address without a route fails, and nothing is thrown past it', async () => {
   // Link-local without an interface: the kernel knows no way there, and nothing leaves this machine.
-  const points = bothAt(await freePort()).map((point) => ({ ...point, address: 'fe80::1' }));
+  const points = bothAt(await reservePort()).map((point) => ({ ...point, address: 'fe80::1' }));
   const probes = points.map((point) => ({ ...point, source: null, greet: true }));
   expect(await sendProbes({ nonce, probes, timeoutMs })).toEqual([
     { outcome: 'FAILED', detail: 'EINVAL' },
@@ -142,7 +142,7 @@ it('what is no IP address or no port is told so', async () => {
 });
 
 it('who connects and talks nonsense is hung up on', async () => {
-  const [point] = bothAt(await freePort());
+  const [point] = bothAt(await reservePort());
   if (!point) throw new Error('no point');
   await listener.answer({ nonce, points: [point], seconds: 10 });
   const socket = connect({ host: point.address, port: point.port });
@@ -155,7 +155,7 @@ it('who connects and talks nonsense is hung up on', async () => {
 });
 
 it('a refusal of an engine is believed only when it lasts: one that has just begun listens a moment later', async () => {
-  const port = await freePort();
+  const port = await reservePort();
   const [point] = bothAt(port);
   if (!point) throw new Error('no point');
   const sent = sendProbes({

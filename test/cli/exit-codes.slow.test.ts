@@ -4,7 +4,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { exitCodes } from '../../cli/exit-codes.ts';
-import { freePort } from '../../lab/processes.ts';
+import { reservePort } from '../../lab/processes.ts';
 import { at } from '../support/at.ts';
 import { createPerform } from '../support/perform.ts';
 import { createService, runningOn, stubborn } from '../support/services.ts';
@@ -202,7 +202,7 @@ describe('exit codes, on SIMULATED engines', () => {
   });
 
   it('6: no server, and something that is none', async () => {
-    const nobody = `http://127.0.0.1:${await freePort()}`;
+    const nobody = `http://127.0.0.1:${await reservePort()}`;
     const { code, err } = await skep('node ls', { env: { SKEP_SERVER: nobody } });
     expect(code).toBe(6);
     expect(err).toMatch(/^Error: UNREACHABLE: .*ECONNREFUSED/);

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { createServer } from 'node:tls';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { getContextsPath, readContexts } from '../../cli/contexts.ts';
-import { freePort } from '../../lab/processes.ts';
+import { reservePort } from '../../lab/processes.ts';
 import { computePin } from '../../shared/certificate-pin.ts';
 import { startConnectProxy } from '../support/connect-proxy.ts';
 import { engines } from '../support/engines.ts';
@@ -121,7 +121,7 @@ afterAll(() => system?.stop());
 describe('a context with a pin', () => {
   it('works for requests, subscriptions and shells, also when the first address is down', async () => {
     const front = await startFront(first);
-    const down = `https://127.0.0.1:${await freePort()}`;
+    const down = `https://127.0.0.1:${await reservePort()}`;
     const skep = await createContext(`--server ${down},${front.url} --pin ${first.pin}`);
     await expectAllTransports(skep);
     expect((await skep('context show')).out).toContain(first.pin);
@@ -231,7 +231,7 @@ describe('without a pin', () => {
 it('reaches a server through HTTPS_PROXY, and checks the pin inside the tunnel', async () => {
   const proxy = await startConnectProxy();
   onTestFinished(proxy.close);
-  const [front, other, port] = [await startFront(first), await startFront(second), await freePort()];
+  const [front, other, port] = [await startFront(first), await startFront(second), await reservePort()];
   proxy.route(port, front.port);
   const skep = await createContext(`--server https://127.0.0.1:${port} --pin ${first.pin}`, proxy.env);
   await expectAllTransports(skep);

@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { exitStatusFromOperation } from '../../cli/exit-codes.ts';
-import { freePort } from '../../lab/processes.ts';
+import { reservePort } from '../../lab/processes.ts';
 import { type Skep, skepOf, type Typed } from '../support/skep.ts';
 import { type System, startSystem } from '../support/system.ts';
 import { until } from '../support/until.ts';
@@ -166,7 +166,7 @@ describe('mistakes, on SIMULATED engines', () => {
     expect(await skep(`context create real ${server}`, { input: system.server.adminKey })).toMatchObject({
       code: 0,
     });
-    const nowhere = `http://127.0.0.1:${await freePort()}`;
+    const nowhere = `http://127.0.0.1:${await reservePort()}`;
     writeFileSync(
       file,
       `SKEP_CONTEXT=nosuch\nSKEP_CLUSTER=nosuch\nSKEP_SERVER=${nowhere}\nNODE_TLS_REJECT_UNAUTHORIZED=0\nOWN=1\n`,
@@ -231,7 +231,7 @@ describe('mistakes, on SIMULATED engines', () => {
   });
 
   it('version tells its own where no server answers', async () => {
-    const SKEP_SERVER = `http://127.0.0.1:${await freePort()}`;
+    const SKEP_SERVER = `http://127.0.0.1:${await reservePort()}`;
     const { code, out, err } = await skep('version', { env: { SKEP_SERVER } });
     expect(code).toBe(6);
     expect(out).toMatch(/^skep \d+\.\d+\.\d+, Node v\d+/);

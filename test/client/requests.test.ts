@@ -5,7 +5,7 @@ import { parse } from 'graphql';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createSkepClient, type SkepClient, SkepError, SkepUnreachable } from '../../client/client.ts';
 import * as documents from '../../client/generated/documents.ts';
-import { freePort } from '../../lab/processes.ts';
+import { reservePort } from '../../lab/processes.ts';
 import { type System, startSystem } from '../support/system.ts';
 import { until } from '../support/until.ts';
 
@@ -61,7 +61,7 @@ describe('requests of the client', () => {
   );
 
   it('throws SkepUnreachable where nobody answers, and where somebody else does', async () => {
-    const url = `http://127.0.0.1:${await freePort()}`;
+    const url = `http://127.0.0.1:${await reservePort()}`;
     const error = await rejection(connect({ url, resends: 0 }).request('{ eventCursor }'));
     expect(error).toBeInstanceOf(SkepUnreachable);
     expect(error).toMatchObject({ message: `${url}/graphql does not answer`, cause: expect.any(Error) });
@@ -100,7 +100,7 @@ describe('requests of the client', () => {
   it('tries several addresses in turn, also for a mutation that may be sent only once', async () => {
     const waiting = createServer((_, response) => void response.writeHead(503).end('not ready'));
     await new Promise<void>((resolve) => waiting.listen(0, '127.0.0.1', resolve));
-    const away = `http://127.0.0.1:${await freePort()}`;
+    const away = `http://127.0.0.1:${await reservePort()}`;
     const url = `${away}, http://127.0.0.1:${(waiting.address() as AddressInfo).port},${system.server.url}`;
     const caller = connect({ url, resends: 0 });
     const { updateNodeLabels } = await caller.request(documents.updateNodeLabels, labels('turn'));
@@ -131,7 +131,7 @@ describe('requests of the client', () => {
         .end(JSON.stringify(isActive ? { data: { eventCursor: 'now' } } : { errors }));
     });
     await new Promise<void>((resolve) => second.listen(0, '127.0.0.1', resolve));
-    const url = `http://127.0.0.1:${await freePort()},http://127.0.0.1:${(second.address() as AddressInfo).port}`;
+    const url = `http://127.0.0.1:${await reservePort()},http://127.0.0.1:${(second.address() as AddressInfo).port}`;
     expect(await connect({ url }).request('{ eventCursor }')).toEqual({ eventCursor: 'now' });
     second.close();
   });

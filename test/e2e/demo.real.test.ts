@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { whyNoRealEngines } from '../../lab/machines.ts';
-import { freePort } from '../../lab/processes.ts';
+import { reservePort } from '../../lab/processes.ts';
 import { type Demo, startDemo } from '../support/demo.ts';
 import { until } from '../support/until.ts';
 
@@ -14,7 +14,7 @@ describe.skipIf(whyNoRealEngines() !== null)('npm run demo on a real engine', ()
 
   beforeAll(async () => {
     data = mkdtempSync(join(tmpdir(), 'skep-demo-'));
-    demo = startDemo(data, ['--hosts', '1', '--port', String(await freePort())]);
+    demo = startDemo(data, ['--hosts', '1', '--port', String(await reservePort())]);
     await demo.ready();
   }, 300_000);
   afterAll(async () => {

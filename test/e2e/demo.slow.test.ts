@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { createAsk } from '../../lab/client.ts';
+import { createRequester } from '../../lab/client.ts';
 import { callEngine } from '../../lab/engines/engine-http.ts';
 import { isRunning, type ProcessIdentity, processesInNetwork } from '../../lab/engines/processes.ts';
 import { permissions } from '../../server/access/permissions.ts';
@@ -123,7 +123,7 @@ describe(`npm run demo on ${enginesLabel}`, () => {
     const listed = await asUser(commands.query);
     const names = ['web-1', 'web-2', 'web-3'];
     expect(listed.data.nodes.edges.map(({ node }: any) => node.hostname).sort()).toEqual(names);
-    const ask = createAsk(() => demo.json().url, demo.json().adminKey);
+    const ask = createRequester(() => demo.json().url, demo.json().adminKey);
     const { hosts } = await ask('{ hosts { edges { node { name } } } }');
     expect(hosts.edges.map(({ node }: any) => node.name).sort()).toEqual(names);
     expect((await asUser(commands.mutation)).data.updateNodeLabels).toEqual({
@@ -185,7 +185,7 @@ describe(`npm run demo on ${enginesLabel}`, () => {
     expect(Object.keys(json).sort()).toEqual(['adminKey', 'console', 'engines', 'hosts', 'url']);
     expect(json.engines).toBe(engines.kind);
     expect(json.hosts).toHaveLength(3);
-    const ask = createAsk(() => json.url, json.adminKey);
+    const ask = createRequester(() => json.url, json.adminKey);
     for (const host of json.hosts) {
       expect(Object.keys(host).sort()).toEqual(['dockerHost', 'hostname', 'id']);
       expect(host.dockerHost).toMatch(/^unix:\/\/\//);
@@ -278,7 +278,7 @@ describe('npm run demo on simulated engines, which SKEP_ENGINES=simulated asks f
     const second = start(['--idle', '--hosts', '1', '--keep'], simulated);
     await second.ready();
     expect(second.json().adminKey).toBe(adminKey);
-    const ask = createAsk(() => second.json().url, adminKey);
+    const ask = createRequester(() => second.json().url, adminKey);
     expect((await ask('{ hosts { totalCount } }')).hosts.totalCount).toBe(2);
   });
 

@@ -8,13 +8,13 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { whyNoRealEngines } from '../../lab/engines/can-run.ts';
-import { labFolder } from '../../lab/engines/lab.ts';
+import { findRealEngineBlocker } from '../../lab/engines/can-run.ts';
+import { getLabFolder } from '../../lab/engines/lab.ts';
 import { prepareEngine, stableVersion, versionOfRoot } from '../../lab/engines/packages.ts';
 
-describe.skipIf(whyNoRealEngines() !== null)('the newest engine', () => {
+describe.skipIf(findRealEngineBlocker() !== null)('the newest engine', () => {
   it('is also found by its number, and another number is refused', async () => {
-    const dir = labFolder();
+    const dir = getLabFolder();
     const root = await prepareEngine({ dir, version: 'newest' });
     expect(await prepareEngine({ dir, version: versionOfRoot(root) })).toBe(root);
     await expect(prepareEngine({ dir, version: '1.13' })).rejects.toThrow(
@@ -23,7 +23,7 @@ describe.skipIf(whyNoRealEngines() !== null)('the newest engine', () => {
   });
 });
 
-describe.skipIf(whyNoRealEngines() !== null)('a mirror without Debian’s signature', () => {
+describe.skipIf(findRealEngineBlocker() !== null)('a mirror without Debian’s signature', () => {
   const packages = 'Package: docker.io\nVersion: 1\nArchitecture: all\nFilename: docker.deb\nSize: 1\n';
   const checksum = createHash('sha256').update(packages).digest('hex');
   const release = `Components: main\nSHA256:\n ${checksum} ${packages.length} main/binary-all/Packages\n`;

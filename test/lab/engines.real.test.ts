@@ -7,15 +7,15 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { z } from 'zod';
-import { whyNoRealEngines } from '../../lab/engines/can-run.ts';
+import { findRealEngineBlocker } from '../../lab/engines/can-run.ts';
 import { callEngine } from '../../lab/engines/engine-http.ts';
 import type { LabHost } from '../../lab/engines/host.ts';
-import { createLab, type Lab, labFolder, ownPrefix } from '../../lab/engines/lab.ts';
-import { removeLab, sweep } from '../../lab/engines/lab-claims.ts';
+import { createLab, createProcessPrefix, getLabFolder, type Lab } from '../../lab/engines/lab.ts';
+import { removeAbandonedLabs, removeLab } from '../../lab/engines/lab-claims.ts';
 import { runCommand } from '../../lab/engines/run-command.ts';
 import { until } from '../support/until.ts';
 
-const reason = whyNoRealEngines();
+const reason = findRealEngineBlocker();
 const isCI = process.env.CI === 'true';
 
 describe.runIf(isCI)('in CI', () => {
@@ -52,7 +52,7 @@ function traces(prefix: string, networks: readonly number[] = []) {
     mounts: readFileSync('/proc/mounts', 'utf8')
       .split('\n')
       .filter((line) => line.includes(`/${prefix}/`) || line.includes(`/netns/${prefix}`)),
-    folders: [`/run/skep/${prefix}`, join(labFolder(), 'labs', prefix), ...groups].filter((path) =>
+    folders: [`/run/skep/${prefix}`, join(getLabFolder(), 'labs', prefix), ...groups].filter((path) =>
       existsSync(path),
     ),
   };
@@ -63,8 +63,8 @@ const nothing = { namespaces: [], processes: [], mounts: [], folders: [] };
 const title = `real engines${reason ? ` (skipped: ${reason})` : ''}`;
 
 describe.skipIf(reason !== null && !isCI)(title, () => {
-  const dir = labFolder();
-  const prefix = ownPrefix('te');
+  const dir = getLabFolder();
+  const prefix = createProcessPrefix('te');
   let lab: Lab;
   let hosts: [LabHost, LabHost, LabHost];
 
@@ -170,7 +170,7 @@ describe.skipIf(reason !== null && !isCI)(title, () => {
   });
 
   it('sweeps what a killed run left, and nothing of a living one', async () => {
-    const doomed = ownPrefix('tf');
+    const doomed = createProcessPrefix('tf');
     const script = `
       import { createLab } from './lab/engines/lab.ts';
       const lab = createLab({ dir: ${JSON.stringify(dir)}, prefix: '${doomed}', subnet: '10.91.2' });
@@ -183,10 +183,10 @@ describe.skipIf(reason !== null && !isCI)(title, () => {
     try {
       await once(createInterface(run.stdout), 'line');
       const networks = [`${doomed}sw`, `${doomed}1`].map((name) => statSync(`/run/netns/${name}`).ino);
-      expect(await sweep({ dir })).not.toContain(doomed);
+      expect(await removeAbandonedLabs({ dir })).not.toContain(doomed);
       run.kill('SIGKILL');
       await once(run, 'exit');
-      expect(await sweep({ dir })).toContain(doomed);
+      expect(await removeAbandonedLabs({ dir })).toContain(doomed);
       // A killed process is there until its end is noticed.
       await expect.poll(() => traces(doomed, networks), { timeout: 10_000 }).toEqual(nothing);
     } finally {

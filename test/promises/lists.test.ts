@@ -1,6 +1,6 @@
 // Promise 9: a list is complete or says that it is not.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { post } from '../../lab/client.ts';
+import { postGraphQL } from '../../lab/client.ts';
 import { at } from '../support/at.ts';
 import { engines, enginesLabel } from '../support/engines.ts';
 import { connected } from '../support/operations.ts';
@@ -39,7 +39,7 @@ describe(`lists, on ${enginesLabel}`, () => {
       ['operations', 101],
       ['auditLog', 101],
     ]) {
-      const { body } = await post(
+      const { body } = await postGraphQL(
         system.server.url,
         system.server.adminKey,
         `{ ${list}(first: ${above}) { edges { cursor } } }`,

@@ -6,8 +6,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { createAsk } from '../../lab/client.ts';
-import { freePort, readLog, type ServerProcess, startServer } from '../../lab/processes.ts';
+import { createRequester } from '../../lab/client.ts';
+import { readLog, reservePort, type ServerProcess, startServer } from '../../lab/processes.ts';
 import { machineAddress, publicUrls } from '../../server/api/public-urls.ts';
 import { runServerCommand } from '../support/server-command.ts';
 
@@ -39,7 +39,7 @@ describe('the first start', () => {
   let server: ServerProcess;
 
   beforeAll(async () => {
-    port = await freePort();
+    port = await reservePort();
     // Another program has the port: the start fails, and must not lose the key.
     const other = createServer();
     await new Promise<void>((resolve) => other.listen(port, '127.0.0.1', resolve));
@@ -63,7 +63,7 @@ describe('the first start', () => {
     expect(log).toContain(`Skep is running: http://127.0.0.1:${port}\n`);
     expect(log).toContain('skep host add');
     expect(await follow(/\S+#ticket=\S+/.exec(log)?.[0] ?? '')).toBe('first admin');
-    const { viewer } = await createAsk(() => server.url, server.adminKey)('{ viewer { role } }');
+    const { viewer } = await createRequester(() => server.url, server.adminKey)('{ viewer { role } }');
     expect(viewer.role).toBe('ADMIN');
   });
 

@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { freePort } from '../../lab/processes.ts';
+import { reservePort } from '../../lab/processes.ts';
 import { openCertificate } from '../../server/api/certificate.ts';
 import { createMaintenanceHooks } from '../../server/features/maintenance/hooks.ts';
 import { createPost } from '../../server/features/webhooks/post.ts';
@@ -74,7 +74,7 @@ describe('requests of the server', () => {
   const post = createPost({ timeoutMs: 20_000, linkLocalAllowed: false });
 
   beforeAll(async () => {
-    [proxy, port] = [await startConnectProxy(), await freePort()];
+    [proxy, port] = [await startConnectProxy(), await reservePort()];
     await once(receiver.listen(0, '127.0.0.1'), 'listening');
     proxy.route(port, (receiver.address() as AddressInfo).port);
   });
@@ -92,7 +92,7 @@ describe('requests of the server', () => {
   it('deliver a webhook, and do not take the proxy’s refusal for the receiver’s answer', async () => {
     expect(await post(`http://localhost:${port}/`, {}, 'alarm', signal)).toMatchObject({ status: 204 });
     expect(bodies).toEqual(['alarm']);
-    const refused = await post(`http://localhost:${await freePort()}/`, {}, 'alarm', signal);
+    const refused = await post(`http://localhost:${await reservePort()}/`, {}, 'alarm', signal);
     expect(refused).toMatchObject({ status: null, error: 'PROXY_FAILED' });
   });
 
@@ -117,7 +117,7 @@ describe('requests of the server', () => {
   it('call a maintenance hook, and name the proxy when it refuses', async () => {
     const addresses = new Map([
       ['reboot', `http://127.0.0.1:${port}/`],
-      ['refused', `http://127.0.0.1:${await freePort()}/`],
+      ['refused', `http://127.0.0.1:${await reservePort()}/`],
     ]);
     const hooks = createMaintenanceHooks({ addresses, timeoutSeconds: 20 });
     const call = {

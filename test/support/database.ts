@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import pg from 'pg';
-import { databaseSettings } from '../../lab/test-database.ts';
+import { prepareDatabaseEnv } from '../../lab/test-database.ts';
 import { openSqlite, type Sqlite, type SqliteValue } from '../../server/platform/database/open-sqlite.ts';
 import { numberPlaceholders, types } from '../../server/platform/database/postgres/statements.ts';
 
@@ -45,7 +45,7 @@ export const withDatabase = async <T>(
   work: (query: Query) => Promise<T>,
   { protect = true }: { protect?: boolean } = {},
 ): Promise<T> => {
-  const { SKEP_DATABASE: url } = await databaseSettings(dir);
+  const { SKEP_DATABASE: url } = await prepareDatabaseEnv(dir);
   if (url !== undefined) {
     const client = new pg.Client({ connectionString: url });
     await client.connect();

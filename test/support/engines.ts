@@ -1,5 +1,5 @@
 // Selects the engines for a test run: simulated ones, or real ones of the version in SKEP_ENGINES.
-import { labFolder } from '../../lab/engines/lab.ts';
+import { getLabFolder } from '../../lab/engines/lab.ts';
 import { engineVersions, isEngineVersion, prepareEngine, versionOfRoot } from '../../lab/engines/packages.ts';
 import { type EngineKind, whyNoRealEngines } from '../../lab/machines.ts';
 
@@ -21,7 +21,7 @@ const createSimulatedKind = (version: '20.10' | '28.5'): EngineKind => ({
 /** Tests compare the version with what the engine reports, so `newest` is resolved to its number. */
 const realVersion =
   requested === 'newest' && !isSkipped
-    ? versionOfRoot(await prepareEngine({ dir: labFolder(), version: requested }))
+    ? versionOfRoot(await prepareEngine({ dir: getLabFolder(), version: requested }))
     : requested;
 
 /** The engines that most tests use. */

@@ -1,5 +1,5 @@
 // The audit and the operations, asked through the API: what tests of promises look at.
-import type { Ask } from '../../lab/client.ts';
+import type { GraphQLRequester } from '../../lab/client.ts';
 
 export type AuditRecord = {
   seq: number;
@@ -19,7 +19,10 @@ const recordFields =
   'seq at phase action outcome actor { kind } operationId targets { kind id name } changes { path old new } input failure { code }';
 
 /** All records that fit, oldest first; pages as any client does. */
-export const readAudit = async (ask: Ask, filter: Record<string, unknown> = {}): Promise<AuditRecord[]> => {
+export const readAudit = async (
+  ask: GraphQLRequester,
+  filter: Record<string, unknown> = {},
+): Promise<AuditRecord[]> => {
   const records: AuditRecord[] = [];
   let after: string | null = null;
   do {
@@ -34,20 +37,20 @@ export const readAudit = async (ask: Ask, filter: Record<string, unknown> = {}):
 };
 
 /** What somebody did without Skep, oldest first. */
-export const readExternal = async (ask: Ask, afterSeq = 0): Promise<AuditRecord[]> =>
+export const readExternal = async (ask: GraphQLRequester, afterSeq = 0): Promise<AuditRecord[]> =>
   (await readAudit(ask, { phase: ['OBSERVED'] })).filter(
     ({ actor, action, seq }) => actor.kind === 'EXTERNAL' && action !== 'clusterDiscovered' && seq > afterSeq,
   );
 
 /** The newest record's number. */
-export const auditHead = async (ask: Ask): Promise<number> =>
+export const auditHead = async (ask: GraphQLRequester): Promise<number> =>
   (await ask('{ verifyAudit { ok checked head { seq } fault { seq message } } }')).verifyAudit.head?.seq ?? 0;
 
 /**
  * What is wrong with the history, in sentences; empty: the chain holds, and each intent has exactly one outcome, which
  * is its operation's final state.
  */
-export const faultsOfHistory = async (ask: Ask): Promise<string[]> => {
+export const faultsOfHistory = async (ask: GraphQLRequester): Promise<string[]> => {
   const { verifyAudit } = await ask('{ verifyAudit { ok checked fault { seq message } } }');
   const faults: string[] = verifyAudit.ok ? [] : [`the chain breaks: ${JSON.stringify(verifyAudit.fault)}`];
   const records = await readAudit(ask);

@@ -18,7 +18,7 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { callEngine } from '../../lab/engines/engine-http.ts';
 import type { LabHost } from '../../lab/engines/host.ts';
-import { labFolder } from '../../lab/engines/lab.ts';
+import { getLabFolder } from '../../lab/engines/lab.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const applets = ['sh', 'mkdir', 'chown', 'chmod', 'ls', 'cat', 'id', 'ln'];
@@ -28,7 +28,7 @@ const makeBase = (into: string): void => {
   for (const name of ['bin', 'usr/bin', 'etc', 'tmp']) mkdirSync(join(into, name), { recursive: true });
   // SQLite keeps there what a savepoint would undo.
   chmodSync(join(into, 'tmp'), 0o1777);
-  copyFileSync(join(labFolder(), 'roots/20.10/bin/busybox'), join(into, 'bin/busybox'));
+  copyFileSync(join(getLabFolder(), 'roots/20.10/bin/busybox'), join(into, 'bin/busybox'));
   chmodSync(join(into, 'bin/busybox'), 0o755);
   for (const name of applets) symlinkSync('busybox', join(into, 'bin', name));
   // What a program's first line asks for.

@@ -7,13 +7,13 @@ import type * as InsideAgent from '../../lab/inside/agent.ts';
 import type * as InsideServer from '../../lab/inside/server.ts';
 import {
   type AgentProcess,
-  agentFiles,
-  agentSettings,
-  freePort,
+  createAgentEnv,
+  getAgentPaths,
+  reservePort,
   type ServerProcess,
   type startAgent,
 } from '../../lab/processes.ts';
-import { databaseSettings } from '../../lab/test-database.ts';
+import { prepareDatabaseEnv } from '../../lab/test-database.ts';
 import type { SlowReaderLimits } from '../../server/api/live/slow-readers.ts';
 import type { App } from '../../server/app.ts';
 import { createClockFromSpec } from '../../shared/clock.ts';
@@ -57,8 +57,8 @@ export const startServerInside = async ({
   web?: string | null;
 }): Promise<ServerInside> => {
   const { createApp, createLog, readConfig } = builtServer();
-  const bound = port ?? (await freePort());
-  const database = await databaseSettings(dir);
+  const bound = port ?? (await reservePort());
+  const database = await prepareDatabaseEnv(dir);
   const socket = join(dir, 'server.sock');
   const logPath = join(dir, 'server.log');
   const writeLog = openLog(logPath);
@@ -119,13 +119,13 @@ const needsStart = (): never => {
 /** As `startAgent` of lab/processes.ts, for simulated hosts: a real one has a network of its own. */
 export const startAgentInside = async (options: Parameters<typeof startAgent>[0]): Promise<AgentProcess> => {
   const { createLog, readConfig, startAgent: begin, version } = builtAgent();
-  const files = agentFiles(options.dir, options.host);
+  const files = getAgentPaths(options.dir, options.host);
   const writeLog = openLog(files.logPath);
   let agent: InsideAgentRun | null = null;
   const start = async (): Promise<void> => {
     const config = readConfig({
       args: [],
-      environment: agentSettings(options),
+      environment: createAgentEnv(options),
     });
     const log = createLog({ level: config.logLevel, write: writeLog });
     agent = await begin({ config, version, log });

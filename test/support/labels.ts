@@ -1,5 +1,5 @@
 // Writers: clients that change labels through Skep, many at once.
-import type { Ask } from '../../lab/client.ts';
+import type { GraphQLRequester } from '../../lab/client.ts';
 
 export type LabelChange = {
   cluster: string;
@@ -9,7 +9,7 @@ export type LabelChange = {
 };
 
 /** Changes labels. @returns the operation's id. @throws Error unless it succeeded. */
-export const changeLabels = async (ask: Ask, input: LabelChange): Promise<string> => {
+export const changeLabels = async (ask: GraphQLRequester, input: LabelChange): Promise<string> => {
   const { updateNodeLabels } = await ask(
     'mutation($input: UpdateNodeLabelsInput!) { updateNodeLabels(input: $input) { id state failure { code message } } }',
     { input: { waitSeconds: 120, ...input } },

@@ -1,7 +1,7 @@
 // A provider made by hand, whose answers are as a test wants them: what no honest one sends.
 import { createHash, createHmac, generateKeyPairSync, type KeyObject, sign } from 'node:crypto';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
-import { freePort } from '../../lab/processes.ts';
+import { reservePort } from '../../lab/processes.ts';
 
 type Claims = Record<string, unknown>;
 
@@ -50,7 +50,7 @@ export const startForger = async ({
   clientId: string;
   secret: string;
 }): Promise<Forger> => {
-  const port = await freePort();
+  const port = await reservePort();
   const issuer = `http://127.0.0.1:${port}`;
   const [own, other] = [0, 1].map(() => generateKeyPairSync('rsa', { modulusLength: 2_048 }));
   if (!own || !other) throw new Error('two keys are needed');

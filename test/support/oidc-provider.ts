@@ -2,7 +2,7 @@
 import { generateKeyPairSync } from 'node:crypto';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import Provider, { type Configuration } from 'oidc-provider';
-import { freePort } from '../../lab/processes.ts';
+import { reservePort } from '../../lab/processes.ts';
 
 /** What the provider tells of somebody, beside `sub`. */
 export type Account = { preferred_username?: string; name?: string; email?: string; groups?: unknown };
@@ -40,7 +40,7 @@ export const startProvider = async ({
   method?: 'client_secret_basic' | 'client_secret_post';
   accounts: Record<string, Account>;
 }): Promise<RunningProvider> => {
-  const port = await freePort();
+  const port = await reservePort();
   const issuer = `http://127.0.0.1:${port}`;
   const known = new Map(Object.entries(accounts));
   const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2_048 });

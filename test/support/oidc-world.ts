@@ -2,8 +2,8 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { type Ask, createAsk } from '../../lab/client.ts';
-import { freePort, type ServerProcess, startServer } from '../../lab/processes.ts';
+import { createRequester, type GraphQLRequester } from '../../lab/client.ts';
+import { reservePort, type ServerProcess, startServer } from '../../lab/processes.ts';
 import { send } from '../server/api/raw.ts';
 import { getOrigin } from './console.ts';
 import { signInAt } from './oidc-browser.ts';
@@ -76,7 +76,7 @@ export type World = {
   server: ServerProcess;
   provider: RunningProvider;
   /** As the first admin. */
-  ask: Ask;
+  ask: GraphQLRequester;
   stop(): Promise<void>;
 };
 
@@ -92,7 +92,7 @@ export const startWorld = async ({
   method?: 'client_secret_basic' | 'client_secret_post';
 }): Promise<World> => {
   const dir = mkdtempSync(join(tmpdir(), 'skep-'));
-  const port = await freePort();
+  const port = await reservePort();
   const provider = await startProvider({
     redirectUri: `http://127.0.0.1:${port}/session/callback`,
     secret: clientSecret,
@@ -105,7 +105,7 @@ export const startWorld = async ({
     dir,
     server,
     provider,
-    ask: createAsk(() => server.url, server.adminKey),
+    ask: createRequester(() => server.url, server.adminKey),
     stop: async () => {
       await server.stop();
       await provider.stop();

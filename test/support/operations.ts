@@ -1,11 +1,11 @@
 // Operations that are begun and not waited for: what tests of restarts and of many clients do with them.
-import type { Ask } from '../../lab/client.ts';
+import type { GraphQLRequester } from '../../lab/client.ts';
 import { operationFields, type System } from './system.ts';
 import { until } from './until.ts';
 
 /** Begins an operation and returns it as it stands. `waitSeconds` 0 unless given. */
 export const begin = async (
-  ask: Ask,
+  ask: GraphQLRequester,
   mutation: string,
   input: Record<string, unknown>,
 ): Promise<Record<string, any>> => {
@@ -17,13 +17,13 @@ export const begin = async (
   return data[mutation];
 };
 
-export const readOperation = async (ask: Ask, id: string): Promise<Record<string, any>> => {
+export const readOperation = async (ask: GraphQLRequester, id: string): Promise<Record<string, any>> => {
   const { operation } = await ask(`query($id: ID!) { operation(id: $id) { ${operationFields} } }`, { id });
   return operation;
 };
 
 /** The operation once it is final. */
-export const ended = (ask: Ask, id: string, withinMs = 120_000): Promise<Record<string, any>> =>
+export const ended = (ask: GraphQLRequester, id: string, withinMs = 120_000): Promise<Record<string, any>> =>
   until(
     async () => {
       const operation = await readOperation(ask, id);
@@ -52,7 +52,7 @@ export const runIntoDeadline = async (
 };
 
 /** Until every agent is connected and the clusters are read again. */
-export const connected = (ask: Ask): Promise<true> =>
+export const connected = (ask: GraphQLRequester): Promise<true> =>
   until(
     async () => {
       const { clusters, hosts } = await ask(

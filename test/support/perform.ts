@@ -1,5 +1,5 @@
 // Asking for a change by the mutation's name, as a caller does: the operation, what came beside it, or the error.
-import { post } from '../../lab/client.ts';
+import { postGraphQL } from '../../lab/client.ts';
 import { operationFields } from './system.ts';
 
 /** An operation as `operationFields` tells it; `payload` holds what a mutation answers beside it (a secret). */
@@ -48,7 +48,7 @@ const withoutRegistry: Record<string, object> = {
 export const createPerform = (url: string, key: string): Perform => {
   const send = async (mutation: string, input: Record<string, unknown>) =>
     (
-      await post(url, key, documentOf(mutation), {
+      await postGraphQL(url, key, documentOf(mutation), {
         input: { ...withoutRegistry[mutation], ...input },
       })
     ).body;

@@ -6,7 +6,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
-import { labFolder } from '../../lab/engines/lab.ts';
+import { getLabFolder } from '../../lab/engines/lab.ts';
 import type { LabHost } from '../../lab/host.ts';
 import { until } from './until.ts';
 
@@ -67,7 +67,7 @@ auth: {htpasswd: {realm: test, path: ${htpasswd}}}
     const put = await call(place.href, { method: 'PUT', body: new Uint8Array(bytes) });
     if (put.status !== 201) throw new Error(`blob: ${put.status} ${await put.text()}`);
   };
-  const tar = readFileSync(join(labFolder(), 'images/bb-1.tar'));
+  const tar = readFileSync(join(getLabFolder(), 'images/bb-1.tar'));
   const layer = gzipSync(tar, { level: 1 });
 
   return {

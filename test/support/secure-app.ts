@@ -2,12 +2,12 @@
 import { readFileSync } from 'node:fs';
 import { request } from 'node:https';
 import { join } from 'node:path';
-import type { Answer } from '../../lab/client.ts';
+import type { GraphQLResponse } from '../../lab/client.ts';
 import type { App } from '../../server/app.ts';
 import { startServerInside } from './inside.ts';
 
 /** POSTs a document over TLS. Rejects when the certificate does not convince. */
-export const securePost = (url: string, ca: string, key: string, query: string): Promise<Answer> =>
+export const securePost = (url: string, ca: string, key: string, query: string): Promise<GraphQLResponse> =>
   new Promise((resolve, reject) => {
     const sent = request(
       url,
@@ -21,7 +21,7 @@ export const securePost = (url: string, ca: string, key: string, query: string):
         response.setEncoding('utf8').on('data', (part: string) => {
           text += part;
         });
-        response.on('end', () => resolve(JSON.parse(text) as Answer));
+        response.on('end', () => resolve(JSON.parse(text) as GraphQLResponse));
       },
     );
     sent.on('error', reject).end(JSON.stringify({ query }));

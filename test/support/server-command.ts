@@ -1,7 +1,7 @@
 // A sub-command of the built server, run as an operator runs it.
 import { spawn } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
-import { serverNodeFlags } from '../../lab/processes.ts';
+import { getServerNodeFlags } from '../../lab/processes.ts';
 
 const program = fileURLToPath(new URL('../../dist/server.cjs', import.meta.url));
 
@@ -19,7 +19,7 @@ export const runServerCommand = (
   { env = {}, uid }: { env?: NodeJS.ProcessEnv; uid?: number } = {},
 ): Promise<CommandEnd> =>
   new Promise((resolve, reject) => {
-    const child = spawn(process.execPath, [...serverNodeFlags(), program, ...args], {
+    const child = spawn(process.execPath, [...getServerNodeFlags(), program, ...args], {
       env: { ...process.env, ...env },
       stdio: ['ignore', 'pipe', 'pipe'],
       ...(uid === undefined ? {} : { uid, gid: uid }),

@@ -1,5 +1,5 @@
 // A caller of a server that runs on a host of a lab, with a certificate that it made itself.
-import { type Ask, createAsk } from '../../lab/client.ts';
+import { createRequester, type GraphQLRequester } from '../../lab/client.ts';
 import type { LabHost } from '../../lab/engines/host.ts';
 import type { Lab } from '../../lab/engines/lab.ts';
 import { forwardIntoNetns } from '../../lab/engines/lab-door.ts';
@@ -9,7 +9,7 @@ import { until } from './until.ts';
 export type ServerInside = {
   /** Where a browser of this machine reaches the console. */
   url: string;
-  ask: Ask;
+  ask: GraphQLRequester;
   perform: Perform;
   /** Until the server answers. */
   answers(): Promise<unknown>;
@@ -28,7 +28,7 @@ export const callServerOn = async (
   process.env.NODE_TLS_REJECT_UNAUTHORIZED = '0';
   const door = await forwardIntoNetns(lab.netns, host.address, 4000);
   const url = `https://127.0.0.1:${door.port}/graphql`;
-  const ask = createAsk(() => url, key);
+  const ask = createRequester(() => url, key);
   return {
     url: `https://127.0.0.1:${door.port}/`,
     ask,

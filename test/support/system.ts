@@ -2,8 +2,8 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { type Ask, createAsk } from '../../lab/client.ts';
-import { ownPrefix } from '../../lab/engines/lab.ts';
+import { createRequester, type GraphQLRequester } from '../../lab/client.ts';
+import { createProcessPrefix } from '../../lab/engines/lab.ts';
 import type { LabHost } from '../../lab/host.ts';
 import { type EngineKind, type Machines, startMachines } from '../../lab/machines.ts';
 import { type AgentProcess, type ServerProcess, startAgent, startServer } from '../../lab/processes.ts';
@@ -27,9 +27,9 @@ export type System = {
   /** Runs `action` while simulated engines postpone a transition. Real engines do not postpone it. */
   whileHolding<T>(transition: Transition, action: () => Promise<T>): Promise<T>;
   /** As the first admin, who holds every permission. */
-  ask: Ask;
+  ask: GraphQLRequester;
   /** As somebody else. */
-  as(key: string): Ask;
+  as(key: string): GraphQLRequester;
   /** Enrols a machine and waits until its agent has reported. */
   enrol(host: LabHost): Promise<Member>;
   /** A swarm of all members: the first the manager, the others as told. @returns the cluster's id. */
@@ -85,8 +85,12 @@ export const startSystem = async ({
   const letter = String.fromCharCode(97 + (systems % 26));
   systems += 1;
   const dir = mkdtempSync(join(tmpdir(), 'skep-'));
-  const machines = await startMachines({ engines, count: hosts, prefix: prefix ?? ownPrefix(`s${letter}`) });
-  const pace = isInStep ? machines.pace : {};
+  const machines = await startMachines({
+    engines,
+    count: hosts,
+    prefix: prefix ?? createProcessPrefix(`s${letter}`),
+  });
+  const pace = isInStep ? machines.clockEnv : {};
   // One key does in a minute what people do in a day; test/server/api has the limits themselves.
   const unlimited = { SKEP_MUTATIONS_PER_MINUTE: '1000000', SKEP_REVEALS_PER_HOUR: '1000000' };
   const freezableClock = canFreezeClock ? createFreezableProcessClock(dir) : null;
@@ -95,7 +99,7 @@ export const startSystem = async ({
     dir,
     env: Object.assign(env, { ...unlimited, ...env, ...pace, ...freezableClock?.env }),
   });
-  const ask = createAsk(() => server.url, server.adminKey);
+  const ask = createRequester(() => server.url, server.adminKey);
   const members: Member[] = [];
   const agents: AgentProcess[] = [];
 
@@ -152,7 +156,7 @@ export const startSystem = async ({
       }
     },
     ask,
-    as: (key) => createAsk(() => server.url, key),
+    as: (key) => createRequester(() => server.url, key),
     enrol: async (host) => {
       const member = await attach(host);
       members.push(member);

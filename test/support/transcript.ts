@@ -1,6 +1,6 @@
 // Keeps what a test asked for and how it ended, to be found again in the audit log.
 import { expect } from 'vitest';
-import type { Ask } from '../../lab/client.ts';
+import type { GraphQLRequester } from '../../lab/client.ts';
 import type { Perform, Performed } from './perform.ts';
 
 export type Said = {
@@ -41,7 +41,7 @@ const recordFields =
 
 /** The history that fits, oldest first; at most 10,000 records. */
 export const readHistory = async (
-  ask: Ask,
+  ask: GraphQLRequester,
   filter: Record<string, unknown> = {},
 ): Promise<Record<string, any>[]> => {
   const records: Record<string, any>[] = [];

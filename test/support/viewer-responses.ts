@@ -9,7 +9,7 @@ import {
   isNonNullType,
   isObjectType,
 } from 'graphql';
-import { post } from '../../lab/client.ts';
+import { postGraphQL } from '../../lab/client.ts';
 import { queryDatabase } from './database.ts';
 import { subscribeSse } from './sse.ts';
 import { until } from './until.ts';
@@ -80,7 +80,7 @@ export const readAllQueries = async ({ url, key, cluster }: Reader): Promise<Map
       ];
       const fields = `${selection}${isPaged ? ' pageInfo { hasNextPage endCursor }' : ''}`;
       const document = `{ ${root.name}${args.length > 0 ? `(${args.join(', ')})` : ''}${fields && ` { ${fields} }`} }`;
-      const { body } = await post(url, key, document);
+      const { body } = await postGraphQL(url, key, document);
       // A document that is invalid or too expensive would hide a leak.
       const refusal = body.errors?.find(({ path }: any) => path === undefined);
       if (refusal) throw new Error(`${document}: ${refusal.message}`);

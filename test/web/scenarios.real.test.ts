@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { LabHost } from '../../lab/engines/host.ts';
-import { createLab, type Lab, labFolder, ownPrefix } from '../../lab/engines/lab.ts';
+import { createLab, createProcessPrefix, getLabFolder, type Lab } from '../../lab/engines/lab.ts';
 import { whyNoRealEngines } from '../../lab/machines.ts';
 import {
   type BareServer,
@@ -65,7 +65,7 @@ describe.skipIf(browserSkipReason ?? whyNoRealEngines())(
 
     beforeAll(async () => {
       folder = mkdtempSync(join(tmpdir(), 'skep-stories-'));
-      lab = createLab({ dir: labFolder(), prefix: ownPrefix('st'), subnet: '10.85.0' });
+      lab = createLab({ dir: getLabFolder(), prefix: createProcessPrefix('st'), subnet: '10.85.0' });
       const opening = openBrowser();
       hosts = await Promise.all([0, 1, 2].map(() => lab.addHost({ version })));
       await Promise.all([installCurl(hosts), ...hosts.map((host) => host.importImage())]);

@@ -1,7 +1,7 @@
 // A person signs in through a real OpenID provider in a real browser, acts, is refused, and is signed out by an admin.
 import type { Browser, Locator, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { freePort, startServer } from '../../lab/processes.ts';
+import { reservePort, startServer } from '../../lab/processes.ts';
 import {
   browserSkipReason,
   findViolations,
@@ -34,7 +34,7 @@ describe.skipIf(browserSkipReason)(
     let faults: string[];
 
     beforeAll(async () => {
-      const port = await freePort();
+      const port = await reservePort();
       provider = await startProvider({
         redirectUri: `http://127.0.0.1:${port}/session/callback`,
         postLogoutUri: `http://127.0.0.1:${port}/`,

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { LabHost } from '../../../lab/host.ts';
 import type { EngineKind } from '../../../lab/machines.ts';
-import type { End } from '../../../lab/processes.ts';
+import type { ExitStatus } from '../../../lab/processes.ts';
 import type { SimulatedEngine } from '../../../lab/simulated/world.ts';
 import { at } from '../../support/at.ts';
 import { createFaultProxy, type FaultProxy } from '../../support/fault-proxy.ts';
@@ -88,7 +88,7 @@ export const createArena = async ({
     const process = who === 'server' ? system.server : who.agent;
     const name = who === 'server' ? 'the server' : `the agent of ${who.host.hostname}`;
     const pid = process.pid();
-    void process.whenEnded().then(({ code, signal }: End) => {
+    void process.whenEnded().then(({ code, signal }: ExitStatus) => {
       if (wanted.delete(pid) || (mayDie && signal === 'SIGKILL')) return;
       violations.push(`${name} ended by itself: code ${code}, signal ${signal}`);
     });

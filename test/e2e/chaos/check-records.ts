@@ -1,12 +1,15 @@
 // Held against one another: what clients were told, the operations, the audit records, the commands. Empty: no fault.
-import type { Ask } from '../../../lab/client.ts';
+import type { GraphQLRequester } from '../../../lab/client.ts';
 import type { Call } from './clients.ts';
 import type { Stored } from './database.ts';
 
 const finals = new Set(['SUCCEEDED', 'FAILED', 'REFUSED', 'CANCELLED', 'UNRESOLVED']);
 
 /** The chain holds, without a gap; each intent has one outcome, which is its operation's state (promises 1, 2 and 8). */
-export const checkAudit = async (ask: Ask, { records, operations }: Stored): Promise<string[]> => {
+export const checkAudit = async (
+  ask: GraphQLRequester,
+  { records, operations }: Stored,
+): Promise<string[]> => {
   const faults: string[] = [];
   const { verifyAudit } = await ask('{ verifyAudit { ok fault { seq message } } }');
   if (!verifyAudit.ok) faults.push(`the audit chain breaks: ${JSON.stringify(verifyAudit.fault)}`);

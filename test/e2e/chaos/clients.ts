@@ -1,7 +1,7 @@
 // Clients that change clusters all the time, and write down what they asked and what they were told.
 import { readFileSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
-import { type Answer, post } from '../../../lab/client.ts';
+import { type GraphQLResponse, postGraphQL } from '../../../lab/client.ts';
 import { at } from '../../support/at.ts';
 import { documentOf } from '../../support/perform.ts';
 import type { Arena } from './arena.ts';
@@ -189,9 +189,9 @@ export const createClients = (arena: Arena): Clients => {
     }
   };
 
-  const send = async (call: Call): Promise<Answer | null> => {
+  const send = async (call: Call): Promise<GraphQLResponse | null> => {
     try {
-      const { body } = await post(
+      const { body } = await postGraphQL(
         system.server.url,
         system.server.adminKey,
         documentOf(call.mutation),

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { type Ask, createAsk } from '../../../lab/client.ts';
+import { createRequester, type GraphQLRequester } from '../../../lab/client.ts';
 import { type ServerProcess, startServer } from '../../../lab/processes.ts';
 import { send } from '../../server/api/raw.ts';
 import { readShellBlocks } from '../../support/boxes.ts';
@@ -15,12 +15,12 @@ import { snippet, snippetsOf } from '../../support/snippets.ts';
 describe('access as documented, on no engines', () => {
   let dir: string;
   let server: ServerProcess;
-  let ask: Ask;
+  let ask: GraphQLRequester;
 
   beforeAll(async () => {
     dir = mkdtempSync(join(tmpdir(), 'skep-'));
     server = await startServer({ dir });
-    ask = createAsk(() => server.url, server.adminKey);
+    ask = createRequester(() => server.url, server.adminKey);
   });
   afterAll(async () => {
     await server?.stop();

@@ -5,7 +5,7 @@ import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, symlinkSync, writeF
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { freePort } from '../../../lab/processes.ts';
+import { reservePort } from '../../../lab/processes.ts';
 import { at } from '../../support/at.ts';
 import { readShellBlocks } from '../../support/boxes.ts';
 import { engines, enginesLabel } from '../../support/engines.ts';
@@ -142,7 +142,7 @@ describe(`commands of the pages, on ${enginesLabel}`, () => {
   it('docs/architecture.md: a failpoint', async () => {
     const [box = ''] = readShellBlocks('docs/architecture.md', '## Test with faults');
     const data = mkdtempSync(join(folder, 'faults-'));
-    const port = String(await freePort());
+    const port = String(await reservePort());
     const { told, ended } = type(box, { SKEP_DATA_DIR: data, SKEP_PORT: port }, root);
     await until(() => told().includes('"msg":"listening"'), 'the server listens', 60_000);
     expect(told()).toContain('audit.afterIntent');

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { freePort, readLog, startAgent } from '../../../lab/processes.ts';
+import { readLog, reservePort, startAgent } from '../../../lab/processes.ts';
 import { openCertificate } from '../../../server/api/certificate.ts';
 import { browserSkipReason, openBrowser, openBrowserSession, signIn } from '../../support/browser.ts';
 import { engines } from '../../support/engines.ts';
@@ -52,7 +52,7 @@ describe.skipIf(skipReason !== null)(`behind nginx${skipReason === null ? '' : `
   const asAdmin = () => ({ authorization: `Bearer ${system.server.adminKey}` });
   const startAgentAt = async (server: string) => {
     await member.agent.stop();
-    const env = { SKEP_AGENT_BINDING: 'none', NODE_EXTRA_CA_CERTS: caFile, ...system.machines.pace };
+    const env = { SKEP_AGENT_BINDING: 'none', NODE_EXTRA_CA_CERTS: caFile, ...system.machines.clockEnv };
     member.agent = await startAgent({
       dir: system.dir,
       host: member.host,
@@ -62,7 +62,7 @@ describe.skipIf(skipReason !== null)(`behind nginx${skipReason === null ? '' : `
   };
 
   beforeAll(async () => {
-    const ports = [await freePort(), await freePort()];
+    const ports = [await reservePort(), await reservePort()];
     [origin = '', originWithoutWebSockets = ''] = ports.map((port) => `https://127.0.0.1:${port}`);
     system = await startSystem({
       engines,

@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { createAsk } from '../../../lab/client.ts';
-import { freePort } from '../../../lab/processes.ts';
+import { createRequester } from '../../../lab/client.ts';
+import { reservePort } from '../../../lab/processes.ts';
 import { readShellBlocks } from '../../support/boxes.ts';
 import { readAudit } from '../../support/history.ts';
 import {
@@ -27,7 +27,7 @@ const data = (): string => join(dir, 'lib/skep');
 
 beforeEach(async () => {
   dir = mkdtempSync(join(tmpdir(), 'skep-'));
-  port = await freePort();
+  port = await reservePort();
   program = join(checkout, 'dist/server.cjs');
   mkdirSync(join(dir, 'lib'));
   writeFileSync(join(dir, 'backup-passphrase'), 'for a test\n', { mode: 0o600 });
@@ -98,7 +98,7 @@ const types = async (...texts: string[]): Promise<string> => {
   return all;
 };
 const about = aboutRelease(newestRelease);
-const ask = createAsk(() => `http://127.0.0.1:${port}/graphql`, about.adminKey);
+const ask = createRequester(() => `http://127.0.0.1:${port}/graphql`, about.adminKey);
 const restores = async (): Promise<number> => (await readAudit(ask, { action: 'restored' })).length;
 const generationNow = (): string =>
   JSON.parse(readFileSync(join(data(), 'generation.json'), 'utf8')).generation;
@@ -126,7 +126,7 @@ it('a lost key or a damaged database: says what to do', async () => {
   expect(readFileSync(join(dir, 'log'), 'utf8')).toContain('put the old file back from a backup');
   await types('systemctl start skep-server', 'systemctl stop skep-server');
   expect(readFileSync(join(dir, 'log'), 'utf8')).not.toContain('put the old file back');
-  const elsewhere = `SKEP_DATABASE=postgres://skep@127.0.0.1:${await freePort()}/skep`;
+  const elsewhere = `SKEP_DATABASE=postgres://skep@127.0.0.1:${await reservePort()}/skep`;
   expect(
     (
       await type(

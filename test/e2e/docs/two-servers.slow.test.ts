@@ -7,11 +7,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, it, onTestFinished } from 'vitest';
-import { ownPrefix } from '../../../lab/engines/lab.ts';
+import { createProcessPrefix } from '../../../lab/engines/lab.ts';
 import type { LabHost } from '../../../lab/host.ts';
 import { startMachines } from '../../../lab/machines.ts';
 import { startPostgres } from '../../../lab/postgres.ts';
-import { agentSettings, freePort } from '../../../lab/processes.ts';
+import { createAgentEnv, reservePort } from '../../../lab/processes.ts';
 import { readShellBlocks } from '../../support/boxes.ts';
 import { listNodes } from '../../support/docker.ts';
 import { skepFile } from '../../support/skep.ts';
@@ -43,7 +43,7 @@ const addresses = { first: '127.0.0.2', second: '127.0.0.3' };
 
 it('two servers are set up, the first is killed, and skep goes on', async () => {
   const dir = mkdtempSync(join(tmpdir(), 'skep-'));
-  const port = await freePort();
+  const port = await reservePort();
   const localise = (text: string): string =>
     text
       .replaceAll('skep.example.org', addresses.first)
@@ -78,7 +78,7 @@ it('two servers are set up, the first is killed, and skep goes on', async () => 
   const machines = await startMachines({
     engines: { kind: 'simulated', version: '28.5' },
     count: 2,
-    prefix: ownPrefix('ts'),
+    prefix: createProcessPrefix('ts'),
   });
   const agents = new Map<LabHost, ChildProcess>();
   const stopAgent = async (host: LabHost): Promise<void> => {
@@ -104,7 +104,7 @@ it('two servers are set up, the first is killed, and skep goes on', async () => 
       SKEP_AGENT_SERVER: _,
       SKEP_AGENT_ALLOW: __,
       ...simulated
-    } = agentSettings({ dir, host, server: '' });
+    } = createAgentEnv({ dir, host, server: '' });
     const env = {
       ...simulated,
       PATH: process.env.PATH,

@@ -7,7 +7,7 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import type { LabHost } from '../../../lab/engines/host.ts';
-import { createLab, type Lab, labFolder, ownPrefix } from '../../../lab/engines/lab.ts';
+import { createLab, createProcessPrefix, getLabFolder, type Lab } from '../../../lab/engines/lab.ts';
 import { at } from '../../support/at.ts';
 import {
   type BareServer,
@@ -58,10 +58,13 @@ describe.skipIf(getSystemdSkipReason() !== null)('one line a host, on real engin
 
   beforeAll(async () => {
     folder = mkdtempSync(join(tmpdir(), 'skep-add-'));
-    lab = createLab({ dir: labFolder(), prefix: ownPrefix('ah'), subnet: '10.84.0' });
+    lab = createLab({ dir: getLabFolder(), prefix: createProcessPrefix('ah'), subnet: '10.84.0' });
     hosts = await Promise.all([0, 1, 2].map(() => lab.addHost({ version: '20.10' })));
     hosts.sort((a, b) => a.index - b.index);
-    machine = await bootMachine(host(0), { group: `skep-${ownPrefix('ah')}/booted`, mounts: [root] });
+    machine = await bootMachine(host(0), {
+      group: `skep-${createProcessPrefix('ah')}/booted`,
+      mounts: [root],
+    });
     await installCurl(hosts.slice(1));
     const { netns, address } = host(0);
     running = await startBareServer({ netns, address, dataDir: join(folder, 'data') });

@@ -2,7 +2,7 @@
 // order of a reader, on one host that has a Docker Engine and the checkout.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { LabHost } from '../../../lab/engines/host.ts';
-import { createLab, type Lab, labFolder, ownPrefix } from '../../../lab/engines/lab.ts';
+import { createLab, createProcessPrefix, getLabFolder, type Lab } from '../../../lab/engines/lab.ts';
 import { whyNoRealEngines } from '../../../lab/machines.ts';
 import { readShellBlocks, runScriptOn } from '../../support/boxes.ts';
 import { docker } from '../../support/docker.ts';
@@ -57,7 +57,7 @@ describe.skipIf(whyNoRealEngines() !== null)('the boxes about containers, on a r
     );
 
   beforeAll(async () => {
-    lab = createLab({ dir: labFolder(), prefix: ownPrefix('bx'), subnet: '10.86.0' });
+    lab = createLab({ dir: getLabFolder(), prefix: createProcessPrefix('bx'), subnet: '10.86.0' });
     images = makeImages();
     host = await lab.addHost({ version: '20.10' });
   }, 300_000);

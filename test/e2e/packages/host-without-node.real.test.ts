@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { createLab, type Lab, labFolder, ownPrefix } from '../../../lab/engines/lab.ts';
+import { createLab, createProcessPrefix, getLabFolder, type Lab } from '../../../lab/engines/lab.ts';
 import { type BareServer, startBareServer } from '../../support/bare-hosts.ts';
 import { type BootedMachine, bootMachine, getSystemdSkipReason } from '../../support/booted.ts';
 import { callServerOn, type ServerInside } from '../../support/server-inside.ts';
@@ -54,8 +54,8 @@ describe.skipIf(getSystemdSkipReason() !== null)('the host line with systemd and
     );
 
   beforeAll(async () => {
-    const prefix = ownPrefix('nn');
-    lab = createLab({ dir: labFolder(), prefix, subnet: '10.83.0' });
+    const prefix = createProcessPrefix('nn');
+    lab = createLab({ dir: getLabFolder(), prefix, subnet: '10.83.0' });
     const host = await lab.addHost({ version: '20.10' });
     hostAddress = host.address;
     machine = await bootMachine(host, { group: `skep-${prefix}/booted`, mounts: [] });

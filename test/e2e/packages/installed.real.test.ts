@@ -9,7 +9,7 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import type { LabHost } from '../../../lab/engines/host.ts';
-import { createLab, type Lab, labFolder, ownPrefix } from '../../../lab/engines/lab.ts';
+import { createLab, createProcessPrefix, getLabFolder, type Lab } from '../../../lab/engines/lab.ts';
 import { whyNoRealEngines } from '../../../lab/machines.ts';
 import { at } from '../../support/at.ts';
 import { installCurl, pasteOnHost, resetToBareHost } from '../../support/bare-hosts.ts';
@@ -63,7 +63,7 @@ describe.skipIf(whyNoRealEngines() !== null)('installed programs, on real engine
   let hosts: LabHost[];
 
   beforeAll(async () => {
-    lab = createLab({ dir: labFolder(), prefix: ownPrefix('in'), subnet: '10.82.0' });
+    lab = createLab({ dir: getLabFolder(), prefix: createProcessPrefix('in'), subnet: '10.82.0' });
     hosts = await Promise.all([0, 1].map(() => lab.addHost({ version: '20.10' })));
     hosts.sort((a, b) => a.index - b.index);
     await Promise.all([installCurl(hosts), ...hosts.map((host) => host.importImage())]);

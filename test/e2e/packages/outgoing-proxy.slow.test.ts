@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, it, onTestFinished } from 'vitest';
-import { freePort } from '../../../lab/processes.ts';
+import { reservePort } from '../../../lab/processes.ts';
 import { startEngineDouble } from '../../agent/fake-engine.ts';
 import { startConnectProxy } from '../../support/connect-proxy.ts';
 import { personAt, startWorld } from '../../support/oidc-world.ts';
@@ -20,7 +20,7 @@ it('an agent enrols with the TLS binding, and downloads its update', async () =>
   const engine = await startEngineDouble(join(folder, 'engine.sock'));
   const proxy = await startConnectProxy();
   // Nothing listens on this port, so the server is reached only through the proxy.
-  const port = await freePort();
+  const port = await reservePort();
   proxy.route(port, server.app.port);
   const program = join(folder, 'state/bin/agent.cjs');
   mkdirSync(join(folder, 'state/bin'), { recursive: true, mode: 0o700 });

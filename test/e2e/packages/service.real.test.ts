@@ -4,9 +4,9 @@
 import { randomUUID } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { Ask } from '../../../lab/client.ts';
+import type { GraphQLRequester } from '../../../lab/client.ts';
 import type { LabHost } from '../../../lab/engines/host.ts';
-import { createLab, type Lab, labFolder, ownPrefix } from '../../../lab/engines/lab.ts';
+import { createLab, createProcessPrefix, getLabFolder, type Lab } from '../../../lab/engines/lab.ts';
 import { whyNoRealEngines } from '../../../lab/machines.ts';
 import { at } from '../../support/at.ts';
 import { findCommands, readShellBlocks, runScriptOn } from '../../support/boxes.ts';
@@ -37,7 +37,7 @@ describe.skipIf(whyNoRealEngines() !== null)('Skep on its own swarm, on real eng
   let hosts: LabHost[];
   let images: Images;
   let server: ServerInside;
-  let ask: Ask;
+  let ask: GraphQLRequester;
   let perform: Perform;
   let cluster: string;
   const [home, manager, third] = [0, 1, 2];
@@ -74,7 +74,7 @@ describe.skipIf(whyNoRealEngines() !== null)('Skep on its own swarm, on real eng
   };
 
   beforeAll(async () => {
-    lab = createLab({ dir: labFolder(), prefix: ownPrefix('sv'), subnet: '10.88.0' });
+    lab = createLab({ dir: getLabFolder(), prefix: createProcessPrefix('sv'), subnet: '10.88.0' });
     images = makeImages();
     hosts = await Promise.all([0, 1, 2].map(() => lab.addHost({ version: '20.10' })));
     hosts.sort((a, b) => a.index - b.index);

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { LabHost } from '../../../lab/engines/host.ts';
-import { createLab, type Lab, labFolder, ownPrefix } from '../../../lab/engines/lab.ts';
+import { createLab, createProcessPrefix, getLabFolder, type Lab } from '../../../lab/engines/lab.ts';
 import { type BootedMachine, bootMachine, getSystemdSkipReason } from '../../support/booted.ts';
 import { readShellBlocks } from '../../support/boxes.ts';
 import { firstKeyIn } from '../../support/server-inside.ts';
@@ -47,8 +47,8 @@ describe.skipIf(getSystemdSkipReason() !== null)(
     };
 
     beforeAll(async () => {
-      const prefix = ownPrefix('sd');
-      lab = createLab({ dir: labFolder(), prefix, subnet: '10.85.0' });
+      const prefix = createProcessPrefix('sd');
+      lab = createLab({ dir: getLabFolder(), prefix, subnet: '10.85.0' });
       host = await lab.addHost({ version: '20.10' });
       machine = await bootMachine(host, { group: `skep-${prefix}/booted`, mounts: [root] });
       mkdirSync(join(machine.folder, 'dist'));

@@ -3,9 +3,9 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { createAsk, post } from '../../../lab/client.ts';
+import { createRequester, postGraphQL } from '../../../lab/client.ts';
 import { startPostgres } from '../../../lab/postgres.ts';
-import { freePort, startServer } from '../../../lab/processes.ts';
+import { reservePort, startServer } from '../../../lab/processes.ts';
 import { startRelay } from '../../support/relay.ts';
 import { until } from '../../support/until.ts';
 
@@ -15,7 +15,7 @@ it('a server whose PostgreSQL is silent refuses changes, ends, and goes on later
   const database = await postgres.createDatabase('skep');
   const relay = await startRelay(postgres.port);
   const env = { SKEP_DATABASE: database.replace(`:${postgres.port}`, `:${relay.port}`) };
-  const port = await freePort();
+  const port = await reservePort();
   const server = await startServer({ dir, port, env });
   onTestFinished(async () => {
     await server.kill9().catch(() => undefined);
@@ -32,7 +32,7 @@ it('a server whose PostgreSQL is silent refuses changes, ends, and goes on later
     const input = { name, role: 'VIEWER', idempotencyKey: name };
     const text =
       'mutation($input: CreateApiKeyInput!) { createApiKey(input: $input) { operation { state } } }';
-    const { body } = await post(server.url, server.adminKey, text, { input }, 30_000);
+    const { body } = await postGraphQL(server.url, server.adminKey, text, { input }, 30_000);
     return body.errors?.[0]?.extensions?.code ?? 'done';
   };
   expect(await readyz()).toBe('200 ready\n');
@@ -52,6 +52,6 @@ it('a server whose PostgreSQL is silent refuses changes, ends, and goes on later
   relay.thaw();
   await again;
   expect(await addKey('early')).toBe('done');
-  const { apiKeys } = await createAsk(() => server.url, server.adminKey)('{ apiKeys { name } }');
+  const { apiKeys } = await createRequester(() => server.url, server.adminKey)('{ apiKeys { name } }');
   expect(apiKeys.map(({ name }: { name: string }) => name).sort()).toEqual(['early', 'first admin']);
 });

@@ -4,8 +4,8 @@ import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { createAsk } from '../../../lab/client.ts';
-import { type End, readLog, type ServerProcess, startServer } from '../../../lab/processes.ts';
+import { createRequester } from '../../../lab/client.ts';
+import { type ExitStatus, readLog, type ServerProcess, startServer } from '../../../lab/processes.ts';
 import { openSqlite } from '../../../server/platform/database/open-sqlite.ts';
 import { postgresLacks } from '../../support/database.ts';
 import { engines } from '../../support/engines.ts';
@@ -24,7 +24,7 @@ afterEach(async () => {
 });
 
 /** @param reached it is where it is to be told. */
-const toldDuringStart = async (signal: NodeJS.Signals, reached: () => boolean): Promise<End> => {
+const toldDuringStart = async (signal: NodeJS.Signals, reached: () => boolean): Promise<ExitStatus> => {
   const starting = server.start().catch(() => undefined);
   await until(reached, 'the start is under way');
   process.kill(server.pid(), signal);
@@ -34,7 +34,7 @@ const toldDuringStart = async (signal: NodeJS.Signals, reached: () => boolean): 
 };
 const works = async (): Promise<void> => {
   await server.start();
-  const ask = createAsk(() => server.url, server.adminKey);
+  const ask = createRequester(() => server.url, server.adminKey);
   expect((await ask('{ verifyAudit { ok } }')).verifyAudit).toEqual({ ok: true });
 };
 

@@ -5,9 +5,9 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createSkepClient, type SkepClient } from '../../../client/client.ts';
-import { createAsk } from '../../../lab/client.ts';
+import { createRequester } from '../../../lab/client.ts';
 import { type Postgres, startPostgres } from '../../../lab/postgres.ts';
-import { freePort, type ServerProcess, startServer } from '../../../lab/processes.ts';
+import { reservePort, type ServerProcess, startServer } from '../../../lab/processes.ts';
 import { findCommandsStartedTwice, listJournaledCommands } from '../../support/commands.ts';
 import { listNodes } from '../../support/docker.ts';
 import { engines } from '../../support/engines.ts';
@@ -97,7 +97,7 @@ describe('a second server', () => {
   beforeAll(async () => {
     primary = await startPostgres();
     await primary.createDatabase('skep');
-    copy = await primary.copy();
+    copy = await primary.startReplica();
     await followed('copy');
     env.SKEP_DATABASE = `postgres://skep@127.0.0.1:${primary.port},127.0.0.1:${copy.port}/skep`;
     system = await startSystem({
@@ -117,7 +117,7 @@ describe('a second server', () => {
     copyFileSync(join(system.dir, 'data/server-key.pem'), join(second, 'data/server-key.pem'));
     const cluster = await system.formSwarm();
     last = { dir: system.dir, port: Number(new URL(active.url).port) };
-    waiting = { dir: second, port: await freePort() };
+    waiting = { dir: second, port: await reservePort() };
     await startWaiting();
     const url = [last, waiting].map(({ port }) => `http://127.0.0.1:${port}`).join(',');
     client = createSkepClient({ url, key: active.adminKey, timeoutMs: 20_000, pingMs: 2_000 });
@@ -170,7 +170,7 @@ describe('a second server', () => {
       primary = copy;
       await followed('');
       await takenOver(promotedAt);
-      copy = await primary.copy(dead);
+      copy = await primary.startReplica(dead);
       await followed('copy');
       await startWaiting();
     }
@@ -191,7 +191,7 @@ describe('a second server', () => {
   it('has all that was confirmed, did nothing twice, and its subscribers missed nothing', async () => {
     isOver = true;
     await Promise.all(working);
-    const ask = createAsk(() => active.url, system.server.adminKey);
+    const ask = createRequester(() => active.url, system.server.adminKey);
     const { apiKeys } = await ask('{ apiKeys { name } }');
     const names = apiKeys.map(({ name }: { name: string }) => name);
     expect(confirmed.filter((name) => !names.includes(name))).toEqual([]);

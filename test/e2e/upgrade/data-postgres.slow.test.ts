@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync } from 'node:fs';
 import { afterAll, beforeAll, describe } from 'vitest';
-import { type Postgres, postgresProgram, startPostgres } from '../../../lab/postgres.ts';
+import { getPostgresProgramPath, type Postgres, startPostgres } from '../../../lab/postgres.ts';
 import { fileOfRelease, releases } from '../../support/releases.ts';
 import { testReleaseData } from './release-data.ts';
 
@@ -26,7 +26,7 @@ describe.each(releasesWithPostgres)('today’s server on the PostgreSQL data of 
       `--dbname=${url}`,
       fileOfRelease(name, 'database.dump'),
     ];
-    execFileSync(postgresProgram('pg_restore'), restore);
+    execFileSync(getPostgresProgramPath('pg_restore'), restore);
     return { SKEP_DATABASE: url };
   });
 });

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { createAsk } from '../../../lab/client.ts';
+import { createRequester } from '../../../lab/client.ts';
 import { type ServerProcess, startServer } from '../../../lab/processes.ts';
 import { openSqlite } from '../../../server/platform/database/open-sqlite.ts';
 import { at } from '../../support/at.ts';
@@ -60,7 +60,7 @@ describe.each(releases)('today’s server on the data of %s', (name) => {
 describe('today’s server on a restored backup of the last release', () => {
   const name = newestRelease;
   const about = aboutRelease(name);
-  const ask = createAsk(() => server?.url ?? '', about.adminKey);
+  const ask = createRequester(() => server?.url ?? '', about.adminKey);
   let dir: string;
   let data: string;
   /** A later release. */

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { createAsk } from '../../../lab/client.ts';
+import { createRequester } from '../../../lab/client.ts';
 import { type ServerProcess, startServer } from '../../../lab/processes.ts';
 import { secretMarker } from '../../fixtures/play-stack.ts';
 import { postgresLacks } from '../../support/database.ts';
@@ -53,7 +53,7 @@ describe.skipIf(postgresLacks('a data folder to unpack'))(`values that ${release
   it('stay in the NDJSON export, which a viewer cannot get, and the audit log verifies', async () => {
     expect(await (await download('ndjson')).text()).toContain(`${secretMarker}_TOKEN`);
     expect((await download('ndjson', about.viewerKey)).status).toBe(403);
-    expect(await createAsk(() => server.url, about.adminKey)('{ verifyAudit { ok } }')).toEqual({
+    expect(await createRequester(() => server.url, about.adminKey)('{ verifyAudit { ok } }')).toEqual({
       verifyAudit: { ok: true },
     });
   });

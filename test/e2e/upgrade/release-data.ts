@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { Webhook } from 'standardwebhooks';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { type Ask, createAsk, post } from '../../../lab/client.ts';
+import { createRequester, type GraphQLRequester, postGraphQL } from '../../../lab/client.ts';
 import { type ServerProcess, startServer } from '../../../lab/processes.ts';
 import type { Answered } from '../../fixtures/ask-all.ts';
 import { send } from '../../server/api/raw.ts';
@@ -20,7 +20,7 @@ import { subscribeSse } from '../../support/sse.ts';
 import { until } from '../../support/until.ts';
 
 /** Checks that the audit log verifies and still contains the last signed record of the release. */
-export const holdsHistory = async (ask: Ask, name: string): Promise<void> => {
+export const holdsHistory = async (ask: GraphQLRequester, name: string): Promise<void> => {
   const { head } = aboutRelease(name);
   const { verifyAudit, auditLog } = await ask(
     'query($filter: AuditFilter) { verifyAudit { ok fault { seq message } } auditLog(filter: $filter) { edges { node { hash } } } }',
@@ -77,13 +77,13 @@ export const testReleaseData = (
   const env = timeOfRelease(name);
   let dir: string;
   let server: ServerProcess;
-  let ask: Ask;
+  let ask: GraphQLRequester;
 
   beforeAll(async () => {
     dir = mkdtempSync(join(tmpdir(), 'skep-'));
     Object.assign(env, await install(join(dir, 'data')));
     server = await startServer({ dir, env });
-    ask = createAsk(() => server.url, about.adminKey);
+    ask = createRequester(() => server.url, about.adminKey);
   });
   afterAll(async () => {
     await server?.stop();
@@ -126,8 +126,10 @@ export const testReleaseData = (
 
   it('lets in the same keys and sessions', async () => {
     const viewer = '{ viewer { name } }';
-    expect((await createAsk(() => server.url, about.viewerKey)(viewer)).viewer).toEqual({ name: 'screens' });
-    const { body } = await post(server.url, about.revokedKey, viewer);
+    expect((await createRequester(() => server.url, about.viewerKey)(viewer)).viewer).toEqual({
+      name: 'screens',
+    });
+    const { body } = await postGraphQL(server.url, about.revokedKey, viewer);
     expect(body.errors?.[0]?.extensions?.code).toBe('UNAUTHENTICATED');
     const headers = { cookie: about.cookie, origin: getOrigin(server) };
     const { data } = await send(server, { key: null, body: JSON.stringify({ query: viewer }), headers });
@@ -142,7 +144,7 @@ export const testReleaseData = (
         state: 'SUCCEEDED',
         targets: expect.arrayContaining([expect.objectContaining({ name: `${stack.name}_web` })]),
       });
-      const { viewer } = await createAsk(() => server.url, stack.key)('{ viewer { stacks } }');
+      const { viewer } = await createRequester(() => server.url, stack.key)('{ viewer { stacks } }');
       expect(viewer.stacks).toEqual([stack.name]);
       const headers = { cookie: await signIn(server, stack.account), origin: getOrigin(server) };
       const body = JSON.stringify({ query: '{ viewer { name } }' });

@@ -3,8 +3,8 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, test } from 'vitest';
-import { whyNoRealEngines } from '../../../lab/engines/can-run.ts';
-import { createLab, labFolder, ownPrefix } from '../../../lab/engines/lab.ts';
+import { findRealEngineBlocker } from '../../../lab/engines/can-run.ts';
+import { createLab, createProcessPrefix, getLabFolder } from '../../../lab/engines/lab.ts';
 import { type EngineVersion, engineVersions, isEngineVersion } from '../../../lab/engines/packages.ts';
 import type { LabHost } from '../../../lab/host.ts';
 import { toSimulatedVersion } from '../../../lab/machines.ts';
@@ -85,7 +85,7 @@ const openSimulated = async (versions: readonly EngineVersion[]): Promise<OpenLa
 };
 
 const openReal = async (versions: readonly EngineVersion[]): Promise<OpenLab> => {
-  const lab = createLab({ dir: labFolder(), prefix: ownPrefix('ct'), subnet: SUBNET });
+  const lab = createLab({ dir: getLabFolder(), prefix: createProcessPrefix('ct'), subnet: SUBNET });
   try {
     const hosts = await Promise.all(
       versions.map((version, at) => lab.addHost({ version, index: at + 1, hostname: `ct${at + 1}` })),
@@ -104,7 +104,7 @@ const openReal = async (versions: readonly EngineVersion[]): Promise<OpenLab> =>
  */
 export const describeContract = (subject: string, define: (lab: ContractLab) => void): void => {
   for (const { name, choice, versions } of providers()) {
-    const missing = choice === 'simulated' ? null : whyNoRealEngines();
+    const missing = choice === 'simulated' ? null : findRealEngineBlocker();
     if (missing !== null && process.env.CI === 'true') {
       test(`${name}: ${subject}`, () => {
         throw new Error(missing);

@@ -4,7 +4,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:f
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { type Ask, createAsk } from '../../../lab/client.ts';
+import { createRequester, type GraphQLRequester } from '../../../lab/client.ts';
 import { getOrigin, requestSession, signIn } from '../../support/console.ts';
 import { ensureRowsFile } from '../../support/database.ts';
 import { type ServerInside, startServerInside } from '../../support/inside.ts';
@@ -17,7 +17,7 @@ const dir = mkdtempSync(join(tmpdir(), 'skep-'));
 /** Read anew at each start. */
 const env: NodeJS.ProcessEnv = { SKEP_WRONG_KEYS_PER_MINUTE: '5' };
 let server: ServerInside;
-let ask: Ask;
+let ask: GraphQLRequester;
 let admin: Perform;
 /** None of them is ever stored or recorded. */
 const passwords = ['correct horse battery', 'another long password', 'a third long password'] as const;
@@ -42,7 +42,7 @@ const changeOwn =
 
 beforeAll(async () => {
   server = await startServerInside({ dir, env });
-  ask = createAsk(() => server.url, server.adminKey);
+  ask = createRequester(() => server.url, server.adminKey);
   admin = createPerform(server.url, server.adminKey);
 });
 afterAll(async () => {

@@ -2,7 +2,7 @@
 import { createClient } from 'graphql-ws';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import WebSocket from 'ws';
-import type { Ask } from '../../../lab/client.ts';
+import type { GraphQLRequester } from '../../../lab/client.ts';
 import { engines, enginesLabel } from '../../support/engines.ts';
 import { createPerform, type Perform, type Performed } from '../../support/perform.ts';
 import { subscribeSse } from '../../support/sse.ts';
@@ -18,7 +18,7 @@ describe(`keys and scopes (${enginesLabel})`, () => {
   let theirs: { cluster: string; member: Member; node: string };
   let cursor: string;
   let scopedKey: string;
-  let scoped: Ask;
+  let scoped: GraphQLRequester;
 
   const create = async (input: Record<string, unknown>): Promise<Performed> => {
     const made = await perform('createApiKey', { role: 'VIEWER', ...input });

@@ -3,8 +3,8 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { type Ask, createAsk } from '../../../lab/client.ts';
-import { freePort, type ServerProcess, startServer } from '../../../lab/processes.ts';
+import { createRequester, type GraphQLRequester } from '../../../lab/client.ts';
+import { reservePort, type ServerProcess, startServer } from '../../../lab/processes.ts';
 import { signInStartsPerMinute } from '../../../server/access/oidc-endpoint.ts';
 import { getOrigin } from '../../support/console.ts';
 import {
@@ -26,7 +26,7 @@ describe('a provider that answers what it should not', () => {
   let dir: string;
   let server: ServerProcess;
   let forger: Forger;
-  let ask: Ask;
+  let ask: GraphQLRequester;
   let own: string;
 
   beforeAll(async () => {
@@ -34,7 +34,7 @@ describe('a provider that answers what it should not', () => {
     forger = await startForger({ clientId: 'skep', secret: clientSecret });
     const env = writeSettings(dir, forger.issuer, rules);
     server = await startServer({ dir, env: { SKEP_LOG_LEVEL: 'debug', ...env } });
-    ask = createAsk(() => server.url, server.adminKey);
+    ask = createRequester(() => server.url, server.adminKey);
     own = getOrigin(server);
   });
   beforeEach(() => forger.set({}));
@@ -345,7 +345,7 @@ describe('the way to the provider and back', () => {
 
 it('a provider that is down when the server starts: it starts all the same, and asks again at each sign-in', async () => {
   const dir = mkdtempSync(join(tmpdir(), 'skep-'));
-  const port = await freePort();
+  const port = await reservePort();
   const provider = await startProvider({
     redirectUri: `http://127.0.0.1:${port}/session/callback`,
     secret: clientSecret,
@@ -378,7 +378,7 @@ it('a provider that is down when the server starts: it starts all the same, and 
 
 it('a public client has no secret, and PKCE alone', async () => {
   const dir = mkdtempSync(join(tmpdir(), 'skep-'));
-  const port = await freePort();
+  const port = await reservePort();
   const provider = await startProvider({
     redirectUri: `http://127.0.0.1:${port}/session/callback`,
     accounts,

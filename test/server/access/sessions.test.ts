@@ -4,7 +4,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { type Ask, createAsk } from '../../../lab/client.ts';
+import { createRequester, type GraphQLRequester } from '../../../lab/client.ts';
 import { type ServerProcess, startServer } from '../../../lab/processes.ts';
 import { getOrigin, requestSession, signIn, signOut } from '../../support/console.ts';
 import { queryDatabase } from '../../support/database.ts';
@@ -22,7 +22,7 @@ const waiting = 'subscription { auditRecorded { cursor } }';
 let dir: string;
 let server: ServerProcess;
 let perform: Perform;
-let ask: Ask;
+let ask: GraphQLRequester;
 let own: string;
 let clock: ReturnType<typeof createFreezableProcessClock>;
 const opened: RawSocket[] = [];
@@ -35,7 +35,7 @@ beforeAll(async () => {
   clock = createFreezableProcessClock(dir);
   server = await startServer({ dir, env: { ...env, ...clock.env } });
   perform = createPerform(server.url, server.adminKey);
-  ask = createAsk(() => server.url, server.adminKey);
+  ask = createRequester(() => server.url, server.adminKey);
   own = getOrigin(server);
 });
 afterAll(async () => {

@@ -4,7 +4,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { createAsk } from '../../../lab/client.ts';
+import { createRequester } from '../../../lab/client.ts';
 import { type ServerProcess, startServer } from '../../../lab/processes.ts';
 import { queryDatabase } from '../../support/database.ts';
 import { transports } from '../../support/transports.ts';
@@ -45,7 +45,7 @@ describe.each(['development', 'production', 'test'])('with NODE_ENV=%s', (enviro
   });
 
   it.each(transports)('a subscription’s is masked over $transport', async ({ listen }) => {
-    const ask = createAsk(() => server.url, server.adminKey);
+    const ask = createRequester(() => server.url, server.adminKey);
     const { eventCursor } = await ask('{ eventCursor }');
     await ask('mutation { cancelOperation(input: { id: "none" }) { state } }');
     // Those that a server wrote itself it has in memory: another one reads them from the table.

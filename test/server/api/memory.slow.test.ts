@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { parse } from 'graphql';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import WebSocket from 'ws';
-import { type Ask, createAsk } from '../../../lab/client.ts';
+import { createRequester, type GraphQLRequester } from '../../../lab/client.ts';
 import { type ServerProcess, startServer } from '../../../lab/processes.ts';
 import { protocolName } from '../../../protocol/messages.ts';
 import { createTake, maxCounted } from '../../../server/access/attempts.ts';
@@ -19,13 +19,13 @@ import { until } from '../../support/until.ts';
 
 const dir = mkdtempSync(join(tmpdir(), 'skep-'));
 let server: ServerProcess;
-let ask: Ask;
+let ask: GraphQLRequester;
 let url: string;
 let key: AgentKey;
 
 beforeAll(async () => {
   server = await startServer({ dir, env: { SKEP_MUTATIONS_PER_MINUTE: '1000' } });
-  ask = createAsk(() => server.url, server.adminKey);
+  ask = createRequester(() => server.url, server.adminKey);
   url = server.socketUrl.replace('/graphql', '/agent');
   const { createEnrolment } = await ask('mutation { createEnrolment(input: {}) { secret } }');
   key = await enrolByHand(url, newAgentKey(), createEnrolment.secret);

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { createAsk } from '../../../lab/client.ts';
+import { createRequester } from '../../../lab/client.ts';
 import { type ServerProcess, startServer } from '../../../lab/processes.ts';
 import { createTake, sourceKey } from '../../../server/access/attempts.ts';
 import { byClients } from '../../support/labels.ts';
@@ -125,7 +125,7 @@ describe('mutations and secrets', () => {
   });
 
   it('are limited by caller, over both transports together; what is refused is not begun, and reads go on', async () => {
-    const ask = createAsk(() => server.url, server.adminKey);
+    const ask = createRequester(() => server.url, server.adminKey);
     const { createApiKey } = await ask(
       'mutation { createApiKey(input: { name: "other", role: ADMIN }) { key } }',
     );

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import WebSocket from 'ws';
-import { createAsk } from '../../../lab/client.ts';
+import { createRequester } from '../../../lab/client.ts';
 import { type ServerProcess, startServer } from '../../../lab/processes.ts';
 import { at } from '../../support/at.ts';
 import { startServerInside } from '../../support/inside.ts';
@@ -129,7 +129,7 @@ describe('an answer that nobody reads', () => {
     }).length;
 
   it('is cut off with its connection, over a WebSocket and SSE; who reads hears all', async () => {
-    const ask = createAsk(() => server.url, server.adminKey);
+    const ask = createRequester(() => server.url, server.adminKey);
     const { eventCursor: after } = await ask('{ eventCursor }');
     const sockets = Array.from({ length: 5 }, () => neverReads(after));
     const streams = Array.from({ length: 5 }, () => neverReadsStream(after));
@@ -163,7 +163,7 @@ describe('an answer that nobody reads', () => {
   });
 
   it('a subscriber to whom nothing is said stays', async () => {
-    const ask = createAsk(() => server.url, server.adminKey);
+    const ask = createRequester(() => server.url, server.adminKey);
     const quiet = transports.map(({ listen }) =>
       listen({ server }, 'subscription { nodeChanged { cursor } }'),
     );

@@ -1,6 +1,6 @@
 // Denials are on record, and nobody can fill the history with them.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { post } from '../../../lab/client.ts';
+import { postGraphQL } from '../../../lab/client.ts';
 import { createDenials, type Denial } from '../../../server/audit/denials.ts';
 import { createAudit } from '../../../server/audit/record.ts';
 import { createEvents } from '../../../server/platform/events/events.ts';
@@ -33,7 +33,7 @@ describe('a server without hosts', () => {
     for (let sent = 0; sent < 5_000; sent += 50)
       await Promise.all(
         Array.from({ length: 50 }, (_, index) =>
-          post(system.server.url, index % 2 === 0 ? wrong : made, '{ viewer { id } }'),
+          postGraphQL(system.server.url, index % 2 === 0 ? wrong : made, '{ viewer { id } }'),
         ),
       );
     // What was only counted is written when the server stops.
@@ -60,8 +60,8 @@ describe('a server without hosts', () => {
     const socket = connect(system.server.socketUrl, 'nosuch');
     const { errors } = subscribe(socket, '{ viewer { id } }');
     await until(() => errors.length > 0, 'the socket is refused');
-    await post(system.server.url, made.payload.key, '{ apiKeys { id } }');
-    await post(system.server.url, made.payload.key, '{ enrolments { id } }');
+    await postGraphQL(system.server.url, made.payload.key, '{ apiKeys { id } }');
+    await postGraphQL(system.server.url, made.payload.key, '{ enrolments { id } }');
     await until(async () => total(await denials()) >= before + 3, 'three more are on record');
     const told = (await denials()).slice(-2).map(({ actor, action }) => `${actor.name}: ${action}`);
     expect(told.sort()).toEqual(['looker: apiKeys', 'looker: enrolments']);

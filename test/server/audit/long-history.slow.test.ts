@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { createAsk } from '../../../lab/client.ts';
+import { createRequester } from '../../../lab/client.ts';
 import { startServer } from '../../../lab/processes.ts';
 import { verifyOffline } from '../../support/offline.ts';
 import { until } from '../../support/until.ts';
@@ -18,7 +18,7 @@ it('answers others while it verifies the history', async () => {
   const server = await startServer({ dir });
   try {
     let verified = false;
-    const verifying = createAsk(
+    const verifying = createRequester(
       () => server.url,
       server.adminKey,
     )('{ verifyAudit { ok checked fault { message } } }').finally(() => {
@@ -46,7 +46,7 @@ it('an export that is read slowly has all records, though they are sealed and de
   // More than sockets hold back for a reader that takes its time.
   await writeHistory(join(dir, 'data'), 2 * records);
   const server = await startServer({ dir });
-  const ask = createAsk(() => server.url, server.adminKey);
+  const ask = createRequester(() => server.url, server.adminKey);
   const oldest = async (): Promise<number> => {
     const { auditLog } = await ask('{ auditLog(first: 1) { edges { node { seq } } } }');
     return auditLog.edges[0].node.seq;

@@ -3,7 +3,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { post } from '../../../lab/client.ts';
+import { postGraphQL } from '../../../lab/client.ts';
 import { loginHeader } from '../../../stack-file/registry.ts';
 import { ensureRowsFile } from '../../support/database.ts';
 import { createEngineApi } from '../../support/engine-api.ts';
@@ -133,8 +133,10 @@ describe(`secrets (${enginesLabel})`, () => {
       `{ cluster(id: "${pasted}") { ${pasted.replaceAll('-', '_')} } }`,
       `{ "${pasted}`,
     ])
-      everSaid.push((await post(system.server.url, system.server.adminKey, query)).body);
-    everSaid.push((await post(system.server.url, `${system.server.adminKey}x`, '{ viewer { id } }')).body);
+      everSaid.push((await postGraphQL(system.server.url, system.server.adminKey, query)).body);
+    everSaid.push(
+      (await postGraphQL(system.server.url, `${system.server.adminKey}x`, '{ viewer { id } }')).body,
+    );
     await fetch(`${system.server.url}?query=${encodeURIComponent(`{ cluster(id: "${pasted}") { id } }`)}`, {
       headers: { authorization: `Bearer ${system.server.adminKey}` },
     });

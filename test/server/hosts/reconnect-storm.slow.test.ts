@@ -4,7 +4,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { type Ask, createAsk } from '../../../lab/client.ts';
+import { createRequester, type GraphQLRequester } from '../../../lab/client.ts';
 import { type ServerProcess, startServer } from '../../../lab/processes.ts';
 import { postgresLacks } from '../../support/database.ts';
 import { connectFleetHost, type FleetConnection, type FleetHost, seedFleet } from '../../support/fleet.ts';
@@ -18,7 +18,7 @@ const testFleet = test.skipIf(postgresLacks('a file to put hosts into'));
 
 let dir: string;
 let server: ServerProcess;
-let ask: Ask;
+let ask: GraphQLRequester;
 let fleet: FleetHost[];
 let links: FleetConnection[] = [];
 let beforeAnyCursor: string;
@@ -29,7 +29,7 @@ beforeAll(async () => {
   await server.stop();
   fleet = seedFleet(join(dir, 'data/skep.db'), many);
   await server.start();
-  ask = createAsk(() => server.url, server.adminKey);
+  ask = createRequester(() => server.url, server.adminKey);
   beforeAnyCursor = (await ask('{ eventCursor }')).eventCursor;
 });
 

@@ -11,7 +11,7 @@ import {
   isRequiredInputField,
 } from 'graphql';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { post } from '../../../lab/client.ts';
+import { postGraphQL } from '../../../lab/client.ts';
 import { isFailureCode } from '../../../server/platform/failure.ts';
 import { createPerform, documentOf } from '../../support/perform.ts';
 import { type System, startSystem } from '../../support/system.ts';
@@ -148,7 +148,7 @@ it('whatever a mutation is given, it ends with a result or an expected refusal',
         inputs.map(async (input, at) => {
           const name = mutations[at]?.name ?? '';
           const { server } = system;
-          const { body } = await post(server.url, server.adminKey, documentOf(name), { input });
+          const { body } = await postGraphQL(server.url, server.adminKey, documentOf(name), { input });
           return { name, input, ...body };
         }),
       );

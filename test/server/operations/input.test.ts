@@ -1,6 +1,6 @@
 // Input that is malformed or contradicts itself: a top-level error with a code, and nothing on record.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { post } from '../../../lab/client.ts';
+import { postGraphQL } from '../../../lab/client.ts';
 import { engines } from '../../support/engines.ts';
 import { createPerform, type Perform } from '../../support/perform.ts';
 import { type System, startSystem } from '../../support/system.ts';
@@ -89,7 +89,7 @@ describe('bad input', () => {
 
   it.each(documents)('%s is BAD_USER_INPUT, and nothing is on record', async (_, query) => {
     const before = await onRecord();
-    const { body } = await post(system.server.url, system.server.adminKey, query);
+    const { body } = await postGraphQL(system.server.url, system.server.adminKey, query);
     expect(body.errors?.map(({ extensions }) => extensions?.code)).toContain('BAD_USER_INPUT');
     expect(await onRecord()).toEqual(before);
   });

@@ -147,7 +147,7 @@ it('takes the lease again when its session ends during the start', async () => {
 
 it('uses the PostgreSQL that was promoted last when an old one still runs', async () => {
   await postgres.createDatabase('twice');
-  const copy = await postgres.copy();
+  const copy = await postgres.startReplica();
   onTestFinished(() => copy.stop());
   await copy.promote();
   const { db, warnings } = await open(

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { onTestFinished } from 'vitest';
-import { databaseSettings } from '../../../lab/test-database.ts';
+import { prepareDatabaseEnv } from '../../../lab/test-database.ts';
 import { applyMigrations } from '../../../server/platform/database/apply-migrations.ts';
 import {
   createDatabase,
@@ -34,7 +34,7 @@ export const temporaryFile = async (): Promise<string> => {
 export const temporaryDatabase = async (options: Omit<DatabaseOptions, 'file'> = {}) => {
   const folder = temporaryFolder();
   const file = join(folder, 'skep.db');
-  const { SKEP_DATABASE: url } = await databaseSettings(folder);
+  const { SKEP_DATABASE: url } = await prepareDatabaseEnv(folder);
   const open = async () => {
     if (url !== undefined) {
       const ignored = () => undefined;

@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { type Ask, createAsk } from '../../../../lab/client.ts';
+import { createRequester, type GraphQLRequester } from '../../../../lab/client.ts';
 import { type ServerProcess, startServer } from '../../../../lab/processes.ts';
 import { at } from '../../../support/at.ts';
 import { byClients } from '../../../support/labels.ts';
@@ -23,11 +23,11 @@ describe('subscribers of one document', () => {
   const dir = mkdtempSync(join(tmpdir(), 'skep-'));
   const opened: RawSocket[] = [];
   let server: ServerProcess;
-  let ask: Ask;
+  let ask: GraphQLRequester;
 
   beforeAll(async () => {
     server = await startServer({ dir });
-    ask = createAsk(() => server.url, server.adminKey);
+    ask = createRequester(() => server.url, server.adminKey);
   });
   afterAll(async () => {
     for (const each of opened) each.close();

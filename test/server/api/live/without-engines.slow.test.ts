@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
-import { type Ask, createAsk } from '../../../../lab/client.ts';
+import { createRequester, type GraphQLRequester } from '../../../../lab/client.ts';
 import { type ServerProcess, startServer } from '../../../../lab/processes.ts';
 import { at } from '../../../support/at.ts';
 import { byClients } from '../../../support/labels.ts';
@@ -23,19 +23,20 @@ describe('streams of a server without engines', () => {
   const dirs = [0, 1].map(() => mkdtempSync(join(tmpdir(), 'skep-')));
   const servers: ServerProcess[] = [];
   let server: ServerProcess;
-  let ask: Ask;
+  let ask: GraphQLRequester;
 
   beforeAll(async () => {
     for (const dir of dirs) servers.push(await startServer({ dir, env: { SKEP_EVENTS_KEPT: '1000' } }));
     server = at(servers, 0);
-    ask = createAsk(() => server.url, server.adminKey);
+    ask = createRequester(() => server.url, server.adminKey);
   });
   afterAll(async () => {
     await Promise.all(servers.map((one) => one.stop()));
     for (const dir of dirs) rmSync(dir, { recursive: true, force: true });
   });
 
-  const now = async (of: Ask = ask): Promise<string> => (await of('{ eventCursor }')).eventCursor;
+  const now = async (of: GraphQLRequester = ask): Promise<string> =>
+    (await of('{ eventCursor }')).eventCursor;
   /** Refused operations: each is an operation, an intent and an outcome, without any engine. */
   const act = (count: number, reason = 'r'): Promise<void> =>
     byClients(8, count, async () => {
@@ -48,7 +49,7 @@ describe('streams of a server without engines', () => {
     const old = await now();
     const quiet = transports.map(({ listen }) => listen({ server }, nodeChanged, { after: old }));
     await act(700);
-    const other = await now(createAsk(() => at(servers, 1).url, at(servers, 1).adminKey));
+    const other = await now(createRequester(() => at(servers, 1).url, at(servers, 1).adminKey));
     const recent = await now();
     for (const { listen } of transports) {
       for (const after of [old, other]) {

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { type Ask, createAsk } from '../../../../lab/client.ts';
+import { createRequester, type GraphQLRequester } from '../../../../lab/client.ts';
 import { type Postgres, startPostgres } from '../../../../lab/postgres.ts';
 import { startServerInside } from '../../../support/inside.ts';
 import { createPerform } from '../../../support/perform.ts';
@@ -31,14 +31,14 @@ const type = (...args: string[]): Promise<Ended> =>
     ),
   );
 
-const addKey = (ask: Ask, name: string) =>
+const addKey = (ask: GraphQLRequester, name: string) =>
   ask(
     'mutation($name: String!) { createApiKey(input: { name: $name, role: VIEWER }) { operation { state } } }',
     {
       name,
     },
   );
-const stateOf = async (ask: Ask) => {
+const stateOf = async (ask: GraphQLRequester) => {
   const { apiKeys, verifyAudit, eventCursor } = await ask(
     '{ apiKeys { name } verifyAudit { ok checked signedHeads } eventCursor }',
   );
@@ -51,7 +51,7 @@ it('moves a server to PostgreSQL and back, and backs it up there', { timeout: 24
   const url = await postgres.createDatabase('skep');
   const env: NodeJS.ProcessEnv = { SKEP_DATABASE: undefined };
   const server = await startServerInside({ dir, env, web: null });
-  const ask = createAsk(() => server.url, server.adminKey);
+  const ask = createRequester(() => server.url, server.adminKey);
   const perform = createPerform(server.url, server.adminKey);
   const seal = () => perform('sealAudit', { before: new Date().toISOString() });
   await addKey(ask, 'made on SQLite');

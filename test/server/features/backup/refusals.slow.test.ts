@@ -17,7 +17,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { createAsk } from '../../../../lab/client.ts';
+import { createRequester } from '../../../../lab/client.ts';
 import { type ServerProcess, startServer } from '../../../../lab/processes.ts';
 import { lockFile } from '../../../../server/platform/database/lock-file.ts';
 import { openSqlite } from '../../../../server/platform/database/open-sqlite.ts';
@@ -42,7 +42,7 @@ let good: string;
 beforeAll(async () => {
   dir = mkdtempSync(join(tmpdir(), 'skep-'));
   server = await startServer({ dir });
-  const ask = createAsk(() => server.url, server.adminKey);
+  const ask = createRequester(() => server.url, server.adminKey);
   for (const name of ['a', 'b', 'c'])
     await ask('mutation($name: String!) { createEnrolment(input: { name: $name }) { secret } }', { name });
   const newest = await auditHead(ask);
@@ -388,7 +388,7 @@ describeFile('skep-server restore', () => {
   const hostsOf = async (path: string): Promise<number> => {
     const started = await startsOn(path);
     try {
-      const ask = createAsk(() => started.url, server.adminKey);
+      const ask = createRequester(() => started.url, server.adminKey);
       return await auditHead(ask);
     } finally {
       await started.stop();

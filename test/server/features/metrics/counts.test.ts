@@ -1,6 +1,6 @@
 // What is counted: operations, guards, commands, requests, subscriptions, the history. Never who asked, and no secret.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { post } from '../../../../lab/client.ts';
+import { postGraphQL } from '../../../../lab/client.ts';
 import { engines, enginesLabel } from '../../../support/engines.ts';
 import { connect, subscribe } from '../../../support/live.ts';
 import { type Scraped, scrape } from '../../../support/metrics.ts';
@@ -108,20 +108,20 @@ describe(`counts (${enginesLabel})`, () => {
     const before = await get();
     const more = async (name: string, labels: Record<string, string>): Promise<number> =>
       count(await get(), name, labels) - count(before, name, labels);
-    await post(url, adminKey, '{ nodes { totalCount } }');
-    await post(url, adminKey, '{ nodes { totalCount } }');
-    await post(url, adminKey, '{ viewer { name } }');
-    await post(
+    await postGraphQL(url, adminKey, '{ nodes { totalCount } }');
+    await postGraphQL(url, adminKey, '{ nodes { totalCount } }');
+    await postGraphQL(url, adminKey, '{ viewer { name } }');
+    await postGraphQL(
       url,
       adminKey,
       'mutation { renameHost(input: { id: "nosuch", name: "x", dryRun: true }) { state } }',
     );
     expect(await more('skep_requests_total', { kind: 'query' })).toBe(3);
     expect(await more('skep_requests_total', { kind: 'mutation' })).toBe(1);
-    await post(url, 'nosuch', '{ viewer { name } }');
-    await post(url, adminKey, '{ nosuch }');
-    await post(url, adminKey, '{ node(ref: "x") { nosuch } nosuch }');
-    await post(url, adminKey, 'nonsense');
+    await postGraphQL(url, 'nosuch', '{ viewer { name } }');
+    await postGraphQL(url, adminKey, '{ nosuch }');
+    await postGraphQL(url, adminKey, '{ node(ref: "x") { nosuch } nosuch }');
+    await postGraphQL(url, adminKey, 'nonsense');
     expect(await more('skep_request_errors_total', { code: 'UNAUTHENTICATED' })).toBe(1);
     expect(await more('skep_request_errors_total', { code: 'BAD_USER_INPUT' })).toBe(4);
     expect(await more('skep_requests_total', { kind: 'query' })).toBe(3);

@@ -1,6 +1,6 @@
 // deployStack and removeStack: a stack file becomes a running stack, which docker knows as its own.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { post } from '../../../../lab/client.ts';
+import { postGraphQL } from '../../../../lab/client.ts';
 import { at } from '../../../support/at.ts';
 import { callDocker } from '../../../support/docker.ts';
 import { createEngineApi, type EngineApi } from '../../../support/engine-api.ts';
@@ -65,7 +65,8 @@ describe('a stack', () => {
   });
   const deploy = (content: string, more = {}) => perform('deployStack', { ...source(content), ...more });
   const ask = async (query: string, variables = {}): Promise<any> => {
-    const { data, errors } = (await post(system.server.url, system.server.adminKey, query, variables)).body;
+    const { data, errors } = (await postGraphQL(system.server.url, system.server.adminKey, query, variables))
+      .body;
     expect(errors).toBeUndefined();
     return data;
   };

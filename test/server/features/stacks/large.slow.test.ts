@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { createClient } from 'graphql-ws';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import WebSocket from 'ws';
-import { post } from '../../../../lab/client.ts';
+import { postGraphQL } from '../../../../lab/client.ts';
 import { at } from '../../../support/at.ts';
 import { createEngineApi } from '../../../support/engine-api.ts';
 import { engines } from '../../../support/engines.ts';
@@ -118,8 +118,8 @@ describe('a large stack', () => {
 
   it('cannot be sent without a key or without the permission', async () => {
     const variables = { input: input('denied', 1) };
-    expect((await post(system.server.url, null, planStack, variables)).status).toBe(401);
-    expect(await post(system.server.url, viewerKey, planStack, variables)).toMatchObject({
+    expect((await postGraphQL(system.server.url, null, planStack, variables)).status).toBe(401);
+    expect(await postGraphQL(system.server.url, viewerKey, planStack, variables)).toMatchObject({
       status: 413,
       body: { errors: [{ message: 'the body is larger than 262144 bytes' }] },
     });
@@ -129,8 +129,10 @@ describe('a large stack', () => {
   it('does not raise the limit of other requests', async () => {
     const { url, adminKey } = system.server;
     const query = '{ serverVersion }';
-    expect((await post(url, adminKey, query, { text: 'x'.repeat(2_000_000) })).status).toBe(413);
-    expect((await post(url, adminKey, planStack, { list: Array(1_000_000).fill(0) })).status).toBe(413);
+    expect((await postGraphQL(url, adminKey, query, { text: 'x'.repeat(2_000_000) })).status).toBe(413);
+    expect((await postGraphQL(url, adminKey, planStack, { list: Array(1_000_000).fill(0) })).status).toBe(
+      413,
+    );
     expect(await overSocket(adminKey, query, { text: 'x'.repeat(300_000) })).toMatchObject([
       { message: 'the message is larger than 262144 bytes' },
     ]);

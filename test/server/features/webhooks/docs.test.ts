@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { freePort, readLog } from '../../../../lab/processes.ts';
+import { readLog, reservePort } from '../../../../lab/processes.ts';
 import { openCertificate } from '../../../../server/api/certificate.ts';
 import { readConfig } from '../../../../server/config/config.ts';
 import { alarmKinds, alarms } from '../../../../server/features/webhooks/alarms.ts';
@@ -83,7 +83,7 @@ describe('receivers, on no engines', () => {
     { file: 'webhook.mjs', command: process.execPath },
     { file: 'webhook.py', command: 'python3' },
   ])('$file accepts genuine messages only', async ({ file, command }) => {
-    const port = await freePort();
+    const port = await reservePort();
     const url = `http://127.0.0.1:${port}/`;
     const made = await perform('createWebhook', { name: file, url, alarms: ['NODE_DOWN'] });
     const { id } = made.payload.webhook;

@@ -1,7 +1,7 @@
 // A receiver of webhooks, as somebody would run one: it keeps what came, to the byte, and answers as the test wants.
 import { createServer } from 'node:http';
 import { Webhook } from 'standardwebhooks';
-import { freePort } from '../../../../lab/processes.ts';
+import { reservePort } from '../../../../lab/processes.ts';
 import { until } from '../../../support/until.ts';
 
 type Answer = number | 'never' | 'hang up';
@@ -73,7 +73,7 @@ export const startReceiver = async (): Promise<Receiver> => {
   const listen = (port: number): Promise<void> =>
     new Promise((resolve) => server.listen(port, '127.0.0.1', resolve));
   // The system could give a port of its own choice to somebody else between `close` and `open`.
-  const port = await freePort();
+  const port = await reservePort();
   await listen(port);
   return {
     url: `http://127.0.0.1:${port}/${secretOfAddress}?token=also-secret`,

@@ -1,9 +1,9 @@
 // What the tests of this folder ask again and again.
-import type { Ask } from '../../../../lab/client.ts';
+import type { GraphQLRequester } from '../../../../lab/client.ts';
 import { until } from '../../../support/until.ts';
 
 /** The cluster as it is shown now. */
-export const readCluster = async (ask: Ask, id: string): Promise<Record<string, any>> => {
+export const readCluster = async (ask: GraphQLRequester, id: string): Promise<Record<string, any>> => {
   const { cluster } = await ask(
     `query($id: ID!) { cluster(id: $id) {
       id name state watcher { stale trouble }
@@ -17,7 +17,7 @@ export const readCluster = async (ask: Ask, id: string): Promise<Record<string, 
 
 /** The cluster once it is in a state. */
 export const clusterIs = (
-  ask: Ask,
+  ask: GraphQLRequester,
   id: string,
   state: string,
   withinMs = 90_000,
