@@ -95,7 +95,7 @@ export const openFeatures = async ({
     rejectedAgents,
     clock,
     log,
-    shortMs: config.webhookGraceSeconds * 1_000,
+    connectionGraceMs: config.webhookGraceSeconds * 1_000,
     agentUrls: config.agentUrls,
   });
   return {
@@ -113,9 +113,9 @@ export const openFeatures = async ({
     engineOutages: trackEngineOutages(hosts),
     ...webhooks,
     /** Reports whether the latest change could be written to the audit log. */
-    recorded: (succeeded: boolean): void => {
-      problems.recorded(succeeded);
-      webhooks.recorded(succeeded);
+    onAuditWrite: (succeeded: boolean): void => {
+      problems.onAuditWrite(succeeded);
+      webhooks.onAuditWrite(succeeded);
     },
     /**
      * Starts the watchers.

@@ -119,7 +119,7 @@ export const wireOperations = ({
     authorize,
     denials,
     inputHashKey: identity.sign('skep: hashes of inputs'),
-    onRecorded: features.recorded,
+    onRecorded: features.onAuditWrite,
     waitForAgents: swarm.waitForAgents,
     findObservedChanges: createNodeChangesSeen(db.sql),
     onEnd: telemetry.onOperationEnd,

@@ -1,7 +1,7 @@
 // Wires metrics and tracing, and returns the callbacks through which the other subsystems report to them.
 import type { Clock } from '../../shared/clock.ts';
 import type { FullVerification } from '../audit/verify.ts';
-import { createCounts } from '../features/metrics/counts.ts';
+import { createMetricRecorders } from '../features/metrics/counts.ts';
 import { createMetrics } from '../features/metrics/metrics.ts';
 import type { Scrape } from '../features/metrics/scrape.ts';
 import { createTracing } from '../features/tracing/tracing.ts';
@@ -23,7 +23,7 @@ export const createTelemetry = async ({
   clock: Clock;
   log: Log;
 }) => {
-  const counts = createCounts();
+  const counts = createMetricRecorders();
   const tracing = await createTracing({ url: otlpUrl, version, log });
   const onCommandSent: OnSent = (command) => {
     const counted = counts.commands.sent(command);

@@ -5,7 +5,7 @@ import { waitFor } from '../../operations/wait.ts';
 import { catchFailure, Failure, ignoreFailure } from '../../platform/failure.ts';
 import type { MaintenanceDeps } from './parts.ts';
 import type { MaintenancePlan, NodeMaintenance } from './plan.ts';
-import { whyNeeded } from './rule.ts';
+import { explainQuorumLoss } from './rule.ts';
 
 const pollIntervalMs = 250;
 
@@ -54,7 +54,7 @@ const waitForSpareQuorum = async (
         return null;
       }
       const node = state.nodes.find(({ id }) => id === nodeId);
-      const reason = node ? whyNeeded(state.nodes, node) : null;
+      const reason = node ? explainQuorumLoss(state.nodes, node) : null;
       if (reason === null) return true;
       report(`the hook is not called yet: ${reason}`);
       return null;

@@ -1,4 +1,5 @@
-// rollMaintenance: nodes of a cluster, some at a time, each drained, let go on, seen back and activated, never below quorum.
+// The rollMaintenance action: takes a cluster's nodes through drain, go-ahead, recovery and activation, a few
+// at a time and without losing quorum.
 // https://docs.docker.com/engine/swarm/admin_guide/#maintain-the-quorum-of-managers
 import { defineAction, type Run } from '../../operations/action.ts';
 import type { Target } from '../../operations/operation.ts';
@@ -10,60 +11,70 @@ import { impactOf } from '../../swarm/nodes/role-rules.ts';
 import { maintainNode } from './maintain.ts';
 import type { MaintenanceDeps } from './parts.ts';
 import { type MaintenancePlan, maintenanceInputSchema } from './plan.ts';
-import { isUnavailable, judgeTolerance, warnOfTolerance, whyNever } from './rule.ts';
-import { selectNodes } from './select.ts';
-import { awaitTurn, resumedTurn, type Turn } from './turn.ts';
+import {
+  findUnavoidableQuorumLoss,
+  getFaultToleranceWarnings,
+  isNodeUnavailable,
+  validateFaultTolerance,
+} from './rule.ts';
+import { resolveMaintenanceNodes } from './select.ts';
+import { type NodeReservation, resumeReservation, waitForNextNode } from './turn.ts';
 
 /**
- * Carries out several at once. The next turn is looked for once the node of the turn before is seen in drain, or has
- * ended: until then that one holds the lock by which no other drain of the cluster is judged on what is about to change.
+ * Maintains several nodes concurrently. The next node is chosen only after the previous one is observed in
+ * drain or has finished. Until then that node holds the availability lock, so that no other drain is
+ * validated against state that is about to change.
  */
-const roll = async (deps: MaintenanceDeps, run: Run, plan: MaintenancePlan): Promise<void> => {
-  const works: Promise<void>[] = [];
-  const tellProgress = (): void => {
+const runRollingMaintenance = async (
+  deps: MaintenanceDeps,
+  run: Run,
+  plan: MaintenancePlan,
+): Promise<void> => {
+  const running: Promise<void>[] = [];
+  const reportProgress = (): void => {
     const { targets } = run.operation;
     const done = targets.filter(({ state }) => state === 'SUCCEEDED').length;
     run.progress({ done, total: targets.length, unit: 'nodes' });
   };
-  /** Resolves when a further one may be looked for. */
-  const start = ({ target, begin, release }: Turn): Promise<void> =>
+  /** Starts a node's maintenance. Resolves when the next node may be chosen. */
+  const start = ({ target, nodeStart, release }: NodeReservation): Promise<void> =>
     new Promise((resolve) => {
-      const drained = (): void => {
-        begin.onDrained();
+      const onDrained = (): void => {
+        nodeStart.onDrained();
         resolve();
       };
       const work = run
-        .runTarget(target, (one: Target) =>
-          maintainNode(deps, run, plan, one, { ...begin, onDrained: drained }),
+        .runTarget(target, (current: Target) =>
+          maintainNode(deps, run, plan, current, { ...nodeStart, onDrained }),
         )
         .finally(() => {
-          drained();
+          onDrained();
           release();
         })
-        .then(tellProgress);
-      // It is waited for below; until then a stop of the server is nobody's unhandled rejection.
+        .then(reportProgress);
+      // The promise is awaited below. Until then, a server shutdown must not cause an unhandled rejection.
       work.catch(() => undefined);
-      works.push(work);
+      running.push(work);
     });
-  tellProgress();
+  reportProgress();
   const resumed: Promise<void>[] = [];
   for (const target of run.operation.targets) {
     const work = target.id === null ? undefined : plan.works[target.id];
     if (target.state !== 'RUNNING' || target.id === null || !work) continue;
-    resumed.push(start(await resumedTurn(run, plan, target, target.id, work)));
+    resumed.push(start(await resumeReservation(run, plan, target, target.id, work)));
   }
   try {
     await Promise.all(resumed);
     for (;;) {
-      const turn = await awaitTurn(deps, run, plan);
-      if (turn === null) break;
-      await start(turn);
+      const reservation = await waitForNextNode(deps, run, plan);
+      if (reservation === null) break;
+      await start(reservation);
     }
     skipPendingTargets(run);
   } finally {
-    await Promise.allSettled(works);
+    await Promise.allSettled(running);
   }
-  await Promise.all(works);
+  await Promise.all(running);
 };
 
 export const rollMaintenanceAction = (deps: MaintenanceDeps) =>
@@ -72,27 +83,30 @@ export const rollMaintenanceAction = (deps: MaintenanceDeps) =>
     permission: 'maintenance:run',
     input: maintenanceInputSchema,
     namedTargets: ({ nodes }) => (nodes ?? []).map((name) => ({ kind: 'NODE', name })),
-    resolve: async (asked, requester) => selectNodes(deps, asked, requester),
+    resolve: async (input, requester) => resolveMaintenanceNodes(deps, input, requester),
     isReachable: ({ clusterId }) => deps.change.reachable(clusterId),
     validate: async ({ clusterId, nodeIds }, operation) => {
       const { nodes, ...state } = await deps.change.readForRoles(clusterId);
       const targets = presentNodes({ ...state, nodes }, nodeIds);
-      const never = whyNever(nodes, targets);
-      if (never) throw never;
+      const quorumFailure = findUnavoidableQuorumLoss(nodes, targets);
+      if (quorumFailure) throw quorumFailure;
       const managers = targets.filter(({ role }) => role === 'MANAGER');
       const before = getCurrentQuorum(nodes);
-      const { managers: all, reachable } = before;
+      const { managers: managerCount, reachable } = before;
       return {
-        impact: impactOf(before, computeQuorum(all, managers.length > 0 ? reachable - 1 : reachable)),
+        impact: impactOf(
+          before,
+          computeQuorum(managerCount, managers.length > 0 ? reachable - 1 : reachable),
+        ),
         guards: mergeGuards(
           targets.flatMap((node) => [
             ...deps.guards.validate(operation, nodes, [node]),
-            ...judgeTolerance(nodes, node),
+            ...validateFaultTolerance(nodes, node),
           ]),
         ),
         warnings: [
-          ...warnOfTolerance(nodes, targets),
-          ...targets.filter(isUnavailable).map(({ id, hostname, availability, status }) => ({
+          ...getFaultToleranceWarnings(nodes, targets),
+          ...targets.filter(isNodeUnavailable).map(({ id, hostname, availability, status }) => ({
             code: 'ALREADY_UNAVAILABLE',
             message: `${hostname} takes no tasks already (${status.state === 'READY' ? availability.toLowerCase() : status.state.toLowerCase()}), so it counts as one of the nodes at the same time`,
             target: id,
@@ -100,5 +114,5 @@ export const rollMaintenanceAction = (deps: MaintenanceDeps) =>
         ],
       };
     },
-    execute: (run, plan) => roll(deps, run, plan),
+    execute: (run, plan) => runRollingMaintenance(deps, run, plan),
   });

@@ -1,4 +1,4 @@
-// Rolling maintenance in GraphQL: its mutations, and how it stands.
+// The GraphQL schema for rolling maintenance: its mutations and its progress.
 import './schema/enums.ts';
 import './schema/state.ts';
 import './schema/queries.ts';

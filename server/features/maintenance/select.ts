@@ -1,4 +1,5 @@
-// Which nodes a rolling maintenance is of: named one by one, or selected by role and labels as of the intent.
+// Resolves the nodes of a rolling maintenance. They are listed explicitly, or selected by role and labels
+// when the operation is created.
 import { hints } from '../../../shared/hints.ts';
 import type { Requester } from '../../audit/actor.ts';
 import type { ResolvedAction } from '../../operations/action.ts';
@@ -8,11 +9,14 @@ import { findCluster } from '../../swarm/clusters/find.ts';
 import type { MaintenanceDeps } from './parts.ts';
 import type { MaintenanceInput, MaintenancePlan, NodeSelector } from './plan.ts';
 
-const fits = ({ role, labels }: NodeSelector, node: ObservedNode): boolean =>
+const matchesSelector = ({ role, labels }: NodeSelector, node: ObservedNode): boolean =>
   (role == null || node.role === role) && labels.every(({ key, value }) => node.labels[key] === value);
 
-/** @throws Failure NOT_FOUND: the cluster, a node, the hook, or nothing is selected. */
-export const selectNodes = (
+/**
+ * @throws Failure NOT_FOUND if the cluster, a node or the hook does not exist, or if the selector matches
+ * nothing.
+ */
+export const resolveMaintenanceNodes = (
   { find, clusters, scopeOf, hooks }: MaintenanceDeps,
   input: MaintenanceInput,
   requester: Requester,
@@ -21,7 +25,7 @@ export const selectNodes = (
   const cluster = findCluster(clusters, input.cluster, scopeOf, requester);
   const nodes = refs
     ? find.all(refs, cluster.id, requester).nodes
-    : [...cluster.nodes.values()].filter((node) => selector != null && fits(selector, node));
+    : [...cluster.nodes.values()].filter((node) => selector != null && matchesSelector(selector, node));
   if (nodes.length === 0) throw new Failure('NOT_FOUND', 'the selector matches no node', hints.listNodes.api);
   if (hook != null && !hooks.names.includes(hook))
     throw new Failure(
@@ -45,7 +49,7 @@ export const selectNodes = (
       works: {},
     },
     targets: nodes.map(({ id, hostname }) => ({ kind: 'NODE', id, name: hostname })),
-    // It lives for hours: each node's locks are taken when its turn comes.
+    // The operation can run for hours, so each node's locks are acquired only when that node starts.
     locks: [],
   };
 };

@@ -1,5 +1,5 @@
-// proceedMaintenance, pauseMaintenance, resumeMaintenance: what is said to a rolling maintenance while it runs. Each is an
-// operation of its own, on record; what it says is kept in the plan of the one that it is said to.
+// The actions that control a running maintenance: proceedMaintenance, pauseMaintenance and resumeMaintenance.
+// Each is an audited operation that amends the plan of the maintenance.
 import * as z from 'zod';
 import { isFinal } from '../../../shared/operation-states.ts';
 import type { Requester } from '../../audit/actor.ts';
@@ -12,65 +12,77 @@ import type { MaintenancePlan, NodeMaintenance } from './plan.ts';
 
 const permission = 'maintenance:run';
 
-export type SteerDeps = Pick<MaintenanceDeps, 'find' | 'clock' | 'authorize'> & {
-  /** Late, for the door is built with its actions. */
+export type MaintenanceControlDeps = Pick<MaintenanceDeps, 'find' | 'clock' | 'authorize'> & {
+  /** A getter, because the operations are created from their actions, including these. */
   operations: () => Operations;
 };
 
-/** The plan of a rolling maintenance; of one that is open, the very one that its act goes by. */
-export const planOf = ({ action, plan }: Pick<Operation, 'action' | 'plan'>): MaintenancePlan | null =>
+/**
+ * Returns the plan of a rolling maintenance. For an open operation, this is the same object that its
+ * execution uses.
+ */
+export const getMaintenancePlan = ({
+  action,
+  plan,
+}: Pick<Operation, 'action' | 'plan'>): MaintenancePlan | null =>
   action === 'rollMaintenance' && plan != null ? (plan as MaintenancePlan) : null;
 
 const findMaintenance = async (
-  { operations, authorize }: SteerDeps,
+  { operations, authorize }: MaintenanceControlDeps,
   id: string,
   requester: Requester,
 ): Promise<Operation> => {
-  const found = await operations().find(id);
-  if (found?.action !== 'rollMaintenance' || !authorize(requester.actor, permission, found.clusterId))
+  const maintenance = await operations().find(id);
+  if (
+    maintenance?.action !== 'rollMaintenance' ||
+    !authorize(requester.actor, permission, maintenance.clusterId)
+  )
     throw new Failure('NOT_FOUND', `no rolling maintenance ${id}`, 'list operations');
-  return found;
+  return maintenance;
 };
 
-/** @throws Failure NOT_CANCELLABLE when it has ended. */
-const openMaintenance = async ({ operations }: SteerDeps, id: string): Promise<Operation | null> => {
-  const found = await operations().find(id);
-  if (found && isFinal(found.state))
-    throw new Failure('NOT_CANCELLABLE', `operation ${id} has already ended: ${found.state}`);
-  return found;
+/** @throws Failure NOT_CANCELLABLE if the maintenance has ended. */
+const findOpenMaintenance = async (
+  { operations }: MaintenanceControlDeps,
+  id: string,
+): Promise<Operation | null> => {
+  const maintenance = await operations().find(id);
+  if (maintenance && isFinal(maintenance.state))
+    throw new Failure('NOT_CANCELLABLE', `operation ${id} has already ended: ${maintenance.state}`);
+  return maintenance;
 };
 
-const waits = ({ proceed, works }: MaintenancePlan, id: string): boolean =>
+const isWaitingForGoAhead = ({ proceed, works }: MaintenancePlan, id: string): boolean =>
   (proceed === 'GO_AHEAD' || proceed === 'RESTART') &&
   works[id]?.phase === 'GO_AHEAD' &&
   works[id]?.wentOn === null;
 
-const target = ({ id }: Operation) => ({ kind: 'OPERATION', id, name: 'rollMaintenance' });
+const toTarget = ({ id }: Operation) => ({ kind: 'OPERATION', id, name: 'rollMaintenance' });
 
-const steerInput = z.object({ operation: z.string().min(1) });
+const controlInputSchema = z.object({ operation: z.string().min(1) });
 
-/** @param change what is said, to the plan. */
-const steerAction = (
+/** @param change applies the request to the plan. */
+const defineControlAction = (
   name: string,
-  deps: SteerDeps,
-  change: (plan: MaintenancePlan, said: { at: string; by: string }) => void,
+  deps: MaintenanceControlDeps,
+  change: (plan: MaintenancePlan, request: { at: string; by: string }) => void,
 ) =>
   defineAction({
     name,
     permission,
     writesServerData: true,
-    input: steerInput,
+    input: controlInputSchema,
     namedTargets: ({ operation }) => [{ kind: 'OPERATION', name: operation }],
     resolve: async ({ operation }, requester) => {
-      const found = await findMaintenance(deps, operation, requester);
+      const maintenance = await findMaintenance(deps, operation, requester);
       return {
-        clusterId: found.clusterId,
-        plan: { id: found.id },
-        targets: [target(found)],
+        clusterId: maintenance.clusterId,
+        plan: { id: maintenance.id },
+        targets: [toTarget(maintenance)],
         locks: [],
       };
     },
-    validate: async ({ id }) => void (await openMaintenance(deps, id)),
+    validate: async ({ id }) => void (await findOpenMaintenance(deps, id)),
     execute: (run, { id }) =>
       run.forEachTarget(async () => {
         const by = run.operation.actor.name ?? run.operation.actor.id ?? 'somebody';
@@ -80,62 +92,67 @@ const steerAction = (
       }),
   });
 
-/** Nodes in work are carried through; no further one is begun. Paused twice is paused. */
-export const pauseMaintenanceAction = (deps: SteerDeps) =>
-  steerAction('pauseMaintenance', deps, (plan, said) => {
-    plan.paused ??= said;
+/** Nodes in progress are finished, but no further node starts. Pausing is idempotent. */
+export const pauseMaintenanceAction = (deps: MaintenanceControlDeps) =>
+  defineControlAction('pauseMaintenance', deps, (plan, request) => {
+    plan.paused ??= request;
   });
 
-export const resumeMaintenanceAction = (deps: SteerDeps) =>
-  steerAction('resumeMaintenance', deps, (plan) => {
+export const resumeMaintenanceAction = (deps: MaintenanceControlDeps) =>
+  defineControlAction('resumeMaintenance', deps, (plan) => {
     plan.paused = null;
   });
 
-const proceedInput = steerInput.extend({
+const proceedInputSchema = controlInputSchema.extend({
   nodes: z.array(z.string().trim().min(1)).min(1, 'must name at least one node').max(1_000).nullish(),
 });
 
-const letGoOn = (work: NodeMaintenance | undefined, said: { at: string; by: string }): void => {
-  if (work?.phase === 'GO_AHEAD') work.wentOn ??= { at: said.at, why: `${said.by} gave the go-ahead` };
+const grantGoAhead = (work: NodeMaintenance | undefined, request: { at: string; by: string }): void => {
+  if (work?.phase === 'GO_AHEAD') work.wentOn ??= { at: request.at, why: `${request.by} gave the go-ahead` };
 };
 
-export const proceedMaintenanceAction = (deps: SteerDeps) =>
+export const proceedMaintenanceAction = (deps: MaintenanceControlDeps) =>
   defineAction({
     name: 'proceedMaintenance',
     permission,
     writesServerData: true,
-    input: proceedInput,
+    input: proceedInputSchema,
     namedTargets: ({ operation, nodes }) => [
       { kind: 'OPERATION', name: operation },
       ...(nodes ?? []).map((name) => ({ kind: 'NODE', name })),
     ],
     resolve: async ({ operation, nodes }, requester) => {
-      const found = await findMaintenance(deps, operation, requester);
-      const plan = planOf(found);
-      const named = nodes
-        ? deps.find.all(nodes, found.clusterId, requester).nodes
-        : found.targets.flatMap(({ id, name }) =>
-            plan && id !== null && waits(plan, id) ? [{ id, hostname: name }] : [],
+      const maintenance = await findMaintenance(deps, operation, requester);
+      const plan = getMaintenancePlan(maintenance);
+      const selected = nodes
+        ? deps.find.all(nodes, maintenance.clusterId, requester).nodes
+        : maintenance.targets.flatMap(({ id, name }) =>
+            plan && id !== null && isWaitingForGoAhead(plan, id) ? [{ id, hostname: name }] : [],
           );
-      const stranger = named.find(({ id }) => !found.targets.some((one) => one.id === id));
-      if (stranger)
-        throw new Failure('NOT_FOUND', `node ${stranger.hostname} is not part of operation ${found.id}`);
+      const unrelated = selected.find(
+        ({ id }) => !maintenance.targets.some((candidate) => candidate.id === id),
+      );
+      if (unrelated)
+        throw new Failure(
+          'NOT_FOUND',
+          `node ${unrelated.hostname} is not part of operation ${maintenance.id}`,
+        );
       return {
-        clusterId: found.clusterId,
-        plan: { id: found.id, nodeIds: named.map(({ id }) => id) },
+        clusterId: maintenance.clusterId,
+        plan: { id: maintenance.id, nodeIds: selected.map(({ id }) => id) },
         targets:
-          named.length > 0
-            ? named.map(({ id, hostname }) => ({ kind: 'NODE', id, name: hostname }))
-            : [target(found)],
+          selected.length > 0
+            ? selected.map(({ id, hostname }) => ({ kind: 'NODE', id, name: hostname }))
+            : [toTarget(maintenance)],
         locks: [],
       };
     },
     validate: async ({ id, nodeIds }) => {
-      const found = await openMaintenance(deps, id);
-      const plan = found && planOf(found);
-      const not = nodeIds.find((nodeId) => !plan || !waits(plan, nodeId));
-      if (nodeIds.length > 0 && not === undefined) return;
-      const name = found?.targets.find((one) => one.id === not)?.name;
+      const maintenance = await findOpenMaintenance(deps, id);
+      const plan = maintenance && getMaintenancePlan(maintenance);
+      const notWaitingId = nodeIds.find((nodeId) => !plan || !isWaitingForGoAhead(plan, nodeId));
+      if (nodeIds.length > 0 && notWaitingId === undefined) return;
+      const name = maintenance?.targets.find((candidate) => candidate.id === notWaitingId)?.name;
       throw new Failure(
         'NOT_WAITING',
         name ? `${name} does not wait for a go-ahead` : `no node of operation ${id} waits for a go-ahead`,
@@ -149,7 +166,7 @@ export const proceedMaintenanceAction = (deps: SteerDeps) =>
         await deps
           .operations()
           .amend(id, (plan) =>
-            letGoOn((plan as MaintenancePlan).works[nodeId], { at: deps.clock.now().toISOString(), by }),
+            grantGoAhead((plan as MaintenancePlan).works[nodeId], { at: deps.clock.now().toISOString(), by }),
           );
       }),
   });

@@ -1,4 +1,5 @@
-// Waiting until a further node may be taken: judged on a fresh read, and again under the locks that nobody else then holds.
+// Waits until the next node may start. The node is validated on a fresh read, and again while holding its
+// locks.
 
 import { hints } from '../../../shared/hints.ts';
 import type { Run } from '../../operations/action.ts';
@@ -11,51 +12,61 @@ import type { NodeObservation } from '../../swarm/clusters/observe/observation.t
 import type { NodeStart } from './maintain.ts';
 import type { MaintenanceDeps } from './parts.ts';
 import type { MaintenancePlan, NodeMaintenance } from './plan.ts';
-import { inTurn, judgeTolerance, whyWait } from './rule.ts';
+import { getWaitReason, sortForMaintenance, validateFaultTolerance } from './rule.ts';
 
-const lookEveryMs = 500;
-/** Then it looks again: the rule may say something else by now. */
-const lockMs = 2_000;
+const pollIntervalMs = 500;
+/** After this timeout the rules are checked again, because their result may have changed. */
+const lockTimeoutMs = 2_000;
 
-/** A node whose turn it is. `release` gives its locks back. */
-export type Turn = { target: Target; begin: NodeStart; release: () => void };
+/** A node that may start its maintenance. `release` releases its locks. */
+export type NodeReservation = { target: Target; nodeStart: NodeStart; release: () => void };
 
-const availabilityLock = (clusterId: string): string => `availability:${clusterId}`;
-/** While one of its managers may be stopped, nobody changes who the managers are. */
-const locksOf = (clusterId: string, nodeId: string, isManager: boolean): string[] => [
+const availabilityLockKey = (clusterId: string): string => `availability:${clusterId}`;
+/** A manager's maintenance also locks role changes, because that manager may be stopped. */
+const getNodeLockKeys = (clusterId: string, nodeId: string, isManager: boolean): string[] => [
   `node:${nodeId}`,
   ...(isManager ? [`role:${clusterId}`] : []),
 ];
 
-/** No further node is ever begun. */
+/** Whether no further node will be started. */
 const isEnding = ({ cancel, operation }: Run): boolean =>
   cancel.aborted || operation.targets.some(({ state }) => state === 'FAILED' || state === 'UNKNOWN');
 
-/** Of one that was in work before a restart: its locks are the operation's still. */
-export const resumedTurn = async (
+/**
+ * Rebuilds the reservation of a node that was in progress before a restart. The operation still owns its
+ * locks.
+ */
+export const resumeReservation = async (
   run: Run,
   plan: MaintenancePlan,
   target: Target,
   nodeId: string,
   work: NodeMaintenance,
 ) => {
-  const own = run.operation.locks.filter(
+  const heldLocks = run.operation.locks.filter(
     (name) => name === `node:${nodeId}` || (work.isManager && name === `role:${plan.clusterId}`),
   );
-  const release = await run.acquireLocks(own, lockMs);
-  const drained = await run.acquireLocks(
-    run.operation.locks.filter((name) => name === availabilityLock(plan.clusterId)),
-    lockMs,
+  const release = await run.acquireLocks(heldLocks, lockTimeoutMs);
+  const releaseAvailabilityLock = await run.acquireLocks(
+    run.operation.locks.filter((name) => name === availabilityLockKey(plan.clusterId)),
+    lockTimeoutMs,
   );
-  return { target, begin: { nodeId, work, onDrained: drained }, release } satisfies Turn;
+  return {
+    target,
+    nodeStart: { nodeId, work, onDrained: releaseAvailabilityLock },
+    release,
+  } satisfies NodeReservation;
 };
 
-/** Ids of the nodes that are in work. */
-const working = ({ operation }: Run): ReadonlySet<string> =>
+/** Returns the ids of the nodes whose maintenance is in progress. */
+const getNodesInProgress = ({ operation }: Run): ReadonlySet<string> =>
   new Set(operation.targets.flatMap(({ id, state }) => (id !== null && state === 'RUNNING' ? [id] : [])));
 
-/** Why the node is not taken now, by the rule; null: it may be. @throws Failure for guards */
-const whyNotNow = (
+/**
+ * Returns why the node cannot start yet, or null if it can.
+ * @throws Failure if a guard trips.
+ */
+const checkNodeCanStart = (
   { guards }: MaintenanceDeps,
   run: Run,
   plan: MaintenancePlan,
@@ -63,46 +74,55 @@ const whyNotNow = (
   next: NodeObservation,
 ): string | null => {
   const { maxUnavailable, nodeIds } = plan;
-  const ours = working(run);
-  const why = whyWait(nodes, next, { selection: new Set(nodeIds), working: ours, maxUnavailable });
-  if (why !== null) return why;
-  // One that was taken a moment ago may not be seen in drain yet.
-  const soon = nodes.map((node) => (ours.has(node.id) ? { ...node, availability: 'DRAIN' as const } : node));
-  const standing = [...guards.validate(run.operation, soon, [next]), ...judgeTolerance(nodes, next)];
-  checkGuards({ guards: standing }, run.operation);
+  const inProgress = getNodesInProgress(run);
+  const reason = getWaitReason(nodes, next, {
+    selection: new Set(nodeIds),
+    working: inProgress,
+    maxUnavailable,
+  });
+  if (reason !== null) return reason;
+  // A node that has just started may not be observed in drain yet.
+  const projectedNodes = nodes.map((node) =>
+    inProgress.has(node.id) ? { ...node, availability: 'DRAIN' as const } : node,
+  );
+  const trippedGuards = [
+    ...guards.validate(run.operation, projectedNodes, [next]),
+    ...validateFaultTolerance(nodes, next),
+  ];
+  checkGuards({ guards: trippedGuards }, run.operation);
   return null;
 };
 
-/** A turn; END: no further one comes; otherwise why none is there now. */
-type Look = Turn | 'END' | (string & {});
+/** A reservation, END if no further node will start, or else the reason for waiting. */
+type ReservationAttempt = NodeReservation | 'END' | (string & {});
 
-const takeLocks = async (
+const reserveNode = async (
   deps: MaintenanceDeps,
   run: Run,
   plan: MaintenancePlan,
   next: NodeObservation,
   target: Target,
-): Promise<Look> => {
+): Promise<ReservationAttempt> => {
   const { clusterId } = plan;
   const isManager = next.role === 'MANAGER' || isRaftMember(next);
-  const drained = await run.acquireLocks([availabilityLock(clusterId)], lockMs);
+  const releaseAvailabilityLock = await run.acquireLocks([availabilityLockKey(clusterId)], lockTimeoutMs);
   let release = (): void => undefined;
-  const letGo = (): void => {
+  const releaseLocks = (): void => {
     release();
-    drained();
+    releaseAvailabilityLock();
   };
   try {
-    release = await run.acquireLocks(locksOf(clusterId, next.id, isManager), lockMs);
+    release = await run.acquireLocks(getNodeLockKeys(clusterId, next.id, isManager), lockTimeoutMs);
     const { nodes } = await deps.change.readForChange(clusterId);
     const node = nodes.find(({ id }) => id === next.id);
     if (!node) throw new Failure('NODE_NOT_FOUND', `the cluster no longer has ${target.name}`);
-    const why =
+    const reason =
       (node.role === 'MANAGER' || isRaftMember(node)) === isManager
-        ? whyNotNow(deps, run, plan, nodes, node)
+        ? checkNodeCanStart(deps, run, plan, nodes, node)
         : `the role of ${node.hostname} has just changed`;
-    if (why !== null || plan.paused || isEnding(run)) {
-      letGo();
-      return why ?? 'it was paused or has ended';
+    if (reason !== null || plan.paused || isEnding(run)) {
+      releaseLocks();
+      return reason ?? 'it was paused or has ended';
     }
     const work: NodeMaintenance = {
       phase: 'DRAIN',
@@ -114,33 +134,39 @@ const takeLocks = async (
       wentOn: null,
     };
     plan.works[node.id] = work;
-    return { target, begin: { nodeId: node.id, work, onDrained: drained }, release };
+    return { target, nodeStart: { nodeId: node.id, work, onDrained: releaseAvailabilityLock }, release };
   } catch (error) {
-    letGo();
+    releaseLocks();
     throw error;
   }
 };
 
-const lookFor = async (deps: MaintenanceDeps, run: Run, plan: MaintenancePlan): Promise<Look> => {
+const tryReserveNextNode = async (
+  deps: MaintenanceDeps,
+  run: Run,
+  plan: MaintenancePlan,
+): Promise<ReservationAttempt> => {
   const pending = run.operation.targets.filter(({ state }) => state === 'PENDING');
   if (pending.length === 0 || isEnding(run)) return 'END';
   if (plan.paused) return `paused by ${plan.paused.by}; to continue, run resumeMaintenance`;
   try {
     const { nodes } = await deps.change.readForChange(plan.clusterId);
-    const gone = pending.find(({ id }) => !nodes.some((node) => node.id === id));
-    if (gone) return await gonePending(run, gone);
-    const [next] = inTurn(nodes.filter(({ id }) => pending.some((target) => target.id === id)));
+    const missing = pending.find(({ id }) => !nodes.some((node) => node.id === id));
+    if (missing) return await failMissingNode(run, missing);
+    const [next] = sortForMaintenance(nodes.filter(({ id }) => pending.some((target) => target.id === id)));
     const target = pending.find(({ id }) => id === next?.id);
     if (!next || !target) return 'END';
-    return whyNotNow(deps, run, plan, nodes, next) ?? (await takeLocks(deps, run, plan, next, target));
+    return (
+      checkNodeCanStart(deps, run, plan, nodes, next) ?? (await reserveNode(deps, run, plan, next, target))
+    );
   } catch (error) {
-    // Nobody can be asked, or somebody holds what it needs: that passes.
+    // These failures are transient: no manager responds, or another operation holds a lock.
     if (error instanceof Failure) return error.message;
     throw error;
   }
 };
 
-const gonePending = async (run: Run, target: Target): Promise<Look> => {
+const failMissingNode = async (run: Run, target: Target): Promise<ReservationAttempt> => {
   await run.runTarget(target, async () => {
     throw new Failure('NODE_NOT_FOUND', `the cluster no longer has ${target.name}`, hints.listNodes.api);
   });
@@ -148,30 +174,30 @@ const gonePending = async (run: Run, target: Target): Promise<Look> => {
 };
 
 /**
- * Waits until a further node may be taken. What it waits for stands in a step.
- * @returns null: none is left to begin, or none is to be begun any more.
+ * Waits until the next node may start, and reports the reason in a step.
+ * @returns null if no nodes remain or no more may be started.
  */
-export const awaitTurn = async (
+export const waitForNextNode = async (
   deps: MaintenanceDeps,
   run: Run,
   plan: MaintenancePlan,
-): Promise<Turn | null> => {
-  const first = await lookFor(deps, run, plan);
+): Promise<NodeReservation | null> => {
+  const first = await tryReserveNextNode(deps, run, plan);
   if (typeof first !== 'string') return first;
   if (first === 'END') return null;
-  return run.step('await turn', null, async (tell) => {
-    tell(first);
-    const turn = await waitFor<Turn | 'END'>(
+  return run.step('await turn', null, async (report) => {
+    report(first);
+    const reservation = await waitFor<NodeReservation | 'END'>(
       run,
       async () => {
-        const look = await lookFor(deps, run, plan);
-        if (typeof look !== 'string') return look;
-        if (look === 'END') return 'END';
-        tell(look);
+        const attempt = await tryReserveNextNode(deps, run, plan);
+        if (typeof attempt !== 'string') return attempt;
+        if (attempt === 'END') return 'END';
+        report(attempt);
         return null;
       },
-      { timeoutMs: Number.POSITIVE_INFINITY, intervalMs: lookEveryMs },
+      { timeoutMs: Number.POSITIVE_INFINITY, intervalMs: pollIntervalMs },
     );
-    return turn === 'END' ? null : turn;
+    return reservation === 'END' ? null : reservation;
   });
 };

@@ -1,7 +1,7 @@
-// The history: how much is written, where it stands, and how its last verification ended.
+// Audit log metrics: the records written, the signed head, and the result of the last verification.
 import type { Heads } from '../../audit/heads.ts';
 import type { EventRow } from '../../platform/events/stored-event.ts';
-import { counter, gauge, type Source, secondsOf } from './family.ts';
+import { counter, gauge, type MetricSource, toEpochSeconds } from './family.ts';
 
 export const createAuditMetrics = () => {
   const records = counter({
@@ -9,9 +9,9 @@ export const createAuditMetrics = () => {
     help: 'Records added to the history.',
     labels: ['phase'],
   });
-  let verified: { ok: boolean; at: Date } | null = null;
-  const last = () => (verified ? [verified] : []);
-  const sources = (heads: Pick<Heads, 'newest'>): readonly Source[] => [
+  let lastVerification: { ok: boolean; at: Date } | null = null;
+  const listLastVerification = () => (lastVerification ? [lastVerification] : []);
+  const sources = (heads: Pick<Heads, 'newest'>): readonly MetricSource[] => [
     records,
     gauge(
       {
@@ -28,7 +28,7 @@ export const createAuditMetrics = () => {
         help: '1: the last `verifyAudit` found no fault. Missing until the first one.',
         labels: [],
       },
-      last,
+      listLastVerification,
       ({ ok }) => ({ labels: {}, value: Number(ok) }),
     ),
     gauge(
@@ -37,19 +37,19 @@ export const createAuditMetrics = () => {
         help: 'When the last `verifyAudit` ended.',
         labels: [],
       },
-      last,
-      ({ at }) => ({ labels: {}, value: secondsOf(at) }),
+      listLastVerification,
+      ({ at }) => ({ labels: {}, value: toEpochSeconds(at) }),
     ),
   ];
   return {
     sources,
-    /** What was taken back is no record. */
+    /** Records are counted on commit, so that rolled-back ones are excluded. */
     committed: (rows: readonly Pick<EventRow, 'topic' | 'afterJson'>[]): void => {
       for (const { topic, afterJson } of rows)
-        if (topic === 'AUDIT') records.count({ phase: JSON.parse(afterJson).phase });
+        if (topic === 'AUDIT') records.increment({ phase: JSON.parse(afterJson).phase });
     },
     verified: (ok: boolean, at: Date): void => {
-      verified = { ok, at };
+      lastVerification = { ok, at };
     },
   };
 };

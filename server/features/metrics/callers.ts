@@ -1,4 +1,4 @@
-// What callers ask for and are told: requests, errors, subscriptions.
+// API metrics: requests, errors and subscriptions.
 import { counter, gauge } from './family.ts';
 
 export const createCallerMetrics = () => {
@@ -17,21 +17,22 @@ export const createCallerMetrics = () => {
     help: 'Events sent to subscribers.',
     labels: ['topic'],
   });
-  const open = new Map<string, number>();
-  const opened = (topic: string, by: 1 | -1): void => void open.set(topic, (open.get(topic) ?? 0) + by);
+  const openByTopic = new Map<string, number>();
+  const adjustOpenCount = (topic: string, delta: 1 | -1): void =>
+    void openByTopic.set(topic, (openByTopic.get(topic) ?? 0) + delta);
   const subscriptions = gauge(
     { name: 'skep_subscriptions_open', help: 'Open subscriptions.', labels: ['topic'] },
-    () => open,
+    () => openByTopic,
     ([topic, value]) => ({ labels: { topic }, value }),
   );
   return {
     sources: [requests, errors, events, subscriptions],
     counts: {
-      request: (kind: string) => requests.count({ kind }),
-      error: (code: string) => errors.count({ code }),
-      subscribed: (topic: string) => opened(topic, 1),
-      unsubscribed: (topic: string) => opened(topic, -1),
-      sentEvent: (topic: string) => events.count({ topic }),
+      request: (kind: string) => requests.increment({ kind }),
+      error: (code: string) => errors.increment({ code }),
+      subscribed: (topic: string) => adjustOpenCount(topic, 1),
+      unsubscribed: (topic: string) => adjustOpenCount(topic, -1),
+      sentEvent: (topic: string) => events.increment({ topic }),
     },
   };
 };

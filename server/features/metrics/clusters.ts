@@ -1,15 +1,17 @@
-// Gauges of clusters, as last seen, and of what differs from their declarations.
+// Gauges for the last observed state of clusters and their drift from fleet documents.
 import { clusterStates, getClusterQuorum, getClusterState } from '../../swarm/clusters/cluster.ts';
 import type { Clusters } from '../../swarm/clusters/registry.ts';
 import type { Declarations } from '../fleet/declarations.ts';
-import { gauge, gaugesOf, type Source, secondsOf } from './family.ts';
+import { createGaugeFactory, gauge, type MetricSource, toEpochSeconds } from './family.ts';
 
-export const clusterMetrics = (
+export const createClusterMetrics = (
   clusters: Pick<Clusters, 'list'>,
   declarations: Pick<Declarations, 'list'>,
-): readonly Source[] => {
-  const one = gaugesOf(['cluster'], clusters.list, ({ id }) => ({ cluster: id }));
-  const ofFleet = gaugesOf(['cluster'], declarations.list, ({ clusterId }) => ({ cluster: clusterId }));
+): readonly MetricSource[] => {
+  const clusterGauge = createGaugeFactory(['cluster'], clusters.list, ({ id }) => ({ cluster: id }));
+  const fleetGauge = createGaugeFactory(['cluster'], declarations.list, ({ clusterId }) => ({
+    cluster: clusterId,
+  }));
   return [
     gauge(
       { name: 'skep_cluster_info', help: 'Always 1. Name of a cluster.', labels: ['cluster', 'name'] },
@@ -24,42 +26,50 @@ export const clusterMetrics = (
       },
       clusters.list,
       (cluster) => {
-        const now = getClusterState(cluster);
+        const currentState = getClusterState(cluster);
         return clusterStates.map((state) => ({
           labels: { cluster: cluster.id, state },
-          value: Number(state === now),
+          value: Number(state === currentState),
         }));
       },
     ),
-    one('skep_cluster_nodes', 'Number of nodes.', ({ nodes }) => nodes.size),
-    one('skep_cluster_managers', 'Number of managers.', (it) => getClusterQuorum(it).managers),
-    one(
+    clusterGauge('skep_cluster_nodes', 'Number of nodes.', ({ nodes }) => nodes.size),
+    clusterGauge(
+      'skep_cluster_managers',
+      'Number of managers.',
+      (cluster) => getClusterQuorum(cluster).managers,
+    ),
+    clusterGauge(
       'skep_cluster_managers_reachable',
       'Number of managers that the leader reaches.',
-      (it) => getClusterQuorum(it).reachable,
+      (cluster) => getClusterQuorum(cluster).reachable,
     ),
-    one('skep_cluster_managers_needed', 'Managers needed for quorum.', (it) => getClusterQuorum(it).needed),
-    one(
+    clusterGauge(
+      'skep_cluster_managers_needed',
+      'Managers needed for quorum.',
+      (cluster) => getClusterQuorum(cluster).needed,
+    ),
+    clusterGauge(
       'skep_cluster_managers_tolerated',
       'Managers that may still fail. Negative: quorum is lost.',
-      (it) => getClusterQuorum(it).tolerates,
+      (cluster) => getClusterQuorum(cluster).tolerates,
     ),
-    one(
+    clusterGauge(
       'skep_cluster_observed_timestamp_seconds',
       'When the cluster last answered.',
-      ({ observedAt }) => observedAt && secondsOf(observedAt),
+      ({ observedAt }) => observedAt && toEpochSeconds(observedAt),
     ),
-    one(
+    clusterGauge(
       'skep_cluster_stale',
       '1: the cluster did not answer the last time.',
       ({ readError }) => readError !== null,
     ),
-    ofFleet(
+    fleetGauge(
       'skep_fleet_differences',
       'Differences from the fleet document.',
       ({ drift }) => drift.differences.length,
     ),
-    ofFleet(
+    fleetGauge(
       'skep_fleet_comparison_failed',
       '1: the last comparison with the fleet document failed.',
       ({ failure }) => failure !== null,

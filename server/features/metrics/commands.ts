@@ -1,4 +1,4 @@
-// Commands to agents: how many, how they ended, how long they took.
+// Metrics for commands to agents: their number, outcome and duration.
 import type { OnSent } from '../../hosts/agents/commands.ts';
 import { counter, histogram } from './family.ts';
 
@@ -24,13 +24,13 @@ export const createCommandMetrics = () => {
     buckets,
   );
   const sent: OnSent = ({ kind }) => {
-    const began = performance.now();
+    const startedAt = performance.now();
     return {
       trace: false,
       ended: ({ outcome, failure }) => {
-        commands.count({ kind, outcome });
-        if (failure) failures.count({ kind, code: failure.code });
-        duration.observe({ kind }, (performance.now() - began) / 1_000);
+        commands.increment({ kind, outcome });
+        if (failure) failures.increment({ kind, code: failure.code });
+        duration.observe({ kind }, (performance.now() - startedAt) / 1_000);
       },
     };
   };

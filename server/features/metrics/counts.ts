@@ -1,13 +1,14 @@
-// What is called where something happens: made before the parts that call it, and knowing none of them.
+// The metric recorders that subsystems call when something happens. They are created first and depend on none
+// of those subsystems.
 import { createAuditMetrics } from './audit.ts';
 import { createCallerMetrics } from './callers.ts';
 import { createCommandMetrics } from './commands.ts';
 import { createOperationMetrics } from './operations.ts';
 
-export type Counts = ReturnType<typeof createCounts>;
+export type MetricRecorders = ReturnType<typeof createMetricRecorders>;
 
-/** A slice that has something to count gets a file beside these, and a line here. */
-export const createCounts = () => ({
+/** To count something in another slice, add a file to this folder and a line here. */
+export const createMetricRecorders = () => ({
   audit: createAuditMetrics(),
   callers: createCallerMetrics(),
   commands: createCommandMetrics(),

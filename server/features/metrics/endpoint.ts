@@ -1,24 +1,28 @@
-// GET /metrics: the numbers for Prometheus, for a key that holds metrics:read. https://prometheus.io/docs/instrumenting/exposition_formats/
+// GET /metrics: the Prometheus endpoint. It requires a key with metrics:read.
+// https://prometheus.io/docs/instrumenting/exposition_formats/
 import type { IncomingMessage } from 'node:http';
 import { createEndpoint, type Endpoint } from '../../platform/endpoint.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { Log } from '../../platform/log.ts';
 import type { Scrape } from './scrape.ts';
 
-/** Who may scrape, and what of it. @throws Failure UNAUTHENTICATED, FORBIDDEN, RATE_LIMITED */
-export type AdmitScrape = (request: IncomingMessage) => Promise<{ scope: readonly string[] | null }>;
+/**
+ * Authorizes a scrape and returns the clusters in its scope.
+ * @throws Failure UNAUTHENTICATED, FORBIDDEN, RATE_LIMITED
+ */
+export type AuthorizeScrape = (request: IncomingMessage) => Promise<{ scope: readonly string[] | null }>;
 
-/** At a time: each goes through all nodes. */
-const maxScrapes = 4;
+/** Concurrency is limited because each scrape iterates over all nodes. */
+const maxConcurrentScrapes = 4;
 
-/** @param scrape null: there are no metrics here. */
+/** @param scrape null if metrics are disabled. */
 export const createMetricsEndpoint = ({
   scrape,
   admit,
   log,
 }: {
   scrape: Scrape | null;
-  admit: AdmitScrape;
+  admit: AuthorizeScrape;
   log: Log;
 }): Endpoint => {
   let running = 0;
@@ -28,8 +32,8 @@ export const createMetricsEndpoint = ({
       return;
     }
     const { scope } = await admit(request);
-    if (running >= maxScrapes)
-      throw new Failure('RATE_LIMITED', `${maxScrapes} scrapes are running`, 'scrape less often', {
+    if (running >= maxConcurrentScrapes)
+      throw new Failure('RATE_LIMITED', `${maxConcurrentScrapes} scrapes are running`, 'scrape less often', {
         retryAfterSeconds: 1,
       });
     running += 1;

@@ -1,88 +1,105 @@
-// What a metric is here: a family with its samples. https://prometheus.io/docs/practices/naming/
+// Metric families and their samples: gauges, counters and histograms.
+// https://prometheus.io/docs/practices/naming/
 import { Histogram } from 'prom-client';
 
-/** Of each label of the family, a value; also where there is none: "". */
-export type Labels = Readonly<Record<string, string>>;
-export type Sample = { labels: Labels; value: number };
+/** A value for every label of the family. An absent value is "". */
+export type MetricLabels = Readonly<Record<string, string>>;
+export type Sample = { labels: MetricLabels; value: number };
 
-export type Family = {
+export type MetricFamily = {
   name: string;
-  /** A sentence with the unit, for whoever reads it in a list. */
+  /** A sentence that includes the unit. */
   help: string;
   /**
-   * Values of a label are bounded: by code, or by what people made (clusters, nodes, hosts). With `cluster` among them a
-   * key that is held for some clusters is told the samples of those; without, it is told none of the family.
+   * Label values are bounded, either by the code or by what users created (clusters, nodes, hosts). A key
+   * that is limited to some clusters sees only their samples, and no samples of a family without a `cluster`
+   * label.
    */
   labels: readonly string[];
 };
 
-/** Gauges: told as things are at the scrape. Counters: since the server started. */
-export type Source = Family & { type: 'gauge' | 'counter'; samples(): Iterable<Sample> };
+/** Gauges report the state at the time of the scrape. Counters count since the server started. */
+export type MetricSource = MetricFamily & { type: 'gauge' | 'counter'; samples(): Iterable<Sample> };
 
-/** A gauge of what `things` yields at the scrape; null: it has no value, and no sample. */
-export const gauge = <Thing>(
-  family: Family,
-  things: () => Iterable<Thing>,
-  sampleOf: (thing: Thing) => Sample | readonly Sample[] | null,
-): Source => ({
+/** Creates a gauge over the items listed at each scrape. An item that maps to null has no sample. */
+export const gauge = <Item>(
+  family: MetricFamily,
+  listItems: () => Iterable<Item>,
+  toSamples: (item: Item) => Sample | readonly Sample[] | null,
+): MetricSource => ({
   ...family,
   type: 'gauge',
   *samples() {
-    for (const thing of things()) {
-      const found = sampleOf(thing);
-      if (found === null) continue;
-      if ('value' in found) yield found;
-      else yield* found;
+    for (const item of listItems()) {
+      const result = toSamples(item);
+      if (result === null) continue;
+      if ('value' in result) yield result;
+      else yield* result;
     }
   },
 });
 
-/** Makes gauges of the same things under the same labels. Their value is a number, a flag, or null: no sample. */
-export const gaugesOf =
-  <Thing>(labels: readonly string[], things: () => Iterable<Thing>, labelsOf: (thing: Thing) => Labels) =>
-  (name: string, help: string, numberOf: (thing: Thing) => number | boolean | null): Source =>
-    gauge({ name, help, labels }, things, (thing) => {
-      const value = numberOf(thing);
-      return value === null ? null : { labels: labelsOf(thing), value: Number(value) };
+/**
+ * Returns a factory for gauges that share their items and labels. A value is a number, a boolean, or null for
+ * no sample.
+ */
+export const createGaugeFactory =
+  <Item>(
+    labels: readonly string[],
+    listItems: () => Iterable<Item>,
+    getLabels: (item: Item) => MetricLabels,
+  ) =>
+  (name: string, help: string, getValue: (item: Item) => number | boolean | null): MetricSource =>
+    gauge({ name, help, labels }, listItems, (item) => {
+      const value = getValue(item);
+      return value === null ? null : { labels: getLabels(item), value: Number(value) };
     });
 
-export type Counter = Source & {
-  count(labels: Labels, by?: number): void;
-  /** Samples of things that are no more, so that the family stays as small as what there is. */
-  forget(isGone: (labels: Labels) => boolean): void;
+export type Counter = MetricSource & {
+  increment(labels: MetricLabels, amount?: number): void;
+  /** Removes the samples of objects that no longer exist, so that the family does not grow without bound. */
+  removeWhere(isGone: (labels: MetricLabels) => boolean): void;
 };
 
-/** Kept beside prom-client: a count is one look into a map, also where a request is answered in microseconds. */
-export const counter = (family: Family): Counter => {
-  const counts = new Map<string, { labels: Labels; value: number }>();
+/**
+ * Counts outside prom-client: an increment is a single map lookup, which matters for requests that take
+ * microseconds.
+ */
+export const counter = (family: MetricFamily): Counter => {
+  const counts = new Map<string, { labels: MetricLabels; value: number }>();
   return {
     ...family,
     type: 'counter',
-    count: (labels, by = 1) => {
+    increment: (labels, amount = 1) => {
       const key = family.labels.map((name) => labels[name]).join('\n');
-      const known = counts.get(key);
-      if (known) known.value += by;
-      else counts.set(key, { labels, value: by });
+      const existing = counts.get(key);
+      if (existing) existing.value += amount;
+      else counts.set(key, { labels, value: amount });
     },
-    forget: (isGone) => {
+    removeWhere: (isGone) => {
       for (const [key, { labels }] of counts) if (isGone(labels)) counts.delete(key);
     },
     samples: () => counts.values(),
   };
 };
 
-export type HistogramFamily = Family & {
+export type HistogramFamily = MetricFamily & {
   type: 'histogram';
   metric: Histogram;
-  observe(labels: Labels, seconds: number): void;
+  observe(labels: MetricLabels, seconds: number): void;
 };
 
-/** @param buckets upper ends, in seconds. */
-export const histogram = (family: Family, buckets: number[]): HistogramFamily => {
+/** @param buckets the upper bounds, in seconds. */
+export const histogram = (family: MetricFamily, buckets: number[]): HistogramFamily => {
   const { name, help, labels } = family;
   const metric = new Histogram({ name, help, labelNames: labels, buckets, registers: [] });
-  return { ...family, type: 'histogram', metric, observe: (of, seconds) => metric.observe(of, seconds) };
+  return {
+    ...family,
+    type: 'histogram',
+    metric,
+    observe: (values, seconds) => metric.observe(values, seconds),
+  };
 };
 
-/** Seconds since 1970, as Prometheus tells moments. */
-export const secondsOf = (at: Date): number => at.getTime() / 1_000;
+/** Converts a time to Unix seconds, as Prometheus expects. */
+export const toEpochSeconds = (at: Date): number => at.getTime() / 1_000;

@@ -1,8 +1,8 @@
-// What became of operations, how long they took, and which guards tripped.
+// Operation metrics: outcomes, durations and tripped guards.
 import type { Operation } from '../../operations/operation.ts';
-import { counter, gauge, histogram, type Source } from './family.ts';
+import { counter, gauge, histogram, type MetricSource } from './family.ts';
 
-/** A node's labels are changed in milliseconds, a drain takes minutes. */
+/** A label change takes milliseconds, while a drain takes minutes. */
 const buckets = [0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60, 120, 300, 600, 1_800];
 
 export const createOperationMetrics = () => {
@@ -29,7 +29,7 @@ export const createOperationMetrics = () => {
     },
     buckets,
   );
-  const open = (list: () => readonly Operation[]): Source =>
+  const createOpenGauge = (list: () => readonly Operation[]): MetricSource =>
     gauge(
       {
         name: 'skep_operations_open',
@@ -55,13 +55,21 @@ export const createOperationMetrics = () => {
   return {
     counters: [operations, trips, overrides],
     duration,
-    open,
-    ended: ({ clusterId, action, state, guards, overrides: given, startedAt, endedAt }: Operation): void => {
+    open: createOpenGauge,
+    ended: ({
+      clusterId,
+      action,
+      state,
+      guards,
+      overrides: overridden,
+      startedAt,
+      endedAt,
+    }: Operation): void => {
       const cluster = clusterId ?? '';
-      operations.count({ cluster, action, state });
+      operations.increment({ cluster, action, state });
       for (const { guard } of guards) {
-        trips.count({ cluster, guard, action });
-        if (given.includes(guard)) overrides.count({ cluster, guard, action });
+        trips.increment({ cluster, guard, action });
+        if (overridden.includes(guard)) overrides.increment({ cluster, guard, action });
       }
       if (endedAt) duration.observe({ action }, Math.max(0, endedAt.getTime() - startedAt.getTime()) / 1_000);
     },

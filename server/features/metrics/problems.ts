@@ -1,13 +1,13 @@
-// Gauges of the list of problems, by cluster and severity.
+// A gauge for the number of problems, by cluster and severity.
 import type { Clusters } from '../../swarm/clusters/registry.ts';
 import { severities } from '../problems/problem.ts';
 import type { Problems } from '../problems/watch.ts';
-import { gauge, type Source } from './family.ts';
+import { gauge, type MetricSource } from './family.ts';
 
-export const problemMetrics = (
+export const createProblemMetrics = (
   clusters: Pick<Clusters, 'list'>,
   problems: Pick<Problems, 'list'>,
-): readonly Source[] => [
+): readonly MetricSource[] => [
   gauge(
     {
       name: 'skep_problems',

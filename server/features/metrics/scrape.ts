@@ -1,4 +1,5 @@
-// The text of a scrape, by prom-client: one family a turn of the event loop, so that nobody waits for the whole.
+// Renders a scrape with prom-client. It collects one family per event loop iteration, so that a scrape does
+// not block other requests.
 import { setImmediate } from 'node:timers/promises';
 import {
   Counter,
@@ -8,14 +9,16 @@ import {
   Registry,
   type RegistryContentType,
 } from 'prom-client';
-import type { HistogramFamily, Sample, Source } from './family.ts';
+import type { HistogramFamily, MetricSource, Sample } from './family.ts';
 
-export type Format = 'text' | 'openmetrics';
+export type ScrapeFormat = 'text' | 'openmetrics';
 
-/** @param scope the clusters that are told of; null: all, and what belongs to no cluster. */
+/**
+ * @param scope the clusters to include. Null includes all of them, and the metrics that belong to no cluster.
+ */
 export type Scrape = (
   scope: readonly string[] | null,
-  format: Format,
+  format: ScrapeFormat,
 ) => Promise<{ contentType: string; text: string }>;
 
 const contentTypes = {
@@ -23,54 +26,61 @@ const contentTypes = {
   openmetrics: Registry.OPENMETRICS_CONTENT_TYPE,
 } as const;
 
-/** All of a registry, which may belong to others as well. */
-const metricsOf = (register: Registry): readonly Metric[] =>
+/** Lists a registry's metrics, so that they can also be added to other registries. */
+const listMetrics = (register: Registry): readonly Metric[] =>
   register.getMetricsAsArray().flatMap(({ name }) => register.getSingleMetric(name) ?? []);
 
 /**
- * Measures of the process itself, from the first scrape on: who is not scraped does not pay for the watching. Once for
- * each format, for in OpenMetrics prom-client gives counters another name, for good.
+ * Collects process metrics from the first scrape on, so that a server that is never scraped pays nothing.
+ * Each format has its own set, because prom-client permanently renames counters for OpenMetrics.
  */
-const createProcessMetrics = (): ((format: Format) => readonly Metric[]) => {
-  const made = new Map<Format, readonly Metric[]>();
+const createProcessMetrics = (): ((format: ScrapeFormat) => readonly Metric[]) => {
+  const cache = new Map<ScrapeFormat, readonly Metric[]>();
   return (format) => {
-    const known = made.get(format);
-    if (known) return known;
+    const cached = cache.get(format);
+    if (cached) return cached;
     const register = new Registry();
-    // Watched as closely as by default, an idle server would do little else.
+    // At the default precision, event loop monitoring would dominate the work of an idle server.
     collectDefaultMetrics({ register, eventLoopMonitoringPrecision: 100 });
-    const metrics = metricsOf(register);
-    made.set(format, metrics);
+    const metrics = listMetrics(register);
+    cache.set(format, metrics);
     return metrics;
   };
 };
 
-/** @param histograms of what belongs to no cluster. */
-export const createScrape = (sources: readonly Source[], histograms: readonly HistogramFamily[]): Scrape => {
+/** @param histograms must not contain per-cluster data. */
+export const createScrape = (
+  sources: readonly MetricSource[],
+  histograms: readonly HistogramFamily[],
+): Scrape => {
   const processMetrics = createProcessMetrics();
   return async (scope, format) => {
     const register = new Registry<RegistryContentType>();
     const contentType = contentTypes[format];
     register.setContentType(contentType);
-    const isTold = ({ labels: { cluster = '' } }: Sample): boolean =>
+    const isInScope = ({ labels: { cluster = '' } }: Sample): boolean =>
       scope === null || scope.includes(cluster);
-    let turn: Promise<unknown> = Promise.resolve();
+    let queue: Promise<unknown> = Promise.resolve();
     for (const { name, help, labels, type, samples } of sources) {
       if (scope !== null && !labels.includes('cluster')) continue;
-      const asked = { name, help, labelNames: labels, registers: [] };
-      const metric: Gauge | Counter = type === 'gauge' ? new Gauge(asked) : new Counter(asked);
-      const empty = metric.get.bind(metric);
-      // Told as they are: to be set one by one they would be looked at one by one, which costs more than all the rest.
+      const config = { name, help, labelNames: labels, registers: [] };
+      const metric: Gauge | Counter = type === 'gauge' ? new Gauge(config) : new Counter(config);
+      const getMetadata = metric.get.bind(metric);
+      // The samples are returned directly. Setting them one by one would validate each, which costs more than
+      // the rest of the scrape.
       const get = async () => {
-        const before = turn;
-        turn = before.then(() => setImmediate());
-        await before;
-        return { ...(await empty()), values: [...samples()].filter(isTold) };
+        const previous = queue;
+        queue = previous.then(() => setImmediate());
+        await previous;
+        return { ...(await getMetadata()), values: [...samples()].filter(isInScope) };
       };
       register.registerMetric(Object.assign(metric, { get }));
     }
     if (scope === null)
-      for (const metric of [...histograms.map(({ metric: kept }) => kept), ...processMetrics(format)])
+      for (const metric of [
+        ...histograms.map(({ metric: histogram }) => histogram),
+        ...processMetrics(format),
+      ])
         register.registerMetric(metric);
     return { contentType, text: await register.metrics() };
   };

@@ -1,16 +1,16 @@
-// Gauges of how full hosts and services are. What an agent cannot tell has no sample.
+// Gauges for the resource usage of hosts and services. A value that an agent cannot report has no sample.
 import { clusterOf } from '../../hosts/host.ts';
 import type { Hosts } from '../../hosts/registry.ts';
 import type { Usage } from '../usage/usage.ts';
-import { gaugesOf, type Source } from './family.ts';
+import { createGaugeFactory, type MetricSource } from './family.ts';
 
-export type KnownUsage = Pick<Usage, 'ofHost' | 'ofServices'>;
+export type UsageReader = Pick<Usage, 'ofHost' | 'ofServices'>;
 
-export const usageMetrics = (
+export const createUsageMetrics = (
   hosts: Pick<Hosts, 'list'>,
-  { ofHost, ofServices }: KnownUsage,
-): readonly Source[] => {
-  const ofHosts = gaugesOf(
+  { ofHost, ofServices }: UsageReader,
+): readonly MetricSource[] => {
+  const hostGauge = createGaugeFactory(
     ['cluster', 'host'],
     () =>
       hosts.list().flatMap((host) => {
@@ -19,47 +19,47 @@ export const usageMetrics = (
       }),
     ({ host }) => ({ cluster: clusterOf(host) ?? '', host: host.id }),
   );
-  const ofAllServices = gaugesOf(['cluster', 'service', 'name'], ofServices, ({ labels }) => labels);
+  const serviceGauge = createGaugeFactory(['cluster', 'service', 'name'], ofServices, ({ labels }) => labels);
   return [
-    ofHosts(
+    hostGauge(
       'skep_host_cpu_ratio',
       'CPU in use, 0 to 1.',
       ({ usage }) => usage.cpuPercent && usage.cpuPercent / 100,
     ),
-    ofHosts(
+    hostGauge(
       'skep_host_memory_used_bytes',
       'Memory in use, without caches.',
       ({ usage }) => usage.memoryUsedBytes,
     ),
-    ofHosts('skep_host_memory_total_bytes', 'Memory of the host.', ({ usage }) => usage.memoryTotalBytes),
-    ofHosts(
+    hostGauge('skep_host_memory_total_bytes', 'Memory of the host.', ({ usage }) => usage.memoryTotalBytes),
+    hostGauge(
       'skep_host_disk_used_bytes',
       'Used space of the file system with Docker’s data.',
       ({ usage }) => usage.diskUsedBytes,
     ),
-    ofHosts(
+    hostGauge(
       'skep_host_disk_total_bytes',
       'Size of that file system, without what is reserved for root.',
       ({ usage }) => usage.diskTotalBytes,
     ),
-    ofHosts('skep_host_inodes_used', 'Used inodes of that file system.', ({ usage }) => usage.inodesUsed),
-    ofHosts('skep_host_inodes', 'All inodes of that file system.', ({ usage }) => usage.inodesTotal),
-    ofHosts(
+    hostGauge('skep_host_inodes_used', 'Used inodes of that file system.', ({ usage }) => usage.inodesUsed),
+    hostGauge('skep_host_inodes', 'All inodes of that file system.', ({ usage }) => usage.inodesTotal),
+    hostGauge(
       'skep_host_received_bytes_per_second',
       'Received over network cards.',
       ({ usage }) => usage.receivedBytesPerSecond,
     ),
-    ofHosts(
+    hostGauge(
       'skep_host_sent_bytes_per_second',
       'Sent over network cards.',
       ({ usage }) => usage.sentBytesPerSecond,
     ),
-    ofAllServices(
+    serviceGauge(
       'skep_service_cpu_cores',
       'CPU in use by all tasks of a service, in cores.',
       ({ usage }) => usage.cpuPercent && usage.cpuPercent / 100,
     ),
-    ofAllServices(
+    serviceGauge(
       'skep_service_memory_used_bytes',
       'Memory in use by all tasks of a service, without caches.',
       ({ usage }) => usage.memoryUsedBytes,

@@ -1,4 +1,4 @@
-// What is wrong with a cluster as a whole: its managers, its certificates, its fleet document.
+// Detects problems of a cluster as a whole: its managers, its certificates and its fleet document.
 
 import { sh } from '../../../shared/shell-word.ts';
 import type { Hosts } from '../../hosts/registry.ts';
@@ -8,10 +8,10 @@ import { getClusterAdvice } from '../../swarm/clusters/health/advice.ts';
 import { findOfflineMajority, listManagers } from '../../swarm/clusters/health/manager-states.ts';
 import { getReminders, type ReminderCode } from '../../swarm/clusters/health/reminders.ts';
 import type { WatchedDeclaration } from '../fleet/declarations.ts';
-import type { Fact, ProblemKind, Severity } from './problem.ts';
+import type { Finding, ProblemKind, Severity } from './problem.ts';
 
-/** Old tokens and few managers are choices; a certificate that expires stops the cluster. */
-const severityOf: Readonly<Record<ReminderCode, Severity>> = {
+/** Old tokens and few managers can be deliberate, but an expired certificate stops the cluster. */
+const reminderSeverities: Readonly<Record<ReminderCode, Severity>> = {
   MANAGER_LOCKED: 'WARNING',
   ROOT_CERTIFICATE_EXPIRES: 'WARNING',
   CA_ROTATION_BLOCKED: 'WARNING',
@@ -21,86 +21,86 @@ const severityOf: Readonly<Record<ReminderCode, Severity>> = {
   EVEN_MANAGERS: 'NOTE',
 };
 
-type Broken = { kind: ProblemKind; what: string; graceMs: number };
-const brokenStates: Readonly<Record<string, Broken>> = {
+type BrokenState = { kind: ProblemKind; what: string; graceMs: number };
+const brokenStates: Readonly<Record<string, BrokenState>> = {
   SPLIT: { kind: 'CLUSTER_SPLIT', what: 'is split', graceMs: 0 },
   QUORUM_LOST: { kind: 'QUORUM_LOST', what: 'cannot be changed', graceMs: 0 },
   // An election takes up to 30 seconds; then the state is QUORUM_LOST.
   UNREACHABLE: { kind: 'CLUSTER_UNREACHABLE', what: 'cannot be read', graceMs: 30_000 },
 };
 
-const ofState = (
+const detectStateProblems = (
   cluster: Cluster,
   hosts: Hosts,
-  fact: Pick<Fact, 'clusterId' | 'subject'>,
-  shortMs: number,
-): Fact[] => {
+  base: Pick<Finding, 'clusterId' | 'subject'>,
+  connectionGraceMs: number,
+): Finding[] => {
   const { name, readError, split } = cluster;
   const state = getClusterState(cluster);
   const broken = brokenStates[state];
-  const advice = (): { cause: string; next: NextStep } => {
+  const getAdvice = (): { cause: string; next: NextStep } => {
     const { cause = '', remedy = 'See what each manager needs' } = getClusterAdvice(cluster, hosts) ?? {};
     return {
       cause,
       next: nextStep(remedy, sh`skep cluster advice ${name}`),
     };
   };
-  // When most managers are lost, a minute can pass before the state is QUORUM_LOST. The leader says it sooner, if it is
-  // left, and agents do if it is not.
+  // When a majority of managers is lost, the state can take a minute to become QUORUM_LOST. The leader
+  // reports it sooner if it survived; otherwise the agents do.
   const { managers, reachable, tolerates } = getClusterQuorum(cluster);
-  const seen = listManagers(cluster, hosts);
-  const away = readError?.leaderlessSince ? findOfflineMajority(seen).length : 0;
-  const isLost = away > 0 || (managers >= 3 && tolerates < 0);
+  const managerStates = listManagers(cluster, hosts);
+  const offlineCount = readError?.leaderlessSince ? findOfflineMajority(managerStates).length : 0;
+  const isLost = offlineCount > 0 || (managers >= 3 && tolerates < 0);
   if (broken && !(isLost && broken.graceMs > 0))
     return [
       {
-        ...fact,
-        ...advice(),
+        ...base,
+        ...getAdvice(),
         topic: 'cluster',
         severity: 'ERROR',
         kind: broken.kind,
         what: `${name} ${broken.what}`,
         since: split ? new Date(split.since) : (readError?.leaderlessSince ?? readError?.since ?? null),
-        // With all machines off, no election can help.
-        graceMs: seen.some(({ state }) => state !== 'AGENT_AWAY')
+        // If all machines are off, an election cannot help, so the grace period is shorter.
+        graceMs: managerStates.some(({ state }) => state !== 'AGENT_AWAY')
           ? broken.graceMs
-          : Math.min(broken.graceMs, 10_000, shortMs),
+          : Math.min(broken.graceMs, 10_000, connectionGraceMs),
       },
     ];
-  // One or two managers never tolerate a failure: that is a note.
+  // One or two managers never tolerate a failure, which is reported as a note instead.
   if (!isLost && (managers < 3 || tolerates > 0)) return [];
   return [
     {
-      ...fact,
-      ...advice(),
+      ...base,
+      ...getAdvice(),
       topic: 'cluster',
       kind: 'QUORUM_AT_RISK',
       severity: isLost ? 'ERROR' : 'WARNING',
       what: isLost
-        ? `${Math.max(away, managers - reachable)} of ${managers} managers of ${name} are missing`
+        ? `${Math.max(offlineCount, managers - reachable)} of ${managers} managers of ${name} are missing`
         : `${name} loses quorum if one more manager fails`,
       since: null,
-      graceMs: away > 0 ? 0 : isLost ? Math.min(10_000, shortMs) : shortMs,
+      graceMs: offlineCount > 0 ? 0 : isLost ? Math.min(10_000, connectionGraceMs) : connectionGraceMs,
     },
   ];
 };
 
-const ofDrift = (
+const detectDrift = (
   { name }: Cluster,
-  declared: WatchedDeclaration | null,
-  fact: Pick<Fact, 'clusterId' | 'subject'>,
-): Fact[] => {
-  const count = declared?.drift.differences.length ?? 0;
-  const [first] = declared?.drift.differences ?? [];
+  declaration: WatchedDeclaration | null,
+  base: Pick<Finding, 'clusterId' | 'subject'>,
+): Finding[] => {
+  const count = declaration?.drift.differences.length ?? 0;
+  const [first] = declaration?.drift.differences ?? [];
   return count === 0
     ? []
     : [
         {
-          ...fact,
+          ...base,
           kind: 'FLEET_DRIFT',
           severity: 'WARNING',
           what: `${name} differs from its fleet document`,
-          since: declared?.drift.since ?? null,
+          since: declaration?.drift.since ?? null,
           cause: `${count === 1 ? 'one difference' : `${count} differences`}, such as in ${first?.kind.toLowerCase()} ${first?.name}`,
           next: nextStep('See the differences, then apply the document again', 'skep fleet show'),
           graceMs: 0,
@@ -108,24 +108,24 @@ const ofDrift = (
       ];
 };
 
-export const factsOfCluster = (
+export const detectClusterProblems = (
   cluster: Cluster,
   hosts: Hosts,
-  declared: WatchedDeclaration | null,
+  declaration: WatchedDeclaration | null,
   now: Date,
-  shortMs: number,
-): Fact[] => {
-  const fact = {
+  connectionGraceMs: number,
+): Finding[] => {
+  const base = {
     clusterId: cluster.id,
     subject: { kind: 'CLUSTER' as const, id: cluster.id, name: cluster.name },
   };
   const reminders = getReminders(cluster, hosts, now).map(
-    ({ code, key, title, message, next, since, due }): Fact => ({
-      ...fact,
-      // Two tokens can be old, and two managers locked.
+    ({ code, key, title, message, next, since, due }): Finding => ({
+      ...base,
+      // The topic includes the key, because two tokens can be old or two managers locked at once.
       topic: `${code}-${key}`,
       kind: code,
-      severity: code === 'ROOT_CERTIFICATE_EXPIRES' && due && due < now ? 'ERROR' : severityOf[code],
+      severity: code === 'ROOT_CERTIFICATE_EXPIRES' && due && due < now ? 'ERROR' : reminderSeverities[code],
       what: title,
       since,
       cause: message,
@@ -133,5 +133,9 @@ export const factsOfCluster = (
       graceMs: 5_000,
     }),
   );
-  return [...ofState(cluster, hosts, fact, shortMs), ...ofDrift(cluster, declared, fact), ...reminders];
+  return [
+    ...detectStateProblems(cluster, hosts, base, connectionGraceMs),
+    ...detectDrift(cluster, declaration, base),
+    ...reminders,
+  ];
 };

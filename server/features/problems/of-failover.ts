@@ -1,16 +1,16 @@
-// Hosts whose agents would not find the other server after a takeover.
+// Detects hosts whose agents would not find the other server after a takeover.
 import { clusterOf, type Host } from '../../hosts/host.ts';
 import { nextStep } from '../../operations/next-step.ts';
-import type { Fact } from './problem.ts';
+import type { Finding } from './problem.ts';
 
 /** @param agentUrls the addresses of all servers (SKEP_AGENT_URL). */
-export const failoverFacts = (host: Host, agentUrls: readonly string[]): Fact[] => {
+export const detectFailoverProblems = (host: Host, agentUrls: readonly string[]): Finding[] => {
   const { id, name, status, report } = host;
   // Agents of earlier versions do not report their addresses.
-  const known = report?.servers;
+  const configuredUrls = report?.servers;
   // A disconnected host stays listed, because this can be the cause.
-  if (agentUrls.length < 2 || status === 'REVOKED' || known === undefined) return [];
-  const missing = agentUrls.filter((url) => !known.includes(url));
+  if (agentUrls.length < 2 || status === 'REVOKED' || configuredUrls === undefined) return [];
+  const missing = agentUrls.filter((url) => !configuredUrls.includes(url));
   if (missing.length === 0) return [];
   return [
     {

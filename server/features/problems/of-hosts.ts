@@ -1,4 +1,4 @@
-// What is wrong with the hosts and nodes of a cluster, as managers and agents tell it.
+// Detects problems of hosts and nodes from the reports of managers and agents.
 
 import type { UnreadableDisk } from '../../../protocol/usage.ts';
 import { sh } from '../../../shared/shell-word.ts';
@@ -9,30 +9,35 @@ import { type NextStep, nextStep } from '../../operations/next-step.ts';
 import type { Cluster, ObservedNode } from '../../swarm/clusters/cluster.ts';
 import { findAddressChange } from '../../swarm/clusters/health/advice.ts';
 import type { HostUsage } from '../usage/usage.ts';
-import { type Fact, idOf } from './problem.ts';
+import { type Finding, getProblemId } from './problem.ts';
 
-const nearlyFull = 0.85;
-const full = 0.95;
-const fullForMs = 60_000;
-/** Of a disk on which nothing can be written soon. */
-const fullSoonMs = 10_000;
-const clockMs = 2_000;
+const nearlyFullRatio = 0.85;
+const fullRatio = 0.95;
+const warningGraceMs = 60_000;
+/** A shorter grace period for a disk that will soon reject writes. */
+const diskFullGraceMs = 10_000;
+const maxClockSkewMs = 2_000;
 
-/** Of a host or node only one thing at a time. */
-const idOfOne = (topic: 'host' | 'node', id: string): string =>
-  idOf({ topic, kind: 'NODE_DOWN', subject: { kind: 'NODE', id, name: '' } });
+/** A host or node has only one problem per topic at a time, so the id does not depend on the kind. */
+const getTopicProblemId = (topic: 'host' | 'node', id: string): string =>
+  getProblemId({ topic, kind: 'NODE_DOWN', subject: { kind: 'NODE', id, name: '' } });
 
-/** Its socket refuses. An engine that is only slow may wait for an election of the managers. */
-const isGone = ({ report }: Host): boolean => getEngineError(report)?.code === 'ENGINE_UNREACHABLE';
+/**
+ * Whether the engine's socket refuses connections. An engine that is merely slow may be waiting for a leader
+ * election.
+ */
+const isEngineUnreachable = ({ report }: Host): boolean =>
+  getEngineError(report)?.code === 'ENGINE_UNREACHABLE';
 
-const whyDown = (node: ObservedNode, host: Host | null): Pick<Fact, 'cause' | 'next'> => {
+const diagnoseDownNode = (node: ObservedNode, host: Host | null): Pick<Finding, 'cause' | 'next'> => {
   const { id, hostname } = node;
-  const back = nextStep(
+  const startOrRemove = nextStep(
     `Start ${hostname}. If it does not come back, remove it from the swarm`,
     sh`skep decommission ${id}`,
   );
-  if (!host) return { cause: 'it has no agent, and its engine sends no heartbeats', next: back };
-  if (host.status !== 'CONNECTED') return { cause: 'neither its agent nor its engine answers', next: back };
+  if (!host) return { cause: 'it has no agent, and its engine sends no heartbeats', next: startOrRemove };
+  if (host.status !== 'CONNECTED')
+    return { cause: 'neither its agent nor its engine answers', next: startOrRemove };
   const { name, report } = host;
   if (!report?.swarm)
     return {
@@ -44,10 +49,10 @@ const whyDown = (node: ObservedNode, host: Host | null): Pick<Fact, 'cause' | 'n
       cause: 'its engine left the swarm',
       next: nextStep('Remove the old node. To have it back, join the host again', sh`skep node rm ${id}`),
     };
-  const moved = findAddressChange({ node, host });
-  if (moved)
+  const addressChange = findAddressChange({ node, host });
+  if (addressChange)
     return {
-      cause: `the other managers expect it at ${moved.old}, but its address is now ${moved.now}`,
+      cause: `the other managers expect it at ${addressChange.old}, but its address is now ${addressChange.now}`,
       next: nextStep(
         'Join it again as a new node',
         sh`skep decommission ${id} && skep swarm join --host ${name} --role manager`,
@@ -60,24 +65,24 @@ const whyDown = (node: ObservedNode, host: Host | null): Pick<Fact, 'cause' | 'n
   };
 };
 
-/** The node that the same host is now. */
-const successorOf = (cluster: Cluster, node: ObservedNode): ObservedNode | undefined =>
+/** Finds the node under which the same host has rejoined. */
+const findSuccessor = (cluster: Cluster, node: ObservedNode): ObservedNode | undefined =>
   node.hostId === null
     ? undefined
     : [...cluster.nodes.values()].find(
         ({ id, hostId, status }) => id !== node.id && hostId === node.hostId && status.state === 'READY',
       );
 
-/** @param shortMs how long a lost connection is no problem */
-export const factsOfNode = (
+/** @param connectionGraceMs how long a lost connection is tolerated. */
+export const detectNodeProblems = (
   cluster: Cluster,
   node: ObservedNode,
   hosts: Pick<Hosts, 'ofMember'>,
-  shortMs: number,
-): Fact[] => {
+  connectionGraceMs: number,
+): Finding[] => {
   const { id, hostname, status } = node;
   if (status.state === 'READY') return [];
-  const fact = {
+  const base = {
     topic: 'node',
     clusterId: cluster.id,
     subject: { kind: 'NODE' as const, id, name: hostname },
@@ -85,25 +90,25 @@ export const factsOfNode = (
   };
   const host = hosts.ofMember(id);
   if (status.state !== 'DOWN') {
-    // Its host says why.
+    // The host's own problem explains this state.
     if (host && (host.status !== 'CONNECTED' || !host.report?.swarm)) return [];
     return [
       {
-        ...fact,
+        ...base,
         kind: 'NODE_DISCONNECTED',
         severity: 'WARNING',
         what: `the state of ${hostname} is unknown`,
         cause: 'the managers wait for its next heartbeat',
         next: nextStep('See it and its tasks', sh`skep node ps ${id}`),
-        graceMs: shortMs,
+        graceMs: connectionGraceMs,
       },
     ];
   }
-  const successor = successorOf(cluster, node);
+  const successor = findSuccessor(cluster, node);
   if (successor)
     return [
       {
-        ...fact,
+        ...base,
         kind: 'NODE_STALE',
         severity: 'WARNING',
         what: `an old node of ${hostname} is still listed`,
@@ -112,57 +117,58 @@ export const factsOfNode = (
           name: 'removeNodes',
           input: { cluster: cluster.id, nodes: [id] },
         }),
-        graceMs: shortMs,
+        graceMs: connectionGraceMs,
       },
     ];
   return [
     {
-      ...fact,
+      ...base,
       kind: 'NODE_DOWN',
       severity: 'ERROR',
       what: `${hostname} is down`,
-      ...whyDown(node, host),
-      graceMs: Math.min(5_000, shortMs),
-      coveredBy: host?.report?.swarm?.localState === 'ERROR' ? idOfOne('host', host.id) : null,
+      ...diagnoseDownNode(node, host),
+      graceMs: Math.min(5_000, connectionGraceMs),
+      coveredBy: host?.report?.swarm?.localState === 'ERROR' ? getTopicProblemId('host', host.id) : null,
     },
   ];
 };
 
-const percent = (share: number): string => `${Math.floor(share * 100)} %`;
+const formatPercent = (ratio: number): string => `${Math.floor(ratio * 100)} %`;
 
-const factsOfUsage = (fact: Pick<Fact, 'clusterId' | 'subject'>, usage: HostUsage): Fact[] => {
-  const { name } = fact.subject;
-  const part = (
+const detectUsageProblems = (base: Pick<Finding, 'clusterId' | 'subject'>, usage: HostUsage): Finding[] => {
+  const { name } = base.subject;
+  const checkResource = (
     kind: 'DISK_FULL' | 'MEMORY_FULL',
-    what: string,
+    resource: string,
     used: number | null,
     total: number | null,
     next: NextStep,
-  ): Fact[] => {
-    const share = used !== null && total ? used / total : 0;
-    if (share < nearlyFull) return [];
-    const severity = kind === 'DISK_FULL' && share >= full ? 'ERROR' : 'WARNING';
+  ): Finding[] => {
+    const ratio = used !== null && total ? used / total : 0;
+    if (ratio < nearlyFullRatio) return [];
+    const severity = kind === 'DISK_FULL' && ratio >= fullRatio ? 'ERROR' : 'WARNING';
     return [
       {
-        ...fact,
+        ...base,
         kind,
         severity,
-        what: `the ${what} of ${name} is nearly full`,
+        what: `the ${resource} of ${name} is nearly full`,
         since: null,
-        // Rounded, so that it is not another problem with each reading.
-        cause: `more than ${percent(share >= full ? full : nearlyFull)} of it is in use`,
+        // The threshold is reported instead of the exact value, so that the problem does not change with
+        // every reading.
+        cause: `more than ${formatPercent(ratio >= fullRatio ? fullRatio : nearlyFullRatio)} of it is in use`,
         next,
-        graceMs: severity === 'ERROR' ? fullSoonMs : fullForMs,
+        graceMs: severity === 'ERROR' ? diskFullGraceMs : warningGraceMs,
       },
     ];
   };
   const prune = nextStep(`Free space on ${name}`, sh`skep host prune ${name}`);
-  const disk = part('DISK_FULL', 'disk', usage.diskUsedBytes, usage.diskTotalBytes, prune);
+  const disk = checkResource('DISK_FULL', 'disk', usage.diskUsedBytes, usage.diskTotalBytes, prune);
   return [
     ...(disk.length > 0
       ? disk
-      : part('DISK_FULL', 'inode table', usage.inodesUsed, usage.inodesTotal, prune)),
-    ...part(
+      : checkResource('DISK_FULL', 'inode table', usage.inodesUsed, usage.inodesTotal, prune)),
+    ...checkResource(
       'MEMORY_FULL',
       'memory',
       usage.memoryUsedBytes,
@@ -172,36 +178,36 @@ const factsOfUsage = (fact: Pick<Fact, 'clusterId' | 'subject'>, usage: HostUsag
   ];
 };
 
-const clockFacts = (fact: Pick<Fact, 'clusterId' | 'subject'>, aheadMs: number | null): Fact[] => {
-  if (aheadMs === null || Math.abs(aheadMs) < clockMs) return [];
-  const { name } = fact.subject;
-  const isHour = Math.abs(aheadMs) >= 3_600_000;
+const detectClockSkew = (base: Pick<Finding, 'clusterId' | 'subject'>, aheadMs: number | null): Finding[] => {
+  if (aheadMs === null || Math.abs(aheadMs) < maxClockSkewMs) return [];
+  const { name } = base.subject;
+  const exceedsHour = Math.abs(aheadMs) >= 3_600_000;
   return [
     {
-      ...fact,
+      ...base,
       kind: 'CLOCK_DIFFERENCE',
       severity: 'WARNING',
       what: `the clock of ${name} is ${aheadMs > 0 ? 'ahead of' : 'behind'} the server’s`,
       since: null,
-      cause: isHour
+      cause: exceedsHour
         ? 'it differs by more than an hour, so certificates of the swarm are not valid there'
         : 'it differs by more than two seconds, so times in logs and events are wrong',
       next: nextStep(`Let ${name} take the time from a server`, 'timedatectl set-ntp true'),
-      graceMs: fullForMs,
+      graceMs: warningGraceMs,
     },
   ];
 };
 
-const unreadableDiskFacts = (
-  fact: Pick<Fact, 'clusterId' | 'subject' | 'graceMs'>,
+const detectUnreadableDisk = (
+  base: Pick<Finding, 'clusterId' | 'subject' | 'graceMs'>,
   disk?: UnreadableDisk | null,
-): Fact[] => {
-  // An agent that does not see the host's folders at all was set up that way, and logs it.
+): Finding[] => {
+  // An agent that cannot see the host's folders at all was configured that way, and logs it.
   if (!disk || disk.code === 'ENOENT') return [];
-  const { name } = fact.subject;
+  const { name } = base.subject;
   return [
     {
-      ...fact,
+      ...base,
       kind: 'DISK_UNREADABLE',
       severity: 'NOTE',
       what: `a disk of ${name} is not monitored`,
@@ -212,28 +218,28 @@ const unreadableDiskFacts = (
   ];
 };
 
-export const factsOfHost = (
+export const detectHostProblems = (
   host: Host,
   {
     usage,
     clockAheadMs,
     unreadableDisk,
   }: { usage: HostUsage | null; clockAheadMs: number | null; unreadableDisk?: UnreadableDisk | null },
-  shortMs: number,
-): Fact[] => {
+  connectionGraceMs: number,
+): Finding[] => {
   const { id, name, status, report, quarantine, lastSeenAt, membership } = host;
-  const coveredBy = membership ? idOfOne('node', membership.nodeId) : null;
-  const fact = {
+  const coveredBy = membership ? getTopicProblemId('node', membership.nodeId) : null;
+  const base = {
     topic: 'host',
     clusterId: clusterOf(host),
     subject: { kind: 'HOST' as const, id, name },
     since: null,
-    graceMs: shortMs,
+    graceMs: connectionGraceMs,
   };
   if (status === 'QUARANTINED')
     return [
       {
-        ...fact,
+        ...base,
         kind: 'HOST_QUARANTINED',
         severity: 'WARNING',
         what: `${name} is in quarantine`,
@@ -249,7 +255,7 @@ export const factsOfHost = (
   if (status === 'DISCONNECTED')
     return [
       {
-        ...fact,
+        ...base,
         kind: 'AGENT_SILENT',
         severity: 'WARNING',
         what: `the agent of ${name} is not connected`,
@@ -263,13 +269,13 @@ export const factsOfHost = (
   if (!report.swarm)
     return [
       {
-        ...fact,
+        ...base,
         kind: 'ENGINE_DOWN',
         severity: 'ERROR',
         what: `the engine of ${name} does not answer`,
         cause: getEngineError(report)?.message ?? 'Docker is stopped or hangs',
         next: nextStep(`Restart it on ${name}`, 'systemctl restart docker'),
-        graceMs: isGone(host) ? Math.min(10_000, shortMs) : shortMs,
+        graceMs: isEngineUnreachable(host) ? Math.min(10_000, connectionGraceMs) : connectionGraceMs,
         coveredBy,
       },
     ];
@@ -278,7 +284,7 @@ export const factsOfHost = (
     const isExpired = /certificate.*expired/i.test(error ?? '');
     return [
       {
-        ...fact,
+        ...base,
         kind: 'SWARM_ERROR',
         severity: 'ERROR',
         what: isExpired ? `the certificate of ${name} has expired` : `the swarm of ${name} reports an error`,
@@ -290,10 +296,10 @@ export const factsOfHost = (
       },
     ];
   }
-  const { topic: _, ...own } = fact;
+  const { topic: _, ...baseWithoutTopic } = base;
   return [
-    ...clockFacts(own, clockAheadMs),
-    ...unreadableDiskFacts(own, unreadableDisk),
-    ...(usage ? factsOfUsage(own, usage) : []),
+    ...detectClockSkew(baseWithoutTopic, clockAheadMs),
+    ...detectUnreadableDisk(baseWithoutTopic, unreadableDisk),
+    ...(usage ? detectUsageProblems(baseWithoutTopic, usage) : []),
   ];
 };

@@ -1,12 +1,12 @@
-// What is wrong with the server itself, and with agents that it turned away.
+// Detects problems of the server itself and of the agents that it rejected.
 import type { RejectedAgent } from '../../hosts/agents/rejected-agents.ts';
 import { nextStep } from '../../operations/next-step.ts';
-import type { Fact } from './problem.ts';
+import type { Finding } from './problem.ts';
 
-const capital = (text: string): string => text.replace(/^./, (letter) => letter.toUpperCase());
+const capitalize = (text: string): string => text.replace(/^./, (letter) => letter.toUpperCase());
 
-/** Of all its agents the same, so it is told once. */
-const factsOfOtherServer = (rejected: readonly RejectedAgent[]): Fact[] =>
+/** The cause is the same for all affected agents, so it is reported once. */
+const detectOtherServer = (rejected: readonly RejectedAgent[]): Finding[] =>
   rejected
     .filter(({ code }) => code === 'OTHER_SERVER')
     .slice(0, 1)
@@ -18,13 +18,16 @@ const factsOfOtherServer = (rejected: readonly RejectedAgent[]): Fact[] =>
       what: 'agents belong to another server with the same key',
       since: null,
       cause: 'this server is an old copy, or a second one runs',
-      next: nextStep(capital(remedy)),
+      next: nextStep(capitalize(remedy)),
       graceMs: 0,
     }));
 
-/** @param unrecordedSince when a change could first not be put on record; null: they can be */
-export const factsOfServer = (rejected: readonly RejectedAgent[], unrecordedSince: Date | null): Fact[] => [
-  ...(unrecordedSince
+/** @param auditUnavailableSince when writes to the audit log started to fail, or null if they work. */
+export const detectServerProblems = (
+  rejected: readonly RejectedAgent[],
+  auditUnavailableSince: Date | null,
+): Finding[] => [
+  ...(auditUnavailableSince
     ? [
         {
           kind: 'AUDIT_UNAVAILABLE' as const,
@@ -32,18 +35,18 @@ export const factsOfServer = (rejected: readonly RejectedAgent[], unrecordedSinc
           clusterId: null,
           subject: { kind: 'SERVER' as const, id: 'audit', name: 'history' },
           what: 'the server refuses changes',
-          since: unrecordedSince,
+          since: auditUnavailableSince,
           cause: 'it cannot write its history',
           next: nextStep('On the server, check the disk with its data', 'df -h; df -i'),
           graceMs: 0,
         },
       ]
     : []),
-  ...factsOfOtherServer(rejected),
+  ...detectOtherServer(rejected),
   ...rejected
     .filter(({ code }) => code !== 'OTHER_SERVER')
     .map(
-      ({ hostname, sourceAddress, message, remedy, at }): Fact => ({
+      ({ hostname, sourceAddress, message, remedy, at }): Finding => ({
         kind: 'HOST_REJECTED',
         severity: 'WARNING',
         clusterId: null,
@@ -51,7 +54,7 @@ export const factsOfServer = (rejected: readonly RejectedAgent[], unrecordedSinc
         what: `the server turned the agent of ${hostname} away`,
         since: at,
         cause: message,
-        next: nextStep(capital(remedy)),
+        next: nextStep(capitalize(remedy)),
         graceMs: 0,
       }),
     ),

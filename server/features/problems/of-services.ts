@@ -1,5 +1,5 @@
-// What is wrong with the services of a cluster, told by their tasks. A task that failed is a problem at once; one that has
-// only not begun yet has some time.
+// Detects problems of a cluster's services from their tasks. A failed task is a problem immediately; one that
+// has not started yet gets a grace period.
 import { setImmediate } from 'node:timers/promises';
 import { sh } from '../../../shared/shell-word.ts';
 import { nextStep } from '../../operations/next-step.ts';
@@ -9,94 +9,99 @@ import { hasNotEnded, type Task } from '../../swarm/nodes/tasks.ts';
 import { byPlace, isComplete, isJob } from '../../swarm/services/standing.ts';
 import type { Service } from '../../swarm/services/swarm-service.ts';
 import type { TaskReason, WhyTask } from '../../swarm/services/why-task.ts';
-import type { Fact, ProblemKind } from './problem.ts';
+import type { Finding, ProblemKind } from './problem.ts';
 
-type Of = { clusterId: string; whyTask: WhyTask; now: Date };
+type DetectionContext = { clusterId: string; whyTask: WhyTask; now: Date };
 
-const crashes = 3;
+const crashLoopThreshold = 3;
 const crashWindowMs = 600_000;
-/** After so long, a task that runs again is no longer between two crashes. */
-const steadyMs = 30_000;
+/** A restarted task that has run this long no longer counts as being between crashes. */
+const stableAfterMs = 30_000;
 const stuckMs = 300_000;
-/** The same, where its new task waits for a node, and the old one runs on. */
+/** The shorter limit for an update whose new task waits for a node while the old one keeps running. */
 const stuckPendingMs = 30_000;
-/** Causes that are looked for in one service: its other tasks mostly have the same. */
+/** How many slots of a service are diagnosed. The others usually have the same cause. */
 const maxCauses = 5;
 
-/** How long a task may be on its way. */
-const graceOf = ({ state }: Task): number => {
+/** How long a task may take to start, depending on its state. */
+const getStartupGraceMs = ({ state }: Task): number => {
   if (state === 'PENDING') return 2_000;
   return state === 'PREPARING' || state === 'STARTING' ? 120_000 : 30_000;
 };
 
 const isFailed = ({ state }: Task): boolean => state === 'FAILED' || state === 'REJECTED';
-const runs = ({ state, desiredState }: Task): boolean => state === 'RUNNING' && desiredState === 'RUNNING';
-const ageMs = ({ stateAt }: Task, now: Date): number => now.getTime() - Date.parse(stateAt);
+const isRunning = ({ state, desiredState }: Task): boolean =>
+  state === 'RUNNING' && desiredState === 'RUNNING';
+const getStateAgeMs = ({ stateAt }: Task, now: Date): number => now.getTime() - Date.parse(stateAt);
 
-/** One slot, or one node of a global service: its newest tasks tell how it is. */
-type Place = {
-  telling: Task;
-  /** Its next try, while it has no node. */
+/** The problem of one slot, or of one node of a global service, derived from its newest tasks. */
+type SlotProblem = {
+  representative: Task;
+  /** The slot's next attempt, while it has no node. */
   pending: Task | null;
   kind: ProblemKind;
   since: Date;
   graceMs: number;
-  /** It runs between two crashes. */
-  runsNow: boolean;
+  /** The slot is running between two crashes. */
+  isRunningNow: boolean;
 };
 
-/** @param updatedAt what failed before says nothing of the service as it is now */
-const placeOf = (own: readonly Task[], updatedAt: Date | null, now: Date): Place | null => {
-  const [newest] = own;
+/** @param updatedAt earlier failures are ignored, because they belong to an older spec. */
+const diagnoseSlot = (slotTasks: readonly Task[], updatedAt: Date | null, now: Date): SlotProblem | null => {
+  const [newest] = slotTasks;
   if (!newest) return null;
-  const running = own.find(runs);
-  const failures = own.filter(
+  const running = slotTasks.find(isRunning);
+  const failures = slotTasks.filter(
     (task) =>
       isFailed(task) &&
-      ageMs(task, now) < crashWindowMs &&
+      getStateAgeMs(task, now) < crashWindowMs &&
       Date.parse(task.stateAt) >= (updatedAt?.getTime() ?? 0),
   );
-  const [last] = failures;
-  // One that was rejected never ran: once it runs, what kept it is over.
-  const isBetween = running !== undefined && last?.state === 'FAILED' && ageMs(running, now) < steadyMs;
-  const isCrashing = failures.length >= crashes && (!running || isBetween);
+  const [lastFailure] = failures;
+  // A rejected task never ran, so once its replacement runs, the obstacle is gone.
+  const isBetweenCrashes =
+    running !== undefined && lastFailure?.state === 'FAILED' && getStateAgeMs(running, now) < stableAfterMs;
+  const isCrashing = failures.length >= crashLoopThreshold && (!running || isBetweenCrashes);
   if (running && !isCrashing) return null;
-  const first = failures.at(-1);
-  // One that waits to be started again says nothing of why.
-  const telling = last ?? newest;
+  const firstFailure = failures.at(-1);
+  // Prefer the last failure, because a task that waits for its restart does not show the cause.
+  const representative = lastFailure ?? newest;
   const isGivenUp = !running && isFailed(newest) && newest.desiredState !== 'READY';
-  const kind = telling.endedByOomKill
+  const kind = representative.endedByOomKill
     ? 'OUT_OF_MEMORY'
     : isCrashing
       ? 'CRASH_LOOP'
-      : isGivenUp && ageMs(newest, now) > 2_000
+      : isGivenUp && getStateAgeMs(newest, now) > 2_000
         ? 'RESTART_GIVEN_UP'
         : 'TASKS_MISSING';
   return {
-    telling,
+    representative,
     pending: newest.state === 'PENDING' ? newest : null,
     kind,
-    since: new Date((telling === newest ? newest : (first ?? newest)).stateAt),
-    graceMs: isFailed(telling) ? 0 : graceOf(telling),
-    runsNow: running !== undefined,
+    since: new Date((representative === newest ? newest : (firstFailure ?? newest)).stateAt),
+    graceMs: isFailed(representative) ? 0 : getStartupGraceMs(representative),
+    isRunningNow: running !== undefined,
   };
 };
 
-const kindsByWeight: readonly ProblemKind[] = [
+const kindsByPriority: readonly ProblemKind[] = [
   'OUT_OF_MEMORY',
   'CRASH_LOOP',
   'RESTART_GIVEN_UP',
   'TASKS_MISSING',
 ];
 
-/** The cause that most places have, with how many have others. */
-const mainCause = async (places: readonly Place[], { clusterId, whyTask }: Of) => {
+/** Returns the summary and next step of the most common cause. The text lists all causes. */
+const findMainCause = async (slots: readonly SlotProblem[], { clusterId, whyTask }: DetectionContext) => {
   const causes = new Map<string, { reason: TaskReason; count: number }>();
-  for (const { telling, pending } of places.slice(0, maxCauses)) {
-    const waits = pending && (await whyTask.of(clusterId, pending));
-    // Where a node can run it, it is between two tries.
-    const isHeld = waits !== null && waits.nodes > 0 && waits.excluded.length === waits.nodes;
-    const reason = isHeld ? waits : await whyTask.of(clusterId, telling);
+  for (const { representative, pending } of slots.slice(0, maxCauses)) {
+    const pendingReason = pending && (await whyTask.of(clusterId, pending));
+    // If some node can run the pending task, it is only waiting between two attempts.
+    const isUnschedulable =
+      pendingReason !== null &&
+      pendingReason.nodes > 0 &&
+      pendingReason.excluded.length === pendingReason.nodes;
+    const reason = isUnschedulable ? pendingReason : await whyTask.of(clusterId, representative);
     if (reason) causes.set(reason.text, { reason, count: (causes.get(reason.text)?.count ?? 0) + 1 });
   }
   const [first, ...others] = [...causes.values()].sort((a, b) => b.count - a.count);
@@ -105,20 +110,25 @@ const mainCause = async (places: readonly Place[], { clusterId, whyTask }: Of) =
   return { summary: first.reason.summary, text, next: first.reason.next };
 };
 
-/** Docker means to have a task there: not on a node that was drained or lost a label. */
-const isWanted = (service: Service, [newest]: readonly Task[]): boolean =>
+/**
+ * Whether Docker intends to run a task in the slot. It does not on a node that was drained or lost a label.
+ */
+const isSlotDesired = (service: Service, [newest]: readonly Task[]): boolean =>
   newest !== undefined &&
   !isComplete(service, newest) &&
   !(isJob(service) && newest.state === 'COMPLETE') &&
   (!['SHUTDOWN', 'REMOVE'].includes(newest.desiredState) ||
     (isFailed(newest) && !newest.error?.endsWith('no longer meets constraints')));
 
-/** Of a global service that fits no node Docker says nothing: it has no task at all. */
-const ofNowhere = ({ id, name, constraints }: Service, { clusterId, whyTask }: Of): Fact[] => {
+/** Docker reports nothing for a global service that matches no node: the service simply has no tasks. */
+const detectUnplaceable = (
+  { id, name, constraints }: Service,
+  { clusterId, whyTask }: DetectionContext,
+): Finding[] => {
   const needs = { constraints, platforms: [], maxReplicas: 0, nanoCpus: 0, memoryBytes: 0 };
   const placement = whyTask.placement(clusterId, needs, id);
-  const why = whyNowhere(placement);
-  return why === null
+  const reason = whyNowhere(placement);
+  return reason === null
     ? []
     : [
         {
@@ -129,16 +139,21 @@ const ofNowhere = ({ id, name, constraints }: Service, { clusterId, whyTask }: O
           subject: { kind: 'SERVICE', id, name },
           what: `${name} has no tasks`,
           since: null,
-          summary: why.summary,
-          cause: why.text,
+          summary: reason.summary,
+          cause: reason.text,
           next: stepFor(placement, { cluster: clusterId, service: name }),
           graceMs: 5_000,
         },
       ];
 };
 
-/** Tasks on a lost node are not replaced where the service says that nothing is restarted. */
-const ofAbandoned = (service: Service, running: number, complete: number, { clusterId }: Of): Fact[] => {
+/** Tasks on a lost node are not replaced if the service's restart policy disables restarts. */
+const detectUnreplacedTasks = (
+  service: Service,
+  running: number,
+  complete: number,
+  { clusterId }: DetectionContext,
+): Finding[] => {
   const { id, name, replicas } = service;
   if (service.mode !== 'REPLICATED' || running + complete >= (replicas ?? 0)) return [];
   const cause = 'Docker does not replace the others, because the service is not to be restarted';
@@ -162,47 +177,57 @@ const ofAbandoned = (service: Service, running: number, complete: number, { clus
   ];
 };
 
-const notStarted = 'its tasks have not started yet';
+const notStartedMessage = 'its tasks have not started yet';
 
-const tasksOf = async (service: Service, tasks: readonly Task[], of: Of): Promise<Fact[]> => {
+const detectTaskProblems = async (
+  service: Service,
+  tasks: readonly Task[],
+  context: DetectionContext,
+): Promise<Finding[]> => {
   const { id, name } = service;
-  const places = [...byPlace(service, tasks).values()];
-  const wanted = places.filter((own) => isWanted(service, own));
-  if (wanted.length === 0 && service.mode === 'GLOBAL') return ofNowhere(service, of);
-  const bad = wanted
-    .flatMap((own) => placeOf(own, service.updateStatus?.startedAt ?? null, of.now) ?? [])
-    .sort((a, b) => kindsByWeight.indexOf(a.kind) - kindsByWeight.indexOf(b.kind));
-  const [worst] = bad;
-  const running = tasks.filter(runs).length;
-  const desired = service.mode === 'REPLICATED' ? (service.replicas ?? 0) : wanted.length;
-  const complete = places.filter(([newest]) => isComplete(service, newest)).length;
-  if (!worst) return ofAbandoned(service, running, complete, of);
+  const slots = [...byPlace(service, tasks).values()];
+  const desiredSlots = slots.filter((slotTasks) => isSlotDesired(service, slotTasks));
+  if (desiredSlots.length === 0 && service.mode === 'GLOBAL') return detectUnplaceable(service, context);
+  const failingSlots = desiredSlots
+    .flatMap(
+      (slotTasks) => diagnoseSlot(slotTasks, service.updateStatus?.startedAt ?? null, context.now) ?? [],
+    )
+    .sort((a, b) => kindsByPriority.indexOf(a.kind) - kindsByPriority.indexOf(b.kind));
+  const [worst] = failingSlots;
+  const running = tasks.filter(isRunning).length;
+  const desired = service.mode === 'REPLICATED' ? (service.replicas ?? 0) : desiredSlots.length;
+  const complete = slots.filter(([newest]) => isComplete(service, newest)).length;
+  if (!worst) return detectUnreplacedTasks(service, running, complete, context);
   if (desired === 0 || (running >= desired && worst.kind === 'TASKS_MISSING')) return [];
-  const cause = await mainCause(bad, of);
-  const steady = running - bad.filter(({ runsNow }) => runsNow).length;
+  const cause = await findMainCause(failingSlots, context);
+  const stableCount = running - failingSlots.filter(({ isRunningNow }) => isRunningNow).length;
   return [
     {
       topic: 'service',
       kind: worst.kind,
-      severity: steady === 0 ? 'ERROR' : 'WARNING',
-      clusterId: of.clusterId,
+      severity: stableCount === 0 ? 'ERROR' : 'WARNING',
+      clusterId: context.clusterId,
       subject: { kind: 'SERVICE', id, name },
       what: isJob(service)
-        ? `${bad.length} ${bad.length === 1 ? 'task' : 'tasks'} of the job ${name} cannot run`
-        : `${name} has ${steady} of ${desired} tasks`,
-      since: new Date(Math.min(...bad.map(({ since }) => since.getTime()))),
-      ...(!isJob(service) && { summary: cause?.summary ?? notStarted }),
-      cause: cause?.text ?? notStarted,
+        ? `${failingSlots.length} ${failingSlots.length === 1 ? 'task' : 'tasks'} of the job ${name} cannot run`
+        : `${name} has ${stableCount} of ${desired} tasks`,
+      since: new Date(Math.min(...failingSlots.map(({ since }) => since.getTime()))),
+      ...(!isJob(service) && { summary: cause?.summary ?? notStartedMessage }),
+      cause: cause?.text ?? notStartedMessage,
       next: cause?.next ?? nextStep('See its tasks', sh`skep service ps ${name}`),
-      graceMs: Math.min(...bad.map(({ graceMs }) => graceMs)),
+      graceMs: Math.min(...failingSlots.map(({ graceMs }) => graceMs)),
     },
   ];
 };
 
-const updateOf = async (service: Service, tasks: readonly Task[], of: Of): Promise<Fact[]> => {
+const detectUpdateProblems = async (
+  service: Service,
+  tasks: readonly Task[],
+  context: DetectionContext,
+): Promise<Finding[]> => {
   const { id, name, updateStatus: status } = service;
-  const fact = {
-    clusterId: of.clusterId,
+  const base = {
+    clusterId: context.clusterId,
     subject: { kind: 'SERVICE' as const, id, name },
     severity: 'WARNING' as const,
   };
@@ -211,32 +236,32 @@ const updateOf = async (service: Service, tasks: readonly Task[], of: Of): Promi
     sh`skep service rollback ${name}`,
     {
       name: 'rollbackService',
-      input: { cluster: of.clusterId, service: name },
+      input: { cluster: context.clusterId, service: name },
     },
   );
   if (status?.state === 'paused' || status?.state === 'rollback_paused') {
     const failed = tasks.find((task) => status.message?.includes(task.id)) ?? tasks.find(isFailed);
-    const cause = failed && (await of.whyTask.of(of.clusterId, failed));
+    const cause = failed && (await context.whyTask.of(context.clusterId, failed));
     const isUpdate = status.state === 'paused';
-    // Its program did not fail, so the update itself may be right.
-    const isLost = failed !== undefined && !cause;
+    // The task's program did not fail, so the update itself may be correct.
+    const wasInterrupted = failed !== undefined && !cause;
     return [
       {
-        ...fact,
+        ...base,
         kind: 'UPDATE_PAUSED',
         what: `the ${isUpdate ? 'update' : 'rollback'} of ${name} is paused`,
         summary: `the ${isUpdate ? 'update' : 'rollback'} is paused`,
         since: status.completedAt ?? status.startedAt,
         cause:
           cause?.text ??
-          (isLost
+          (wasInterrupted
             ? 'a new task was stopped before it ran steadily, as when its node or engine stops'
             : (status.message ?? 'a new task failed')),
         next:
-          isUpdate && !isLost
+          isUpdate && !wasInterrupted
             ? rollBack
             : nextStep(
-                isLost ? 'Continue it' : 'Correct it and update it again',
+                wasInterrupted ? 'Continue it' : 'Correct it and update it again',
                 sh`skep service update --force ${name}`,
               ),
         graceMs: 0,
@@ -244,22 +269,23 @@ const updateOf = async (service: Service, tasks: readonly Task[], of: Of): Promi
     ];
   }
   if (status?.state !== 'updating') return [];
-  const moved = Math.max(
+  const lastProgressAt = Math.max(
     status.startedAt?.getTime() ?? 0,
     ...tasks.map(({ stateAt }) => Date.parse(stateAt)),
   );
-  const waiting = tasks.find((task) => hasNotEnded(task) && !runs(task));
+  const waiting = tasks.find((task) => hasNotEnded(task) && !isRunning(task));
   if (!waiting) return [];
-  const isHeld = waiting.state === 'PENDING' && tasks.filter(runs).length >= (service.replicas ?? 1);
-  if (of.now.getTime() - moved < (isHeld ? stuckPendingMs : stuckMs)) return [];
-  const cause = await of.whyTask.of(of.clusterId, waiting);
+  const isUnschedulable =
+    waiting.state === 'PENDING' && tasks.filter(isRunning).length >= (service.replicas ?? 1);
+  if (context.now.getTime() - lastProgressAt < (isUnschedulable ? stuckPendingMs : stuckMs)) return [];
+  const cause = await context.whyTask.of(context.clusterId, waiting);
   return [
     {
-      ...fact,
+      ...base,
       kind: 'UPDATE_STUCK',
       what: `the update of ${name} makes no progress`,
       summary: 'the update makes no progress',
-      since: new Date(moved),
+      since: new Date(lastProgressAt),
       cause: cause?.text ?? 'a new task does not start',
       next: cause?.next ?? rollBack,
       graceMs: 0,
@@ -267,32 +293,35 @@ const updateOf = async (service: Service, tasks: readonly Task[], of: Of): Promi
   ];
 };
 
-/** Tasks of services of which nothing is wrong, and which time alone does not change. */
-const calm = new WeakMap<readonly Task[], Service>();
-/** So many are looked at before others have their turn. */
-const atOnce = 50;
+/** Caches the task lists of healthy services whose status cannot change through time alone. */
+const healthyCache = new WeakMap<readonly Task[], Service>();
+/** How many services are checked before yielding to the event loop. */
+const batchSize = 50;
 
-export const factsOfServices = async (
+export const detectServiceProblems = async (
   services: readonly Service[],
-  tasksOfService: (id: string) => readonly Task[],
-  of: Of,
-): Promise<Fact[]> => {
-  const facts: Fact[] = [];
-  let looked = 0;
+  getServiceTasks: (id: string) => readonly Task[],
+  context: DetectionContext,
+): Promise<Finding[]> => {
+  const findings: Finding[] = [];
+  let checkedCount = 0;
   for (const service of services) {
-    const tasks = tasksOfService(service.id);
-    if (calm.get(tasks) === service) continue;
-    const own = [...(await tasksOf(service, tasks, of)), ...(await updateOf(service, tasks, of))];
-    facts.push(...own);
+    const tasks = getServiceTasks(service.id);
+    if (healthyCache.get(tasks) === service) continue;
+    const serviceFindings = [
+      ...(await detectTaskProblems(service, tasks, context)),
+      ...(await detectUpdateProblems(service, tasks, context)),
+    ];
+    findings.push(...serviceFindings);
     if (
-      own.length === 0 &&
+      serviceFindings.length === 0 &&
       tasks.length > 0 &&
       !tasks.some(isFailed) &&
       service.updateStatus?.state !== 'updating'
     )
-      calm.set(tasks, service);
-    looked += 1;
-    if (looked % atOnce === 0) await setImmediate();
+      healthyCache.set(tasks, service);
+    checkedCount += 1;
+    if (checkedCount % batchSize === 0) await setImmediate();
   }
-  return facts;
+  return findings;
 };

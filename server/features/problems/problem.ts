@@ -1,8 +1,12 @@
-// What is wrong, as an operator is told of it. The only list: the console, `skep problems`, webhooks and metrics use it.
+// Defines the problems that are reported to operators. The console, `skep problems`, webhooks and metrics all
+// use the same list.
 import type { NextStep } from '../../operations/next-step.ts';
 import { reminderCodes } from '../../swarm/clusters/health/reminders.ts';
 
-/** NOTE: a choice that can stay as it is. It changes neither whether a cluster is healthy nor the exit code of `skep`. */
+/**
+ * A NOTE is a choice that can stay as it is. It affects neither a cluster's health nor the exit code of
+ * `skep`.
+ */
 export const severities = ['ERROR', 'WARNING', 'NOTE'] as const;
 export type Severity = (typeof severities)[number];
 
@@ -38,43 +42,50 @@ export const problemKinds = {
 } as const;
 export type ProblemKind = keyof typeof problemKinds;
 
-export type Subject = { kind: 'CLUSTER' | 'SERVICE' | 'NODE' | 'HOST' | 'SERVER'; id: string; name: string };
+export type ProblemSubject = {
+  kind: 'CLUSTER' | 'SERVICE' | 'NODE' | 'HOST' | 'SERVER';
+  id: string;
+  name: string;
+};
 
 export type Problem = {
-  /** The same for as long as it lasts, also after a restart of the server, and when it comes again. */
+  /** Stable while the problem lasts, across server restarts, and when the problem recurs. */
   id: string;
   kind: ProblemKind;
   severity: Severity;
   clusterId: string | null;
-  subject: Subject;
-  /** `api has 0 of 3 tasks`. */
+  subject: ProblemSubject;
+  /** What is wrong, for example `api has 0 of 3 tasks`. */
   what: string;
-  /** A few words for a table that already shows the service and its number of tasks. Left out: `what`. */
+  /** A few words for a table that already shows the service and its number of tasks. Defaults to `what`. */
   summary?: string;
   since: Date;
-  /** In one sentence. */
+  /** The cause, in one sentence. */
   cause: string;
   next: NextStep;
-  /** Another problem says it already; an alarm of its own may follow. */
+  /** Another problem already explains this one. It may still raise its own alarm later. */
   isCovered?: boolean;
 };
 
-/** What is so now, before it is known whether it lasts. */
-export type Fact = Omit<Problem, 'id' | 'since' | 'isCovered'> & {
-  /** Id of the problem that says it already, if that is listed. */
+/** A condition that is observed now. It becomes a problem if it outlasts its grace period. */
+export type Finding = Omit<Problem, 'id' | 'since' | 'isCovered'> & {
+  /** The id of the problem that explains this one, if that problem is listed. */
   coveredBy?: string | null;
-  /** Of all that can be wrong with its subject only one thing at a time: then the kind may change, and the problem stays. */
+  /**
+   * Groups conditions of a subject that exclude each other. The kind can then change while the problem keeps
+   * its id.
+   */
   topic?: string;
-  /** Null: not known; then from when it was first seen. */
+  /** Null if unknown, in which case the time of the first observation is used. */
   since: Date | null;
-  /** How long it must last to be a problem. */
+  /** How long the condition must last to become a problem. */
   graceMs: number;
 };
 
-export const idOf = ({ topic, kind, subject }: Pick<Fact, 'topic' | 'kind' | 'subject'>): string =>
+export const getProblemId = ({ topic, kind, subject }: Pick<Finding, 'topic' | 'kind' | 'subject'>): string =>
   `${(topic ?? kind).toLowerCase().replaceAll('_', '-')}:${subject.id}`;
 
-const rank = ({ severity }: Problem): number => severities.indexOf(severity);
-/** Worst first, then what began last. */
-export const byWeight = (a: Problem, b: Problem): number =>
-  rank(a) - rank(b) || b.since.getTime() - a.since.getTime() || (a.id < b.id ? -1 : 1);
+const getSeverityRank = ({ severity }: Problem): number => severities.indexOf(severity);
+/** Sorts by severity, then newest first. */
+export const compareProblems = (a: Problem, b: Problem): number =>
+  getSeverityRank(a) - getSeverityRank(b) || b.since.getTime() - a.since.getTime() || (a.id < b.id ? -1 : 1);

@@ -1,4 +1,5 @@
-// Keeps the list of what is wrong: looks again when something it rests on changed, and when a problem has lasted long enough.
+// Maintains the list of problems. It is refreshed when one of its sources changes, and when a grace period
+// ends.
 
 import type { RejectedAgents } from '../../hosts/agents/rejected-agents.ts';
 import { diffValues } from '../../platform/changes.ts';
@@ -10,13 +11,13 @@ import type { SwarmState } from '../../swarm/services/state.ts';
 import type { WhyTask } from '../../swarm/services/why-task.ts';
 import type { Declarations } from '../fleet/declarations.ts';
 import type { Usage } from '../usage/usage.ts';
-import { factsOfCluster } from './of-clusters.ts';
-import { factsOfContainers } from './of-containers.ts';
-import { failoverFacts } from './of-failover.ts';
-import { factsOfHost, factsOfNode } from './of-hosts.ts';
-import { factsOfServer } from './of-server.ts';
-import { factsOfServices } from './of-services.ts';
-import { byWeight, type Fact, idOf, type Problem } from './problem.ts';
+import { detectClusterProblems } from './of-clusters.ts';
+import { detectContainerProblems } from './of-containers.ts';
+import { detectFailoverProblems } from './of-failover.ts';
+import { detectHostProblems, detectNodeProblems } from './of-hosts.ts';
+import { detectServerProblems } from './of-server.ts';
+import { detectServiceProblems } from './of-services.ts';
+import { compareProblems, type Finding, getProblemId, type Problem } from './problem.ts';
 
 export type ProblemSources = Pick<ClusterDeps, 'clusters' | 'hosts'> & {
   state: SwarmState;
@@ -28,21 +29,21 @@ export type ProblemSources = Pick<ClusterDeps, 'clusters' | 'hosts'> & {
 
 export type Problems = Awaited<ReturnType<typeof createProblems>>;
 
-const apartMs = 100;
-/** What follows from the time alone is seen after so long. */
-const restMs = 10_000;
-/** So long after a start agents come back; until then, what was wrong before still is. */
+const minIntervalMs = 100;
+/** Changes that depend only on time are detected within this interval. */
+const maxIntervalMs = 10_000;
+/** Agents need this long to reconnect after a start. Until then, earlier problems are assumed to persist. */
 const settleMs = 30_000;
 
-/** Those that an earlier process told of and that have not ended. */
-export const toldBefore = async ({ read }: Database): Promise<Map<string, Problem>> => {
+/** Loads the problems that an earlier process published and that have not ended. */
+export const loadPublishedProblems = async ({ read }: Database): Promise<Map<string, Problem>> => {
   const newest = await read.event.groupBy({
     by: ['subjectId'],
     where: { topic: 'PROBLEM' },
     _max: { seq: true },
   });
   const seqs = newest.flatMap(({ _max }) => _max.seq ?? []);
-  // With a second condition Prisma would not split a list that is too long for SQLite.
+  // With a second condition, Prisma would not split a list that is too long for SQLite.
   const rows = await read.event.findMany({ where: { seq: { in: seqs } } });
   return new Map(
     rows
@@ -59,64 +60,79 @@ export const createProblems = async ({
   events,
   clock,
   log,
-  shortMs,
+  connectionGraceMs,
   agentUrls,
   ...sources
 }: ProblemSources &
   Platform & {
-    /** How long a lost connection is no problem. */
-    shortMs: number;
+    /** How long a lost connection is tolerated. */
+    connectionGraceMs: number;
     agentUrls: readonly string[];
   }) => {
   const { clusters, hosts, state, whyTask, usage, declarations, rejectedAgents } = sources;
-  /** Agents can connect from then on. */
+  /** The time from which agents can connect. */
   let startedAt = clock.now();
   const { wake, wait } = createLatchedWakeSignal(clock);
   const stopping = new AbortController();
-  /** As the events tell it. */
-  let told: ReadonlyMap<string, Problem> = await toldBefore(db);
-  let open = told;
-  let sorted: readonly Problem[] = [...open.values()].sort(byWeight);
-  const firstSeen = new Map<string, Date>();
-  /** When another problem last said it already. */
+  /** The problems as last published in events. */
+  let published: ReadonlyMap<string, Problem> = await loadPublishedProblems(db);
+  let open = published;
+  let sorted: readonly Problem[] = [...open.values()].sort(compareProblems);
+  const firstObservedAt = new Map<string, Date>();
+  /** When each problem was last covered by another one. */
   const coveredAt = new Map<string, number>();
   const listeners: (() => void)[] = [];
-  let unrecordedSince: Date | null = null;
+  let auditUnavailableSince: Date | null = null;
 
-  const factsNow = async (now: Date): Promise<Fact[]> => {
-    const facts = factsOfServer(rejectedAgents.list(), unrecordedSince);
+  const collectFindings = async (now: Date): Promise<Finding[]> => {
+    const findings = detectServerProblems(rejectedAgents.list(), auditUnavailableSince);
     for (const cluster of clusters.list()) {
       if (cluster.dissolvedAt) continue;
-      facts.push(...factsOfCluster(cluster, hosts, declarations.find(cluster.id), now, shortMs));
-      // Of a cluster that cannot be read nothing newer is known.
+      findings.push(
+        ...detectClusterProblems(cluster, hosts, declarations.find(cluster.id), now, connectionGraceMs),
+      );
+      // There is no newer data for a cluster that cannot be read.
       if (cluster.readError) continue;
-      for (const node of cluster.nodes.values()) facts.push(...factsOfNode(cluster, node, hosts, shortMs));
-      const of = { clusterId: cluster.id, whyTask, now };
-      facts.push(
-        ...(await factsOfServices(state.services(cluster.id), (id) => state.tasks(cluster.id, id), of)),
+      for (const node of cluster.nodes.values())
+        findings.push(...detectNodeProblems(cluster, node, hosts, connectionGraceMs));
+      const context = { clusterId: cluster.id, whyTask, now };
+      findings.push(
+        ...(await detectServiceProblems(
+          state.services(cluster.id),
+          (id) => state.tasks(cluster.id, id),
+          context,
+        )),
       );
     }
-    const tasksOf = (clusterId: string, service: string) =>
+    const getServiceTasks = (clusterId: string, service: string) =>
       !clusters.find(clusterId)?.readError && state.knowsTasks(clusterId, service)
         ? state.tasks(clusterId, service)
         : null;
     for (const host of hosts.list()) {
-      const told = {
+      const hostUsage = {
         usage: usage.ofHost(host.id),
         clockAheadMs: usage.clockAheadMs(host.id),
         unreadableDisk: usage.unreadableDiskOf(host.id),
       };
-      facts.push(...factsOfHost(host, told, shortMs), ...failoverFacts(host, agentUrls));
-      facts.push(...factsOfContainers(host, usage.tasksOn(host.id), tasksOf, shortMs));
+      findings.push(
+        ...detectHostProblems(host, hostUsage, connectionGraceMs),
+        ...detectFailoverProblems(host, agentUrls),
+      );
+      findings.push(
+        ...detectContainerProblems(host, usage.tasksOn(host.id), getServiceTasks, connectionGraceMs),
+      );
     }
-    return facts;
+    return findings;
   };
 
-  /** Whether it cannot be told whether an earlier problem is over: nobody has looked since the server started, or can. */
+  /**
+   * Whether it is unknown if an earlier problem has ended, because its source is unreadable or has not been
+   * read since the server started.
+   */
   const isUnknown = ({ kind, clusterId, subject }: Problem, now: Date): boolean => {
-    // This one follows from the stored report.
+    // This kind is derived from the stored report.
     if (kind === 'NO_FAILOVER') return false;
-    // Agents come back one after the other, and only then tell of their engines and disks.
+    // Agents reconnect gradually, and only then report their engines and disks.
     if (kind === 'TASK_PAUSED' || kind === 'TASK_LEFT_RUNNING')
       return now.getTime() - startedAt.getTime() < settleMs;
     if (subject.kind === 'HOST')
@@ -129,48 +145,52 @@ export const createProblems = async ({
     return subject.kind === 'SERVICE' && state.readAt(cluster.id).tasks === null;
   };
 
-  /** @returns when the next one has lasted long enough */
-  const look = async (): Promise<number> => {
+  /**
+   * Recomputes the problems.
+   * @returns the milliseconds until the next grace period ends.
+   */
+  const refresh = async (): Promise<number> => {
     const now = clock.now();
     const found = new Map<string, Problem>();
-    const seen = new Set<string>();
+    const observedIds = new Set<string>();
     const covers: { id: string; by: string; graceMs: number }[] = [];
-    let nextMs = restMs;
-    for (const { graceMs, topic, since, coveredBy, ...fact } of await factsNow(now)) {
-      const id = idOf({ topic, ...fact });
-      seen.add(id);
+    let nextMs = maxIntervalMs;
+    for (const { graceMs, topic, since, coveredBy, ...finding } of await collectFindings(now)) {
+      const id = getProblemId({ topic, ...finding });
+      observedIds.add(id);
       if (coveredBy) covers.push({ id, by: coveredBy, graceMs });
       const before = open.get(id);
-      const first = firstSeen.get(id) ?? now;
-      firstSeen.set(id, first);
-      // By the clock of a manager, which may be ahead of this one.
-      const began = since && since < first ? since : first;
-      const dueMs = Math.max(began.getTime(), startedAt.getTime()) + graceMs - now.getTime();
-      if (before && before.kind !== fact.kind && isUnknown(before, now)) found.set(id, before);
-      else if (before || dueMs <= 0) found.set(id, { id, ...fact, since: before?.since ?? began });
+      const firstObserved = firstObservedAt.get(id) ?? now;
+      firstObservedAt.set(id, firstObserved);
+      // `since` comes from a manager's clock, which may be ahead of the server's.
+      const beganAt = since && since < firstObserved ? since : firstObserved;
+      const dueMs = Math.max(beganAt.getTime(), startedAt.getTime()) + graceMs - now.getTime();
+      if (before && before.kind !== finding.kind && isUnknown(before, now)) found.set(id, before);
+      else if (before || dueMs <= 0) found.set(id, { id, ...finding, since: before?.since ?? beganAt });
       else nextMs = Math.min(nextMs, dueMs);
     }
-    for (const id of firstSeen.keys()) if (!seen.has(id)) firstSeen.delete(id);
-    for (const [id, problem] of open) if (!seen.has(id) && isUnknown(problem, now)) found.set(id, problem);
-    // Also with one that is not known to be over. When that ends, this one may end a moment later: an agent tells of its engine
-    // after the managers have heard of it.
+    for (const id of firstObservedAt.keys()) if (!observedIds.has(id)) firstObservedAt.delete(id);
+    for (const [id, problem] of open)
+      if (!observedIds.has(id) && isUnknown(problem, now)) found.set(id, problem);
+    // A problem whose state is unknown can also cover another. Coverage lasts for one more grace period,
+    // because an agent reports its engine later than the managers notice it.
     for (const { id, by, graceMs } of covers) {
       const problem = found.get(id);
       if (found.has(by)) coveredAt.set(id, now.getTime());
-      const againMs = (coveredAt.get(id) ?? Number.NEGATIVE_INFINITY) + graceMs - now.getTime();
-      if (problem && (found.has(by) || againMs > 0)) found.set(id, { ...problem, isCovered: true });
-      if (againMs > 0) nextMs = Math.min(nextMs, againMs);
+      const coveredForMs = (coveredAt.get(id) ?? Number.NEGATIVE_INFINITY) + graceMs - now.getTime();
+      if (problem && (found.has(by) || coveredForMs > 0)) found.set(id, { ...problem, isCovered: true });
+      if (coveredForMs > 0) nextMs = Math.min(nextMs, coveredForMs);
     }
     for (const id of coveredAt.keys()) if (!found.has(id)) coveredAt.delete(id);
     open = found;
-    sorted = [...found.values()].filter(({ isCovered }) => !isCovered).sort(byWeight);
+    sorted = [...found.values()].filter(({ isCovered }) => !isCovered).sort(compareProblems);
     for (const listener of listeners) listener();
-    await tell();
+    await publishChanges();
     return nextMs;
   };
 
-  const tell = async (): Promise<void> => {
-    const [before, now] = [told, new Map(sorted.map((problem) => [problem.id, problem]))];
+  const publishChanges = async (): Promise<void> => {
+    const [before, now] = [published, new Map(sorted.map((problem) => [problem.id, problem]))];
     const ids = new Set([...before.keys(), ...now.keys()]);
     const changed = [...ids].flatMap((id) => {
       const [old, problem] = [before.get(id) ?? null, now.get(id) ?? null];
@@ -194,7 +214,7 @@ export const createProblems = async ({
           operationId: null,
         });
     });
-    told = now;
+    published = now;
   };
 
   clusters.onChange(wake);
@@ -205,40 +225,40 @@ export const createProblems = async ({
   hosts.onChange(wake);
   hosts.onRemove(wake);
   rejectedAgents.onChange(wake);
-  const forget = state.onChange(wake);
+  const unsubscribe = state.onChange(wake);
   let loop = Promise.resolve();
   const run = async (): Promise<void> => {
     while (!stopping.signal.aborted) {
-      const began = clock.monotonicMs();
-      const nextMs = await look().catch((error: unknown) => {
+      const beganAt = clock.monotonicMs();
+      const nextMs = await refresh().catch((error: unknown) => {
         if (!stopping.signal.aborted) log.error({ err: error }, 'problems could not be looked for');
-        return restMs;
+        return maxIntervalMs;
       });
-      // In a large cluster something always changes: looking takes a tenth of the time at most.
-      const tookMs = clock.monotonicMs() - began;
-      await clock.delay(Math.max(apartMs, 10 * tookMs), stopping.signal);
+      // A large cluster changes constantly, so refreshing is limited to a tenth of the time.
+      const elapsedMs = clock.monotonicMs() - beganAt;
+      await clock.delay(Math.max(minIntervalMs, 10 * elapsedMs), stopping.signal);
       await wait(nextMs, stopping.signal);
     }
   };
 
   return {
-    /** Worst first. */
+    /** Returns the problems, most severe first. */
     list: (): readonly Problem[] => sorted,
-    /** Also those that another problem says already. */
-    all: (): readonly Problem[] => [...open.values()],
+    /** Also includes the problems that another one covers. */
+    listAll: (): readonly Problem[] => [...open.values()],
     onChange: (listener: () => void): void => void listeners.push(listener),
-    /** A change could not be put on record, or one could again. */
-    recorded: (could: boolean): void => {
-      unrecordedSince = could ? null : (unrecordedSince ?? clock.now());
+    /** Reports whether the latest change could be written to the audit log. */
+    onAuditWrite: (succeeded: boolean): void => {
+      auditUnavailableSince = succeeded ? null : (auditUnavailableSince ?? clock.now());
       wake();
     },
-    /** Begins to look. Until then the list is that of before. */
+    /** Starts watching. Until then, the list is the one from the previous process. */
     start: (): void => {
       startedAt = clock.now();
       loop = run();
     },
     stop: async (): Promise<void> => {
-      forget();
+      unsubscribe();
       stopping.abort();
       await loop;
     },

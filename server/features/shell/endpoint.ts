@@ -1,11 +1,11 @@
-// The WebSocket /exec: a program in a task, such as a shell. The first message says what to run; then bytes go both ways.
-//
-// From the caller: text frames { input: null } for the end of input and { size: { columns, rows } }, binary frames for input.
-// To the caller: binary frames, whose first byte is 1 for standard output and 2 for standard error; at the end a text frame
-// { exitCode } or { error: { code, message, hint } }. Web pages also confirm what they have shown: see web-page.ts.
-//
-// Each side may stop reading for hours: the program when it is busy, the caller when its output is read slowly. So no ping must
-// be answered in time; TCP finds out which callers are gone.
+// The /exec WebSocket endpoint, which runs a program such as a shell in a task. The first message specifies
+// what to run; then bytes flow in both directions.
+// From the caller: binary frames for input, and the text frames { input: null } for the end of input and {
+// size: { columns, rows } }. To the caller: binary frames whose first byte is 1 for stdout or 2 for stderr,
+// then a final text frame { exitCode } or { error: { code, message, hint } }. Web pages also acknowledge
+// output; see web-page.ts.
+// Either side may stop reading for hours: the program when it is busy, the caller when its output is consumed
+// slowly. Pings therefore have no timeout, and TCP detects dead callers.
 
 import { on } from 'node:events';
 import type { IncomingMessage } from 'node:http';
@@ -20,11 +20,14 @@ import type { Requester } from '../../audit/actor.ts';
 import { Failure, toFailureInfo } from '../../platform/failure.ts';
 import type { Log } from '../../platform/log.ts';
 import type { OpenShell } from './open-shell.ts';
-import { type ShellRequest, shellRequest, terminalSize } from './shell-request.ts';
-import { isWebPage, pacePage, pingText } from './web-page.ts';
+import { type ShellRequest, shellRequestSchema, terminalSizeSchema } from './shell-request.ts';
+import { createPageFlowControl, isWebPage, pingMessage } from './web-page.ts';
 
-/** Who may open one. @throws Failure UNAUTHENTICATED, FORBIDDEN, RATE_LIMITED */
-export type AdmitShell = (
+/**
+ * Authorizes a request to open a shell.
+ * @throws Failure UNAUTHENTICATED, FORBIDDEN, RATE_LIMITED
+ */
+export type AuthorizeShell = (
   request: IncomingMessage,
 ) => Promise<{ requester: Requester; onEnd: (listener: () => void) => () => void }>;
 
@@ -33,18 +36,24 @@ export type ShellEndpoint = {
   close(): void;
 };
 
-const control = z.union([z.strictObject({ input: z.null() }), z.strictObject({ size: terminalSize })]);
+const controlMessageSchema = z.union([
+  z.strictObject({ input: z.null() }),
+  z.strictObject({ size: terminalSizeSchema }),
+]);
 
 const limits = { total: 200, perSource: 50, unidentified: 40 };
-const firstWithinMs = 10_000;
-const longestMessage = 256 * 1_024;
-/** Proxies end connections on which nothing comes for a minute. */
-const pingMs = 10_000;
-/** Messages that are held while the program takes none. A page's confirmations must get past what it pastes. */
-const maxHeld = { program: 1, page: 64 };
+const requestTimeoutMs = 10_000;
+const maxMessageBytes = 256 * 1_024;
+/** Proxies close connections that are idle for a minute. */
+const pingIntervalMs = 10_000;
+/**
+ * How many messages are buffered while the program is not reading. A page needs more, so that its
+ * acknowledgements get past pasted input.
+ */
+const maxBufferedMessages = { program: 1, page: 64 };
 /** A caller may still have output to read when the program has ended. */
-const maxReadingMs = 24 * 3_600_000;
-const closeWithinMs = 2_000;
+const maxDrainMs = 24 * 3_600_000;
+const closeTimeoutMs = 2_000;
 
 const send = (socket: WebSocket, data: string | Buffer): Promise<void> =>
   new Promise((resolve) => {
@@ -54,47 +63,49 @@ const send = (socket: WebSocket, data: string | Buffer): Promise<void> =>
 
 type Messages = AsyncIterableIterator<[data: Buffer, isBinary: boolean]>;
 
-const firstOf = async (messages: Messages): Promise<ShellRequest> => {
-  const timer = setTimeout(() => void messages.return?.(), firstWithinMs);
+const readShellRequest = async (messages: Messages): Promise<ShellRequest> => {
+  const timer = setTimeout(() => void messages.return?.(), requestTimeoutMs);
   const first = await messages.next().catch(() => null);
   clearTimeout(timer);
   if (!first?.value) throw new Failure('BAD_USER_INPUT', 'no request came');
   const [data, isBinary] = first.value;
-  const { data: asked, error } = shellRequest.safeParse(isBinary ? null : (parseJson(String(data)) ?? null));
-  if (asked) return asked;
+  const { data: request, error } = shellRequestSchema.safeParse(
+    isBinary ? null : (parseJson(String(data)) ?? null),
+  );
+  if (request) return request;
   const [issue] = error.issues;
   throw new Failure('BAD_USER_INPUT', `${issue?.path.join('.') || 'request'}: ${issue?.message}`);
 };
 
 const sendInput = async (messages: Messages, channel: ServerChannel<'RunInTask'>): Promise<void> => {
   for await (const [data, isBinary] of messages) {
-    const piece: ShellInput | undefined = isBinary
+    const chunk: ShellInput | undefined = isBinary
       ? { input: data.toString('base64') }
-      : control.safeParse(parseJson(String(data))).data;
-    if (piece) await channel.write(piece);
+      : controlMessageSchema.safeParse(parseJson(String(data))).data;
+    if (chunk) await channel.write(chunk);
   }
 };
 
-/** @param pace waits for a slow reader, after so many bytes */
+/** @param pace is called with the number of bytes sent, and waits for a slow reader. */
 const sendOutput = async (
   channel: ServerChannel<'RunInTask'>,
   socket: WebSocket,
   pace?: (bytes: number) => Promise<void>,
 ): Promise<void> => {
   for await (const data of channel.read()) {
-    const piece = parseShellOutput(data);
-    if (piece === null) continue;
-    if ('bytes' in piece) {
-      const bytes = Buffer.from(piece.bytes, 'base64');
-      await send(socket, Buffer.concat([Buffer.of(piece.stream), bytes]));
+    const chunk = parseShellOutput(data);
+    if (chunk === null) continue;
+    if ('bytes' in chunk) {
+      const bytes = Buffer.from(chunk.bytes, 'base64');
+      await send(socket, Buffer.concat([Buffer.of(chunk.stream), bytes]));
       await pace?.(bytes.length);
-    } else await send(socket, JSON.stringify({ exitCode: piece.exitCode }));
+    } else await send(socket, JSON.stringify({ exitCode: chunk.exitCode }));
   }
 };
 
-const closeSoon = (socket: WebSocket, code: number, reason: string): void => {
+const closeWithTimeout = (socket: WebSocket, code: number, reason: string): void => {
   socket.close(code, reason);
-  setTimeout(() => socket.terminate(), closeWithinMs).unref();
+  setTimeout(() => socket.terminate(), closeTimeoutMs).unref();
 };
 
 export const createShellEndpoint = ({
@@ -104,7 +115,7 @@ export const createShellEndpoint = ({
   openShell,
   log,
 }: {
-  admit: AdmitShell;
+  admit: AuthorizeShell;
   mayConnect: (request: IncomingMessage) => boolean;
   sourceOf: (request: IncomingMessage) => string | null;
   openShell: OpenShell;
@@ -112,48 +123,49 @@ export const createShellEndpoint = ({
 }): ShellEndpoint => {
   const sockets = new WebSocketServer({
     noServer: true,
-    maxPayload: longestMessage,
+    maxPayload: maxMessageBytes,
     perMessageDeflate: false,
-    ...{ closeTimeout: maxReadingMs },
+    ...{ closeTimeout: maxDrainMs },
   });
   const admission = createSocketAdmission(limits);
   const pages = new WeakSet<WebSocket>();
   const pings = setInterval(() => {
     for (const socket of sockets.clients) {
       socket.ping();
-      if (pages.has(socket)) socket.send(pingText);
+      if (pages.has(socket)) socket.send(pingMessage);
     }
-  }, pingMs).unref();
+  }, pingIntervalMs).unref();
 
   const serve = async (socket: WebSocket, request: IncomingMessage): Promise<void> => {
-    // From now on, since much can come at once. What is not taken yet holds up the caller.
+    // Start buffering immediately, because many messages can arrive at once. Unread messages apply
+    // backpressure to the caller.
     const isPage = isWebPage(request);
-    const highWaterMark = isPage ? maxHeld.page : maxHeld.program;
+    const highWaterMark = isPage ? maxBufferedMessages.page : maxBufferedMessages.program;
     const messages = on(socket, 'message', { close: ['close'], highWaterMark }) as Messages;
-    const pace = isPage ? pacePage(socket) : undefined;
+    const pace = isPage ? createPageFlowControl(socket) : undefined;
     if (isPage) pages.add(socket);
     try {
-      const asking = firstOf(messages);
-      // It may fail while the key is looked at.
-      asking.catch(() => undefined);
+      const shellRequestPromise = readShellRequest(messages);
+      // The promise may reject while the key is still being checked.
+      shellRequestPromise.catch(() => undefined);
       const { requester, onEnd } = await admit(request);
       admission.identified(socket);
-      const forget = onEnd(() => closeSoon(socket, 4403, 'Forbidden'));
-      socket.once('close', forget);
-      const { channel, failure } = await openShell(requester, await asking);
+      const unsubscribe = onEnd(() => closeWithTimeout(socket, 4403, 'Forbidden'));
+      socket.once('close', unsubscribe);
+      const { channel, failure } = await openShell(requester, await shellRequestPromise);
       const end = (): void => channel.end();
       socket.once('close', end);
       if (socket.readyState !== socket.OPEN) end();
       sendInput(messages, channel).catch(end);
       await sendOutput(channel, socket, pace);
-      const why = failure();
-      if (why) throw why;
+      const endFailure = failure();
+      if (endFailure) throw endFailure;
     } finally {
       void messages.return?.();
     }
   };
 
-  const opened = (socket: WebSocket, request: IncomingMessage): void => {
+  const onConnection = (socket: WebSocket, request: IncomingMessage): void => {
     admission.opened(socket, sourceOf(request));
     socket.on('error', (error) => log.debug({ err: error }, 'a socket of a shell failed'));
     serve(socket, request)
@@ -173,13 +185,13 @@ export const createShellEndpoint = ({
       const status = mayConnect(request) ? admission.refuses(sourceOf(request)) : 403;
       if (status !== null) refuseUpgrade(socket, status);
       else {
-        if (socket instanceof Socket) socket.setKeepAlive(true, pingMs);
-        sockets.handleUpgrade(request, socket, head, (made) => opened(made, request));
+        if (socket instanceof Socket) socket.setKeepAlive(true, pingIntervalMs);
+        sockets.handleUpgrade(request, socket, head, (webSocket) => onConnection(webSocket, request));
       }
     },
     close: () => {
       clearInterval(pings);
-      for (const client of sockets.clients) closeSoon(client, 1001, 'the server stops');
+      for (const client of sockets.clients) closeWithTimeout(client, 1001, 'the server stops');
       sockets.close();
     },
   };

@@ -1,4 +1,5 @@
-// Opens a program in a task: finds where it runs, checks who asks, and records it before anything starts.
+// Starts a program in a task. It finds the task's host, authorizes the caller and writes an audit record
+// before anything runs.
 import type { ServerChannel } from '../../../protocol/streams.ts';
 import type { Holders } from '../../access/holders.ts';
 import type { Requester } from '../../audit/actor.ts';
@@ -13,34 +14,37 @@ import type { ShellRequest } from './shell-request.ts';
 
 export type OpenShell = (
   requester: Requester,
-  asked: ShellRequest,
+  request: ShellRequest,
 ) => Promise<{
   channel: ServerChannel<'RunInTask'>;
-  /** Why it ended, when it has; null: the program did. */
+  /** Returns the failure that ended the channel, or null if the program exited by itself. */
   failure: () => Failure | null;
 }>;
 
-/** Its promise rejects with Failure NOT_FOUND, FORBIDDEN, HOST_OFFLINE, NOT_ALLOWED, AUDIT_UNAVAILABLE. */
+/**
+ * The returned function rejects with Failure NOT_FOUND, FORBIDDEN, HOST_OFFLINE, NOT_ALLOWED or
+ * AUDIT_UNAVAILABLE.
+ */
 export const createOpenShell = ({
   holders,
   scopeOf,
   channels,
   hosts,
   recordAccess,
-  ...parts
+  ...deps
 }: TaskFinderDeps &
   Pick<ClusterDeps, 'scopeOf' | 'hosts'> & {
     holders: Holders;
     channels: Channels;
     recordAccess: RecordAccess;
   }): OpenShell => {
-  const findTasks = createTaskFinder(parts);
-  return async (requester, { cluster, task: ref, reason, ...asked }) => {
-    const { id: clusterId } = findCluster(parts.clusters, cluster, scopeOf, requester);
-    const may = (permission: 'task:exec' | 'service:privileged' | 'service:engine'): boolean =>
+  const taskFinder = createTaskFinder(deps);
+  return async (requester, { cluster, task: ref, reason, ...request }) => {
+    const { id: clusterId } = findCluster(deps.clusters, cluster, scopeOf, requester);
+    const hasPermission = (permission: 'task:exec' | 'service:privileged' | 'service:engine'): boolean =>
       holders.authorize(requester.actor, permission, clusterId);
-    if (!may('task:exec')) throw needsPermission('exec', 'task:exec');
-    const [task] = await findTasks.find(clusterId, {
+    if (!hasPermission('task:exec')) throw needsPermission('exec', 'task:exec');
+    const [task] = await taskFinder.find(clusterId, {
       kind: 'TASK',
       ref,
       stacks: holders.stacksOf(requester.actor),
@@ -55,14 +59,14 @@ export const createOpenShell = ({
       clusterId,
       target: { kind: 'TASK', id: task.id, name: `${task.service}.${task.slot ?? task.node}` },
       reason: reason ?? null,
-      input: { program: programName(asked.command[0] ?? ''), node: task.node, user: asked.user ?? null },
+      input: { program: programName(request.command[0] ?? ''), node: task.node, user: request.user ?? null },
     });
     const channel = channels.open(host, {
       kind: 'RunInTask',
-      ...asked,
+      ...request,
       task: task.id,
-      mayPrivileged: may('service:privileged'),
-      mayControlEngine: may('service:engine'),
+      mayPrivileged: hasPermission('service:privileged'),
+      mayControlEngine: hasPermission('service:engine'),
     });
     return { channel, failure: () => channelFailure(channel) };
   };

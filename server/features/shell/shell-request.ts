@@ -1,20 +1,20 @@
-// The first message of a caller of /exec: what to run, where and why.
+// The schema of the first message on /exec: what to run, where and why.
 import * as z from 'zod';
 
-const word = z.string().max(10_000);
-const cells = z.int().min(1).max(10_000);
-export const terminalSize = z.strictObject({ columns: cells, rows: cells });
+const textSchema = z.string().max(10_000);
+const cellCountSchema = z.int().min(1).max(10_000);
+export const terminalSizeSchema = z.strictObject({ columns: cellCountSchema, rows: cellCountSchema });
 
-export const shellRequest = z.strictObject({
-  cluster: word,
-  task: word.min(1),
-  command: z.array(word).min(1).max(1_000),
+export const shellRequestSchema = z.strictObject({
+  cluster: textSchema,
+  task: textSchema.min(1),
+  command: z.array(textSchema).min(1).max(1_000),
   terminal: z.boolean().default(false),
-  size: terminalSize.nullish(),
+  size: terminalSizeSchema.nullish(),
   input: z.boolean().default(false),
-  env: z.array(word).max(1_000).default([]),
-  user: word.nullish(),
-  folder: word.nullish(),
+  env: z.array(textSchema).max(1_000).default([]),
+  user: textSchema.nullish(),
+  folder: textSchema.nullish(),
   reason: z.string().max(1_000).nullish(),
 });
-export type ShellRequest = z.infer<typeof shellRequest>;
+export type ShellRequest = z.infer<typeof shellRequestSchema>;

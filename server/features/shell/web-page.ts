@@ -1,40 +1,41 @@
-// What a browser's WebSocket lacks: it cannot read slowly, and its page sees no pings.
-//
-// A page confirms what it has shown: text frames { shown: BYTES }. Only so much is sent ahead of that, or output that is
-// written quickly would fill the page's memory, and ctrl-c would seem to do nothing. It gets text frames { ping: true }.
+// Adds what a browser's WebSocket lacks: backpressure, and pings that the page can see.
+// A page acknowledges displayed output with text frames { shown: BYTES }. Unacknowledged output is limited;
+// otherwise fast output would fill the page's memory and Ctrl-C would seem to have no effect. The page also
+// receives text frames { ping: true }.
 
 import type { IncomingMessage } from 'node:http';
 import type { WebSocket } from 'ws';
 import * as z from 'zod';
 import { parseJson } from '../../../shared/json.ts';
 
-const maxAhead = 128 * 1_024;
+const maxUnacknowledgedBytes = 128 * 1_024;
 
-const confirmation = z.strictObject({ shown: z.int().min(1) });
+const ackSchema = z.strictObject({ shown: z.int().min(1) });
 
-/** What a page gets beside each ping. */
-export const pingText = JSON.stringify({ ping: true });
+/** The text frame that a page receives with each ping. */
+export const pingMessage = JSON.stringify({ ping: true });
 
-/** Browsers name the origin of the page, programs do not. */
+/** Browsers send an Origin header; other programs do not. */
 export const isWebPage = ({ headers }: IncomingMessage): boolean => headers.origin !== undefined;
 
-/** @returns waits until the page has room, after so many bytes were sent. */
-export const pacePage = (socket: WebSocket): ((bytes: number) => Promise<void>) => {
-  let ahead = 0;
+/** @returns a function that takes the number of bytes sent and waits until the page can accept more. */
+export const createPageFlowControl = (socket: WebSocket): ((bytes: number) => Promise<void>) => {
+  let unacknowledgedBytes = 0;
   let proceed = (): void => {};
-  const confirmed = (bytes: number): void => {
-    ahead -= bytes;
-    if (ahead <= maxAhead) proceed();
+  const acknowledge = (bytes: number): void => {
+    unacknowledgedBytes -= bytes;
+    if (unacknowledgedBytes <= maxUnacknowledgedBytes) proceed();
   };
-  // Not in turn with what is typed: that may wait for the program, and the program for this.
+  // Acknowledgements bypass the input queue: input may be waiting for the program, which may be waiting for
+  // them.
   socket.on('message', (data: Buffer, isBinary: boolean) => {
-    const told = isBinary ? undefined : confirmation.safeParse(parseJson(String(data))).data;
-    if (told) confirmed(told.shown);
+    const ack = isBinary ? undefined : ackSchema.safeParse(parseJson(String(data))).data;
+    if (ack) acknowledge(ack.shown);
   });
-  socket.once('close', () => confirmed(Number.POSITIVE_INFINITY));
+  socket.once('close', () => acknowledge(Number.POSITIVE_INFINITY));
   return async (bytes) => {
-    ahead += bytes;
-    if (ahead > maxAhead)
+    unacknowledgedBytes += bytes;
+    if (unacknowledgedBytes > maxUnacknowledgedBytes)
       await new Promise<void>((resolve) => {
         proceed = resolve;
       });

@@ -14,7 +14,7 @@ import type { Told } from './message.ts';
 
 export type World = Pick<ClusterDeps, 'hosts' | 'clusters'> & {
   declarations: Declarations;
-  problems: Pick<Problems, 'all' | 'onChange'>;
+  problems: Pick<Problems, 'listAll' | 'onChange'>;
   names: Names;
   sql: PreparedRead;
 };
@@ -116,7 +116,7 @@ const goesOn = ({ kind, subjectId, clusterId }: Condition, { clusters }: World):
 
 /** The problems that are alarms. */
 export const listedAlarms = ({ problems }: Pick<World, 'problems'>) =>
-  problems.all().flatMap(({ kind, subject, clusterId, since }) => {
+  problems.listAll().flatMap(({ kind, subject, clusterId, since }) => {
     const alarm = Object.hasOwn(alarmOf, kind) ? alarmOf[kind as keyof typeof alarmOf] : null;
     return alarm === null ? [] : [{ kind: alarm, subjectId: subject.id, clusterId, since }];
   });

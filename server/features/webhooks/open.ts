@@ -55,7 +55,7 @@ export const openWebhooks = async ({
     seal,
     linkLocalAllowed,
     /** An act could not be put on record, or one could again. */
-    recorded: (could: boolean): void => watching?.recorded(could),
+    onAuditWrite: (could: boolean): void => watching?.onAuditWrite(could),
     /** Begins to look for alarms. */
     watch: async (world: Omit<World, 'names' | 'sql'>): Promise<void> => {
       const graceMs = settings.webhookGraceSeconds * 1_000;

@@ -214,7 +214,7 @@ export const createWatchAlarms = async ({
 
   return {
     /** An act could not be put on record, or one could again. */
-    recorded: (could: boolean): void => {
+    onAuditWrite: (could: boolean): void => {
       const of = { kind: 'AUDIT_UNAVAILABLE' as const, subjectId: 'audit' };
       const told: Told = {
         from: could ? 'UNAVAILABLE' : 'AVAILABLE',

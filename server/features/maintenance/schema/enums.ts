@@ -1,4 +1,4 @@
-// Enums of rolling maintenance.
+// GraphQL enums for rolling maintenance.
 import { builder } from '../../../graphql/builder.ts';
 import { maintenancePhases, proceedKinds } from '../plan.ts';
 

@@ -1,4 +1,4 @@
-// Mutations of rolling maintenance.
+// GraphQL mutations for rolling maintenance.
 
 import { builder } from '../../../graphql/builder.ts';
 import { type InputFields, operationMutation } from '../../../operations/schema/operation-mutation.ts';
@@ -15,7 +15,7 @@ const MaintenanceSelector = builder.inputType('MaintenanceSelector', {
   }),
 });
 
-const steerFields = (t: InputFields) => ({
+const controlFields = (t: InputFields) => ({
   operation: t.id({ required: true, description: 'Id of the `rollMaintenance` operation.' }),
 });
 
@@ -44,7 +44,7 @@ operationMutation('proceedMaintenance', {
   description:
     'Gives drained nodes of a rolling maintenance the go-ahead: the work on their hosts is done. Codes: NOT_WAITING (the node does not wait for it), NOT_CANCELLABLE (the maintenance has ended).',
   fields: (t) => ({
-    ...steerFields(t),
+    ...controlFields(t),
     nodes: t.field({ type: ['NodeRef'], description: 'Default: all nodes that wait for a go-ahead.' }),
   }),
 });
@@ -52,10 +52,10 @@ operationMutation('pauseMaintenance', {
   permission: 'maintenance:run',
   description:
     'Pauses a rolling maintenance: no further node begins, nodes already begun are finished. NOT_CANCELLABLE: it has ended.',
-  fields: steerFields,
+  fields: controlFields,
 });
 operationMutation('resumeMaintenance', {
   permission: 'maintenance:run',
   description: 'Continues a paused maintenance. NOT_CANCELLABLE: it has ended.',
-  fields: steerFields,
+  fields: controlFields,
 });

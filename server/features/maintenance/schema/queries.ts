@@ -1,4 +1,4 @@
-// Queries of rolling maintenance.
+// GraphQL queries for rolling maintenance.
 import { builder, guarded } from '../../../graphql/builder.ts';
 
 builder.queryFields((t) => ({

@@ -1,9 +1,9 @@
-// How a rolling maintenance stands: what its operation keeps of each node.
+// GraphQL types for the progress of a rolling maintenance, which its operation stores per node.
 import { builder, guarded } from '../../../graphql/builder.ts';
 import { OperationRef } from '../../../operations/schema/operation.ts';
 import { AvailabilityEnum } from '../../../swarm/nodes/schema/enums.ts';
 import type { MaintenancePlan, NodeMaintenance } from '../plan.ts';
-import { planOf } from '../steer.ts';
+import { getMaintenancePlan } from '../steer.ts';
 import { MaintenancePhaseEnum } from './enums.ts';
 
 const MaintenanceNode = builder.objectRef<NodeMaintenance & { id: string }>('MaintenanceNode').implement({
@@ -47,6 +47,6 @@ builder.objectField(OperationRef, 'maintenance', (t) =>
       'operation:read',
       'Progress of `rollMaintenance`. Null for other operations and in events; to get it, query the operation by id.',
     ),
-    resolve: (operation) => planOf(operation),
+    resolve: (operation) => getMaintenancePlan(operation),
   }),
 );

@@ -1,4 +1,4 @@
-// The live feed of problems.
+// The subscription for problem changes.
 import { builder } from '../../../graphql/builder.ts';
 import {
   addChangeSubscription,

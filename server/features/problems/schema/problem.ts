@@ -1,7 +1,7 @@
-// One thing that is wrong, with its cause and the next step.
+// GraphQL types for a problem, with its cause and next step.
 import { builder, described } from '../../../graphql/builder.ts';
 import { NextStepRef } from '../../../operations/schema/next-step.ts';
-import { type Problem, problemKinds, type Subject, severities } from '../problem.ts';
+import { type Problem, type ProblemSubject, problemKinds, severities } from '../problem.ts';
 
 export const SeverityEnum = builder.enumType('ProblemSeverity', {
   description:
@@ -11,7 +11,7 @@ export const SeverityEnum = builder.enumType('ProblemSeverity', {
 const KindEnum = builder.enumType('ProblemKind', {
   values: described(problemKinds),
 });
-const SubjectRef = builder.objectRef<Subject>('ProblemSubject').implement({
+const SubjectRef = builder.objectRef<ProblemSubject>('ProblemSubject').implement({
   fields: (t) => ({
     kind: t.exposeString('kind', { description: 'CLUSTER, SERVICE, NODE, HOST or SERVER.' }),
     id: t.exposeID('id'),

@@ -1,11 +1,11 @@
-// The list of problems, and whether a cluster is healthy.
+// The problems query and the `isHealthy` field of a cluster.
 import { builder, guarded } from '../../../graphql/builder.ts';
 import type { Context } from '../../../graphql/context.ts';
 import { ClusterRef } from '../../../swarm/clusters/schema/cluster.ts';
 import type { Problem } from '../problem.ts';
 import { ProblemRef } from './problem.ts';
 
-const visible = ({ problems, holders, requester }: Context): Problem[] =>
+const listVisibleProblems = ({ problems, holders, requester }: Context): Problem[] =>
   problems.list().filter(({ clusterId }) => holders.authorize(requester.actor, 'cluster:read', clusterId));
 
 builder.queryField('problems', (t) =>
@@ -17,7 +17,9 @@ builder.queryField('problems', (t) =>
     ),
     args: { cluster: t.arg.id() },
     resolve: (_, { cluster }, context) =>
-      visible(context).filter(({ clusterId }) => cluster == null || clusterId === String(cluster)),
+      listVisibleProblems(context).filter(
+        ({ clusterId }) => cluster == null || clusterId === String(cluster),
+      ),
   }),
 );
 

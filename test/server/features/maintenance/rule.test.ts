@@ -2,12 +2,12 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import {
-  inTurn,
-  isUnavailable,
-  judgeTolerance,
-  warnOfTolerance,
-  whyNever,
-  whyWait,
+  findUnavoidableQuorumLoss,
+  getFaultToleranceWarnings,
+  getWaitReason,
+  isNodeUnavailable,
+  sortForMaintenance,
+  validateFaultTolerance,
 } from '../../../../server/features/maintenance/rule.ts';
 import type { NodeObservation } from '../../../../server/swarm/clusters/observe/observation.ts';
 
@@ -58,7 +58,14 @@ const hasQuorum = (nodes: readonly Model[]): boolean => {
 
 it('workers go first, the leader last, and what is out of use already before its like', () => {
   const nodes = cluster(3, 3).map((node) => ({ ...node, drained: node.id === 'w2' || node.id === 'm2' }));
-  expect(inTurn(observed(nodes, 'm0')).map(({ id }) => id)).toEqual(['w2', 'w0', 'w1', 'm2', 'm1', 'm0']);
+  expect(sortForMaintenance(observed(nodes, 'm0')).map(({ id }) => id)).toEqual([
+    'w2',
+    'w0',
+    'w1',
+    'm2',
+    'm1',
+    'm0',
+  ]);
 });
 
 it('a manager of one or two is never taken, one of three with a warning, one of five freely', () => {
@@ -71,10 +78,10 @@ it('a manager of one or two is never taken, one of three with a warning, one of 
     const nodes = observed(cluster(managers, 1), 'm0');
     const [first] = nodes;
     if (!first) throw new Error('no node');
-    expect(whyNever(nodes, nodes)?.code).toBe(never);
-    expect(judgeTolerance(nodes, first)).toEqual([]);
-    expect(warnOfTolerance(nodes, nodes)).toHaveLength(warnings);
-    expect(whyNever(nodes, nodes.slice(managers))).toBeNull();
+    expect(findUnavoidableQuorumLoss(nodes, nodes)?.code).toBe(never);
+    expect(validateFaultTolerance(nodes, first)).toEqual([]);
+    expect(getFaultToleranceWarnings(nodes, nodes)).toHaveLength(warnings);
+    expect(findUnavoidableQuorumLoss(nodes, nodes.slice(managers))).toBeNull();
   }
 });
 
@@ -83,7 +90,7 @@ it('while another manager is missing a healthy one is guarded, and the missing o
     const down = cluster(managers, 1).map((node) => ({ ...node, up: node.id !== 'm2' }));
     const nodes = observed(down, 'm0');
     const guards = (id: string) =>
-      nodes.filter((node) => node.id === id).map((node) => judgeTolerance(nodes, node));
+      nodes.filter((node) => node.id === id).map((node) => validateFaultTolerance(nodes, node));
     expect(guards('m1')).toMatchObject([
       [{ guard: 'NO_FAULT_TOLERANCE', message: expect.stringContaining('m2') }],
     ]);
@@ -100,7 +107,7 @@ it('says which node is waited for, and why', () => {
   };
   const selection = new Set(nodes.map(({ id }) => id));
   const wait = (id: string, working: string[], all = observed(nodes, 'm0'), maxUnavailable = 5) =>
-    whyWait(all, at(id, all), { selection, working: new Set(working), maxUnavailable });
+    getWaitReason(all, at(id, all), { selection, working: new Set(working), maxUnavailable });
   expect(wait('w0', [])).toBeNull();
   expect(wait('w0', ['w1'], undefined, 1)).toBe(
     'w1 of the selection is in maintenance, drained or not Ready; at most 1 may be',
@@ -138,13 +145,13 @@ it('never takes more than allowed and never loses quorum, whatever else goes awa
             const seen = observed(nodes, leaderOf(nodes));
             // In any order: the rule does not lean on whose turn it is.
             const next = seen.find(({ id }) => id === node.id && selection.has(id) && !working.has(id));
-            if (!next || whyWait(seen, next, { selection, working, maxUnavailable })) continue;
+            if (!next || getWaitReason(seen, next, { selection, working, maxUnavailable })) continue;
             const taken = nodes.find(({ id }) => id === next.id);
             if (!taken) continue;
             working.add(taken.id);
             taken.drained = true;
             const away = observed(nodes, leaderOf(nodes)).filter(
-              (one) => selection.has(one.id) && isUnavailable(one),
+              (one) => selection.has(one.id) && isNodeUnavailable(one),
             );
             expect(away.length).toBeLessThanOrEqual(maxUnavailable);
           }

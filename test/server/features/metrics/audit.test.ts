@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { system } from '../../../../server/audit/actor.ts';
 import { createAudit } from '../../../../server/audit/record.ts';
-import { createCounts } from '../../../../server/features/metrics/counts.ts';
+import { createMetricRecorders } from '../../../../server/features/metrics/counts.ts';
 import { createEvents } from '../../../../server/platform/events/events.ts';
 import { createClock } from '../../../../shared/clock.ts';
 import { temporaryDatabase } from '../../platform/temporary-database.ts';
@@ -11,7 +11,7 @@ it('counts what was written, by phase, and nothing that was taken back', async (
   const { db } = await temporaryDatabase();
   const clock = createClock();
   const events = await createEvents({ db, clock, generation: 'g' });
-  const { audit: counted } = createCounts();
+  const { audit: counted } = createMetricRecorders();
   events.reader.onCommitted(counted.committed);
   const audit = createAudit({ clock });
   const write = (phase: 'OBSERVED' | 'DENIED', failing = false): Promise<void> =>

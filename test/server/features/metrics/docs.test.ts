@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { createCounts } from '../../../../server/features/metrics/counts.ts';
+import { createMetricRecorders } from '../../../../server/features/metrics/counts.ts';
 import { createMetrics } from '../../../../server/features/metrics/metrics.ts';
 import { withTable } from '../../../support/snippets.ts';
 
@@ -14,7 +14,7 @@ const read = (path: string): string =>
 /** Of a server that has nothing yet. */
 const none = () => [];
 const { families, scrape } = createMetrics({
-  counts: createCounts(),
+  counts: createMetricRecorders(),
   clusters: { list: none, onForgotten: () => undefined },
   hosts: { list: none },
   declarations: { list: none },

@@ -1,6 +1,6 @@
 // The server starts with the problems of before, however many there were.
 import { expect, it } from 'vitest';
-import { toldBefore } from '../../../../server/features/problems/watch.ts';
+import { loadPublishedProblems } from '../../../../server/features/problems/watch.ts';
 import { createEvents } from '../../../../server/platform/events/events.ts';
 import { createClock } from '../../../../shared/clock.ts';
 import { temporaryDatabase } from '../../platform/temporary-database.ts';
@@ -24,7 +24,7 @@ it('knows the open ones of 2,000', async () => {
             operationId: null,
           });
   });
-  const known = await toldBefore(db);
+  const known = await loadPublishedProblems(db);
   expect(known.size).toBe(1_000);
   expect(known.get('p1')).toEqual({ id: 'p1', since });
   expect(known.has('p2')).toBe(false);

@@ -1,10 +1,10 @@
 // What counts as a problem, and how bad it is, on shapes as engines and agents report them.
 import { expect, it } from 'vitest';
-import { factsOfCluster } from '../../../../server/features/problems/of-clusters.ts';
-import { factsOfContainers } from '../../../../server/features/problems/of-containers.ts';
-import { factsOfHost, factsOfNode } from '../../../../server/features/problems/of-hosts.ts';
-import { factsOfServices } from '../../../../server/features/problems/of-services.ts';
-import type { Fact } from '../../../../server/features/problems/problem.ts';
+import { detectClusterProblems } from '../../../../server/features/problems/of-clusters.ts';
+import { detectContainerProblems } from '../../../../server/features/problems/of-containers.ts';
+import { detectHostProblems, detectNodeProblems } from '../../../../server/features/problems/of-hosts.ts';
+import { detectServiceProblems } from '../../../../server/features/problems/of-services.ts';
+import type { Finding } from '../../../../server/features/problems/problem.ts';
 import type { Host } from '../../../../server/hosts/host.ts';
 import type { Hosts } from '../../../../server/hosts/registry.ts';
 import type { Cluster, ObservedNode } from '../../../../server/swarm/clusters/cluster.ts';
@@ -14,7 +14,7 @@ import type { WhyTask } from '../../../../server/swarm/services/why-task.ts';
 
 const now = new Date('2026-12-19T03:12:00Z');
 const ago = (seconds: number): string => new Date(now.getTime() - seconds * 1_000).toISOString();
-const shown = (facts: readonly Fact[]) => facts.map(({ kind, severity, what }) => [kind, severity, what]);
+const shown = (facts: readonly Finding[]) => facts.map(({ kind, severity, what }) => [kind, severity, what]);
 
 const service = (more: object = {}) =>
   ({
@@ -58,8 +58,8 @@ const whyTask = {
   }),
   placement: () => ({ nodes: 0, excluded: [], room: 0 }),
 } as unknown as WhyTask;
-const ofService = (of: Service, own: readonly Task[]): Promise<Fact[]> =>
-  factsOfServices([of], () => own, { clusterId: 'c', whyTask, now });
+const ofService = (of: Service, own: readonly Task[]): Promise<Finding[]> =>
+  detectServiceProblems([of], () => own, { clusterId: 'c', whyTask, now });
 
 const failed = (slot: number, seconds: number, error = 'task: non-zero exit (1)'): Task =>
   task(slot, 'FAILED', seconds, { error });
@@ -198,7 +198,7 @@ it('containers: one that docker restart started again beside its successor', () 
       { service: 's', serviceName: 'web', isPaused: false },
     ]),
   );
-  const left = (known: readonly Task[] | null) => factsOfContainers(host, told, () => known, 0);
+  const left = (known: readonly Task[] | null) => detectContainerProblems(host, told, () => known, 0);
   expect(left(own).map(({ kind, next }) => [kind, next.command])).toEqual([
     [
       'TASK_LEFT_RUNNING',
@@ -212,7 +212,7 @@ it('containers: one that docker restart started again beside its successor', () 
 it('nodes that are down though their engine runs: the network, or the engine left the swarm', () => {
   const next = (localState: string) => {
     const host = { name: 'w', status: 'CONNECTED', report: { swarm: { localState } } } as unknown as Host;
-    const [fact] = factsOfNode(cluster(), node('a', 'DOWN'), { ofMember: () => host }, 30_000);
+    const [fact] = detectNodeProblems(cluster(), node('a', 'DOWN'), { ofMember: () => host }, 30_000);
     return [fact?.cause, fact?.next.command];
   };
   expect(next('ACTIVE')).toEqual([
@@ -223,14 +223,14 @@ it('nodes that are down though their engine runs: the network, or the engine lef
   const addresses = [{ address: '10.0.0.33', interface: 'eth0' }];
   const host = { name: 'w', status: 'CONNECTED', report: { addresses, swarm: { localState: 'ACTIVE' } } };
   const manager = { ...node('a', 'DOWN'), managerStatus: { address: '10.0.0.3:2377' } } as ObservedNode;
-  const [moved] = factsOfNode(cluster(), manager, { ofMember: () => host as unknown as Host }, 30_000);
+  const [moved] = detectNodeProblems(cluster(), manager, { ofMember: () => host as unknown as Host }, 30_000);
   expect(moved?.cause).toBe('the other managers expect it at 10.0.0.3, but its address is now 10.0.0.33');
   expect(moved?.next.command).toBe('skep decommission a && skep swarm join --host w --role manager');
 });
 
 it('nodes: down, unknown, and left behind by a host that joined again', () => {
   const facts = (of: ObservedNode, ...others: ObservedNode[]) =>
-    shown(factsOfNode(cluster(of, ...others), of, noHosts, 30_000));
+    shown(detectNodeProblems(cluster(of, ...others), of, noHosts, 30_000));
   expect(facts(node('a', 'READY'))).toEqual([]);
   expect(facts(node('a', 'DOWN'))).toEqual([['NODE_DOWN', 'ERROR', 'a is down']]);
   expect(facts(node('a', 'UNKNOWN'))).toEqual([
@@ -238,9 +238,9 @@ it('nodes: down, unknown, and left behind by a host that joined again', () => {
   ]);
   // Its host says why, and what to do.
   const silent = { id: 'h', name: 'a', status: 'CONNECTED', report: { swarm: null } } as unknown as Host;
-  expect(factsOfNode(cluster(), node('a', 'UNKNOWN'), { ofMember: () => silent }, 30_000)).toEqual([]);
+  expect(detectNodeProblems(cluster(), node('a', 'UNKNOWN'), { ofMember: () => silent }, 30_000)).toEqual([]);
   const expired = { ...silent, report: { swarm: { localState: 'ERROR' } } } as unknown as Host;
-  const [down] = factsOfNode(cluster(), node('a', 'DOWN'), { ofMember: () => expired }, 30_000);
+  const [down] = detectNodeProblems(cluster(), node('a', 'DOWN'), { ofMember: () => expired }, 30_000);
   expect(down?.coveredBy).toBe('host:h');
   expect(facts(node('a', 'DOWN', 'h'), node('b', 'READY', 'h'))).toEqual([
     ['NODE_STALE', 'WARNING', 'an old node of a is still listed'],
@@ -267,7 +267,7 @@ it('clusters: most managers are lost long before they say that they have no lead
       tokens: {},
     } as unknown as Cluster;
     const hosts = { ofMember: () => null, ofNode: () => null, list: () => [] } as unknown as Hosts;
-    return factsOfCluster(lost, hosts, null, now, 30_000).map(({ what, graceMs }) => [what, graceMs]);
+    return detectClusterProblems(lost, hosts, null, now, 30_000).map(({ what, graceMs }) => [what, graceMs]);
   };
   const silent = { code: 'CLUSTER_UNREACHABLE', message: '', since: now, leaderlessSince: null };
   const missing = [['2 of 3 managers of test are missing', 10_000]];
@@ -290,13 +290,14 @@ it('hosts: agents, engines, certificates, clocks, disks', () => {
     }) as unknown as Host;
   const usage = (more: object) => ({ usage: more as never, clockAheadMs: 0 });
   const none = { usage: null, clockAheadMs: null };
-  const facts = (of: Host, told: Parameters<typeof factsOfHost>[1] = none) => shown(factsOfHost(of, told, 0));
+  const facts = (of: Host, told: Parameters<typeof detectHostProblems>[1] = none) =>
+    shown(detectHostProblems(of, told, 0));
   expect(facts(host({}))).toEqual([]);
   expect(facts(host({ status: 'DISCONNECTED' }))).toEqual([
     ['AGENT_SILENT', 'WARNING', 'the agent of w is not connected'],
   ]);
   const member = host({ status: 'DISCONNECTED', membership: { nodeId: 'n' } });
-  expect(factsOfHost(member, none, 0)[0]?.coveredBy).toBe('node:n');
+  expect(detectHostProblems(member, none, 0)[0]?.coveredBy).toBe('node:n');
   expect(facts(host({ report: { swarm: null } }))).toEqual([
     ['ENGINE_DOWN', 'ERROR', 'the engine of w does not answer'],
   ]);
@@ -326,7 +327,7 @@ it('an update that paused because a node was lost is continued, not rolled back'
     ...paused,
     message: `update paused due to failure or early termination of task ${lost.id}`,
   };
-  const facts = await factsOfServices(
+  const facts = await detectServiceProblems(
     [service({ replicas: 1, updateStatus })],
     () => [task(1, 'RUNNING', 60), lost],
     { clusterId: 'c', whyTask: whyNot, now },

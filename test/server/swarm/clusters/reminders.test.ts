@@ -1,8 +1,8 @@
 // What a cluster reminds of, at times that no test can wait for.
 import { expect, it } from 'vitest';
 import { createCertificateAuthority } from '../../../../lab/simulated/certificate-authority.ts';
-import { factsOfCluster } from '../../../../server/features/problems/of-clusters.ts';
-import { idOf } from '../../../../server/features/problems/problem.ts';
+import { detectClusterProblems } from '../../../../server/features/problems/of-clusters.ts';
+import { getProblemId } from '../../../../server/features/problems/problem.ts';
 import type { Hosts } from '../../../../server/hosts/registry.ts';
 import type { Cluster, ObservedNode } from '../../../../server/swarm/clusters/cluster.ts';
 import { getReminders } from '../../../../server/swarm/clusters/health/reminders.ts';
@@ -157,7 +157,7 @@ it('a rotation of the root that a node which is Down keeps open', () => {
 });
 
 const problemTitles = (overrides: Partial<Cluster>): string[] =>
-  factsOfCluster({ ...cluster, ...overrides }, noHosts, null, start, 0).map(({ what }) => what);
+  detectClusterProblems({ ...cluster, ...overrides }, noHosts, null, start, 0).map(({ what }) => what);
 
 it('the problem about an unsaved unlock key names the key in its title', () => {
   expect(problemTitles({ swarm: { ...swarm, unlockKeyDigest: 'k' } })).toEqual([
@@ -177,7 +177,7 @@ it('the problem about a blocked CA rotation names all its nodes in its title', (
 it('the problems that come from reminders keep the ids that earlier versions stored', () => {
   const neglected = { ...cluster, nodes: new Map([node('a')]), swarm: { ...swarm, unlockKeyDigest: 'k' } };
   const inThirtyYears = new Date(Date.now() + 30 * 365 * 86_400_000);
-  expect(factsOfCluster(neglected, noHosts, null, inThirtyYears, 0).map(idOf)).toEqual(
+  expect(detectClusterProblems(neglected, noHosts, null, inThirtyYears, 0).map(getProblemId)).toEqual(
     [
       'single-manager-node',
       'unlock-key-not-kept-unlock-key',
