@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import type { Browser, Page } from 'playwright-core';
 import { getConsoleUrl, openBrowser, openBrowserSession, signIn } from './support/browser.ts';
 import { chooseAction } from './support/console-acts.ts';
-import { type Night, startNight } from './support/night.ts';
+import { type ScreenshotScene, startScreenshotScene } from './support/night.ts';
 import type { System } from './support/system.ts';
 
 /** As many as the prototype has; fewer on a busy machine. */
@@ -22,7 +22,12 @@ type Shown = {
 
 const button = (name: string) => (page: Page) => page.getByRole('button', { name }).first().click();
 
-const pagesOf = async ({ system, cluster, manager, down }: Night): Promise<Record<string, Shown>> => {
+const pagesOf = async ({
+  system,
+  cluster,
+  manager,
+  down,
+}: ScreenshotScene): Promise<Record<string, Shown>> => {
   const { nodes } = await system.ask('{ nodes(first: 1000) { edges { node { id hostname } } } }');
   const nodeOf = (name: string): string =>
     `/nodes/${nodes.edges.find(({ node }: { node: { hostname: string } }) => node.hostname === name)?.node.id}`;
@@ -64,7 +69,7 @@ const isRead = async (page: Page): Promise<void> => {
   await page.getByRole('status').filter({ hasText: 'Loading' }).first().waitFor({ state: 'detached' });
 };
 
-const takeEach = async (browser: Browser, night: Night, to: string): Promise<void> => {
+const takeEach = async (browser: Browser, night: ScreenshotScene, to: string): Promise<void> => {
   const pages = Object.entries(await pagesOf(night));
   for (const colorScheme of ['light', 'dark'] as const)
     for (const width of [1280, 768, 390]) {
@@ -99,7 +104,7 @@ const takeFirst = async (browser: Browser, system: System, to: string): Promise<
   await context.close();
 };
 
-const takeForDocuments = async (browser: Browser, { system, manager }: Night): Promise<void> => {
+const takeForDocuments = async (browser: Browser, { system, manager }: ScreenshotScene): Promise<void> => {
   const { page, context } = await openBrowserSession(browser, {
     viewport: { width: 1280, height: 860 },
     colorScheme: 'light',
@@ -126,7 +131,7 @@ await setup();
 say(`starting ${count} simulated hosts`);
 const browser = await openBrowser();
 try {
-  const night = await startNight(count, async (system) => {
+  const night = await startScreenshotScene(count, async (system) => {
     if (folder) await takeFirst(browser, system, folder);
   });
   try {

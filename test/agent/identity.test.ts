@@ -5,10 +5,10 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import {
   type AgentKey,
-  connectByHand,
-  enrolByHand,
-  type HandMadeAgent,
-  newAgentKey,
+  connectFakeAgent,
+  createAgentKey,
+  enrolFakeAgent,
+  type FakeAgent,
 } from '../support/hand-made-agent.ts';
 import { startIdleStopwatch } from '../support/idle-time.ts';
 import { type SecureApp, startSecureApp } from '../support/secure-app.ts';
@@ -17,7 +17,7 @@ import { until } from '../support/until.ts';
 let folder: string;
 let server: SecureApp;
 let url: string;
-let sockets: HandMadeAgent[];
+let sockets: FakeAgent[];
 
 beforeEach(async () => {
   folder = mkdtempSync(join(tmpdir(), 'skep-identity-'));
@@ -32,14 +32,14 @@ afterEach(async () => {
   rmSync(folder, { recursive: true });
 });
 
-const connect = async (key: AgentKey): Promise<HandMadeAgent> => {
-  const agent = await connectByHand(url, key);
+const connect = async (key: AgentKey): Promise<FakeAgent> => {
+  const agent = await connectFakeAgent(url, key);
   sockets.push(agent);
   return agent;
 };
 
 const enrol = async (engineId: string | null = 'engine-1'): Promise<AgentKey> =>
-  enrolByHand(url, newAgentKey(), await server.enrolment(), { engineId });
+  enrolFakeAgent(url, createAgentKey(), await server.enrolment(), { engineId });
 
 const hostOf = async ({ host }: AgentKey): Promise<any> =>
   (
@@ -164,7 +164,9 @@ describe('one key twice', () => {
     await release(key);
     const silent = await connect(key);
     await silent.attach({ engineId: null });
-    await expect(silent.ask('report', reportOf('engine-2'))).rejects.toThrow(/HOST_QUARANTINED|closed 4403/);
+    await expect(silent.request('report', reportOf('engine-2'))).rejects.toThrow(
+      /HOST_QUARANTINED|closed 4403/,
+    );
     expect(await silent.closed).toBe(4403);
     expect(await hostOf(key)).toMatchObject({ status: 'QUARANTINED' });
     expect(await quarantines()).toHaveLength(2);
@@ -182,7 +184,7 @@ describe('one key twice', () => {
 test('an engine that is another host’s is refused: at enrolment, attached, reported, released', async () => {
   const first = await enrol('engine-1');
   const secret = await server.enrolment();
-  await expect(enrolByHand(url, newAgentKey(), secret, { engineId: 'engine-1' })).rejects.toThrow(
+  await expect(enrolFakeAgent(url, createAgentKey(), secret, { engineId: 'engine-1' })).rejects.toThrow(
     'ENGINE_CLAIMED',
   );
   const rejected = async () =>
@@ -191,11 +193,11 @@ test('an engine that is another host’s is refused: at enrolment, attached, rep
     { engineId: 'engine-1', remedy: expect.stringContaining('/var/lib/docker/engine-id') },
   ]);
   // The secret was not spent on it.
-  const second = await enrolByHand(url, newAgentKey(), secret, { engineId: null });
+  const second = await enrolFakeAgent(url, createAgentKey(), secret, { engineId: null });
   await expect((await connect(second)).attach({ engineId: 'engine-1' })).rejects.toThrow('ENGINE_CLAIMED');
   const silent = await connect(second);
   await silent.attach({ engineId: null });
-  await expect(silent.ask('report', reportOf('engine-1'))).rejects.toThrow(/ENGINE_CLAIMED|closed 4403/);
+  await expect(silent.request('report', reportOf('engine-1'))).rejects.toThrow(/ENGINE_CLAIMED|closed 4403/);
   expect(await silent.closed).toBe(4403);
   expect(await hostOf(second)).toMatchObject({ quarantine: null, engine: null });
   await (await connect(second)).attach({ engineId: 'engine-3' });
@@ -213,7 +215,7 @@ test('a reinstalled agent is told to remove its earlier host, unless that is con
   const listHosts = async () => (await server.ask('{ hosts { edges { node { name } } } }')).hosts.edges;
   const { name } = (await listHosts())[0].node;
   const secret = await server.enrolment();
-  const reinstall = () => enrolByHand(url, newAgentKey(), secret, { engineId: 'engine-1' });
+  const reinstall = () => enrolFakeAgent(url, createAgentKey(), secret, { engineId: 'engine-1' });
   const readRemedy = async (): Promise<string> => {
     await expect(reinstall()).rejects.toThrow('ENGINE_CLAIMED');
     return (await server.ask('{ rejectedAgents { remedy } }')).rejectedAgents[0].remedy;
@@ -252,7 +254,7 @@ describe('an agent that is revoked', () => {
     const key = await enrol();
     const agent = await connect(key);
     await agent.attach();
-    await agent.ask('report', reportOf('engine-1'));
+    await agent.request('report', reportOf('engine-1'));
     const commands = agent.listen();
     const { initCluster } = await server.ask(
       `mutation { initCluster(input: { host: "${key.host}", name: "x", advertiseAddr: "10.0.0.1", waitSeconds: 0 }) { id state } }`,

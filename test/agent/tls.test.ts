@@ -9,7 +9,7 @@ import { createLog } from '../../agent/log.ts';
 import { openCertificate } from '../../server/api/certificate.ts';
 import { readConfig as readServerConfig } from '../../server/config/config.ts';
 import { createClock } from '../../shared/clock.ts';
-import { connectByHand, enrolByHand, newAgentKey } from '../support/hand-made-agent.ts';
+import { connectFakeAgent, createAgentKey, enrolFakeAgent } from '../support/hand-made-agent.ts';
 import { type SecureApp, securePost, startSecureApp } from '../support/secure-app.ts';
 import { startTlsRelay, type TlsRelay } from '../support/tls-relay.ts';
 import { until } from '../support/until.ts';
@@ -109,19 +109,19 @@ test('an enrolled agent is not attached through somebody in between, and is atta
 });
 
 test('the server does not take a proof that was given on another TLS connection', async () => {
-  const key = await enrolByHand(agentUrl(), newAgentKey(), await server.enrolment());
+  const key = await enrolFakeAgent(agentUrl(), createAgentKey(), await server.enrolment());
   const between = await relay();
   // An agent that would not look at the server's proof: its own is refused all the same.
-  const through = await connectByHand(agentUrl(between.port), key);
+  const through = await connectFakeAgent(agentUrl(between.port), key);
   await expect(through.attach()).rejects.toThrow('UNAUTHENTICATED');
-  const straight = await connectByHand(agentUrl(), key);
+  const straight = await connectFakeAgent(agentUrl(), key);
   await expect(straight.attach()).resolves.toMatchObject({ host: key.host });
 });
 
 test('an agent that asks for no binding is refused where there is TLS and no proxy', async () => {
-  const key = await enrolByHand(agentUrl(), newAgentKey(), await server.enrolment());
-  await expect(connectByHand(agentUrl(), key, { binding: 'none' })).rejects.toThrow('closed 4403');
-  await expect(connectByHand(agentUrl(), key, { maxVersion: 'TLSv1.2' })).rejects.toThrow('closed 4403');
+  const key = await enrolFakeAgent(agentUrl(), createAgentKey(), await server.enrolment());
+  await expect(connectFakeAgent(agentUrl(), key, { binding: 'none' })).rejects.toThrow('closed 4403');
+  await expect(connectFakeAgent(agentUrl(), key, { maxVersion: 'TLSv1.2' })).rejects.toThrow('closed 4403');
 });
 
 test('SKEP_AGENT_CA_FILE makes the agent trust a certificate that is not from a public CA', async () => {
@@ -152,7 +152,7 @@ test('behind a proxy that ends the TLS the agent has to be told, and then trusts
   await start({ ...settings, SKEP_AGENT_BINDING: 'none' });
   await until(() => lines.some((line) => /self-signed certificate/.test(line)), 'the certificate is refused');
   // Somebody who trusts it, and asks as an agent does that was told.
-  const told = await connectByHand(agentUrl(proxy.port), newAgentKey(), { binding: 'none' });
+  const told = await connectFakeAgent(agentUrl(proxy.port), createAgentKey(), { binding: 'none' });
   expect(told.welcome.binding).toBe('none');
   // An agent that was not told insists, whatever the server grants.
   await start({ ...settings, SKEP_AGENT_STATE: join(folder, 'state-2') });
@@ -164,8 +164,8 @@ test('behind a proxy that ends the TLS the agent has to be told, and then trusts
 });
 
 test('an attach that was overheard is worth nothing on another connection', async () => {
-  const key = await enrolByHand(agentUrl(), newAgentKey(), await server.enrolment());
-  const first = await connectByHand(agentUrl(), key);
+  const key = await enrolFakeAgent(agentUrl(), createAgentKey(), await server.enrolment());
+  const first = await connectFakeAgent(agentUrl(), key);
   let overheard = '';
   const send = first.socket.send.bind(first.socket);
   first.socket.send = (data: string) => {
@@ -173,7 +173,7 @@ test('an attach that was overheard is worth nothing on another connection', asyn
     send(data);
   };
   await first.attach();
-  const second = await connectByHand(agentUrl(), key, { nonce: first.nonce });
+  const second = await connectFakeAgent(agentUrl(), key, { nonce: first.nonce });
   await expect(second.attach({ signature: overheard })).rejects.toThrow('UNAUTHENTICATED');
 });
 
@@ -225,8 +225,8 @@ test('callers and agents: a certificate of the operator’s own, read again when
   const ask = (): Promise<unknown> =>
     securePost(server.app.url, server.certificate(), server.adminKey, '{ viewer { name } }');
   await expect(ask()).resolves.toMatchObject({ data: { viewer: { name: 'first admin' } } });
-  const key = newAgentKey();
-  await expect(connectByHand(agentUrl(), key)).resolves.toMatchObject({
+  const key = createAgentKey();
+  await expect(connectFakeAgent(agentUrl(), key)).resolves.toMatchObject({
     welcome: { binding: 'tls-exporter' },
   });
   await ownCertificate();

@@ -3,17 +3,17 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { type ServerInside, startServerInside } from '../support/inside.ts';
+import { type InProcessServer, startInProcessServer } from '../support/inside.ts';
 import { createSkep, type Skep } from '../support/skep.ts';
 
 describe('a server with a certificate of its own', () => {
   const dir = mkdtempSync(join(tmpdir(), 'skep-'));
-  let server: ServerInside;
+  let server: InProcessServer;
   let skep: Skep;
   let url: string;
 
   beforeAll(async () => {
-    server = await startServerInside({ dir, env: { SKEP_TLS: 'self-signed' } });
+    server = await startInProcessServer({ dir, env: { SKEP_TLS: 'self-signed' } });
     skep = createSkep(dir, {});
     url = server.url.replace('http:', 'https:').replace('/graphql', '');
   });

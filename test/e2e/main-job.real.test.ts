@@ -5,7 +5,7 @@ import { at } from '../support/at.ts';
 import { listNodes } from '../support/docker.ts';
 import { createEngineApi } from '../support/engine-api.ts';
 import { engines, enginesLabel } from '../support/engines.ts';
-import { faultsOfHistory, readExternal } from '../support/history.ts';
+import { findAuditFaults, readExternalChanges } from '../support/history.ts';
 import { begin, connected, ended } from '../support/operations.ts';
 import { createPerform, type Perform } from '../support/perform.ts';
 import { createService, listTasks, runningOn } from '../support/services.ts';
@@ -98,8 +98,8 @@ describe(`the main job on ${enginesLabel}`, () => {
     expect(left).toMatchObject({ state: 'SUCCEEDED', failure: null });
     for (const { host } of system.members.slice(1))
       expect((await createEngineApi(host).get('/info')).Swarm.LocalNodeState).toBe('inactive');
-    expect(await faultsOfHistory(system.ask)).toEqual([]);
-    const external = await readExternal(system.ask);
+    expect(await findAuditFaults(system.ask)).toEqual([]);
+    const external = await readExternalChanges(system.ask);
     expect(external.filter(({ targets }) => targets[0]?.kind !== 'SERVICE')).toEqual([]);
   });
 });

@@ -7,7 +7,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { readLog } from '../../lab/processes.ts';
 import { at } from '../support/at.ts';
 import { blockAuditWrites, queryDatabase } from '../support/database.ts';
-import { faultsOfHistory } from '../support/history.ts';
+import { findAuditFaults } from '../support/history.ts';
 import { begin, ended } from '../support/operations.ts';
 import { createPerform, type Perform } from '../support/perform.ts';
 import { type System, startSystem } from '../support/system.ts';
@@ -73,7 +73,7 @@ describe('the record comes first, on SIMULATED engines (which tell what they hea
   });
 
   it('no intent, no outcome', async () => {
-    expect(await faultsOfHistory(system.ask)).toEqual([]);
+    expect(await findAuditFaults(system.ask)).toEqual([]);
   });
 });
 

@@ -1,16 +1,16 @@
-// An agent by hand: speaks with the server over one socket, and says what a real one never would.
+// A fake agent that talks to the server over one socket, and can send what a real agent never would.
 import { generateKeyPairSync, type KeyObject, randomBytes, sign } from 'node:crypto';
 import { TLSSocket } from 'node:tls';
 import { type ClientOptions, WebSocket } from 'ws';
 import { formatAgentProof, protocolName } from '../../protocol/messages.ts';
 
-/** A command as it came. */
-export type Message = { id: string; expiresInMs: number; trace?: boolean; body: { kind: string } };
+/** A command as received from the server. */
+export type CommandMessage = { id: string; expiresInMs: number; trace?: boolean; body: { kind: string } };
 
-/** What an agent has on its disk; a copy of it is a copied identity. */
+/** The identity that an agent stores on disk. Copying it simulates a cloned agent. */
 export type AgentKey = { host: string | null; privateKey: KeyObject; publicKey: string };
 
-export const newAgentKey = (): AgentKey => {
+export const createAgentKey = (): AgentKey => {
   const { privateKey, publicKey } = generateKeyPairSync('ed25519');
   return {
     host: null,
@@ -19,25 +19,31 @@ export const newAgentKey = (): AgentKey => {
   };
 };
 
-export type HandMadeAgent = {
+export type FakeAgent = {
   welcome: Record<string, string>;
-  /** What its proof is bound to, as it sees it. */
+  /** The channel binding of its proof, as seen from the agent's side. */
   channel: string;
   nonce: string;
-  /** The answer. @throws Error with the code of the refusal. */
-  ask(name: string, input?: object): Promise<any>;
-  /** Signs and attaches; `over` replaces what is sent or signed. */
+  /**
+   * @returns the response.
+   * @throws Error with the error code if the server refuses.
+   */
+  request(name: string, input?: object): Promise<any>;
+  /** Signs the proof and attaches. `claim` overrides the values that are sent and signed. */
   attach(claim?: { bootId?: string; engineId?: string | null; signature?: string }): Promise<any>;
-  /** Commands that came, once attached and listening. */
-  listen(): Message[];
+  /**
+   * Subscribes to commands; call it after `attach`.
+   * @returns an array that fills as they arrive.
+   */
+  listen(): CommandMessage[];
   socket: WebSocket;
-  /** The close code. */
+  /** Resolves with the close code. */
   closed: Promise<number>;
 };
 
 /** The text that an agent signs in `attach`. */
-export const attachText = (
-  { channel, nonce, welcome }: Pick<HandMadeAgent, 'channel' | 'nonce' | 'welcome'>,
+export const formatAttachProof = (
+  { channel, nonce, welcome }: Pick<FakeAgent, 'channel' | 'nonce' | 'welcome'>,
   host: string,
   bootId: string,
   engineId: string | null,
@@ -46,11 +52,10 @@ export const attachText = (
 
 /**
  * Connects and waits for the server's welcome.
- *
- * @param binding what it asks for. @default `tls-exporter` over wss
+ * @param binding the channel binding to request; `tls-exporter` by default over wss.
  * @throws Error `closed <code>`
  */
-export const connectByHand = async (
+export const connectFakeAgent = async (
   url: string,
   key: AgentKey,
   {
@@ -58,22 +63,22 @@ export const connectByHand = async (
     nonce = randomBytes(32).toString('base64url'),
     ...options
   }: ClientOptions & { binding?: string; nonce?: string } = {},
-): Promise<HandMadeAgent> => {
+): Promise<FakeAgent> => {
   const socket = new WebSocket(url, protocolName, { rejectUnauthorized: false, ...options });
-  const waiting = new Map<number, { resolve: (data: any) => void; reject: (error: Error) => void }>();
-  const commands: Message[] = [];
+  const pendingRequests = new Map<number, { resolve: (data: any) => void; reject: (error: Error) => void }>();
+  const commands: CommandMessage[] = [];
   let channel = 'none';
-  let count = 0;
-  socket.once('upgrade', ({ socket: under }) => {
-    if (binding === 'tls-exporter' && under instanceof TLSSocket)
-      channel = under
+  let lastRequestId = 0;
+  socket.once('upgrade', ({ socket: rawSocket }) => {
+    if (binding === 'tls-exporter' && rawSocket instanceof TLSSocket)
+      channel = rawSocket
         .exportKeyingMaterial(32, 'EXPORTER-Channel-Binding', Buffer.alloc(0))
         .toString('base64url');
   });
   socket.on('error', () => undefined);
   const closed = new Promise<number>((resolve) =>
     socket.once('close', (code) => {
-      for (const { reject } of waiting.values()) reject(new Error(`closed ${code}`));
+      for (const { reject } of pendingRequests.values()) reject(new Error(`closed ${code}`));
       resolve(code);
     }),
   );
@@ -88,29 +93,29 @@ export const connectByHand = async (
       const message = JSON.parse(String(data));
       if (message.welcome) resolve(message.welcome);
       if (message.command) commands.push(message.command);
-      const answer = waiting.get(message.id);
-      waiting.delete(message.id);
-      if (message.failure) answer?.reject(new Error(message.failure.code));
-      else answer?.resolve(message.answer);
+      const pending = pendingRequests.get(message.id);
+      pendingRequests.delete(message.id);
+      if (message.failure) pending?.reject(new Error(message.failure.code));
+      else pending?.resolve(message.answer);
     });
   });
-  const ask: HandMadeAgent['ask'] = (name, input = {}) =>
+  const ask: FakeAgent['request'] = (name, input = {}) =>
     new Promise((resolve, reject) => {
-      count += 1;
-      waiting.set(count, { resolve, reject });
-      socket.send(JSON.stringify({ id: count, ask: name, input }));
+      lastRequestId += 1;
+      pendingRequests.set(lastRequestId, { resolve, reject });
+      socket.send(JSON.stringify({ id: lastRequestId, ask: name, input }));
     });
-  const made = { welcome, channel, nonce };
+  const handshake = { welcome, channel, nonce };
   return {
-    ...made,
-    ask,
+    ...handshake,
+    request: ask,
     attach: ({ bootId = 'boot-1', engineId = 'engine-1', signature } = {}) =>
       ask('attach', {
         signature:
           signature ??
           sign(
             null,
-            Buffer.from(attachText(made, key.host ?? '', bootId, engineId)),
+            Buffer.from(formatAttachProof(handshake, key.host ?? '', bootId, engineId)),
             key.privateKey,
           ).toString('base64url'),
         bootId,
@@ -125,16 +130,19 @@ export const connectByHand = async (
   };
 };
 
-/** Enrols a key on a connection of its own. @param secret as createEnrolment gave it, with the pin. */
-export const enrolByHand = async (
+/**
+ * Enrols a key over a separate connection.
+ * @param secret as returned by createEnrolment, including the pin.
+ */
+export const enrolFakeAgent = async (
   url: string,
   key: AgentKey,
   secret: string,
   { hostname = 'by-hand', engineId = 'engine-1' as string | null } = {},
 ): Promise<AgentKey> => {
-  const agent = await connectByHand(url, { ...key, host: null });
+  const agent = await connectFakeAgent(url, { ...key, host: null });
   try {
-    const { host } = await agent.ask('enrol', {
+    const { host } = await agent.request('enrol', {
       secret: secret.split('.').slice(0, 2).join('.'),
       publicKey: key.publicKey,
       hostname,

@@ -1,24 +1,24 @@
-// A swarm, its engine and its manager's agent, all made by hand: for orders of events that no real engine can be made to have.
+// A fake swarm, engine and manager agent, for event orders that cannot be provoked in a real engine.
 import { expect } from 'vitest';
-import { connectByHand, enrolByHand, type HandMadeAgent, newAgentKey } from './hand-made-agent.ts';
+import { connectFakeAgent, createAgentKey, enrolFakeAgent, type FakeAgent } from './hand-made-agent.ts';
 import type { SecureApp } from './secure-app.ts';
 import { until } from './until.ts';
 
 export const clusterId = 'handmadeswarm0000000000001';
 export const managerId = 'node0';
-/** Of its nodes; the first is the manager. */
-export const ids = [managerId, 'node1', 'node2'];
+/** The first node is the manager. */
+export const nodeIds = [managerId, 'node1', 'node2'];
 
-/** A swarm that is only data: each write of a node gets the next version, as in raft. */
-export const createSwarm = () => {
+/** Creates an in-memory swarm. Each write to a node gets the next version, as in Raft. */
+export const createFakeSwarm = () => {
   let version = 10;
-  const written = new Map(ids.map((id) => [id, { version, value: 0, reachability: 'reachable' }]));
+  const nodeStates = new Map(nodeIds.map((id) => [id, { version, value: 0, reachability: 'reachable' }]));
   const node = (id: string) => {
     const {
       version: Index,
       value,
       reachability,
-    } = written.get(id) ?? { version: 0, value: 0, reachability: '' };
+    } = nodeStates.get(id) ?? { version: 0, value: 0, reachability: '' };
     return {
       ID: id,
       Version: { Index },
@@ -40,8 +40,8 @@ export const createSwarm = () => {
     node,
     write: (id: string) => {
       version += 1;
-      const { value = 0 } = written.get(id) ?? {};
-      written.set(id, { version, value: value + 1, reachability: 'reachable' });
+      const { value = 0 } = nodeStates.get(id) ?? {};
+      nodeStates.set(id, { version, value: value + 1, reachability: 'reachable' });
       return value + 1;
     },
     list: () => ({
@@ -55,25 +55,25 @@ export const createSwarm = () => {
       },
       joinTokenDigests: { worker: 'w', manager: 'm' },
       unlockKeyDigest: null,
-      nodes: ids.map(node),
+      nodes: nodeIds.map(node),
     }),
   };
 };
 
-/** A host that says of itself that it is this manager. */
+/** Attaches a fake agent that claims to be the manager `nodeId`. */
 export const attachManager = async (
   server: SecureApp,
   nodeId: string,
   engineId: string,
-): Promise<HandMadeAgent> => {
+): Promise<FakeAgent> => {
   const url = `wss://127.0.0.1:${server.app.port}/agent`;
-  const key = await enrolByHand(url, newAgentKey(), await server.enrolment(), {
+  const key = await enrolFakeAgent(url, createAgentKey(), await server.enrolment(), {
     engineId,
     hostname: engineId,
   });
-  const agent = await connectByHand(url, key);
+  const agent = await connectFakeAgent(url, key);
   await agent.attach({ engineId });
-  await agent.ask('report', {
+  await agent.request('report', {
     agentVersion: '1',
     hostname: engineId,
     bootId: 'boot-1',
@@ -105,36 +105,43 @@ export const attachManager = async (
   return agent;
 };
 
-/** @param seen what the agent read afterwards, when it tells so. */
-export const complete = (agent: HandMadeAgent, command: string, result: unknown, seen: unknown = null) =>
-  agent.ask('complete', { command, outcome: 'DONE', result, seen });
-export const notice = (agent: HandMadeAgent, input: object) => agent.ask('notice', { gap: false, ...input });
+/** @param seen the state that the agent read after the command, if it reports one. */
+export const completeCommand = (agent: FakeAgent, command: string, result: unknown, seen: unknown = null) =>
+  agent.request('complete', { command, outcome: 'DONE', result, seen });
+export const sendNotice = (agent: FakeAgent, input: object) =>
+  agent.request('notice', { gap: false, ...input });
 
-/** The commands that came since it was asked last. */
-export const commandsOf = (agent: HandMadeAgent) => {
+/** Returns a function that yields the commands received since its last call. */
+export const createCommandReader = (agent: FakeAgent) => {
   const commands = agent.listen();
-  let taken = 0;
+  let consumed = 0;
   return (): { id: string; kind: string; trace?: boolean }[] => {
-    const fresh = commands.slice(taken);
-    taken = commands.length;
+    const fresh = commands.slice(consumed);
+    consumed = commands.length;
     return fresh.map(({ id, body, trace = false }) => ({ id, kind: body.kind, trace }));
   };
 };
 
-/** The same, of reads of the whole cluster alone. */
-export const readsOf = (agent: HandMadeAgent) => {
-  const commands = commandsOf(agent);
+/** Like `createCommandReader`, but yields only the ids of `ReadCluster` commands. */
+export const createClusterReadReader = (agent: FakeAgent) => {
+  const commands = createCommandReader(agent);
   return (): string[] =>
     commands()
       .filter(({ kind }) => kind === 'ReadCluster')
       .map(({ id }) => id);
 };
 
-/** Adopts the cluster as soon as its nodes are known. @param answerReads answers the reads that have come */
-export const adopt = async (server: SecureApp, answerReads: () => Promise<void>): Promise<void> => {
+/**
+ * Adopts the cluster as soon as its nodes are known.
+ * @param respondToReads responds to the pending reads.
+ */
+export const adoptFakeSwarm = async (
+  server: SecureApp,
+  respondToReads: () => Promise<void>,
+): Promise<void> => {
   await until(async () => {
-    await answerReads();
-    return (await server.ask('{ nodes { totalCount } }')).nodes.totalCount === ids.length;
+    await respondToReads();
+    return (await server.ask('{ nodes { totalCount } }')).nodes.totalCount === nodeIds.length;
   }, 'its nodes are known');
   let state: string | null = null;
   void server
@@ -143,7 +150,7 @@ export const adopt = async (server: SecureApp, answerReads: () => Promise<void>)
       state = adoptCluster.state;
     });
   await until(async () => {
-    await answerReads();
+    await respondToReads();
     return state;
   }, 'it is adopted');
   expect(state).toBe('SUCCEEDED');

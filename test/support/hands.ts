@@ -1,26 +1,30 @@
-// The two ways to use the console: with a mouse, and with the keyboard alone. What is pressed is counted, typing is not.
+// The two ways to operate the console: with a mouse, or with the keyboard only. Presses are counted; typing
+// is not.
 import type { Locator, Page } from 'playwright-core';
 import { until } from './until.ts';
 
-export type Hand = {
+export type InputDevice = {
   readonly name: 'mouse' | 'keyboard';
   readonly page: Page;
-  /** A button, a link, a box, an item of a menu. Waits until it can be pressed. */
+  /** Presses a button, link, checkbox or menu item as soon as it is enabled. */
   press(target: Locator): Promise<void>;
-  /** Replaces what is in a field. */
+  /** Replaces the content of a field. */
   type(field: Locator, text: string): Promise<void>;
-  /** How often something was pressed since the last call, a click into a field included. */
+  /** Returns the number of presses since the last call, including clicks into fields. */
   count(): number;
 };
 
 const isFocused = (target: Locator): Promise<boolean> =>
   target.evaluate((element) => element === document.activeElement);
 
-/** More than any page has before its end. */
+/** This exceeds the number of focusable elements on any page. */
 const maxSteps = 200;
 
-/** Goes there as people do: with Tab, and within menus and tabs with the arrows. @throws Error where no key leads there */
-const reach = async (page: Page, target: Locator): Promise<void> => {
+/**
+ * Moves the focus as a user does: with Tab, and with the arrow keys inside menus and tab lists.
+ * @throws Error if the keyboard cannot reach the target.
+ */
+const focusWithKeyboard = async (page: Page, target: Locator): Promise<void> => {
   await target.waitFor();
   // A locator needs several round trips for each use, which takes seconds on a busy page. A handle needs one.
   let handle = await target.elementHandle();
@@ -40,15 +44,15 @@ const reach = async (page: Page, target: Locator): Promise<void> => {
   throw new Error(`no key leads to ${target}`);
 };
 
-export const handOf = (name: Hand['name'], page: Page): Hand => {
+export const createInputDevice = (name: InputDevice['name'], page: Page): InputDevice => {
   let pressed = 0;
   const press = async (target: Locator): Promise<void> => {
     pressed += 1;
     if (name === 'mouse') return target.click();
-    await reach(page, target);
+    await focusWithKeyboard(page, target);
     await until(() => target.isEnabled(), `${target} can be pressed`);
-    const isBox = await target.evaluate((element) => element.matches('[type=checkbox]'));
-    await page.keyboard.press(isBox ? 'Space' : 'Enter');
+    const isCheckbox = await target.evaluate((element) => element.matches('[type=checkbox]'));
+    await page.keyboard.press(isCheckbox ? 'Space' : 'Enter');
   };
   return {
     name,
@@ -56,7 +60,7 @@ export const handOf = (name: Hand['name'], page: Page): Hand => {
     press,
     type: async (field, text) => {
       await field.waitFor();
-      if (name === 'keyboard') await reach(page, field);
+      if (name === 'keyboard') await focusWithKeyboard(page, field);
       else if (!(await isFocused(field))) await press(field);
       await page.keyboard.press('ControlOrMeta+a');
       await page.keyboard.insertText(text);

@@ -1,4 +1,4 @@
-// The audit and the operations, asked through the API: what tests of promises look at.
+// Reads the audit log and the operations through the API, for the tests of Skep's promises.
 import type { GraphQLRequester } from '../../lab/client.ts';
 
 export type AuditRecord = {
@@ -18,7 +18,7 @@ export type AuditRecord = {
 const recordFields =
   'seq at phase action outcome actor { kind } operationId targets { kind id name } changes { path old new } input failure { code }';
 
-/** All records that fit, oldest first; pages as any client does. */
+/** Pages through all matching records and returns them oldest first. */
 export const readAudit = async (
   ask: GraphQLRequester,
   filter: Record<string, unknown> = {},
@@ -36,21 +36,21 @@ export const readAudit = async (
   return records.reverse();
 };
 
-/** What somebody did without Skep, oldest first. */
-export const readExternal = async (ask: GraphQLRequester, afterSeq = 0): Promise<AuditRecord[]> =>
+/** Returns the changes that were made outside Skep, oldest first. */
+export const readExternalChanges = async (ask: GraphQLRequester, afterSeq = 0): Promise<AuditRecord[]> =>
   (await readAudit(ask, { phase: ['OBSERVED'] })).filter(
     ({ actor, action, seq }) => actor.kind === 'EXTERNAL' && action !== 'clusterDiscovered' && seq > afterSeq,
   );
 
-/** The newest record's number. */
-export const auditHead = async (ask: GraphQLRequester): Promise<number> =>
+/** Returns the sequence number of the newest record. */
+export const readAuditHead = async (ask: GraphQLRequester): Promise<number> =>
   (await ask('{ verifyAudit { ok checked head { seq } fault { seq message } } }')).verifyAudit.head?.seq ?? 0;
 
 /**
- * What is wrong with the history, in sentences; empty: the chain holds, and each intent has exactly one outcome, which
- * is its operation's final state.
+ * Describes each inconsistency in the audit log. An empty list means that the chain is intact and that each
+ * intent has exactly one outcome, which equals its operation's final state.
  */
-export const faultsOfHistory = async (ask: GraphQLRequester): Promise<string[]> => {
+export const findAuditFaults = async (ask: GraphQLRequester): Promise<string[]> => {
   const { verifyAudit } = await ask('{ verifyAudit { ok checked fault { seq message } } }');
   const faults: string[] = verifyAudit.ok ? [] : [`the chain breaks: ${JSON.stringify(verifyAudit.fault)}`];
   const records = await readAudit(ask);
@@ -60,13 +60,13 @@ export const faultsOfHistory = async (ask: GraphQLRequester): Promise<string[]> 
   const intents = records.filter(({ phase }) => phase === 'INTENT');
   const outcomes = records.filter(({ phase }) => phase === 'OUTCOME');
   for (const { operationId, action } of intents) {
-    const own = outcomes.filter((outcome) => outcome.operationId === operationId);
-    if (own.length !== 1) faults.push(`${action} ${operationId} has ${own.length} outcomes`);
+    const matching = outcomes.filter((outcome) => outcome.operationId === operationId);
+    if (matching.length !== 1) faults.push(`${action} ${operationId} has ${matching.length} outcomes`);
     const { operation } = await ask('query($id: ID!) { operation(id: $id) { state endedAt } }', {
       id: operationId,
     });
-    if (operation.state !== own[0]?.outcome)
-      faults.push(`${action} ${operationId} is ${operation.state}, its outcome says ${own[0]?.outcome}`);
+    if (operation.state !== matching[0]?.outcome)
+      faults.push(`${action} ${operationId} is ${operation.state}, its outcome says ${matching[0]?.outcome}`);
   }
   for (const { operationId, action } of outcomes)
     if (!intents.some((intent) => intent.operationId === operationId))

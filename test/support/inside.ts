@@ -1,4 +1,5 @@
-// The built server and agent inside the test's own process: what a process start costs (a second) is paid once a worker.
+// Runs the built server and agent inside the test process, so that the startup cost (a second) is paid once
+// per worker.
 import { openSync, writeSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
@@ -21,14 +22,14 @@ import { createFreezableClock, type WithFrozenClock } from './frozen-clock.ts';
 
 const require = createRequire(import.meta.url);
 const dist = fileURLToPath(new URL('../../dist/', import.meta.url));
-const builtServer = (): typeof InsideServer => require(join(dist, 'inside-server.cjs'));
-const builtAgent = (): typeof InsideAgent => require(join(dist, 'inside-agent.cjs'));
+const loadServer = (): typeof InsideServer => require(join(dist, 'inside-server.cjs'));
+const loadAgent = (): typeof InsideAgent => require(join(dist, 'inside-agent.cjs'));
 
-/** What only a process has. */
-const needsProcess = (): never => {
+/** Stands in for the methods that only a separate process supports. */
+const throwNeedsProcess = (): never => {
   throw new Error('this runs inside the test; start the system with `processes`');
 };
-const onlyAsProcess = { pid: needsProcess, whenEnded: needsProcess, kill9: needsProcess };
+const processOnlyMethods = { pid: throwNeedsProcess, whenEnded: throwNeedsProcess, kill9: throwNeedsProcess };
 
 /** Writes synchronously, so that a test finds a line as soon as it was logged. Stays open for lines logged after a stop. */
 const openLog = (path: string): ((line: string) => void) => {
@@ -36,10 +37,10 @@ const openLog = (path: string): ((line: string) => void) => {
   return (line) => void writeSync(file, line);
 };
 
-export type ServerInside = ServerProcess & { app(): App; withFrozenClock: WithFrozenClock };
+export type InProcessServer = ServerProcess & { app(): App; withFrozenClock: WithFrozenClock };
 
-/** As `startServer` of lab/processes.ts, without a process. */
-export const startServerInside = async ({
+/** The in-process equivalent of `startServer` in lab/processes.ts. */
+export const startInProcessServer = async ({
   dir,
   port,
   env = {},
@@ -53,11 +54,11 @@ export const startServerInside = async ({
   slowReaderLimits?: SlowReaderLimits;
   /** On a fast clock, waits for work keep their full length in real time instead of ten seconds. */
   hasRealTimeouts?: boolean;
-  /** Folder of the console; null: none. */
+  /** The directory of the console, or null to serve none. */
   web?: string | null;
-}): Promise<ServerInside> => {
-  const { createApp, createLog, readConfig } = builtServer();
-  const bound = port ?? (await reservePort());
+}): Promise<InProcessServer> => {
+  const { createApp, createLog, readConfig } = loadServer();
+  const boundPort = port ?? (await reservePort());
   const database = await prepareDatabaseEnv(dir);
   const socket = join(dir, 'server.sock');
   const logPath = join(dir, 'server.log');
@@ -65,11 +66,11 @@ export const startServerInside = async ({
   let adminKey = '';
   let app: App | null = null;
   let freezable: ReturnType<typeof createFreezableClock> | null = null;
-  const running = (): App => app ?? needsStart();
+  const getApp = (): App => app ?? throwStopped();
   const start = async (): Promise<void> => {
     const config = readConfig({
       SKEP_DATA_DIR: join(dir, 'data'),
-      SKEP_PORT: String(bound),
+      SKEP_PORT: String(boundPort),
       SKEP_SOCKET: socket,
       SKEP_MUTATIONS_PER_MINUTE: '1000000',
       SKEP_REVEALS_PER_HOUR: '1000000',
@@ -95,11 +96,11 @@ export const startServerInside = async ({
   };
   await start();
   return {
-    ...onlyAsProcess,
-    app: running,
-    withFrozenClock: (action) => (freezable ?? needsStart()).withFrozenClock(action),
-    url: `http://127.0.0.1:${bound}/graphql`,
-    socketUrl: `ws://127.0.0.1:${bound}/graphql`,
+    ...processOnlyMethods,
+    app: getApp,
+    withFrozenClock: (action) => (freezable ?? throwStopped()).withFrozenClock(action),
+    url: `http://127.0.0.1:${boundPort}/graphql`,
+    socketUrl: `ws://127.0.0.1:${boundPort}/graphql`,
     agentUrl: `ws+unix:${socket}:/agent`,
     adminKey,
     logPath,
@@ -112,23 +113,28 @@ export const startServerInside = async ({
   };
 };
 
-const needsStart = (): never => {
+const throwStopped = (): never => {
   throw new Error('the server is stopped');
 };
 
-/** As `startAgent` of lab/processes.ts, for simulated hosts: a real one has a network of its own. */
-export const startAgentInside = async (options: Parameters<typeof startAgent>[0]): Promise<AgentProcess> => {
-  const { createLog, readConfig, startAgent: begin, version } = builtAgent();
+/**
+ * The in-process equivalent of `startAgent` in lab/processes.ts. It works only for simulated hosts, because a
+ * real one has its own network.
+ */
+export const startInProcessAgent = async (
+  options: Parameters<typeof startAgent>[0],
+): Promise<AgentProcess> => {
+  const { createLog, readConfig, startAgent: startBuiltAgent, version } = loadAgent();
   const files = getAgentPaths(options.dir, options.host);
   const writeLog = openLog(files.logPath);
-  let agent: InsideAgentRun | null = null;
+  let agent: RunningAgent | null = null;
   const start = async (): Promise<void> => {
     const config = readConfig({
       args: [],
       environment: createAgentEnv(options),
     });
     const log = createLog({ level: config.logLevel, write: writeLog });
-    agent = await begin({ config, version, log });
+    agent = await startBuiltAgent({ config, version, log });
   };
   await start();
   const stop = async (graceMs: number): Promise<void> => {
@@ -136,7 +142,7 @@ export const startAgentInside = async (options: Parameters<typeof startAgent>[0]
     agent = null;
     await stopping?.stop(graceMs);
   };
-  return { ...onlyAsProcess, ...files, stop: () => stop(5_000), start, end: () => stop(0) };
+  return { ...processOnlyMethods, ...files, stop: () => stop(5_000), start, end: () => stop(0) };
 };
 
-type InsideAgentRun = Awaited<ReturnType<typeof InsideAgent.startAgent>>;
+type RunningAgent = Awaited<ReturnType<typeof InsideAgent.startAgent>>;

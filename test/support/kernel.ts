@@ -1,7 +1,8 @@
-// What this machine's kernel has, read another way than the agent does: what tests hold its word against.
+// Reads the local kernel's configuration independently of the agent, so that tests can check the agent's
+// report.
 import { execFileSync } from 'node:child_process';
 
-/** Null: the kernel does not show its configuration here. */
+/** Null if the kernel does not expose its configuration. */
 const config = ((): string | null => {
   try {
     return execFileSync('zcat', ['/proc/config.gz'], { encoding: 'utf8', maxBuffer: 10_000_000 });
@@ -10,6 +11,9 @@ const config = ((): string | null => {
   }
 })();
 
-/** Whether an option such as IP_VS is built in, is a module, or is not set; null: not known. */
-export const kernelHas = (option: string): boolean | null =>
+/**
+ * Returns whether an option such as IP_VS is built in or a module, or null if the configuration is
+ * unavailable.
+ */
+export const hasKernelOption = (option: string): boolean | null =>
   config === null ? null : new RegExp(`^CONFIG_${option}=[ym]$`, 'm').test(config);

@@ -1,4 +1,4 @@
-// An operation whose server kills itself in the middle, at a place that is named, and is started again.
+// Runs an operation during which the server kills itself at a failpoint and is restarted.
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
@@ -8,8 +8,10 @@ import { createPerform } from './perform.ts';
 import type { System } from './system.ts';
 import { until } from './until.ts';
 
-/** After it was killed: its end is noticed a moment after the connection's. */
-export const startsAgain = ({ server }: System): Promise<boolean> =>
+/**
+ * Retries the start, because the exit of a killed process is noticed a moment after its connection closes.
+ */
+export const restartKilledServer = ({ server }: System): Promise<boolean> =>
   until(
     () =>
       server.start().then(
@@ -20,20 +22,20 @@ export const startsAgain = ({ server }: System): Promise<boolean> =>
   );
 
 /**
- * @param env of the server, the object that `startSystem` was given.
- * @param place a failpoint; `@2` behind it: the second time that it is come by.
- * @returns the operation once it has ended.
+ * @param env the server's environment: the same object that was passed to `startSystem`.
+ * @param failpoint its name; the suffix `@2` selects the second hit.
+ * @returns the operation once it has finished.
  */
-export const killedAt = async (
+export const runKilledAtFailpoint = async (
   system: System,
   env: NodeJS.ProcessEnv,
-  place: string,
+  failpoint: string,
   mutation: string,
   input: Record<string, unknown>,
 ): Promise<Record<string, any>> => {
-  const [name, count = '1'] = place.split('@');
+  const [name, count = '1'] = failpoint.split('@');
   const file = join(system.dir, 'failpoints');
-  // The first time only: from then on the server reads the file whenever it runs.
+  // This is needed only once: afterwards the running server reads the file by itself.
   if (env.SKEP_FAILPOINTS === undefined) {
     await system.server.stop();
     env.SKEP_FAILPOINTS = `file:${file}`;
@@ -44,7 +46,7 @@ export const killedAt = async (
   const perform = createPerform(system.server.url, system.server.adminKey);
   await expect(perform(mutation, { waitSeconds: 60, ...input })).rejects.toThrow('fetch failed');
   rmSync(file);
-  await startsAgain(system);
+  await restartKilledServer(system);
   const { operations } = await system.ask(
     `{ operations(filter: { action: "${mutation}" }, first: 1) { edges { node { id } } } }`,
   );

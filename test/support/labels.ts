@@ -1,4 +1,4 @@
-// Writers: clients that change labels through Skep, many at once.
+// Changes node labels through Skep, also from many clients at once.
 import type { GraphQLRequester } from '../../lab/client.ts';
 
 export type LabelChange = {
@@ -8,7 +8,10 @@ export type LabelChange = {
   remove?: readonly string[];
 };
 
-/** Changes labels. @returns the operation's id. @throws Error unless it succeeded. */
+/**
+ * @returns the operation's id.
+ * @throws Error unless it succeeded.
+ */
 export const changeLabels = async (ask: GraphQLRequester, input: LabelChange): Promise<string> => {
   const { updateNodeLabels } = await ask(
     'mutation($input: UpdateNodeLabelsInput!) { updateNodeLabels(input: $input) { id state failure { code message } } }',
@@ -18,19 +21,19 @@ export const changeLabels = async (ask: GraphQLRequester, input: LabelChange): P
   return updateNodeLabels.id;
 };
 
-/** Runs `count` jobs by `clients` workers at once; each job gets its number. */
-export const byClients = async (
-  clients: number,
+/** Runs `count` jobs with limited concurrency. Each job receives its index. */
+export const runConcurrently = async (
+  concurrency: number,
   count: number,
   job: (number: number) => Promise<void>,
 ): Promise<void> => {
   let next = 0;
-  const work = async (): Promise<void> => {
+  const runWorker = async (): Promise<void> => {
     while (next < count) {
       const number = next;
       next += 1;
       await job(number);
     }
   };
-  await Promise.all(Array.from({ length: clients }, work));
+  await Promise.all(Array.from({ length: concurrency }, runWorker));
 };

@@ -1,17 +1,17 @@
-// A subscriber over graphql-ws, as frontends are: graphql-ws's own client.
+// Subscribes with the graphql-ws client, as frontends do.
 import { type Client, createClient } from 'graphql-ws';
 import WebSocket from 'ws';
 import { until } from './until.ts';
 
 export type Subscriber = {
-  /** All that was received so far. */
+  /** The items received so far. */
   received: Record<string, any>[];
   errors: unknown[];
-  /** Waits for an item that fits. */
+  /** Waits for a matching item. */
   next(
-    fits: (item: Record<string, any>) => boolean,
-    what: string,
-    withinMs?: number,
+    predicate: (item: Record<string, any>) => boolean,
+    description: string,
+    timeoutMs?: number,
   ): Promise<Record<string, any>>;
   stop(): void;
 };
@@ -35,8 +35,8 @@ export const subscribe = (
   const stop = client.subscribe<Record<string, any>>(
     { query, variables },
     {
-      next: ({ data, errors: failed }) => {
-        if (failed) errors.push(...failed);
+      next: ({ data, errors: resultErrors }) => {
+        if (resultErrors) errors.push(...resultErrors);
         const [item] = Object.values(data ?? {});
         if (item) received.push(item);
       },
@@ -47,7 +47,8 @@ export const subscribe = (
   return {
     received,
     errors,
-    next: (fits, what, withinMs) => until(() => received.find(fits), what, withinMs),
+    next: (predicate, description, timeoutMs) =>
+      until(() => received.find(predicate), description, timeoutMs),
     stop,
   };
 };

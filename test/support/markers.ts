@@ -1,4 +1,4 @@
-// Markers that a test plants in sensitive fields, and the search for them in everything that Skep stores or shows.
+// Plants markers in sensitive fields, and searches for them in everything that Skep stores or returns.
 import { readdirSync, readFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { ensureRowsFile } from './database.ts';
@@ -12,28 +12,30 @@ export type Markers = ReturnType<typeof createMarkers>;
 /** The seed is SKEP_TEST_SEED, or a fixed one. */
 export const createMarkers = () => {
   const random = createRandom(Number(process.env.SKEP_TEST_SEED ?? 30));
-  const places = new Map<string, string>();
+  const locations = new Map<string, string>();
   return {
     random,
-    /** A new marker, which is also a valid name of a variable. */
-    plant: (place: string): string => {
-      const marker = `MARK${random.below(2 ** 40).toString(36)}_${places.size}x`;
-      places.set(marker, place);
+    /** Returns a new marker, which is also a valid variable name. */
+    plant: (location: string): string => {
+      const marker = `MARK${random.below(2 ** 40).toString(36)}_${locations.size}x`;
+      locations.set(marker, location);
       return marker;
     },
-    /** One line for each marker in each text, with where it was planted. */
-    leaksIn: (texts: ReadonlyMap<string, string>): string[] =>
+    /** Returns one line for each marker found in each text, with where it was planted. */
+    findLeaks: (texts: ReadonlyMap<string, string>): string[] =>
       [...texts].flatMap(([source, text]) =>
-        [...places].flatMap(([marker, place]) => {
+        [...locations].flatMap(([marker, location]) => {
           // An engine's error can quote a value without its last letter, which it took for a unit.
-          const at = text.indexOf(marker.slice(0, -1));
-          return at === -1 ? [] : [`${place} is in ${source}: ${text.slice(Math.max(0, at - 100), at + 30)}`];
+          const index = text.indexOf(marker.slice(0, -1));
+          return index === -1
+            ? []
+            : [`${location} is in ${source}: ${text.slice(Math.max(0, index - 100), index + 30)}`];
         }),
       ),
   };
 };
 
-/** The data folder with its write-ahead log, the agents' journals and all logs, by path. */
+/** Reads the data directory with its write-ahead log, the agents' journals and all logs, keyed by path. */
 export const readAllFiles = async ({ dir }: System): Promise<Map<string, string>> => {
   await ensureRowsFile(dir);
   return new Map(
@@ -44,7 +46,7 @@ export const readAllFiles = async ({ dir }: System): Promise<Map<string, string>
   );
 };
 
-/** All queries, and all events after the cursor, as a viewer gets them. */
+/** Reads all queries, and all events after the cursor, with a viewer's key. */
 export const readAsViewer = async (
   system: System,
   cluster: string,

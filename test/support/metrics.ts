@@ -1,25 +1,27 @@
-// What /metrics says, read as Prometheus reads it.
+// Scrapes and parses /metrics as Prometheus does.
 
-/** A sample, by its name and labels. */
 export type Sample = { name: string; labels: Record<string, string>; value: number };
-export type Scraped = {
+export type ScrapeResult = {
   status: number;
   contentType: string | null;
   text: string;
-  /** By family, as `# TYPE` says. */
+  /** The type of each metric family, from its `# TYPE` line. */
   types: ReadonlyMap<string, string>;
   samples: readonly Sample[];
-  /** Samples of a name with these labels, among others. */
-  of(name: string, labels?: Record<string, string>): readonly Sample[];
-  /** The value of the one sample that there is. @throws Error when there is another number of them. */
+  /** Returns the samples with this name that have at least these labels. */
+  filter(name: string, labels?: Record<string, string>): readonly Sample[];
+  /**
+   * Returns the value of the only matching sample.
+   * @throws Error unless exactly one matches.
+   */
   value(name: string, labels?: Record<string, string>): number;
 };
 
-const sampleLine = /^([a-zA-Z_:][\w:]*)(?:\{(.*)\})? (\S+)$/;
+const samplePattern = /^([a-zA-Z_:][\w:]*)(?:\{(.*)\})? (\S+)$/;
 const label = /([a-zA-Z_]\w*)="((?:[^"\\]|\\.)*)"/g;
 
-const sampleOf = (line: string): Sample => {
-  const [, name, labels = '', value] = sampleLine.exec(line) ?? [];
+const parseSample = (line: string): Sample => {
+  const [, name, labels = '', value] = samplePattern.exec(line) ?? [];
   if (name === undefined) throw new Error(`no sample: ${line}`);
   return {
     name,
@@ -30,12 +32,15 @@ const sampleOf = (line: string): Sample => {
   };
 };
 
-/** @param url of GraphQL. @param key null: none is presented. */
+/**
+ * @param url the GraphQL endpoint.
+ * @param key the API key, or null to send none.
+ */
 export const scrape = async (
   url: string,
   key: string | null,
   headers: Record<string, string> = {},
-): Promise<Scraped> => {
+): Promise<ScrapeResult> => {
   const response = await fetch(url.replace(/graphql$/, 'metrics'), {
     headers: { ...headers, ...(key === null ? {} : { authorization: `Bearer ${key}` }) },
   });
@@ -47,8 +52,8 @@ export const scrape = async (
       return name === '' ? [] : [[name, type] as const];
     }),
   );
-  const samples = lines.filter((line) => !line.startsWith('#')).map(sampleOf);
-  const of: Scraped['of'] = (name, labels = {}) =>
+  const samples = lines.filter((line) => !line.startsWith('#')).map(parseSample);
+  const of: ScrapeResult['filter'] = (name, labels = {}) =>
     samples.filter(
       (sample) =>
         sample.name === name &&
@@ -60,7 +65,7 @@ export const scrape = async (
     text,
     types,
     samples,
-    of,
+    filter: of,
     value: (name, labels) => {
       const [first, ...others] = of(name, labels);
       if (first === undefined || others.length > 0)

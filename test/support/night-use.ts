@@ -1,55 +1,55 @@
-// How busy the simulated hosts of the pictures are, and the containers on them.
+// Simulates the resource usage of the hosts and containers in the screenshots.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { LabHost } from '../../lab/host.ts';
 import { createHostRoot, gib } from '../server/features/usage/host-root.ts';
 import { callDocker } from './docker.ts';
 
-export type HostUse = {
+export type SimulatedUsage = {
   path: string;
-  /** Ten seconds pass. */
-  pass(host: LabHost | undefined): void;
+  /** Advances the counters by ten seconds. */
+  tick(host: LabHost | undefined): void;
 };
 
 const totalKb = 33_554_432;
 
-/** Some numbers for each, always the same. */
-const some = (seed: number, from: number, to: number): number => from + ((seed * 37) % (to - from));
+/** Derives a deterministic number in a range from a seed. */
+const pickInRange = (seed: number, from: number, to: number): number => from + ((seed * 37) % (to - from));
 
-const seedOf = (id: string): number => Number.parseInt(id.replaceAll(/\W/g, '').slice(0, 6), 36) || 1;
+const toSeed = (id: string): number => Number.parseInt(id.replaceAll(/\W/g, '').slice(0, 6), 36) || 1;
 
-export const createHostUse = (index: number): HostUse => {
+export const createSimulatedUsage = (index: number): SimulatedUsage => {
   const root = createHostRoot(2, 'system.slice');
-  const memory = index === 19 ? 0.91 : some(index, 34, 76) / 100;
-  const known = new Map<string, number>();
-  const findContainers = async (host: LabHost): Promise<void> => {
-    const found = await callDocker<{ Id: string }[]>(host, 'GET', '/containers/json');
-    for (const id of known.keys()) {
-      if (found.some(({ Id }) => Id === id)) continue;
-      known.delete(id);
+  const memory = index === 19 ? 0.91 : pickInRange(index, 34, 76) / 100;
+  const containerLoads = new Map<string, number>();
+  const syncContainers = async (host: LabHost): Promise<void> => {
+    const containers = await callDocker<{ Id: string }[]>(host, 'GET', '/containers/json');
+    for (const id of containerLoads.keys()) {
+      if (containers.some(({ Id }) => Id === id)) continue;
+      containerLoads.delete(id);
       root.end(id);
     }
-    for (const { Id } of found) {
-      if (known.has(Id)) continue;
-      const seed = seedOf(Id);
-      known.set(Id, some(seed, 2, 40));
-      root.container(Id, { used: (some(seed, 40, 900) / 1_024) * gib, cache: 1_000, limit: gib });
+    for (const { Id } of containers) {
+      if (containerLoads.has(Id)) continue;
+      const seed = toSeed(Id);
+      containerLoads.set(Id, pickInRange(seed, 2, 40));
+      root.container(Id, { used: (pickInRange(seed, 40, 900) / 1_024) * gib, cache: 1_000, limit: gib });
     }
   };
   return {
     path: root.path,
-    pass: (host) => {
+    tick: (host) => {
       root.pass(10, {
-        busyPercent: some(index, 12, 67),
+        busyPercent: pickInRange(index, 12, 67),
         receivedBytes: 4e6 * (1 + (index % 7)),
-        tasks: Object.fromEntries(known),
+        tasks: Object.fromEntries(containerLoads),
       });
       writeFileSync(
         join(root.path, 'proc/meminfo'),
         `MemTotal:       ${totalKb} kB\nMemFree:         100000 kB\nMemAvailable:   ${Math.round(totalKb * (1 - memory))} kB\n`,
       );
-      // A host that is down has no containers to tell of.
-      if (host) findContainers(host).catch(() => undefined);
+      // A host that is down has no containers to report.
+      if (host) syncContainers(host).catch(() => undefined);
     },
   };
 };

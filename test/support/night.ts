@@ -1,25 +1,27 @@
-// A night in production, for pictures of the console: 50 simulated hosts, five stacks, a label that is gone and a node that is down.
+// A production scene for screenshots of the console: 50 simulated hosts, five stacks, a removed label and a
+// node that is down.
 import { setTimeout as delay } from 'node:timers/promises';
-import { createHostUse, type HostUse } from './night-use.ts';
+import { createSimulatedUsage, type SimulatedUsage } from './night-use.ts';
 import { createPerform, type Perform, type Performed } from './perform.ts';
 import { type Member, type System, startSystem } from './system.ts';
 
-/** Enrolled at the same time. */
-const batch = 10;
+/** The number of hosts that enrol concurrently. */
+const enrolBatchSize = 10;
 
-const say = 'while true; do echo GET /cart 201 17 ms; sleep 1; echo GET /item/902 200 11 ms; sleep 2; done';
+const logScript =
+  'while true; do echo GET /cart 201 17 ms; sleep 1; echo GET /item/902 200 11 ms; sleep 2; done';
 
-type Wanted = { name: string; replicas?: number; version: string; port?: number; needs?: string };
+type SceneService = { name: string; replicas?: number; version: string; port?: number; constraint?: string };
 
-/** As many services and tasks as the prototype has. */
-const stacks: Readonly<Record<string, readonly Wanted[]>> = {
+/** The numbers of services and tasks match the design prototype. */
+const stacks: Readonly<Record<string, readonly SceneService[]>> = {
   shop: [
     { name: 'web', replicas: 6, version: '2.41.3', port: 443 },
     { name: 'checkout', replicas: 8, version: '5.8.1' },
     { name: 'cart', replicas: 6, version: '3.12.0' },
     { name: 'search', replicas: 8, version: '1.30.2' },
     { name: 'cache', replicas: 1, version: '7.4' },
-    { name: 'api', replicas: 3, version: '2.41.3', needs: 'node.labels.disk == ssd' },
+    { name: 'api', replicas: 3, version: '2.41.3', constraint: 'node.labels.disk == ssd' },
   ],
   media: [
     { name: 'thumbs', replicas: 4, version: '1.9.0' },
@@ -39,79 +41,92 @@ const stacks: Readonly<Record<string, readonly Wanted[]>> = {
   ],
 };
 
-/** The text of a stack file. */
-export const stackFile = (stack: string, services: readonly Wanted[]): string =>
+export const formatStackFile = (stack: string, services: readonly SceneService[]): string =>
   [
     'services:',
-    ...services.flatMap(({ name, replicas, version, port, needs }) => [
+    ...services.flatMap(({ name, replicas, version, port, constraint }) => [
       `  ${name}:`,
       `    image: 127.0.0.1:5000/${stack}/${name}:${version}`,
-      `    command: [sh, -c, ${JSON.stringify(say)}]`,
+      `    command: [sh, -c, ${JSON.stringify(logScript)}]`,
       ...(port ? [`    ports: ["${port}:8080"]`] : []),
       '    networks: [data]',
       '    deploy:',
       replicas === undefined ? '      mode: global' : `      replicas: ${replicas}`,
-      ...(needs ? [`      placement: { constraints: [${needs}] }`] : []),
+      ...(constraint ? [`      placement: { constraints: [${constraint}] }`] : []),
       '      update_config: { parallelism: 1, delay: 10m, order: start-first }',
     ]),
     'networks:',
     '  data:',
   ].join('\n');
 
-export const deployInput = (cluster: string, stack: string, services: readonly Wanted[]): object => ({
+export const createDeployInput = (
+  cluster: string,
+  stack: string,
+  services: readonly SceneService[],
+): object => ({
   cluster,
   stack,
   resolveImage: 'NEVER',
   waitSeconds: 120,
-  files: [{ name: `${stack}.yaml`, content: stackFile(stack, services) }],
+  files: [{ name: `${stack}.yaml`, content: formatStackFile(stack, services) }],
 });
 
-export type Night = {
+export type ScreenshotScene = {
   system: System;
   cluster: string;
-  /** Names of hosts. */
+  /** `manager` and `down` are hostnames. */
   manager: string;
   down: string;
   stop(): Promise<void>;
 };
 
-/** Engines on a busy machine are silent now and then. */
-const patient =
+/** Retries an operation, because engines on a busy machine sometimes do not respond. */
+const withRetries =
   (perform: Perform) =>
-  async (...what: Parameters<Perform>): Promise<Performed> => {
-    for (let tries = 1; ; tries += 1) {
-      const done = await perform(...what);
-      if (done.state !== 'REFUSED' && done.state !== 'FAILED') return done;
-      if (tries === 5) throw new Error(`${what[0]}: ${JSON.stringify(done.failure)}`);
+  async (...args: Parameters<Perform>): Promise<Performed> => {
+    for (let attempt = 1; ; attempt += 1) {
+      const result = await perform(...args);
+      if (result.state !== 'REFUSED' && result.state !== 'FAILED') return result;
+      if (attempt === 5) throw new Error(`${args[0]}: ${JSON.stringify(result.failure)}`);
       await delay(2_000);
     }
   };
-type Patient = ReturnType<typeof patient>;
+type RetryingPerform = ReturnType<typeof withRetries>;
 
-/** @returns a name's own way to change things: the history says who did what */
-const people = (system: System, admin: Patient): ((name: string) => Promise<Patient>) => {
-  const known = new Map<string, Patient>();
+/**
+ * @returns a function that provides a `Perform` with its own API key for each name, so that the audit log
+ * shows who did what.
+ */
+const createPerformAs = (
+  system: System,
+  admin: RetryingPerform,
+): ((name: string) => Promise<RetryingPerform>) => {
+  const performByName = new Map<string, RetryingPerform>();
   return async (name) => {
-    const own = known.get(name);
-    if (own) return own;
+    const cached = performByName.get(name);
+    if (cached) return cached;
     const { payload } = await admin('createApiKey', { name, role: 'ADMIN' });
-    const perform = patient(createPerform(system.server.url, payload.key));
-    known.set(name, perform);
+    const perform = withRetries(createPerform(system.server.url, payload.key));
+    performByName.set(name, perform);
     return perform;
   };
 };
 
 const enrolAll = async (system: System, count: number): Promise<void> => {
   while (system.members.length < count) {
-    const more = Math.min(batch, count - system.members.length);
-    // One after the other: a host's number is how many there are.
+    const batchSize = Math.min(enrolBatchSize, count - system.members.length);
+    // Hosts are added sequentially, because a host's number is derived from the current count.
     const hosts = [];
-    for (let n = 0; n < more; n++) hosts.push(await system.machines.addHost());
+    for (let n = 0; n < batchSize; n++) hosts.push(await system.machines.addHost());
     await Promise.all(hosts.map((host) => system.enrol(host)));
   }
 };
 
-const form = async (admin: Patient, members: readonly Member[], name: string): Promise<string> => {
+const formCluster = async (
+  admin: RetryingPerform,
+  members: readonly Member[],
+  name: string,
+): Promise<string> => {
   const [first, ...others] = members.map(({ hostId }) => hostId);
   const init = await admin('initCluster', { host: first, name, reason: 'the new cluster' });
   const cluster: string = init.clusterId.id;
@@ -130,22 +145,22 @@ const form = async (admin: Patient, members: readonly Member[], name: string): P
 };
 
 /**
- * @param count of hosts; the prototype has 50.
- * @param onEmpty is called while the server knows no host yet.
+ * @param count the number of hosts; the prototype has 50.
+ * @param onEmpty is called before any host is enrolled.
  */
-export const startNight = async (
+export const startScreenshotScene = async (
   count: number,
   onEmpty: (system: System) => Promise<void> = async () => undefined,
-): Promise<Night> => {
-  const uses: HostUse[] = Array.from({ length: count }, (_, index) => createHostUse(index));
+): Promise<ScreenshotScene> => {
+  const usages: SimulatedUsage[] = Array.from({ length: count }, (_, index) => createSimulatedUsage(index));
   const system = await startSystem({
     engines: { kind: 'simulated', version: '28.5', speed: 2 },
     hosts: 0,
     prefix: 'w-',
-    agentEnv: ({ index }) => ({ SKEP_AGENT_HOST_ROOT: uses[index - 1]?.path ?? '' }),
+    agentEnv: ({ index }) => ({ SKEP_AGENT_HOST_ROOT: usages[index - 1]?.path ?? '' }),
   });
   const tick = (): void => {
-    for (const [index, use] of uses.entries()) use.pass(system.members[index]?.host);
+    for (const [index, usage] of usages.entries()) usage.tick(system.members[index]?.host);
   };
   const timer = setInterval(tick, 10_000);
   const stop = async (): Promise<void> => {
@@ -156,13 +171,13 @@ export const startNight = async (
     await onEmpty(system);
     await enrolAll(system, count);
     tick();
-    const perform = patient(createPerform(system.server.url, system.server.adminKey));
-    const cluster = await form(perform, system.members, 'production');
-    const as = people(system, perform);
-    const nameOf = (index: number): string => system.members[index]?.host.hostname ?? '';
-    const labelled = [nameOf(8), nameOf(9)];
-    const platform = await as('platform');
-    const pipeline = await as('release pipeline');
+    const perform = withRetries(createPerform(system.server.url, system.server.adminKey));
+    const cluster = await formCluster(perform, system.members, 'production');
+    const performAs = createPerformAs(system, perform);
+    const getHostname = (index: number): string => system.members[index]?.host.hostname ?? '';
+    const labelled = [getHostname(8), getHostname(9)];
+    const platform = await performAs('platform');
+    const pipeline = await performAs('release pipeline');
     for (const [index, zone] of ['a', 'b', 'c'].entries())
       await platform('updateNodeLabels', {
         cluster,
@@ -183,23 +198,25 @@ export const startNight = async (
       set: [{ key: 'disk', value: 'ssd' }],
     });
     for (const [stack, services] of Object.entries(stacks))
-      await pipeline('deployStack', { ...deployInput(cluster, stack, services), reason: 'Release 88' });
-    await platform('drainNodes', { cluster, nodes: [nameOf(22)], reason: 'kernel update' });
+      await pipeline('deployStack', { ...createDeployInput(cluster, stack, services), reason: 'Release 88' });
+    await platform('drainNodes', { cluster, nodes: [getHostname(22)], reason: 'kernel update' });
     const lost = system.members[16];
     await lost?.host.powerOff();
     await lost?.agent.stop();
     await platform('updateNodeLabels', { ...ssd, remove: ['disk'], reason: 'relabel after disk swap' });
-    const shop = stacks.shop?.map((one) => (one.name === 'web' ? { ...one, version: '2.42.0' } : one)) ?? [];
+    const shop =
+      stacks.shop?.map((service) => (service.name === 'web' ? { ...service, version: '2.42.0' } : service)) ??
+      [];
     await pipeline('deployStack', {
-      ...deployInput(cluster, 'shop', shop),
+      ...createDeployInput(cluster, 'shop', shop),
       detach: true,
       reason: 'Release 2.42: faster search',
     });
     tick();
-    // Usage is a difference of two readings.
+    // Usage is the difference between two readings.
     await delay(2_000);
     tick();
-    return { system, cluster, manager: nameOf(1), down: nameOf(16), stop };
+    return { system, cluster, manager: getHostname(1), down: getHostname(16), stop };
   } catch (error) {
     await stop();
     throw error;

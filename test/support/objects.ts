@@ -1,4 +1,4 @@
-// Services, networks, secrets and configs of which there is an event: what tests of all subscriptions begin with.
+// Creates services, networks, secrets and configs that have events, as setup for tests of all subscriptions.
 
 import { createPerform } from './perform.ts';
 import { subscribeSse } from './sse.ts';
@@ -8,11 +8,11 @@ import { until } from './until.ts';
 const feeds = ['serviceChanged', 'networkChanged', 'secretChanged', 'configChanged'];
 
 /**
- * Makes one of each kind in the cluster, until each feed has told of something: what is there at the first read of a
- * cluster is no event, and nothing says when that was.
- * @param after where those who ask later begin.
+ * Creates one object of each kind until every feed has emitted an event. Objects that exist at the first read
+ * of a cluster produce no event, and the time of that read is not exposed.
+ * @param after the cursor from which later subscribers start.
  */
-export const makeObjects = async (
+export const createObjectsWithEvents = async (
   { server }: Pick<System, 'server'>,
   cluster: string,
   after: string,
@@ -26,15 +26,15 @@ export const makeObjects = async (
       { after, cluster },
     ),
   );
-  let made = 0;
+  let attempts = 0;
   await until(async () => {
     if (streams.every(({ received }) => received.length > 0)) return true;
-    made += 1;
-    const named = { cluster, name: `told-${made}` };
-    await perform('createSecret', { ...named, value: 'v' });
-    await perform('createConfig', { ...named, value: 'v' });
-    await perform('createNetwork', named);
-    await perform('createService', { ...named, image: 'bb:1', replicas: 0, endpointMode: 'DNSRR' });
+    attempts += 1;
+    const input = { cluster, name: `told-${attempts}` };
+    await perform('createSecret', { ...input, value: 'v' });
+    await perform('createConfig', { ...input, value: 'v' });
+    await perform('createNetwork', input);
+    await perform('createService', { ...input, image: 'bb:1', replicas: 0, endpointMode: 'DNSRR' });
     return false;
   }, 'each feed has told of something');
   for (const stream of streams) stream.stop();

@@ -1,10 +1,10 @@
-// The offline verifier, run as its reader runs it: one file, no server.
+// Runs the offline audit verifier as an auditor does: a single file, without a server.
 import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 
 const program = fileURLToPath(new URL('../../dist/verify-audit.mjs', import.meta.url));
 
-/** @returns its exit code, and what it found. */
+/** @returns its exit code and findings. */
 export const verifyOffline = (
   args: readonly string[],
 ): Promise<{ code: number; findings: Record<string, any>; text: string }> =>

@@ -1,4 +1,4 @@
-// A browser without a page, for signing in at a provider: it keeps cookies, and follows where it is sent.
+// A minimal HTTP browser for signing in at an OpenID provider: it stores cookies and follows redirects.
 import type { ServerProcess } from '../../lab/processes.ts';
 import { getOrigin } from './console.ts';
 
@@ -7,30 +7,30 @@ type Server = Pick<ServerProcess, 'url'>;
 export type Hop = { status: number; url: string; location: string | null; setCookies: readonly string[] };
 
 export type HeadlessBrowser = {
-  /** One request, and where it leads; nothing is followed. */
-  ask(url: string, body?: URLSearchParams): Promise<Hop & { text: string }>;
-  /** Follows redirects until a page, or until one leads to where `stopAt` says so. */
+  /** Sends one request without following a redirect. */
+  request(url: string, body?: URLSearchParams): Promise<Hop & { text: string }>;
+  /** Follows redirects until it reaches a page or a location that matches `stopAt`. */
   follow(
     url: string,
     stopAt: (location: string) => boolean,
     body?: URLSearchParams,
   ): Promise<Hop & { text: string }>;
-  /** As the header Cookie, for an address. */
+  /** Returns the Cookie header for a URL. */
   cookies(url: string): string;
   setCookie(url: string, name: string, value: string): void;
 };
 
 export const createHeadlessBrowser = (): HeadlessBrowser => {
   const jars = new Map<string, Map<string, string>>();
-  const jarOf = (url: string): Map<string, string> => {
+  const getCookieJar = (url: string): Map<string, string> => {
     const { origin } = new URL(url);
     const jar = jars.get(origin) ?? new Map<string, string>();
     jars.set(origin, jar);
     return jar;
   };
   const cookies = (url: string): string =>
-    [...jarOf(url)].map(([name, value]) => `${name}=${value}`).join('; ');
-  const ask: HeadlessBrowser['ask'] = async (url, body) => {
+    [...getCookieJar(url)].map(([name, value]) => `${name}=${value}`).join('; ');
+  const ask: HeadlessBrowser['request'] = async (url, body) => {
     const response = await fetch(url, {
       redirect: 'manual',
       method: body ? 'POST' : 'GET',
@@ -38,10 +38,11 @@ export const createHeadlessBrowser = (): HeadlessBrowser => {
       ...(body ? { body } : {}),
     });
     const setCookies = response.headers.getSetCookie();
-    for (const each of setCookies) {
-      const [, name = '', value = ''] = /^([^=]+)=([^;]*)/.exec(each) ?? [];
-      if (value === '' || /Max-Age=0|expires=Thu, 01 Jan 1970/i.test(each)) jarOf(url).delete(name);
-      else jarOf(url).set(name, value);
+    for (const setCookie of setCookies) {
+      const [, name = '', value = ''] = /^([^=]+)=([^;]*)/.exec(setCookie) ?? [];
+      if (value === '' || /Max-Age=0|expires=Thu, 01 Jan 1970/i.test(setCookie))
+        getCookieJar(url).delete(name);
+      else getCookieJar(url).set(name, value);
     }
     const location = response.headers.get('location');
     return {
@@ -53,7 +54,7 @@ export const createHeadlessBrowser = (): HeadlessBrowser => {
     };
   };
   return {
-    ask,
+    request: ask,
     follow: async (url, stopAt, body) => {
       let hop = await ask(url, body);
       for (let hops = 0; hop.location !== null && !stopAt(hop.location); hops += 1) {
@@ -63,14 +64,17 @@ export const createHeadlessBrowser = (): HeadlessBrowser => {
       return hop;
     },
     cookies,
-    setCookie: (url, name, value) => void jarOf(url).set(name, value),
+    setCookie: (url, name, value) => void getCookieJar(url).set(name, value),
   };
 };
 
 const isCallback = (location: string): boolean => location.includes('/session/callback');
 
-/** From the console to the provider, in as somebody there, and up to the address that it sends the browser back to. */
-export const goThroughProvider = async (
+/**
+ * Goes from the console to the provider and signs in there.
+ * @returns the callback URL that the provider redirects to.
+ */
+export const authenticateAtProvider = async (
   browser: HeadlessBrowser,
   server: Server,
   login: string,
@@ -80,33 +84,33 @@ export const goThroughProvider = async (
   if (form.location !== null) return form.location;
   const action = /action="([^"]+)"/.exec(form.text)?.[1];
   if (action === undefined) throw new Error(`no page to sign in: ${form.status} ${form.text}`);
-  const back = await browser.follow(
+  const redirect = await browser.follow(
     new URL(action, form.url).href,
     isCallback,
     new URLSearchParams({ login, do: login === '' ? 'cancel' : 'enter' }),
   );
-  if (back.location === null) throw new Error(`not sent back: ${back.status} ${back.text}`);
-  return back.location;
+  if (redirect.location === null) throw new Error(`not sent back: ${redirect.status} ${redirect.text}`);
+  return redirect.location;
 };
 
-export type Entered = Hop & {
-  /** The cookie of the session; null: there is none. */
+export type SignInResult = Hop & {
+  /** The session cookie, or null if none was set. */
   cookie: string | null;
-  /** Why not. */
+  /** The error code of a failed sign-in. */
   code: string | null;
 };
 
-/** The whole way. */
-export const signInAt = async (
+/** Runs the complete sign-in flow. */
+export const signInWithOidc = async (
   server: Server,
   login: string,
   { browser = createHeadlessBrowser(), path = '/session/oidc' } = {},
-): Promise<Entered> => {
-  const hop = await browser.ask(await goThroughProvider(browser, server, login, path));
-  return { ...hop, ...readEntered(hop) };
+): Promise<SignInResult> => {
+  const hop = await browser.request(await authenticateAtProvider(browser, server, login, path));
+  return { ...hop, ...parseSignInResult(hop) };
 };
 
-export const readEntered = ({ setCookies, location }: Hop): Pick<Entered, 'cookie' | 'code'> => ({
-  cookie: setCookies.find((each) => /skep_session=[^;]/.test(each))?.split(';', 1)[0] ?? null,
+export const parseSignInResult = ({ setCookies, location }: Hop): Pick<SignInResult, 'cookie' | 'code'> => ({
+  cookie: setCookies.find((setCookie) => /skep_session=[^;]/.test(setCookie))?.split(';', 1)[0] ?? null,
   code: new URLSearchParams(new URL(location ?? 'http://none').hash.slice(1)).get('sign-in'),
 });

@@ -6,7 +6,7 @@ import { createRequester, type GraphQLRequester } from '../../lab/client.ts';
 import { reservePort, type ServerProcess, startServer } from '../../lab/processes.ts';
 import { send } from '../server/api/raw.ts';
 import { getOrigin } from './console.ts';
-import { signInAt } from './oidc-browser.ts';
+import { signInWithOidc } from './oidc-browser.ts';
 import { type Account, type RunningProvider, startProvider } from './oidc-provider.ts';
 import { documentOf, type Performed } from './perform.ts';
 
@@ -52,7 +52,7 @@ export const personBy = (server: Server, cookie: string): Person => {
 
 /** @throws Error when not let in. */
 export const personAt = async (server: Server, login: string): Promise<Person> => {
-  const { cookie, code, location } = await signInAt(server, login);
+  const { cookie, code, location } = await signInWithOidc(server, login);
   if (cookie === null) throw new Error(`${login} is not let in: ${code} ${location}`);
   return personBy(server, cookie);
 };

@@ -4,7 +4,7 @@ import { request } from 'node:https';
 import { join } from 'node:path';
 import type { GraphQLResponse } from '../../lab/client.ts';
 import type { App } from '../../server/app.ts';
-import { startServerInside } from './inside.ts';
+import { startInProcessServer } from './inside.ts';
 
 /** POSTs a document over TLS. Rejects when the certificate does not convince. */
 export const securePost = (url: string, ca: string, key: string, query: string): Promise<GraphQLResponse> =>
@@ -46,7 +46,7 @@ export const startSecureApp = async (
   env: Record<string, string> = { SKEP_TLS: 'self-signed' },
   knownKey = '',
 ): Promise<SecureApp> => {
-  const server = await startServerInside({
+  const server = await startInProcessServer({
     dir,
     web: null,
     env: { SKEP_PORT: '0', SKEP_LOG_LEVEL: 'silent', ...env },

@@ -9,7 +9,7 @@ import { type EngineKind, type Machines, startMachines } from '../../lab/machine
 import { type AgentProcess, type ServerProcess, startAgent, startServer } from '../../lab/processes.ts';
 import type { Transition } from '../../lab/simulated/model.ts';
 import { createFreezableProcessClock, type WithFrozenClock } from './frozen-clock.ts';
-import { type ServerInside, startAgentInside, startServerInside } from './inside.ts';
+import { type InProcessServer, startInProcessAgent, startInProcessServer } from './inside.ts';
 import { until } from './until.ts';
 
 export type Member = { host: LabHost; hostId: string; agent: AgentProcess };
@@ -43,7 +43,7 @@ export const operationFields =
 
 let systems = 0;
 
-const isServerInside = (server: ServerProcess): server is ServerInside => 'withFrozenClock' in server;
+const isServerInside = (server: ServerProcess): server is InProcessServer => 'withFrozenClock' in server;
 
 /**
  * @param engines which engines; see engines.ts for what a run asks for.
@@ -63,7 +63,7 @@ export const startSystem = async ({
   processes,
   canFreezeClock = false,
   env = {},
-  launch = processes === undefined ? startServerInside : startServer,
+  launch = processes === undefined ? startInProcessServer : startServer,
   agentEnv = () => ({}),
   agentEntry,
   isInStep = true,
@@ -110,7 +110,7 @@ export const startSystem = async ({
     );
     // A real host has a network of its own, which only a process can be in.
     const isInside = processes !== 'all' && agentEntry === undefined && host.netns === undefined;
-    const agent = await (isInside ? startAgentInside : startAgent)({
+    const agent = await (isInside ? startInProcessAgent : startAgent)({
       dir,
       host,
       server: await through(server.agentUrl, host),

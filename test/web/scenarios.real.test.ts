@@ -16,7 +16,7 @@ import {
 } from '../support/bare-hosts.ts';
 import { browserSkipReason, openBrowser, openBrowserSession, signIn } from '../support/browser.ts';
 import { engines } from '../support/engines.ts';
-import { type Hand, handOf } from '../support/hands.ts';
+import { createInputDevice, type InputDevice } from '../support/hands.ts';
 import { hasFewRepetitions } from '../support/repetitions.ts';
 import { callServerOn, type ServerInside } from '../support/server-inside.ts';
 import { deployAndRollBack, formSwarm, giveTasksBack, readLogsWhileDrained } from './scenarios.ts';
@@ -36,14 +36,14 @@ describe.skipIf(browserSkipReason ?? whyNoRealEngines())(
     let browser: Browser;
     let running: BareServer;
     let server: ServerInside;
-    let hands: Hand[] = [];
+    let hands: InputDevice[] = [];
     const faults: string[][] = [];
 
-    const enter = async (name: Hand['name']): Promise<Hand> => {
+    const enter = async (name: InputDevice['name']): Promise<InputDevice> => {
       const visited = await openBrowserSession(browser, { ignoreHTTPSErrors: true });
       faults.push(visited.faults);
       await signIn(visited.page, server.url, running.key);
-      return handOf(name, visited.page);
+      return createInputDevice(name, visited.page);
     };
     /** An empty one. */
     const startServer = async (name: string): Promise<void> => {
@@ -51,7 +51,7 @@ describe.skipIf(browserSkipReason ?? whyNoRealEngines())(
       running = await startBareServer({ netns, address, dataDir: join(folder, name) });
       server = await callServerOn(lab, lab, running.key);
     };
-    const form = async (name: Hand['name']): Promise<Hand> => {
+    const form = async (name: InputDevice['name']): Promise<InputDevice> => {
       const hand = await enter(name);
       await formSwarm(hand, {
         hosts: hosts.length,
@@ -60,7 +60,7 @@ describe.skipIf(browserSkipReason ?? whyNoRealEngines())(
       return hand;
     };
     /** As two people who work at the same time. */
-    const both = <Result>(story: (hand: Hand) => Promise<Result>): Promise<Result[]> =>
+    const both = <Result>(story: (hand: InputDevice) => Promise<Result>): Promise<Result[]> =>
       Promise.all(hands.map(story));
 
     beforeAll(async () => {

@@ -1,25 +1,25 @@
 // What operators do with the console from beginning to end. Each story is played with either hand: the same buttons.
 import { expect } from 'vitest';
 import { downloadFile } from '../support/download.ts';
-import type { Hand } from '../support/hands.ts';
+import type { InputDevice } from '../support/hands.ts';
 import { until } from '../support/until.ts';
 
-const dialogOf = ({ page }: Hand) => page.getByRole('dialog');
+const dialogOf = ({ page }: InputDevice) => page.getByRole('dialog');
 
 /** Says why in the dialog that is open, and does it. */
-const confirm = async (hand: Hand, title: string, reason: string): Promise<void> => {
+const confirm = async (hand: InputDevice, title: string, reason: string): Promise<void> => {
   const dialog = dialogOf(hand);
   await hand.type(dialog.getByRole('textbox', { name: 'Reason' }), reason);
   await hand.press(dialog.getByRole('button', { name: title, exact: true }));
   await dialog.waitFor({ state: 'detached' });
 };
 
-const open = (hand: Hand, name: string): Promise<void> =>
+const open = (hand: InputDevice, name: string): Promise<void> =>
   hand.press(hand.page.getByRole('navigation', { name: 'Pages' }).getByRole('link', { name, exact: true }));
 
 /** From an empty server. @param paste runs the line on each host */
 export const formSwarm = async (
-  hand: Hand,
+  hand: InputDevice,
   { hosts, paste }: { hosts: number; paste: (line: string) => Promise<unknown> },
 ): Promise<void> => {
   const { page } = hand;
@@ -51,7 +51,7 @@ const stackFile = (stack: string, replicas: number): string => `services:
       update_config: {monitor: 10ms, parallelism: 0}
 `;
 
-export const deployAndRollBack = async (hand: Hand, stack: string): Promise<void> => {
+export const deployAndRollBack = async (hand: InputDevice, stack: string): Promise<void> => {
   const { page } = hand;
   const editor = page.getByRole('textbox', { name: 'Stack file' });
   const step = (action: string) => page.locator(`[data-step="${stack}_web"][data-action="${action}"]`);
@@ -100,7 +100,10 @@ const readCounts = (text: string): { gaps: string[]; ended: number } => {
 };
 
 /** @param drain somebody else drains the node of a task that is read; both names come back */
-export const readLogsWhileDrained = async (hand: Hand, drain: () => Promise<string>): Promise<void> => {
+export const readLogsWhileDrained = async (
+  hand: InputDevice,
+  drain: () => Promise<string>,
+): Promise<void> => {
   const { page } = hand;
   await hand.press(page.getByRole('tab', { name: 'Logs' }));
   await page.locator('.log .line').nth(5).waitFor();
@@ -123,7 +126,7 @@ export const readLogsWhileDrained = async (hand: Hand, drain: () => Promise<stri
 };
 
 /** From the overview. @returns after how many clicks */
-export const giveTasksBack = async (hand: Hand, service: string): Promise<number> => {
+export const giveTasksBack = async (hand: InputDevice, service: string): Promise<number> => {
   const { page } = hand;
   const problem = page.locator('[data-problem=TASKS_MISSING]').filter({ hasText: service });
   await open(hand, 'Overview');

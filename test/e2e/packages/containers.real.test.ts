@@ -7,7 +7,7 @@ import { whyNoRealEngines } from '../../../lab/machines.ts';
 import { readShellBlocks, runScriptOn } from '../../support/boxes.ts';
 import { docker } from '../../support/docker.ts';
 import { readAudit } from '../../support/history.ts';
-import { type Images, makeImages } from '../../support/images.ts';
+import { createImageBuildContext, type ImageBuildContext } from '../../support/images.ts';
 import { callServerOn, firstKeyIn, type ServerInside } from '../../support/server-inside.ts';
 
 const [startServer = '', ...moreOfInstalling] = readShellBlocks(
@@ -35,7 +35,7 @@ it('knows each box', () => {
 describe.skipIf(whyNoRealEngines() !== null)('the boxes about containers, on a real engine 20.10', () => {
   let lab: Lab;
   let host: LabHost;
-  let images: Images;
+  let images: ImageBuildContext;
   let server: ServerInside | undefined;
 
   /** Types what a reader would, who has another address and keeps backups in another folder. */
@@ -58,7 +58,7 @@ describe.skipIf(whyNoRealEngines() !== null)('the boxes about containers, on a r
 
   beforeAll(async () => {
     lab = createLab({ dir: getLabFolder(), prefix: createProcessPrefix('bx'), subnet: '10.86.0' });
-    images = makeImages();
+    images = createImageBuildContext();
     host = await lab.addHost({ version: '20.10' });
   }, 300_000);
 
@@ -69,7 +69,7 @@ describe.skipIf(whyNoRealEngines() !== null)('the boxes about containers, on a r
   });
 
   it('builds both images, of the packages', async () => {
-    const checkout = await images.bring(host);
+    const checkout = await images.copyTo(host);
     const told = await type(linesOf(`${startServer}${startAgent}`, isBuild), checkout);
     for (const name of ['skep-server', 'skep-agent'])
       expect(told).toContain(`Successfully tagged ${name}:latest`);

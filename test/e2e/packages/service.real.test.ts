@@ -11,7 +11,7 @@ import { whyNoRealEngines } from '../../../lab/machines.ts';
 import { at } from '../../support/at.ts';
 import { findCommands, readShellBlocks, runScriptOn } from '../../support/boxes.ts';
 import { callDocker, docker } from '../../support/docker.ts';
-import { type Images, makeImages } from '../../support/images.ts';
+import { createImageBuildContext, type ImageBuildContext } from '../../support/images.ts';
 import { connected } from '../../support/operations.ts';
 import type { Perform } from '../../support/perform.ts';
 import { callServerOn, firstKeyIn, type ServerInside } from '../../support/server-inside.ts';
@@ -35,7 +35,7 @@ const bootId = readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim();
 describe.skipIf(whyNoRealEngines() !== null)('Skep on its own swarm, on real engines 20.10', () => {
   let lab: Lab;
   let hosts: LabHost[];
-  let images: Images;
+  let images: ImageBuildContext;
   let server: ServerInside;
   let ask: GraphQLRequester;
   let perform: Perform;
@@ -75,11 +75,11 @@ describe.skipIf(whyNoRealEngines() !== null)('Skep on its own swarm, on real eng
 
   beforeAll(async () => {
     lab = createLab({ dir: getLabFolder(), prefix: createProcessPrefix('sv'), subnet: '10.88.0' });
-    images = makeImages();
+    images = createImageBuildContext();
     hosts = await Promise.all([0, 1, 2].map(() => lab.addHost({ version: '20.10' })));
     hosts.sort((a, b) => a.index - b.index);
     for (const index of [home, manager, third]) {
-      const checkout = await images.bring(host(index));
+      const checkout = await images.copyTo(host(index));
       for (const target of index === home ? ['server', 'agent'] : ['agent'])
         await runScriptOn(
           host(index),

@@ -1,8 +1,8 @@
 // The server is killed right after it changed an account, a key or a webhook: what it says of that afterwards is true.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { requestSession, signIn } from '../../support/console.ts';
-import { faultsOfHistory, readAudit } from '../../support/history.ts';
-import { killedAt } from '../../support/killed.ts';
+import { findAuditFaults, readAudit } from '../../support/history.ts';
+import { runKilledAtFailpoint } from '../../support/killed.ts';
 import { createPerform, type Performed } from '../../support/perform.ts';
 import { type System, startSystem } from '../../support/system.ts';
 
@@ -19,7 +19,7 @@ describe('a server that is killed after a change of its own data', () => {
   const perform = (mutation: string, input: Record<string, unknown>): Promise<Performed> =>
     createPerform(system.server.url, system.server.adminKey)(mutation, input);
   const killed = (mutation: string, input: Record<string, unknown>) =>
-    killedAt(system, env, 'operation.observed', mutation, input);
+    runKilledAtFailpoint(system, env, 'operation.observed', mutation, input);
 
   it('setPassword: the new password is set, and sessions have ended', async () => {
     const [before, after] = ['correct horse battery', 'another long password'];
@@ -59,6 +59,6 @@ describe('a server that is killed after a change of its own data', () => {
   });
 
   it('leaves a history without a fault', async () => {
-    expect(await faultsOfHistory(system.ask)).toEqual([]);
+    expect(await findAuditFaults(system.ask)).toEqual([]);
   });
 });

@@ -5,7 +5,7 @@ import { at } from '../../support/at.ts';
 import { findCommandsStartedTwice, listJournaledCommands } from '../../support/commands.ts';
 import { listNodes } from '../../support/docker.ts';
 import { engines, enginesLabel } from '../../support/engines.ts';
-import { faultsOfHistory, readExternal } from '../../support/history.ts';
+import { findAuditFaults, readExternalChanges } from '../../support/history.ts';
 import { begin, connected, ended } from '../../support/operations.ts';
 import { createRandom } from '../../support/random.ts';
 import { type System, startSystem } from '../../support/system.ts';
@@ -128,7 +128,7 @@ describe(`agents and engines that are killed, on ${enginesLabel}`, () => {
 
   it('leaves a history without a fault', async () => {
     expect(findCommandsStartedTwice(system.members)).toEqual([]);
-    expect(await readExternal(system.ask)).toEqual([]);
-    expect(await faultsOfHistory(system.ask)).toEqual([]);
+    expect(await readExternalChanges(system.ask)).toEqual([]);
+    expect(await findAuditFaults(system.ask)).toEqual([]);
   });
 });

@@ -4,7 +4,7 @@ import { at } from '../../support/at.ts';
 import { listNodes } from '../../support/docker.ts';
 import { engines, enginesLabel } from '../../support/engines.ts';
 import { readAudit } from '../../support/history.ts';
-import { killedAt } from '../../support/killed.ts';
+import { runKilledAtFailpoint } from '../../support/killed.ts';
 import { createPerform } from '../../support/perform.ts';
 import { createService } from '../../support/services.ts';
 import { type System, startSystem } from '../../support/system.ts';
@@ -39,7 +39,7 @@ describe(`a server that is killed after a change, on ${enginesLabel}`, () => {
     const [mutation, more, path, old, now] = given;
     const services = { scaleService: { services: [{ service, replicas: 2 }] }, rollbackService: { service } };
     const input = more ? { nodes: [node], ...more } : services[mutation as keyof typeof services];
-    const { id, state } = await killedAt(system, env, 'command.beforeResult', mutation, {
+    const { id, state } = await runKilledAtFailpoint(system, env, 'command.beforeResult', mutation, {
       cluster,
       ...input,
     });

@@ -9,7 +9,7 @@ import { at } from '../../support/at.ts';
 import { findCommandsStartedTwice, listJournaledCommands } from '../../support/commands.ts';
 import { postgresLacks } from '../../support/database.ts';
 import { listNodes } from '../../support/docker.ts';
-import { faultsOfHistory, readExternal } from '../../support/history.ts';
+import { findAuditFaults, readExternalChanges } from '../../support/history.ts';
 import { begin, connected, ended, readOperation } from '../../support/operations.ts';
 import { type System, startSystem } from '../../support/system.ts';
 import { until } from '../../support/until.ts';
@@ -123,7 +123,7 @@ describe('answers that are lost, on SIMULATED engines (which lose them when told
   );
 
   it('leaves a history without a fault', async () => {
-    expect(await readExternal(system.ask)).toEqual([]);
-    expect(await faultsOfHistory(system.ask)).toEqual([]);
+    expect(await readExternalChanges(system.ask)).toEqual([]);
+    expect(await findAuditFaults(system.ask)).toEqual([]);
   });
 });

@@ -6,8 +6,8 @@ import { at } from '../../support/at.ts';
 import { findCommandsStartedTwice } from '../../support/commands.ts';
 import { type EngineNode, listNodes } from '../../support/docker.ts';
 import { engines, enginesLabel } from '../../support/engines.ts';
-import { faultsOfHistory, readExternal } from '../../support/history.ts';
-import { byClients } from '../../support/labels.ts';
+import { findAuditFaults, readExternalChanges } from '../../support/history.ts';
+import { runConcurrently } from '../../support/labels.ts';
 import { begin, ended } from '../../support/operations.ts';
 import { createRandom } from '../../support/random.ts';
 import { type System, startSystem } from '../../support/system.ts';
@@ -101,7 +101,7 @@ describe(`five clients at once, on ${enginesLabel}`, () => {
       }
     };
     const watching = watch();
-    await byClients(5, 40, act).finally(() => {
+    await runConcurrently(5, 40, act).finally(() => {
       acting = false;
     });
     await watching;
@@ -126,7 +126,7 @@ describe(`five clients at once, on ${enginesLabel}`, () => {
     );
     expect(operations.edges).toEqual([]);
     expect(findCommandsStartedTwice(system.members)).toEqual([]);
-    expect(await readExternal(system.ask)).toEqual([]);
-    expect(await faultsOfHistory(system.ask)).toEqual([]);
+    expect(await readExternalChanges(system.ask)).toEqual([]);
+    expect(await findAuditFaults(system.ask)).toEqual([]);
   });
 });

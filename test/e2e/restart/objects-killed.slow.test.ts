@@ -4,8 +4,8 @@ import { at } from '../../support/at.ts';
 import { findCommandsStartedTwice } from '../../support/commands.ts';
 import { createEngineApi, type EngineApi } from '../../support/engine-api.ts';
 import { engines, enginesLabel } from '../../support/engines.ts';
-import { faultsOfHistory } from '../../support/history.ts';
-import { killedAt } from '../../support/killed.ts';
+import { findAuditFaults } from '../../support/history.ts';
+import { runKilledAtFailpoint } from '../../support/killed.ts';
 import { type System, startSystem } from '../../support/system.ts';
 
 describe(`a server that is killed while it makes something, on ${enginesLabel}`, () => {
@@ -33,7 +33,7 @@ describe(`a server that is killed while it makes something, on ${enginesLabel}`,
   it.each(made)(
     '$mutation: the result that was on its way is found again',
     async ({ mutation, path, extra }) => {
-      const operation = await killedAt(system, env, 'command.beforeResult', mutation, {
+      const operation = await runKilledAtFailpoint(system, env, 'command.beforeResult', mutation, {
         cluster,
         name: 'found',
         ...extra,
@@ -47,7 +47,7 @@ describe(`a server that is killed while it makes something, on ${enginesLabel}`,
   );
 
   it('createNetwork: what was not sent is sent', async () => {
-    const operation = await killedAt(system, env, 'command.beforeSend', 'createNetwork', {
+    const operation = await runKilledAtFailpoint(system, env, 'command.beforeSend', 'createNetwork', {
       cluster,
       name: 'later',
     });
@@ -56,7 +56,7 @@ describe(`a server that is killed while it makes something, on ${enginesLabel}`,
   });
 
   it.each(made.slice(1))('$mutation: what was not sent cannot be, since no value is kept', async (each) => {
-    const operation = await killedAt(system, env, 'command.beforeSend', each.mutation, {
+    const operation = await runKilledAtFailpoint(system, env, 'command.beforeSend', each.mutation, {
       cluster,
       name: 'later',
       ...each.extra,
@@ -67,6 +67,6 @@ describe(`a server that is killed while it makes something, on ${enginesLabel}`,
 
   it('leaves a history without a fault', async () => {
     expect(findCommandsStartedTwice(system.members)).toEqual([]);
-    expect(await faultsOfHistory(system.ask)).toEqual([]);
+    expect(await findAuditFaults(system.ask)).toEqual([]);
   });
 });

@@ -4,7 +4,7 @@ import { at } from '../../support/at.ts';
 import { findCommandsStartedTwice, listJournaledCommands } from '../../support/commands.ts';
 import { listNodes } from '../../support/docker.ts';
 import { engines, enginesLabel } from '../../support/engines.ts';
-import { faultsOfHistory, readAudit, readExternal } from '../../support/history.ts';
+import { findAuditFaults, readAudit, readExternalChanges } from '../../support/history.ts';
 import { begin, connected, ended, readOperation } from '../../support/operations.ts';
 import { type System, startSystem } from '../../support/system.ts';
 import { until } from '../../support/until.ts';
@@ -167,7 +167,7 @@ describe(`operations, on ${enginesLabel}`, () => {
 
   it('leave a history without a fault', async () => {
     expect(findCommandsStartedTwice(system.members)).toEqual([]);
-    expect(await readExternal(system.ask)).toEqual([]);
-    expect(await faultsOfHistory(system.ask)).toEqual([]);
+    expect(await readExternalChanges(system.ask)).toEqual([]);
+    expect(await findAuditFaults(system.ask)).toEqual([]);
   });
 });

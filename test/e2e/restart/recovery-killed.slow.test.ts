@@ -5,7 +5,7 @@ import { clusterIs, readCluster } from '../../server/swarm/membership/recovery-s
 import { at } from '../../support/at.ts';
 import { findCommandsStartedTwice, listJournaledCommands, readJournal } from '../../support/commands.ts';
 import { engines as asked, enginesLabel } from '../../support/engines.ts';
-import { faultsOfHistory, readExternal } from '../../support/history.ts';
+import { findAuditFaults, readExternalChanges } from '../../support/history.ts';
 import { begin, ended } from '../../support/operations.ts';
 import { type System, startSystem } from '../../support/system.ts';
 import { until } from '../../support/until.ts';
@@ -36,8 +36,8 @@ const expectRecoveredOnce = async (system: System, cluster: string): Promise<voi
   expect(seen.quorum).toMatchObject({ managers: 1, reachable: 1 });
   expect(listJournaledCommands(system.members).filter(({ kind }) => kind === 'RecoverSwarm')).toHaveLength(1);
   expect(findCommandsStartedTwice(system.members)).toEqual([]);
-  expect(await readExternal(system.ask)).toEqual([]);
-  expect(await faultsOfHistory(system.ask)).toEqual([]);
+  expect(await readExternalChanges(system.ask)).toEqual([]);
+  expect(await findAuditFaults(system.ask)).toEqual([]);
 };
 
 describe.concurrent(`recoverCluster, killed (${enginesLabel})`, () => {

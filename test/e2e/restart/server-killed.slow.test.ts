@@ -5,7 +5,7 @@ import { at } from '../../support/at.ts';
 import { findCommandsStartedTwice, listJournaledCommands } from '../../support/commands.ts';
 import { callDocker, listNodes } from '../../support/docker.ts';
 import { engines, enginesLabel } from '../../support/engines.ts';
-import { faultsOfHistory, readExternal } from '../../support/history.ts';
+import { findAuditFaults, readExternalChanges } from '../../support/history.ts';
 import { begin, connected, ended } from '../../support/operations.ts';
 import { createRandom } from '../../support/random.ts';
 import { repetitions } from '../../support/repetitions.ts';
@@ -117,7 +117,7 @@ describe(`a server that is killed, on ${enginesLabel}`, () => {
 
   it('leaves a history without a fault: no command begun twice, nothing EXTERNAL, one outcome each', async () => {
     expect(findCommandsStartedTwice(system.members)).toEqual([]);
-    expect(await readExternal(system.ask)).toEqual([]);
-    expect(await faultsOfHistory(system.ask)).toEqual([]);
+    expect(await readExternalChanges(system.ask)).toEqual([]);
+    expect(await findAuditFaults(system.ask)).toEqual([]);
   });
 });

@@ -7,8 +7,8 @@ import { at } from '../../support/at.ts';
 import { findCommandsStartedTwice, listJournaledCommands } from '../../support/commands.ts';
 import { createEngineApi, type EngineApi } from '../../support/engine-api.ts';
 import { engines, enginesLabel } from '../../support/engines.ts';
-import { faultsOfHistory } from '../../support/history.ts';
-import { killedAt } from '../../support/killed.ts';
+import { findAuditFaults } from '../../support/history.ts';
+import { runKilledAtFailpoint } from '../../support/killed.ts';
 import { begin, connected, ended, readOperation } from '../../support/operations.ts';
 import { createPerform } from '../../support/perform.ts';
 import { repetitions } from '../../support/repetitions.ts';
@@ -91,7 +91,7 @@ describe(`a server that is killed while it changes services, on ${enginesLabel}`
     )('killed at %s: it is changed once', async (place) => {
       const build = { key: 'build', value: place };
       const before = updates(id).length;
-      const operation = await killedAt(system, env, place, 'updateService', {
+      const operation = await runKilledAtFailpoint(system, env, place, 'updateService', {
         cluster,
         service: 'web',
         containerLabels: [build],
@@ -122,9 +122,9 @@ describe(`a server that is killed while it changes services, on ${enginesLabel}`
 
     it('with an environment: what was not sent cannot be, since none is kept', async () => {
       const asked = { cluster, service: 'web', env: [{ name: 'PASS', value: 'hush-hush-env' }] };
-      const queued = await killedAt(system, env, 'operation.lockTaken', 'updateService', asked);
+      const queued = await runKilledAtFailpoint(system, env, 'operation.lockTaken', 'updateService', asked);
       expect(queued).toMatchObject({ state: 'FAILED', failure: { code: 'INTERRUPTED' } });
-      const begun = await killedAt(system, env, 'command.beforeSend', 'updateService', asked);
+      const begun = await runKilledAtFailpoint(system, env, 'command.beforeSend', 'updateService', asked);
       expect(begun).toMatchObject({ state: 'UNRESOLVED', failure: { code: 'OUTCOME_UNKNOWN' } });
       expect((await container('web')).Env).toBeUndefined();
     });
@@ -141,7 +141,7 @@ describe(`a server that is killed while it changes services, on ${enginesLabel}`
         const before = await logDriver();
         const LogDriver = { Name: 'json-file', Options: { tag: `hush-hush-${place}` } };
         const asked = { cluster, service: 'web', spec: { TaskTemplate: { LogDriver } }, detach: true };
-        expect(await killedAt(system, env, place, 'updateService', asked)).toMatchObject(
+        expect(await runKilledAtFailpoint(system, env, place, 'updateService', asked)).toMatchObject(
           isSent
             ? { state: 'SUCCEEDED' }
             : {
@@ -174,7 +174,7 @@ describe(`a server that is killed while it changes services, on ${enginesLabel}`
     const asked = () => ({ cluster, [one]: current, value });
 
     it('killed before the new one was sent: nothing is done, and it has to be asked again', async () => {
-      const operation = await killedAt(system, env, 'command.beforeSend', rotate, asked());
+      const operation = await runKilledAtFailpoint(system, env, 'command.beforeSend', rotate, asked());
       expect(operation).toMatchObject({ state: 'FAILED', failure: { code: 'INTERRUPTED' } });
       expect(operation.failure.hint).toContain('run the command again');
       expect(await used()).toEqual([old, old]);
@@ -186,7 +186,7 @@ describe(`a server that is killed while it changes services, on ${enginesLabel}`
       async (_, place) => {
         const counts = ids.map((id) => updates(id).length);
         const before = (await api.get(`/${all}`)).length;
-        const operation = await killedAt(system, env, place, rotate, asked());
+        const operation = await runKilledAtFailpoint(system, env, place, rotate, asked());
         expect(operation).toMatchObject({ state: 'SUCCEEDED', failure: null });
         const [made] = operation.targets;
         expect(made.name).not.toBe(current);
@@ -198,7 +198,7 @@ describe(`a server that is killed while it changes services, on ${enginesLabel}`
     );
 
     it('killed while it removes the old one: it is gone, and so it is said', async () => {
-      const operation = await killedAt(system, env, 'command.beforeResult@4', rotate, {
+      const operation = await runKilledAtFailpoint(system, env, 'command.beforeResult@4', rotate, {
         ...asked(),
         removeOld: true,
       });
@@ -240,7 +240,7 @@ describe(`a server that is killed while it changes services, on ${enginesLabel}`
   it('leaves a history without a fault, and no value on a disk', async () => {
     await connected(system.ask);
     expect(findCommandsStartedTwice(system.members)).toEqual([]);
-    expect(await faultsOfHistory(system.ask)).toEqual([]);
+    expect(await findAuditFaults(system.ask)).toEqual([]);
     const ours = readdirSync(system.dir, { recursive: true, encoding: 'utf8' })
       .map((name) => join(system.dir, name))
       .filter((path) => /(?:\.db(?:-wal)?|\.jsonl|\.log)$/.test(path) && statSync(path).isFile());

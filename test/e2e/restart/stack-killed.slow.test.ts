@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../support/at.ts';
 import { createEngineApi, type EngineApi } from '../../support/engine-api.ts';
-import { killedAt } from '../../support/killed.ts';
+import { runKilledAtFailpoint } from '../../support/killed.ts';
 import { createPerform } from '../../support/perform.ts';
 import { obedient } from '../../support/services.ts';
 import { type System, startSystem } from '../../support/system.ts';
@@ -31,7 +31,7 @@ describe('a server that is killed while it deploys a stack', () => {
     const content = `services:\n  a: ${service}\n  b: ${service}\n`;
     const files = [{ name: 'stack.yml', content }];
     const input = { cluster, stack, files, resolveImage: 'NEVER' };
-    const operation = await killedAt(system, env, place, 'deployStack', input);
+    const operation = await runKilledAtFailpoint(system, env, place, 'deployStack', input);
     expect(operation.targets.map(({ state, failure }: any) => failure?.code ?? state)).toEqual(ended);
     const perform = createPerform(system.server.url, system.server.adminKey);
     expect(await perform('deployStack', input)).toMatchObject({ state: 'SUCCEEDED', failure: null });
@@ -50,7 +50,13 @@ describe('a server that is killed while it deploys a stack', () => {
       return { cluster, stack: 'kept', files, resolveImage: 'NEVER' };
     };
     expect(await perform('deployStack', ask('1'))).toMatchObject({ state: 'SUCCEEDED' });
-    const { targets } = await killedAt(system, env, 'command.beforeSend', 'deployStack', ask('2'));
+    const { targets } = await runKilledAtFailpoint(
+      system,
+      env,
+      'command.beforeSend',
+      'deployStack',
+      ask('2'),
+    );
     expect(targets).toMatchObject([
       { kind: 'NETWORK', state: 'SUCCEEDED' },
       { kind: 'SERVICE', failure: { code: 'INTERRUPTED' } },
@@ -65,7 +71,13 @@ describe('a server that is killed while it deploys a stack', () => {
       return { cluster, stack: 'back', files, resolveImage: 'NEVER', rollbackOnFailure: true };
     };
     expect(await perform('deployStack', ask('first-value'))).toMatchObject({ state: 'SUCCEEDED' });
-    const operation = await killedAt(system, env, 'command.beforeSend@2', 'deployStack', ask('other-value'));
+    const operation = await runKilledAtFailpoint(
+      system,
+      env,
+      'command.beforeSend@2',
+      'deployStack',
+      ask('other-value'),
+    );
     expect(operation).toMatchObject({ state: 'FAILED', failure: { code: 'PARTIAL' } });
     const values = await Promise.all(
       ['a', 'b'].map(async (name) => {

@@ -11,7 +11,7 @@ import { reservePort, type ServerProcess, startServer } from '../../../lab/proce
 import { findCommandsStartedTwice, listJournaledCommands } from '../../support/commands.ts';
 import { listNodes } from '../../support/docker.ts';
 import { engines } from '../../support/engines.ts';
-import { faultsOfHistory, readAudit } from '../../support/history.ts';
+import { findAuditFaults, readAudit } from '../../support/history.ts';
 import { connected } from '../../support/operations.ts';
 import { type System, startSystem } from '../../support/system.ts';
 import { until } from '../../support/until.ts';
@@ -212,7 +212,7 @@ describe('a second server', () => {
       'all operations have ended',
       60_000,
     );
-    expect(await faultsOfHistory(ask)).toEqual([]);
+    expect(await findAuditFaults(ask)).toEqual([]);
     const records = (await readAudit(ask)).length;
     await until(() => seen.at(-1) === records || Number.isNaN(seen[0]), 'the subscriber has the last record');
     expect(seen).toEqual(Array.from({ length: records - firstSeen + 1 }, (_, index) => firstSeen + index));

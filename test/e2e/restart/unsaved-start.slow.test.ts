@@ -5,8 +5,8 @@ import { readLog } from '../../../lab/processes.ts';
 import { at } from '../../support/at.ts';
 import { findCommandsStartedTwice, listJournaledCommands } from '../../support/commands.ts';
 import { callDocker, listNodes } from '../../support/docker.ts';
-import { faultsOfHistory } from '../../support/history.ts';
-import { startsAgain } from '../../support/killed.ts';
+import { findAuditFaults } from '../../support/history.ts';
+import { restartKilledServer } from '../../support/killed.ts';
 import { begin, connected, ended } from '../../support/operations.ts';
 import { createPerform } from '../../support/perform.ts';
 import { createService, stubborn } from '../../support/services.ts';
@@ -73,7 +73,7 @@ describe('an operation whose beginning was not saved, on SIMULATED engines', () 
       begin(system.ask, 'drainNodes', { cluster, nodes: [node], waitSeconds: 60 }),
     ).rejects.toThrow();
     delete env.SKEP_FAILPOINTS;
-    await startsAgain(system);
+    await restartKilledServer(system);
     await until(async () => (await availability()) === 'drain', 'it is being drained');
     const { operations } = await system.ask(
       '{ operations(filter: { action: "drainNodes" }, first: 1) { edges { node { id } } } }',
@@ -86,6 +86,6 @@ describe('an operation whose beginning was not saved, on SIMULATED engines', () 
 
   it('leaves a history without a fault', async () => {
     expect(findCommandsStartedTwice(system.members)).toEqual([]);
-    expect(await faultsOfHistory(system.ask)).toEqual([]);
+    expect(await findAuditFaults(system.ask)).toEqual([]);
   });
 });

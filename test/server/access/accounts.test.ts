@@ -7,7 +7,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createRequester, type GraphQLRequester } from '../../../lab/client.ts';
 import { getOrigin, requestSession, signIn } from '../../support/console.ts';
 import { ensureRowsFile } from '../../support/database.ts';
-import { type ServerInside, startServerInside } from '../../support/inside.ts';
+import { type InProcessServer, startInProcessServer } from '../../support/inside.ts';
 import { createPerform, type Perform } from '../../support/perform.ts';
 import { runServerCommand } from '../../support/server-command.ts';
 import { createSkep } from '../../support/skep.ts';
@@ -16,7 +16,7 @@ import { readHistory } from '../../support/transcript.ts';
 const dir = mkdtempSync(join(tmpdir(), 'skep-'));
 /** Read anew at each start. */
 const env: NodeJS.ProcessEnv = { SKEP_WRONG_KEYS_PER_MINUTE: '5' };
-let server: ServerInside;
+let server: InProcessServer;
 let ask: GraphQLRequester;
 let admin: Perform;
 /** None of them is ever stored or recorded. */
@@ -41,7 +41,7 @@ const changeOwn =
   'mutation($input: SetPasswordInput!) { setPassword(input: $input) { state failure { code message } } }';
 
 beforeAll(async () => {
-  server = await startServerInside({ dir, env });
+  server = await startInProcessServer({ dir, env });
   ask = createRequester(() => server.url, server.adminKey);
   admin = createPerform(server.url, server.adminKey);
 });

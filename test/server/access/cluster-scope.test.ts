@@ -15,7 +15,7 @@ import { at } from '../../support/at.ts';
 import { signIn } from '../../support/console.ts';
 import { createEngineApi } from '../../support/engine-api.ts';
 import { engines, enginesLabel } from '../../support/engines.ts';
-import { makeObjects } from '../../support/objects.ts';
+import { createObjectsWithEvents } from '../../support/objects.ts';
 import { createPerform, type Perform } from '../../support/perform.ts';
 import { subscribeSse } from '../../support/sse.ts';
 import { type Member, type System, startSystem } from '../../support/system.ts';
@@ -455,7 +455,7 @@ describe(`what a key for one cluster sees (${enginesLabel})`, () => {
       [theirs, 1],
       [mine, 0],
     ] as const) {
-      await makeObjects(system, cluster, cursor);
+      await createObjectsWithEvents(system, cluster, cursor);
       const { hostId } = at(system.members, member);
       const declared = await perform('applyFleet', {
         document: `{skepFleet: 1, cluster: ${cluster}, nodes: [{host: ${hostId}, role: manager}]}`,

@@ -3,8 +3,8 @@ import { readFileSync } from 'node:fs';
 import { buildSchema } from 'graphql';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { engines, enginesLabel } from '../../support/engines.ts';
-import { auditHead } from '../../support/history.ts';
-import { makeObjects } from '../../support/objects.ts';
+import { readAuditHead } from '../../support/history.ts';
+import { createObjectsWithEvents } from '../../support/objects.ts';
 import { createPerform } from '../../support/perform.ts';
 import { type System, startSystem } from '../../support/system.ts';
 import { readHistory } from '../../support/transcript.ts';
@@ -69,12 +69,12 @@ describe(`rights (${enginesLabel})`, () => {
       });
       keys.set(caller, made.payload.key);
     }
-    await makeObjects(system, cluster, after);
+    await createObjectsWithEvents(system, cluster, after);
     const declared = await perform('applyFleet', {
       document: `{skepFleet: 1, cluster: ${cluster}, nodes: [{match: {name: '*'}, role: manager}]}`,
     });
     expect(declared).toMatchObject({ state: 'SUCCEEDED' });
-    begun = await auditHead(system.ask);
+    begun = await readAuditHead(system.ask);
   });
   afterAll(() => system?.stop());
 

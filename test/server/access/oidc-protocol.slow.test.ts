@@ -8,12 +8,12 @@ import { reservePort, type ServerProcess, startServer } from '../../../lab/proce
 import { signInStartsPerMinute } from '../../../server/access/oidc-endpoint.ts';
 import { getOrigin } from '../../support/console.ts';
 import {
+  authenticateAtProvider,
   createHeadlessBrowser,
-  goThroughProvider,
-  readEntered,
-  signInAt,
+  parseSignInResult,
+  signInWithOidc,
 } from '../../support/oidc-browser.ts';
-import { type Forger, type Forgery, startForger } from '../../support/oidc-forger.ts';
+import { type Forgery, type ForgingProvider, startForgingProvider } from '../../support/oidc-forger.ts';
 import { startProvider } from '../../support/oidc-provider.ts';
 import { clientSecret, personAt, startWorld, writeSettings } from '../../support/oidc-world.ts';
 import { readHistory } from '../../support/transcript.ts';
@@ -25,13 +25,13 @@ const accounts = { olga: { preferred_username: 'olga', groups: ['ops'] } };
 describe('a provider that answers what it should not', () => {
   let dir: string;
   let server: ServerProcess;
-  let forger: Forger;
+  let forger: ForgingProvider;
   let ask: GraphQLRequester;
   let own: string;
 
   beforeAll(async () => {
     dir = mkdtempSync(join(tmpdir(), 'skep-'));
-    forger = await startForger({ clientId: 'skep', secret: clientSecret });
+    forger = await startForgingProvider({ clientId: 'skep', secret: clientSecret });
     const env = writeSettings(dir, forger.issuer, rules);
     server = await startServer({ dir, env: { SKEP_LOG_LEVEL: 'debug', ...env } });
     ask = createRequester(() => server.url, server.adminKey);
@@ -81,7 +81,7 @@ describe('a provider that answers what it should not', () => {
     ['no ID token', () => ({ token: { status: 200, body: { access_token: 'a', token_type: 'Bearer' } } })],
     ['an ID token that is none', () => ({ tamper: () => 'not.a.token' })],
     ['that the code is wrong', () => ({ token: { status: 400, body: { error: 'invalid_grant' } } })],
-    ['the answer of another issuer', () => ({ back: { iss: 'https://another.example' } })],
+    ['the answer of another issuer', () => ({ redirectParams: { iss: 'https://another.example' } })],
     ['groups that are no texts', () => ({ claims: { groups: [{ ops: true }] } })],
     [
       'userinfo of somebody else',
@@ -89,7 +89,7 @@ describe('a provider that answers what it should not', () => {
     ],
   ])('%s', async (_, forgery) => {
     forger.set(forgery());
-    expect(await signInAt(server, 'somebody')).toMatchObject({
+    expect(await signInWithOidc(server, 'somebody')).toMatchObject({
       status: 303,
       cookie: null,
       code: 'SIGN_IN_INVALID',
@@ -103,12 +103,12 @@ describe('a provider that answers what it should not', () => {
       claims.groups = ['ops'];
     });
     forger.set({ claims: { groups: ['others'] }, tamper });
-    expect(await signInAt(server, 'somebody')).toMatchObject({ cookie: null, code: 'SIGN_IN_INVALID' });
+    expect(await signInWithOidc(server, 'somebody')).toMatchObject({ cookie: null, code: 'SIGN_IN_INVALID' });
   });
 
   it('on record as of nobody, and the log says why and has no token', async () => {
     forger.set({ claims: { aud: 'another' } });
-    await signInAt(server, 'somebody');
+    await signInWithOidc(server, 'somebody');
     const denied = await until(async () => {
       const found = await readHistory(ask, { phase: ['DENIED'], action: 'signIn' });
       return found.length > 0 ? found : null;
@@ -132,30 +132,33 @@ describe('a provider that answers what it should not', () => {
     ],
   ])('and the log names %s', async (_, forgery, reason) => {
     forger.set(forgery);
-    await signInAt(server, 'somebody');
+    await signInWithOidc(server, 'somebody');
     await until(() => readFileSync(server.logPath, 'utf8').includes(reason), 'the log says why');
   });
 
   it('and the log quotes nothing of an answer that is none', async () => {
     forger.set({ token: { status: 200, body: 'a-token-where-there-is-none' } });
-    expect(await signInAt(server, 'somebody')).toMatchObject({ cookie: null, code: 'SIGN_IN_INVALID' });
+    expect(await signInWithOidc(server, 'somebody')).toMatchObject({ cookie: null, code: 'SIGN_IN_INVALID' });
     forger.set({ tamper: () => 'a-token-where-there-is-none' });
-    await signInAt(server, 'somebody');
+    await signInWithOidc(server, 'somebody');
     forger.set({
       token: { status: 400, body: { error: 'a-token where there is none', error_description: 'a-token' } },
     });
-    await signInAt(server, 'somebody');
+    await signInWithOidc(server, 'somebody');
     expect(readFileSync(server.logPath, 'utf8')).not.toContain('a-token');
   });
 
   it('while it is in trouble: PROVIDER_UNREACHABLE', async () => {
     forger.set({ token: { status: 503, body: { trouble: true } } });
-    expect(await signInAt(server, 'somebody')).toMatchObject({ cookie: null, code: 'PROVIDER_UNREACHABLE' });
+    expect(await signInWithOidc(server, 'somebody')).toMatchObject({
+      cookie: null,
+      code: 'PROVIDER_UNREACHABLE',
+    });
   });
 
   it('and lets in when all is as it should be, its clock half a minute off or not', async () => {
     forger.set({ claims: { iat: now() + 20, exp: now() - 10 } });
-    expect((await signInAt(server, 'somebody')).cookie).not.toBeNull();
+    expect((await signInWithOidc(server, 'somebody')).cookie).not.toBeNull();
     // Groups and name may come by userinfo alone.
     forger.set({
       claims: { groups: null, preferred_username: null },
@@ -168,11 +171,11 @@ describe('a provider that answers what it should not', () => {
     });
     // The signed word counts.
     forger.set({ claims: { groups: [] }, userinfo: { groups: ['ops'] } });
-    expect(await signInAt(server, 'somebody')).toMatchObject({ cookie: null, code: 'NO_GROUP_FITS' });
+    expect(await signInWithOidc(server, 'somebody')).toMatchObject({ cookie: null, code: 'NO_GROUP_FITS' });
   });
 
   it('is sent what proves who asks, and the secret in the header', async () => {
-    await signInAt(server, 'somebody');
+    await signInWithOidc(server, 'somebody');
     const { body, authorization } = forger.tokenRequests.at(-1) ?? {};
     const [name, secret] = Buffer.from(authorization?.replace('Basic ', '') ?? '', 'base64')
       .toString()
@@ -194,7 +197,7 @@ describe('the way to the provider and back', () => {
   afterAll(() => world.stop());
 
   it('begins with all that binds the answer to it, in a cookie for ten minutes', async () => {
-    const { status, location, setCookies } = await createHeadlessBrowser().ask(`${own}/session/oidc`);
+    const { status, location, setCookies } = await createHeadlessBrowser().request(`${own}/session/oidc`);
     expect(status).toBe(303);
     const asked = Object.fromEntries(new URL(location ?? '').searchParams);
     expect(asked).toEqual({
@@ -216,11 +219,11 @@ describe('the way to the provider and back', () => {
 
   const expired = { cookie: null, code: 'SIGN_IN_EXPIRED' };
   const answered = async (browser: ReturnType<typeof createHeadlessBrowser>, url: string) =>
-    readEntered(await browser.ask(url));
+    parseSignInResult(await browser.request(url));
 
   it('with another state, without one, in another browser, or a second time, leads nowhere', async () => {
     const browser = createHeadlessBrowser();
-    const back = await goThroughProvider(browser, world.server, 'olga');
+    const back = await authenticateAtProvider(browser, world.server, 'olga');
     const changed = (change: (search: URLSearchParams) => void): string => {
       const url = new URL(back);
       change(url.searchParams);
@@ -249,24 +252,24 @@ describe('the way to the provider and back', () => {
 
   it('with a code that was used before is refused by the provider', async () => {
     const browser = createHeadlessBrowser();
-    const used = new URL(await goThroughProvider(browser, world.server, 'olga'));
+    const used = new URL(await authenticateAtProvider(browser, world.server, 'olga'));
     expect((await answered(browser, used.href)).cookie).not.toBeNull();
-    const fresh = new URL(await goThroughProvider(browser, world.server, 'olga'));
+    const fresh = new URL(await authenticateAtProvider(browser, world.server, 'olga'));
     fresh.searchParams.set('code', used.searchParams.get('code') ?? '');
     expect(await answered(browser, fresh.href)).toEqual({ cookie: null, code: 'SIGN_IN_INVALID' });
   });
 
   it('with a code that another browser got, whose verifier is not known here', async () => {
     const [theirs, ours] = [createHeadlessBrowser(), createHeadlessBrowser()];
-    const stolen = new URL(await goThroughProvider(theirs, world.server, 'olga'));
-    const begun = new URL(await goThroughProvider(ours, world.server, 'olga'));
+    const stolen = new URL(await authenticateAtProvider(theirs, world.server, 'olga'));
+    const begun = new URL(await authenticateAtProvider(ours, world.server, 'olga'));
     begun.searchParams.set('code', stolen.searchParams.get('code') ?? '');
     expect(await answered(ours, begun.href)).toEqual({ cookie: null, code: 'SIGN_IN_INVALID' });
   });
 
   it('names another issuer: the answer was mixed up', async () => {
     const browser = createHeadlessBrowser();
-    const back = new URL(await goThroughProvider(browser, world.server, 'olga'));
+    const back = new URL(await authenticateAtProvider(browser, world.server, 'olga'));
     expect(back.searchParams.get('iss')).toBe(world.provider.issuer);
     back.searchParams.set('iss', 'https://another.example');
     expect(await answered(browser, back.href)).toEqual({ cookie: null, code: 'SIGN_IN_INVALID' });
@@ -285,7 +288,7 @@ describe('the way to the provider and back', () => {
     '/session/oidc',
     '/graphql',
   ])('goes on to the overview where it was asked to return to %j', async (path) => {
-    const told = await signInAt(world.server, 'olga', {
+    const told = await signInWithOidc(world.server, 'olga', {
       path: `/session/oidc?return=${encodeURIComponent(path)}`,
     });
     expect([told.status, told.location]).toEqual([303, `${own}/`]);
@@ -301,7 +304,7 @@ describe('the way to the provider and back', () => {
   });
 
   it('ends at the provider where that is asked for, and comes back to the console', async () => {
-    const { status, location } = await createHeadlessBrowser().ask(`${own}/session/oidc/end`);
+    const { status, location } = await createHeadlessBrowser().request(`${own}/session/oidc/end`);
     const url = new URL(location ?? '');
     expect([status, url.origin, Object.fromEntries(url.searchParams)]).toEqual([
       303,
@@ -312,9 +315,9 @@ describe('the way to the provider and back', () => {
 
   it('tells the provider who signs out, so that it need not ask', async () => {
     const browser = createHeadlessBrowser();
-    const back = await goThroughProvider(browser, world.server, 'olga');
-    await browser.ask(back);
-    const end = async () => new URL((await browser.ask(`${own}/session/oidc/end`)).location ?? '');
+    const back = await authenticateAtProvider(browser, world.server, 'olga');
+    await browser.request(back);
+    const end = async () => new URL((await browser.request(`${own}/session/oidc/end`)).location ?? '');
     const first = await end();
     const [, claims = ''] = (first.searchParams.get('id_token_hint') ?? '').split('.');
     expect(JSON.parse(Buffer.from(claims, 'base64url').toString())).toMatchObject({
@@ -338,7 +341,7 @@ describe('the way to the provider and back', () => {
     const browser = createHeadlessBrowser();
     let last = '';
     for (let count = 0; count <= signInStartsPerMinute; count += 1)
-      last = (await browser.ask(`${own}/session/oidc`)).location ?? '';
+      last = (await browser.request(`${own}/session/oidc`)).location ?? '';
     expect(last).toBe(`${own}/#sign-in=RATE_LIMITED`);
   });
 });
@@ -355,7 +358,7 @@ it('a provider that is down when the server starts: it starts all the same, and 
   const server = await startServer({ dir, port, env: writeSettings(dir, provider.issuer, rules) });
   try {
     const own = getOrigin(server);
-    const told = await createHeadlessBrowser().ask(`${own}/session/oidc`);
+    const told = await createHeadlessBrowser().request(`${own}/session/oidc`);
     expect([told.status, told.location]).toEqual([303, `${own}/#sign-in=PROVIDER_UNREACHABLE`]);
     await until(
       () => readFileSync(server.logPath, 'utf8').includes('could not be asked about itself'),
@@ -366,9 +369,9 @@ it('a provider that is down when the server starts: it starts all the same, and 
     expect((await person.ask('{ viewer { name } }')).viewer.name).toBe('olga');
     // And down again between the two ends of a sign-in.
     const browser = createHeadlessBrowser();
-    const back = await goThroughProvider(browser, server, 'olga');
+    const back = await authenticateAtProvider(browser, server, 'olga');
     await provider.stop();
-    expect(readEntered(await browser.ask(back)).code).toBe('PROVIDER_UNREACHABLE');
+    expect(parseSignInResult(await browser.request(back)).code).toBe('PROVIDER_UNREACHABLE');
   } finally {
     await server.stop();
     await provider.stop();
@@ -397,27 +400,27 @@ it('a public client has no secret, and PKCE alone', async () => {
 
 it('behind TLS the cookies are for TLS alone, and the provider is told the address that browsers see', async () => {
   const dir = mkdtempSync(join(tmpdir(), 'skep-'));
-  const forger = await startForger({ clientId: 'skep', secret: clientSecret });
+  const forger = await startForgingProvider({ clientId: 'skep', secret: clientSecret });
   const console1 = 'https://skep.example';
   const env = { SKEP_BEHIND_PROXY: 'yes', SKEP_CONSOLE_URL: `${console1}/` };
   const server = await startServer({ dir, env: { ...writeSettings(dir, forger.issuer, rules), ...env } });
   try {
     const own = getOrigin(server);
     const browser = createHeadlessBrowser();
-    const begun = await browser.ask(`${own}/session/oidc`);
+    const begun = await browser.request(`${own}/session/oidc`);
     expect(begun.setCookies).toEqual([
       expect.stringMatching(/^__Host-skep_signin=.*; Path=\/; .*; HttpOnly; SameSite=Lax; Secure$/),
     ]);
-    const back = await browser.ask(begun.location ?? '');
+    const back = await browser.request(begun.location ?? '');
     expect(back.location).toMatch(/^https:\/\/skep\.example\/session\/callback\?code=/);
     // As the proxy passes it on.
-    const { status, setCookies } = await browser.ask((back.location ?? '').replace(console1, own));
+    const { status, setCookies } = await browser.request((back.location ?? '').replace(console1, own));
     expect([status, setCookies[0]]).toEqual([
       303,
       expect.stringMatching(/^__Host-skep_session=.*; Path=\/; .*; HttpOnly; SameSite=Strict; Secure$/),
     ]);
     // This one has no place to sign out at.
-    expect((await browser.ask(`${own}/session/oidc/end`)).location).toBe(`${own}/`);
+    expect((await browser.request(`${own}/session/oidc/end`)).location).toBe(`${own}/`);
   } finally {
     await server.stop();
     await forger.stop();

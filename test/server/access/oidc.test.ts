@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../support/at.ts';
 import { getOrigin, requestSession, signIn, signOut } from '../../support/console.ts';
-import { createHeadlessBrowser, signInAt } from '../../support/oidc-browser.ts';
+import { createHeadlessBrowser, signInWithOidc } from '../../support/oidc-browser.ts';
 import {
   clientSecret,
   type Person,
@@ -78,7 +78,7 @@ describe('not let in', () => {
     ['whose groups may do nothing here', 'nemo', 'Nemo'],
     ['without groups', 'none', 'none'],
   ])('a person %s, on record by name', async (_, login, name) => {
-    expect(await signInAt(world.server, login)).toMatchObject({
+    expect(await signInWithOidc(world.server, login)).toMatchObject({
       status: 303,
       cookie: null,
       code: 'NO_GROUP_FITS',
@@ -95,23 +95,26 @@ describe('not let in', () => {
     ['nemo', /"user":"Nemo".*"groups":\["everybody"\].*no group of this user has an entry/],
     ['none', /"user":"none".*"claim":"groups".*the provider sent no groups/],
   ])('logs which groups the provider sent for %s', async (login, line) => {
-    await signInAt(world.server, login);
+    await signInWithOidc(world.server, login);
     await until(() => line.test(readFileSync(world.server.logPath, 'utf8')), 'the log names the groups');
   });
 
   it('a person whose groups are no list', async () => {
-    expect(await signInAt(world.server, 'odd')).toMatchObject({ cookie: null, code: 'SIGN_IN_INVALID' });
+    expect(await signInWithOidc(world.server, 'odd')).toMatchObject({
+      cookie: null,
+      code: 'SIGN_IN_INVALID',
+    });
   });
 
   it('who cancels at the provider', async () => {
-    expect(await signInAt(world.server, '')).toMatchObject({ cookie: null, code: 'SIGN_IN_REFUSED' });
+    expect(await signInWithOidc(world.server, '')).toMatchObject({ cookie: null, code: 'SIGN_IN_REFUSED' });
   });
 });
 
 describe('a person', () => {
   it('is let in with the role of the group, under the same id each time, with a cookie that no script reads', async () => {
     const before = Date.now();
-    const { status, location, setCookies, cookie } = await signInAt(world.server, 'olga');
+    const { status, location, setCookies, cookie } = await signInWithOidc(world.server, 'olga');
     const after = Date.now();
     expect([status, location]).toEqual([303, `${own}/`]);
     expect(setCookies).toEqual([
@@ -313,7 +316,7 @@ describe('a person', () => {
 
   it('goes on to the page where it was', async () => {
     const path = '/session/oidc?return=%2Fnodes%3Ffilter%3Ddown';
-    expect(await signInAt(world.server, 'olga', { path })).toMatchObject({
+    expect(await signInWithOidc(world.server, 'olga', { path })).toMatchObject({
       location: `${own}/nodes?filter=down`,
     });
   });
@@ -420,7 +423,10 @@ describe('a session of a person', () => {
     const id = await idOf(before);
     const socket = await connected(before);
     accounts.set('leaves', { groups: [] });
-    expect(await signInAt(world.server, 'leaves')).toMatchObject({ cookie: null, code: 'NO_GROUP_FITS' });
+    expect(await signInWithOidc(world.server, 'leaves')).toMatchObject({
+      cookie: null,
+      code: 'NO_GROUP_FITS',
+    });
     expect(await before.refused(who)).toEqual(['UNAUTHENTICATED']);
     expect(await socket.closed).toMatchObject({ code: 4403 });
     const ended = await readHistory(world.ask, { actor: id, action: 'signOut' });
@@ -430,14 +436,14 @@ describe('a session of a person', () => {
   it('outlives a restart of the server, with its rights', async () => {
     const olga = await enter('olga');
     const browser = createHeadlessBrowser();
-    const begun = await browser.ask(`${own}/session/oidc`);
+    const begun = await browser.request(`${own}/session/oidc`);
     const { viewer } = await olga.ask(who);
     await world.server.kill9();
     await world.server.start();
     expect((await olga.ask(who)).viewer).toEqual(viewer);
     // One that was under way is over.
     const state = new URL(begun.location ?? '').searchParams.get('state');
-    const back = await browser.ask(`${own}/session/callback?code=x&state=${state}`);
+    const back = await browser.request(`${own}/session/callback?code=x&state=${state}`);
     expect(back.location).toBe(`${own}/#sign-in=SIGN_IN_EXPIRED`);
   });
 });

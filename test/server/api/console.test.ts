@@ -6,16 +6,16 @@ import { join } from 'node:path';
 import { brotliCompressSync, gzipSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { requestSession } from '../../support/console.ts';
-import { type ServerInside, startServerInside } from '../../support/inside.ts';
+import { type InProcessServer, startInProcessServer } from '../../support/inside.ts';
 import { sendBytes } from './raw.ts';
 
 const page = '<!doctype html><title>Skep</title><script type="module" src="/assets/app-1a2b.js"></script>';
 const script = `export const text = '${'skep '.repeat(500)}';`;
 const folder = mkdtempSync(join(tmpdir(), 'skep-'));
-const running: ServerInside[] = [];
+const running: InProcessServer[] = [];
 
-const start = async (env: NodeJS.ProcessEnv, web: string | null): Promise<ServerInside> => {
-  const app = await startServerInside({ dir: mkdtempSync(join(folder, 'a')), env, web });
+const start = async (env: NodeJS.ProcessEnv, web: string | null): Promise<InProcessServer> => {
+  const app = await startInProcessServer({ dir: mkdtempSync(join(folder, 'a')), env, web });
   running.push(app);
   return app;
 };
@@ -37,7 +37,7 @@ afterAll(async () => {
 
 /** As it comes over the wire: fetch unpacks, and resolves dots itself. */
 const get = (
-  { url }: ServerInside,
+  { url }: InProcessServer,
   path: string,
   headers: Record<string, string> = {},
   method = 'GET',
@@ -60,7 +60,7 @@ const get = (
 const asPage = { accept: 'text/html,application/xhtml+xml,*/*;q=0.8' };
 
 describe('the console', () => {
-  let app: ServerInside;
+  let app: InProcessServer;
   beforeAll(async () => {
     app = await start({}, join(folder, 'web'));
   });

@@ -14,7 +14,12 @@ import { createReadDocument } from '../../../server/api/document.ts';
 import { schema } from '../../../server/api/schema.ts';
 import { agentLimits } from '../../../server/hosts/agents/admission.ts';
 import { createLink } from '../../../server/hosts/agents/agent-connections.ts';
-import { type AgentKey, connectByHand, enrolByHand, newAgentKey } from '../../support/hand-made-agent.ts';
+import {
+  type AgentKey,
+  connectFakeAgent,
+  createAgentKey,
+  enrolFakeAgent,
+} from '../../support/hand-made-agent.ts';
 import { until } from '../../support/until.ts';
 
 const dir = mkdtempSync(join(tmpdir(), 'skep-'));
@@ -28,7 +33,7 @@ beforeAll(async () => {
   ask = createRequester(() => server.url, server.adminKey);
   url = server.socketUrl.replace('/graphql', '/agent');
   const { createEnrolment } = await ask('mutation { createEnrolment(input: {}) { secret } }');
-  key = await enrolByHand(url, newAgentKey(), createEnrolment.secret);
+  key = await enrolFakeAgent(url, createAgentKey(), createEnrolment.secret);
 });
 afterAll(async () => {
   await server.stop();
@@ -36,7 +41,7 @@ afterAll(async () => {
 });
 
 const attached = async () => {
-  const agent = await connectByHand(url, key);
+  const agent = await connectFakeAgent(url, key);
   await agent.attach();
   return agent;
 };
@@ -65,7 +70,7 @@ const reportOf = (swarm: object | null, labels: string[] = []) => ({
 
 describe('an agent that has not proved who it is', () => {
   it('is cut off once it has sent more than a greeting and a proof need', async () => {
-    const agent = await connectByHand(url, key);
+    const agent = await connectFakeAgent(url, key);
     // A piece of a message that never ends.
     agent.socket.send(' '.repeat(agentLimits.unattachedBytes), { fin: false });
     expect(await agent.closed).toBe(1006);
@@ -73,9 +78,9 @@ describe('an agent that has not proved who it is', () => {
 
   it('and may send as much as any once it has', async () => {
     const agent = await attached();
-    expect(await agent.ask('report', reportOf(null, ['x'.repeat(2 * agentLimits.unattachedBytes)]))).toEqual(
-      {},
-    );
+    expect(
+      await agent.request('report', reportOf(null, ['x'.repeat(2 * agentLimits.unattachedBytes)])),
+    ).toEqual({});
     agent.socket.terminate();
   });
 
@@ -97,7 +102,7 @@ describe('an agent that has not proved who it is', () => {
     await open();
     await until(() => closed === 1, 'the oldest is closed');
     expect(opened[0]?.readyState).toBeGreaterThan(WebSocket.OPEN);
-    expect(await proved.ask('notice', { nodes: [], gap: false })).toEqual({});
+    expect(await proved.request('notice', { nodes: [], gap: false })).toEqual({});
     for (const socket of opened) socket.terminate();
     proved.socket.terminate();
   });
@@ -107,13 +112,13 @@ describe('an agent that has proved who it is', () => {
   it('is answered whatever it asks at once, and listens once', async () => {
     const agent = await attached();
     const many = Array.from({ length: 5 * agentLimits.operations }, () =>
-      agent.ask('notice', { nodes: [], gap: false }),
+      agent.request('notice', { nodes: [], gap: false }),
     );
     expect(new Set((await Promise.all(many)).map((answer) => JSON.stringify(answer)))).toEqual(
       new Set(['{}']),
     );
-    await agent.ask('listen');
-    await expect(agent.ask('listen')).rejects.toThrow('BAD_USER_INPUT');
+    await agent.request('listen');
+    await expect(agent.request('listen')).rejects.toThrow('BAD_USER_INPUT');
     agent.socket.terminate();
   });
 
@@ -123,7 +128,7 @@ describe('an agent that has proved who it is', () => {
       null,
       Array.from({ length: 300 }, () => 'x'.repeat(1_000)),
     );
-    await expect(agent.ask('report', tooMuch)).rejects.toThrow('BAD_USER_INPUT');
+    await expect(agent.request('report', tooMuch)).rejects.toThrow('BAD_USER_INPUT');
     const { hosts } = await ask('{ hosts { edges { node { engine { labels } } } } }');
     expect(JSON.stringify(hosts).length).toBeLessThan(100_000);
     agent.socket.terminate();
@@ -132,7 +137,7 @@ describe('an agent that has proved who it is', () => {
   it('cannot bring up clusters without end', async () => {
     const agent = await attached();
     const report = (n: number) =>
-      agent.ask(
+      agent.request(
         'report',
         reportOf({
           localState: 'ACTIVE',

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createRequester } from '../../../lab/client.ts';
 import { type ServerProcess, startServer } from '../../../lab/processes.ts';
 import { createTake, sourceKey } from '../../../server/access/attempts.ts';
-import { byClients } from '../../support/labels.ts';
+import { runConcurrently } from '../../support/labels.ts';
 import { until } from '../../support/until.ts';
 import { ways } from './both-transports.ts';
 import { openSocket, send } from './raw.ts';
@@ -41,7 +41,7 @@ describe('wrong keys', () => {
 
   it('120 from one address: after 20 it is told to wait; the right key is taken, from there and from elsewhere', async () => {
     const statuses: number[] = [];
-    await byClients(8, 120, async (n) => {
+    await runConcurrently(8, 120, async (n) => {
       const told = await tryKey(guess(`guess${String(n).padStart(3, '0')}`, n), '203.0.113.7');
       statuses.push(told.status);
       if (told.status === 401) return expect(told.codes).toEqual(['UNAUTHENTICATED']);

@@ -8,8 +8,8 @@ import WebSocket from 'ws';
 import { createRequester } from '../../../lab/client.ts';
 import { type ServerProcess, startServer } from '../../../lab/processes.ts';
 import { at } from '../../support/at.ts';
-import { startServerInside } from '../../support/inside.ts';
-import { byClients } from '../../support/labels.ts';
+import { startInProcessServer } from '../../support/inside.ts';
+import { runConcurrently } from '../../support/labels.ts';
 import { transports } from '../../support/transports.ts';
 import { until } from '../../support/until.ts';
 import { send } from './raw.ts';
@@ -83,7 +83,7 @@ describe('an answer that nobody reads', () => {
   const dir = mkdtempSync(join(tmpdir(), 'skep-'));
   let server: ServerProcess;
   beforeAll(async () => {
-    server = await startServerInside({ dir, slowReaderLimits: { mostBytes: 100_000, seconds: 2 } });
+    server = await startInProcessServer({ dir, slowReaderLimits: { mostBytes: 100_000, seconds: 2 } });
   });
   afterAll(async () => {
     await server.stop();
@@ -141,7 +141,7 @@ describe('an answer that nobody reads', () => {
     ];
     await until(() => openConnections(ports) === 10, 'the server has all ten');
     const readers = transports.map(({ listen }) => listen({ server }, thin, { after }));
-    await byClients(8, 400, async () => {
+    await runConcurrently(8, 400, async () => {
       await ask('mutation($input: CancelOperationInput!) { cancelOperation(input: $input) { state } }', {
         input: { id: 'none', reason: 'x'.repeat(1_000) },
       });

@@ -9,7 +9,7 @@ import { createPerform, type Performed } from '../../support/perform.ts';
 import { obedient } from '../../support/services.ts';
 import { type System, startSystem } from '../../support/system.ts';
 
-const { plant, leaksIn } = createMarkers();
+const { plant, findLeaks } = createMarkers();
 
 const volume = (Options: object) => ({
   ContainerSpec: {
@@ -74,7 +74,7 @@ describe.skipIf(engines.kind !== 'real' || whyNoRealEngines())('errors of a real
     const tasks = JSON.stringify(
       (await createEngineApi(at(system.members, 0).host).get('/tasks')).map(({ Status }: any) => Status.Err),
     );
-    expect(leaksIn(new Map([['the engine', tasks]]))).toHaveLength(2);
+    expect(findLeaks(new Map([['the engine', tasks]]))).toHaveLength(2);
     expect(failures.map(({ failure }) => failure.message)).toEqual([
       expect.stringContaining('data: [redacted]: invalid argument'),
       expect.stringMatching(/logging driver: .*\[redacted\]/),
@@ -82,7 +82,7 @@ describe.skipIf(engines.kind !== 'real' || whyNoRealEngines())('errors of a real
   });
 
   it('leave no value in a file or a response', async () => {
-    expect(leaksIn(await readAsViewer(system, cluster, cursor))).toEqual([]);
-    expect(leaksIn(await readAllFiles(system))).toEqual([]);
+    expect(findLeaks(await readAsViewer(system, cluster, cursor))).toEqual([]);
+    expect(findLeaks(await readAllFiles(system))).toEqual([]);
   });
 });

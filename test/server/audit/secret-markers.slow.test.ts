@@ -13,7 +13,7 @@ import { type System, startSystem } from '../../support/system.ts';
 import { until } from '../../support/until.ts';
 import { startReceiver } from '../features/webhooks/receiver.ts';
 
-const { plant, leaksIn, random } = createMarkers();
+const { plant, findLeaks, random } = createMarkers();
 
 /** A key in one of the spellings that the engine accepts. */
 const spell = (key: string): string =>
@@ -368,7 +368,7 @@ describe(`sensitive values (${enginesLabel}, seed ${random.seed})`, () => {
       'a variable is not set',
     ])
       expect(all).toContain(text);
-    expect(leaksIn(responses)).toEqual([]);
+    expect(findLeaks(responses)).toEqual([]);
   });
 
   it('are in no webhook message and no trace', async () => {
@@ -378,7 +378,7 @@ describe(`sensitive values (${enginesLabel}, seed ${random.seed})`, () => {
     );
     await until(() => collector.spans.some(({ name }) => name === 'updateService'), 'traces arrive');
     const sent = { webhooks: JSON.stringify(webhook.received), traces: collector.text() };
-    expect(leaksIn(new Map(Object.entries(sent)))).toEqual([]);
+    expect(findLeaks(new Map(Object.entries(sent)))).toEqual([]);
   });
 
   it('are in no file of the server or the agent', async () => {
@@ -389,6 +389,6 @@ describe(`sensitive values (${enginesLabel}, seed ${random.seed})`, () => {
     expect(masked).toEqual(
       expect.arrayContaining([expect.stringMatching(/^data\//), expect.stringMatching(/journal/)]),
     );
-    expect(leaksIn(files)).toEqual([]);
+    expect(findLeaks(files)).toEqual([]);
   });
 });

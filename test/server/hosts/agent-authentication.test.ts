@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { queryDatabase } from '../../support/database.ts';
-import { enrolByHand, newAgentKey } from '../../support/hand-made-agent.ts';
+import { createAgentKey, enrolFakeAgent } from '../../support/hand-made-agent.ts';
 import { type SecureApp, startSecureApp } from '../../support/secure-app.ts';
 
 let folder: string;
@@ -26,7 +26,7 @@ afterEach(async () => {
 
 const count = async (): Promise<number> => (await server.ask('{ hosts { totalCount } }')).hosts.totalCount;
 const enrol = (secret: string, engineId: string | null = null) =>
-  enrolByHand(url, newAgentKey(), secret, { engineId });
+  enrolFakeAgent(url, createAgentKey(), secret, { engineId });
 
 test('a secret is good for one host', async () => {
   const secret = await server.enrolment();
@@ -36,13 +36,13 @@ test('a secret is good for one host', async () => {
 });
 
 test('a key that is a host’s, or was one’s before it was revoked, is not enrolled again', async () => {
-  const key = await enrolByHand(url, newAgentKey(), await server.enrolment(), { engineId: 'engine-1' });
+  const key = await enrolFakeAgent(url, createAgentKey(), await server.enrolment(), { engineId: 'engine-1' });
   const secret = await server.enrolment();
-  await expect(enrolByHand(url, key, secret, { engineId: null })).rejects.toThrow('KEY_KNOWN');
+  await expect(enrolFakeAgent(url, key, secret, { engineId: null })).rejects.toThrow('KEY_KNOWN');
   await server.ask(`mutation { revokeHost(input: { id: "${key.host}" }) { state } }`);
-  await expect(enrolByHand(url, key, secret, { engineId: 'engine-1' })).rejects.toThrow('KEY_KNOWN');
+  await expect(enrolFakeAgent(url, key, secret, { engineId: 'engine-1' })).rejects.toThrow('KEY_KNOWN');
   // Its engine is free, with a new key.
-  await enrolByHand(url, newAgentKey(), secret, { engineId: 'engine-1' });
+  await enrolFakeAgent(url, createAgentKey(), secret, { engineId: 'engine-1' });
   expect(await count()).toBe(2);
 });
 
@@ -113,14 +113,14 @@ test('a secret for two hosts is good for two, each once, and an agent that asks 
   );
   const { secret, enrolment } = createEnrolment;
   expect(Date.parse(enrolment.expiresAt) - Date.parse(enrolment.createdAt)).toBe(3_600_000);
-  const key = newAgentKey();
-  const first = await enrolByHand(url, key, secret);
+  const key = createAgentKey();
+  const first = await enrolFakeAgent(url, key, secret);
   const left = async () => (await server.ask('{ enrolments { hostsLeft usedAt } }')).enrolments[0];
   expect(await left()).toEqual({ hostsLeft: 1, usedAt: null });
-  expect((await enrolByHand(url, key, secret)).host).toBe(first.host);
+  expect((await enrolFakeAgent(url, key, secret)).host).toBe(first.host);
   await enrol(secret);
   expect(await left()).toEqual({ hostsLeft: 0, usedAt: expect.any(String) });
   await expect(enrol(secret)).rejects.toThrow('NOT_FOUND');
-  expect((await enrolByHand(url, key, secret)).host).toBe(first.host);
+  expect((await enrolFakeAgent(url, key, secret)).host).toBe(first.host);
   expect(await count()).toBe(2);
 });

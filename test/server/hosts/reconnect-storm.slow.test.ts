@@ -8,7 +8,7 @@ import { createRequester, type GraphQLRequester } from '../../../lab/client.ts';
 import { type ServerProcess, startServer } from '../../../lab/processes.ts';
 import { postgresLacks } from '../../support/database.ts';
 import { connectFleetHost, type FleetConnection, type FleetHost, seedFleet } from '../../support/fleet.ts';
-import { attachText, connectByHand } from '../../support/hand-made-agent.ts';
+import { connectFakeAgent, formatAttachProof } from '../../support/hand-made-agent.ts';
 import { subscribeSse } from '../../support/sse.ts';
 import { until } from '../../support/until.ts';
 
@@ -168,15 +168,15 @@ testFleet('a proof that was heard once opens no second connection', async () => 
   const host = fleet[0] as FleetHost;
   const key = { host: host.host, privateKey: host.privateKey, publicKey: '' };
   const nonce = 'n'.repeat(43);
-  const first = await connectByHand(server.agentUrl, key, { nonce });
+  const first = await connectFakeAgent(server.agentUrl, key, { nonce });
   const claim = { bootId: 'boot-fleet-00000', engineId: host.engineId };
   const signature = sign(
     null,
-    Buffer.from(attachText(first, host.host, claim.bootId, claim.engineId)),
+    Buffer.from(formatAttachProof(first, host.host, claim.bootId, claim.engineId)),
     host.privateKey,
   ).toString('base64url');
   await first.attach({ ...claim, signature });
-  const second = await connectByHand(server.agentUrl, key, { nonce });
+  const second = await connectFakeAgent(server.agentUrl, key, { nonce });
   await expect(second.attach({ ...claim, signature })).rejects.toThrow('UNAUTHENTICATED');
   first.socket.terminate();
   second.socket.terminate();

@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { at } from '../../support/at.ts';
 import { engines } from '../../support/engines.ts';
-import { auditHead, readExternal } from '../../support/history.ts';
+import { readAuditHead, readExternalChanges } from '../../support/history.ts';
 import { createPerform } from '../../support/perform.ts';
 import { obedient } from '../../support/services.ts';
 import { type System, startSystem } from '../../support/system.ts';
@@ -22,7 +22,7 @@ it('a change that follows another at once is still Skep’s own', async () => {
   const perform = createPerform(system.server.url, system.server.adminKey);
   const service = { cluster, image: 'bb:1', command: obedient, endpointMode: 'DNSRR' };
   await perform('createService', { ...service, name: 'busy' });
-  const head = await auditHead(system.ask);
+  const head = await readAuditHead(system.ask);
   const changes = Array.from({ length: 20 }, (_, index) => ({ key: 'n', value: `${index}` }));
   const ended = await Promise.all(
     changes.map((label) =>
@@ -30,5 +30,5 @@ it('a change that follows another at once is still Skep’s own', async () => {
     ),
   );
   expect(ended.map(({ state }) => state)).toEqual(changes.map(() => 'SUCCEEDED'));
-  expect(await readExternal(system.ask, head)).toEqual([]);
+  expect(await readExternalChanges(system.ask, head)).toEqual([]);
 });

@@ -4,9 +4,9 @@ import type { LabHost } from '../../../lab/host.ts';
 import { at } from '../../support/at.ts';
 import { changeNode, docker, listNodes } from '../../support/docker.ts';
 import { engines, enginesLabel } from '../../support/engines.ts';
-import { auditHead, faultsOfHistory, readExternal } from '../../support/history.ts';
-import { startServerInside } from '../../support/inside.ts';
-import { byClients } from '../../support/labels.ts';
+import { findAuditFaults, readAuditHead, readExternalChanges } from '../../support/history.ts';
+import { startInProcessServer } from '../../support/inside.ts';
+import { runConcurrently } from '../../support/labels.ts';
 import { createRandom } from '../../support/random.ts';
 import { type System, startSystem } from '../../support/system.ts';
 import { until } from '../../support/until.ts';
@@ -40,8 +40,8 @@ describe(`${run.ours} changes by Skep and ${run.theirs} without it, on ${engines
   let pause: (paused: boolean) => void;
 
   beforeAll(async () => {
-    const launch: typeof startServerInside = async (options) => {
-      const app = await startServerInside(options);
+    const launch: typeof startInProcessServer = async (options) => {
+      const app = await startInProcessServer(options);
       pause = (paused) => app.app().pauseWatcher(paused);
       return app;
     };
@@ -100,7 +100,7 @@ describe(`${run.ours} changes by Skep and ${run.theirs} without it, on ${engines
     manager = found?.ID ?? '';
     let paused = false;
     let toggles = 0;
-    await byClients(5, run.ours, async (number) => {
+    await runConcurrently(5, run.ours, async (number) => {
       if (random.below(6) === 0) {
         paused = !paused;
         toggles += 1;
@@ -110,11 +110,11 @@ describe(`${run.ours} changes by Skep and ${run.theirs} without it, on ${engines
     });
     pause(false);
     await agreed();
-    expect((await readExternal(system.ask)).map(({ targets, changes }) => ({ targets, changes }))).toEqual(
-      [],
-    );
+    expect(
+      (await readExternalChanges(system.ask)).map(({ targets, changes }) => ({ targets, changes })),
+    ).toEqual([]);
     expect(toggles).toBeGreaterThan(10);
-    expect(await faultsOfHistory(system.ask)).toEqual([]);
+    expect(await findAuditFaults(system.ask)).toEqual([]);
   });
 
   /** What Skep shows is what the engine has. */
@@ -146,14 +146,14 @@ describe(`${run.ours} changes by Skep and ${run.theirs} without it, on ${engines
     );
 
   it('writes each change of somebody else, among ours, and none of ours', async () => {
-    const head = await auditHead(system.ask);
+    const head = await readAuditHead(system.ask);
     const { host } = at(system.members, 0);
     let paused = false;
     await Promise.all([
-      byClients(2, run.theirs, async (number) => {
+      runConcurrently(2, run.theirs, async (number) => {
         await labelByHand(host, random.pick(ids), `theirs${number}`, String(number));
       }),
-      byClients(3, run.theirs, async () => {
+      runConcurrently(3, run.theirs, async () => {
         paused = random.below(3) === 0;
         pause(paused);
         const key = `k${random.below(5)}`;
@@ -174,7 +174,7 @@ describe(`${run.ours} changes by Skep and ${run.theirs} without it, on ${engines
     await agreed();
     const records = await until(
       async () => {
-        const found = await readExternal(system.ask, head);
+        const found = await readExternalChanges(system.ask, head);
         return found.flatMap(({ changes }) => changes).length >= run.theirs ? found : null;
       },
       'all changes of somebody else are on record',

@@ -4,7 +4,12 @@ import type { LabHost } from '../../../lab/host.ts';
 import { at } from '../../support/at.ts';
 import { callDocker, changeNode, docker, type EngineNode } from '../../support/docker.ts';
 import { engines, enginesLabel } from '../../support/engines.ts';
-import { type AuditRecord, auditHead, faultsOfHistory, readExternal } from '../../support/history.ts';
+import {
+  type AuditRecord,
+  findAuditFaults,
+  readAuditHead,
+  readExternalChanges,
+} from '../../support/history.ts';
 import { changeLabels } from '../../support/labels.ts';
 import type { Subscriber } from '../../support/live.ts';
 import { type System, startSystem } from '../../support/system.ts';
@@ -66,12 +71,12 @@ describe(`changes made ${isReal ? 'by the docker CLI' : 'by the engine API'}, on
 
   /** The one record that the act leaves. */
   const externalOf = async (act: () => Promise<void>): Promise<AuditRecord> => {
-    const head = await auditHead(system.ask);
+    const head = await readAuditHead(system.ask);
     const from = system.now().getTime();
     await act();
     const to = system.now().getTime();
     const [record] = await until(async () => {
-      const found = await readExternal(system.ask, head);
+      const found = await readExternalChanges(system.ask, head);
       return found.length > 0 ? found : null;
     }, 'the change is on record as EXTERNAL');
     if (!record) throw new Error('no record');
@@ -226,7 +231,7 @@ describe(`changes made ${isReal ? 'by the docker CLI' : 'by the engine API'}, on
   });
 
   it('has nothing of it when Skep does the same', async () => {
-    const head = await auditHead(system.ask);
+    const head = await readAuditHead(system.ask);
     const act = async (mutation: string, input: object): Promise<void> => {
       const name = `${mutation[0]?.toUpperCase()}${mutation.slice(1)}`;
       const data = await system.ask(
@@ -266,14 +271,14 @@ describe(`changes made ${isReal ? 'by the docker CLI' : 'by the engine API'}, on
     await externalOf(() =>
       changeNode(manager, worker, (spec) => ({ Labels: { ...spec.Labels, mark: 'x' } })),
     );
-    expect((await readExternal(system.ask, head)).map(({ action, changes }) => [action, changes])).toEqual([
-      ['nodeChanged', [{ path: 'labels.mark', old: null, new: 'x' }]],
-    ]);
-    expect(await faultsOfHistory(system.ask)).toEqual([]);
+    expect(
+      (await readExternalChanges(system.ask, head)).map(({ action, changes }) => [action, changes]),
+    ).toEqual([['nodeChanged', [{ path: 'labels.mark', old: null, new: 'x' }]]]);
+    expect(await findAuditFaults(system.ask)).toEqual([]);
   });
 
   it('has on record what was done while the server was stopped', async () => {
-    const head = await auditHead(system.ask);
+    const head = await readAuditHead(system.ask);
     await system.server.stop();
     const stopped = system.now().getTime();
     await by(['node', 'update', '--label-add', 'night=yes', worker], () =>
@@ -282,12 +287,12 @@ describe(`changes made ${isReal ? 'by the docker CLI' : 'by the engine API'}, on
     const changed = system.now().getTime();
     await system.server.start();
     const [record] = await until(async () => {
-      const found = await readExternal(system.ask, head);
+      const found = await readExternalChanges(system.ask, head);
       return found.length > 0 ? found : null;
     }, 'the change is on record');
     expect(record?.changes).toEqual([{ path: 'labels.night', old: null, new: 'yes' }]);
     expect(new Date(record?.input.observedBetween.from).getTime()).toBeLessThanOrEqual(stopped);
     expect(new Date(record?.input.observedBetween.to).getTime()).toBeGreaterThanOrEqual(changed);
-    expect(await faultsOfHistory(system.ask)).toEqual([]);
+    expect(await findAuditFaults(system.ask)).toEqual([]);
   });
 });

@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
 import { engines, enginesLabel } from '../../../support/engines.ts';
-import { byClients, changeLabels } from '../../../support/labels.ts';
+import { changeLabels, runConcurrently } from '../../../support/labels.ts';
 import { createRandom } from '../../../support/random.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 import { transports } from '../../../support/transports.ts';
@@ -62,7 +62,7 @@ describe(`event cursors, on ${enginesLabel}`, () => {
   /** Label changes by four clients at once, on the same nodes and keys. */
   const write = async (count: number): Promise<void> => {
     const ids = [...(await query()).state.keys()];
-    await byClients(4, count, async (number) => {
+    await runConcurrently(4, count, async (number) => {
       const nodes = random.below(3) === 0 ? ids : [random.pick(ids)];
       const key = random.pick(keys);
       if (random.below(4) === 0) await changeLabels(system.ask, { cluster, nodes, remove: [key] });

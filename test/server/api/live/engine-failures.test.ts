@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
 import { listNodes } from '../../../support/docker.ts';
 import { engines, enginesLabel } from '../../../support/engines.ts';
-import { readExternal } from '../../../support/history.ts';
+import { readExternalChanges } from '../../../support/history.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 import { transports } from '../../../support/transports.ts';
 import { until } from '../../../support/until.ts';
@@ -76,7 +76,7 @@ describe(`engines that break, on ${enginesLabel}`, () => {
     );
     await clusters.next(({ state, cursor }) => state === 'HEALTHY' && cursor !== told.cursor, 'all is well');
     // Nobody did it: a machine broke.
-    expect(await readExternal(system.ask)).toEqual([]);
+    expect(await readExternalChanges(system.ask)).toEqual([]);
     for (const subscriber of [nodes, clusters, hosts]) {
       expect(subscriber.errors).toEqual([]);
       const cursors = subscriber.received.map(({ cursor }) => cursor);

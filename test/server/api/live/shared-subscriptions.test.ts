@@ -7,7 +7,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createRequester, type GraphQLRequester } from '../../../../lab/client.ts';
 import { type ServerProcess, startServer } from '../../../../lab/processes.ts';
 import { at } from '../../../support/at.ts';
-import { byClients } from '../../../support/labels.ts';
+import { runConcurrently } from '../../../support/labels.ts';
 import { createRandom } from '../../../support/random.ts';
 import { until } from '../../../support/until.ts';
 import { type Message, openSocket, type RawSocket } from '../raw.ts';
@@ -38,7 +38,7 @@ describe('subscribers of one document', () => {
   const now = async (): Promise<string> => (await ask('{ eventCursor }')).eventCursor;
   /** Refused operations: each is two records, without any engine. */
   const act = (count: number, reason = 'r'): Promise<void> =>
-    byClients(8, count, async () => {
+    runConcurrently(8, count, async () => {
       await ask('mutation($input: CancelOperationInput!) { cancelOperation(input: $input) { state } }', {
         input: { id: 'none', reason },
       });

@@ -8,7 +8,7 @@ import { WebSocket } from 'ws';
 import { createRequester, type GraphQLRequester } from '../../../../lab/client.ts';
 import { type ServerProcess, startServer } from '../../../../lab/processes.ts';
 import { at } from '../../../support/at.ts';
-import { byClients } from '../../../support/labels.ts';
+import { runConcurrently } from '../../../support/labels.ts';
 import { transports } from '../../../support/transports.ts';
 import { until } from '../../../support/until.ts';
 
@@ -39,7 +39,7 @@ describe('streams of a server without engines', () => {
     (await of('{ eventCursor }')).eventCursor;
   /** Refused operations: each is an operation, an intent and an outcome, without any engine. */
   const act = (count: number, reason = 'r'): Promise<void> =>
-    byClients(8, count, async () => {
+    runConcurrently(8, count, async () => {
       await ask('mutation($input: CancelOperationInput!) { cancelOperation(input: $input) { state } }', {
         input: { id: 'none', reason },
       });

@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { createRequester, type GraphQLRequester } from '../../../../lab/client.ts';
 import { type Postgres, startPostgres } from '../../../../lab/postgres.ts';
-import { startServerInside } from '../../../support/inside.ts';
+import { startInProcessServer } from '../../../support/inside.ts';
 import { createPerform } from '../../../support/perform.ts';
 
 const program = fileURLToPath(new URL('../../../../dist/server.cjs', import.meta.url));
@@ -50,7 +50,7 @@ it('moves a server to PostgreSQL and back, and backs it up there', { timeout: 24
   const data = join(dir, 'data');
   const url = await postgres.createDatabase('skep');
   const env: NodeJS.ProcessEnv = { SKEP_DATABASE: undefined };
-  const server = await startServerInside({ dir, env, web: null });
+  const server = await startInProcessServer({ dir, env, web: null });
   const ask = createRequester(() => server.url, server.adminKey);
   const perform = createPerform(server.url, server.adminKey);
   const seal = () => perform('sealAudit', { before: new Date().toISOString() });

@@ -22,7 +22,7 @@ import { type ServerProcess, startServer } from '../../../../lab/processes.ts';
 import { lockFile } from '../../../../server/platform/database/lock-file.ts';
 import { openSqlite } from '../../../../server/platform/database/open-sqlite.ts';
 import { dropTriggers, postgresLacks } from '../../../support/database.ts';
-import { auditHead } from '../../../support/history.ts';
+import { readAuditHead } from '../../../support/history.ts';
 import { repetitions } from '../../../support/repetitions.ts';
 import { runServerCommand } from '../../../support/server-command.ts';
 import { tamperedBackup } from '../../../support/tampered-backup.ts';
@@ -45,7 +45,7 @@ beforeAll(async () => {
   const ask = createRequester(() => server.url, server.adminKey);
   for (const name of ['a', 'b', 'c'])
     await ask('mutation($name: String!) { createEnrolment(input: { name: $name }) { secret } }', { name });
-  const newest = await auditHead(ask);
+  const newest = await readAuditHead(ask);
   expect(newest).toBeGreaterThan(3);
   // A backup of a moment before has no signature over these records, and nobody could miss one.
   await until(
@@ -389,7 +389,7 @@ describeFile('skep-server restore', () => {
     const started = await startsOn(path);
     try {
       const ask = createRequester(() => started.url, server.adminKey);
-      return await auditHead(ask);
+      return await readAuditHead(ask);
     } finally {
       await started.stop();
     }

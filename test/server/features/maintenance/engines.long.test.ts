@@ -5,7 +5,7 @@ import { callEngine } from '../../../../lab/engines/engine-http.ts';
 import { at } from '../../../support/at.ts';
 import { type EngineNode, listNodes } from '../../../support/docker.ts';
 import { enginesLabel, everyEngine } from '../../../support/engines.ts';
-import { readExternal } from '../../../support/history.ts';
+import { readExternalChanges } from '../../../support/history.ts';
 import { begin, ended, readOperation } from '../../../support/operations.ts';
 import { type Member, type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
@@ -172,7 +172,7 @@ describe.each(everyEngine)(
     const allIsWell = async (): Promise<void> => {
       const nodes = await listNodes(at(system.members, 0).host);
       expect(nodes.map(({ Spec }) => Spec.Availability)).toEqual(Array(5).fill('active'));
-      expect(await readExternal(system.ask)).toEqual([]);
+      expect(await readExternalChanges(system.ask)).toEqual([]);
     };
 
     it('let go on by an operator: keeps quorum and never has more than two away', {

@@ -5,7 +5,7 @@ import type { LabHost } from '../../../../lab/host.ts';
 import { at } from '../../../support/at.ts';
 import { listNodes } from '../../../support/docker.ts';
 import { createEngineApi } from '../../../support/engine-api.ts';
-import { faultsOfHistory, readAudit, readExternal } from '../../../support/history.ts';
+import { findAuditFaults, readAudit, readExternalChanges } from '../../../support/history.ts';
 import { begin, connected, ended, readOperation } from '../../../support/operations.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { createService, removeServices, runningOn, stubborn } from '../../../support/services.ts';
@@ -204,7 +204,7 @@ describe('rollMaintenance, on SIMULATED engines', () => {
       'first admin gave the go-ahead',
     );
     // The service was made and removed by this test, without Skep.
-    const external = await readExternal(system.ask);
+    const external = await readExternalChanges(system.ask);
     expect(external.filter(({ targets }) => targets[0]?.kind !== 'SERVICE')).toEqual([]);
     expect((await readAudit(system.ask, { operation: id })).map(({ phase }: any) => phase)).toEqual([
       'INTENT',
@@ -491,6 +491,6 @@ describe('rollMaintenance, on SIMULATED engines', () => {
     const end = await ended(system.ask, id);
     expect(end).toMatchObject({ state: 'SUCCEEDED', progress: { done: 4, total: 4 } });
     expect(await availabilities()).toEqual(['active', 'active', 'active', 'pause', 'active']);
-    expect(await faultsOfHistory(system.ask)).toEqual([]);
+    expect(await findAuditFaults(system.ask)).toEqual([]);
   });
 });

@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { postGraphQL } from '../../../../lab/client.ts';
 import { engines, enginesLabel } from '../../../support/engines.ts';
 import { connect, subscribe } from '../../../support/live.ts';
-import { type Scraped, scrape } from '../../../support/metrics.ts';
+import { type ScrapeResult, scrape } from '../../../support/metrics.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { subscribeSse } from '../../../support/sse.ts';
 import { type System, startSystem } from '../../../support/system.ts';
@@ -24,10 +24,10 @@ describe(`counts (${enginesLabel})`, () => {
   });
   afterAll(() => system?.stop());
 
-  const get = (): Promise<Scraped> => scrape(system.server.url, system.server.adminKey);
+  const get = (): Promise<ScrapeResult> => scrape(system.server.url, system.server.adminKey);
   /** 0 before the first: a counter that nothing was counted by has no sample. */
-  const count = (told: Scraped, name: string, labels: Record<string, string> = {}): number =>
-    told.of(name, labels).reduce((sum, { value }) => sum + value, 0);
+  const count = (told: ScrapeResult, name: string, labels: Record<string, string> = {}): number =>
+    told.filter(name, labels).reduce((sum, { value }) => sum + value, 0);
   const last = (): string => system.members.at(-1)?.host.hostname ?? '';
 
   it('operations by action and final state, their time, and those that are open', async () => {
@@ -48,7 +48,7 @@ describe(`counts (${enginesLabel})`, () => {
     expect(told.value('skep_operation_duration_seconds_count', { action })).toBe(2);
     expect(told.value('skep_operation_duration_seconds_bucket', { action, le: '+Inf' })).toBe(2);
     expect(told.types.get('skep_operation_duration_seconds')).toBe('histogram');
-    expect(told.of('skep_operations_open')).toEqual([]);
+    expect(told.filter('skep_operations_open')).toEqual([]);
   });
 
   it('guards that tripped, and those that were overridden', async () => {
@@ -58,7 +58,7 @@ describe(`counts (${enginesLabel})`, () => {
     const labels = { cluster, guard: 'NO_FAULT_TOLERANCE', action: 'demoteNodes' };
     const before = await get();
     expect(before.value('skep_guard_trips_total', labels)).toBe(1);
-    expect(before.of('skep_guard_overrides_total')).toEqual([]);
+    expect(before.filter('skep_guard_overrides_total')).toEqual([]);
     const done = await perform('demoteNodes', {
       cluster,
       nodes,
@@ -152,7 +152,7 @@ describe(`counts (${enginesLabel})`, () => {
 
   it('the history: records by phase, its head, and its last verification', async () => {
     const before = await get();
-    expect(before.of('skep_audit_verification_ok')).toEqual([]);
+    expect(before.filter('skep_audit_verification_ok')).toEqual([]);
     await system.ask('{ verifyAudit { ok } }');
     const history = await readHistory(system.ask);
     const told = await get();

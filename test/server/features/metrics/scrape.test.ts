@@ -81,11 +81,11 @@ describe(`metrics (${enginesLabel})`, () => {
         }),
       ).toBe(1);
       expect(told.value('skep_node_up', labels)).toBe(node.status.state === 'READY' ? 1 : 0);
-      expect(told.of('skep_node_availability', labels)).toMatchObject([
+      expect(told.filter('skep_node_availability', labels)).toMatchObject([
         { labels: { availability }, value: 1 },
       ]);
       expect(told.value('skep_node_manager', labels)).toBe(node.managerStatus ? 1 : 0);
-      expect(told.of('skep_node_leader', labels).map(({ value }) => value)).toEqual(
+      expect(told.filter('skep_node_leader', labels).map(({ value }) => value)).toEqual(
         node.managerStatus ? [1] : [],
       );
       expect(told.value('skep_node_stale', labels)).toBe(0);
@@ -99,7 +99,7 @@ describe(`metrics (${enginesLabel})`, () => {
       expect(told.value('skep_host_last_seen_timestamp_seconds', labels)).toBeGreaterThan(1_700_000_000);
     }
     expect(told.value('skep_cluster_info', { cluster, name: 'test' })).toBe(1);
-    expect(told.of('skep_cluster_state', { cluster }).filter(({ value }) => value === 1)).toMatchObject([
+    expect(told.filter('skep_cluster_state', { cluster }).filter(({ value }) => value === 1)).toMatchObject([
       { labels: { state: 'AT_RISK' } },
     ]);
     const ofCluster = (name: string): number => told.value(`skep_cluster_${name}`, { cluster });
@@ -118,7 +118,7 @@ describe(`metrics (${enginesLabel})`, () => {
 
   it('a key of one cluster is told of that one, and nothing of the server', async () => {
     const told = await as('one');
-    expect(told.of('skep_node_up')).toHaveLength(3);
+    expect(told.filter('skep_node_up')).toHaveLength(3);
     expect(new Set(told.samples.map(({ labels }) => labels.cluster))).toEqual(new Set([cluster]));
     const { payload } = await perform('createApiKey', {
       name: 'other',
@@ -136,13 +136,13 @@ describe(`metrics (${enginesLabel})`, () => {
       expect(told.contentType).toBe('application/openmetrics-text; version=1.0.0; charset=utf-8');
       expect(told.text.endsWith('\n# EOF\n')).toBe(true);
       expect(told.types.get('process_cpu_seconds')).toBe('counter');
-      expect(told.of('process_cpu_seconds_total')).toHaveLength(1);
-      expect((await as('all')).of('process_cpu_seconds_total')).toHaveLength(1);
+      expect(told.filter('process_cpu_seconds_total')).toHaveLength(1);
+      expect((await as('all')).filter('process_cpu_seconds_total')).toHaveLength(1);
     }
   });
 
   it('drift from the declaration shows, and that it could not be looked at', async () => {
-    expect((await as('all')).of('skep_fleet_differences')).toEqual([]);
+    expect((await as('all')).filter('skep_fleet_differences')).toEqual([]);
     const [manager] = system.members;
     const node = manager?.host.hostname ?? '';
     const document = JSON.stringify({

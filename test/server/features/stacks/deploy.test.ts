@@ -5,7 +5,7 @@ import { at } from '../../../support/at.ts';
 import { callDocker } from '../../../support/docker.ts';
 import { createEngineApi, type EngineApi } from '../../../support/engine-api.ts';
 import { type EngineInterceptor, startEngineInterceptor } from '../../../support/engine-door.ts';
-import { startServerInside } from '../../../support/inside.ts';
+import { startInProcessServer } from '../../../support/inside.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { obedient } from '../../../support/services.ts';
 import { type System, startSystem } from '../../../support/system.ts';
@@ -39,7 +39,7 @@ describe('a stack', () => {
       engines: { kind: 'simulated', version: '29.0', speed: 10 },
       hosts: 1,
       // A queued deployment waits for a whole other one, which can take more than ten seconds.
-      launch: (options) => startServerInside({ ...options, hasRealTimeouts: true }),
+      launch: (options) => startInProcessServer({ ...options, hasRealTimeouts: true }),
       through: async (url, host) => {
         door = await startEngineInterceptor(host);
         return url;

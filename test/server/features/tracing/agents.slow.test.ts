@@ -6,13 +6,13 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import type { HandMadeAgent } from '../../../support/hand-made-agent.ts';
+import type { FakeAgent } from '../../../support/hand-made-agent.ts';
 import {
-  adopt,
+  adoptFakeSwarm,
   attachManager,
   clusterId,
-  commandsOf,
-  createSwarm,
+  createCommandReader,
+  createFakeSwarm,
   managerId,
 } from '../../../support/hand-made-swarm.ts';
 import { type Receiver, startReceiver } from '../../../support/otlp.ts';
@@ -22,15 +22,15 @@ import { until } from '../../../support/until.ts';
 let folder: string;
 let server: SecureApp;
 let receiver: Receiver;
-let agent: HandMadeAgent;
-let swarm: ReturnType<typeof createSwarm>;
-let commands: ReturnType<typeof commandsOf>;
+let agent: FakeAgent;
+let swarm: ReturnType<typeof createFakeSwarm>;
+let commands: ReturnType<typeof createCommandReader>;
 /** Whether commands asked for the calls of the engine. */
 let asked: Set<boolean | undefined>;
 
 /** @param more beside the result, as an agent sends it. */
 const complete = (command: string, result: unknown, more: object = {}) =>
-  agent.ask('complete', { command, outcome: 'DONE', result, ...more });
+  agent.request('complete', { command, outcome: 'DONE', result, ...more });
 const answerReads = async (): Promise<void> => {
   for (const { id } of commands()) await complete(id, swarm.list());
 };
@@ -42,16 +42,16 @@ const start = async (env: Record<string, string>): Promise<void> => {
     SKEP_WATCH_INTERVAL_MS: '60000',
     ...env,
   });
-  swarm = createSwarm();
+  swarm = createFakeSwarm();
   agent = await attachManager(server, managerId, 'engine-1');
-  const taken = commandsOf(agent);
+  const taken = createCommandReader(agent);
   asked = new Set();
   commands = () => {
     const fresh = taken();
     for (const { trace } of fresh) asked.add(trace);
     return fresh;
   };
-  await adopt(server, answerReads);
+  await adoptFakeSwarm(server, answerReads);
 };
 
 /** Sets a label; the agent answers the write with `more` beside the result. */

@@ -108,7 +108,7 @@ describe('usage on simulated engines', () => {
     const told = await scrape(system.server.url, system.server.adminKey);
     const labels = (index: number) => ({ cluster, host: system.members[index]?.hostId ?? '' });
     expect(told.value('skep_host_memory_used_bytes', labels(0))).toBe(2 * gib);
-    expect(told.of('skep_host_memory_used_bytes', labels(2))).toEqual([]);
+    expect(told.filter('skep_host_memory_used_bytes', labels(2))).toEqual([]);
     expect(told.value('skep_service_memory_used_bytes', { cluster, name: 'web' })).toBe(gib / 2);
   });
 

@@ -1,7 +1,7 @@
 // A server that is killed anywhere between an event and its delivery: the alarm comes, by one id, and is on record.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
-import { startsAgain } from '../../../support/killed.ts';
+import { restartKilledServer } from '../../../support/killed.ts';
 import { connected } from '../../../support/operations.ts';
 import { createPerform } from '../../../support/perform.ts';
 import { repetitions } from '../../../support/repetitions.ts';
@@ -51,7 +51,7 @@ describe('servers killed with an alarm under way, on SIMULATED engines', () => {
     await host.kill9();
     expect(await killed).toMatchObject({ signal: 'SIGKILL' });
     delete env.SKEP_FAILPOINTS;
-    await startsAgain(system);
+    await restartKilledServer(system);
     const news = () => receiver.received.slice(before);
     const down = await until(
       () => news().find(({ body }) => body.type === 'node.down'),

@@ -10,12 +10,12 @@ import { postgresLacks, queryDatabase } from '../../../support/database.ts';
 import {
   attachManager,
   clusterId,
-  complete,
-  createSwarm,
-  ids,
+  completeCommand,
+  createClusterReadReader,
+  createFakeSwarm,
   managerId,
-  notice,
-  readsOf,
+  nodeIds,
+  sendNotice,
 } from '../../../support/hand-made-swarm.ts';
 import { createRandom } from '../../../support/random.ts';
 import { type SecureApp, startSecureApp } from '../../../support/secure-app.ts';
@@ -57,15 +57,15 @@ const valuesTold = async (): Promise<Map<string, number[]>> => {
 
 test('however reads of one node and of all overtake each other, no node goes back, and the newest stands', async () => {
   const { seed, below: upTo } = createRandom();
-  const swarm = createSwarm();
+  const swarm = createFakeSwarm();
   const agent = await attachManager(server, managerId, 'engine-1');
-  const reads = readsOf(agent);
-  const newest: Record<string, number> = Object.fromEntries(ids.map((id) => [id, 0]));
+  const reads = createClusterReadReader(agent);
+  const newest: Record<string, number> = Object.fromEntries(nodeIds.map((id) => [id, 0]));
   const onTheWay: (() => Promise<unknown>)[] = [];
   const take = (): void => {
     for (const id of reads()) {
       const list = swarm.list();
-      onTheWay.push(() => complete(agent, id, list));
+      onTheWay.push(() => completeCommand(agent, id, list));
     }
   };
   const deliver = async (): Promise<void> => {
@@ -75,24 +75,24 @@ test('however reads of one node and of all overtake each other, no node goes bac
   await until(async () => {
     take();
     await deliver();
-    return Object.keys(await valuesShown()).length === ids.length;
+    return Object.keys(await valuesShown()).length === nodeIds.length;
   }, 'the first list');
 
   for (let step = 0; step < 300; step += 1) {
-    const id = ids[upTo(ids.length)] ?? managerId;
+    const id = nodeIds[upTo(nodeIds.length)] ?? managerId;
     const what = upTo(4);
     if (what === 0) newest[id] = swarm.write(id);
     else if (what === 1) {
       const seen = [swarm.node(id)];
-      onTheWay.push(() => notice(agent, { nodes: [id], seen }));
-    } else if (what === 2) onTheWay.push(() => notice(agent, { nodes: [id] }));
+      onTheWay.push(() => sendNotice(agent, { nodes: [id], seen }));
+    } else if (what === 2) onTheWay.push(() => sendNotice(agent, { nodes: [id] }));
     else await deliver();
     take();
   }
   await until(async () => {
     take();
     await deliver();
-    if (onTheWay.length === 0) await notice(agent, { nodes: [] });
+    if (onTheWay.length === 0) await sendNotice(agent, { nodes: [] });
     return expect.objectContaining(newest).asymmetricMatch(await valuesShown());
   }, `the newest of each node is shown (seed ${seed})`);
   for (const [id, values] of await valuesTold())
@@ -101,15 +101,15 @@ test('however reads of one node and of all overtake each other, no node goes bac
 });
 
 test('a node that its agent has read is shown before any list is asked for', async () => {
-  const swarm = createSwarm();
+  const swarm = createFakeSwarm();
   const agent = await attachManager(server, managerId, 'engine-1');
-  const reads = readsOf(agent);
+  const reads = createClusterReadReader(agent);
   await until(async () => {
-    for (const id of reads()) await complete(agent, id, swarm.list());
-    return Object.keys(await valuesShown()).length === ids.length;
+    for (const id of reads()) await completeCommand(agent, id, swarm.list());
+    return Object.keys(await valuesShown()).length === nodeIds.length;
   }, 'the first list');
   const value = swarm.write('node1');
-  await notice(agent, { nodes: ['node1'], seen: [swarm.node('node1')] });
+  await sendNotice(agent, { nodes: ['node1'], seen: [swarm.node('node1')] });
   expect(await valuesShown()).toMatchObject({ node1: value });
   expect(await until(() => reads().length > 0, 'a list is asked for afterwards')).toBe(true);
   agent.socket.terminate();
@@ -118,20 +118,20 @@ test('a node that its agent has read is shown before any list is asked for', asy
 test.skipIf(postgresLacks('a lock on the database file'))(
   'falls back to a full read when a node that the agent reported cannot be saved',
   async () => {
-    const swarm = createSwarm();
+    const swarm = createFakeSwarm();
     const agent = await attachManager(server, managerId, 'engine-1');
-    const reads = readsOf(agent);
+    const reads = createClusterReadReader(agent);
     const answerReads = async (): Promise<Record<string, number>> => {
-      for (const id of reads()) await complete(agent, id, swarm.list());
+      for (const id of reads()) await completeCommand(agent, id, swarm.list());
       return valuesShown();
     };
-    await until(async () => Object.keys(await answerReads()).length === ids.length, 'the first list');
+    await until(async () => Object.keys(await answerReads()).length === nodeIds.length, 'the first list');
     const value = swarm.write('node1');
     const otherProgram = openSqlite(join(folder, 'data', 'skep.db'));
     try {
       otherProgram.exec('BEGIN IMMEDIATE');
       // The server responds only after its write has failed, so the lock is held for exactly long enough.
-      await expect(notice(agent, { nodes: ['node1'], seen: [swarm.node('node1')] })).resolves.toEqual({});
+      await expect(sendNotice(agent, { nodes: ['node1'], seen: [swarm.node('node1')] })).resolves.toEqual({});
       expect((await valuesShown()).node1).not.toBe(value);
     } finally {
       otherProgram.close();
@@ -142,14 +142,14 @@ test.skipIf(postgresLacks('a lock on the database file'))(
 );
 
 test('who is no manager that the cluster lists is not believed', async () => {
-  const swarm = createSwarm();
+  const swarm = createFakeSwarm();
   const agent = await attachManager(server, managerId, 'engine-1');
-  const reads = readsOf(agent);
+  const reads = createClusterReadReader(agent);
   const answering = setInterval(() => {
-    for (const id of reads()) complete(agent, id, swarm.list()).catch(() => undefined);
+    for (const id of reads()) completeCommand(agent, id, swarm.list()).catch(() => undefined);
   }, 5);
   try {
-    await until(async () => Object.keys(await valuesShown()).length === ids.length, 'the first list');
+    await until(async () => Object.keys(await valuesShown()).length === nodeIds.length, 'the first list');
     const { adoptCluster } = await server.ask(
       `mutation { adoptCluster(input: { cluster: "${clusterId}" }) { state failure { message } } }`,
     );
@@ -157,10 +157,10 @@ test('who is no manager that the cluster lists is not believed', async () => {
     const liar = await attachManager(server, 'stranger', 'engine-2');
     const seen = { ...swarm.node('node1'), Version: { Index: 1_000_000 } };
     seen.Spec = { ...seen.Spec, Labels: { value: '1000000' } };
-    await notice(liar, { nodes: ['node1'], seen: [seen] });
+    await sendNotice(liar, { nodes: ['node1'], seen: [seen] });
     // Another agent's word that is true comes after it, and is not overtaken by the lie's version.
     const value = swarm.write('node1');
-    await notice(agent, { nodes: ['node1'], seen: [swarm.node('node1')] });
+    await sendNotice(agent, { nodes: ['node1'], seen: [swarm.node('node1')] });
     expect(await valuesShown()).toMatchObject({ node1: value });
     liar.socket.terminate();
   } finally {

@@ -5,7 +5,7 @@ import { at } from '../../../support/at.ts';
 import { findCommandsStartedTwice } from '../../../support/commands.ts';
 import { listNodes } from '../../../support/docker.ts';
 import { createEngineApi } from '../../../support/engine-api.ts';
-import { faultsOfHistory, readExternal } from '../../../support/history.ts';
+import { findAuditFaults, readExternalChanges } from '../../../support/history.ts';
 import { begin, connected, ended, readOperation, runIntoDeadline } from '../../../support/operations.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { createService, removeServices, runningOn, stubborn } from '../../../support/services.ts';
@@ -366,8 +366,8 @@ describe('decommissionNodes, on SIMULATED engines', () => {
 
   it('leaves a history without a fault', async () => {
     // The service was made and removed by this test, without Skep.
-    const external = await readExternal(system.ask);
+    const external = await readExternalChanges(system.ask);
     expect(external.filter(({ targets }) => targets[0]?.kind !== 'SERVICE')).toEqual([]);
-    expect(await faultsOfHistory(system.ask)).toEqual([]);
+    expect(await findAuditFaults(system.ask)).toEqual([]);
   });
 });

@@ -4,7 +4,7 @@ import { at } from '../../../support/at.ts';
 import { findCommandsStartedTwice, listJournaledCommands } from '../../../support/commands.ts';
 import { createEngineApi } from '../../../support/engine-api.ts';
 import { engines, enginesLabel } from '../../../support/engines.ts';
-import { faultsOfHistory, readExternal } from '../../../support/history.ts';
+import { findAuditFaults, readExternalChanges } from '../../../support/history.ts';
 import { begin, ended, readOperation } from '../../../support/operations.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { type System, startSystem } from '../../../support/system.ts';
@@ -85,8 +85,8 @@ describe(`dissolveCluster (${enginesLabel})`, () => {
       state: 'REFUSED',
       failure: { code: 'NOT_FOUND' },
     });
-    expect(await readExternal(system.ask)).toEqual([]);
-    expect(await faultsOfHistory(system.ask)).toEqual([]);
+    expect(await readExternalChanges(system.ask)).toEqual([]);
+    expect(await findAuditFaults(system.ask)).toEqual([]);
   });
 
   it('leaves what had no agent ORPHANED, to leave by force', async () => {

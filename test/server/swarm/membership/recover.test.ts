@@ -5,7 +5,7 @@ import { at } from '../../../support/at.ts';
 import { listJournaledCommands } from '../../../support/commands.ts';
 import { createEngineApi } from '../../../support/engine-api.ts';
 import { engines, enginesLabel } from '../../../support/engines.ts';
-import { faultsOfHistory, readExternal } from '../../../support/history.ts';
+import { findAuditFaults, readExternalChanges } from '../../../support/history.ts';
 import { connect, type Subscriber, subscribe } from '../../../support/live.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { type Member, type System, startSystem } from '../../../support/system.ts';
@@ -178,7 +178,7 @@ describe(`recoverCluster (${enginesLabel})`, () => {
         status: { state: 'UNKNOWN' },
       });
     expect(heard.received.at(-1)).toMatchObject({ state: 'AT_RISK' });
-    expect(await readExternal(system.ask)).toEqual([]);
+    expect(await readExternalChanges(system.ask)).toEqual([]);
   });
 
   it('takes the old hosts back, on the port of before, by the steps that its advice names', {
@@ -218,10 +218,10 @@ describe(`recoverCluster (${enginesLabel})`, () => {
     }
     const healthy = await clusterIs(system.ask, cluster, 'HEALTHY');
     expect(healthy.quorum).toMatchObject({ managers: 3, reachable: 3, tolerates: 1, advice: null });
-    expect(await readExternal(system.ask)).toEqual([]);
+    expect(await readExternalChanges(system.ask)).toEqual([]);
     expect(listJournaledCommands(system.members).filter(({ kind }) => kind === 'RecoverSwarm')).toHaveLength(
       1,
     );
-    expect(await faultsOfHistory(system.ask)).toEqual([]);
+    expect(await findAuditFaults(system.ask)).toEqual([]);
   });
 });

@@ -4,7 +4,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { LabHost } from '../../../../lab/host.ts';
 import { callDocker, docker } from '../../../support/docker.ts';
 import { engines, enginesLabel } from '../../../support/engines.ts';
-import { kernelHas } from '../../../support/kernel.ts';
+import { hasKernelOption } from '../../../support/kernel.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { createService, removeServices } from '../../../support/services.ts';
 import { type System, startSystem } from '../../../support/system.ts';
@@ -13,8 +13,8 @@ import { until } from '../../../support/until.ts';
 const greeter = ['nc', '-ll', '-p', '8080', '-e', 'echo', 'hello'];
 const isReal = engines.kind === 'real';
 /** The truth of this machine, not the product's word. */
-const hasIpvs = kernelHas('IP_VS') === true;
-const hasEsp = kernelHas('INET_ESP') === true;
+const hasIpvs = hasKernelOption('IP_VS') === true;
+const hasEsp = hasKernelOption('INET_ESP') === true;
 
 describe.skipIf(!isReal)(`over an overlay (${enginesLabel})`, () => {
   let system: System;

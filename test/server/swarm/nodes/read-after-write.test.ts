@@ -3,14 +3,14 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import type { HandMadeAgent } from '../../../support/hand-made-agent.ts';
+import type { FakeAgent } from '../../../support/hand-made-agent.ts';
 import {
-  adopt,
+  adoptFakeSwarm,
   attachManager,
   clusterId,
-  commandsOf,
-  complete,
-  createSwarm,
+  completeCommand,
+  createCommandReader,
+  createFakeSwarm,
   managerId,
 } from '../../../support/hand-made-swarm.ts';
 import { type SecureApp, startSecureApp } from '../../../support/secure-app.ts';
@@ -18,16 +18,16 @@ import { until } from '../../../support/until.ts';
 
 let folder: string;
 let server: SecureApp;
-let agent: HandMadeAgent;
-let swarm: ReturnType<typeof createSwarm>;
-let commands: ReturnType<typeof commandsOf>;
+let agent: FakeAgent;
+let swarm: ReturnType<typeof createFakeSwarm>;
+let commands: ReturnType<typeof createCommandReader>;
 
 /** Answers reads until a command of another kind comes. @returns its id. */
 const nextEffect = (): Promise<string> =>
   until(async () => {
     for (const { id, kind } of commands()) {
       if (kind !== 'ReadCluster') return id;
-      await complete(agent, id, swarm.list());
+      await completeCommand(agent, id, swarm.list());
     }
     return null;
   }, 'an effect is sent');
@@ -35,11 +35,11 @@ const nextEffect = (): Promise<string> =>
 beforeEach(async () => {
   folder = mkdtempSync(join(tmpdir(), 'skep-written-'));
   server = await startSecureApp(folder, { SKEP_TLS: 'self-signed', SKEP_WATCH_INTERVAL_MS: '60000' });
-  swarm = createSwarm();
+  swarm = createFakeSwarm();
   agent = await attachManager(server, managerId, 'engine-1');
-  commands = commandsOf(agent);
-  await adopt(server, async () => {
-    for (const { id } of commands()) await complete(agent, id, swarm.list());
+  commands = createCommandReader(agent);
+  await adoptFakeSwarm(server, async () => {
+    for (const { id } of commands()) await completeCommand(agent, id, swarm.list());
   });
 });
 afterEach(async () => {
@@ -60,7 +60,7 @@ test('a success rests on it, without another read, and the node is shown as it w
   const asked = setValue(1);
   const id = await nextEffect();
   swarm.write('node1');
-  await complete(agent, id, written, swarm.node('node1'));
+  await completeCommand(agent, id, written, swarm.node('node1'));
   const { updateNodeLabels: operation } = await asked;
   expect(operation).toMatchObject({ state: 'SUCCEEDED', observedAt: expect.any(String) });
   expect(commands()).toEqual([]);
@@ -89,17 +89,17 @@ test.each([
 ])('one that $what is none: the cluster is read until it does', async ({ seen }) => {
   const asked = setValue(1);
   const id = await nextEffect();
-  await complete(agent, id, written, seen());
+  await completeCommand(agent, id, written, seen());
   const read = await until(
     () => commands().find(({ kind }) => kind === 'ReadCluster'),
     'a read is asked for',
   );
-  await complete(agent, read.id, swarm.list());
+  await completeCommand(agent, read.id, swarm.list());
   const again = await until(() => commands().find(({ kind }) => kind === 'ReadCluster'), 'and another');
   const { operations } = await server.ask('{ operations(first: 1) { edges { node { state } } } }');
   expect(operations.edges[0].node.state).toBe('RUNNING');
   swarm.write('node1');
-  await complete(agent, again.id, swarm.list());
+  await completeCommand(agent, again.id, swarm.list());
   await expect(asked).resolves.toMatchObject({ updateNodeLabels: { state: 'SUCCEEDED' } });
 });
 

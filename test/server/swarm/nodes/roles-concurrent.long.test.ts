@@ -6,8 +6,8 @@ import { callEngine } from '../../../../lab/engines/engine-http.ts';
 import { findCommandsStartedTwice } from '../../../support/commands.ts';
 import type { EngineNode } from '../../../support/docker.ts';
 import { engines, enginesLabel } from '../../../support/engines.ts';
-import { faultsOfHistory, readExternal } from '../../../support/history.ts';
-import { byClients } from '../../../support/labels.ts';
+import { findAuditFaults, readExternalChanges } from '../../../support/history.ts';
+import { runConcurrently } from '../../../support/labels.ts';
 import { begin, ended } from '../../../support/operations.ts';
 import { createRandom } from '../../../support/random.ts';
 import { type Member, type System, startSystem } from '../../../support/system.ts';
@@ -160,7 +160,7 @@ describe(`five clients at once, leaves and joins too, on ${enginesLabel}`, () =>
       }
     };
     const watching = watch();
-    await byClients(5, jobs, act).finally(() => {
+    await runConcurrently(5, jobs, act).finally(() => {
       acting = false;
     });
     await watching;
@@ -192,7 +192,7 @@ describe(`five clients at once, leaves and joins too, on ${enginesLabel}`, () =>
     );
     expect(operations.edges).toEqual([]);
     expect(findCommandsStartedTwice(system.members)).toEqual([]);
-    expect(await readExternal(system.ask)).toEqual([]);
-    expect(await faultsOfHistory(system.ask)).toEqual([]);
+    expect(await readExternalChanges(system.ask)).toEqual([]);
+    expect(await findAuditFaults(system.ask)).toEqual([]);
   });
 });

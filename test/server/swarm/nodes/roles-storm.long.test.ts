@@ -3,8 +3,8 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { findCommandsStartedTwice } from '../../../support/commands.ts';
-import { faultsOfHistory, readExternal } from '../../../support/history.ts';
-import { byClients } from '../../../support/labels.ts';
+import { findAuditFaults, readExternalChanges } from '../../../support/history.ts';
+import { runConcurrently } from '../../../support/labels.ts';
 import { begin, ended } from '../../../support/operations.ts';
 import { createRandom } from '../../../support/random.ts';
 import { type Member, type System, startSystem } from '../../../support/system.ts';
@@ -119,7 +119,7 @@ describe('a storm on five managers, on SIMULATED engines', () => {
       for (const mend of broken.values()) await mend();
     };
     const others = [watch(), breakThem()];
-    await byClients(3, 45, act).finally(() => {
+    await runConcurrently(3, 45, act).finally(() => {
       acting = false;
     });
     await Promise.all(others);
@@ -135,7 +135,7 @@ describe('a storm on five managers, on SIMULATED engines', () => {
     );
     expect(operations.edges).toEqual([]);
     expect(findCommandsStartedTwice(system.members)).toEqual([]);
-    expect(await readExternal(system.ask)).toEqual([]);
-    expect(await faultsOfHistory(system.ask)).toEqual([]);
+    expect(await readExternalChanges(system.ask)).toEqual([]);
+    expect(await findAuditFaults(system.ask)).toEqual([]);
   });
 });

@@ -5,7 +5,7 @@ import type { LabHost } from '../../../../lab/host.ts';
 import { at } from '../../../support/at.ts';
 import { callDocker } from '../../../support/docker.ts';
 import { engines, enginesLabel } from '../../../support/engines.ts';
-import { auditHead, readAudit, readExternal } from '../../../support/history.ts';
+import { readAudit, readAuditHead, readExternalChanges } from '../../../support/history.ts';
 import type { Subscriber } from '../../../support/live.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { createService, obedient } from '../../../support/services.ts';
@@ -72,7 +72,7 @@ describe(`objects of a swarm, on ${enginesLabel}`, () => {
     }
   };
   const external = async (head: number) =>
-    (await readExternal(system.ask, head)).map(({ action, targets, changes }) => ({
+    (await readExternalChanges(system.ask, head)).map(({ action, targets, changes }) => ({
       action,
       name: targets[0]?.name,
       changes,
@@ -90,7 +90,7 @@ describe(`objects of a swarm, on ${enginesLabel}`, () => {
   };
 
   it('are told and on record when somebody makes, scales and removes a service without Skep', async () => {
-    const head = await auditHead(system.ask);
+    const head = await readAuditHead(system.ask);
     const id = await createService(manager, { name: 'byhand', container: { Env: ['TOKEN=open-sesame'] } });
     const added = await services.next(heard('ADDED', 'byhand'), 'it was made');
     expect(added).toMatchObject({
@@ -133,7 +133,7 @@ describe(`objects of a swarm, on ${enginesLabel}`, () => {
   });
 
   it('are nobody else’s when Skep makes, changes, scales, rolls back and removes a service', async () => {
-    const head = await auditHead(system.ask);
+    const head = await readAuditHead(system.ask);
     const made = await perform('createService', {
       cluster,
       name: 'ours',
@@ -172,7 +172,7 @@ describe(`objects of a swarm, on ${enginesLabel}`, () => {
     await createService(manager, { name: 'both' });
     await services.next(heard('ADDED', 'both'), 'it was made');
     await settled('both');
-    const head = await auditHead(system.ask);
+    const head = await readAuditHead(system.ask);
     const [done] = await Promise.all([
       perform('scaleService', { cluster, services: [{ service: 'both', replicas: 2 }] }),
       change('both', (spec) => {
@@ -201,7 +201,7 @@ describe(`objects of a swarm, on ${enginesLabel}`, () => {
       updateConfig: { failureAction: 'ROLLBACK', monitorSeconds: 1 },
       rollbackConfig: { monitorSeconds: 0.5 },
     });
-    const head = await auditHead(system.ask);
+    const head = await readAuditHead(system.ask);
     const failed = await perform('updateService', { cluster, service: 'fragile', image: 'nosuch:9' });
     expect(failed.failure?.code).toBe('ROLLED_BACK');
     await services.next(
@@ -214,7 +214,7 @@ describe(`objects of a swarm, on ${enginesLabel}`, () => {
   });
 
   it('are networks, secrets and configs too', async () => {
-    const head = await auditHead(system.ask);
+    const head = await readAuditHead(system.ask);
     const data = Buffer.from('open-sesame').toString('base64');
     const [network, secret, config] = others;
     await callDocker(manager, 'POST', '/networks/create', { Name: 'net', Driver: 'overlay' });
@@ -240,7 +240,7 @@ describe(`objects of a swarm, on ${enginesLabel}`, () => {
       'configRemoved con',
     ]);
 
-    const later = await auditHead(system.ask);
+    const later = await readAuditHead(system.ask);
     const ours: [string, Record<string, unknown>, Subscriber | undefined, string][] = [
       ['createNetwork', { name: 'mine' }, network, 'ADDED'],
       ['removeNetwork', { network: 'mine' }, network, 'REMOVED'],
@@ -263,7 +263,7 @@ describe(`objects of a swarm, on ${enginesLabel}`, () => {
     await createService(manager, { name: 'kept' });
     await services.next(heard('ADDED', 'kept'), 'it was made');
     await settled('kept');
-    const head = await auditHead(system.ask);
+    const head = await readAuditHead(system.ask);
     await system.server.kill9();
     await change('kept', (spec) => {
       spec.Labels = { by: 'hand' };
