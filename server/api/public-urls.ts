@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
 import type { Config } from '../config/config.ts';
-import { isUnusable } from '../hosts/addresses.ts';
+import { isUnusableAddress } from '../hosts/addresses.ts';
 
 /** The interface of the default route; null: unknown. */
 const outwardInterface = (): string | null => {
@@ -32,7 +32,7 @@ export const machineAddress = (): string => {
     .flatMap(([name, addresses]) =>
       (addresses ?? []).map(({ address, family }) => ({ address, rank: rank(name, family) })),
     )
-    .filter(({ address }) => !isUnusable(address))
+    .filter(({ address }) => !isUnusableAddress(address))
     .sort((one, other) => one.rank - other.rank);
   return first?.address ?? '127.0.0.1';
 };

@@ -29,7 +29,7 @@ export const changeStream = <Scalars>(
   },
 ): AsyncIterableIterator<EventOrFailure> => {
   const { events, holders, requester, counts, sendNow } = context;
-  events.check(after);
+  events.assertValidCursor(after);
   const count = (event: StoredEvent): StoredEvent => {
     counts.sentEvent(topic);
     return event;

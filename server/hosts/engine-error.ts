@@ -1,4 +1,4 @@
-// Why the engine of a host does not answer, according to its agent.
+// Explains why a host's engine is not responding, according to its agent.
 import type { HostReport } from '../../protocol/report.ts';
 
 type EngineError = { code: string | null; message: string };
@@ -9,6 +9,6 @@ const parseOlderAgentEngineFailure = (text: string): EngineError => {
   return { code, message };
 };
 
-/** Returns null while the engine answers. */
+/** Returns null while the engine responds. */
 export const getEngineError = (report: HostReport | null): EngineError | null =>
   report?.engineFailure ? (report.engineError ?? parseOlderAgentEngineFailure(report.engineFailure)) : null;

@@ -1,4 +1,5 @@
-// Enrolment: expiring secrets by which agents register their keys, each for one host or for a number of them.
+// Enrolments are expiring secrets with which agents register their keys. Each is valid for one host or
+// several.
 
 import { createHash, createPublicKey, randomBytes } from 'node:crypto';
 import type { Enrolment as Row } from '../../prisma/generated/client.ts';
@@ -10,17 +11,19 @@ import type { ServerIdentity } from './agents/server-identity.ts';
 import type { Host } from './host.ts';
 import type { Hosts } from './registry.ts';
 
-/** Long enough to type a command on a host, too short to be found later. */
+/**
+ * This is long enough to type a command on a host, and too short to be useful if the secret is found later.
+ */
 export const enrolmentMinutes = 15;
 
 export type Enrolment = Omit<Row, 'hash'>;
 
 export const newEnrolmentId = (): string => randomBytes(6).toString('hex');
-const sha256 = (text: string): string => createHash('sha256').update(text).digest('hex');
-/** The same for the same key: an agent that asks again is the same host. */
-const hostIdOf = (enrolmentId: string, publicKey: string): string =>
+const sha256 = (token: string): string => createHash('sha256').update(token).digest('hex');
+/** The id is deterministic, so an agent that retries gets the same host. */
+const deriveHostId = (enrolmentId: string, publicKey: string): string =>
   `host_${sha256(`${enrolmentId} ${publicKey}`).slice(0, 16)}`;
-const pattern = /^skep_enr_([0-9a-f]{12})\.([A-Za-z0-9_-]{43})$/;
+const secretPattern = /^skep_enr_([0-9a-f]{12})\.([A-Za-z0-9_-]{43})$/;
 
 const isEd25519 = (publicKey: string): boolean => {
   try {
@@ -44,36 +47,46 @@ export const createEnrolments = ({
 }: Audited & {
   hosts: Hosts;
   identity: ServerIdentity;
-  /** Wrong secrets, by where they came from. */
+  /** Counts wrong secrets by source address. */
   attempts: Attempts;
 }) => {
-  const invalid = (): Failure =>
+  const invalidSecret = (): Failure =>
     new Failure(
       'NOT_FOUND',
       'the enrolment secret is unknown, used or expired',
       'create a new one with createEnrolment',
     );
 
-  /** The name wished for, or with a number behind it: two hosts may well have one hostname. */
-  const freeName = (wished: string): string => {
+  /**
+   * Returns the preferred name, with a numeric suffix if it is taken. Two hosts can have the same hostname.
+   */
+  const findFreeName = (preferred: string): string => {
     for (let n = 1; ; n += 1) {
-      const name = n === 1 ? wished : `${wished}-${n}`;
-      if (!hosts.ofName(name)) return name;
+      const name = n === 1 ? preferred : `${preferred}-${n}`;
+      if (!hosts.findByName(name)) return name;
     }
   };
 
-  /** Somebody was killed before the agent had its answer: the same key with the same secret is the same enrolment. */
-  const spentBy = async (id: string, hash: string, publicKey: string, now: Date): Promise<Host | null> => {
+  /**
+   * Handles a retry after a crash that lost the response: the same key with the same secret is the same
+   * enrolment.
+   */
+  const findEnrolledHost = async (
+    id: string,
+    hash: string,
+    publicKey: string,
+    now: Date,
+  ): Promise<Host | null> => {
     const spent = await db.read.enrolment.findFirst({
       where: { id, hash, hostId: { not: null }, expiresAt: { gt: now } },
     });
-    // The second: enrolled by a server of an earlier version.
-    const host = spent?.hostId ? (hosts.find(hostIdOf(id, publicKey)) ?? hosts.find(spent.hostId)) : null;
+    // The fallback finds a host that an earlier server version enrolled.
+    const host = spent?.hostId ? (hosts.find(deriveHostId(id, publicKey)) ?? hosts.find(spent.hostId)) : null;
     return host && host.publicKey === publicKey && !host.revokedAt ? host : null;
   };
 
   return {
-    /** @returns the secret, shown once: `skep_enr_<id>.<secret>.<the server's pin>`. */
+    /** @returns the secret, which is shown only once: `skep_enr_<id>.<secret>.<the server's pin>`. */
     create: async ({
       id,
       hostName,
@@ -83,7 +96,7 @@ export const createEnrolments = ({
     }: {
       id: string;
       hostName: string | null;
-      /** How many it is for. */
+      /** How many hosts can use it. */
       hosts: number;
       minutes: number;
       createdById: string;
@@ -99,7 +112,10 @@ export const createEnrolments = ({
       db.read.enrolment.findMany({ omit: { hash: true }, orderBy: { createdAt: 'desc' }, take: 1_000 }),
     find: (id: string): Promise<Enrolment | null> =>
       db.read.enrolment.findUnique({ where: { id }, omit: { hash: true } }),
-    /** @throws Failure NOT_FOUND: unknown, used or expired, which are not told apart; ENGINE_CLAIMED; KEY_KNOWN; RATE_LIMITED. */
+    /**
+     * @throws Failure NOT_FOUND if the secret is unknown, used or expired, without revealing which;
+     * ENGINE_CLAIMED; KEY_KNOWN; RATE_LIMITED.
+     */
     redeem: async ({
       secret,
       publicKey,
@@ -114,30 +130,30 @@ export const createEnrolments = ({
       sourceAddress: string | null;
     }): Promise<Host> => {
       await attempts.check(sourceAddress);
-      const wrong = async (): Promise<never> => {
+      const rejectSecret = async (): Promise<never> => {
         await attempts.failed(sourceAddress);
-        throw invalid();
+        throw invalidSecret();
       };
-      const [, id, text] = pattern.exec(secret) ?? [];
-      if (id === undefined || text === undefined) return wrong();
+      const [, id, token] = secretPattern.exec(secret) ?? [];
+      if (id === undefined || token === undefined) return rejectSecret();
       if (!isEd25519(publicKey))
         throw new Failure('BAD_USER_INPUT', 'publicKey must be an Ed25519 key in SPKI DER, base64url');
       const now = clock.now();
-      const before = await spentBy(id, sha256(text), publicKey, now);
-      if (before) return before;
+      const existing = await findEnrolledHost(id, sha256(token), publicKey, now);
+      if (existing) return existing;
       await failpoint('enrolment.beforeSpend');
       const enrolled = await events.transact(
         async (tx, emit): Promise<Host | null> => {
-          // Spent by the write itself: of many that try at once, one finds it unused.
+          // The update itself spends the secret, so only one of several concurrent attempts finds it unused.
           const spent = await tx.enrolment.updateMany({
-            where: { id, hash: sha256(text), usedAt: null, expiresAt: { gt: now } },
+            where: { id, hash: sha256(token), usedAt: null, expiresAt: { gt: now } },
             data: { hostsLeft: { decrement: 1 } },
           });
           if (spent.count !== 1) return null;
           const enrolment = await tx.enrolment.findUniqueOrThrow({ where: { id } });
           const host: Host = {
-            id: hostIdOf(id, publicKey),
-            name: freeName(enrolment.hostName ?? hostname),
+            id: deriveHostId(id, publicKey),
+            name: findFreeName(enrolment.hostName ?? hostname),
             publicKey,
             engineId,
             status: 'ENROLLED',
@@ -167,9 +183,9 @@ export const createEnrolments = ({
           await failpoint('enrolment.spent');
           return host;
         },
-        (host) => host && hosts.added(host),
+        (host) => host && hosts.markAdded(host),
       );
-      if (!enrolled) return wrong();
+      if (!enrolled) return rejectSecret();
       await failpoint('enrolment.beforeAnswer');
       return enrolled;
     },

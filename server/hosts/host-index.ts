@@ -1,84 +1,85 @@
-// The hosts in memory, found by whatever is known of one: nothing that happens to a host looks at all the others.
+// Indexes the hosts in memory by each of their identifiers, so that no lookup or update scans all hosts.
 import { sortedBy } from '../platform/order.ts';
 import type { Host } from './host.ts';
 
-type Keys = ReturnType<typeof createKeys>;
+type KeyIndex = ReturnType<typeof createKeyIndex>;
 
-const createKeys = (keyOf: (host: Host) => string | null) => {
+const createKeyIndex = (getKey: (host: Host) => string | null) => {
   const ids = new Map<string, Set<string>>();
   return {
     find: (key: string): Iterable<string> => ids.get(key) ?? [],
-    moved: (before: Host | null, after: Host | null): void => {
-      const old = before && keyOf(before);
-      const now = after && keyOf(after);
-      if (old === now) return;
-      if (before && old !== null) {
-        const left = ids.get(old);
-        left?.delete(before.id);
-        if (left?.size === 0) ids.delete(old);
+    update: (before: Host | null, after: Host | null): void => {
+      const oldKey = before && getKey(before);
+      const newKey = after && getKey(after);
+      if (oldKey === newKey) return;
+      if (before && oldKey !== null) {
+        const remaining = ids.get(oldKey);
+        remaining?.delete(before.id);
+        if (remaining?.size === 0) ids.delete(oldKey);
       }
-      if (after && now !== null) ids.set(now, (ids.get(now) ?? new Set()).add(after.id));
+      if (after && newKey !== null) ids.set(newKey, (ids.get(newKey) ?? new Set()).add(after.id));
     },
   };
 };
 
-export const createHostIndex = (known: readonly Host[]) => {
+export const createHostIndex = (initialHosts: readonly Host[]) => {
   const hosts = new Map<string, Host>();
-  const names = createKeys(({ name }) => name);
-  const publicKeys = createKeys(({ publicKey }) => publicKey);
-  const engines = createKeys(({ engineId, revokedAt }) => (revokedAt === null ? engineId : null));
-  const nodes = createKeys(({ report }) => report?.swarm?.nodeId ?? null);
-  const memberships = createKeys(({ membership, revokedAt }) =>
+  const names = createKeyIndex(({ name }) => name);
+  const publicKeys = createKeyIndex(({ publicKey }) => publicKey);
+  const engines = createKeyIndex(({ engineId, revokedAt }) => (revokedAt === null ? engineId : null));
+  const nodes = createKeyIndex(({ report }) => report?.swarm?.nodeId ?? null);
+  const memberships = createKeyIndex(({ membership, revokedAt }) =>
     revokedAt === null ? (membership?.nodeId ?? null) : null,
   );
-  const controllers = createKeys(({ report }) => (report?.swarm?.controlAvailable ? 'controller' : null));
-  const all = [names, publicKeys, engines, nodes, memberships, controllers];
+  const controllers = createKeyIndex(({ report }) => (report?.swarm?.controlAvailable ? 'controller' : null));
+  const indexes = [names, publicKeys, engines, nodes, memberships, controllers];
 
-  const found = (keys: Keys, key: string): Host[] => [...keys.find(key)].flatMap((id) => hosts.get(id) ?? []);
-  const first = (keys: Keys, key: string): Host | null => found(keys, key)[0] ?? null;
+  const findAll = (index: KeyIndex, key: string): Host[] =>
+    [...index.find(key)].flatMap((id) => hosts.get(id) ?? []);
+  const findFirst = (index: KeyIndex, key: string): Host | null => findAll(index, key)[0] ?? null;
 
-  const moved = (before: Host | null, after: Host | null): void => {
-    for (const keys of all) keys.moved(before, after);
+  const reindex = (before: Host | null, after: Host | null): void => {
+    for (const index of indexes) index.update(before, after);
   };
-  /** Ids by name; null: a host was added, renamed or removed since. */
-  let order: readonly string[] | null = null;
-  const keep = (host: Host): void => {
-    if (hosts.get(host.id)?.name !== host.name) order = null;
-    moved(hosts.get(host.id) ?? null, host);
+  /** The ids sorted by host name. Reset to null when a host is added, renamed or removed. */
+  let sortedIds: readonly string[] | null = null;
+  const upsert = (host: Host): void => {
+    if (hosts.get(host.id)?.name !== host.name) sortedIds = null;
+    reindex(hosts.get(host.id) ?? null, host);
     hosts.set(host.id, host);
   };
-  for (const host of known) keep(host);
+  for (const host of initialHosts) upsert(host);
 
   return {
     find: (id: string): Host | null => hosts.get(id) ?? null,
     list: (): readonly Host[] => [...hosts.values()],
-    /** All, by name. */
+    /** Returns all hosts sorted by name. */
     sorted: (): readonly Host[] => {
-      order ??= sortedBy([...hosts.values()], { getKey: ({ name }) => name, descending: false }).map(
+      sortedIds ??= sortedBy([...hosts.values()], { getKey: ({ name }) => name, descending: false }).map(
         ({ id }) => id,
       );
-      return order.flatMap((id) => hosts.get(id) ?? []);
+      return sortedIds.flatMap((id) => hosts.get(id) ?? []);
     },
-    /** Adds a host, or puts what it is now in place of what it was. */
-    keep,
+    /** Adds or replaces a host. */
+    upsert,
     remove: (id: string): void => {
-      order = null;
-      moved(hosts.get(id) ?? null, null);
+      sortedIds = null;
+      reindex(hosts.get(id) ?? null, null);
       hosts.delete(id);
     },
-    ofName: (name: string): Host | null => first(names, name),
-    /** Revoked ones too. */
-    ofKey: (publicKey: string): Host | null => first(publicKeys, publicKey),
-    /** Revoked ones have no engine. */
-    ofEngine: (engineId: string): Host | null => first(engines, engineId),
-    /** The connected one first: after a copy there can be two that report one node. */
-    ofNode: (nodeId: string): Host | null => {
-      const same = found(nodes, nodeId);
-      return same.find(({ status }) => status === 'CONNECTED') ?? same[0] ?? null;
+    findByName: (name: string): Host | null => findFirst(names, name),
+    /** Includes revoked hosts. */
+    findByKey: (publicKey: string): Host | null => findFirst(publicKeys, publicKey),
+    /** Revoked hosts have no engine. */
+    findByEngine: (engineId: string): Host | null => findFirst(engines, engineId),
+    /** Prefers the connected host, because two hosts can report the same node after a machine was copied. */
+    findByNode: (nodeId: string): Host | null => {
+      const matches = findAll(nodes, nodeId);
+      return matches.find(({ status }) => status === 'CONNECTED') ?? matches[0] ?? null;
     },
-    /** By the membership that it was last known to have; revoked ones have none. */
-    ofMembership: (nodeId: string): Host | null => first(memberships, nodeId),
-    /** Those whose engines say that they are managers. */
-    controllers: (): readonly Host[] => found(controllers, 'controller'),
+    /** Finds a host by its last known membership. Revoked hosts have none. */
+    findByMembership: (nodeId: string): Host | null => findFirst(memberships, nodeId),
+    /** Lists the hosts whose engines report that they are managers. */
+    listManagers: (): readonly Host[] => findAll(controllers, 'controller'),
   };
 };

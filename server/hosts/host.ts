@@ -1,56 +1,58 @@
-// What is known of a host.
+// The host model.
 import type { HostReport } from '../../protocol/report.ts';
 import { Failure } from '../platform/failure.ts';
 
-/** Of a report as JSON. One of a host with a hundred addresses has 10,000. */
+/** The size limit for a report as JSON. A host with a hundred addresses needs 10,000 characters. */
 const maxReportCharacters = 262_144;
 
-/** @throws Failure BAD_USER_INPUT of one that is larger than what is kept of a host. */
-export const checkSize = (report: HostReport): void => {
+/** @throws Failure BAD_USER_INPUT if the report is too large to store. */
+export const assertReportSize = (report: HostReport): void => {
   if (JSON.stringify(report).length > maxReportCharacters)
     throw new Failure('BAD_USER_INPUT', `the report is larger than ${maxReportCharacters} characters`);
 };
 
-/** ENROLLED: its agent never attached. QUARANTINED: somebody else may have its key; its agent is not listened to. */
+/**
+ * ENROLLED: the agent has never attached. QUARANTINED: its key may be compromised, so the agent is rejected.
+ */
 export const hostStatuses = ['ENROLLED', 'CONNECTED', 'DISCONNECTED', 'QUARANTINED', 'REVOKED'] as const;
 export type HostStatus = (typeof hostStatuses)[number];
 
 export const quarantineReasons = ['ENGINE_CHANGED', 'KEY_USED_TWICE'] as const;
 
-/** Why an agent is not listened to: its key may be in other hands. */
+/** Why an agent is rejected because its key may be compromised. */
 export type Quarantine = {
   reason: (typeof quarantineReasons)[number];
   message: string;
-  /** The engine that was presented, where one was. */
+  /** The engine id that the agent presented, if any. */
   engineId: string | null;
   at: Date;
 };
 
 export type Host = {
   id: string;
-  /** Unique; an operator's name for it, at first its hostname. */
+  /** A unique name that an operator can change. It defaults to the hostname. */
   name: string;
   publicKey: string;
   engineId: string | null;
   status: HostStatus;
-  /** What its agent reported last; null before the first report. */
+  /** The agent's latest report, or null before the first one. */
   report: HostReport | null;
   enrolledAt: Date;
   lastSeenAt: Date | null;
   revokedAt: Date | null;
   quarantine: Quarantine | null;
-  /** The node that it is or was last, and of which cluster; null: it never was one. */
+  /** The host's current or last node and its cluster, or null if it was never a node. */
   membership: { nodeId: string; clusterId: string } | null;
 };
 
-/** The cluster that it is a member of, as far as is known. */
-export const clusterOf = ({ membership, report }: Host): string | null =>
+/** Returns the cluster that the host is known to be a member of. */
+export const getHostClusterId = ({ membership, report }: Host): string | null =>
   report?.swarm?.localState === 'INACTIVE'
     ? null
     : (membership?.clusterId ?? report?.swarm?.clusterId ?? null);
 
-/** What events and filters know of a host. */
-export const hostScalars = (host: Host) => ({
+/** Returns the fields of a host that events and filters use. */
+export const toHostScalars = (host: Host) => ({
   id: host.id,
   name: host.name,
   hostname: host.report?.hostname ?? null,
@@ -59,19 +61,22 @@ export const hostScalars = (host: Host) => ({
   engineVersion: host.report?.engine?.version ?? null,
   localState: host.report?.swarm?.localState ?? null,
   nodeId: host.report?.swarm?.nodeId ?? null,
-  clusterId: clusterOf(host),
+  clusterId: getHostClusterId(host),
   engineFailure: host.report?.engineFailure ?? null,
 });
 
-export type HostScalars = ReturnType<typeof hostScalars>;
+export type HostScalars = ReturnType<typeof toHostScalars>;
 
-export const offline = ({ name }: Host): Failure =>
+export const hostOffline = ({ name }: Host): Failure =>
   new Failure('HOST_OFFLINE', `the agent of host ${name} is not connected`, 'start the agent');
 
-/** Why nothing can be asked of its engine now, or null. @param connected whether its agent is. */
-export const whySilent = (host: Host, connected: boolean): Failure | null => {
+/**
+ * Returns why the host's engine cannot be queried now, or null.
+ * @param connected whether its agent is connected.
+ */
+export const getUnreachableFailure = (host: Host, connected: boolean): Failure | null => {
   if (host.revokedAt) return new Failure('HOST_REVOKED', `host ${host.name} was revoked`, 'enrol it again');
-  if (!connected) return offline(host);
+  if (!connected) return hostOffline(host);
   if (!host.report?.swarm)
     return new Failure(
       'ENGINE_UNREACHABLE',

@@ -1,28 +1,32 @@
-// What the kernels of hosts have of what a swarm's networks need, as their agents reported it.
+// The kernel features that swarm networks need, as reported by the hosts' agents.
 import type { Host } from './host.ts';
 
 /**
- * `virtualIps`: IPVS, which spreads connections to a service's virtual IP, and to published ports, over its tasks.
- * `encryption`: ESP, which carries the packets of encrypted networks between hosts. `overlay`: VXLAN, which carries those
- * of all others. https://github.com/moby/moby/blob/master/contrib/check-config.sh
+ * `virtualIps` is IPVS, which balances connections to a service's virtual IP and published ports across its
+ * tasks. `encryption` is ESP, which carries the packets of encrypted networks between hosts. `overlay` is
+ * VXLAN, which carries those of all other overlay networks.
+ * https://github.com/moby/moby/blob/master/contrib/check-config.sh
  */
 export const kernelFeatures = ['virtualIps', 'encryption', 'overlay'] as const;
 export type KernelFeature = (typeof kernelFeatures)[number];
 
-/** UNKNOWN: its agent is of an earlier version, cannot tell from where it runs, or its engine runs on another kernel. */
-export const featureStates = ['AVAILABLE', 'MISSING', 'UNKNOWN'] as const;
-export type FeatureState = (typeof featureStates)[number];
+/**
+ * UNKNOWN means that the agent is too old, cannot detect the feature from where it runs, or runs on a
+ * different kernel than its engine.
+ */
+export const kernelFeatureStates = ['AVAILABLE', 'MISSING', 'UNKNOWN'] as const;
+export type KernelFeatureState = (typeof kernelFeatureStates)[number];
 
-const reported = { virtualIps: 'ipvs', encryption: 'esp', overlay: 'vxlan' } as const;
+const reportFields = { virtualIps: 'ipvs', encryption: 'esp', overlay: 'vxlan' } as const;
 
-/** @param host null: the node has no agent. */
-export const featureOf = (host: Host | null, feature: KernelFeature): FeatureState => {
-  const has = host?.report?.kernel?.[reported[feature]] ?? null;
-  return has === null ? 'UNKNOWN' : has ? 'AVAILABLE' : 'MISSING';
+/** @param host null if the node has no agent. */
+export const getKernelFeatureState = (host: Host | null, feature: KernelFeature): KernelFeatureState => {
+  const isAvailable = host?.report?.kernel?.[reportFields[feature]] ?? null;
+  return isAvailable === null ? 'UNKNOWN' : isAvailable ? 'AVAILABLE' : 'MISSING';
 };
 
-/** In words, what does not work on a host that lacks it. */
-export const whatIsLost: Record<KernelFeature, string> = {
+/** Describes what does not work on a host that lacks the feature. */
+export const missingFeatureMessages: Record<KernelFeature, string> = {
   virtualIps:
     'no IPVS: connections to virtual IPs of services and to ports published through the ingress network fail from here; use DNS round robin, tasks.NAME and host-mode ports',
   encryption:

@@ -1,12 +1,15 @@
-// Which host this server itself runs on, so that nobody drains it unawares.
+// Identifies the host that this server runs on, so that it is not drained by accident.
 import { readFileSync } from 'node:fs';
 import type { Hosts } from './registry.ts';
 
 /** Whether the server runs on this host. */
 export type IsOwnHost = (hostId: string) => boolean;
 
-/** This machine's kernel since its last start; a container sees its machine's. Null: not on Linux. */
-const ownBootId = (): string | null => {
+/**
+ * The id of the kernel's current boot. A container sees that of its machine. Returns null on systems other
+ * than Linux.
+ */
+const readBootId = (): string | null => {
   try {
     return readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim() || null;
   } catch {
@@ -15,12 +18,12 @@ const ownBootId = (): string | null => {
 };
 
 /**
- * @param setting `auto`: the one host whose agent reports this machine's boot id. Where several engines do, they share
- * one kernel, as in system containers and in the lab: then it tells nothing, and none is. `none`: none is. Otherwise
- * the name or id of the host.
+ * @param setting `auto` selects the only host whose agent reports this machine's boot id. If several do,
+ * their engines share a kernel, as in system containers and in the lab, and no host is selected. `none`
+ * selects no host. Any other value is the name or id of the host.
  */
 export const createIsOwnHost = ({ hosts, setting }: { hosts: Hosts; setting: string }): IsOwnHost => {
-  const bootId = ownBootId();
+  const bootId = readBootId();
   return (hostId) => {
     if (setting === 'none') return false;
     if (setting !== 'auto') {
@@ -28,9 +31,9 @@ export const createIsOwnHost = ({ hosts, setting }: { hosts: Hosts; setting: str
       return host !== null && (host.id === setting || host.name === setting);
     }
     if (bootId === null) return false;
-    const here = hosts
+    const matches = hosts
       .list()
       .filter(({ report, revokedAt }) => revokedAt === null && report?.bootId === bootId);
-    return here.length === 1 && here[0]?.id === hostId;
+    return matches.length === 1 && matches[0]?.id === hostId;
   };
 };

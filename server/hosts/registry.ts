@@ -1,4 +1,4 @@
-// The hosts: a row each, and in memory with what their agents report.
+// The host registry. Each host is a database row, and is cached in memory with its agent's latest report.
 
 import { isDeepStrictEqual } from 'node:util';
 import type { Host as Row } from '../../prisma/generated/client.ts';
@@ -11,14 +11,14 @@ import type { Emit } from '../platform/events/event.ts';
 import { Failure, nameTaken } from '../platform/failure.ts';
 import { createBatcher } from '../platform/gather.ts';
 import type { Platform } from '../platform/platform.ts';
-import { type Host, hostScalars, type Quarantine } from './host.ts';
+import { type Host, type Quarantine, toHostScalars } from './host.ts';
 import { createHostIndex } from './host-index.ts';
 
 export type Hosts = Awaited<ReturnType<typeof createHosts>>;
 
-const quarantineOf = (json: string): Quarantine => {
-  const kept = JSON.parse(json);
-  return { ...kept, at: new Date(kept.at) };
+const parseQuarantine = (json: string): Quarantine => {
+  const parsed = JSON.parse(json);
+  return { ...parsed, at: new Date(parsed.at) };
 };
 
 // Since Docker 23 the id is in engine-id, and is taken from the older key.json where that is missing (moby daemon/id.go).
@@ -31,7 +31,7 @@ const engineClaimedHint = ({ name, status }: Host): string =>
     ? `if ${copiedEngineHint}`
     : `if you reinstalled its agent, run ${sh`skep host revoke ${name} && skep host forget ${name}`} to remove the earlier host and free its name. If ${copiedEngineHint}`;
 
-const hostOf = ({ reportJson, quarantineJson, membershipId, clusterId, ...row }: Row): Host => ({
+const fromRow = ({ reportJson, quarantineJson, membershipId, clusterId, ...row }: Row): Host => ({
   ...row,
   status: row.revokedAt
     ? 'REVOKED'
@@ -41,40 +41,46 @@ const hostOf = ({ reportJson, quarantineJson, membershipId, clusterId, ...row }:
         ? 'DISCONNECTED'
         : 'ENROLLED',
   report: reportJson === null ? null : reportSchema.parse(JSON.parse(reportJson)),
-  quarantine: quarantineJson === null ? null : quarantineOf(quarantineJson),
+  quarantine: quarantineJson === null ? null : parseQuarantine(quarantineJson),
   membership: membershipId && clusterId ? { nodeId: membershipId, clusterId } : null,
 });
-const columnsOf = ({
+const toColumns = ({
   id: _,
   status: __,
   report,
   quarantine,
   membership,
-  ...same
+  ...rest
 }: Host): Omit<Row, 'id'> => ({
-  ...same,
+  ...rest,
   reportJson: report && JSON.stringify(report satisfies HostReport),
   membershipId: membership?.nodeId ?? null,
   clusterId: membership?.clusterId ?? null,
   quarantineJson: quarantine && JSON.stringify(quarantine),
 });
 
-/** Changes of one transaction, at most: each holds up whoever waits for the write queue by some 50 microseconds. */
-const maxTogether = 200;
-/** Between two such transactions: each is an fsync, which holds up the whole process, whether it is for one or for many. */
-const apartMs = 20;
+/** The maximum number of changes per transaction. Each delays the write queue by about 50 microseconds. */
+const maxBatchSize = 200;
+/**
+ * The pause between two batches. Each needs an fsync, which blocks the whole process regardless of the batch
+ * size.
+ */
+const batchIntervalMs = 20;
 
-/** As after each reconnect: its agent has attached, which was stored, and says what it said before. */
-const heardMs = 5_000;
+/**
+ * An unchanged report within this time is not stored. That happens after each reconnect: the attach was just
+ * stored, and the agent repeats its report.
+ */
+const duplicateReportWindowMs = 5_000;
 
-type Asked = { id: string; change: Partial<Omit<Host, 'id'>>; operationId: string | null };
-type Done = { before: Host; next: Host };
+type HostUpdate = { id: string; change: Partial<Omit<Host, 'id'>>; operationId: string | null };
+type HostUpdateResult = { before: Host; next: Host };
 
 export const createHosts = async ({ db, events, clock, log }: Platform) => {
-  const hosts = createHostIndex((await db.read.host.findMany()).map(hostOf));
+  const hosts = createHostIndex((await db.read.host.findMany()).map(fromRow));
   const listeners: ((host: Host, before: Host | null) => void)[] = [];
-  const removed: ((hostId: string) => void)[] = [];
-  const tell = (host: Host, before: Host | null): void => {
+  const removeListeners: ((hostId: string) => void)[] = [];
+  const notifyChange = (host: Host, before: Host | null): void => {
     for (const listener of listeners) {
       try {
         listener(host, before);
@@ -91,14 +97,14 @@ export const createHosts = async ({ db, events, clock, log }: Platform) => {
     before: Host | null,
     operationId: string | null,
   ) => {
-    const after = hostScalars(host);
-    const old = before && hostScalars(before);
+    const after = toHostScalars(host);
+    const old = before && toHostScalars(before);
     const changes = kind === 'UPDATED' ? diffValues(old, after) : [];
     if (kind === 'UPDATED' && changes.length === 0) return Promise.resolve();
     return emit({
       topic: 'HOST',
       kind,
-      // Who left its cluster is told to those who saw it there.
+      // The event for a host that left its cluster goes to that cluster's subscribers.
       clusterId: after.clusterId ?? old?.clusterId ?? null,
       subjectId: host.id,
       before: old,
@@ -108,141 +114,155 @@ export const createHosts = async ({ db, events, clock, log }: Platform) => {
     });
   };
 
-  const refuseClaimed = (engineId: string, hostId: string): void => {
-    const holder = hosts.ofEngine(engineId);
-    if (holder && holder.id !== hostId)
+  const assertEngineUnclaimed = (engineId: string, hostId: string): void => {
+    const owner = hosts.findByEngine(engineId);
+    if (owner && owner.id !== hostId)
       throw new Failure(
         'ENGINE_CLAIMED',
-        `engine ${engineId} already belongs to host ${holder.name}`,
-        engineClaimedHint(holder),
+        `engine ${engineId} already belongs to host ${owner.name}`,
+        engineClaimedHint(owner),
       );
   };
 
-  const judged = (before: Host | null, { id, change }: Asked): Host => {
+  const applyUpdate = (before: Host | null, { id, change }: HostUpdate): Host => {
     if (!before) throw new Failure('NOT_FOUND', `no host ${id}`, hints.listHosts.api);
     const next: Host = { ...before, ...change };
-    // Said again, as after each reconnect: nothing to store, and no second copy to keep.
+    // An unchanged report, as after each reconnect, needs neither a write nor a second copy in memory.
     if (isDeepStrictEqual(next.report, before.report)) next.report = before.report;
-    // A connection that was just admitted, or just broke, takes neither away.
+    // A connection that was just admitted or just closed overrides neither state.
     if (next.revokedAt) next.status = 'REVOKED';
     else if (next.quarantine) next.status = 'QUARANTINED';
-    if (change.engineId != null) refuseClaimed(change.engineId, id);
-    const named = change.name === undefined ? null : hosts.ofName(change.name);
+    if (change.engineId != null) assertEngineUnclaimed(change.engineId, id);
+    const named = change.name === undefined ? null : hosts.findByName(change.name);
     if (named && named.id !== id) throw nameTaken(change.name, 'host');
     return next;
   };
 
-  const store = async (tx: Transaction, emit: Emit, asked: Asked, before: Host | null): Promise<Done> => {
-    const next = judged(before, asked);
-    // A report is not put into words to find that it is the same.
+  const store = async (
+    tx: Transaction,
+    emit: Emit,
+    update: HostUpdate,
+    before: Host | null,
+  ): Promise<HostUpdateResult> => {
+    const next = applyUpdate(before, update);
+    // Avoid serializing a report only to find that it is unchanged.
     const columns = (host: Host) =>
-      columnsOf(before?.report === next.report ? { ...host, report: null } : host);
+      toColumns(before?.report === next.report ? { ...host, report: null } : host);
     tx.$sql.update('Host', next.id, columns(next), columns(before as Host));
-    await emitHost(emit, 'UPDATED', next, before, asked.operationId);
+    await emitHost(emit, 'UPDATED', next, before, update.operationId);
     return { before: before as Host, next };
   };
 
   /**
-   * Changes that agents cause as they come and go, in one transaction for all that wait: a thousand that come back at
-   * once would wait for a thousand commits. Inside the write queue, so that two changes at once cannot undo each other.
+   * Batches the changes that agents cause by connecting and disconnecting. Otherwise a thousand reconnecting
+   * agents would wait for a thousand commits. The changes are applied inside the write queue, so that
+   * concurrent ones cannot overwrite each other.
    */
-  const changeTogether = createBatcher<Asked, Done>(
-    maxTogether,
+  const changeBatched = createBatcher<HostUpdate, HostUpdateResult>(
+    maxBatchSize,
     (take) =>
       events.transact(
         async (tx, emit) => {
-          const now = new Map<string, Host>();
-          const done: (Done | Failure)[] = [];
-          for (const asked of take()) {
+          const updatedHosts = new Map<string, Host>();
+          const results: (HostUpdateResult | Failure)[] = [];
+          for (const update of take()) {
             try {
-              const stored = await store(tx, emit, asked, now.get(asked.id) ?? hosts.find(asked.id));
-              now.set(asked.id, stored.next);
-              done.push(stored);
+              const stored = await store(
+                tx,
+                emit,
+                update,
+                updatedHosts.get(update.id) ?? hosts.find(update.id),
+              );
+              updatedHosts.set(update.id, stored.next);
+              results.push(stored);
             } catch (error) {
-              // Refused before anything of it was written.
+              // The update was rejected before anything was written.
               if (!(error instanceof Failure)) throw error;
-              done.push(error);
+              results.push(error);
             }
           }
-          return done;
+          return results;
         },
-        (done) => {
-          for (const stored of done) if (!(stored instanceof Failure)) hosts.keep(stored.next);
+        (results) => {
+          for (const stored of results) if (!(stored instanceof Failure)) hosts.upsert(stored.next);
         },
       ),
-    apartMs,
+    batchIntervalMs,
   );
 
-  /** One that others may stand in the way of, or that brings more to be written, is a transaction of its own. */
-  const changeAlone = (
-    asked: Asked,
-    also: (tx: Transaction, emit: Emit) => Promise<void> = async () => undefined,
-  ): Promise<Done> =>
+  /** A change that can conflict with others, or that writes additional rows, gets its own transaction. */
+  const changeUnbatched = (
+    update: HostUpdate,
+    writeMore: (tx: Transaction, emit: Emit) => Promise<void> = async () => undefined,
+  ): Promise<HostUpdateResult> =>
     events.transact(
       async (tx, emit) => {
-        const stored = await store(tx, emit, asked, hosts.find(asked.id));
-        await also(tx, emit);
+        const stored = await store(tx, emit, update, hosts.find(update.id));
+        await writeMore(tx, emit);
         return stored;
       },
-      ({ next }) => hosts.keep(next),
+      ({ next }) => hosts.upsert(next),
     );
 
-  const changed = async (
+  const changeHost = async (
     id: string,
     change: Partial<Omit<Host, 'id'>>,
     operationId: string | null = null,
-    also?: (tx: Transaction, emit: Emit) => Promise<void>,
+    writeMore?: (tx: Transaction, emit: Emit) => Promise<void>,
   ): Promise<Host> => {
-    const asked = { id, change, operationId };
-    const isAlone = also !== undefined || change.name !== undefined || change.engineId !== undefined;
-    const { before, next } = await (isAlone ? changeAlone(asked, also) : changeTogether(asked));
-    tell(next, before);
+    const update = { id, change, operationId };
+    const isUnbatched = writeMore !== undefined || change.name !== undefined || change.engineId !== undefined;
+    const { before, next } = await (isUnbatched ? changeUnbatched(update, writeMore) : changeBatched(update));
+    notifyChange(next, before);
     return next;
   };
 
   return {
-    /** The host that an engine belongs to; revoked ones have none. */
-    ofEngine: hosts.ofEngine,
-    ofName: hosts.ofName,
+    /** Finds the host that an engine belongs to. Revoked hosts have no engine. */
+    findByEngine: hosts.findByEngine,
+    findByName: hosts.findByName,
     find: hosts.find,
     list: hosts.list,
     /** All, by name. */
     sorted: hosts.sorted,
-    /** The connected host whose engine is this node; matched by NodeID alone. */
-    ofNode: hosts.ofNode,
-    /** Also when its engine does not tell its node id now: by the membership that it was last known to have. */
-    ofMember: (nodeId: string): Host | null => hosts.ofNode(nodeId) ?? hosts.ofMembership(nodeId),
+    /**
+     * Finds the host whose engine is this node, preferring a connected one. It is matched by NodeID alone.
+     */
+    findByNode: hosts.findByNode,
+    /** Falls back to the last known membership if the engine does not currently report its node id. */
+    findByMember: (nodeId: string): Host | null => hosts.findByNode(nodeId) ?? hosts.findByMembership(nodeId),
     /** Those whose engines say that they are managers. */
-    controllers: hosts.controllers,
+    listManagers: hosts.listManagers,
     add: async (tx: Transaction, emit: Emit, host: Host): Promise<void> => {
-      if (host.engineId !== null) refuseClaimed(host.engineId, host.id);
-      const known = hosts.ofKey(host.publicKey);
-      if (known)
+      if (host.engineId !== null) assertEngineUnclaimed(host.engineId, host.id);
+      const existing = hosts.findByKey(host.publicKey);
+      if (existing)
         throw new Failure(
           'KEY_KNOWN',
-          `this key already belongs to host ${known.name}, or did before it was revoked`,
+          `this key already belongs to host ${existing.name}, or did before it was revoked`,
           'start the agent with an empty state folder so that it creates a new key, or forget the host first',
         );
-      await tx.host.create({ data: { id: host.id, ...columnsOf(host) } });
+      await tx.host.create({ data: { id: host.id, ...toColumns(host) } });
       await emitHost(emit, 'ADDED', host, null, null);
     },
-    /** Makes an added host known; call it when its transaction is committed. */
-    added: (host: Host): void => {
-      hosts.keep(host);
-      tell(host, null);
+    /** Adds a new host to the cache. Call it once the transaction of `add` is committed. */
+    markAdded: (host: Host): void => {
+      hosts.upsert(host);
+      notifyChange(host, null);
     },
-    /** Its agent has told this of it. The same as before, by one that was heard of just now, is not stored again. */
-    heard: async (id: string, report: HostReport, at: Date): Promise<Host> => {
+    /** Stores an agent's report, unless it is unchanged and the host was seen moments ago. */
+    storeReport: async (id: string, report: HostReport, at: Date): Promise<Host> => {
       const host = hosts.find(id);
-      const age = at.getTime() - (host?.lastSeenAt?.getTime() ?? 0);
-      if (host && age >= 0 && age < heardMs && isDeepStrictEqual(host.report, report)) return host;
-      return changed(id, { report, lastSeenAt: at });
+      const ageMs = at.getTime() - (host?.lastSeenAt?.getTime() ?? 0);
+      if (host && ageMs >= 0 && ageMs < duplicateReportWindowMs && isDeepStrictEqual(host.report, report))
+        return host;
+      return changeHost(id, { report, lastSeenAt: at });
     },
     /**
-     * @param also written with it, or not at all.
+     * @param writeMore runs in the same transaction.
      * @throws Failure NOT_FOUND, NAME_TAKEN, ENGINE_CLAIMED.
      */
-    change: changed,
+    change: changeHost,
     remove: async (id: string): Promise<void> => {
       await events.transact(
         async (tx, emit) => {
@@ -253,12 +273,12 @@ export const createHosts = async ({ db, events, clock, log }: Platform) => {
         },
         () => hosts.remove(id),
       );
-      for (const listener of removed) listener(id);
+      for (const listener of removeListeners) listener(id);
       log.info({ host: id, at: clock.now() }, 'host forgotten');
     },
-    /** Hears of each change, after it is stored. */
+    /** The listener is called after each change is stored. */
     onChange: (listener: (host: Host, before: Host | null) => void): void => void listeners.push(listener),
-    /** Hears of each host that was forgotten. */
-    onRemove: (listener: (hostId: string) => void): void => void removed.push(listener),
+    /** The listener is called for each host that is forgotten. */
+    onRemove: (listener: (hostId: string) => void): void => void removeListeners.push(listener),
   };
 };

@@ -1,49 +1,57 @@
-// updateAgents: agents become this server's version, one after the other, each back before the next begins.
+// updateAgents updates agents to this server's version, one at a time. Each must reconnect before the next
+// starts.
 import * as z from 'zod';
 import { defineAction, type Run } from '../operations/action.ts';
 import type { Target } from '../operations/operation.ts';
 import { waitFor } from '../operations/wait.ts';
 import { Failure } from '../platform/failure.ts';
-import { findHost, inScope, type ScopeOf } from './actions.ts';
-import { clusterOf, type Host, offline } from './host.ts';
+import { findHost, type GetClusterScope, isHostInScope } from './actions.ts';
+import { getHostClusterId, type Host, hostOffline } from './host.ts';
 import type { HostDeps } from './parts.ts';
 
 export type UpdateAgentsDeps = Pick<HostDeps, 'hosts' | 'links' | 'commands'> & {
-  scopeOf: ScopeOf;
-  /** SHA-256 of the agent that this server installs, in hex. */
+  scopeOf: GetClusterScope;
+  /** Returns the hex SHA-256 of the agent program that this server installs. */
   agentProgram: () => string;
 };
 
-const backWithinMs = 120_000;
-const readMs = 90_000;
+const restartTimeoutMs = 120_000;
+const commandTimeoutMs = 90_000;
 
 const allowsUpdate = ({ report }: Host): boolean => report?.allow.includes('UpdateAgent') ?? false;
 
-const notAllowed = (who: string): Failure =>
+const notAllowed = (subject: string): Failure =>
   new Failure(
     'NOT_ALLOWED',
-    `${who} not allow this server to replace its agent`,
+    `${subject} not allow this server to replace its agent`,
     'update the agent by pasting the line of skep host add on the host; with --allow update it allows this from then on',
   );
 
-/** The same question until the new program answers it. @throws Failure HOST_OFFLINE, or the agent's */
-const update = async ({ commands, agentProgram }: UpdateAgentsDeps, run: Run, host: Host): Promise<void> => {
+/**
+ * Repeats the command until the new program responds to it.
+ * @throws Failure HOST_OFFLINE, or the agent's failure.
+ */
+const updateAgent = async (
+  { commands, agentProgram }: UpdateAgentsDeps,
+  run: Run,
+  host: Host,
+): Promise<void> => {
   let wasReplaced = false;
   const isBack = await waitFor(
     run,
     async () => {
       try {
         const body = { kind: 'UpdateAgent', sha256: agentProgram() } as const;
-        const { isCurrent } = await commands.read(host.id, body, readMs);
+        const { isCurrent } = await commands.read(host.id, body, commandTimeoutMs);
         if (isCurrent) return true;
         wasReplaced = true;
       } catch (error) {
-        // It ends and comes back.
+        // Failures are expected while the agent restarts.
         if (!(error instanceof Failure) || !(wasReplaced || run.resumed)) throw error;
       }
       return null;
     },
-    { timeoutMs: backWithinMs, intervalMs: 500 },
+    { timeoutMs: restartTimeoutMs, intervalMs: 500 },
   );
   if (isBack === null)
     throw new Failure(
@@ -59,15 +67,15 @@ export const updateAgentsAction = (deps: UpdateAgentsDeps) =>
     permission: 'host:update',
     input: z.object({ hosts: z.array(z.string().min(1)).min(1).max(10_000).nullish() }),
     namedTargets: ({ hosts }) => (hosts ?? []).map((name) => ({ kind: 'HOST', name })),
-    resolve: async ({ hosts: asked }, requester) => {
+    resolve: async ({ hosts: hostIds }, requester) => {
       const scope = deps.scopeOf(requester);
-      const isAble = (host: Host): boolean =>
-        inScope(host, scope) && deps.links.of(host.id) !== null && allowsUpdate(host);
-      const found = asked
-        ? [...new Set(asked)].map((id) => findHost(deps.hosts, id, scope))
-        : deps.hosts.sorted().filter(isAble);
+      const canUpdate = (host: Host): boolean =>
+        isHostInScope(host, scope) && deps.links.get(host.id) !== null && allowsUpdate(host);
+      const found = hostIds
+        ? [...new Set(hostIds)].map((id) => findHost(deps.hosts, id, scope))
+        : deps.hosts.sorted().filter(canUpdate);
       if (found.length === 0) throw notAllowed('the connected hosts do');
-      const clusters = new Set(found.map(clusterOf));
+      const clusters = new Set(found.map(getHostClusterId));
       return {
         clusterId: clusters.size === 1 ? ([...clusters][0] ?? null) : null,
         plan: { hosts: found.map(({ id }) => id) },
@@ -77,7 +85,7 @@ export const updateAgentsAction = (deps: UpdateAgentsDeps) =>
     },
     validate: async ({ hosts }) => {
       for (const host of hosts.flatMap((id) => deps.hosts.find(id) ?? [])) {
-        if (!deps.links.of(host.id)) throw offline(host);
+        if (!deps.links.get(host.id)) throw hostOffline(host);
         if (!allowsUpdate(host)) throw notAllowed(`host ${host.name} does`);
       }
     },
@@ -89,7 +97,7 @@ export const updateAgentsAction = (deps: UpdateAgentsDeps) =>
         }
         await run.runTarget(target, async ({ id }: Target) => {
           const host = id === null ? null : deps.hosts.find(id);
-          if (host) await update(deps, run, host);
+          if (host) await updateAgent(deps, run, host);
         });
       }
     },

@@ -2,7 +2,7 @@
 import type { Clock } from '../../shared/clock.ts';
 import { createAttempts } from '../access/attempts.ts';
 import type { Audit } from '../audit/record.ts';
-import { createLinks } from '../hosts/agents/agent-connections.ts';
+import { createAgentConnections } from '../hosts/agents/agent-connections.ts';
 import { createChannels } from '../hosts/agents/channels.ts';
 import { createCommands } from '../hosts/agents/commands.ts';
 import { createRejectedAgents } from '../hosts/agents/rejected-agents.ts';
@@ -41,7 +41,7 @@ export const wireAgents = ({
     log,
   });
   const rejectedAgents = createRejectedAgents(clock);
-  const links = createLinks();
+  const links = createAgentConnections();
   const commands = createCommands({ db, links, onSent: telemetry.onCommandSent, clock });
   const channels = createChannels(links);
   const probePorts = createProbePorts({ commands, hosts });

@@ -74,7 +74,7 @@ export const wireAuditArchive = async ({
     publicKey: identity.publicKey,
     generation,
     sealed: folder,
-    testify: witnesses.testify,
+    testify: witnesses.collectTestimonies,
   });
   const sealHistory = createSealHistory({
     db,

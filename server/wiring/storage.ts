@@ -61,8 +61,8 @@ export const openStorage = async ({
     db,
     clock,
     generation,
-    advanced: dataGeneration.recordEventSeq,
-    keep: config.eventsKept,
+    onAdvance: dataGeneration.recordEventSeq,
+    maxRetained: config.eventsKept,
   });
   const problem = isShared ? keyProblem(keyFile, await readActivePublicKey(db)) : null;
   if (problem !== null) throw new Error(problem);

@@ -5,7 +5,7 @@ import { createMetricRecorders } from '../features/metrics/counts.ts';
 import { createMetrics } from '../features/metrics/metrics.ts';
 import type { Scrape } from '../features/metrics/scrape.ts';
 import { createTracing } from '../features/tracing/tracing.ts';
-import type { OnSent } from '../hosts/agents/commands.ts';
+import type { OnCommandSent } from '../hosts/agents/commands.ts';
 import type { Log } from '../platform/log.ts';
 
 export type Telemetry = Awaited<ReturnType<typeof createTelemetry>>;
@@ -25,7 +25,7 @@ export const createTelemetry = async ({
 }) => {
   const counts = createMetricRecorders();
   const tracing = await createTracing({ url: otlpUrl, version, log });
-  const onCommandSent: OnSent = (command) => {
+  const onCommandSent: OnCommandSent = (command) => {
     const counted = counts.commands.sent(command);
     const traced = tracing.sent(command);
     return {

@@ -27,7 +27,7 @@ builder.subscriptionField('auditRecorded', (t) =>
       }),
     resolve: (item: EventOrFailure, _, { events }) => {
       const event = eventOf(item);
-      return { cursor: events.cursorOf(event.seq), record: event.after as Row };
+      return { cursor: events.toCursor(event.seq), record: event.after as Row };
     },
   }),
 );

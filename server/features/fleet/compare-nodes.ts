@@ -1,7 +1,7 @@
 // Compares declared hosts with the nodes of the cluster: which hosts must join, and how existing nodes
 // differ.
 
-import { clusterOf, type Host } from '../../hosts/host.ts';
+import { getHostClusterId, type Host } from '../../hosts/host.ts';
 import type { NodeObservation } from '../../swarm/clusters/observe/observation.ts';
 import type { DeclaredHost } from './declared-hosts.ts';
 import type { Difference, UndeclaredObject } from './fleet-plan.ts';
@@ -56,7 +56,7 @@ const compareHost = ({ host, entry }: DeclaredHost): Difference => ({
     availability: entry.availability,
     labels: Object.fromEntries(entry.labels.map(({ key, value }) => [key, value])),
   },
-  actual: clusterOf(host) === null ? null : { cluster: clusterOf(host) },
+  actual: getHostClusterId(host) === null ? null : { cluster: getHostClusterId(host) },
   changeable: true,
 });
 
@@ -82,7 +82,7 @@ export const findUndeclaredNodes = (
       .filter(({ id }) => !declaredNodeIds.has(id))
       .map(({ id, hostname }) => ({ kind: 'NODE' as const, id, name: hostname })),
     ...hosts
-      .filter((host) => !declaredHostIds.has(host.id) && clusterOf(host) === null)
+      .filter((host) => !declaredHostIds.has(host.id) && getHostClusterId(host) === null)
       .map(({ id, name }) => ({ kind: 'HOST' as const, id, name })),
   ];
 };

@@ -1,6 +1,6 @@
 // The forgetFleet action: stops watching a cluster's declaration. The cluster itself is not changed.
 import * as z from 'zod';
-import type { ScopeOf } from '../../hosts/actions.ts';
+import type { GetClusterScope } from '../../hosts/actions.ts';
 import { defineAction } from '../../operations/action.ts';
 import { Failure } from '../../platform/failure.ts';
 import { findCluster } from '../../swarm/clusters/find.ts';
@@ -11,7 +11,7 @@ export const forgetFleetAction = ({
   declarations,
   clusters,
   scopeOf,
-}: Pick<ApplyFleetDeps, 'declarations' | 'clusters'> & { scopeOf: ScopeOf }) =>
+}: Pick<ApplyFleetDeps, 'declarations' | 'clusters'> & { scopeOf: GetClusterScope }) =>
   defineAction({
     name: 'forgetFleet',
     permission: 'fleet:apply',

@@ -3,7 +3,7 @@
 import type { Network } from '../../../protocol/results/networks.ts';
 import { hints } from '../../../shared/hints.ts';
 import type { Requester } from '../../audit/actor.ts';
-import { inScope } from '../../hosts/actions.ts';
+import { isHostInScope } from '../../hosts/actions.ts';
 import type { Host } from '../../hosts/host.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { Cluster } from '../../swarm/clusters/cluster.ts';
@@ -74,7 +74,7 @@ export const readFleetState = async (
     throw new Failure('NOT_FOUND', `no cluster ${document.cluster}`, hints.listClusters.api);
   const scope = deps.scopeOf(requester);
   const listHosts = () =>
-    deps.hosts.sorted().filter((host) => host.status !== 'REVOKED' && inScope(host, scope));
+    deps.hosts.sorted().filter((host) => host.status !== 'REVOKED' && isHostInScope(host, scope));
   const compareDeclaredStacks = (services: readonly Service[] | null): Promise<StackComparison[]> =>
     compareStacks(deps, requester, cluster?.id ?? null, document.stacks, services ?? [], files);
   if (!cluster)

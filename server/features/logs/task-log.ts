@@ -1,7 +1,7 @@
 // Reads one task's log from the agent of its host, and resumes at the same position after a disconnect.
 import { type LogPosition, parseLogChunk, type StreamArgs } from '../../../protocol/streams.ts';
 import type { Clock } from '../../../shared/clock.ts';
-import { type Channels, channelFailure } from '../../hosts/agents/channels.ts';
+import { type Channels, getChannelFailure } from '../../hosts/agents/channels.ts';
 import type { Hosts } from '../../hosts/registry.ts';
 import { Failure, type FailureCode } from '../../platform/failure.ts';
 import type { PlacedTask } from './find-tasks.ts';
@@ -37,7 +37,7 @@ export async function* readTaskLog(
   let interruptedAt: number | null = null;
 
   async function* read(): AsyncGenerator<LogChunk> {
-    const host = hosts.ofMember(task.nodeId);
+    const host = hosts.findByMember(task.nodeId);
     if (!host) throw new Failure('HOST_OFFLINE', `node ${node} has no agent`, 'add its host: skep host add');
     const body = { kind: 'ReadLogs', ...args, after: position, task: task.id } as const;
     const channel = channels.open(host, body, window);
@@ -64,7 +64,7 @@ export async function* readTaskLog(
       signal.removeEventListener('abort', end);
       channel.end();
     }
-    const failure = channelFailure(channel);
+    const failure = getChannelFailure(channel);
     if (failure && !signal.aborted) throw failure;
   }
 

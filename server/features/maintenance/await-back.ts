@@ -3,7 +3,7 @@
 // count.
 
 import { hints } from '../../../shared/hints.ts';
-import { offline, whySilent } from '../../hosts/host.ts';
+import { getUnreachableFailure, hostOffline } from '../../hosts/host.ts';
 import type { Run } from '../../operations/action.ts';
 import { computeDeadline, waitFor } from '../../operations/wait.ts';
 import { catchFailure, Failure } from '../../platform/failure.ts';
@@ -22,10 +22,10 @@ const findHostProblem = async (
   { hosts, links, commands }: MaintenanceDeps,
   nodeId: string,
 ): Promise<string | null> => {
-  const host = hosts.ofMember(nodeId);
+  const host = hosts.findByMember(nodeId);
   if (!host || host.revokedAt) return null;
-  if (!links.of(host.id)) return offline(host).message;
-  const unresponsive = whySilent(host, true);
+  if (!links.get(host.id)) return hostOffline(host).message;
+  const unresponsive = getUnreachableFailure(host, true);
   if (unresponsive) return unresponsive.message;
   const readError = await commands
     .read(host.id, { kind: 'ReadContainers' }, engineTimeoutMs)
@@ -60,7 +60,7 @@ const checkRecovery = async (
   if (!isReachable(node)) return `the other managers cannot reach manager ${node.hostname} yet`;
   if (!state.nodes.some(({ managerStatus }) => managerStatus?.leader))
     return 'the managers have no leader yet';
-  const reportedSwarm = deps.hosts.ofMember(nodeId)?.report?.swarm;
+  const reportedSwarm = deps.hosts.findByMember(nodeId)?.report?.swarm;
   if (reportedSwarm && !reportedSwarm.controlAvailable)
     return `the engine of ${node.hostname} does not work as a manager yet`;
   return state.began;

@@ -19,7 +19,7 @@ const detectRestart = async (
   nodeId: string,
   work: NodeMaintenance,
 ): Promise<string | null> => {
-  const host = hosts.ofMember(nodeId);
+  const host = hosts.findByMember(nodeId);
   const bootId = host?.report?.bootId ?? null;
   if (work.bootId !== null && bootId !== null && bootId !== work.bootId) return 'its machine restarted';
   if (host && engineOutages.hasOutageSince(host.id, new Date(work.since)))
@@ -73,7 +73,7 @@ const callHook = async (
 ): Promise<string | null> => {
   const { clusterId, hook } = plan;
   if (hook === null) throw new Error('a plan with HOOK has no hook');
-  const host = deps.hosts.ofMember(nodeId);
+  const host = deps.hosts.findByMember(nodeId);
   const cluster = deps.clusters.find(clusterId);
   const role = cluster?.nodes.get(nodeId)?.role ?? 'UNKNOWN';
   const call = {

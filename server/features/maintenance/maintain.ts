@@ -63,7 +63,7 @@ export const maintainNode = async (
   await run.persist();
   if (work.phase === 'DRAIN') {
     if (run.cancel.aborted || !(await drain(deps, run, plan, start))) return cancelAndRestore();
-    work.bootId = deps.hosts.ofMember(nodeId)?.report?.bootId ?? null;
+    work.bootId = deps.hosts.findByMember(nodeId)?.report?.bootId ?? null;
     await enterPhase('GO_AHEAD');
   }
   onDrained();

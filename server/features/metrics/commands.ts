@@ -1,5 +1,5 @@
 // Metrics for commands to agents: their number, outcome and duration.
-import type { OnSent } from '../../hosts/agents/commands.ts';
+import type { OnCommandSent } from '../../hosts/agents/commands.ts';
 import { counter, histogram } from './family.ts';
 
 const buckets = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60];
@@ -23,7 +23,7 @@ export const createCommandMetrics = () => {
     },
     buckets,
   );
-  const sent: OnSent = ({ kind }) => {
+  const sent: OnCommandSent = ({ kind }) => {
     const startedAt = performance.now();
     return {
       trace: false,

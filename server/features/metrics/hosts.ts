@@ -1,12 +1,12 @@
 // Gauges for hosts and their agents. Revoked hosts are excluded.
-import { clusterOf, type Host } from '../../hosts/host.ts';
+import { getHostClusterId, type Host } from '../../hosts/host.ts';
 import type { Hosts } from '../../hosts/registry.ts';
 import { createGaugeFactory, gauge, type MetricSource, toEpochSeconds } from './family.ts';
 
 export const createHostMetrics = (hosts: Pick<Hosts, 'list'>): readonly MetricSource[] => {
   const baseLabels = ['cluster', 'host'];
   const listActiveHosts = () => hosts.list().filter(({ revokedAt }) => revokedAt === null);
-  const getLabels = (host: Host) => ({ cluster: clusterOf(host) ?? '', host: host.id });
+  const getLabels = (host: Host) => ({ cluster: getHostClusterId(host) ?? '', host: host.id });
   const hostGauge = createGaugeFactory(baseLabels, listActiveHosts, getLabels);
   return [
     gauge(

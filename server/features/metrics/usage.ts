@@ -1,5 +1,5 @@
 // Gauges for the resource usage of hosts and services. A value that an agent cannot report has no sample.
-import { clusterOf } from '../../hosts/host.ts';
+import { getHostClusterId } from '../../hosts/host.ts';
 import type { Hosts } from '../../hosts/registry.ts';
 import type { Usage } from '../usage/usage.ts';
 import { createGaugeFactory, type MetricSource } from './family.ts';
@@ -17,7 +17,7 @@ export const createUsageMetrics = (
         const usage = ofHost(host.id);
         return usage ? [{ host, usage }] : [];
       }),
-    ({ host }) => ({ cluster: clusterOf(host) ?? '', host: host.id }),
+    ({ host }) => ({ cluster: getHostClusterId(host) ?? '', host: host.id }),
   );
   const serviceGauge = createGaugeFactory(['cluster', 'service', 'name'], ofServices, ({ labels }) => labels);
   return [

@@ -2,7 +2,7 @@
 // task ended.
 
 import { sh } from '../../../shared/shell-word.ts';
-import { clusterOf, type Host } from '../../hosts/host.ts';
+import { getHostClusterId, type Host } from '../../hosts/host.ts';
 import { type NextStep, nextStep } from '../../operations/next-step.ts';
 import { hasNotEnded, type Task } from '../../swarm/nodes/tasks.ts';
 import type { ToldTask } from '../usage/usage.ts';
@@ -31,7 +31,7 @@ export const detectContainerProblems = (
   pauseGraceMs: number,
 ): Finding[] =>
   [...reportedTasks].flatMap(([id, { service, serviceName, isPaused }]) => {
-    const clusterId = clusterOf(host);
+    const clusterId = getHostClusterId(host);
     const tasks = clusterId === null ? null : getServiceTasks(clusterId, service);
     // Docker prunes old tasks, but not those that it is still stopping.
     const isLeftRunning = tasks !== null && tasks.length > 0 && !getActiveTaskIds(tasks).has(id);

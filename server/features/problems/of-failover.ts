@@ -1,5 +1,5 @@
 // Detects hosts whose agents would not find the other server after a takeover.
-import { clusterOf, type Host } from '../../hosts/host.ts';
+import { getHostClusterId, type Host } from '../../hosts/host.ts';
 import { nextStep } from '../../operations/next-step.ts';
 import type { Finding } from './problem.ts';
 
@@ -16,7 +16,7 @@ export const detectFailoverProblems = (host: Host, agentUrls: readonly string[])
     {
       kind: 'NO_FAILOVER',
       severity: 'WARNING',
-      clusterId: clusterOf(host),
+      clusterId: getHostClusterId(host),
       subject: { kind: 'HOST', id, name },
       what: `the agent of ${name} does not know all servers`,
       since: null,

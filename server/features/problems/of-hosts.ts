@@ -3,7 +3,7 @@
 import type { UnreadableDisk } from '../../../protocol/usage.ts';
 import { sh } from '../../../shared/shell-word.ts';
 import { getEngineError } from '../../hosts/engine-error.ts';
-import { clusterOf, type Host } from '../../hosts/host.ts';
+import { getHostClusterId, type Host } from '../../hosts/host.ts';
 import type { Hosts } from '../../hosts/registry.ts';
 import { type NextStep, nextStep } from '../../operations/next-step.ts';
 import type { Cluster, ObservedNode } from '../../swarm/clusters/cluster.ts';
@@ -77,7 +77,7 @@ const findSuccessor = (cluster: Cluster, node: ObservedNode): ObservedNode | und
 export const detectNodeProblems = (
   cluster: Cluster,
   node: ObservedNode,
-  hosts: Pick<Hosts, 'ofMember'>,
+  hosts: Pick<Hosts, 'findByMember'>,
   connectionGraceMs: number,
 ): Finding[] => {
   const { id, hostname, status } = node;
@@ -88,7 +88,7 @@ export const detectNodeProblems = (
     subject: { kind: 'NODE' as const, id, name: hostname },
     since: node.downSince ? new Date(node.downSince) : null,
   };
-  const host = hosts.ofMember(id);
+  const host = hosts.findByMember(id);
   if (status.state !== 'DOWN') {
     // The host's own problem explains this state.
     if (host && (host.status !== 'CONNECTED' || !host.report?.swarm)) return [];
@@ -231,7 +231,7 @@ export const detectHostProblems = (
   const coveredBy = membership ? getTopicProblemId('node', membership.nodeId) : null;
   const base = {
     topic: 'host',
-    clusterId: clusterOf(host),
+    clusterId: getHostClusterId(host),
     subject: { kind: 'HOST' as const, id, name },
     since: null,
     graceMs: connectionGraceMs,

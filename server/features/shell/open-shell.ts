@@ -4,7 +4,7 @@ import type { ServerChannel } from '../../../protocol/streams.ts';
 import type { Holders } from '../../access/holders.ts';
 import type { Requester } from '../../audit/actor.ts';
 import { programName } from '../../audit/redact-record.ts';
-import { type Channels, channelFailure } from '../../hosts/agents/channels.ts';
+import { type Channels, getChannelFailure } from '../../hosts/agents/channels.ts';
 import { Failure, needsPermission } from '../../platform/failure.ts';
 import type { ClusterDeps } from '../../swarm/clusters/deps.ts';
 import { findCluster } from '../../swarm/clusters/find.ts';
@@ -51,7 +51,7 @@ export const createOpenShell = ({
     });
     if (!task?.isRunning)
       throw new Failure('NOT_FOUND', `task ${ref} does not run`, 'list tasks: skep service ps SERVICE');
-    const host = hosts.ofMember(task.nodeId);
+    const host = hosts.findByMember(task.nodeId);
     if (!host)
       throw new Failure('HOST_OFFLINE', `node ${task.node} has no agent`, 'add its host: skep host add');
     await recordAccess(requester, {
@@ -68,6 +68,6 @@ export const createOpenShell = ({
       mayPrivileged: hasPermission('service:privileged'),
       mayControlEngine: hasPermission('service:engine'),
     });
-    return { channel, failure: () => channelFailure(channel) };
+    return { channel, failure: () => getChannelFailure(channel) };
   };
 };

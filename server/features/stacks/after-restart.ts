@@ -1,7 +1,7 @@
 // Goes on with a deployment that an earlier process began. The stack files are gone with it, but its commands are stored:
 // what was sent is waited for, and the rest has to be asked for again.
 import { parseResult } from '../../../protocol/results.ts';
-import { failureOf, type SentBefore } from '../../hosts/agents/commands.ts';
+import { type PreviousCommand, toCommandFailure } from '../../hosts/agents/commands.ts';
 import type { Run } from '../../operations/action.ts';
 import type { Target } from '../../operations/operation.ts';
 import { interrupted } from '../../platform/failure.ts';
@@ -38,7 +38,7 @@ export const keptOf = (
 };
 
 /** The last command of each target; `send` names them. */
-const lastOf = (sent: readonly SentBefore[], { kind: of, name }: Target): SentBefore | undefined =>
+const lastOf = (sent: readonly PreviousCommand[], { kind: of, name }: Target): PreviousCommand | undefined =>
   sent.findLast(
     ({ kind, step }) => kind.toUpperCase().endsWith(of) && `${step}:`.startsWith(`${kind}:${name}:`),
   );
@@ -46,7 +46,7 @@ const lastOf = (sent: readonly SentBefore[], { kind: of, name }: Target): SentBe
 const didOf = (kind: string): Done['did'] =>
   kind.startsWith('Create') ? 'CREATE' : kind.startsWith('Remove') ? 'REMOVE' : 'UPDATE';
 
-const idOf = ({ kind, args, result }: SentBefore): string => {
+const idOf = ({ kind, args, result }: PreviousCommand): string => {
   if (kind === 'CreateNetwork') return parseResult(kind, result).networkId;
   if (kind === 'CreateService' || kind === 'CreateSecret' || kind === 'CreateConfig')
     return parseResult(kind, result).id;
@@ -54,7 +54,7 @@ const idOf = ({ kind, args, result }: SentBefore): string => {
 };
 
 export const goOnAfterRestart = async (deps: StacksDeps, run: Run, plan: DeployPlan): Promise<void> => {
-  const sent = await deps.commands.sentBefore(run);
+  const sent = await deps.commands.listPrevious(run);
   plan.done = run.operation.targets.flatMap((target) => {
     const last = lastOf(sent, target);
     if (last?.outcome !== 'DONE') return [];
@@ -72,7 +72,7 @@ export const goOnAfterRestart = async (deps: StacksDeps, run: Run, plan: DeployP
         throw interrupted(
           `the server restarted before it sent ${target.name}, and does not store stack files`,
         );
-      if (last && last.outcome !== 'DONE') throw failureOf(last);
+      if (last && last.outcome !== 'DONE') throw toCommandFailure(last);
       if (target.kind !== 'SERVICE' || last?.kind === 'RemoveService') return;
       await awaitTasks({ parts: deps, run, plan }, target, { known: none, earlier: none, unchanged }, told);
     },

@@ -1,7 +1,7 @@
 // The last deployment of a stack that can be taken back, by the record of its operation.
 import { isOpen } from '../../../shared/operation-states.ts';
 import type { Database } from '../../platform/database/database.ts';
-import { pastEvents } from '../../platform/events/past-events.ts';
+import { readPastEvents } from '../../platform/events/past-events.ts';
 import { Failure } from '../../platform/failure.ts';
 import { isSetByPeople } from '../../swarm/objects/compare.ts';
 import type { Done } from './restore.ts';
@@ -99,7 +99,7 @@ export const changedSince = async (
   const found = await Promise.all(
     updated.map(async ({ id, name, isChanged = false }) => {
       if (isChanged) return [name];
-      const events = await pastEvents(sql, { topic: 'SERVICE', subjectId: id, first: maxEvents });
+      const events = await readPastEvents(sql, { topic: 'SERVICE', subjectId: id, first: maxEvents });
       const isChangedSince = events.some(
         ({ at, operationId, changes }) =>
           at > endedAt && operationId !== own && changes.some((change) => isSetByPeople('SERVICE', change)),

@@ -2,7 +2,7 @@
 // its environment too; Skep stores none.
 import { classifyService } from '../../../shared/spec-policy/classify.ts';
 import { withPlacement } from '../../../shared/spec-policy/placement.ts';
-import { failureOf } from '../../hosts/agents/commands.ts';
+import { toCommandFailure } from '../../hosts/agents/commands.ts';
 import type { Run } from '../../operations/action.ts';
 import type { Target } from '../../operations/operation.ts';
 import { Failure } from '../../platform/failure.ts';
@@ -103,6 +103,6 @@ export const restoreOne = async (
   await run.step('restore', done.id, async (tell) => {
     const change = { step: `restore:${done.id}`, body, needs };
     const result = await changeThroughManager(deps, run, plan.clusterId, change, tell);
-    if (result.outcome === 'UNKNOWN') throw failureOf(result);
+    if (result.outcome === 'UNKNOWN') throw toCommandFailure(result);
   });
 };

@@ -2,7 +2,7 @@
 
 import type { CommandName, NamedCommand } from '../../../protocol/commands.ts';
 import type { ResultOf } from '../../../protocol/results.ts';
-import { failureOf } from '../../hosts/agents/commands.ts';
+import { toCommandFailure } from '../../hosts/agents/commands.ts';
 import type { Target } from '../../operations/operation.ts';
 import { waitFor } from '../../operations/wait.ts';
 import { Failure } from '../../platform/failure.ts';
@@ -51,7 +51,7 @@ export const send = async <Name extends CommandName>(
       { timeoutMs: portMs, intervalMs: portEveryMs },
     );
     if (!sent) throw taken;
-    if (sent.outcome !== 'DONE') throw failureOf(sent);
+    if (sent.outcome !== 'DONE') throw toCommandFailure(sent);
     return sent.result;
   });
 };

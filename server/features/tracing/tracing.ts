@@ -1,7 +1,7 @@
 // Tracing put together: which span is the current one, and what becomes a span. Off unless it is asked for: then nothing
 // of it is loaded, and nothing is watched.
 import { AsyncLocalStorage } from 'node:async_hooks';
-import type { OnSent } from '../../hosts/agents/commands.ts';
+import type { OnCommandSent } from '../../hosts/agents/commands.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { Log } from '../../platform/log.ts';
 import { noopTrace, type RequestTrace, type Trace } from '../../platform/trace.ts';
@@ -13,7 +13,7 @@ export type Tracing = {
   isOn: boolean;
   trace: Trace;
   requests: RequestTrace;
-  sent: OnSent;
+  sent: OnCommandSent;
   stop(): Promise<void>;
 };
 

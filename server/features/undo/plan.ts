@@ -3,7 +3,7 @@ import type { Actor } from '../../audit/actor.ts';
 import type { Operation } from '../../operations/operation.ts';
 import type { Database } from '../../platform/database/database.ts';
 import type { StoredEvent, Topic } from '../../platform/events/event.ts';
-import { pastEvents } from '../../platform/events/past-events.ts';
+import { readPastEvents } from '../../platform/events/past-events.ts';
 import type { ChangeNode } from '../../swarm/nodes/change.ts';
 import { isSetByPeople } from '../../swarm/objects/compare.ts';
 import type { ReadServices } from '../../swarm/services/read.ts';
@@ -31,7 +31,7 @@ export const createPlanUndo = ({ db, change, services }: UndoDeps) => {
     return row && { actor: JSON.parse(row.actorJson), reason: row.reason };
   };
   const eventsAfter = async (topic: Topic, subjectId: string, after: Date): Promise<StoredEvent[]> =>
-    (await pastEvents(db.sql, { topic, subjectId, first: maxEvents })).filter(({ at }) => at > after);
+    (await readPastEvents(db.sql, { topic, subjectId, first: maxEvents })).filter(({ at }) => at > after);
 
   const describe: Describe = async (topic, id, path, after) => {
     const last = (await eventsAfter(topic, id, after)).find(({ changes }) =>
@@ -61,7 +61,7 @@ export const createPlanUndo = ({ db, change, services }: UndoDeps) => {
       case 'NETWORK':
         return restoreNetwork(
           thing,
-          await pastEvents(db.sql, { topic: 'NETWORK', subjectId: thing.id, first: 1 }),
+          await readPastEvents(db.sql, { topic: 'NETWORK', subjectId: thing.id, first: 1 }),
         );
       default:
         return {

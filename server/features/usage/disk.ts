@@ -1,7 +1,7 @@
 // What lies on a host's disk for Docker: as `docker system df` adds it up, and the volumes by name.
 import type { DiskContainer } from '../../../protocol/results/disk.ts';
-import type { Links } from '../../hosts/agents/agent-connections.ts';
-import { notAllowed } from '../../hosts/agents/allow-hint.ts';
+import type { AgentConnections } from '../../hosts/agents/agent-connections.ts';
+import { agentNotAllowed } from '../../hosts/agents/allow-hint.ts';
 import type { Commands } from '../../hosts/agents/commands.ts';
 import type { Host } from '../../hosts/host.ts';
 import type { Failure } from '../../platform/failure.ts';
@@ -34,17 +34,21 @@ const partOf = (things: readonly Thing[]): DiskPart => ({
 });
 
 /** What an agent needs for disks; null: it does that. */
-export const whyNotDisk = (links: Links, host: Host, command: 'ReadDisk' | 'FreeDisk'): Failure | null =>
+export const whyNotDisk = (
+  links: AgentConnections,
+  host: Host,
+  command: 'ReadDisk' | 'FreeDisk',
+): Failure | null =>
   host.report?.allow.includes(command)
     ? null
-    : notAllowed(host, ['FreeDisk', 'ReadDisk', 'ReadRemovable'], {
+    : agentNotAllowed(host, ['FreeDisk', 'ReadDisk', 'ReadRemovable'], {
         purpose: command === 'ReadDisk' ? 'reading disks' : 'freeing disks',
-        isOlder: links.of(host.id)?.send === null,
+        isOlder: links.get(host.id)?.send === null,
       });
 
 /** @throws Failure HOST_OFFLINE, NOT_ALLOWED, or the engine's. */
 export const readHostDisk = async (
-  { commands, links }: { commands: Pick<Commands, 'read'>; links: Links },
+  { commands, links }: { commands: Pick<Commands, 'read'>; links: AgentConnections },
   host: Host,
 ): Promise<HostDisk> => {
   const refusal = host.status === 'CONNECTED' ? whyNotDisk(links, host, 'ReadDisk') : null;

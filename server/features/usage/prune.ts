@@ -2,8 +2,8 @@
 
 import * as z from 'zod';
 import { findHost } from '../../hosts/actions.ts';
-import { failureOf } from '../../hosts/agents/commands.ts';
-import { clusterOf, type Host, whySilent } from '../../hosts/host.ts';
+import { toCommandFailure } from '../../hosts/agents/commands.ts';
+import { getHostClusterId, getUnreachableFailure, type Host } from '../../hosts/host.ts';
 import type { Action, Run } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import { Failure } from '../../platform/failure.ts';
@@ -43,10 +43,10 @@ const atOnce = 10;
 const workTimeoutMs = 900_000;
 
 const whyNot = ({ links }: PruneDeps, host: Host): Failure | null =>
-  whySilent(host, links.of(host.id) !== null) ?? whyNotDisk(links, host, 'FreeDisk');
+  getUnreachableFailure(host, links.get(host.id) !== null) ?? whyNotDisk(links, host, 'FreeDisk');
 
 const neededOn = async ({ workload, services }: PruneDeps, host: Host): Promise<Needed> => {
-  const cluster = clusterOf(host);
+  const cluster = getHostClusterId(host);
   const nodeId = host.report?.swarm?.nodeId;
   if (cluster === null || !nodeId) return { tasks: new Set(), images: [] };
   const [tasks, all] = await Promise.all([workload.ofNode(cluster, nodeId), services.all(cluster)]);
@@ -97,7 +97,7 @@ const free = async (deps: PruneDeps, run: Run, plan: HostPrune, allImages: boole
     const isLast = at + atOnce >= things.length;
     const step = `free ${at / atOnce + 1}`;
     await run.step(step, host, async () => {
-      const ended = await deps.commands.carryOut({
+      const ended = await deps.commands.execute({
         run,
         hostId: host,
         step: `${host} ${step}`,
@@ -110,7 +110,7 @@ const free = async (deps: PruneDeps, run: Run, plan: HostPrune, allImages: boole
         },
         workTimeoutMs,
       });
-      if (ended.outcome !== 'DONE') throw failureOf(ended);
+      if (ended.outcome !== 'DONE') throw toCommandFailure(ended);
       for (const { name, reason } of ended.result.kept) {
         kept.add(name);
         run.warn({ code: 'STAYS', message: `${name} stays: ${reason}`, target: host });
@@ -154,7 +154,7 @@ export const pruneHostsAction = (deps: PruneDeps): Action<Input, PrunePlan> => (
         `no unused volume ${missing.join(', ')} on ${found.map(({ name }) => name).join(', ')}`,
         'skep host df HOST lists the volumes and says which are in use',
       );
-    const clusters = new Set(found.map(clusterOf));
+    const clusters = new Set(found.map(getHostClusterId));
     return {
       clusterId: clusters.size === 1 ? ([...clusters][0] ?? null) : null,
       plan: { allImages: asked.allImages, hosts },
@@ -162,7 +162,7 @@ export const pruneHostsAction = (deps: PruneDeps): Action<Input, PrunePlan> => (
       locks: found.map(({ id }) => `disk:${id}`),
     };
   },
-  isReachable: async ({ hosts }) => hosts.every(({ host }) => deps.links.of(host) !== null),
+  isReachable: async ({ hosts }) => hosts.every(({ host }) => deps.links.get(host) !== null),
   validate: async ({ hosts }) => {
     for (const { host: id } of hosts) {
       const host = deps.hosts.find(id);

@@ -6,7 +6,7 @@ import type {
   UnreadableDisk,
 } from '../../../protocol/usage.ts';
 import type { Clock } from '../../../shared/clock.ts';
-import { clusterOf } from '../../hosts/host.ts';
+import { getHostClusterId } from '../../hosts/host.ts';
 import type { Hosts } from '../../hosts/registry.ts';
 import { type Point, type Ring, ringsOf } from './series.ts';
 
@@ -86,7 +86,7 @@ export const createUsage = ({ hosts, clock }: { hosts: Pick<Hosts, 'find'>; cloc
     const byService = new Map<string, Total>();
     for (const [hostId, host] of kept) {
       const known = isFresh(host) ? hosts.find(hostId) : null;
-      const cluster = known && clusterOf(known);
+      const cluster = known && getHostClusterId(known);
       if (!cluster) continue;
       for (const { usage, service, serviceName: name } of host.tasks.values()) {
         const key = keyOf(cluster, service);

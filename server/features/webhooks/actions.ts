@@ -3,7 +3,7 @@
 import * as z from 'zod';
 import { hints } from '../../../shared/hints.ts';
 import { within } from '../../access/rights.ts';
-import type { ScopeOf } from '../../hosts/actions.ts';
+import type { GetClusterScope } from '../../hosts/actions.ts';
 import { defineAction } from '../../operations/action.ts';
 import { runSingleTarget } from '../../operations/answer.ts';
 import { optional } from '../../operations/input.ts';
@@ -35,7 +35,7 @@ export const hostOf = (url: string): string => new URL(url).host;
 export const findWebhook = (
   { webhooks, scopeOf }: Pick<WebhookDeps, 'webhooks' | 'scopeOf'>,
   id: string,
-  requester: Parameters<ScopeOf>[0],
+  requester: Parameters<GetClusterScope>[0],
 ): Webhook => {
   const webhook = webhooks.find(id);
   if (!webhook || !within(webhook.clusters, scopeOf(requester)))
@@ -54,7 +54,7 @@ export const placed = (webhook: Webhook, scope: readonly string[] | null, locks:
 const checkClusters = (
   { clusters, scopeOf }: WebhookDeps,
   wanted: readonly string[] | null,
-  requester: Parameters<ScopeOf>[0],
+  requester: Parameters<GetClusterScope>[0],
 ): void => {
   const scope = scopeOf(requester);
   if (wanted === null && scope !== null)
@@ -67,7 +67,11 @@ const checkClusters = (
  * Plain HTTP leads to the server's own machine, where an engine may listen that asks nobody who it is.
  * @throws Failure FORBIDDEN
  */
-const checkAddress = ({ scopeOf }: WebhookDeps, url: string, requester: Parameters<ScopeOf>[0]): void => {
+const checkAddress = (
+  { scopeOf }: WebhookDeps,
+  url: string,
+  requester: Parameters<GetClusterScope>[0],
+): void => {
   if (new URL(url).protocol === 'http:' && scopeOf(requester) !== null)
     throw new Failure(
       'FORBIDDEN',

@@ -1,6 +1,6 @@
 // From the list of problems to what holds: the same things are wrong for a receiver as for `skep problems`.
 import type { PreparedRead } from '../../platform/database/prepared-sql.ts';
-import { pastEvents } from '../../platform/events/past-events.ts';
+import { readPastEvents } from '../../platform/events/past-events.ts';
 import { toClusterScalars } from '../../swarm/clusters/cluster.ts';
 import type { ClusterDeps } from '../../swarm/clusters/deps.ts';
 import { findOverdueTokens } from '../../swarm/clusters/health/reminders.ts';
@@ -42,7 +42,7 @@ const stateBefore = async (
   subjectId: string,
 ): Promise<string | null> => {
   const path = topic === 'NODE' ? 'status.state' : 'state';
-  const found = (await pastEvents(sql, { topic, subjectId, first: 10 }))
+  const found = (await readPastEvents(sql, { topic, subjectId, first: 10 }))
     .flatMap(({ changes }) => changes)
     .find((change) => change.path === path);
   return typeof found?.old === 'string' ? found.old : null;

@@ -71,7 +71,7 @@ export const createWatchAlarms = async ({
       return cluster && { id: cluster.id, name: cluster.name };
     },
     hostOfNode: (nodeId) => {
-      const host = hosts.ofMember(nodeId);
+      const host = hosts.findByMember(nodeId);
       return host && { id: host.id, name: host.name };
     },
   };

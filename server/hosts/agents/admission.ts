@@ -1,18 +1,19 @@
-// Which sockets of agents are let in, and how much one may send before it has proved its key: nothing is held for more.
+// Limits how many agent sockets are admitted, and how much each may send before it has proved its key.
 import type { Duplex } from 'node:stream';
 import type { WebSocket } from 'ws';
 import { createSocketAdmission, type SocketLimits } from '../../access/socket-admission.ts';
 
 /**
- * Agents of one site come from one address: it has no limit of its own. `unidentified`: not attached yet; after a
- * start of the server all come at once. `unattachedBytes`: a greeting and a proof have about 2,000.
+ * There is no separate limit per address, because the agents of a site share one. `unidentified` counts
+ * sockets that have not attached yet; all agents connect at once after a server start. `unattachedBytes`: a
+ * greeting and a proof need about 2,000.
  */
 export const agentLimits: SocketLimits & { unattachedBytes: number; operations: number } = {
   total: 10_000,
   perSource: 10_000,
   unidentified: 1_000,
   unattachedBytes: 16_384,
-  /** At a time on one socket: an agent that was away sends all its results at once. */
+  /** Concurrent requests per socket. An agent that was offline sends all its results at once. */
   operations: 200,
 };
 
@@ -20,25 +21,27 @@ export type AgentAdmission = ReturnType<typeof createAgentAdmission>;
 
 export const createAgentAdmission = (limits = agentLimits) => {
   const admission = createSocketAdmission(limits);
-  const guards = new WeakMap<WebSocket, () => void>();
+  const stopCounting = new WeakMap<WebSocket, () => void>();
   return {
-    /** HTTP status to refuse the upgrade with; null: it may be done. */
+    /** Returns the HTTP status with which to reject the upgrade, or null to allow it. */
     refuses: admission.refuses,
-    /** @param under what the socket is made of; it is cut when too much comes over it before `attached`. */
-    opened: (socket: WebSocket, under: Duplex, source: string | null): void => {
+    /**
+     * @param rawSocket the underlying stream. It is destroyed if it receives too much data before `attached`.
+     */
+    opened: (socket: WebSocket, rawSocket: Duplex, source: string | null): void => {
       admission.opened(socket, source);
       let bytes = 0;
-      const count = (chunk: Buffer): void => {
+      const countBytes = (chunk: Buffer): void => {
         bytes += chunk.length;
-        if (bytes > limits.unattachedBytes) under.destroy();
+        if (bytes > limits.unattachedBytes) rawSocket.destroy();
       };
-      under.on('data', count);
-      guards.set(socket, () => void under.off('data', count));
+      rawSocket.on('data', countBytes);
+      stopCounting.set(socket, () => void rawSocket.off('data', countBytes));
     },
     attached: (socket: WebSocket): void => {
       admission.identified(socket);
-      guards.get(socket)?.();
-      guards.delete(socket);
+      stopCounting.get(socket)?.();
+      stopCounting.delete(socket);
     },
   };
 };

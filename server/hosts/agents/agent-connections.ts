@@ -1,98 +1,102 @@
-// The connected agents: one link a host, and the commands that wait to go over it.
+// The connected agents: one connection per host, each with a queue of commands to send.
 import { EventEmitter } from 'node:events';
 import type { CommandBody } from '../../../protocol/commands.ts';
 import { createWakeSignal } from '../../platform/wake-signal.ts';
 
-export type Envelope = {
+export type CommandEnvelope = {
   id: string;
   operation: string | null;
   expiresInMs: number;
-  /** Its agent shall tell which calls of its engine it made. */
+  /** Whether the agent should report the engine calls that it makes. */
   trace: boolean;
   body: CommandBody;
 };
 
-export type Link = ReturnType<typeof createLink>;
+export type AgentConnection = ReturnType<typeof createAgentConnection>;
 
-/** Of commands that the agent has not taken. One that lets so many pile up is cut off, and gets them when it is back. */
-const maxWaiting = 1_000;
-/** Nobody has to look by himself: a push rings. */
+/**
+ * The limit for commands that the agent has not taken. Beyond it, the agent is disconnected and receives them
+ * after it reconnects.
+ */
+const maxQueued = 1_000;
+/** This is only a fallback, because each push wakes the reader. */
 const idleMs = 60_000;
 
-/** The connection underneath. */
-export type LinkSocket = {
+/** The underlying socket. */
+export type AgentSocket = {
   close(code: number, reason: string): void;
   probe(): Promise<boolean>;
   send: ((text: string) => void) | null;
 };
 
-export const createLink = (hostId: string, bootId: string, socket: LinkSocket) => {
+export const createAgentConnection = (hostId: string, bootId: string, socket: AgentSocket) => {
   const wakeSignal = createWakeSignal();
-  const waiting: Envelope[] = [];
-  // Aborted with null: nobody asks why, and an error for each of a thousand would cost as much as closing its socket.
+  const queue: CommandEnvelope[] = [];
+  // Aborted with null, because the reason is never read, and creating an error would cost as much as closing
+  // the socket.
   const ended = new AbortController();
-  let isHeard = false;
+  let isListening = false;
   const close = (code: number, reason: string): void => {
     ended.abort(null);
     socket.close(code, reason);
   };
   return {
     hostId,
-    /** Of the host, as its agent said it: changes when the machine is started anew. */
+    /** The host's boot id as reported by its agent. It changes when the machine reboots. */
     bootId,
-    /** Whether the agent at the other end answers now. */
+    /** Checks whether the agent responds now. */
     probe: socket.probe,
-    /** For channels; null: this agent is too old for them. */
+    /** Sends channel messages. Null if the agent is too old for channels. */
     send: socket.send,
     ended: ended.signal,
-    /** Whether the agent listens already: what is sent before is lost. */
-    isHeard: () => isHeard,
-    push: (envelope: Envelope) => {
-      if (waiting.length >= maxWaiting) return close(4408, 'commands are not taken');
-      waiting.push(envelope);
+    /** Whether the agent is listening yet. Anything sent before that is lost. */
+    isListening: () => isListening,
+    push: (envelope: CommandEnvelope) => {
+      if (queue.length >= maxQueued) return close(4408, 'commands are not taken');
+      queue.push(envelope);
       wakeSignal.wake();
     },
-    /** What is pushed, until the link ends. */
-    async *commands(): AsyncGenerator<Envelope> {
-      isHeard = true;
+    /** Yields the pushed commands until the connection ends. */
+    async *commands(): AsyncGenerator<CommandEnvelope> {
+      isListening = true;
       while (!ended.signal.aborted) {
-        const next = waiting.shift();
+        const next = queue.shift();
         if (next) yield next;
         else await wakeSignal.wait(idleMs, ended.signal);
       }
     },
-    /** Ends it from our side. */
+    /** Closes the connection from the server's side. */
     close,
     end: (): void => ended.abort(null),
   };
 };
 
-export type Links = ReturnType<typeof createLinks>;
+export type AgentConnections = ReturnType<typeof createAgentConnections>;
 
-export const createLinks = () => {
-  const links = new Map<string, Link>();
+export const createAgentConnections = () => {
+  const connections = new Map<string, AgentConnection>();
   const emitter = new EventEmitter().setMaxListeners(0);
   return {
-    /** Null also for one that was ended and whose socket is not closed yet. */
-    of: (hostId: string): Link | null => {
-      const link = links.get(hostId);
-      return link && !link.ended.aborted ? link : null;
+    /** Also returns null for a connection that has ended but whose socket is not closed yet. */
+    get: (hostId: string): AgentConnection | null => {
+      const connection = connections.get(hostId);
+      return connection && !connection.ended.aborted ? connection : null;
     },
     /** The newest connection of a host wins. */
-    open: (link: Link): void => {
-      links.get(link.hostId)?.close(4409, 'replaced by a newer connection');
-      links.set(link.hostId, link);
-      emitter.emit('open', link);
+    open: (connection: AgentConnection): void => {
+      connections.get(connection.hostId)?.close(4409, 'replaced by a newer connection');
+      connections.set(connection.hostId, connection);
+      emitter.emit('open', connection);
     },
-    /** False when it had been replaced already. */
-    shut: (link: Link): boolean => {
-      link.end();
-      if (links.get(link.hostId) !== link) return false;
-      links.delete(link.hostId);
-      emitter.emit('shut', link.hostId);
+    /** Returns false if the connection had already been replaced. */
+    remove: (connection: AgentConnection): boolean => {
+      connection.end();
+      if (connections.get(connection.hostId) !== connection) return false;
+      connections.delete(connection.hostId);
+      emitter.emit('shut', connection.hostId);
       return true;
     },
-    onOpen: (listener: (link: Link) => void): void => void emitter.on('open', listener),
-    onShut: (listener: (hostId: string) => void): void => void emitter.on('shut', listener),
+    onOpen: (listener: (connection: AgentConnection) => void): void => void emitter.on('open', listener),
+    onClose: (listener: (hostId: string) => void): void => void emitter.on('shut', listener),
   };
 };

@@ -1,4 +1,5 @@
-// What to type so that an agent carries out more than it does: the whole value of SKEP_AGENT_ALLOW, which replaces the old one.
+// Builds hints on how to allow an agent more commands. They contain the full value of SKEP_AGENT_ALLOW,
+// because it replaces the old one.
 import {
   allowGroups,
   engineControlGrant,
@@ -9,62 +10,65 @@ import {
 import { Failure } from '../../platform/failure.ts';
 import type { Host } from '../host.ts';
 
-/** By name. */
-const names = [...allowGroups.keys()];
-const commandsOf = (group: string): readonly string[] | undefined => allowGroups.get(group);
+const groupNames = [...allowGroups.keys()];
+const getGroupCommands = (group: string): readonly string[] | undefined => allowGroups.get(group);
 
-const groupOf = (name: string): string => names.find((group) => commandsOf(group)?.includes(name)) ?? name;
+const findGroup = (name: string): string =>
+  groupNames.find((group) => getGroupCommands(group)?.includes(name)) ?? name;
 
 /**
- * The whole value that allows what is allowed now and what is lacking.
+ * Returns a value that allows both the current and the missing commands.
  * @param allow as the agent reports it: commands, services:privileged and services:engine.
  */
-export const allowValue = (allow: readonly string[], lacking: readonly string[]): string => {
-  // An agent that only reads goes on so.
+export const buildAllowValue = (allow: readonly string[], missing: readonly string[]): string => {
+  // A read-only agent stays read-only.
   const onlyReads = allow.every((name) => name.startsWith('Read'));
-  const words = [...allow, ...lacking.map((name) => (onlyReads ? name : groupOf(name)))];
-  const held = new Set(words.flatMap((word) => commandsOf(word) ?? [word]));
-  const right = [engineControlGrant, privilegedGrant].find((name) => held.has(name));
-  const whole = names.filter((group) => commandsOf(group)?.every((each) => held.has(each)));
-  const isOff = (group: string): boolean => groupsOffByDefault.has(group);
-  const isDefault = names.every((group) => isOff(group) || whole.includes(group));
-  // An agent of before reading services was allowed by default does not hold them.
-  const inDefault = isDefault
-    ? allow.filter((name) => serviceReadCommands.some((each) => each === name))
+  const entries = [...allow, ...missing.map((name) => (onlyReads ? name : findGroup(name)))];
+  const allowed = new Set(entries.flatMap((entry) => getGroupCommands(entry) ?? [entry]));
+  const grant = [engineControlGrant, privilegedGrant].find((name) => allowed.has(name));
+  const completeGroups = groupNames.filter((group) =>
+    getGroupCommands(group)?.every((command) => allowed.has(command)),
+  );
+  const isOffByDefault = (group: string): boolean => groupsOffByDefault.has(group);
+  const isDefault = groupNames.every((group) => isOffByDefault(group) || completeGroups.includes(group));
+  // Agents from before service reads were allowed by default do not have these commands.
+  const coveredByDefault = isDefault
+    ? allow.filter((name) => serviceReadCommands.some((command) => command === name))
     : [];
-  const single = [...held].filter(
+  const singleCommands = [...allowed].filter(
     (name) =>
-      !whole.includes(groupOf(name)) &&
-      !inDefault.includes(name) &&
-      name !== right &&
+      !completeGroups.includes(findGroup(name)) &&
+      !coveredByDefault.includes(name) &&
+      name !== grant &&
       name !== privilegedGrant,
   );
-  const rest = isDefault ? ['default'] : whole.filter((group) => !isOff(group));
-  const more = whole
-    .filter((group) => isOff(group) && !(group === 'services' && right !== undefined))
-    .concat(right ?? []);
-  return [...rest, ...more, ...single].join(',');
+  const defaultGroups = isDefault ? ['default'] : completeGroups.filter((group) => !isOffByDefault(group));
+  const extraGroups = completeGroups
+    .filter((group) => isOffByDefault(group) && !(group === 'services' && grant !== undefined))
+    .concat(grant ?? []);
+  return [...defaultGroups, ...extraGroups, ...singleCommands].join(',');
 };
 
-/** @param hosts with the agents that lack it. */
-export const allowHint = (hosts: readonly Host[], lacking: readonly string[]): string => {
+/** @param hosts the hosts whose agents lack the commands. */
+export const buildAllowHint = (hosts: readonly Host[], missing: readonly string[]): string => {
   const [host] = hosts;
   if (host === undefined) return 'check SKEP_AGENT_ALLOW in /etc/skep/agent.env on the hosts';
-  const value = allowValue(host.report?.allow ?? [], lacking);
-  // What the line for a host can set.
-  const [, right] = /^default,(services:\w+)$/.exec(value) ?? [];
-  return right === undefined
+  const value = buildAllowValue(host.report?.allow ?? [], missing);
+  // Matches the values that the install command can set.
+  const [, grant] = /^default,(services:\w+)$/.exec(value) ?? [];
+  return grant === undefined
     ? `set SKEP_AGENT_ALLOW=${value} in /etc/skep/agent.env on ${host.name}, and restart its agent`
-    : `run skep host add --hosts ${hosts.length} --allow ${right}, and paste its line on ${hosts.map(({ name }) => name).join(', ')}`;
+    : `run skep host add --hosts ${hosts.length} --allow ${grant}, and paste its line on ${hosts.map(({ name }) => name).join(', ')}`;
 };
 
 /**
- * That an agent does not do something.
- * @param isOlder it was built before there were channels, and does not know the words for SKEP_AGENT_ALLOW either
+ * Creates the failure for a command that an agent does not allow.
+ * @param isOlder the agent predates channels, and does not know the matching values of SKEP_AGENT_ALLOW
+ * either.
  */
-export const notAllowed = (
+export const agentNotAllowed = (
   host: Host,
-  lacking: readonly string[],
+  missing: readonly string[],
   { purpose, isOlder }: { purpose: string; isOlder: boolean },
 ): Failure =>
   isOlder
@@ -76,5 +80,5 @@ export const notAllowed = (
     : new Failure(
         'NOT_ALLOWED',
         `the agent of ${host.name} does not allow ${purpose}`,
-        allowHint([host], lacking),
+        buildAllowHint([host], missing),
       );

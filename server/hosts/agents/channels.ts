@@ -1,4 +1,5 @@
-// Channels to agents (protocol/channel.ts): opened here, and what comes over each finds its way to who opened it.
+// Opens channels to agents (protocol/channel.ts), and routes each incoming message to the caller that opened
+// its channel.
 import {
   type Channel,
   type ChannelMessage,
@@ -9,24 +10,25 @@ import type { ServerChannel, StreamBody, StreamName } from '../../../protocol/st
 import { Failure, isFailureCode } from '../../platform/failure.ts';
 import { uuidv7 } from '../../platform/ids.ts';
 import type { Host } from '../host.ts';
-import type { Link, Links } from './agent-connections.ts';
-import { notAllowed } from './allow-hint.ts';
+import type { AgentConnection, AgentConnections } from './agent-connections.ts';
+import { agentNotAllowed } from './allow-hint.ts';
 
 export type Channels = {
   /**
-   * Ends with HOST_OFFLINE when the connection does. @throws Failure HOST_OFFLINE, NOT_ALLOWED
-   * @param window how much the agent may send ahead, in characters: so much is held here for a slow reader
+   * The channel ends with HOST_OFFLINE when the connection closes.
+   * @throws Failure HOST_OFFLINE, NOT_ALLOWED
+   * @param window how many characters the agent may send ahead. This much is buffered for a slow reader.
    */
   open<Name extends StreamName>(
     host: Host,
     body: StreamBody & { kind: Name },
     window?: number,
   ): ServerChannel<Name>;
-  hear(link: Link, message: ChannelMessage, size: number): void;
+  receive(connection: AgentConnection, message: ChannelMessage, size: number): void;
 };
 
-/** Why the other side ended it; null: it was done. */
-export const channelFailure = (channel: Channel): Failure | null => {
+/** Returns why the agent ended the channel, or null if it completed normally. */
+export const getChannelFailure = (channel: Channel): Failure | null => {
   const failure = channel.failure();
   if (failure === null) return null;
   return new Failure(isFailureCode(failure.code) ? failure.code : 'ENGINE_ERROR', failure.message);
@@ -37,21 +39,21 @@ const purposes: Readonly<Record<StreamName, string>> = {
   RunInTask: 'running programs in tasks',
 };
 
-export const createChannels = (links: Links): Channels => {
-  const open = new WeakMap<Link, Map<string, Channel>>();
+export const createChannels = (links: AgentConnections): Channels => {
+  const channelsByConnection = new WeakMap<AgentConnection, Map<string, Channel>>();
   return {
     open: (host, body, window = minWindowSize) => {
-      const link = links.of(host.id);
-      if (!link?.isHeard())
+      const connection = links.get(host.id);
+      if (!connection?.isListening())
         throw new Failure('HOST_OFFLINE', `the agent of ${host.name} is not connected`, 'start the agent');
-      const { send } = link;
+      const { send } = connection;
       if (send === null || !host.report?.allow.includes(body.kind))
-        throw notAllowed(host, [body.kind], { purpose: purposes[body.kind], isOlder: send === null });
+        throw agentNotAllowed(host, [body.kind], { purpose: purposes[body.kind], isOlder: send === null });
       const id = uuidv7();
       const channel = createChannel(id, send);
-      const ofLink = open.get(link) ?? new Map<string, Channel>();
-      open.set(link, ofLink.set(id, channel));
-      const lost = (): void =>
+      const channels = channelsByConnection.get(connection) ?? new Map<string, Channel>();
+      channelsByConnection.set(connection, channels.set(id, channel));
+      const onDisconnect = (): void =>
         channel.receive(
           {
             channel: id,
@@ -59,14 +61,15 @@ export const createChannels = (links: Links): Channels => {
           },
           0,
         );
-      link.ended.addEventListener('abort', lost, { once: true });
+      connection.ended.addEventListener('abort', onDisconnect, { once: true });
       channel.ended.addEventListener('abort', () => {
-        link.ended.removeEventListener('abort', lost);
-        ofLink.delete(id);
+        connection.ended.removeEventListener('abort', onDisconnect);
+        channels.delete(id);
       });
       send(JSON.stringify({ open: { channel: id, window, body } }));
       return channel;
     },
-    hear: (link, message, size) => open.get(link)?.get(message.channel)?.receive(message, size),
+    receive: (connection, message, size) =>
+      channelsByConnection.get(connection)?.get(message.channel)?.receive(message, size),
   };
 };

@@ -1,4 +1,5 @@
-// Commands to agents. Those of operations are rows, so that each takes effect at most once, whoever is killed when.
+// Sends commands to agents. The commands of operations are stored, so that each takes effect at most once,
+// whichever process crashes.
 
 import { createHash } from 'node:crypto';
 import { setImmediate } from 'node:timers/promises';
@@ -21,16 +22,20 @@ import { failpoint } from '../../platform/failpoints.ts';
 import { Failure, isFailureCode, optionsLost } from '../../platform/failure.ts';
 import { uuidv7 } from '../../platform/ids.ts';
 import { createReadCoalescer } from '../../platform/shared-reads.ts';
-import type { Envelope, Links } from './agent-connections.ts';
+import type { AgentConnections, CommandEnvelope } from './agent-connections.ts';
 
 /** How a command ended, before its result is parsed. */
 export type CommandResult = {
   outcome: CommandOutcome;
   result: unknown;
   failure: { code: string; message: string } | null;
-  /** What the agent read after the effect, when it told so just now: never stored. */
+  /**
+   * The state that the agent read after the effect. It is only present in a fresh result and is never stored.
+   */
   seen?: unknown;
-  /** The calls of its engine that the agent made, where it was asked: never stored, and as it says. */
+  /**
+   * The engine calls that the agent reports, if they were requested. They are neither stored nor verified.
+   */
   engine?: EngineTimes | null;
 };
 
@@ -55,41 +60,52 @@ type EffectRequest<Name extends CommandName> = {
   workTimeoutMs?: number;
 };
 
-/** What the watcher will see when the command takes effect: not EXTERNAL (swarm/clusters/explain.ts). */
+/**
+ * A change that the watcher will observe when the command takes effect, and must not record as EXTERNAL
+ * (swarm/clusters/explain.ts).
+ */
 export type Expectation = { clusterId: string; subjectId: string; path: string; value: unknown };
 
-/** A command that is on its way. */
-export type Sent = { hostId: string; id: string; kind: CommandName };
+/** A command in flight. */
+export type SentCommand = { hostId: string; id: string; kind: CommandName };
 
 /**
- * Hears of each command as it is sent, and of its end, unless the server stops before.
- * @returns `trace`: whether its agent shall tell which calls of its engine it made.
+ * Called when a command is sent. `ended` is called with its result, unless the server stops first.
+ * @returns `trace`: whether the agent should report the engine calls that it makes.
  */
-export type OnSent = (command: Sent) => { trace: boolean; ended(result: CommandResult): void };
+export type OnCommandSent = (command: SentCommand) => { trace: boolean; ended(result: CommandResult): void };
 
 const readTimeoutMs = 30_000;
-/** One that hangs does not hold up the others; a hundred callers do not ask a hundred times. */
-const maxSameReads = 4;
-const effectPatienceMs = 60_000;
+/**
+ * More than one, so that a hanging read does not block the others, but few, so that a hundred callers do not
+ * cause a hundred reads.
+ */
+const maxIdenticalReads = 4;
+const effectTimeoutMs = 60_000;
 const expiresInMs = 30_000;
 
-/** An operation of which a command is on record has begun, whatever of it was saved before the process ended. */
-const begin = 'UPDATE "Operation" SET "state" = \'RUNNING\' WHERE "id" = ? AND "state" = \'QUEUED\'';
-const storeResult =
+/**
+ * An operation with a stored command has started, regardless of what else was saved before the process ended.
+ */
+const markRunningSql = 'UPDATE "Operation" SET "state" = \'RUNNING\' WHERE "id" = ? AND "state" = \'QUEUED\'';
+const storeResultSql =
   'UPDATE "Command" SET "state" = ?, "resultJson" = ?, "failureJson" = ?, "endedAt" = ? WHERE "id" = ? AND "hostId" = ? AND "endedAt" IS NULL';
 
-/** A command of an earlier process, and what became of it. */
-export type SentBefore = CommandResult & { step: string; kind: string; args: Record<string, unknown> };
+/** A command that an earlier process sent, with its result. */
+export type PreviousCommand = CommandResult & { step: string; kind: string; args: Record<string, unknown> };
 
-/** Sent before a restart with other arguments than it would have now: what became of it, observation must tell. */
-const otherThanBefore: CommandResult = {
+/**
+ * The result for a command that was sent before a restart with different arguments. Only observation can
+ * determine its effect.
+ */
+const changedArgumentsResult: CommandResult = {
   outcome: 'UNKNOWN',
   result: null,
   failure: { code: 'INTERRUPTED', message: 'the server restarted and would now send another command' },
 };
 
-/** The failure of a command as the operation tells it. */
-export const failureOf = ({ failure, outcome }: CommandResult): Failure => {
+/** Converts a command's failure to the one that the operation reports. */
+export const toCommandFailure = ({ failure, outcome }: CommandResult): Failure => {
   const code = failure && isFailureCode(failure.code) ? failure.code : 'ENGINE_ERROR';
   if (outcome === 'UNKNOWN')
     return new Failure(
@@ -97,27 +113,30 @@ export const failureOf = ({ failure, outcome }: CommandResult): Failure => {
       failure?.message ?? 'the agent sent no result',
       'check the result, then decide',
     );
-  // What the managers say comes in the words of their own protocol.
+  // Strip the gRPC prefix from the managers' messages.
   const message = failure?.message.replaceAll(/rpc error: code = \w+ desc = /g, '');
   return new Failure(code, message ?? 'the command failed');
 };
 
 /**
- * Carries out a command whose effect a look will show.
- * @returns DONE, or UNKNOWN: then the operation says so until that look.
- * @throws Failure what the agent or its engine refused it with
+ * Executes a command whose effect can be observed afterwards.
+ * @returns DONE or UNKNOWN. With UNKNOWN, the operation is marked as unknown until the effect is observed.
+ * @throws Failure if the agent or its engine rejected the command.
  */
 export const changeHost = async <Name extends CommandName>(
   commands: Commands,
   command: EffectRequest<Name>,
 ): Promise<Completion<Name>> => {
-  const result = await commands.carryOut(command);
-  if (result.outcome === 'FAILED' || result.outcome === 'REFUSED') throw failureOf(result);
+  const result = await commands.execute(command);
+  if (result.outcome === 'FAILED' || result.outcome === 'REFUSED') throw toCommandFailure(result);
   command.run.setUnknown(result.outcome === 'UNKNOWN');
   return result;
 };
 
-const told = (body: CommandBody, args = redactArguments(body)): { argsJson: string; argsHash: string } => {
+const serializeArguments = (
+  body: CommandBody,
+  args = redactArguments(body),
+): { argsJson: string; argsHash: string } => {
   const argsJson = JSON.stringify(args);
   return { argsJson, argsHash: createHash('sha256').update(`${body.kind}\n${argsJson}`).digest('hex') };
 };
@@ -131,20 +150,21 @@ export const createCommands = ({
   clock,
 }: {
   db: Database;
-  links: Links;
-  onSent: OnSent;
+  links: AgentConnections;
+  onSent: OnCommandSent;
   clock: Clock;
 }) => {
-  type Pending = { hostId: string; envelope: Envelope; settle: (result: CommandResult) => void };
-  /** Effects without a result: sent again when the agent comes back. */
+  type Pending = { hostId: string; envelope: CommandEnvelope; settle: (result: CommandResult) => void };
+  /** Effects without a result. They are resent when the agent reconnects. */
   const effects = new Map<string, Pending>();
   const reads = new Map<string, Pending>();
-  const share = createReadCoalescer(maxSameReads);
+  const coalesceRead = createReadCoalescer(maxIdenticalReads);
 
-  links.onOpen((link) => {
-    for (const { hostId, envelope } of effects.values()) if (hostId === link.hostId) link.push(envelope);
+  links.onOpen((connection) => {
+    for (const { hostId, envelope } of effects.values())
+      if (hostId === connection.hostId) connection.push(envelope);
   });
-  links.onShut((hostId) => {
+  links.onClose((hostId) => {
     for (const [id, read] of reads) {
       if (read.hostId !== hostId) continue;
       reads.delete(id);
@@ -156,14 +176,14 @@ export const createCommands = ({
     }
   });
 
-  const linkOf = (hostId: string) => {
-    const link = links.of(hostId);
-    if (!link)
+  const requireConnection = (hostId: string) => {
+    const connection = links.get(hostId);
+    if (!connection)
       throw new Failure('HOST_OFFLINE', `the agent of host ${hostId} is not connected`, 'start the agent');
-    return link;
+    return connection;
   };
 
-  const resultOf = (row: {
+  const toResult = (row: {
     state: string;
     resultJson: string | null;
     failureJson: string | null;
@@ -173,10 +193,10 @@ export const createCommands = ({
     failure: row.failureJson === null ? null : JSON.parse(row.failureJson),
   });
 
-  const heard = async (
+  const sendObserved = async (
     hostId: string,
-    envelope: Omit<Envelope, 'trace'>,
-    wait: (envelope: Envelope) => Promise<CommandResult>,
+    envelope: Omit<CommandEnvelope, 'trace'>,
+    wait: (envelope: CommandEnvelope) => Promise<CommandResult>,
   ): Promise<CommandResult> => {
     const { trace, ended } = onSent({ hostId, id: envelope.id, kind: envelope.body.kind });
     const result = await wait({ ...envelope, trace });
@@ -184,30 +204,31 @@ export const createCommands = ({
     return result;
   };
 
-  /** Waits for the result of an effect that is on its way. */
-  const whenCompleted = (
+  /** Sends an effect and waits for its result. */
+  const sendAndWait = (
     pending: Omit<Pending, 'settle'>,
-    patienceMs: number,
+    timeoutMs: number,
     signal: AbortSignal,
   ): Promise<CommandResult> =>
     new Promise((resolve, reject) => {
       const { id } = pending.envelope;
-      // Aborted while the row was written: the event has been already, and nothing would end the wait.
+      // The signal was aborted while the row was being written. Its event has already fired, so nothing would
+      // end the wait.
       if (signal.aborted) {
         reject(signal.reason);
         return;
       }
-      const end = (): void => {
+      const cleanUp = (): void => {
         clearTimeout(timer);
-        signal.removeEventListener('abort', stopped);
+        signal.removeEventListener('abort', onAbort);
         effects.delete(id);
       };
-      const stopped = (): void => {
-        end();
+      const onAbort = (): void => {
+        cleanUp();
         reject(signal.reason);
       };
       const settle = (result: CommandResult): void => {
-        end();
+        cleanUp();
         resolve(result);
       };
       const timer = setTimeout(
@@ -217,18 +238,18 @@ export const createCommands = ({
             result: null,
             failure: { code: 'OUTCOME_UNKNOWN', message: 'the agent sent no result in time' },
           }),
-        patienceMs,
+        timeoutMs,
       );
-      signal.addEventListener('abort', stopped, { once: true });
+      signal.addEventListener('abort', onAbort, { once: true });
       effects.set(id, { ...pending, settle });
-      links.of(pending.hostId)?.push(pending.envelope);
+      links.get(pending.hostId)?.push(pending.envelope);
       failpoint('command.afterSend');
     });
 
   const readNow = async (hostId: string, body: CommandBody, timeoutMs: number): Promise<unknown> => {
-    const link = linkOf(hostId);
+    const connection = requireConnection(hostId);
     const id = uuidv7();
-    const wait = (envelope: Envelope): Promise<CommandResult> =>
+    const wait = (envelope: CommandEnvelope): Promise<CommandResult> =>
       new Promise((resolve) => {
         const timer = setTimeout(() => {
           reads.delete(id);
@@ -238,66 +259,75 @@ export const createCommands = ({
             failure: { code: 'ENGINE_TIMEOUT', message: 'no answer in time' },
           });
         }, timeoutMs);
-        const settle = (answer: CommandResult): void => {
+        const settle = (response: CommandResult): void => {
           clearTimeout(timer);
-          resolve(answer);
+          resolve(response);
         };
         reads.set(id, { hostId, envelope, settle });
-        link.push(envelope);
+        connection.push(envelope);
       });
-    const result = await heard(hostId, { id, operation: null, expiresInMs: timeoutMs, body }, wait);
-    if (result.outcome !== 'DONE') throw failureOf(result);
+    const result = await sendObserved(hostId, { id, operation: null, expiresInMs: timeoutMs, body }, wait);
+    if (result.outcome !== 'DONE') throw toCommandFailure(result);
     return result.result;
   };
 
   return {
-    /** A read begun after this call, over the link and nowhere else; callers may share one. @throws Failure HOST_OFFLINE, ENGINE_TIMEOUT, or the engine's. */
+    /**
+     * Runs a read that starts after this call and is never stored. Concurrent callers may share one.
+     * @throws Failure HOST_OFFLINE, ENGINE_TIMEOUT, or the engine's failure.
+     */
     read: async <Name extends CommandName>(
       hostId: string,
       body: NamedCommand<Name>,
       timeoutMs = readTimeoutMs,
     ): Promise<ResultOf<Name>> => {
       const key = JSON.stringify([hostId, timeoutMs, body]);
-      return parseResult<Name>(body.kind, await share(key, () => readNow(hostId, body, timeoutMs)));
+      return parseResult<Name>(body.kind, await coalesceRead(key, () => readNow(hostId, body, timeoutMs)));
     },
     /**
-     * Sends a command of an operation, or finds what became of it when `step` was sent before, in this process or an
-     * earlier one: then it keeps its id, and the agent's journal makes a second run impossible.
-     * @param hostId where to send it; a function: asked only when the command is new, for one that was sent before goes
-     * to the host that has it in its journal.
-     * @param patienceMs how long to wait for a result; then UNKNOWN.
-     * @throws Failure HOST_OFFLINE, or what the function throws: nothing was sent.
+     * Sends a command of an operation. If `step` was sent before, by this process or an earlier one, it
+     * returns that command's result instead: the command keeps its id, and the agent's journal prevents a
+     * second run.
+     * @param hostId where to send it. A function is only called for a new command, because a repeated one
+     * must go to the host that has it in its journal.
+     * @param workTimeoutMs how long to wait for a result before returning UNKNOWN.
+     * @throws Failure HOST_OFFLINE, or what the function throws. In that case nothing was sent.
      */
-    carryOut: async <Name extends CommandName>({
+    execute: async <Name extends CommandName>({
       run,
       hostId,
       step,
       body,
       expectations = [],
-      workTimeoutMs = effectPatienceMs,
+      workTimeoutMs = effectTimeoutMs,
     }: EffectRequest<Name>): Promise<Completion<Name>> => {
       const operationId = run.operation.id;
-      const args = told(body);
-      // A plan that was read from the database has masks in place of driver options, and no engine may get those. As in
-      // `sentBefore`, the command is only sent as expired: the agent reports what became of it, and never starts it.
+      const args = serializeArguments(body);
+      // A plan that was read from the database has masks in place of driver options, and no engine may get
+      // those. As in `listPrevious`, the command is only sent as expired: the agent reports its result, and
+      // never starts it.
       const isMasked = run.recovered && hasRedactedValues(body);
       const parse = (result: CommandResult): Completion<Name> => toCompletion<Name>(body.kind, result);
-      const send = (to: string, id: string): Promise<Completion<Name>> =>
-        heard(to, { id, operation: operationId, expiresInMs: isMasked ? 0 : expiresInMs, body }, (envelope) =>
-          whenCompleted({ hostId: to, envelope }, workTimeoutMs, run.signal),
+      const send = (targetHostId: string, id: string): Promise<Completion<Name>> =>
+        sendObserved(
+          targetHostId,
+          { id, operation: operationId, expiresInMs: isMasked ? 0 : expiresInMs, body },
+          (envelope) => sendAndWait({ hostId: targetHostId, envelope }, workTimeoutMs, run.signal),
         ).then(parse);
       const earlier = run.resumed
         ? await db.read.command.findUnique({ where: { operationId_step: { operationId, step } } })
         : null;
-      if (earlier?.endedAt) return parse(resultOf(earlier));
+      if (earlier?.endedAt) return parse(toResult(earlier));
       if (earlier) {
         // Earlier versions hashed the arguments with the values of driver options.
-        const hashes = [args.argsHash, told(body, omitSecretArguments(body)).argsHash];
-        return hashes.includes(earlier.argsHash) ? send(earlier.hostId, earlier.id) : parse(otherThanBefore);
+        const hashes = [args.argsHash, serializeArguments(body, omitSecretArguments(body)).argsHash];
+        return hashes.includes(earlier.argsHash)
+          ? send(earlier.hostId, earlier.id)
+          : parse(changedArgumentsResult);
       }
       if (isMasked) throw optionsLost();
-      const to = typeof hostId === 'string' ? hostId : hostId();
-      linkOf(to);
+      const targetHostId = typeof hostId === 'string' ? hostId : hostId();
+      requireConnection(targetHostId);
       const id = uuidv7();
       const now = clock.now();
       await failpoint('command.beforeRow');
@@ -306,14 +336,14 @@ export const createCommands = ({
           id,
           operationId,
           step,
-          hostId: to,
+          hostId: targetHostId,
           kind: body.kind,
           ...args,
           state: 'SENT',
           createdAt: now,
           sentAt: now,
         });
-        tx.$sql.run(begin, [operationId]);
+        tx.$sql.run(markRunningSql, [operationId]);
         for (const { value, ...rest } of expectations)
           tx.$sql.insert('Expectation', {
             ...rest,
@@ -323,45 +353,49 @@ export const createCommands = ({
           });
         await failpoint('command.rowWritten');
       });
-      // The intent may be in the same commit. Without it, whatever came of the command's row says nothing.
+      // The intent may be in the same commit. If it was not recorded, the result of writing the command's row
+      // is irrelevant.
       stored.catch(() => undefined);
       await run.recorded;
       await stored.catch(rethrowAsAuditUnavailable('the command, so it was not sent'));
       await failpoint('command.beforeSend');
-      return send(to, id);
+      return send(targetHostId, id);
     },
     /**
-     * What an earlier process sent for this operation, in that order, for an act that cannot send it again. A result that is
-     * not here yet is asked of the agent: a command that never reached it expires there, so it does not run any more.
+     * Lists the commands that an earlier process sent for this operation, in order, for actions that cannot
+     * resend them. Missing results are requested from the agent. A command that never reached the agent
+     * expires there, so it can no longer run.
      */
-    sentBefore: async ({ operation: { id: operationId }, signal }: Run): Promise<SentBefore[]> => {
+    listPrevious: async ({ operation: { id: operationId }, signal }: Run): Promise<PreviousCommand[]> => {
       const rows = await db.read.command.findMany({ where: { operationId }, orderBy: { id: 'asc' } });
       return Promise.all(
         rows.map(async (row) => {
           const { id, hostId, step, kind } = row;
           const args = JSON.parse(row.argsJson);
-          // Secrets are not stored. An agent that has the command looks at its id alone, the others at the time.
+          // Secret values are not stored. An agent that has the command checks only its id, and any other
+          // agent only its expiry.
           const body = { value: '', ...args, kind };
-          const ask = (): Promise<CommandResult> =>
-            heard(hostId, { id, operation: operationId, expiresInMs: 0, body }, (envelope) =>
-              whenCompleted({ hostId, envelope }, effectPatienceMs, signal),
+          const queryAgent = (): Promise<CommandResult> =>
+            sendObserved(hostId, { id, operation: operationId, expiresInMs: 0, body }, (envelope) =>
+              sendAndWait({ hostId, envelope }, effectTimeoutMs, signal),
             );
-          return { ...(row.endedAt ? resultOf(row) : await ask()), step, kind, args };
+          return { ...(row.endedAt ? toResult(row) : await queryAgent()), step, kind, args };
         }),
       );
     },
-    /** Nothing more will be heard of the host: what waits for it ends now, effects as UNKNOWN. */
+    /** Ends all pending commands of a host that will not respond again. Effects end as UNKNOWN. */
     abandon: (hostId: string, { code, message }: Failure): void => {
-      for (const { hostId: of, settle } of effects.values())
-        if (of === hostId) settle({ outcome: 'UNKNOWN', result: null, failure: { code, message } });
-      for (const [id, { hostId: of, settle }] of reads) {
-        if (of !== hostId) continue;
+      for (const { hostId: pendingHostId, settle } of effects.values())
+        if (pendingHostId === hostId)
+          settle({ outcome: 'UNKNOWN', result: null, failure: { code, message } });
+      for (const [id, { hostId: pendingHostId, settle }] of reads) {
+        if (pendingHostId !== hostId) continue;
         reads.delete(id);
         settle({ outcome: 'FAILED', result: null, failure: { code, message } });
       }
     },
-    /** The first result counts. */
-    completed: async (hostId: string, id: string, result: CommandResult): Promise<void> => {
+    /** Stores a command's result. Only the first result counts. */
+    complete: async (hostId: string, id: string, result: CommandResult): Promise<void> => {
       const read = reads.get(id);
       const body = (read ?? effects.get(id))?.envelope.body;
       // Agents of earlier versions leave the values of driver options in the engine's message.
@@ -383,15 +417,15 @@ export const createCommands = ({
       await failpoint('command.beforeResult');
       const written = db.write(async (tx) => {
         const { state, resultJson, failureJson } = stored;
-        tx.$sql.run(storeResult, [state, resultJson, failureJson, clock.now(), id, hostId]);
+        tx.$sql.run(storeResultSql, [state, resultJson, failureJson, clock.now(), id, hostId]);
         await failpoint('command.resultWritten');
       });
-      // Who waits goes on at once: what comes of it is written after this, by the same queue.
+      // The waiting operation continues at once. Its writes use the same queue, so they come after this one.
       const effect = effects.get(id);
       if (effect?.hostId === hostId)
-        effect.settle({ ...resultOf(stored), seen: result.seen, engine: result.engine ?? null });
+        effect.settle({ ...toResult(stored), seen: result.seen, engine: result.engine ?? null });
       await written;
-      // The caller who waits for it is answered before the agent.
+      // Respond to the waiting caller before acknowledging to the agent.
       await setImmediate();
       await failpoint('command.afterResult');
     },

@@ -1,30 +1,36 @@
-// The log of agents that come and go: a line for each, and one for all of a tenth of a second when they are many.
+// Logs agents that connect or disconnect: one line each, or one line per 100 ms during a burst.
 import type { Log } from '../../platform/log.ts';
 
-const gatherMs = 100;
-/** Of one line. */
-const maxHosts = 200;
+const batchWindowMs = 100;
+const maxHostsPerLine = 200;
 
-type Told = { host: string; name: string };
+type HostEntry = { host: string; name: string };
 
-/** @returns what notes one; the first is written at once, and those that follow soon together. */
-export const createConnectionLog = (log: Log, one: string, many: string): ((told: Told) => void) => {
-  /** Null: none came within the last tenth of a second. */
-  let waiting: Told[] | null = null;
-  const write = (next: Told[] | null): void => {
-    const all = waiting ?? [];
-    waiting = next;
-    if (all.length === 1) log.info(all[0], one);
-    else if (all.length > 1) log.info({ count: all.length, hosts: all }, many);
+/**
+ * @returns a function that logs one host. The first is written at once, and those that follow shortly are
+ * batched.
+ */
+export const createConnectionLog = (
+  log: Log,
+  singularMessage: string,
+  pluralMessage: string,
+): ((entry: HostEntry) => void) => {
+  /** Null if no batch window is open. */
+  let pending: HostEntry[] | null = null;
+  const flush = (next: HostEntry[] | null): void => {
+    const entries = pending ?? [];
+    pending = next;
+    if (entries.length === 1) log.info(entries[0], singularMessage);
+    else if (entries.length > 1) log.info({ count: entries.length, hosts: entries }, pluralMessage);
   };
-  return (told) => {
-    if (waiting !== null) {
-      waiting.push(told);
-      if (waiting.length === maxHosts) write([]);
+  return (entry) => {
+    if (pending !== null) {
+      pending.push(entry);
+      if (pending.length === maxHostsPerLine) flush([]);
       return;
     }
-    log.info(told, one);
-    waiting = [];
-    setTimeout(write, gatherMs, null);
+    log.info(entry, singularMessage);
+    pending = [];
+    setTimeout(flush, batchWindowMs, null);
   };
 };

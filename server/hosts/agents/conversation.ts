@@ -1,4 +1,5 @@
-// What the server and one agent have to say to each other, whatever the form: proofs, enrolment, answers to what it asks.
+// The session between the server and one agent, independent of the wire format: proofs, enrolment and request
+// handling.
 import { randomBytes } from 'node:crypto';
 import type { Socket } from 'node:net';
 import type { WebSocket } from 'ws';
@@ -25,10 +26,15 @@ import { failpoint } from '../../platform/failpoints.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { Log } from '../../platform/log.ts';
 import type { Enrolments } from '../enrolments.ts';
-import { checkSize } from '../host.ts';
+import { assertReportSize } from '../host.ts';
 import type { Hosts } from '../registry.ts';
 import type { AgentAdmission } from './admission.ts';
-import { createLink, type Envelope, type Link, type Links } from './agent-connections.ts';
+import {
+  type AgentConnection,
+  type AgentConnections,
+  type CommandEnvelope,
+  createAgentConnection,
+} from './agent-connections.ts';
 import type { Channels } from './channels.ts';
 import type { Commands } from './commands.ts';
 import { createConnectionLog } from './connection-log.ts';
@@ -41,31 +47,45 @@ import { proves } from './signature.ts';
 import { linkSocketOf } from './socket.ts';
 import { channelOf } from './tls-channel.ts';
 
-/** Longer than an agent takes whose engine hangs, and than a probe of an older connection. */
-const attachWithinMs = 30_000;
+/**
+ * This is longer than an agent with a hanging engine needs, and longer than the probe of an older connection.
+ */
+const attachTimeoutMs = 30_000;
 const maxRecalled = 500;
 const maxHeads = 1_000;
 
-export type Conversation = {
-  /** Null: refused, and the socket is closed where there is a reason to give. */
+export type AgentSession = {
+  /** Returns null if the agent is rejected. The socket is closed if there is a reason to report. */
   greet(payload: unknown): Welcome | null;
-  /** @throws Failure UNAUTHENTICATED before `attach`, BAD_USER_INPUT, and what the ask itself is refused with. */
-  answer(name: string, input: unknown): Promise<unknown>;
-  /** Until the connection ends. @throws Failure UNAUTHENTICATED */
-  commands(): AsyncGenerator<Envelope>;
+  /**
+   * @throws Failure UNAUTHENTICATED before `attach`, BAD_USER_INPUT, or the failure of the request's handler.
+   */
+  handleRequest(name: string, input: unknown): Promise<unknown>;
+  /**
+   * Yields until the connection ends.
+   * @throws Failure UNAUTHENTICATED
+   */
+  commands(): AsyncGenerator<CommandEnvelope>;
   heads(): AsyncGenerator<HeadNotice>;
-  /** What came over a channel. @throws Failure UNAUTHENTICATED */
-  hear(message: ChannelMessage, size: number): void;
-  /** The socket has closed. */
+  /**
+   * Handles a channel message.
+   * @throws Failure UNAUTHENTICATED
+   */
+  receive(message: ChannelMessage, size: number): void;
+  /** Called when the socket has closed. */
   end(): Promise<void>;
 };
 
-export type Converse = (socket: WebSocket, under: Socket, sourceAddress: string | null) => Conversation;
+export type OpenAgentSession = (
+  socket: WebSocket,
+  rawSocket: Socket,
+  sourceAddress: string | null,
+) => AgentSession;
 
-export type ConverseDeps = {
+export type AgentSessionDeps = {
   identity: ServerIdentity;
   hosts: Hosts;
-  links: Links;
+  links: AgentConnections;
   enrolments: Enrolments;
   rejectedAgents: RejectedAgents;
   commands: Commands;
@@ -75,22 +95,22 @@ export type ConverseDeps = {
   denials: Denials;
   branches: Branches;
   notice: (hostId: string, notice: Notice) => Promise<void>;
-  /** @returns milliseconds until the agent tells it again. */
+  /** @returns the milliseconds until the agent should report its usage again. */
   usage: (hostId: string, usage: Usage) => number;
   admission: AgentAdmission;
-  /** Of the server's history; a restore begins a new one. */
+  /** The database generation. A restore starts a new one. */
   generation: string;
-  /** Null: no other server can take over. */
+  /** Null if no other server can take over. */
   term: number | null;
-  /** Commands may ask for a trace. */
+  /** Whether commands may request a trace. */
   traces: boolean;
-  /** A proxy in front ends the TLS: agents cannot bind their proof to it. */
+  /** A reverse proxy terminates TLS, so agents cannot bind their proof to the TLS channel. */
   behindProxy: boolean;
   clock: Clock;
   log: Log;
 };
 
-export const createConverse = ({
+export const createAgentSessionFactory = ({
   identity,
   hosts,
   links,
@@ -111,28 +131,28 @@ export const createConverse = ({
   behindProxy,
   clock,
   log,
-}: ConverseDeps): Converse => {
-  const tellAttached = createConnectionLog(log, 'agent attached', 'agents attached');
-  const tellGone = createConnectionLog(log, 'agent gone', 'agents gone');
+}: AgentSessionDeps): OpenAgentSession => {
+  const logAttached = createConnectionLog(log, 'agent attached', 'agents attached');
+  const logDisconnected = createConnectionLog(log, 'agent gone', 'agents gone');
 
-  const gone = async (link: Link): Promise<void> => {
-    if (!links.shut(link)) return;
-    const host = hosts.find(link.hostId);
-    tellGone({ host: link.hostId, name: host?.name ?? link.hostId });
+  const handleDisconnect = async (connection: AgentConnection): Promise<void> => {
+    if (!links.remove(connection)) return;
+    const host = hosts.find(connection.hostId);
+    logDisconnected({ host: connection.hostId, name: host?.name ?? connection.hostId });
     if (host && !host.revokedAt)
       await hosts
         .change(host.id, { status: 'DISCONNECTED', lastSeenAt: clock.now() })
         .catch((error: unknown) => log.warn({ err: error, host: host.id }, 'a disconnect was not stored'));
   };
 
-  return (socket, under, sourceAddress) => {
+  return (socket, rawSocket, sourceAddress) => {
     let opening: HandshakeContext | null = null;
-    let link: Link | null = null;
+    let connection: AgentConnection | null = null;
 
-    const attached = (): Link => {
-      if (!link || link.ended.aborted)
+    const requireAttached = (): AgentConnection => {
+      if (!connection || connection.ended.aborted)
         throw new Failure('UNAUTHENTICATED', 'attach first', 'prove the agent’s key before anything else');
-      return link;
+      return connection;
     };
 
     const attach = async (claim: ParsedRequest<'attach'>): Promise<RequestResult<'attach'>> => {
@@ -149,86 +169,96 @@ export const createConverse = ({
           'enrol it again',
         );
       const recall = await branches.compare(host, claim.head);
-      const made = createLink(host.id, claim.bootId, linkSocketOf(socket));
-      await identityRule.admit(host.id, claim, made).catch((error: unknown) => {
-        links.shut(made);
+      const newConnection = createAgentConnection(host.id, claim.bootId, linkSocketOf(socket));
+      await identityRule.admit(host.id, claim, newConnection).catch((error: unknown) => {
+        links.remove(newConnection);
         throw error;
       });
-      link = made;
+      connection = newConnection;
       admission.attached(socket);
-      // It may have gone while the rule was looking at it: nobody would tell of its end.
-      if (socket.readyState !== socket.OPEN) await gone(made);
-      tellAttached({ host: host.id, name: host.name });
+      // The socket may have closed during the identity check, and nothing else would report that.
+      if (socket.readyState !== socket.OPEN) await handleDisconnect(newConnection);
+      logAttached({ host: host.id, name: host.name });
       await failpoint('agent.attached');
       return { host: host.id, heartbeatSeconds, recall };
     };
 
-    /** Who is refused is on record, and shown beside the hosts. */
-    const noting = async <T>(
+    /** Records a rejected agent in the audit log, and lists it next to the hosts. */
+    const trackRejection = async <T>(
       action: string,
       machine: { hostname: string; engineId: string | null },
-      come: () => Promise<T>,
+      admit: () => Promise<T>,
     ): Promise<T> => {
-      const asked = { ...machine, sourceAddress };
+      const agent = { ...machine, sourceAddress };
       try {
-        const done = await come();
-        rejectedAgents.forget(asked);
-        return done;
+        const result = await admit();
+        rejectedAgents.forget(agent);
+        return result;
       } catch (error) {
         if (error instanceof Failure)
           denials.note({ action, actor: anonymous, failure: error, sourceAddress });
-        return rejectedAgents.note(asked, error);
+        return rejectedAgents.note(agent, error);
       }
     };
 
-    const answers: { [Name in RequestName]: (input: ParsedRequest<Name>) => Promise<RequestResult<Name>> } = {
-      enrol: (input) =>
-        noting('enrolHost', input, async () => {
-          const { id: host, name } = await enrolments.redeem({ ...input, sourceAddress });
-          return { host, name };
-        }),
-      attach: (input) => {
-        const hostname = hosts.find(opening?.host ?? '')?.name ?? '';
-        return noting('attachAgent', { hostname, engineId: input.engineId }, () => attach(input));
-      },
-      listen: async () => ({}),
-      report: async (input) => {
-        const { hostId } = attached();
-        checkSize(input);
-        await identityRule.reported(hostId, input.engine?.id ?? null);
-        await hosts.heard(hostId, input, clock.now());
-        return {};
-      },
-      notice: async (input) => {
-        await notice(attached().hostId, input);
-        return {};
-      },
-      usage: async (input) => ({ nextInMs: usage(attached().hostId, input) }),
-      complete: async ({ command, outcome, result = null, failure, seen = null, engine }) => {
-        await commands.completed(attached().hostId, command, { outcome, result, failure, seen, engine });
-        return {};
-      },
-      recall: async ({ commands: told }) => {
-        const recalled = told.slice(-maxRecalled).map(({ at, args = null, ...one }) => ({
-          ...one,
-          args,
-          at: new Date(at),
-        }));
-        await branches.recalled(attached().hostId, recalled);
-        return {};
-      },
-      witness: async ({ heads, ...rest }) => {
-        await witnesses.said(attached().hostId, { ...rest, heads: heads.slice(-maxHeads) });
-        return {};
-      },
-    };
-    const isAsk = (name: string): name is RequestName => Object.hasOwn(agentRequests, name);
+    const handlers: { [Name in RequestName]: (input: ParsedRequest<Name>) => Promise<RequestResult<Name>> } =
+      {
+        enrol: (input) =>
+          trackRejection('enrolHost', input, async () => {
+            const { id: host, name } = await enrolments.redeem({ ...input, sourceAddress });
+            return { host, name };
+          }),
+        attach: (input) => {
+          const hostname = hosts.find(opening?.host ?? '')?.name ?? '';
+          return trackRejection('attachAgent', { hostname, engineId: input.engineId }, () => attach(input));
+        },
+        listen: async () => ({}),
+        report: async (input) => {
+          const { hostId } = requireAttached();
+          assertReportSize(input);
+          await identityRule.checkReportedEngine(hostId, input.engine?.id ?? null);
+          await hosts.storeReport(hostId, input, clock.now());
+          return {};
+        },
+        notice: async (input) => {
+          await notice(requireAttached().hostId, input);
+          return {};
+        },
+        usage: async (input) => ({ nextInMs: usage(requireAttached().hostId, input) }),
+        complete: async ({ command, outcome, result = null, failure, seen = null, engine }) => {
+          await commands.complete(requireAttached().hostId, command, {
+            outcome,
+            result,
+            failure,
+            seen,
+            engine,
+          });
+          return {};
+        },
+        recall: async ({ commands: reported }) => {
+          const recalled = reported.slice(-maxRecalled).map(({ at, args = null, ...command }) => ({
+            ...command,
+            args,
+            at: new Date(at),
+          }));
+          await branches.recalled(requireAttached().hostId, recalled);
+          return {};
+        },
+        witness: async ({ heads, ...rest }) => {
+          await witnesses.handleStatement(requireAttached().hostId, {
+            ...rest,
+            heads: heads.slice(-maxHeads),
+          });
+          return {};
+        },
+      };
+    const isRequestName = (name: string): name is RequestName => Object.hasOwn(agentRequests, name);
 
     return {
       greet: (payload) => {
         const { data } = helloSchema.safeParse(payload ?? {});
         if (data === undefined) return null;
-        const channel = channelOf(under, data.binding, behindProxy);
+        const channel = channelOf(rawSocket, data.binding, behindProxy);
         if (!channel) {
           socket.close(4403, 'this channel allows no proof of the key');
           return null;
@@ -239,7 +269,7 @@ export const createConverse = ({
           serverNonce: randomBytes(32).toString('base64url'),
           channel: channel.value,
         };
-        setTimeout(() => link ?? socket.close(4408, 'not attached in time'), attachWithinMs).unref();
+        setTimeout(() => connection ?? socket.close(4408, 'not attached in time'), attachTimeoutMs).unref();
         return {
           server: identity.id,
           publicKey: identity.publicKey,
@@ -253,23 +283,24 @@ export const createConverse = ({
           signature: identity.sign(formatServerProof(opening, generation)),
         };
       },
-      answer: async (name, input) => {
-        if (!isAsk(name)) throw new Failure('BAD_USER_INPUT', `agents cannot ask for ${name.slice(0, 50)}`);
-        if (name !== 'enrol' && name !== 'attach') attached();
+      handleRequest: async (name, input) => {
+        if (!isRequestName(name))
+          throw new Failure('BAD_USER_INPUT', `agents cannot ask for ${name.slice(0, 50)}`);
+        if (name !== 'enrol' && name !== 'attach') requireAttached();
         const { data, error } = agentRequests[name].input.safeParse(input);
         if (error)
           throw new Failure(
             'BAD_USER_INPUT',
             `${name}: ${error.issues[0]?.path.join('.')} is not as it has to be`,
           );
-        return (answers[name] as (input: unknown) => Promise<unknown>)(data);
+        return (handlers[name] as (input: unknown) => Promise<unknown>)(data);
       },
-      commands: () => attached().commands(),
-      heads: () => witnesses.notices(attached()),
-      hear: (message, size) => channels.hear(attached(), message, size),
+      commands: () => requireAttached().commands(),
+      heads: () => witnesses.notices(requireAttached()),
+      receive: (message, size) => channels.receive(requireAttached(), message, size),
       end: async () => {
-        link?.end();
-        if (link) await gone(link);
+        connection?.end();
+        if (connection) await handleDisconnect(connection);
       },
     };
   };

@@ -1,4 +1,4 @@
-// The sockets of agents, at /agent: whoever comes is let in, heard in turn, and pinged.
+// The WebSocket endpoint for agents at /agent. It admits sockets, queues their messages and pings them.
 import type { IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { type WebSocket, WebSocketServer } from 'ws';
@@ -10,45 +10,49 @@ import { createTimeSlicedQueue } from '../../platform/bounded-turns.ts';
 import { Failure, toFailureInfo } from '../../platform/failure.ts';
 import { createKeepAlive } from '../../platform/keep-alive.ts';
 import { agentLimits, createAgentAdmission } from './admission.ts';
-import { type ConverseDeps, createConverse } from './conversation.ts';
+import { type AgentSessionDeps, createAgentSessionFactory } from './conversation.ts';
 import { type Line, type Mask, speak } from './messages.ts';
 import { createSpeakToOlder, olderProtocol } from './older-agents/speak.ts';
 
-/** Of one turn of the event loop, for all agents: a thousand that come back must not keep callers waiting. */
-const maxTurnMs = 8;
-/** Messages of one socket that wait for their turn before it is read no further. */
-const maxWaiting = 8;
-const longestMessage = 16 * 1_024 * 1_024;
+/**
+ * The time budget per event loop iteration for all agents, so that a thousand reconnecting agents do not
+ * delay API callers.
+ */
+const maxSliceMs = 8;
+/** A socket is paused when this many of its messages are queued. */
+const maxQueuedMessages = 8;
+const maxMessageBytes = 16 * 1_024 * 1_024;
 
-const ignored = (): void => undefined;
+const ignoreError = (): void => undefined;
 
 export const createAgentEndpoint = ({
   sourceOf,
   forOlderAgents,
-  ...parts
-}: Omit<ConverseDeps, 'admission'> & {
+  ...deps
+}: Omit<AgentSessionDeps, 'admission'> & {
   sourceOf: (request: IncomingMessage) => string | null;
-  /** A command in the words of agents up to 0.1.0. */
+  /** Converts a command to the format of agents up to 0.1.0. */
   forOlderAgents: (body: CommandBody) => object;
 }) => {
-  const { log } = parts;
+  const { log } = deps;
   const admission = createAgentAdmission();
-  const converse = createConverse({ ...parts, admission });
+  const openSession = createAgentSessionFactory({ ...deps, admission });
   const keepAlive = createKeepAlive(heartbeatSeconds * 1_000);
-  const turns = createTimeSlicedQueue(maxTurnMs, (error) =>
+  const taskQueue = createTimeSlicedQueue(maxSliceMs, (error) =>
     log.error({ err: error }, 'a message of an agent was not taken'),
   );
   const sockets = new WebSocketServer({
     noServer: true,
     handleProtocols: (offered) => [protocolName, olderProtocol].find((name) => offered.has(name)) ?? false,
-    maxPayload: longestMessage,
+    maxPayload: maxMessageBytes,
     perMessageDeflate: false,
-    // A frozen agent does not answer the close, and the server's stop waits for it: not in the types yet.
+    // A frozen agent never completes the close handshake, which would block the server's shutdown. The option
+    // is not in the types yet.
     ...{ closeTimeout: 2_000 },
   });
 
   const mask: Mask = (error) => {
-    // Its socket went away while it was told: nobody's defect, and nobody hears this.
+    // The socket closed during a write. That is not a bug, and the response reaches no one.
     const isGone =
       error instanceof Error && 'code' in error && (error.code === 'EPIPE' || error.code === 'ECONNRESET');
     if (!(error instanceof Failure || isGone))
@@ -58,51 +62,51 @@ export const createAgentEndpoint = ({
   };
   const speakToOlder = createSpeakToOlder(mask, forOlderAgents);
 
-  const lineOf = (socket: WebSocket, broken: (error: unknown) => void): Line => ({
+  const createTransport = (socket: WebSocket, onError: (error: unknown) => void): Line => ({
     send: (text) => {
       if (socket.readyState === socket.OPEN) socket.send(text);
     },
     close: (code, reason) => socket.close(code, reason),
-    onMessage: (hear) => {
-      let waiting = 0;
-      let open = 0;
-      /** An agent that says more than is answered is read no further. */
-      const pace = (): void => {
-        const isFull = waiting >= maxWaiting || open >= agentLimits.operations;
+    onMessage: (handleMessage) => {
+      let queued = 0;
+      let inFlight = 0;
+      /** Stop reading from an agent that sends faster than the server responds. */
+      const applyBackpressure = (): void => {
+        const isFull = queued >= maxQueuedMessages || inFlight >= agentLimits.operations;
         if (isFull) socket.pause();
         else if (socket.isPaused) socket.resume();
       };
       socket.on('message', (data) => {
-        waiting += 1;
-        pace();
-        turns.add(() => {
-          waiting -= 1;
-          open += 1;
-          pace();
-          hear(String(data))
-            .catch(broken)
+        queued += 1;
+        applyBackpressure();
+        taskQueue.add(() => {
+          queued -= 1;
+          inFlight += 1;
+          applyBackpressure();
+          handleMessage(String(data))
+            .catch(onError)
             .finally(() => {
-              open -= 1;
-              pace();
+              inFlight -= 1;
+              applyBackpressure();
             });
         });
       });
     },
   });
 
-  const opened = (socket: WebSocket, request: IncomingMessage): void => {
-    const broken = (error: unknown): void => {
+  const onConnection = (socket: WebSocket, request: IncomingMessage): void => {
+    const onError = (error: unknown): void => {
       log.warn({ err: error }, 'a socket of an agent failed');
       socket.close(1011, 'Internal server error');
     };
-    const conversation = converse(socket, request.socket, sourceOf(request));
-    const line = lineOf(socket, broken);
-    const closed =
-      socket.protocol === protocolName ? speak(line, conversation, mask) : speakToOlder(line, conversation);
+    const session = openSession(socket, request.socket, sourceOf(request));
+    const transport = createTransport(socket, onError);
+    const onClose =
+      socket.protocol === protocolName ? speak(transport, session, mask) : speakToOlder(transport, session);
     keepAlive.watch(socket);
-    socket.once('error', broken).once('close', () => {
-      closed?.();
-      conversation
+    socket.once('error', onError).once('close', () => {
+      onClose?.();
+      session
         .end()
         .catch((error: unknown) => log.warn({ err: error }, 'the end of an agent’s socket was not told'));
     });
@@ -111,17 +115,17 @@ export const createAgentEndpoint = ({
   return {
     upgrade: (request: IncomingMessage, socket: Duplex, head: Buffer): void => {
       const source = sourceOf(request);
-      // Nobody else listens until its turn comes.
-      socket.on('error', ignored);
-      turns.notifyNewConnection();
-      turns.add(() => {
-        socket.off('error', ignored);
+      // The socket has no other error listener until its task runs.
+      socket.on('error', ignoreError);
+      taskQueue.notifyNewConnection();
+      taskQueue.add(() => {
+        socket.off('error', ignoreError);
         if (socket.destroyed) return;
         const status = admission.refuses(source);
         if (status !== null) return refuseUpgrade(socket, status);
         sockets.handleUpgrade(request, socket, head, (connection) => {
           admission.opened(connection, socket, source);
-          opened(connection, request);
+          onConnection(connection, request);
         });
       });
     },

@@ -1,5 +1,5 @@
-// The agents as witnesses of the history: each is told of signed heads, keeps them, and says which it holds. A head that
-// the history contradicts proves that the history was changed.
+// Agents act as witnesses of the audit log: each receives signed heads, stores them, and reports which ones
+// it holds. A head that contradicts the audit log proves that the log was modified.
 
 import { setImmediate } from 'node:timers/promises';
 import type { SignedHead } from '../../../protocol/messages.ts';
@@ -12,27 +12,43 @@ import { createBatcher } from '../../platform/gather.ts';
 import { uuidv7 } from '../../platform/ids.ts';
 import { createWakeSignal, type WakeSignal } from '../../platform/wake-signal.ts';
 import type { Hosts } from '../registry.ts';
-import type { Link } from './agent-connections.ts';
+import type { AgentConnection } from './agent-connections.ts';
 import { createIsOurHead } from './our-heads.ts';
 import type { ServerIdentity } from './server-identity.ts';
 
-/** `head`: to be kept. `ask`: to be answered, under this id, with all heads that are kept. */
+/**
+ * `head` is a head for the agent to store. `ask` is a request id, under which the agent must report all its
+ * stored heads.
+ */
 export type HeadNotice = { head: SignedHead | null; ask: string | null };
-/** What an agent says: heads that it holds, newest last, and one that it refused because the last of them contradicts it. */
-export type Statement = { ask: string | null; heads: readonly SignedHead[]; refused: SignedHead | null };
+/**
+ * An agent's report: the heads that it holds, newest last, and a head that it rejected because the last of
+ * them contradicts it.
+ */
+export type WitnessStatement = {
+  ask: string | null;
+  heads: readonly SignedHead[];
+  refused: SignedHead | null;
+};
 export type Contradiction = { held: SignedHead; hash: string | null; at: Date };
-/** The newest head that an agent has said to hold since the server started, and the oldest that contradicts. */
+/**
+ * The newest head that an agent has reported since the server started, and the oldest one that contradicts
+ * the audit log.
+ */
 export type Witness = { newest: SignedHead | null; contradiction: Contradiction | null };
 
 export type Witnesses = Awaited<ReturnType<typeof createWitnesses>>;
 
-/** An agent writes each head to its disk: under a load of mutations it gets one in two seconds. */
-const pushEveryMs = 2_000;
+/** An agent writes each head to disk, so under load it receives only one every two seconds. */
+const pushIntervalMs = 2_000;
 const idleMs = 60_000;
-/** Statements of one comparison, and heads of such a statement: a longer one must not get the others refused with it. */
-const maxTogether = 50;
-const longestTogether = 100;
-const answerWithinMs = 5_000;
+/**
+ * The number of statements per comparison, and of heads per batched statement. A longer statement is compared
+ * separately, so that it cannot make the others fail.
+ */
+const maxBatchSize = 50;
+const maxBatchedHeads = 100;
+const responseTimeoutMs = 5_000;
 
 export const createWitnesses = async ({
   db,
@@ -50,8 +66,8 @@ export const createWitnesses = async ({
   identity: ServerIdentity;
   generation: string;
 }) => {
-  const lines = new Map<string, { asks: string[]; wakeSignal: WakeSignal }>();
-  const asked = new Map<string, (heads: readonly SignedHead[]) => void>();
+  const streams = new Map<string, { asks: string[]; wakeSignal: WakeSignal }>();
+  const pendingRequests = new Map<string, (heads: readonly SignedHead[]) => void>();
   const newest = new Map<string, SignedHead>();
   const contradictions = new Map<string, Contradiction>();
   for (const row of await db.read.auditContradiction.findMany({ orderBy: { seq: 'desc' } }))
@@ -64,30 +80,37 @@ export const createWitnesses = async ({
 
   const isOurs = createIsOurHead(identity);
 
-  /** Many agents say at once what they keep, and mostly the same: one comparison for all of one turn of the loop. */
-  const compareTogether = createBatcher<readonly SignedHead[], readonly ComparedHead[]>(
-    maxTogether,
+  /**
+   * Many agents report at once, mostly the same heads, so one comparison serves an entire event loop
+   * iteration.
+   */
+  const compareBatched = createBatcher<readonly SignedHead[], readonly ComparedHead[]>(
+    maxBatchSize,
     async (take) => {
       await setImmediate();
-      const asked = take();
-      const compared = await compareHeads(db.sql, generation, asked.flat());
+      const statements = take();
+      const compared = await compareHeads(db.sql, generation, statements.flat());
       let end = 0;
-      return asked.map(({ length }) => {
+      return statements.map(({ length }) => {
         end += length;
         return compared.slice(end - length, end);
       });
     },
   );
 
-  const record = async (hostId: string, held: SignedHead, hash: string | null): Promise<void> => {
+  const recordContradiction = async (
+    hostId: string,
+    held: SignedHead,
+    hash: string | null,
+  ): Promise<void> => {
     const host = hosts.find(hostId);
     if (!host) return;
     const key = { hostId, generation: held.generation, seq: held.seq };
     const contradiction = { held, hash, at: clock.now() };
     await events.transact(
       async (tx, emit) => {
-        const known = await tx.auditContradiction.findUnique({ where: { hostId_generation_seq: key } });
-        if (known) return;
+        const existing = await tx.auditContradiction.findUnique({ where: { hostId_generation_seq: key } });
+        if (existing) return;
         await tx.auditContradiction.create({
           data: { ...key, heldJson: JSON.stringify(held), hash, at: contradiction.at },
         });
@@ -102,84 +125,93 @@ export const createWitnesses = async ({
         log.error({ host: hostId, seq: held.seq }, 'the history was changed: an agent holds another head');
       },
       () => {
-        const known = contradictions.get(hostId);
-        if (!known || known.held.seq > held.seq) contradictions.set(hostId, contradiction);
+        const existing = contradictions.get(hostId);
+        if (!existing || existing.held.seq > held.seq) contradictions.set(hostId, contradiction);
       },
     );
   };
 
-  const said = async (hostId: string, { ask, heads: told, refused }: Statement): Promise<void> => {
-    const last = told.at(-1);
-    // What this server never signed is nobody's to keep: it may be of any size.
+  const handleStatement = async (
+    hostId: string,
+    { ask, heads: reported, refused }: WitnessStatement,
+  ): Promise<void> => {
+    const last = reported.at(-1);
+    // Do not retain a head that this server never signed, because it could be of any size.
     if (last && isOurs(last)) newest.set(hostId, last);
-    if (ask !== null) asked.get(ask)?.(told);
-    const isLong = told.length > longestTogether;
-    const compared = await (isLong ? compareHeads(db.sql, generation, told) : compareTogether(told));
-    // The oldest one tells most: the history was changed there or before.
-    const wrong = compared.find(({ verdict, head }) => verdict === 'CONTRADICTS' && isOurs(head));
-    if (wrong) await record(hostId, wrong.head, wrong.hash);
-    else if (last && refused && isOurs(last) && isOurs(refused)) await record(hostId, last, refused.hash);
+    if (ask !== null) pendingRequests.get(ask)?.(reported);
+    const isLong = reported.length > maxBatchedHeads;
+    const compared = await (isLong ? compareHeads(db.sql, generation, reported) : compareBatched(reported));
+    // The oldest contradiction is the most informative: the log was modified at or before it.
+    const contradicted = compared.find(({ verdict, head }) => verdict === 'CONTRADICTS' && isOurs(head));
+    if (contradicted) await recordContradiction(hostId, contradicted.head, contradicted.hash);
+    else if (last && refused && isOurs(last) && isOurs(refused))
+      await recordContradiction(hostId, last, refused.hash);
   };
 
-  async function* notices(link: Link): AsyncGenerator<HeadNotice> {
-    const line = { asks: [], wakeSignal: createWakeSignal(clock) } as {
+  async function* notices(connection: AgentConnection): AsyncGenerator<HeadNotice> {
+    const stream = { asks: [], wakeSignal: createWakeSignal(clock) } as {
       asks: string[];
       wakeSignal: WakeSignal;
     };
-    lines.set(link.hostId, line);
-    const forget = heads.onMade(line.wakeSignal.wake);
-    let told = 0;
+    streams.set(connection.hostId, stream);
+    const unsubscribe = heads.onMade(stream.wakeSignal.wake);
+    let lastPushedSeq = 0;
     let pushAtMs = 0;
     try {
-      while (!link.ended.aborted) {
+      while (!connection.ended.aborted) {
         const head = heads.newest();
-        const isNew = head !== null && head.seq > told;
-        const leftMs = pushAtMs - clock.monotonicMs();
-        const ask = line.asks.shift() ?? null;
-        if (isNew && leftMs <= 0) {
-          told = head.seq;
-          pushAtMs = clock.monotonicMs() + pushEveryMs;
+        const isNew = head !== null && head.seq > lastPushedSeq;
+        const remainingMs = pushAtMs - clock.monotonicMs();
+        const ask = stream.asks.shift() ?? null;
+        if (isNew && remainingMs <= 0) {
+          lastPushedSeq = head.seq;
+          pushAtMs = clock.monotonicMs() + pushIntervalMs;
           yield { head, ask };
         } else if (ask !== null) yield { head: null, ask };
-        else await line.wakeSignal.wait(isNew ? leftMs : idleMs, link.ended);
+        else await stream.wakeSignal.wait(isNew ? remainingMs : idleMs, connection.ended);
       }
     } finally {
-      forget();
-      if (lines.get(link.hostId) === line) lines.delete(link.hostId);
+      unsubscribe();
+      if (streams.get(connection.hostId) === stream) streams.delete(connection.hostId);
     }
   }
 
-  const askOne = (
+  const requestTestimony = (
     hostId: string,
-    line: { asks: string[]; wakeSignal: WakeSignal },
+    stream: { asks: string[]; wakeSignal: WakeSignal },
   ): Promise<Testimony | null> => {
     const id = uuidv7();
     return new Promise<Testimony | null>((resolve) => {
-      const timer = setTimeout(() => resolve(null), answerWithinMs);
-      asked.set(id, (held) => {
+      const timer = setTimeout(() => resolve(null), responseTimeoutMs);
+      pendingRequests.set(id, (held) => {
         clearTimeout(timer);
         resolve({ host: { id: hostId, name: hosts.find(hostId)?.name ?? hostId }, heads: held });
       });
-      line.asks.push(id);
-      line.wakeSignal.wake();
+      stream.asks.push(id);
+      stream.wakeSignal.wake();
     }).finally(() => {
-      asked.delete(id);
-      line.asks = line.asks.filter((other) => other !== id);
+      pendingRequests.delete(id);
+      stream.asks = stream.asks.filter((other) => other !== id);
     });
   };
 
   return {
-    /** What an attached agent is told, until its link ends. */
+    /** Yields the notices for an attached agent until its connection ends. */
     notices,
-    said,
-    of: (hostId: string): Witness => ({
+    handleStatement,
+    get: (hostId: string): Witness => ({
       newest: newest.get(hostId) ?? null,
       contradiction: contradictions.get(hostId) ?? null,
     }),
-    /** All that the connected agents hold; an agent that does not answer in five seconds is left out. */
-    testify: async (): Promise<Testimony[]> => {
-      const told = await Promise.all([...lines].map(([hostId, line]) => askOne(hostId, line)));
-      return told
+    /**
+     * Collects the heads of all connected agents. An agent that does not respond within five seconds is
+     * omitted.
+     */
+    collectTestimonies: async (): Promise<Testimony[]> => {
+      const testimonies = await Promise.all(
+        [...streams].map(([hostId, stream]) => requestTestimony(hostId, stream)),
+      );
+      return testimonies
         .filter((testimony) => testimony !== null)
         .map(({ host, heads: held }) => ({ host, heads: held.filter(isOurs) }));
     },

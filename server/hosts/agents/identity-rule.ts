@@ -1,4 +1,5 @@
-// Who may speak for a host: its identity is its agent's key bound to its engine's id, and a copy of either is found out.
+// Decides which agent may represent a host. A host's identity is its agent's key bound to its engine id, and
+// a copy of either is detected.
 
 import type { ParsedRequest } from '../../../protocol/messages.ts';
 import { system } from '../../audit/actor.ts';
@@ -6,35 +7,42 @@ import type { Audited } from '../../audit/audited.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { Host, Quarantine } from '../host.ts';
 import type { Hosts } from '../registry.ts';
-import type { Link, Links } from './agent-connections.ts';
+import type { AgentConnection, AgentConnections } from './agent-connections.ts';
 import type { Commands } from './commands.ts';
 
 export type IdentityRule = {
   /**
-   * An agent has proven the host's key: its link is opened, or it is refused. One key twice: on the same engine since
-   * the same start of the machine the newest wins; since another start the newer one waits until the older does not
-   * answer, and where it answers there are two; on another engine it is a copy, or the engine was installed anew.
-   * @throws Failure HOST_QUARANTINED, ENGINE_CLAIMED, UNAUTHENTICATED (revoked meanwhile).
+   * Opens or rejects the connection of an agent that has proved the host's key. If the key is already
+   * connected: with the same engine and boot id, the newest connection wins. With another boot id, the newer
+   * one is admitted only if the older one does not respond, because otherwise the key is in use twice. With
+   * another engine, the key was copied or the engine was reinstalled.
+   * @throws Failure HOST_QUARANTINED, ENGINE_CLAIMED, or UNAUTHENTICATED if the host was revoked meanwhile.
    */
   admit(
     hostId: string,
     claim: Pick<ParsedRequest<'attach'>, 'bootId' | 'engineId'>,
-    link: Link,
+    connection: AgentConnection,
   ): Promise<Host>;
-  /** The same for an engine that is heard of later. @throws Failure HOST_QUARANTINED, ENGINE_CLAIMED: its link is ended. */
-  reported(hostId: string, engineId: string | null): Promise<void>;
+  /**
+   * Applies the same check to an engine id that is reported later.
+   * @throws Failure HOST_QUARANTINED or ENGINE_CLAIMED, and closes the connection.
+   */
+  checkReportedEngine(hostId: string, engineId: string | null): Promise<void>;
 };
 
-const quarantined = ({ name }: Host, { message }: Quarantine): Failure =>
+const hostQuarantined = ({ name }: Host, { message }: Quarantine): Failure =>
   new Failure(
     'HOST_QUARANTINED',
     `host ${name} is in quarantine: ${message}`,
     'if a machine was copied: stop the copy’s agent, empty its state folder and enrol it again, then run releaseHost. If the key may be stolen: revoke the host and enrol it again',
   );
 
-/** An agent that comes back often may have a bad line; copies of a running machine replace each other at once, again and again. */
-const maxReplaced = 3;
-const replacedWithinMs = 30_000;
+/**
+ * A few reconnects can mean a bad network. Copies of a running machine replace each other immediately and
+ * repeatedly.
+ */
+const maxReplacements = 3;
+const replacementWindowMs = 30_000;
 
 export const createIdentityRule = ({
   hosts,
@@ -45,57 +53,62 @@ export const createIdentityRule = ({
   log,
 }: Audited & {
   hosts: Hosts;
-  links: Links;
+  links: AgentConnections;
   commands: Commands;
 }): IdentityRule => {
-  /** One decision at a time for each host: two newcomers must not both find the older one silent. */
-  const turns = new Map<string, Promise<unknown>>();
-  const inTurn = <T>(hostId: string, decide: () => Promise<T>): Promise<T> => {
-    const turn = (turns.get(hostId) ?? Promise.resolve()).then(decide, decide);
-    turns.set(hostId, turn);
-    const done = (): void => {
-      if (turns.get(hostId) === turn) turns.delete(hostId);
+  /**
+   * Decisions are serialized per host, so that two new connections cannot both find the older one
+   * unresponsive.
+   */
+  const queues = new Map<string, Promise<unknown>>();
+  const runExclusive = <T>(hostId: string, decide: () => Promise<T>): Promise<T> => {
+    const result = (queues.get(hostId) ?? Promise.resolve()).then(decide, decide);
+    queues.set(hostId, result);
+    const cleanUp = (): void => {
+      if (queues.get(hostId) === result) queues.delete(hostId);
     };
-    turn.then(done, done);
-    return turn;
+    result.then(cleanUp, cleanUp);
+    return result;
   };
 
-  /** When a connection was replaced that had not ended, by host. */
-  const replaced = new Map<string, number[]>();
+  /** The times at which a live connection was replaced, by host. */
+  const replacementTimes = new Map<string, number[]>();
   const isReplacedOften = (hostId: string): boolean => {
     const now = clock.monotonicMs();
-    const times = [...(replaced.get(hostId) ?? []), now].filter((time) => now - time < replacedWithinMs);
-    replaced.set(hostId, times);
-    return times.length > maxReplaced;
+    const times = [...(replacementTimes.get(hostId) ?? []), now].filter(
+      (time) => now - time < replacementWindowMs,
+    );
+    replacementTimes.set(hostId, times);
+    return times.length > maxReplacements;
   };
 
   const quarantine = async (
     host: Host,
-    why: Omit<Quarantine, 'at'>,
+    details: Omit<Quarantine, 'at'>,
     bootIds: readonly string[],
   ): Promise<Failure> => {
     const at = clock.now();
-    const found: Quarantine = { ...why, at };
-    await hosts.change(host.id, { quarantine: found }, null, async (tx, emit) => {
+    const entry: Quarantine = { ...details, at };
+    await hosts.change(host.id, { quarantine: entry }, null, async (tx, emit) => {
       await audit.append(tx, emit, {
         phase: 'OBSERVED',
         action: 'quarantineHost',
         actor: system,
         targets: [{ kind: 'HOST', id: host.id, name: host.name }],
-        input: { reason: why.reason, engine: why.engineId, bootIds },
+        input: { reason: details.reason, engine: details.engineId, bootIds },
       });
     });
-    links.of(host.id)?.close(4403, 'quarantined');
-    const failure = quarantined(host, found);
+    links.get(host.id)?.close(4403, 'quarantined');
+    const failure = hostQuarantined(host, entry);
     commands.abandon(host.id, failure);
-    log.error({ host: host.id, name: host.name, reason: why.reason }, 'a host is in quarantine');
+    log.error({ host: host.id, name: host.name, reason: details.reason }, 'a host is in quarantine');
     return failure;
   };
 
-  /** Of a host that is neither revoked nor in quarantine. */
+  /** The host must be neither revoked nor quarantined. */
   const checkEngine = async (host: Host, engineId: string | null, bootId: string): Promise<void> => {
     if (engineId === null || engineId === host.engineId) return;
-    // Binding is the registry's: it refuses an engine that is another host's.
+    // The registry binds the engine, and rejects one that belongs to another host.
     if (host.engineId === null) return void (await hosts.change(host.id, { engineId }));
     throw await quarantine(
       host,
@@ -108,28 +121,28 @@ export const createIdentityRule = ({
     );
   };
 
-  const current = (hostId: string): Host => {
+  const requireActiveHost = (hostId: string): Host => {
     const host = hosts.find(hostId);
     if (!host || host.revokedAt)
       throw new Failure('UNAUTHENTICATED', 'the host is unknown or revoked', 'enrol it again');
-    if (host.quarantine) throw quarantined(host, host.quarantine);
+    if (host.quarantine) throw hostQuarantined(host, host.quarantine);
     return host;
   };
 
   return {
-    admit: (hostId, { bootId, engineId }, link) =>
-      inTurn(hostId, async () => {
-        const host = current(hostId);
+    admit: (hostId, { bootId, engineId }, connection) =>
+      runExclusive(hostId, async () => {
+        const host = requireActiveHost(hostId);
         await checkEngine(host, engineId, bootId);
-        const older = links.of(hostId);
-        const isSameStart = older?.bootId === bootId;
-        if (older && (!isSameStart || isReplacedOften(hostId)) && (await older.probe())) {
-          replaced.delete(hostId);
+        const older = links.get(hostId);
+        const isSameBoot = older?.bootId === bootId;
+        if (older && (!isSameBoot || isReplacedOften(hostId)) && (await older.probe())) {
+          replacementTimes.delete(hostId);
           throw await quarantine(
             host,
             {
               reason: 'KEY_USED_TWICE',
-              message: isSameStart
+              message: isSameBoot
                 ? 'two agents with its key keep replacing each other; its machine was probably copied while running'
                 : 'two agents use its key at the same time, from machines that started at different times',
               engineId,
@@ -137,17 +150,18 @@ export const createIdentityRule = ({
             [older.bootId, bootId],
           );
         }
-        // Without a wait between the check and the link: a revocation finds the link, or this finds the revocation.
-        current(hostId);
-        links.open(link);
+        // There is no await between the check and opening the connection, so either a revocation finds the
+        // connection or this check finds the revocation.
+        requireActiveHost(hostId);
+        links.open(connection);
         return hosts.change(hostId, { status: 'CONNECTED', lastSeenAt: clock.now() });
       }),
-    reported: (hostId, engineId) =>
-      inTurn(hostId, async () => {
+    checkReportedEngine: (hostId, engineId) =>
+      runExclusive(hostId, async () => {
         try {
-          await checkEngine(current(hostId), engineId, links.of(hostId)?.bootId ?? '');
+          await checkEngine(requireActiveHost(hostId), engineId, links.get(hostId)?.bootId ?? '');
         } catch (error) {
-          if (error instanceof Failure) links.of(hostId)?.close(4403, error.code);
+          if (error instanceof Failure) links.get(hostId)?.close(4403, error.code);
           throw error;
         }
       }),

@@ -3,7 +3,7 @@
 import { agentMessageSchema } from '../../../protocol/messages.ts';
 import { parseJson } from '../../../shared/json.ts';
 import { Failure } from '../../platform/failure.ts';
-import type { Conversation } from './conversation.ts';
+import type { AgentSession } from './conversation.ts';
 
 /** Of one agent: what it says comes one after the other, each in its turn. */
 export type Line = {
@@ -15,7 +15,7 @@ export type Line = {
 /** An agent is told what a caller is told: a code and a sentence, never a defect's insides. */
 export type Mask = (error: unknown) => { code: string; message: string };
 
-export const speak = (line: Line, conversation: Conversation, mask: Mask): void => {
+export const speak = (line: Line, conversation: AgentSession, mask: Mask): void => {
   const send = (message: object): void => line.send(JSON.stringify(message));
   let isGreeted = false;
   let isListening = false;
@@ -33,7 +33,7 @@ export const speak = (line: Line, conversation: Conversation, mask: Mask): void 
   const answer = async (id: number, name: string, input: unknown): Promise<void> => {
     try {
       if (name === 'listen' && isListening) throw new Failure('BAD_USER_INPUT', 'this agent listens already');
-      const answer = await conversation.answer(name, input);
+      const answer = await conversation.handleRequest(name, input);
       send({ id, answer });
       if (name !== 'listen') return;
       isListening = true;
@@ -46,7 +46,7 @@ export const speak = (line: Line, conversation: Conversation, mask: Mask): void 
   line.onMessage(async (text) => {
     const { data } = agentMessageSchema.safeParse(parseJson(text));
     if (data === undefined) return line.close(4400, 'not a message');
-    if ('channel' in data) return conversation.hear(data, text.length);
+    if ('channel' in data) return conversation.receive(data, text.length);
     if ('ask' in data) {
       if (isGreeted) await answer(data.id, data.ask, data.input);
       else line.close(4401, 'greet first');

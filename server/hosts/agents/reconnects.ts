@@ -3,7 +3,7 @@ import { heartbeatSeconds, maxReconnectDelayMs, maxSilentHeartbeats } from '../.
 import type { Clock } from '../../../shared/clock.ts';
 import type { Host } from '../host.ts';
 import type { Hosts } from '../registry.ts';
-import type { Links } from './agent-connections.ts';
+import type { AgentConnections } from './agent-connections.ts';
 
 const attachMs = 2_000;
 /** A server that stops closes its connections, so agents notice at once. */
@@ -26,7 +26,7 @@ export const createReconnects = ({
   clock,
 }: {
   hosts: Hosts;
-  links: Links;
+  links: AgentConnections;
   isTakeover: boolean;
   clock: Clock;
 }) => {

@@ -2,14 +2,14 @@
 import { randomBytes } from 'node:crypto';
 import type { WebSocket } from 'ws';
 import { protocolName } from '../../../protocol/messages.ts';
-import type { LinkSocket } from './agent-connections.ts';
+import type { AgentSocket } from './agent-connections.ts';
 
 /** A peer that does not answer the closing is not waited for. */
 const closeWithinMs = 500;
 /** Of an agent that lives: two round trips and a busy machine. Longer than any pause of a healthy one. */
 const answerWithinMs = 5_000;
 
-export const linkSocketOf = (socket: WebSocket): LinkSocket => ({
+export const linkSocketOf = (socket: WebSocket): AgentSocket => ({
   send:
     socket.protocol === protocolName
       ? (text) => {

@@ -1,7 +1,7 @@
 // Where the subnets of a swarm's networks come from, and whether hosts are in them. swarmkit takes them in order, the ingress
 // network's first, and does not look at the networks that the hosts themselves are in (moby#24220, #50011).
 import { normalizeSubnet, subnetsOverlap } from '../../platform/subnet.ts';
-import { candidateAddresses } from '../addresses.ts';
+import { listCandidateAddresses } from '../addresses.ts';
 import type { Host } from '../host.ts';
 import { type Finding, warns } from './readiness.ts';
 
@@ -17,7 +17,7 @@ const otherPools = ['172.30.0.0/16', '192.168.128.0/17', '10.200.0.0/16', '100.6
 
 /** The networks that a host is in. */
 const subnetsOf = ({ report }: Host): string[] =>
-  (report ? candidateAddresses(report) : [])
+  (report ? listCandidateAddresses(report) : [])
     .filter(({ prefixLength }) => prefixLength > 0 && prefixLength < 32)
     .map(({ address, prefixLength }) => normalizeSubnet(`${address}/${prefixLength}`));
 

@@ -1,7 +1,13 @@
 // What a preflight says of each host by itself: its address, engine, clock, MTU and name.
-import { addressBeside, addressMeant, candidateAddresses, isUnusable, onlyAddress } from '../addresses.ts';
+import {
+  findAddressInSameSubnet,
+  findOnlyAddress,
+  isUnusableAddress,
+  listCandidateAddresses,
+  resolveHostAddress,
+} from '../addresses.ts';
 import type { Host } from '../host.ts';
-import { featureOf, kernelFeatures, whatIsLost } from '../kernel.ts';
+import { getKernelFeatureState, kernelFeatures, missingFeatureMessages } from '../kernel.ts';
 import {
   changeSetting,
   engineFaults,
@@ -21,8 +27,8 @@ const named = (
   wanted: string,
   input: string,
 ): { address: string | null; findings: Finding[] } => {
-  const address = host.report && addressMeant(host.report, wanted);
-  if (!address || isUnusable(address))
+  const address = host.report && resolveHostAddress(host.report, wanted);
+  if (!address || isUnusableAddress(address))
     return {
       address: null,
       findings: [
@@ -52,9 +58,9 @@ const named = (
 
 const found = (host: Host, others: readonly string[]): { address: string | null; findings: Finding[] } => {
   const { report } = host;
-  const only = report && onlyAddress(report);
+  const only = report && findOnlyAddress(report);
   if (only) return { address: only, findings: [] };
-  const candidates = report ? candidateAddresses(report) : [];
+  const candidates = report ? listCandidateAddresses(report) : [];
   if (!report || candidates.length === 0)
     return {
       address: null,
@@ -67,7 +73,9 @@ const found = (host: Host, others: readonly string[]): { address: string | null;
         ),
       ],
     };
-  const beside = others.map((other) => addressBeside(report, other)).find((address) => address !== null);
+  const beside = others
+    .map((other) => findAddressInSameSubnet(report, other))
+    .find((address) => address !== null);
   const all = candidates.map(({ address, interface: name }) => `${address} (${name})`).join(', ');
   return {
     address: beside ?? null,
@@ -294,12 +302,15 @@ export const firewallFindings = (hosts: readonly Host[]): Finding[] =>
 export const kernelFindings = (hosts: readonly Host[]): Finding[] =>
   hosts.flatMap((host) =>
     kernelFeatures
-      .filter((feature) => featureOf(host, feature) === 'MISSING')
+      .filter((feature) => getKernelFeatureState(host, feature) === 'MISSING')
       .map((feature) =>
         warns(
           host.id,
           'KERNEL_LACKS',
-          aboutHost(host.name, (subject) => `the kernel of ${subject} has ${whatIsLost[feature]}`),
+          aboutHost(
+            host.name,
+            (subject) => `the kernel of ${subject} has ${missingFeatureMessages[feature]}`,
+          ),
           'load the module, or use a kernel that has it',
         ),
       ),

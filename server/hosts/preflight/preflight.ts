@@ -5,10 +5,10 @@ import { hints } from '../../../shared/hints.ts';
 import { defineAction } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import { Failure } from '../../platform/failure.ts';
-import { answeringHost, findHost, type ScopeOf } from '../actions.ts';
-import { candidateAddresses } from '../addresses.ts';
-import type { Links } from '../agents/agent-connections.ts';
-import { clusterOf, type Host, whySilent } from '../host.ts';
+import { findHost, type GetClusterScope, getReachableHost } from '../actions.ts';
+import { listCandidateAddresses } from '../addresses.ts';
+import type { AgentConnections } from '../agents/agent-connections.ts';
+import { getHostClusterId, getUnreachableFailure, type Host } from '../host.ts';
 import type { HostDeps } from '../parts.ts';
 import { type NetworksOf, networkFindings, poolFindings } from './address-pool.ts';
 import { blockedPorts, takenPorts, untestedPorts } from './blocked-ports.ts';
@@ -58,7 +58,7 @@ type Input = z.infer<typeof input>;
 
 type Deps = Pick<HostDeps, 'hosts' | 'links' | 'clock'> & {
   probePorts: ProbePorts;
-  scopeOf: ScopeOf;
+  scopeOf: GetClusterScope;
   /** Of a cluster that was read; null: not known. */
   dataPathPortOf: (clusterId: string) => number | null;
   networksOf: NetworksOf;
@@ -80,13 +80,14 @@ const movedTo = (host: Host, address: string | null): string | null => {
   const { report } = host;
   if (!report || !isMember(host) || report.addresses.some((own) => own.address === address)) return null;
   return (
-    candidateAddresses(report)
+    listCandidateAddresses(report)
       .map((own) => own.address)
       .join(', ') || null
   );
 };
 
-const isSilent = (host: Host, links: Links): boolean => whySilent(host, links.of(host.id) !== null) !== null;
+const isSilent = (host: Host, links: AgentConnections): boolean =>
+  getUnreachableFailure(host, links.get(host.id) !== null) !== null;
 
 const isMember = ({ report }: Host): boolean => report?.swarm?.localState !== 'INACTIVE';
 
@@ -102,7 +103,8 @@ const partsOf = ({ hosts, links }: Deps, plan: Input): { parts: Part[]; left: Fi
       : hosts
           .list()
           .filter(
-            (host) => clusterOf(host) === plan.cluster && !named.some((one) => one.host.id === host.id),
+            (host) =>
+              getHostClusterId(host) === plan.cluster && !named.some((one) => one.host.id === host.id),
           );
   const nowhere = { advertiseAddr: null, dataPathAddr: null };
   const present = members.filter((host) => !isSilent(host, links));
@@ -132,7 +134,7 @@ const partsOf = ({ hosts, links }: Deps, plan: Input): { parts: Part[]; left: Fi
           aboutHost(
             host.name,
             (subject) =>
-              `${subject} of the cluster did not answer: ${whySilent(host, links.of(host.id) !== null)?.message}`,
+              `${subject} of the cluster did not answer: ${getUnreachableFailure(host, links.get(host.id) !== null)?.message}`,
           ),
           'start its agent and engine, then try again',
         ),
@@ -259,7 +261,8 @@ export const preflightAction = (parts: Deps) =>
     resolve: async (plan, requester) => {
       const scope = parts.scopeOf(requester);
       const { cluster } = plan;
-      const isKnown = cluster === null || parts.hosts.list().some((host) => clusterOf(host) === cluster);
+      const isKnown =
+        cluster === null || parts.hosts.list().some((host) => getHostClusterId(host) === cluster);
       if (!isKnown || (cluster !== null && scope !== null && !scope.includes(cluster)))
         throw new Failure(
           'NOT_FOUND',
@@ -275,9 +278,9 @@ export const preflightAction = (parts: Deps) =>
         locks: found.map(({ id }) => `host:${id}`),
       };
     },
-    isReachable: async ({ hosts }) => hosts.every(({ host }) => parts.links.of(host) !== null),
+    isReachable: async ({ hosts }) => hosts.every(({ host }) => parts.links.get(host) !== null),
     validate: async ({ hosts }) => {
-      for (const { host } of hosts) answeringHost(parts, host);
+      for (const { host } of hosts) getReachableHost(parts, host);
     },
     execute: async (run, plan) => {
       const began = parts.clock.now();

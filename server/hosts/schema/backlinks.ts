@@ -1,7 +1,7 @@
 // The field that leads from an operation's target to its host.
 import { builder, guarded } from '../../graphql/builder.ts';
 import { OperationTargetRef } from '../../operations/schema/operation.ts';
-import { inScope } from '../actions.ts';
+import { isHostInScope } from '../actions.ts';
 import { HostRef } from './host.ts';
 
 builder.objectField(OperationTargetRef, 'host', (t) =>
@@ -11,7 +11,7 @@ builder.objectField(OperationTargetRef, 'host', (t) =>
     ...guarded('host:read', 'The target’s host. Null if the target is not a host or the host was forgotten.'),
     resolve: ({ kind, id }, _, { hosts, scopeOf, requester }) => {
       const host = kind === 'HOST' && id !== null ? hosts.find(id) : null;
-      return host && inScope(host, scopeOf(requester)) ? host : null;
+      return host && isHostInScope(host, scopeOf(requester)) ? host : null;
     },
   }),
 );

@@ -3,7 +3,7 @@
 import { localStates } from '../../../protocol/report.ts';
 import { builder } from '../../graphql/builder.ts';
 import { hostStatuses, quarantineReasons } from '../host.ts';
-import type { featureStates } from '../kernel.ts';
+import type { kernelFeatureStates } from '../kernel.ts';
 
 export const HostStatusEnum = builder.enumType('HostStatus', {
   description:
@@ -30,5 +30,5 @@ export const FeatureStateEnum = builder.enumType('FeatureState', {
     UNKNOWN: {
       description: 'The agent is too old or cannot find out, or the engine runs on another kernel.',
     },
-  } satisfies Record<(typeof featureStates)[number], { description: string }>,
+  } satisfies Record<(typeof kernelFeatureStates)[number], { description: string }>,
 });

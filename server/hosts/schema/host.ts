@@ -4,9 +4,9 @@ import type { HostReport } from '../../../protocol/report.ts';
 import { builder } from '../../graphql/builder.ts';
 import type { Context } from '../../graphql/context.ts';
 import { counted, followed } from '../../graphql/pagination.ts';
-import { inScope } from '../actions.ts';
+import { isHostInScope } from '../actions.ts';
 import type { Host, Quarantine } from '../host.ts';
-import { featureOf, kernelFeatures, whatIsLost } from '../kernel.ts';
+import { getKernelFeatureState, kernelFeatures, missingFeatureMessages } from '../kernel.ts';
 import { FeatureStateEnum, HostStatusEnum, LocalStateEnum, QuarantineReasonEnum } from './enums.ts';
 
 type Engine = NonNullable<HostReport['engine']>;
@@ -80,25 +80,25 @@ const HostKernelRef = builder.objectRef<Host>('HostKernel').implement({
       type: FeatureStateEnum,
       description:
         'IPVS, for virtual IPs of services and ports published through the ingress network. If it is missing, those connections fail; DNS round robin, `tasks.NAME` and host-mode ports still work.',
-      resolve: (host) => featureOf(host, 'virtualIps'),
+      resolve: (host) => getKernelFeatureState(host, 'virtualIps'),
     }),
     encryption: t.field({
       type: FeatureStateEnum,
       description:
         'ESP, for encrypted networks. If it is missing, packets between hosts are silently dropped, although names resolve.',
-      resolve: (host) => featureOf(host, 'encryption'),
+      resolve: (host) => getKernelFeatureState(host, 'encryption'),
     }),
     overlay: t.field({
       type: FeatureStateEnum,
       description: 'VXLAN, for overlay networks and so for all swarm networks.',
-      resolve: (host) => featureOf(host, 'overlay'),
+      resolve: (host) => getKernelFeatureState(host, 'overlay'),
     }),
     lacks: t.stringList({
       description: 'What does not work on this host, in words. Empty if no feature is known to be missing.',
       resolve: (host) =>
         kernelFeatures
-          .filter((feature) => featureOf(host, feature) === 'MISSING')
-          .map((feature) => whatIsLost[feature]),
+          .filter((feature) => getKernelFeatureState(host, feature) === 'MISSING')
+          .map((feature) => missingFeatureMessages[feature]),
     }),
   }),
 });
@@ -170,5 +170,5 @@ export const HostConnection = builder.connectionObject({
 /** Null: there is none, or the caller may not see it. */
 export const visibleHost = (id: string | null, { hosts, scopeOf, requester }: Context): Host | null => {
   const host = id === null ? null : hosts.find(id);
-  return host && inScope(host, scopeOf(requester)) ? host : null;
+  return host && isHostInScope(host, scopeOf(requester)) ? host : null;
 };

@@ -1,6 +1,6 @@
 // Mutations of hosts and enrolments.
 import { operationMutation, payloadMutation } from '../../operations/schema/operation-mutation.ts';
-import { addedRights } from '../actions.ts';
+import { extraAgentPermissions } from '../actions.ts';
 import { EnrolmentRef } from './enrolment.ts';
 
 payloadMutation<{ id: string; secret: string; allow: string[] }>('createEnrolment', {
@@ -13,7 +13,7 @@ payloadMutation<{ id: string; secret: string; allow: string[] }>('createEnrolmen
     hosts: t.int({ description: 'How many hosts can use the secret: at most 1000. Default 1.' }),
     minutes: t.int({ description: 'How long the secret is valid: at most a week. Default 15.' }),
     allow: t.stringList({
-      description: `What \`installCommand\` adds to what the hosts allow: ${addedRights.join(', ')}.`,
+      description: `What \`installCommand\` adds to what the hosts allow: ${extraAgentPermissions.join(', ')}.`,
     }),
   }),
   payload: (t) => ({

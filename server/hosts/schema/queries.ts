@@ -2,8 +2,8 @@
 import { builder, guarded, pageArgs } from '../../graphql/builder.ts';
 import { pageOfSorted } from '../../graphql/pagination.ts';
 import { byName } from '../../platform/order.ts';
-import { inScope } from '../actions.ts';
-import { hostScalars } from '../host.ts';
+import { isHostInScope } from '../actions.ts';
+import { toHostScalars } from '../host.ts';
 import { EnrolmentRef } from './enrolment.ts';
 import { HostFilter, hostMatches } from './filter.ts';
 import { HostConnection, HostRef } from './host.ts';
@@ -21,7 +21,9 @@ builder.queryFields((t) => ({
       const scope = scopeOf(requester);
       const found = hosts
         .sorted()
-        .filter((host) => inScope(host, scope) && (!filter || hostMatches(filter, hostScalars(host))));
+        .filter(
+          (host) => isHostInScope(host, scope) && (!filter || hostMatches(filter, toHostScalars(host))),
+        );
       return { ...pageOfSorted(found, byName, page), eventCursor: events.head() };
     },
   }),
@@ -32,7 +34,7 @@ builder.queryFields((t) => ({
     args: { id: t.arg.id({ required: true }) },
     resolve: (_, { id }, { hosts, scopeOf, requester }) => {
       const host = hosts.find(id);
-      return host && inScope(host, scopeOf(requester)) ? host : null;
+      return host && isHostInScope(host, scopeOf(requester)) ? host : null;
     },
   }),
   rejectedAgents: t.field({

@@ -37,6 +37,6 @@ builder.objectField(HostRef, 'auditWitness', (t) =>
       'audit:read',
       'The audit log heads that its agent has saved. Null if you lack the permission.',
     ),
-    resolve: ({ id }, _, { witnesses }) => witnesses.of(id),
+    resolve: ({ id }, _, { witnesses }) => witnesses.get(id),
   }),
 );

@@ -48,7 +48,7 @@ export const toChangeEvent = <Subject>(
 ): ChangeEvent & { subjectId: string; clusterId: string | null; of: Subject } => {
   const { seq, at, kind, subjectId, clusterId, after, changes, operationId } = eventOf(item);
   return {
-    cursor: events.cursorOf(seq),
+    cursor: events.toCursor(seq),
     at,
     kind,
     subjectId,

@@ -1,26 +1,26 @@
-// Reading the event sequence by cursor: from the newest in memory, else page by page from the table.
+// Reads the event sequence by cursor: recent events from memory, older ones page by page from the table.
 
 import type { Database } from '../database/database.ts';
 import { Failure } from '../failure.ts';
-import type { Followed, Page, StoredEvent, Topic, Wanted } from './event.ts';
+import type { EventPage, EventSubscription, FollowOptions, StoredEvent, Topic } from './event.ts';
 import { createFollowers } from './followers.ts';
 import { createRecentEvents } from './recent-events.ts';
-import { type EventRow, storedEvent } from './stored-event.ts';
+import { type EventRow, toStoredEvent } from './stored-event.ts';
 
 export type EventReader = Awaited<ReturnType<typeof createEventReader>>;
 
 export const pageSize = 200;
 
-/** As SQLite gives it: times are text. */
+/** A row as SQLite returns it, with times as strings. */
 type TableRow = Omit<EventRow, 'at'> & { at: string };
-const nextRows =
+const selectPageSql =
   'SELECT * FROM "Event" WHERE "topic" = ? AND "seq" > ? AND "seq" <= ? ORDER BY "seq" LIMIT ?';
 
-/** A page that is not full has all there is. */
-const endOf = (events: readonly StoredEvent[], until: number): number =>
+/** A page that is not full covers everything up to `until`. */
+const getPageEnd = (events: readonly StoredEvent[], until: number): number =>
   events.length < pageSize ? until : (events.at(-1)?.seq ?? until);
 
-/** @param generation of the database: a cursor of another one is refused. */
+/** @param generation the database generation. Cursors of other generations are rejected. */
 export const createEventReader = async ({ db, generation }: { db: Database; generation: string }) => {
   const listeners: ((rows: readonly EventRow[]) => void)[] = [];
   const bounds = await db.read.event.aggregate({ _max: { seq: true }, _min: { seq: true } });
@@ -28,11 +28,11 @@ export const createEventReader = async ({ db, generation }: { db: Database; gene
   let floorSeq = (bounds._min.seq ?? 1) - 1;
   const recent = createRecentEvents(headSeq);
 
-  const seqOf = (cursor: string): number => {
-    const [of, seq] = Buffer.from(cursor, 'base64url').toString().split(':');
+  const parseCursor = (cursor: string): number => {
+    const [cursorGeneration, seq] = Buffer.from(cursor, 'base64url').toString().split(':');
     if (seq === undefined || !/^\d{1,15}$/.test(seq))
       throw new Failure('BAD_USER_INPUT', 'this is not an event cursor', 'use eventCursor from a query');
-    if (of !== generation || Number(seq) > headSeq)
+    if (cursorGeneration !== generation || Number(seq) > headSeq)
       throw new Failure(
         'CURSOR_TOO_OLD',
         'the cursor is from before a restore of the server',
@@ -41,7 +41,7 @@ export const createEventReader = async ({ db, generation }: { db: Database; gene
     return Number(seq);
   };
 
-  const checkAge = (seq: number): void => {
+  const assertRetained = (seq: number): void => {
     if (seq < floorSeq)
       throw new Failure(
         'CURSOR_TOO_OLD',
@@ -50,70 +50,73 @@ export const createEventReader = async ({ db, generation }: { db: Database; gene
       );
   };
 
-  /** What was read last: who took a part of it goes on within it, and so does who comes just after. */
-  let last: (Page & { topic: Topic; from: number }) | null = null;
-  const stored = async (topic: Topic, seq: number, until: number): Promise<Page> => {
-    if (last?.topic === topic && last.from <= seq && seq < last.to) {
-      const events = last.events.filter((event) => event.seq > seq && event.seq <= until);
-      return { events, to: Math.min(last.to, until) };
+  /** The page that was read last. It serves readers that continue within it or follow closely behind. */
+  let lastPage: (EventPage & { topic: Topic; from: number }) | null = null;
+  const readStoredPage = async (topic: Topic, seq: number, until: number): Promise<EventPage> => {
+    if (lastPage?.topic === topic && lastPage.from <= seq && seq < lastPage.to) {
+      const events = lastPage.events.filter((event) => event.seq > seq && event.seq <= until);
+      return { events, to: Math.min(lastPage.to, until) };
     }
-    const rows = await db.sql.all<TableRow>(nextRows, [topic, seq, until, pageSize]);
-    const events = rows.map((row) => storedEvent(row, new Date(row.at)));
-    const page = { events, to: endOf(events, until) };
-    last = { ...page, topic, from: seq };
+    const rows = await db.sql.all<TableRow>(selectPageSql, [topic, seq, until, pageSize]);
+    const events = rows.map((row) => toStoredEvent(row, new Date(row.at)));
+    const page = { events, to: getPageEnd(events, until) };
+    lastPage = { ...page, topic, from: seq };
     return page;
   };
 
-  /** Of the events in memory; null: some of them are only in the table. */
-  const newestPage = (topic: Topic, seq: number, until: number): Page | null => {
-    checkAge(seq);
+  /** Reads a page from memory. Returns null if some of its events are only in the table. */
+  const newestPage = (topic: Topic, seq: number, until: number): EventPage | null => {
+    assertRetained(seq);
     const newest = recent.between(seq, until);
     if (!newest) return null;
     const events = newest.filter((event) => event.topic === topic).slice(0, pageSize);
-    return { events, to: endOf(events, until) };
+    return { events, to: getPageEnd(events, until) };
   };
-  const page = async (topic: Topic, seq: number, until: number): Promise<Page> => {
+  const page = async (topic: Topic, seq: number, until: number): Promise<EventPage> => {
     const newest = newestPage(topic, seq, until);
     if (newest) return newest;
-    const found = await stored(topic, seq, until);
-    // Some may have been deleted while they were read.
-    checkAge(seq);
+    const found = await readStoredPage(topic, seq, until);
+    // Events may have been pruned during the read.
+    assertRetained(seq);
     return found;
   };
 
   const followers = createFollowers({ newestPage, page, head: () => headSeq });
 
   return {
-    /** Number of the newest committed event. */
+    /** The sequence number of the newest committed event. */
     head: (): number => headSeq,
-    /** Number of the newest event that is no longer kept. */
+    /** The sequence number of the newest pruned event. */
     floor: (): number => floorSeq,
-    cursorOf: (seq: number): string => Buffer.from(`${generation}:${seq}`).toString('base64url'),
-    /** @throws Failure CURSOR_TOO_OLD, BAD_USER_INPUT when this is no cursor of this sequence. */
-    seqOf,
-    /** @throws Failure CURSOR_TOO_OLD, BAD_USER_INPUT when one cannot go on from this cursor. */
-    check: (cursor: string | null | undefined): void => {
-      if (cursor != null) checkAge(seqOf(cursor));
+    toCursor: (seq: number): string => Buffer.from(`${generation}:${seq}`).toString('base64url'),
+    /** @throws Failure CURSOR_TOO_OLD or BAD_USER_INPUT if the cursor does not belong to this sequence. */
+    parseCursor,
+    /** @throws Failure CURSOR_TOO_OLD or BAD_USER_INPUT if reading cannot resume from this cursor. */
+    assertValidCursor: (cursor: string | null | undefined): void => {
+      if (cursor != null) assertRetained(parseCursor(cursor));
     },
     /**
-     * The next events after `seq`, at most {@link pageSize} and none after `until`, so without a gap.
+     * Returns the events after `seq` and up to `until` without gaps, at most {@link pageSize} of them.
      * @throws Failure CURSOR_TOO_OLD
      */
     page,
     /** @throws Failure BAD_USER_INPUT, CURSOR_TOO_OLD */
-    follow: (wanted: Wanted): Followed =>
-      followers.follow(wanted, wanted.after == null ? headSeq : seqOf(wanted.after)),
-    /** Calls at once after each commit that has events, before the next write: something quick that never throws. */
+    follow: (options: FollowOptions): EventSubscription =>
+      followers.follow(options, options.after == null ? headSeq : parseCursor(options.after)),
+    /**
+     * The listener is called synchronously after each commit that has events, before the next write. It must
+     * be fast and must not throw.
+     */
     onCommitted: (listener: (rows: readonly EventRow[]) => void): void => void listeners.push(listener),
-    /** The writing side: these were committed. */
-    committed: (rows: readonly EventRow[]): void => {
+    /** Called by the writer with newly committed events. */
+    notify: (rows: readonly EventRow[]): void => {
       headSeq = rows.at(-1)?.seq ?? headSeq;
       recent.push(rows);
-      followers.committed();
+      followers.notify();
       for (const listener of listeners) listener(rows);
     },
-    /** The writing side: up to this one they will be deleted. */
-    forget: (floor: number): void => {
+    /** Called by the writer before it deletes the events up to `floor`. */
+    setFloor: (floor: number): void => {
       floorSeq = floor;
     },
   };

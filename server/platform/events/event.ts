@@ -1,4 +1,4 @@
-// What an event is, and what those who write and read events say of it.
+// The types that writers and readers of events share.
 
 export type Topic =
   | 'NODE'
@@ -14,7 +14,7 @@ export type Topic =
   | 'PROBLEM';
 export type EventKind = 'ADDED' | 'UPDATED' | 'REMOVED';
 
-/** One value that changed; `old` or `new` null: was not there, is no longer there. */
+/** One changed value. `old` is null if the value was added, and `new` is null if it was removed. */
 export type Change = { path: string; old: unknown; new: unknown };
 
 export type EventDraft = {
@@ -22,9 +22,9 @@ export type EventDraft = {
   kind: EventKind;
   clusterId: string | null;
   subjectId: string;
-  /** The scalars before; null when it was not there. */
+  /** The subject's scalar fields before the change, or null if it did not exist. */
   before: unknown;
-  /** The scalars then. */
+  /** The subject's scalar fields after the change. */
   after: unknown;
   changes: readonly Change[];
   operationId: string | null;
@@ -33,23 +33,25 @@ export type EventDraft = {
 export type StoredEvent = EventDraft & { seq: number; at: Date };
 export type Emit = (draft: EventDraft) => Promise<void>;
 
-/** All events of a topic after some number and up to `to`, where the next page starts. */
-export type Page = { events: readonly StoredEvent[]; to: number };
+/** All events of a topic after some sequence number and up to `to`, where the next page starts. */
+export type EventPage = { events: readonly StoredEvent[]; to: number };
 
-/** Which events a subscriber wants. */
-export type Wanted = {
+/** Selects the events of a subscription. */
+export type FollowOptions = {
   topic: Topic;
-  /** Cursor to continue from; null: from now on. */
+  /** The cursor to resume from, or null for new events only. */
   after: string | null | undefined;
   matches: (event: StoredEvent) => boolean;
-  /** Called with new events while `next` waits. False: not taken, so `next` returns it. */
+  /**
+   * Called with new events while `next` is waiting. If it returns false, `next` returns the event instead.
+   */
   offer?: ((event: StoredEvent) => boolean) | undefined;
 };
 
-export type Followed = {
+export type EventSubscription = {
   /**
-   * Waits for the next event; null after `stop`. Call it again only when it has answered.
-   * @throws Failure CURSOR_TOO_OLD when the subscriber is too slow for what is kept
+   * Waits for the next event, and returns null after `stop`. Do not call it again before it has settled.
+   * @throws Failure CURSOR_TOO_OLD if the subscriber falls behind the retained events.
    */
   next(): Promise<StoredEvent | null>;
   stop(): void;

@@ -1,4 +1,4 @@
-// The event table: one sequence of all observed changes. This is how it is written; event-reader.ts reads it.
+// Writes the event table, which is one sequence of all observed changes. event-reader.ts reads it.
 import type { Clock } from '../../../shared/clock.ts';
 import type { Database, Transaction } from '../database/database.ts';
 import { failpoint } from '../failpoints.ts';
@@ -6,54 +6,55 @@ import type { Emit } from './event.ts';
 import { createEventReader, type EventReader } from './event-reader.ts';
 import type { EventRow } from './stored-event.ts';
 
-export type Events = Pick<EventReader, 'cursorOf' | 'check' | 'follow'> & {
+export type Events = Pick<EventReader, 'toCursor' | 'assertValidCursor' | 'follow'> & {
   reader: EventReader;
   /**
-   * The one way to write: a transaction with its events. `committed` runs after the commit, before the wake signal and before
-   * any later write, so that projections and the sequence's head move together; without it, the write can be committed
-   * in one group with those that come after it. `joins`: see `Database.write`.
+   * Runs a transaction that can emit events. This is the only way to write them. `onCommit` runs after the
+   * commit, before subscribers are woken and before any later write, so that projections and the head of the
+   * sequence advance together. Without it, the write can be committed in one group with later writes. For
+   * `isIndependent`, see `Database.write`.
    */
   transact<T>(
     run: (tx: Transaction, emit: Emit) => Promise<T>,
-    committed?: (value: T) => void,
-    joins?: boolean,
+    onCommit?: (value: T) => void,
+    isIndependent?: boolean,
   ): Promise<T>;
-  /** Cursor of the newest committed event. */
+  /** Returns the cursor of the newest committed event. */
   head(): string;
 };
 const pruneEvery = 1_000;
 
 /**
- * @param generation of the database: a cursor of another one is refused.
- * @param advanced told the newest event's number after each commit.
- * @param keep how many events are kept; older ones are deleted.
+ * @param generation the database generation. Cursors of other generations are rejected.
+ * @param onAdvance receives the newest sequence number after each commit.
+ * @param maxRetained how many events are retained. Older ones are deleted.
  */
 export const createEvents = async ({
   db,
   clock,
   generation,
-  advanced,
-  keep = 100_000,
+  onAdvance,
+  maxRetained = 100_000,
 }: {
   db: Database;
   clock: Clock;
   generation: string;
-  advanced?: (seq: number) => void;
-  keep?: number;
+  onAdvance?: (seq: number) => void;
+  maxRetained?: number;
 }): Promise<Events> => {
   const reader = await createEventReader({ db, generation });
   let prunedAt = reader.head();
 
   const prune = async (): Promise<void> => {
     prunedAt = reader.head();
-    const floor = prunedAt - keep;
+    const floor = prunedAt - maxRetained;
     if (floor <= reader.floor()) return;
-    // First: who reads meanwhile is told that he is late, and never misses without a word.
-    reader.forget(floor);
+    // Raise the floor first, so that a concurrent reader gets an error instead of silently missing events.
+    reader.setFloor(floor);
     await db.write(async (tx) => void (await tx.event.deleteMany({ where: { seq: { lte: floor } } })));
   };
 
-  const transact: Events['transact'] = (run, committed, joins) =>
+  const transact: Events['transact'] = (run, onCommit, isIndependent) =>
     db
       .write(
         async (tx) => {
@@ -71,21 +72,21 @@ export const createEvents = async ({
           };
           return { value: await run(tx, emit), rows };
         },
-        committed && (({ value }) => committed(value)),
+        onCommit && (({ value }) => onCommit(value)),
         ({ rows }) => {
           const last = rows.at(-1);
           if (!last) return;
-          reader.committed(rows);
-          advanced?.(last.seq);
+          reader.publish(rows);
+          onAdvance?.(last.seq);
           failpoint('event.committed');
         },
-        joins,
+        isIndependent,
       )
       .then(({ value }) => {
         if (reader.head() - prunedAt >= pruneEvery) prune().catch(() => undefined);
         return value;
       });
 
-  const { cursorOf, check, follow } = reader;
-  return { transact, reader, head: () => cursorOf(reader.head()), cursorOf, check, follow };
+  const { toCursor, assertValidCursor, follow } = reader;
+  return { transact, reader, head: () => toCursor(reader.head()), toCursor, assertValidCursor, follow };
 };

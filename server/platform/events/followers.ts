@@ -1,27 +1,27 @@
-// Subscribers of events: each reads at its own pace from its own position, and waits when it has read everything.
+// Event subscribers. Each reads at its own pace from its own position, and waits once it has caught up.
 import { setImmediate } from 'node:timers/promises';
-import type { Followed, Page, StoredEvent, Topic, Wanted } from './event.ts';
+import type { EventPage, EventSubscription, FollowOptions, StoredEvent, Topic } from './event.ts';
 
 export type Followers = {
-  /** @param after number of the event to continue from. */
-  follow(wanted: Omit<Wanted, 'after'>, after: number): Followed;
-  /** There are new events. */
-  committed(): void;
+  /** @param after the sequence number to resume from. */
+  follow(options: Omit<FollowOptions, 'after'>, after: number): EventSubscription;
+  /** Signals that there are new events. */
+  notify(): void;
 };
 
-/** @param head number of the newest event. */
+/** @param head returns the sequence number of the newest event. */
 export const createFollowers = ({
   newestPage,
   page,
   head,
 }: {
-  /** Without waiting; null: only `page` can read it. */
-  newestPage: (topic: Topic, after: number, until: number) => Page | null;
-  page: (topic: Topic, after: number, until: number) => Promise<Page>;
+  /** Reads from memory. Returns null if only `page` can read the events. */
+  newestPage: (topic: Topic, after: number, until: number) => EventPage | null;
+  page: (topic: Topic, after: number, until: number) => Promise<EventPage>;
   head: () => number;
 }): Followers => {
-  /** Those that have read everything. Each is called to look for more. */
-  const waiting = new Set<() => void>();
+  /** The subscribers that have caught up. Each is called to check for new events. */
+  const idlePollers = new Set<() => void>();
   let isScheduled = false;
 
   const follow: Followers['follow'] = ({ topic, matches, offer = () => false }, after) => {
@@ -31,11 +31,11 @@ export const createFollowers = ({
     let isStopped = false;
     let wake = (): void => undefined;
 
-    const take = (next: Page): void => {
+    const setPage = (next: EventPage): void => {
       ({ events, to: seq } = next);
       index = 0;
     };
-    /** In the page that was read last. It stays there until `index` moves on. */
+    /** Returns the next match in the current page. It is not consumed until `index` advances. */
     const nextMatch = (): StoredEvent | undefined => {
       for (; index < events.length; index += 1) {
         const event = events[index];
@@ -43,32 +43,32 @@ export const createFollowers = ({
       }
       return undefined;
     };
-    /** Until there is an event that is not taken when it is offered. */
+    /** Resolves when there is an event that `offer` did not take. */
     const wait = (): Promise<void> =>
       new Promise((resolve, reject) => {
-        const look = (): void => {
+        const poll = (): void => {
           try {
             const newest = newestPage(topic, seq, head());
             if (newest === null) {
               wake();
               return;
             }
-            take(newest);
+            setPage(newest);
             for (let event = nextMatch(); event; event = nextMatch()) {
               if (!offer(event)) break;
               index += 1;
             }
             if (index < events.length || seq < head()) wake();
           } catch (error) {
-            waiting.delete(look);
+            idlePollers.delete(poll);
             reject(error);
           }
         };
         wake = () => {
-          waiting.delete(look);
+          idlePollers.delete(poll);
           resolve();
         };
-        waiting.add(look);
+        idlePollers.add(poll);
       });
 
     return {
@@ -79,8 +79,8 @@ export const createFollowers = ({
           if (event) return event;
           if (seq >= head()) await wait();
           else {
-            take(newestPage(topic, seq, head()) ?? (await page(topic, seq, head())));
-            // Someone who catches up with thousands of events must not hold up everybody else.
+            setPage(newestPage(topic, seq, head()) ?? (await page(topic, seq, head())));
+            // A subscriber that is catching up on thousands of events must not block the event loop.
             if (seq < head()) await setImmediate();
           }
         }
@@ -95,13 +95,13 @@ export const createFollowers = ({
 
   return {
     follow,
-    committed: () => {
-      if (isScheduled || waiting.size === 0) return;
+    notify: () => {
+      if (isScheduled || idlePollers.size === 0) return;
       isScheduled = true;
-      // Not at once: the next write would wait until everything is sent.
+      // Defer delivery, or the next write would wait until everything is sent.
       void setImmediate().then(() => {
         isScheduled = false;
-        for (const look of waiting) look();
+        for (const poll of idlePollers) poll();
       });
     },
   };

@@ -1,11 +1,11 @@
-// What has happened to one thing, of the events that are kept.
+// Reads the retained events of one subject.
 
 import type { PreparedRead } from '../database/prepared-sql.ts';
 import type { StoredEvent, Topic } from './event.ts';
-import { type EventRow, storedEvent } from './stored-event.ts';
+import { type EventRow, toStoredEvent } from './stored-event.ts';
 
-/** Newest first. */
-export const pastEvents = async (
+/** Returns the newest events first. */
+export const readPastEvents = async (
   sql: PreparedRead,
   { topic, subjectId, first }: { topic: Topic; subjectId: string; first: number },
 ): Promise<StoredEvent[]> => {
@@ -13,5 +13,5 @@ export const pastEvents = async (
     'SELECT * FROM "Event" WHERE "topic" = ? AND "subjectId" = ? ORDER BY "seq" DESC LIMIT ?',
     [topic, subjectId, first],
   );
-  return rows.map((row) => storedEvent(row, new Date(row.at)));
+  return rows.map((row) => toStoredEvent(row, new Date(row.at)));
 };

@@ -1,42 +1,45 @@
-// The newest events in memory, as they were committed, so that who reads them live asks the database for nothing.
+// Caches the newest committed events in memory, so that live subscribers do not query the database.
 import type { StoredEvent } from './event.ts';
-import { type EventRow, storedEvent } from './stored-event.ts';
+import { type EventRow, toStoredEvent } from './stored-event.ts';
 
-/** How many are kept, and how many characters of JSON they may have together; the oldest go first. */
+/**
+ * The maximum number of cached events, and their total size in characters of JSON. The oldest are evicted
+ * first.
+ */
 export const recentLimits = { events: 2_048, characters: 4_000_000 } as const;
 
-const sizeOf = ({ beforeJson, afterJson, changesJson }: EventRow): number =>
+const countCharacters = ({ beforeJson, afterJson, changesJson }: EventRow): number =>
   (beforeJson?.length ?? 0) + afterJson.length + changesJson.length;
 
-/** @param since the newest event's number before the first push. */
+/** @param since the sequence number of the newest event before the first push. */
 export const createRecentEvents = (since: number) => {
-  const kept: { event: StoredEvent; characters: number }[] = [];
-  /** Whatever came after this one is here. */
-  let complete = since;
+  const entries: { event: StoredEvent; characters: number }[] = [];
+  /** Every event after this sequence number is in the cache. */
+  let floorSeq = since;
   let characters = 0;
   return {
-    /** In the order of the sequence; all that were committed. */
+    /** Must be called with every committed event, in sequence order. */
     push: (rows: readonly EventRow[]): void => {
       for (const row of rows) {
-        const size = sizeOf(row);
-        kept.push({ event: storedEvent(row, row.at), characters: size });
+        const size = countCharacters(row);
+        entries.push({ event: toStoredEvent(row, row.at), characters: size });
         characters += size;
       }
-      while (kept.length > recentLimits.events || characters > recentLimits.characters) {
-        const oldest = kept.shift();
+      while (entries.length > recentLimits.events || characters > recentLimits.characters) {
+        const oldest = entries.shift();
         if (!oldest) return;
-        complete = oldest.event.seq;
+        floorSeq = oldest.event.seq;
         characters -= oldest.characters;
       }
     },
-    /** Those after `seq` up to `until`, in order; null: the oldest of them are no longer here. */
+    /** Returns the events after `seq` and up to `until`, in order, or null if some were already evicted. */
     between: (seq: number, until: number): readonly StoredEvent[] | null => {
-      if (seq < complete) return null;
-      let first = kept.length;
-      while ((kept[first - 1]?.event.seq ?? 0) > seq) first -= 1;
+      if (seq < floorSeq) return null;
+      let first = entries.length;
+      while ((entries[first - 1]?.event.seq ?? 0) > seq) first -= 1;
       const found: StoredEvent[] = [];
-      for (let index = first; index < kept.length; index += 1) {
-        const event = kept[index]?.event;
+      for (let index = first; index < entries.length; index += 1) {
+        const event = entries[index]?.event;
         if (!event || event.seq > until) break;
         found.push(event);
       }

@@ -1,41 +1,42 @@
-// An event as it stands in the table, and as its readers take it: its values are parsed when they are asked for.
+// Converts event rows to events whose JSON values are parsed on first access.
 import type { Change, StoredEvent } from './event.ts';
 
-/** The columns; the values as JSON text. */
+/** An event's columns, with the values as JSON text. */
 export type EventRow = Omit<StoredEvent, 'before' | 'after' | 'changes'> & {
   beforeJson: string | null;
   afterJson: string;
   changesJson: string;
 };
 
-type Kept = EventRow & { parsed: { before?: unknown; after?: unknown; changes?: readonly Change[] } };
+type LazyEvent = EventRow & { parsed: { before?: unknown; after?: unknown; changes?: readonly Change[] } };
 
-/** What all events inherit: accessors of their own for each event cost more than the event is read with. */
-const values = {
+/** All events share these accessors, because defining them per event costs more than reading the event. */
+const lazyEventPrototype = {
   get before(): unknown {
-    const { parsed, beforeJson } = this as unknown as Kept;
+    const { parsed, beforeJson } = this as unknown as LazyEvent;
     if (parsed.before === undefined) parsed.before = beforeJson === null ? null : JSON.parse(beforeJson);
     return parsed.before;
   },
   get after(): unknown {
-    const { parsed, afterJson } = this as unknown as Kept;
+    const { parsed, afterJson } = this as unknown as LazyEvent;
     if (parsed.after === undefined) parsed.after = JSON.parse(afterJson);
     return parsed.after;
   },
   get changes(): readonly Change[] {
-    const { parsed, changesJson } = this as unknown as Kept;
+    const { parsed, changesJson } = this as unknown as LazyEvent;
     parsed.changes ??= JSON.parse(changesJson) as readonly Change[];
     return parsed.changes;
   },
 };
 
 /**
- * Shared by all who read it, so nobody may change its values; nor copy it by `…`, which leaves them out.
- * @param at the row's, where that is text.
+ * The event is shared by all readers, so its values must not be modified. Do not spread it either, which
+ * would drop them.
+ * @param at the row's time as a Date, because the row may hold it as a string.
  */
-export const storedEvent = (row: Omit<EventRow, 'at'>, at: Date): StoredEvent => {
+export const toStoredEvent = (row: Omit<EventRow, 'at'>, at: Date): StoredEvent => {
   const event = {
-    __proto__: values,
+    __proto__: lazyEventPrototype,
     seq: row.seq,
     at,
     topic: row.topic,

@@ -2,7 +2,7 @@
 
 import { hints } from '../../../shared/hints.ts';
 import type { Requester } from '../../audit/actor.ts';
-import type { ScopeOf } from '../../hosts/actions.ts';
+import type { GetClusterScope } from '../../hosts/actions.ts';
 import { Failure } from '../../platform/failure.ts';
 import { type Cluster, isLockedOut } from './cluster.ts';
 import { formatUnlockHint } from './health/locked-managers.ts';
@@ -17,7 +17,7 @@ export const listClustersInScope = (
 export const findCluster = (
   clusters: Clusters,
   id: string,
-  scopeOf: ScopeOf,
+  scopeOf: GetClusterScope,
   requester: Requester,
 ): Cluster => {
   const scope = scopeOf(requester);
@@ -79,7 +79,7 @@ export const checkWritable = (cluster: Cluster): void => {
  * @throws Failure from `findCluster` and `checkWritable`
  */
 export const findWritableCluster = (
-  { clusters, scopeOf }: { clusters: Clusters; scopeOf: ScopeOf },
+  { clusters, scopeOf }: { clusters: Clusters; scopeOf: GetClusterScope },
   id: string,
   requester: Requester,
 ): Cluster => {

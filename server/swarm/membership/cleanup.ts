@@ -56,7 +56,7 @@ const adviseOnNode = (
   node: ObservedNode,
   isDownLong: boolean,
 ): Omit<CleanupAdvice, 'since' | 'nodeId'> | null => {
-  const host = hosts.ofMember(node.id) ?? (node.hostId === null ? null : hosts.find(node.hostId));
+  const host = hosts.findByMember(node.id) ?? (node.hostId === null ? null : hosts.find(node.hostId));
   const managerNote =
     node.role === 'MANAGER' || node.managerStatus
       ? ' It still counts as a manager; decommissioning demotes it first.'

@@ -87,7 +87,7 @@ export const decommissionNodesAction = (deps: MembershipDeps & DrainDeps) => {
     plan.earlier = Object.fromEntries(targets.map(({ id, availability }) => [id, availability]));
     plan.leaving = targets
       .filter((node) => ['LEAVES', 'CUT_OFF'].includes(getRemovalMode(node)))
-      .flatMap(({ id }) => hosts.ofMember(id)?.id ?? []);
+      .flatMap(({ id }) => hosts.findByMember(id)?.id ?? []);
     const drained = targets.filter((node) => ['LEAVES', 'FORCED'].includes(getRemovalMode(node)));
     const preview = await previewDrain(workload, plan.clusterId, state.nodes, drained);
     const forced = targets.filter((node) => getRemovalMode(node) === 'FORCED');
@@ -189,7 +189,7 @@ export const decommissionNodesAction = (deps: MembershipDeps & DrainDeps) => {
     }
     checkNode(node, plan.force);
     const mode = getRemovalMode(node);
-    const host = hosts.ofMember(nodeId);
+    const host = hosts.findByMember(nodeId);
     const targetIds = host ? [nodeId, host.id] : [nodeId];
     const pastDrain =
       getStepStart(run, 'demote', targetIds) !== null || getStepStart(run, 'leave', targetIds) !== null;
@@ -235,11 +235,11 @@ export const decommissionNodesAction = (deps: MembershipDeps & DrainDeps) => {
         (permission) => !deps.authorize(requester.actor, permission, resolved.clusterId),
       );
       if (missingPermission) throw needsPermission('decommissionNodes also', missingPermission);
-      const members = resolved.plan.nodeIds.flatMap((id) => hosts.ofMember(id)?.id ?? []);
+      const members = resolved.plan.nodeIds.flatMap((id) => hosts.findByMember(id)?.id ?? []);
       return { ...resolved, locks: [...(resolved.locks ?? []), ...members.map((id) => `host:${id}`)] };
     },
     isReachable: async (plan) =>
-      plan.leaving.every((id) => deps.links.of(id) !== null) && (await demotionReachable(deps, plan)),
+      plan.leaving.every((id) => deps.links.get(id) !== null) && (await demotionReachable(deps, plan)),
     validate,
     // Processes nodes one at a time, the leader last: each may be a manager, and tasks from one may move to
     // the next.

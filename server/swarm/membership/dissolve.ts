@@ -1,7 +1,7 @@
 // The dissolveCluster action makes every host with an agent leave: workers first, then all managers by force.
 // https://docs.docker.com/reference/cli/docker/swarm/leave/
 import * as z from 'zod';
-import { clusterOf, type Host } from '../../hosts/host.ts';
+import { getHostClusterId, type Host } from '../../hosts/host.ts';
 import { defineAction, type Run, type ValidationResult } from '../../operations/action.ts';
 import type { Guard, Warning } from '../../operations/operation.ts';
 import { Failure, ignoreFailure } from '../../platform/failure.ts';
@@ -21,7 +21,7 @@ type Plan = Input & { members: { hostId: string; nodeId: string; manager: boolea
 /** Members leave through their own engines, so neither the swarm nor its leader needs to respond. */
 const isMember = (host: Host, cluster: Cluster): boolean =>
   host.revokedAt === null &&
-  clusterOf(host) === cluster.id &&
+  getHostClusterId(host) === cluster.id &&
   host.report?.swarm != null &&
   host.report.swarm.localState !== 'INACTIVE';
 
@@ -29,14 +29,14 @@ export const dissolveClusterAction = (deps: MembershipDeps) => {
   const { clusters, hosts, links, read, clock } = deps;
 
   const listConnectedMembers = (cluster: Cluster): Host[] =>
-    hosts.list().filter((host) => links.of(host.id) !== null && isMember(host, cluster));
+    hosts.list().filter((host) => links.get(host.id) !== null && isMember(host, cluster));
 
   /** Returns the nodes without a connected agent, except those that have already left. */
   const findNodesLeftBehind = (cluster: Cluster) =>
     [...cluster.nodes.values()].filter(({ id }) => {
-      const host = hosts.ofMember(id);
+      const host = hosts.findByMember(id);
       const hasLeft = host?.report?.swarm != null && host.report.swarm.nodeId !== id;
-      return !(host && links.of(host.id) && host.report?.swarm) && !hasLeft;
+      return !(host && links.get(host.id) && host.report?.swarm) && !hasLeft;
     });
 
   /** Workers come before managers, and the leader is last so that it can respond for as long as possible. */
@@ -62,7 +62,7 @@ export const dissolveClusterAction = (deps: MembershipDeps) => {
     // A cluster that can no longer be read is still dissolved, based on its last observed state.
     await read.fresh(id).catch(ignoreFailure);
     const cluster = clusters.find(id) ?? cached;
-    const offline = members.find(({ hostId }) => links.of(hostId) === null);
+    const offline = members.find(({ hostId }) => links.get(hostId) === null);
     if (offline)
       throw new Failure(
         'HOST_OFFLINE',
@@ -139,7 +139,7 @@ export const dissolveClusterAction = (deps: MembershipDeps) => {
         ],
       };
     },
-    isReachable: async ({ members }) => members.every(({ hostId }) => links.of(hostId) !== null),
+    isReachable: async ({ members }) => members.every(({ hostId }) => links.get(hostId) !== null),
     validate,
     execute: async (run, { cluster, members }) => {
       await run.forEachTarget(async (target) => {

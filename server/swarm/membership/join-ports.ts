@@ -1,6 +1,12 @@
 // Checks before a join that the hosts and the managers can reach each other on the ports that a swarm needs.
 
-import { addressBeside, addressMeant, bareAddress, isUnusable, onlyAddress } from '../../hosts/addresses.ts';
+import {
+  findAddressInSameSubnet,
+  findOnlyAddress,
+  isUnusableAddress,
+  resolveHostAddress,
+  stripPort,
+} from '../../hosts/addresses.ts';
 import type { Host } from '../../hosts/host.ts';
 import { blockedPorts, takenPorts } from '../../hosts/preflight/blocked-ports.ts';
 import { clockFindings, familyFindings, type Timed } from '../../hosts/preflight/check-hosts.ts';
@@ -35,8 +41,8 @@ const toManagerEndpoints = (
   isConnected: (host: Host) => boolean,
 ): ManagerEndpoint[] =>
   nodes.filter(isReachable).map(({ id, hostname, managerStatus, status }) => {
-    const advertised = bareAddress(managerStatus?.address ?? '');
-    const address = isUnusable(advertised) || advertised === '' ? status.address : advertised;
+    const advertised = stripPort(managerStatus?.address ?? '');
+    const address = isUnusableAddress(advertised) || advertised === '' ? status.address : advertised;
     const host = hosts.find((host) => host.report?.swarm?.nodeId === id && isConnected(host));
     return {
       hostId: host?.id ?? null,
@@ -59,14 +65,14 @@ const toJoiningEndpoint = (
 ): ProbeEnd => {
   const { report } = host;
   const resolveAddress = (requested: string): string | null => {
-    const address = report && addressMeant(report, requested);
-    return address && !isUnusable(address) ? address : null;
+    const address = report && resolveHostAddress(report, requested);
+    return address && !isUnusableAddress(address) ? address : null;
   };
   const detectAddress = (): string | null =>
     report &&
-    (onlyAddress(report) ??
+    (findOnlyAddress(report) ??
       managers
-        .map(({ address }) => address && addressBeside(report, address))
+        .map(({ address }) => address && findAddressInSameSubnet(report, address))
         .find((address) => address !== null && address !== '') ??
       null);
   const address = advertiseAddr === null ? detectAddress() : resolveAddress(advertiseAddr);

@@ -3,7 +3,7 @@
 
 import * as z from 'zod';
 import { findHost } from '../../hosts/actions.ts';
-import type { Links } from '../../hosts/agents/agent-connections.ts';
+import type { AgentConnections } from '../../hosts/agents/agent-connections.ts';
 import { changeHost } from '../../hosts/agents/commands.ts';
 import type { Host } from '../../hosts/host.ts';
 import { type NetworksOf, networkFindings } from '../../hosts/preflight/address-pool.ts';
@@ -73,7 +73,7 @@ const joinTimeoutMs = 75_000;
 
 export type MembershipDeps = ObjectDeps &
   Omit<RoleDeps, 'find'> & {
-    links: Links;
+    links: AgentConnections;
     probePorts: ProbePorts;
     networksOf: NetworksOf;
     authorize: Authorize;
@@ -139,7 +139,7 @@ const validateJoin = async (
       joining,
       asManagers: role === 'MANAGER',
       hosts: deps.hosts.list(),
-      isConnected: (host) => deps.links.of(host.id) !== null,
+      isConnected: (host) => deps.links.get(host.id) !== null,
     });
     guards.push(...ports.guards);
     warnings.push(...ports.warnings);
@@ -222,7 +222,7 @@ export const joinHostsAction = (deps: MembershipDeps) => {
    * against that report.
    */
   const isReported = (hostId: string, nodeId: string, role: Role): boolean => {
-    if (!deps.links.of(hostId)) return true;
+    if (!deps.links.get(hostId)) return true;
     const swarm = hosts.find(hostId)?.report?.swarm;
     return swarm?.nodeId === nodeId && (role === 'WORKER' || swarm.controlAvailable);
   };
@@ -277,7 +277,7 @@ export const joinHostsAction = (deps: MembershipDeps) => {
       };
     },
     isReachable: async (plan) =>
-      plan.hosts.every(({ host }) => deps.links.of(host) !== null) && (await read.isReachable(plan.cluster)),
+      plan.hosts.every(({ host }) => deps.links.get(host) !== null) && (await read.isReachable(plan.cluster)),
     validate: (plan) => validateJoin(deps, plan),
     // Managers join one at a time, because each of them changes the raft group.
     execute: (run, plan) =>

@@ -1,6 +1,6 @@
 // Leaving by force: for hosts that no cluster would miss, and for those of a cluster that cannot agree to anything.
 
-import { clusterOf, type Host } from '../../hosts/host.ts';
+import { getHostClusterId, type Host } from '../../hosts/host.ts';
 import { Failure } from '../../platform/failure.ts';
 import { isFormerManager } from '../clusters/cluster.ts';
 import { listManagers } from '../clusters/health/manager-states.ts';
@@ -20,7 +20,7 @@ const isStuck = ({ report }: Host): boolean =>
  */
 const checkHost = ({ clusters }: Deps, host: Host): void => {
   if (getMembership(host, clusters) === 'ORPHANED') return;
-  const id = clusterOf(host);
+  const id = getHostClusterId(host);
   const cluster = id === null ? null : clusters.find(id);
   const node = cluster?.nodes.get(host.report?.swarm?.nodeId ?? host.membership?.nodeId ?? '');
   const isLost = cluster

@@ -4,7 +4,7 @@
 import * as z from 'zod';
 import { findHost, findHostsOfOneCluster } from '../../hosts/actions.ts';
 import { changeHost } from '../../hosts/agents/commands.ts';
-import { type Host, offline } from '../../hosts/host.ts';
+import { type Host, hostOffline } from '../../hosts/host.ts';
 import { defineAction, type Run, type ValidationResult } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import type { Target } from '../../operations/operation.ts';
@@ -142,7 +142,7 @@ export const leaveSwarmAction = (deps: MembershipDeps) => {
   const validate = async ({ clusterId, members, force }: Plan): Promise<ValidationResult> => {
     for (const { hostId, nodeId } of members) {
       const host = findHost(hosts, hostId, null);
-      if (!links.of(hostId)) throw offline(host);
+      if (!links.get(hostId)) throw hostOffline(host);
       checkMembership(host, nodeId);
     }
     const outside = members
@@ -181,7 +181,7 @@ export const leaveSwarmAction = (deps: MembershipDeps) => {
       };
     },
     isReachable: async ({ clusterId, members, force }) =>
-      members.every(({ hostId }) => links.of(hostId) !== null) &&
+      members.every(({ hostId }) => links.get(hostId) !== null) &&
       (force ||
         clusterId === null ||
         (await demotionReachable(deps, {

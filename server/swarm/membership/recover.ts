@@ -2,7 +2,7 @@
 // https://docs.docker.com/engine/swarm/admin_guide/#recover-from-losing-the-quorum
 
 import * as z from 'zod';
-import { answeringHost, findHost } from '../../hosts/actions.ts';
+import { findHost, getReachableHost } from '../../hosts/actions.ts';
 import { changeHost } from '../../hosts/agents/commands.ts';
 import type { Host } from '../../hosts/host.ts';
 import { defineAction, type Run, type ValidationResult } from '../../operations/action.ts';
@@ -38,7 +38,7 @@ const workTimeoutMs = 75_000;
 
 /** Whether it is still a manager that could go on alone. @throws Failure of `answeringHost`, SWARM_LOCKED, NOT_MANAGER */
 const managerToGoOn = (deps: MembershipDeps, cluster: Cluster, { host: id, nodeId }: Plan): Host => {
-  const host = answeringHost(deps, id);
+  const host = getReachableHost(deps, id);
   const swarm = host.report?.swarm;
   if (swarm?.localState === 'LOCKED')
     throw new Failure(
@@ -214,7 +214,7 @@ export const recoverClusterAction = (deps: MembershipDeps) => {
         ],
       };
     },
-    isReachable: async ({ host }) => links.of(host) !== null,
+    isReachable: async ({ host }) => links.get(host) !== null,
     validate,
     execute: (run, plan) =>
       run.forEachTarget(async () => {

@@ -27,8 +27,8 @@ const input = nodesInput.extend({
 
 /** The node's host, when its agent is connected. */
 const connectedHost = ({ hosts, links }: MembershipDeps, nodeId: string): Host | null => {
-  const host = hosts.ofMember(nodeId);
-  return host && links.of(host.id) ? host : null;
+  const host = hosts.findByMember(nodeId);
+  return host && links.get(host.id) ? host : null;
 };
 
 /**

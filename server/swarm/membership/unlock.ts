@@ -3,8 +3,8 @@
 
 import * as z from 'zod';
 import { hints } from '../../../shared/hints.ts';
-import { answeringHost, findHostsOfOneCluster } from '../../hosts/actions.ts';
-import { failureOf } from '../../hosts/agents/commands.ts';
+import { findHostsOfOneCluster, getReachableHost } from '../../hosts/actions.ts';
+import { toCommandFailure } from '../../hosts/agents/commands.ts';
 import type { Host } from '../../hosts/host.ts';
 import { defineAction, type Run } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
@@ -102,12 +102,12 @@ export const unlockHostsAction = (deps: MembershipDeps) => {
         locks: found.map(({ id }) => `host:${id}`),
       };
     },
-    isReachable: async ({ members }) => members.every(({ hostId }) => links.of(hostId) !== null),
+    isReachable: async ({ members }) => members.every(({ hostId }) => links.get(hostId) !== null),
     validate: async ({ clusterId, members, keyGiven }) => {
       const cluster = clusterId === null ? null : clusters.find(clusterId);
       if (cluster) checkWritable(cluster);
       for (const { hostId } of members) {
-        const { name, report } = answeringHost(deps, hostId);
+        const { name, report } = getReachableHost(deps, hostId);
         if (report?.swarm?.localState === 'INACTIVE')
           throw new Failure('NOT_IN_SWARM', `host ${name} is not in a swarm`, 'there is nothing to unlock');
       }
@@ -148,7 +148,7 @@ export const unlockHostsAction = (deps: MembershipDeps) => {
                 throw interrupted('the server restarted and does not store the key');
               return;
             }
-            const result = await commands.carryOut({
+            const result = await commands.execute({
               run,
               hostId,
               step: `unlock:${hostId}`,
@@ -157,7 +157,7 @@ export const unlockHostsAction = (deps: MembershipDeps) => {
             });
             if (result.failure?.code === 'UNLOCK_KEY_INVALID')
               throw invalid(keyGiven, result.failure.message);
-            if (result.outcome === 'FAILED' || result.outcome === 'REFUSED') throw failureOf(result);
+            if (result.outcome === 'FAILED' || result.outcome === 'REFUSED') throw toCommandFailure(result);
             run.setUnknown(result.outcome === 'UNKNOWN');
           });
           const state = await run.step('observe', hostId, () => observe(run, hostId, nodeId));

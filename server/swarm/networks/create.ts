@@ -6,7 +6,7 @@ import type { Json } from '../../../shared/json.ts';
 import { networkFields } from '../../../shared/spec-policy/fields.ts';
 import type { Finding } from '../../../shared/spec-policy/finding.ts';
 import { classifyUnknownFields } from '../../../shared/spec-policy/unknown-fields.ts';
-import { clusterOf } from '../../hosts/host.ts';
+import { getHostClusterId } from '../../hosts/host.ts';
 import { hostsWithin } from '../../hosts/preflight/address-pool.ts';
 import type { Hosts } from '../../hosts/registry.ts';
 import { type Authorize, defineAction, type Run } from '../../operations/action.ts';
@@ -117,7 +117,7 @@ const checkFree = ({ name, subnets, spec }: Plan, networks: readonly Network[]):
 const ofHosts = ({ hosts }: Pick<NetworkDeps, 'hosts'>, { cluster, subnets }: Plan): Warning[] =>
   subnets.flatMap(({ subnet }) => {
     const within = hostsWithin(
-      hosts.list().filter((host) => clusterOf(host) === cluster),
+      hosts.list().filter((host) => getHostClusterId(host) === cluster),
       subnet,
     );
     return within === null
@@ -137,7 +137,8 @@ const ofIpv6 = ({ hosts }: Pick<NetworkDeps, 'hosts'>, { cluster, subnets }: Pla
   const isNew = hosts
     .list()
     .some(
-      (host) => clusterOf(host) === cluster && Number.parseInt(host.report?.engine?.version ?? '', 10) >= 28,
+      (host) =>
+        getHostClusterId(host) === cluster && Number.parseInt(host.report?.engine?.version ?? '', 10) >= 28,
     );
   return subnet === undefined || !isNew
     ? []

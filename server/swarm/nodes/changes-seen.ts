@@ -2,7 +2,7 @@
 import type { FindObservedChanges } from '../../operations/add-seen.ts';
 import type { PreparedRead } from '../../platform/database/prepared-sql.ts';
 import type { Change } from '../../platform/events/event.ts';
-import { pastEvents } from '../../platform/events/past-events.ts';
+import { readPastEvents } from '../../platform/events/past-events.ts';
 
 const maxEvents = 200;
 
@@ -16,7 +16,7 @@ export const createNodeChangesSeen =
     const seen: Change[] = [];
     for (const { kind, id: subjectId } of targets) {
       if (kind !== 'NODE' || subjectId === null) continue;
-      const events = await pastEvents(sql, { topic: 'NODE', subjectId, first: maxEvents });
+      const events = await readPastEvents(sql, { topic: 'NODE', subjectId, first: maxEvents });
       const own = events.filter(({ operationId }) => operationId === id).toReversed();
       for (const change of own.flatMap(({ changes }) => changes.filter(isSetByPeople)))
         seen.push({ ...change, path: `${subjectId}.${change.path}` });

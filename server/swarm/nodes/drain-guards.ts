@@ -95,7 +95,7 @@ export const createDrainGuards = ({
     ): Guard[] => {
       const concurrent = before(operation).find(drainsNow);
       const own = targets.find(({ id }) => {
-        const host = hosts.ofMember(id);
+        const host = hosts.findByMember(id);
         return host !== null && isOwnHost(host.id);
       });
       return [

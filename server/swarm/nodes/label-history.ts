@@ -1,7 +1,7 @@
 // Who took a label from nodes, from the events that are kept.
 import type { Actor } from '../../audit/actor.ts';
 import type { Database } from '../../platform/database/database.ts';
-import { pastEvents } from '../../platform/events/past-events.ts';
+import { readPastEvents } from '../../platform/events/past-events.ts';
 import type { NodeObservation } from '../clusters/observe/observation.ts';
 
 /** `by`: null: it was done without Skep. */
@@ -22,7 +22,7 @@ export const createFindLabelLoss =
     const without = nodes.filter(({ labels }) => labels[key] !== value).slice(0, maxNodes);
     const losses: { node: NodeObservation; at: Date; operationId: string | null }[] = [];
     for (const node of without) {
-      const events = await pastEvents(db.sql, { topic: 'NODE', subjectId: node.id, first: maxEvents });
+      const events = await readPastEvents(db.sql, { topic: 'NODE', subjectId: node.id, first: maxEvents });
       const found = events.find(({ changes }) =>
         changes.some((change) => change.path === `labels.${key}` && change.old === value),
       );

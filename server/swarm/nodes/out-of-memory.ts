@@ -40,8 +40,8 @@ export const createExplainKills = ({
   kills: Kills;
 }): ExplainKills => {
   const ask = async (nodeId: string, tasks: readonly string[]): Promise<void> => {
-    const host = hosts.ofNode(nodeId);
-    if (!host || !links.of(host.id)) return;
+    const host = hosts.findByNode(nodeId);
+    if (!host || !links.get(host.id)) return;
     const said = await commands
       .read(host.id, { kind: 'ReadContainers', endedTasks: tasks }, askMs)
       .catch(ignoreFailure);

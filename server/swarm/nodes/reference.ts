@@ -20,11 +20,11 @@ export const createFindNodes = ({
   hosts,
   scopeOf,
 }: Pick<ClusterDeps, 'clusters' | 'scopeOf'> & {
-  hosts: Pick<Hosts, 'find' | 'ofMember'>;
+  hosts: Pick<Hosts, 'find' | 'findByMember'>;
 }) => {
   /** What Skep calls the machine of a node; also of one that its host has left behind. */
   const hostNameOf = ({ id, hostId }: ObservedNode): string | null =>
-    (hosts.ofMember(id) ?? (hostId === null ? null : hosts.find(hostId)))?.name ?? null;
+    (hosts.findByMember(id) ?? (hostId === null ? null : hosts.find(hostId)))?.name ?? null;
   const namesOf = (node: ObservedNode): string[] => {
     const name = hostNameOf(node);
     return name === null || name === node.hostname ? [node.hostname] : [node.hostname, name];

@@ -54,8 +54,8 @@ export const createSettle = ({
      */
     control: (run: Run, nodeId: string, wanted: boolean, target: string = nodeId): Promise<boolean> => {
       const agrees = (): boolean => {
-        const host = hosts.ofNode(nodeId);
-        const swarm = host && links.of(host.id) ? host.report?.swarm : null;
+        const host = hosts.findByNode(nodeId);
+        const swarm = host && links.get(host.id) ? host.report?.swarm : null;
         return !swarm || swarm.controlAvailable === wanted;
       };
       return run.step(wanted ? 'await control' : 'await control given up', target, async () => {
@@ -88,7 +88,7 @@ export const createSettle = ({
      * @returns tells PROMOTION_STUCK once the engine has reported nothing else for 15 seconds.
      */
     stuckPromotion: (nodeId: string): (() => Failure | null) => {
-      const hostId = hosts.ofMember(nodeId)?.id ?? null;
+      const hostId = hosts.findByMember(nodeId)?.id ?? null;
       let well = clock.monotonicMs();
       return () => {
         const host = hostId === null ? null : hosts.find(hostId);

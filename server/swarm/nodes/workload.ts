@@ -41,8 +41,8 @@ export const createReadWorkload = ({
     },
     /** Null: the node has no connected agent, or its agent may not or could not tell. */
     standalone: async (nodeId: string): Promise<Standalone | null> => {
-      const host = hosts.ofNode(nodeId);
-      if (!host || !links.of(host.id)) return null;
+      const host = hosts.findByNode(nodeId);
+      if (!host || !links.get(host.id)) return null;
       return parts.commands
         .read(host.id, { kind: 'ReadContainers' }, containersMs)
         .then(({ running, standalone, names }) => ({ running, standalone, names }))

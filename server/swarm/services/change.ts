@@ -1,7 +1,7 @@
 // One change of a service that is there: the command, what came of it, and the reads until it has converged.
 import type { CommandBodyOf } from '../../../protocol/commands.ts';
 import { hasPlacement } from '../../../shared/spec-policy/placement.ts';
-import { type CommandResult, failureOf } from '../../hosts/agents/commands.ts';
+import { type CommandResult, toCommandFailure } from '../../hosts/agents/commands.ts';
 import type { Run } from '../../operations/action.ts';
 import type { Target } from '../../operations/operation.ts';
 import { computeDeadline } from '../../operations/wait.ts';
@@ -149,5 +149,5 @@ const assertWritten = async (
 ): Promise<false> => {
   const { service } = await presentService(deps, clusterId, target.id ?? '', [target]);
   if (service.version > version) return false;
-  throw new Failure('OUTCOME_UNKNOWN', failureOf(result).message, 'check the service, then decide');
+  throw new Failure('OUTCOME_UNKNOWN', toCommandFailure(result).message, 'check the service, then decide');
 };

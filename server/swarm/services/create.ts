@@ -4,7 +4,7 @@
 import * as z from 'zod';
 import type { Json } from '../../../shared/json.ts';
 import { withPlacement } from '../../../shared/spec-policy/placement.ts';
-import { failureOf } from '../../hosts/agents/commands.ts';
+import { toCommandFailure } from '../../hosts/agents/commands.ts';
 import { defineAction, type Run } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import { computeDeadline, waitFor } from '../../operations/wait.ts';
@@ -133,7 +133,7 @@ export const createServiceAction = (deps: ServicesDeps) => {
       return id;
     }
     const found = await idByName(run, plan, underWayMs);
-    if (found === null) throw failureOf(result);
+    if (found === null) throw toCommandFailure(result);
     return found;
   };
 

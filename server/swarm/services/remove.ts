@@ -1,7 +1,7 @@
 // removeService: docker service rm. Done when it is not listed and none of its tasks is left.
 // https://docs.docker.com/engine/swarm/services/#remove-a-service
 import * as z from 'zod';
-import { failureOf } from '../../hosts/agents/commands.ts';
+import { toCommandFailure } from '../../hosts/agents/commands.ts';
 import { defineAction } from '../../operations/action.ts';
 import { skipTarget } from '../../operations/skip-rest.ts';
 import { computeDeadline, waitFor } from '../../operations/wait.ts';
@@ -52,7 +52,7 @@ export const removeServiceAction = (deps: RemoveDeps) =>
           const change = { step: `remove:${serviceId}:1`, body };
           const result = await changeThroughManager(deps, run, clusterId, change, tell);
           if (result.outcome === 'UNKNOWN' && (await deps.services.one(clusterId, serviceId)))
-            throw failureOf(result);
+            throw toCommandFailure(result);
         });
         const deadline = computeDeadline(run.clock, run.operation.startedAt, deadlineSeconds);
         const total = before?.tasks.filter(hasNotEnded).length ?? 0;

@@ -13,7 +13,7 @@ import { createTake, maxCounted } from '../../../server/access/attempts.ts';
 import { createReadDocument } from '../../../server/api/document.ts';
 import { schema } from '../../../server/api/schema.ts';
 import { agentLimits } from '../../../server/hosts/agents/admission.ts';
-import { createLink } from '../../../server/hosts/agents/agent-connections.ts';
+import { createAgentConnection } from '../../../server/hosts/agents/agent-connections.ts';
 import {
   type AgentKey,
   connectFakeAgent,
@@ -160,7 +160,7 @@ describe('an agent that has proved who it is', () => {
 
   it('and lets its commands pile up is cut off', () => {
     const closes: [number, string][] = [];
-    const link = createLink('host-1', 'boot-1', {
+    const link = createAgentConnection('host-1', 'boot-1', {
       close: (...how) => void closes.push(how),
       probe: async () => true,
       send: null,

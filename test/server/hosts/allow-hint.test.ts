@@ -1,7 +1,7 @@
 // The hint of a refusal that an agent lacks a right: the whole value to set, which allows nothing else.
 import { expect, test } from 'vitest';
 import { readConfig } from '../../../agent/config.ts';
-import { allowHint, allowValue } from '../../../server/hosts/agents/allow-hint.ts';
+import { buildAllowHint, buildAllowValue } from '../../../server/hosts/agents/allow-hint.ts';
 
 const allowedBy = (value: string): string[] => {
   const { allow, allowsPrivileged } = readConfig({
@@ -24,20 +24,20 @@ test.each([
   [allowedBy('reads,UpdateNode'), ['CreateService'], 'reads,services,UpdateNode'],
   [allowedBy('reads,nodes'), ['CreateNetwork'], 'reads,nodes,networks'],
 ])('%#: the value keeps what there is and adds what is lacking', (allow, lacking, value) => {
-  expect(allowValue(allow, lacking)).toBe(value);
+  expect(buildAllowValue(allow, lacking)).toBe(value);
   expect(allowedBy(value)).toEqual(expect.arrayContaining([...allow, ...lacking]));
 });
 
 test('what the line for a host can allow is done by pasting it', () => {
   const hosts = ['a', 'b'].map((name) => ({ name, report: { allow: allowedBy('default,services') } }));
-  expect(allowHint(hosts as never, ['services:privileged'])).toBe(
+  expect(buildAllowHint(hosts as never, ['services:privileged'])).toBe(
     'run skep host add --hosts 2 --allow services:privileged, and paste its line on a, b',
   );
 });
 
 test('other rights are set in the settings file of the agent', () => {
   const hosts = [{ name: 'a', report: { allow: allowedBy('default,update') } }];
-  expect(allowHint(hosts as never, ['CreateService'])).toBe(
+  expect(buildAllowHint(hosts as never, ['CreateService'])).toBe(
     'set SKEP_AGENT_ALLOW=default,services,update in /etc/skep/agent.env on a, and restart its agent',
   );
 });

@@ -221,7 +221,7 @@ it('leaves a whole chain, and just what was acknowledged, of any writes and fail
         expect(await verifyChain(db)).toMatchObject({ ok: true, checked: expected.length });
         const told = await db.read.event.findMany({ orderBy: { seq: 'asc' } });
         expect(told.map(({ subjectId }) => Number(subjectId))).toEqual(rows.map(({ seq }) => seq));
-        expect(events.head()).toBe(events.cursorOf(told.at(-1)?.seq ?? 0));
+        expect(events.head()).toBe(events.toCursor(told.at(-1)?.seq ?? 0));
         await db.close();
       },
     ),

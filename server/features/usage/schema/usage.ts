@@ -101,7 +101,7 @@ builder.objectField(NodeRef, 'usage', (t) =>
     nullable: true,
     description: `${now} Null also for a node without an agent.`,
     resolve: ({ id }, _, { usage, hosts }) => {
-      const host = hosts.ofNode(id);
+      const host = hosts.findByNode(id);
       if (!host) return null;
       usage.look([host.id]);
       return usage.ofHost(host.id);
@@ -113,7 +113,7 @@ builder.objectField(NodeRef, 'usageHistory', (t) =>
     type: [HostUsageRef],
     description: lastDay,
     ...costOfDay,
-    resolve: ({ id }, _, { usage, hosts }) => usage.lastDayOfHost(hosts.ofNode(id)?.id ?? ''),
+    resolve: ({ id }, _, { usage, hosts }) => usage.lastDayOfHost(hosts.findByNode(id)?.id ?? ''),
   }),
 );
 
@@ -123,7 +123,7 @@ builder.objectField(TaskRef, 'usage', (t) =>
     nullable: true,
     description: `${now} Null also for a task that does not run.`,
     resolve: ({ id, nodeId }, _, { usage, hosts }) => {
-      const host = nodeId === null ? null : hosts.ofNode(nodeId);
+      const host = nodeId === null ? null : hosts.findByNode(nodeId);
       if (!host) return null;
       usage.look([host.id]);
       return usage.ofTask(host.id, id);
@@ -136,7 +136,7 @@ builder.objectField(TaskRef, 'usageHistory', (t) =>
     description: lastDay,
     ...costOfDay,
     resolve: ({ id, nodeId }, _, { usage, hosts }) =>
-      usage.lastDayOfTask(hosts.ofNode(nodeId ?? '')?.id ?? '', id),
+      usage.lastDayOfTask(hosts.findByNode(nodeId ?? '')?.id ?? '', id),
   }),
 );
 

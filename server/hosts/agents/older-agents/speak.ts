@@ -2,20 +2,20 @@
 import { buildSchema, GraphQLError } from 'graphql';
 import { makeServer } from 'graphql-ws';
 import type { CommandBody } from '../../../../protocol/commands.ts';
-import type { Conversation } from '../conversation.ts';
+import type { AgentSession } from '../conversation.ts';
 import type { Line, Mask } from '../messages.ts';
 import { contract } from './contract.ts';
 
 /** The WebSocket’s subprotocol. */
 export const olderProtocol = 'graphql-transport-ws';
 
-type Told = { conversation: Conversation };
+type Told = { conversation: AgentSession };
 
 /** GraphQL has no empty answer: theirs is `true`. */
 const done =
   (name: string) =>
   async (args: { input?: unknown }, { conversation }: Told): Promise<true> => {
-    await conversation.answer(name, args.input ?? args);
+    await conversation.handleRequest(name, args.input ?? args);
     return true;
   };
 
@@ -23,7 +23,7 @@ const done =
 export const createSpeakToOlder = (
   mask: Mask,
   translate: (body: CommandBody) => object,
-): ((line: Line, conversation: Conversation) => () => void) => {
+): ((line: Line, conversation: AgentSession) => () => void) => {
   const masked = (errors: readonly GraphQLError[]): GraphQLError[] =>
     errors.map((error) => {
       if (!error.originalError) return error;
@@ -37,8 +37,9 @@ export const createSpeakToOlder = (
     context: ({ extra }) => extra,
     roots: {
       mutation: {
-        enrol: ({ input }: { input: unknown }, { conversation }: Told) => conversation.answer('enrol', input),
-        attach: (args: unknown, { conversation }: Told) => conversation.answer('attach', args),
+        enrol: ({ input }: { input: unknown }, { conversation }: Told) =>
+          conversation.handleRequest('enrol', input),
+        attach: (args: unknown, { conversation }: Told) => conversation.handleRequest('attach', args),
         // That a command is in its journal: the result says it too.
         acknowledge: () => true,
         complete: done('complete'),
@@ -54,7 +55,7 @@ export const createSpeakToOlder = (
               yield { commands: { ...envelope, body: { ...translate(body), __typename: body.kind } } };
             } catch (error) {
               const refusal = { command: envelope.id, outcome: 'REFUSED', failure: mask(error) };
-              await conversation.answer('complete', refusal);
+              await conversation.handleRequest('complete', refusal);
             }
         },
         async *heads(_: unknown, { conversation }: Told) {

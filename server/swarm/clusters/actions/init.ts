@@ -2,9 +2,9 @@
 // https://docs.docker.com/reference/cli/docker/swarm/init/
 
 import * as z from 'zod';
-import { answeringHost, findHost } from '../../../hosts/actions.ts';
-import { bareAddress, onlyAddress } from '../../../hosts/addresses.ts';
-import type { Links } from '../../../hosts/agents/agent-connections.ts';
+import { findHost, getReachableHost } from '../../../hosts/actions.ts';
+import { findOnlyAddress, stripPort } from '../../../hosts/addresses.ts';
+import type { AgentConnections } from '../../../hosts/agents/agent-connections.ts';
 import { changeHost } from '../../../hosts/agents/commands.ts';
 import type { Host } from '../../../hosts/host.ts';
 import { poolFindings } from '../../../hosts/preflight/address-pool.ts';
@@ -50,7 +50,7 @@ export const defaultListenAddr = '0.0.0.0:2377';
 /** Returns a guard if the host does not have this IP or interface. The address may include a port. */
 export const checkAddressIsLocal = (host: Host, address: string | null): Guard[] => {
   if (address === null || !host.report) return [];
-  const bare = bareAddress(address);
+  const bare = stripPort(address);
   const isLocal = host.report.addresses.some((local) => local.address === bare || local.interface === bare);
   return isLocal
     ? []
@@ -62,8 +62,8 @@ export const checkAddressIsLocal = (host: Host, address: string | null): Guard[]
  * @throws Failure if the host is not responding; JOIN_PENDING, SWARM_LOCKED, ALREADY_IN_SWARM,
  * ENGINE_UNSUPPORTED
  */
-export const requireFreeHost = (deps: { hosts: Hosts; links: Links }, id: string): Host => {
-  const host = answeringHost(deps, id);
+export const requireFreeHost = (deps: { hosts: Hosts; links: AgentConnections }, id: string): Host => {
+  const host = getReachableHost(deps, id);
   const swarm = host.report?.swarm;
   const leave = `run: skep swarm leave --host ${host.name}`;
   if (swarm?.localState === 'PENDING')
@@ -101,7 +101,7 @@ export const initClusterAction = ({
   read,
   discover,
   scopeOf,
-}: SpecDeps & { hosts: Hosts; links: Links; discover: ClusterDiscovery }) =>
+}: SpecDeps & { hosts: Hosts; links: AgentConnections; discover: ClusterDiscovery }) =>
   defineAction({
     name: 'initCluster',
     permission: 'cluster:init',
@@ -109,7 +109,7 @@ export const initClusterAction = ({
     namedTargets: ({ host }) => [{ kind: 'HOST', name: host }],
     resolve: async (input, requester) => {
       const host = findHost(hosts, input.host, scopeOf(requester));
-      const advertiseAddr = input.advertiseAddr ?? (host.report && onlyAddress(host.report));
+      const advertiseAddr = input.advertiseAddr ?? (host.report && findOnlyAddress(host.report));
       if (!advertiseAddr)
         throw new Failure(
           'INVALID_ARGUMENT',
@@ -123,7 +123,7 @@ export const initClusterAction = ({
         locks: [`host:${host.id}`, ...(input.name ? [`name:${input.name}`] : [])],
       };
     },
-    isReachable: async ({ host }) => links.of(host) !== null,
+    isReachable: async ({ host }) => links.get(host) !== null,
     validate: async (plan) => {
       const host = requireFreeHost({ hosts, links }, plan.host);
       if (clusters.list().some(({ name }) => name === plan.name)) throw nameTaken(plan.name, 'cluster');

@@ -3,7 +3,7 @@
 
 import * as z from 'zod';
 import type { ResultOf } from '../../../../protocol/results.ts';
-import type { ScopeOf } from '../../../hosts/actions.ts';
+import type { GetClusterScope } from '../../../hosts/actions.ts';
 import { defineAction, type Run } from '../../../operations/action.ts';
 import { assertCallerPresent, runSingleTarget } from '../../../operations/answer.ts';
 import { waitUntilObserved } from '../../../operations/wait.ts';
@@ -37,7 +37,7 @@ const tokenActionBase = (name: string, permission: string, { clusters, scopeOf }
   namedTargets: ({ cluster, role }: TokenInput) => [
     { kind: 'JOIN_TOKEN', name: `${role.toLowerCase()} of ${cluster}` },
   ],
-  resolve: async ({ cluster: id, role }: TokenInput, requester: Parameters<ScopeOf>[0]) => {
+  resolve: async ({ cluster: id, role }: TokenInput, requester: Parameters<GetClusterScope>[0]) => {
     const { name: clusterName } = findCluster(clusters, id, scopeOf, requester);
     return {
       clusterId: id,

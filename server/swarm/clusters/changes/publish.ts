@@ -71,7 +71,7 @@ export const createClusterPublisher = ({
   audit,
   clock,
 }: Pick<ClusterDeps, 'clusters' | 'hosts' | 'audit' | 'clock'>): ClusterPublisher => {
-  const findHostId = (nodeId: string): string | null => hosts.ofMember(nodeId)?.id ?? null;
+  const findHostId = (nodeId: string): string | null => hosts.findByMember(nodeId)?.id ?? null;
 
   /**
    * Whether the node has just been matched to a host. The agent can report its node id shortly after the node

@@ -1,6 +1,6 @@
 // Advises an operator on a cluster's managers: which are up, how many must come back, and the next step for
 // each.
-import { bareAddress, candidateAddresses } from '../../../hosts/addresses.ts';
+import { listCandidateAddresses, stripPort } from '../../../hosts/addresses.ts';
 import type { Hosts } from '../../../hosts/registry.ts';
 import { type Cluster, getClusterQuorum, getClusterState, type Split } from '../cluster.ts';
 import { isAutolocked } from '../settings.ts';
@@ -62,10 +62,10 @@ export const findAddressChange = ({
   node,
   host,
 }: Pick<ObservedManager, 'node' | 'host'>): { old: string; now: string } | null => {
-  const old = bareAddress(node.managerStatus?.address ?? '');
+  const old = stripPort(node.managerStatus?.address ?? '');
   const report = host?.status === 'CONNECTED' ? host.report : null;
   if (old === '' || !report || report.addresses.some(({ address }) => address === old)) return null;
-  const now = candidateAddresses(report).map(({ address }) => address);
+  const now = listCandidateAddresses(report).map(({ address }) => address);
   return now.length === 0 ? null : { old, now: now.join(', ') };
 };
 

@@ -30,7 +30,7 @@ const getManagerState = (node: ObservedNode, host: Host | null): ManagerState =>
 const toObservedManagers = (nodes: readonly ObservedNode[], hosts: Hosts): ObservedManager[] =>
   nodes
     .map((node) => {
-      const host = hosts.ofMember(node.id);
+      const host = hosts.findByMember(node.id);
       return { node, host, name: host?.name ?? node.hostname, state: getManagerState(node, host) };
     })
     .sort((a, b) => (a.name < b.name ? -1 : 1));

@@ -67,7 +67,7 @@ export const createSplitWatcher = ({
 
   const claimsToManage = (cluster: Cluster, host: Host): boolean => {
     const swarm = host.report?.swarm;
-    return links.of(host.id) !== null && swarm?.controlAvailable === true && swarm.clusterId === cluster.id;
+    return links.get(host.id) !== null && swarm?.controlAvailable === true && swarm.clusterId === cluster.id;
   };
 
   /** Returns null unless the engine is, or follows, a leader that has a majority. */
@@ -91,7 +91,7 @@ export const createSplitWatcher = ({
   const hasLeftSplit = (cluster: Cluster, hostId: string): boolean => {
     const host = hosts.find(hostId);
     if (!host || host.revokedAt) return true;
-    const swarm = links.of(hostId) ? host.report?.swarm : null;
+    const swarm = links.get(hostId) ? host.report?.swarm : null;
     if (!swarm) return false;
     return !swarm.controlAvailable || (swarm.clusterId !== null && swarm.clusterId !== cluster.id);
   };
@@ -142,7 +142,7 @@ export const createSplitWatcher = ({
   };
 
   const compare = async (cluster: Cluster): Promise<void> => {
-    const claimants = hosts.controllers().filter((host) => !host.revokedAt && claimsToManage(cluster, host));
+    const claimants = hosts.listManagers().filter((host) => !host.revokedAt && claimsToManage(cluster, host));
     if (claimants.length < 2 && !cluster.split) {
       suspicions.delete(cluster.id);
       return;

@@ -1,7 +1,7 @@
 // Sends a change through one of a cluster's managers. This is the only place that does so, and that decides
 // when a command is retried.
 import type { CommandName, NamedCommand } from '../../../../protocol/commands.ts';
-import { type Completion, type Expectation, failureOf } from '../../../hosts/agents/commands.ts';
+import { type Completion, type Expectation, toCommandFailure } from '../../../hosts/agents/commands.ts';
 import type { Host } from '../../../hosts/host.ts';
 import type { Run } from '../../../operations/action.ts';
 import type { ConcurrencyLimit } from '../../../platform/concurrency-limit.ts';
@@ -75,7 +75,7 @@ const sendUntilAccepted = async <Name extends CommandName>(
       setDetail(`the engine has not answered yet; ${slowCauses}`),
     );
     try {
-      const result = await commands.carryOut({
+      const result = await commands.execute({
         run,
         hostId,
         step: toAttemptName(step, sent),
@@ -90,7 +90,7 @@ const sendUntilAccepted = async <Name extends CommandName>(
           setDetail(`the engine took ${Math.round(tookMs / 1_000)} seconds to answer; ${slowCauses}`);
         return result;
       }
-      failure = failureOf(result);
+      failure = toCommandFailure(result);
     } catch (error) {
       // Nothing was sent.
       if (!(error instanceof Failure)) throw error;

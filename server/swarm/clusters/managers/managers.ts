@@ -1,7 +1,7 @@
 // Selects the agents that can represent a cluster: those of its trusted, connected managers, the leader
 // first.
 
-import type { Links } from '../../../hosts/agents/agent-connections.ts';
+import type { AgentConnections } from '../../../hosts/agents/agent-connections.ts';
 import type { Reconnects } from '../../../hosts/agents/reconnects.ts';
 import type { Host } from '../../../hosts/host.ts';
 import type { Hosts } from '../../../hosts/registry.ts';
@@ -44,14 +44,14 @@ export const createManagers = ({
   reconnects,
 }: {
   hosts: Hosts;
-  links: Links;
+  links: AgentConnections;
   reconnects: Reconnects;
 }) => {
   const avoided = new Map<string, number>();
   const listConnected = (cluster: Cluster): readonly Host[] => {
-    const found = hosts.controllers().filter((host) => {
+    const found = hosts.listManagers().filter((host) => {
       return (
-        links.of(host.id) !== null &&
+        links.get(host.id) !== null &&
         !host.revokedAt &&
         managesCluster(cluster, host) &&
         isTrusted(cluster, host) &&
@@ -92,7 +92,7 @@ export const createManagers = ({
       if (host) return host;
       const connected = hosts
         .list()
-        .filter(({ id, membership }) => membership?.clusterId === cluster.id && links.of(id) !== null);
+        .filter(({ id, membership }) => membership?.clusterId === cluster.id && links.get(id) !== null);
       const locked = connected.filter(({ report }) => report?.swarm?.localState === 'LOCKED');
       if (locked.length > 0)
         throw new Failure(

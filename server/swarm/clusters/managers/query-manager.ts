@@ -4,7 +4,7 @@
 import type { CommandName, NamedCommand } from '../../../../protocol/commands.ts';
 import type { ResultOf } from '../../../../protocol/results.ts';
 import type { Clock } from '../../../../shared/clock.ts';
-import type { ScopeOf } from '../../../hosts/actions.ts';
+import type { GetClusterScope } from '../../../hosts/actions.ts';
 import type { Host } from '../../../hosts/host.ts';
 import { Failure } from '../../../platform/failure.ts';
 import type { ClusterDeps } from '../deps.ts';
@@ -15,7 +15,7 @@ import { findSuitableManagers } from './suitable-managers.ts';
 
 export type ManagerDeps = Pick<ClusterDeps, 'clusters' | 'managers' | 'commands'>;
 /** Dependencies of actions on a cluster's objects (networks, secrets, configs). */
-export type ObjectDeps = ManagerDeps & VisibilityDeps & { scopeOf: ScopeOf; clock: Clock };
+export type ObjectDeps = ManagerDeps & VisibilityDeps & { scopeOf: GetClusterScope; clock: Clock };
 
 /**
  * How long to wait for a manager before also querying the next one, so that a hung manager does not block

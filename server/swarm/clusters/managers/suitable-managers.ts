@@ -2,7 +2,7 @@
 // drop no settings. In a swarm with mixed engine versions, a manager silently drops the fields that it or an
 // older leader does not know. A read omits them, and a write deletes them for the whole swarm.
 import type { CommandName } from '../../../../protocol/commands.ts';
-import { allowHint } from '../../../hosts/agents/allow-hint.ts';
+import { buildAllowHint } from '../../../hosts/agents/allow-hint.ts';
 import type { Host } from '../../../hosts/host.ts';
 import { Failure } from '../../../platform/failure.ts';
 import { type Cluster, findLeader } from '../cluster.ts';
@@ -71,6 +71,6 @@ export const findSuitableManagers = (
   throw new Failure(
     'NOT_ALLOWED',
     `the agents of ${hosts.map(({ name }) => name).join(', ')} do not allow ${missing.join(', ')}`,
-    `${allowHint(hosts, missing)}; update agents that are too old for this`,
+    `${buildAllowHint(hosts, missing)}; update agents that are too old for this`,
   );
 };

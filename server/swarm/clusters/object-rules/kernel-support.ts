@@ -1,5 +1,5 @@
 // Finds the hosts of a cluster that lack a kernel feature required by a network or service.
-import { featureOf, type KernelFeature } from '../../../hosts/kernel.ts';
+import { getKernelFeatureState, type KernelFeature } from '../../../hosts/kernel.ts';
 import type { Hosts } from '../../../hosts/registry.ts';
 import type { Clusters } from '../registry.ts';
 
@@ -14,7 +14,7 @@ export const findKernelSupportGaps = (
 ): KernelSupportGaps => {
   const nodes = [...(clusters.find(clusterId)?.nodes.values() ?? [])].map(({ id, hostname }) => ({
     hostname,
-    state: featureOf(hosts.ofMember(id), feature),
+    state: getKernelFeatureState(hosts.findByMember(id), feature),
   }));
   const hostnamesInState = (featureState: string): string[] =>
     nodes.flatMap(({ hostname, state }) => (state === featureState ? [hostname] : [])).sort();

@@ -1,6 +1,6 @@
 // Reads a cluster through one host's engine. The agent sends only the nodes that changed since the previous
 // request.
-import type { Links } from '../../../hosts/agents/agent-connections.ts';
+import type { AgentConnections } from '../../../hosts/agents/agent-connections.ts';
 import type { Commands } from '../../../hosts/agents/commands.ts';
 import { type ListedCluster, type Observation, parseObservation } from './observation.ts';
 
@@ -10,9 +10,15 @@ import { type ListedCluster, type Observation, parseObservation } from './observ
  */
 export type ListCluster = (hostId: string, timeoutMs?: number) => Promise<Observation>;
 
-export const createListCluster = ({ commands, links }: { commands: Commands; links: Links }): ListCluster => {
+export const createListCluster = ({
+  commands,
+  links,
+}: {
+  commands: Commands;
+  links: AgentConnections;
+}): ListCluster => {
   const last = new Map<string, ListedCluster>();
-  links.onShut((hostId) => void last.delete(hostId));
+  links.onClose((hostId) => void last.delete(hostId));
   return async (hostId, timeoutMs) => {
     const before = last.get(hostId) ?? null;
     const body = { kind: 'ReadCluster', known: before?.state ?? null } as const;

@@ -1,6 +1,6 @@
 // What is left over in a cluster.
 import { builder, guarded } from '../../../graphql/builder.ts';
-import { inScope } from '../../../hosts/actions.ts';
+import { isHostInScope } from '../../../hosts/actions.ts';
 import { HostRef } from '../../../hosts/schema/host.ts';
 import { nodeView } from '../../nodes/node.ts';
 import { NodeRef } from '../../nodes/schema/node.ts';
@@ -32,7 +32,7 @@ export const CleanupAdviceRef = builder
         ),
         resolve: ({ hostId }, _, { hosts, scopeOf, requester }) => {
           const host = hostId === null ? null : hosts.find(hostId);
-          return host && inScope(host, scopeOf(requester)) ? host : null;
+          return host && isHostInScope(host, scopeOf(requester)) ? host : null;
         },
       }),
       since: t.expose('since', {

@@ -3,8 +3,8 @@
 import type { AttachedService, Network, Subnet } from '../../../../protocol/results/networks.ts';
 import { builder, guarded } from '../../../graphql/builder.ts';
 import { counted } from '../../../graphql/pagination.ts';
-import { clusterOf } from '../../../hosts/host.ts';
-import { featureOf } from '../../../hosts/kernel.ts';
+import { getHostClusterId } from '../../../hosts/host.ts';
+import { getKernelFeatureState } from '../../../hosts/kernel.ts';
 import { HostRef } from '../../../hosts/schema/host.ts';
 import { requireCluster } from '../../clusters/find.ts';
 import { ClusterRef } from '../../clusters/schema/cluster.ts';
@@ -56,7 +56,11 @@ const DiscoveryRef = builder.objectRef<Discovery & { clusterId: string }>('Servi
         kind === 'VIRTUAL_IP'
           ? hosts
               .sorted()
-              .filter((host) => clusterOf(host) === clusterId && featureOf(host, 'virtualIps') === 'MISSING')
+              .filter(
+                (host) =>
+                  getHostClusterId(host) === clusterId &&
+                  getKernelFeatureState(host, 'virtualIps') === 'MISSING',
+              )
           : [],
     }),
   }),

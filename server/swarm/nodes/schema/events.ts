@@ -8,7 +8,7 @@ import {
   ChangeEventRef,
   toChangeEvent,
 } from '../../../operations/schema/events.ts';
-import { pastEvents } from '../../../platform/events/past-events.ts';
+import { readPastEvents } from '../../../platform/events/past-events.ts';
 import type { ObservedNode } from '../../clusters/cluster.ts';
 import { type Filtered, nodeMatches } from '../list.ts';
 import type { NodeView } from '../node.ts';
@@ -39,7 +39,7 @@ builder.objectField(NodeRef, 'events', (t) =>
     args: { first: t.arg.int({ defaultValue: 20 }) },
     resolve: async ({ id, clusterId }, { first }, context) =>
       (
-        await pastEvents(context.db.sql, {
+        await readPastEvents(context.db.sql, {
           topic: 'NODE',
           subjectId: id,
           first: pageSize('first', first ?? 20, 100),

@@ -103,7 +103,7 @@ export const NodeRef = builder.objectRef<NodeView>('Node').implement({
       type: HostRef,
       nullable: true,
       ...guarded('host:read', 'The node’s host. Null if it has no agent.'),
-      resolve: ({ id }, _, context) => visibleHost(context.hosts.ofNode(id)?.id ?? null, context),
+      resolve: ({ id }, _, context) => visibleHost(context.hosts.findByNode(id)?.id ?? null, context),
     }),
     role: t.expose('role', { type: NodeRoleEnum, description: 'The desired role (Spec.Role).' }),
     observedRole: t.expose('observedRole', {

@@ -212,7 +212,7 @@ it('containers: one that docker restart started again beside its successor', () 
 it('nodes that are down though their engine runs: the network, or the engine left the swarm', () => {
   const next = (localState: string) => {
     const host = { name: 'w', status: 'CONNECTED', report: { swarm: { localState } } } as unknown as Host;
-    const [fact] = detectNodeProblems(cluster(), node('a', 'DOWN'), { ofMember: () => host }, 30_000);
+    const [fact] = detectNodeProblems(cluster(), node('a', 'DOWN'), { findByMember: () => host }, 30_000);
     return [fact?.cause, fact?.next.command];
   };
   expect(next('ACTIVE')).toEqual([
@@ -223,7 +223,12 @@ it('nodes that are down though their engine runs: the network, or the engine lef
   const addresses = [{ address: '10.0.0.33', interface: 'eth0' }];
   const host = { name: 'w', status: 'CONNECTED', report: { addresses, swarm: { localState: 'ACTIVE' } } };
   const manager = { ...node('a', 'DOWN'), managerStatus: { address: '10.0.0.3:2377' } } as ObservedNode;
-  const [moved] = detectNodeProblems(cluster(), manager, { ofMember: () => host as unknown as Host }, 30_000);
+  const [moved] = detectNodeProblems(
+    cluster(),
+    manager,
+    { findByMember: () => host as unknown as Host },
+    30_000,
+  );
   expect(moved?.cause).toBe('the other managers expect it at 10.0.0.3, but its address is now 10.0.0.33');
   expect(moved?.next.command).toBe('skep decommission a && skep swarm join --host w --role manager');
 });
@@ -238,9 +243,11 @@ it('nodes: down, unknown, and left behind by a host that joined again', () => {
   ]);
   // Its host says why, and what to do.
   const silent = { id: 'h', name: 'a', status: 'CONNECTED', report: { swarm: null } } as unknown as Host;
-  expect(detectNodeProblems(cluster(), node('a', 'UNKNOWN'), { ofMember: () => silent }, 30_000)).toEqual([]);
+  expect(detectNodeProblems(cluster(), node('a', 'UNKNOWN'), { findByMember: () => silent }, 30_000)).toEqual(
+    [],
+  );
   const expired = { ...silent, report: { swarm: { localState: 'ERROR' } } } as unknown as Host;
-  const [down] = detectNodeProblems(cluster(), node('a', 'DOWN'), { ofMember: () => expired }, 30_000);
+  const [down] = detectNodeProblems(cluster(), node('a', 'DOWN'), { findByMember: () => expired }, 30_000);
   expect(down?.coveredBy).toBe('host:h');
   expect(facts(node('a', 'DOWN', 'h'), node('b', 'READY', 'h'))).toEqual([
     ['NODE_STALE', 'WARNING', 'an old node of a is still listed'],

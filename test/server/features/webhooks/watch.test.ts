@@ -142,7 +142,7 @@ it('tells what is so when the events were deleted before they were read', async 
     async (tx) => void (await tx.setting.create({ data: { key: 'webhooks.position', value: '0' } })),
   );
   for (let count = 0; count < 5; count += 1) await emit('NETWORK', null, {});
-  events.reader.forget(4);
+  events.reader.setFloor(4);
   list(
     problem('NODE_DOWN', 'm3'),
     problem('NODE_STALE', 'w1'),
