@@ -3,7 +3,7 @@ import type { Command } from 'commander';
 import { parsedOption, repeatableParsedOption } from './command.ts';
 import { usageError } from './complaint.ts';
 import type { ExternalCaInput, UpdateClusterInput } from './generated/documents.ts';
-import { readFields } from './service/fields.ts';
+import { parseCsvFields } from './service/fields.ts';
 import { parseCount, parseDuration, readDocument } from './values.ts';
 
 export type SwarmSettings = {
@@ -30,7 +30,7 @@ const parseExternalCa = (text: string): ExternalCaInput => {
     },
   };
   const addOption = (value: string, name: string): void => void ca.options.push(`${name}=${value}`);
-  readFields(text, fieldHandlers, () => null, addOption);
+  parseCsvFields(text, fieldHandlers, () => null, addOption);
   if (ca.url === '')
     throw usageError(`--external-ca ${text} has no url.`, 'Example: protocol=cfssl,url=https://ca');
   return ca;

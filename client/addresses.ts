@@ -1,16 +1,16 @@
-// The addresses of the server, tried in turn.
+// The server addresses, which are tried in order.
 
 export type Addresses = {
   readonly count: number;
   current(): URL;
-  /** It does not answer: use the next one. */
+  /** Marks an address as unreachable and moves on to the next one. */
   failed(address: URL): void;
 };
 
-/** @throws TypeError when an address is not valid. */
-export const createAddresses = (given: string): Addresses => {
-  const addresses = given.split(',').map((each) => {
-    const text = each.trim();
+/** @throws TypeError if an address is invalid */
+export const createAddresses = (urls: string): Addresses => {
+  const addresses = urls.split(',').map((entry) => {
+    const text = entry.trim();
     // 'localhost:4000' would be a URL with the scheme localhost.
     if (!/^https?:\/\//i.test(text) || !URL.canParse(text))
       throw new TypeError(`'${text}' is not a valid server URL. Example: https://skep.example.org`);
@@ -25,7 +25,7 @@ export const createAddresses = (given: string): Addresses => {
     count: addresses.length,
     current,
     failed: (address) => {
-      // Others may have noticed before.
+      // Another request may already have moved on from this address.
       if (address === current()) index = (index + 1) % addresses.length;
     },
   };

@@ -1,4 +1,5 @@
-// A caller of Skep: questions over HTTP, subscriptions over one socket that go on over every break.
+// The Skep client: sends queries and mutations over HTTP, and runs subscriptions over one WebSocket that
+// resumes after every disconnect.
 import { createAddresses } from './addresses.ts';
 import { type TypedDocument, textOf } from './document.ts';
 import { createLine, type Line, type WebSocketClass } from './line.ts';
@@ -11,21 +12,26 @@ export { SkepError, SkepUnreachable } from './errors.ts';
 export type { SubscribeOptions, TypedDocument };
 
 export type RequestOptions = {
-  /** Gives up; what was sent may still be done. The request throws the signal's reason. */
+  /**
+   * Aborts the request, which then throws the signal's reason. A mutation that was already sent may still
+   * take effect.
+   */
   signal?: AbortSignal | undefined;
 };
 
-/** Of documents that need no variable. */
-type None = Record<never, never>;
+/** The variables of a document that requires none. */
+type NoVariables = Record<never, never>;
 
 export type SkepClient = {
   /**
-   * A query or a mutation, and its data. When the connection breaks before there is an answer, a query is sent again, and
-   * so is a mutation with an idempotency key; of another one it is not known whether it was taken.
-   * @throws SkepError when there are errors, SkepUnreachable when no answer came.
+   * Sends a query or mutation and returns its data. If the connection breaks before the response, a query or
+   * a mutation with an idempotency key is sent again. For any other mutation, it is unknown whether the
+   * server received it.
+   *
+   * @throws SkepError if the response has errors, SkepUnreachable if there is no response
    */
   request<Data>(
-    document: TypedDocument<Data, None>,
+    document: TypedDocument<Data, NoVariables>,
     variables?: undefined,
     options?: RequestOptions,
   ): Promise<Data>;
@@ -40,11 +46,13 @@ export type SkepClient = {
     options?: RequestOptions,
   ): Promise<Data>;
   /**
-   * A mutation until its operation is final, also beyond `waitSeconds`, which takes operation:read. The document selects
-   * `id state failure { code message hint }` of the operation. An input without an idempotency key is given one, so that it
-   * can be sent again. A secret is told by the first answer only, and when the operation has ended in it: null otherwise.
-   * @throws SkepError unless the operation is SUCCEEDED: with the code of its failure, or its state where it has none
-   * (CANCELLED), and with the answer as `data`; and what `request` throws.
+   * Sends a mutation and waits until its operation is final. Waiting beyond `waitSeconds` requires
+   * operation:read. The document must select `id state failure { code message hint }` of the operation. An
+   * input without an idempotency key gets one, so that it can be resent. A secret is returned only in the
+   * first response, and only if the operation has finished by then; otherwise it is null.
+   *
+   * @throws SkepError unless the operation is SUCCEEDED, with the failure's code (or the state, such as
+   * CANCELLED, if there is no failure) and the response as `data`. Also throws what `request` throws.
    */
   perform<Data = Record<string, unknown>>(
     document: string,
@@ -57,13 +65,15 @@ export type SkepClient = {
     options?: RequestOptions,
   ): Promise<Data>;
   /**
-   * Each event once and in order. Goes on over every break by the event's cursor; ends by `signal` or `return()`.
-   * The document takes `after: $after`, which the client moves along, and selects `cursor`.
-   * @throws SkepError BAD_USER_INPUT at once, when the document does not; CURSOR_TOO_OLD when events may have been missed,
-   * and what else the server refuses, when the next event is taken.
+   * Yields each event once and in order, resuming from the last cursor after a disconnect. Stop it with
+   * `signal` or `return()`. The document must take `after: $after`, which the client advances, and select
+   * `cursor`.
+   *
+   * @throws SkepError BAD_USER_INPUT immediately if the document does not. CURSOR_TOO_OLD (events may have
+   * been missed) and other server errors are thrown when the next event is read.
    */
   subscribe<Data>(
-    document: TypedDocument<Data, None>,
+    document: TypedDocument<Data, NoVariables>,
     variables?: undefined,
     options?: SubscribeOptions,
   ): AsyncIterableIterator<Data>;
@@ -77,43 +87,64 @@ export type SkepClient = {
     variables: NoInfer<Variables>,
     options?: SubscribeOptions,
   ): AsyncIterableIterator<Data>;
-  /** Ends all subscriptions, closes the socket and dials no other. */
+  /** Ends all subscriptions and closes the socket without reconnecting. */
   close(): Promise<void>;
 };
 
 export type SkepClientOptions = {
-  /** The server, such as https://skep.example.org. Several addresses, separated by commas, are tried in turn. */
+  /**
+   * The server URL, such as https://skep.example.org. Several comma-separated addresses are tried in order.
+   */
   url: string;
-  /** The API key, or what gives it: asked for each request and each dial of the socket. */
+  /**
+   * The API key, or a function that returns it. The function is called for each request and each socket
+   * connection.
+   */
   key: string | (() => string | Promise<string>);
-  /** @default the global one */
+  /** @default the global `fetch` */
   fetch?: typeof globalThis.fetch | undefined;
-  /** @default the global one, and that of the package ws where there is none (Node 20) */
+  /** @default the global `WebSocket`, or the one from the ws package if there is none (Node 20) */
   webSocket?: WebSocketClass | undefined;
-  /** Instead of `webSocket`: called at the first subscription, so that other programs need not load the class. */
+  /**
+   * An alternative to `webSocket`. It is called on the first subscription, so that programs without
+   * subscriptions need not load the class.
+   */
   loadWebSocket?: (() => Promise<WebSocketClass>) | undefined;
-  /** How long an answer may take. A mutation waits for its end, at most 120 seconds. @default 180,000 */
+  /**
+   * The timeout for a response. A mutation waits up to 120 seconds for its operation to finish.
+   * @default 180,000
+   */
   timeoutMs?: number | undefined;
-  /** How often a request is sent again. @default 2; with several addresses until one has taken over, at most 45 seconds */
+  /**
+   * How many times a request is retried.
+   * @default 2; with several addresses, until a server has taken over, for at most 45 seconds
+   */
   resends?: number | undefined;
   /** Called when a request waits for a server to take over. */
   onWait?: (() => void) | undefined;
-  /** Events of a subscription that are kept until they are taken; with so many the server is not asked for more. @default 1,000 */
+  /**
+   * The maximum number of unread events that a subscription buffers. At this limit, the client stops
+   * requesting more.
+   * @default 1,000
+   */
   mostKept?: number | undefined;
-  /** How often the socket is asked whether the server is still there; it may take half as long. @default 10,000 */
+  /**
+   * The interval between pings on the socket. The server has half of it to respond.
+   * @default 10,000
+   */
   pingMs?: number | undefined;
 };
 
-const webSocketOf = async (given: WebSocketClass | undefined): Promise<WebSocketClass> =>
-  given ?? globalThis.WebSocket ?? (await import('ws')).WebSocket;
+const resolveWebSocket = async (custom: WebSocketClass | undefined): Promise<WebSocketClass> =>
+  custom ?? globalThis.WebSocket ?? (await import('ws')).WebSocket;
 
 /** @throws TypeError when the address is not valid. */
 export const createSkepClient = ({
   url,
-  key: given,
+  key: keyOption,
   fetch = globalThis.fetch,
   webSocket,
-  loadWebSocket = () => webSocketOf(webSocket),
+  loadWebSocket = () => resolveWebSocket(webSocket),
   timeoutMs = 180_000,
   resends,
   onWait = () => undefined,
@@ -121,9 +152,9 @@ export const createSkepClient = ({
   pingMs = 10_000,
 }: SkepClientOptions): SkepClient => {
   const addresses = createAddresses(url);
-  const key = async (): Promise<string> => (typeof given === 'function' ? given() : given);
+  const key = async (): Promise<string> => (typeof keyOption === 'function' ? keyOption() : keyOption);
   const send = createResend(
-    createSend({ addresses, key, fetch: (...asked) => fetch(...asked), timeoutMs }),
+    createSend({ addresses, key, fetch: (...args) => fetch(...args), timeoutMs }),
     resends ?? (addresses.count > 1 ? takeoverResends : 2),
     onWait,
   );
@@ -131,7 +162,9 @@ export const createSkepClient = ({
   const subscriptions = createSubscribe({
     mostKept,
     line: () => {
-      line ??= loadWebSocket().then((found) => createLine({ addresses, key, webSocket: found, pingMs }));
+      line ??= loadWebSocket().then((webSocketClass) =>
+        createLine({ addresses, key, webSocket: webSocketClass, pingMs }),
+      );
       return line;
     },
     now: async (signal) => {
@@ -140,7 +173,7 @@ export const createSkepClient = ({
     },
   });
 
-  const act = createPerform({ send, subscribe: subscriptions.subscribe });
+  const performMutation = createPerform({ send, subscribe: subscriptions.subscribe });
 
   type Document = TypedDocument<never, never> | string;
   const request = (document: Document, variables?: object, { signal }: RequestOptions = {}) =>
@@ -148,9 +181,9 @@ export const createSkepClient = ({
   const subscribe = (document: Document, variables: object = {}, options: SubscribeOptions = {}) =>
     subscriptions.subscribe(textOf(document), { ...variables }, options);
   const perform = (document: Document, variables: object = {}, { signal }: RequestOptions = {}) =>
-    act(textOf(document), { ...variables }, signal);
+    performMutation(textOf(document), { ...variables }, signal);
   return {
-    // The overloads say what each document gives and takes; an answer is what was asked for.
+    // The overloads define each document's data and variables. The response is trusted to match them.
     request: request as SkepClient['request'],
     perform: perform as SkepClient['perform'],
     subscribe: subscribe as SkepClient['subscribe'],

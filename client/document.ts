@@ -1,17 +1,17 @@
-// What can be asked with: documents that a generator typed, and plain texts.
+// The documents that the client accepts: typed documents from a code generator, and plain strings.
 import { type DocumentNode, print } from 'graphql';
 
 /**
- * A document that knows what it gives and takes: graphql-codegen’s TypedDocumentNode and TypedDocumentString fit,
- * and so do the ready ones of this package.
+ * A document that carries the types of its data and variables. It is compatible with graphql-codegen's
+ * TypedDocumentNode and TypedDocumentString, and with this package's predefined documents.
  */
 export type TypedDocument<Data, Variables> = { __apiType?: (variables: Variables) => Data };
 
-const isNode = (document: object): document is DocumentNode =>
+const isDocumentNode = (document: object): document is DocumentNode =>
   'kind' in document && document.kind === 'Document';
 
-/** The text that is sent. */
+/** Returns the query text to send. */
 export const textOf = (document: TypedDocument<never, never> | string): string => {
   if (typeof document === 'string') return document;
-  return isNode(document) ? print(document) : String(document);
+  return isDocumentNode(document) ? print(document) : String(document);
 };

@@ -28,7 +28,7 @@ import {
 } from '../list.ts';
 import { fetchAllPages } from '../pages.ts';
 import { type Column, printList } from '../print.ts';
-import { pairOf } from '../service/flag.ts';
+import { parseKeyValue } from '../service/flag.ts';
 import type { Session } from '../session.ts';
 import { parseLabel } from '../values.ts';
 
@@ -97,7 +97,7 @@ type CreateOptions = {
 };
 
 const parseKeyValues = (texts: readonly string[] = []): Record<string, string> =>
-  Object.fromEntries(texts.map(pairOf));
+  Object.fromEntries(texts.map(parseKeyValue));
 const hasEntries = (map: object): boolean => Object.keys(map).length > 0;
 
 /**

@@ -1,4 +1,5 @@
-// `skep problems`: what is wrong, why, and what to do. Ends with 0 only when nothing is.
+// `skep problems`: lists each problem with its cause and next step. Exits with 0 only if there is nothing
+// worse than a note.
 import type { Command } from 'commander';
 import { addSubcommand, type CliRuntime } from '../command.ts';
 import { getSelectedClusterId } from '../find.ts';
@@ -11,46 +12,51 @@ import { formatTable, formatTimeAgo } from '../print.ts';
 import { toSingleLine } from '../printable.ts';
 import type { Session } from '../session.ts';
 
-const sentence = (text: string): string => text.replace(/^./, (letter) => letter.toUpperCase());
+const upperFirst = (text: string): string => text.replace(/^./, (letter) => letter.toUpperCase());
 
-/** A row for each, and below it the cause and the next step: the command has a line of its own, to be copied. */
-const listed = (problems: readonly ProblemFieldsFragment[]): string => {
-  const [head = '', ...rows] = formatTable(
+/**
+ * Formats one row per problem, followed by its cause and next step. The command is on its own line so that it
+ * is easy to copy.
+ */
+const formatProblems = (problems: readonly ProblemFieldsFragment[]): string => {
+  const [header = '', ...rows] = formatTable(
     ['SEVERITY', 'PROBLEM', 'SINCE'],
     problems.map(({ severity, what, since }) => [severity.toLowerCase(), what, formatTimeAgo(since)]),
   ).split('\n');
-  const below = problems.map(({ cause, nextStep: { text, command } }) =>
-    [`${sentence(cause)}.`, `${text}${command ? ':' : '.'}`, ...(command ? [`  ${command}`] : [])].map(
+  const details = problems.map(({ cause, nextStep: { text, command } }) =>
+    [`${upperFirst(cause)}.`, `${text}${command ? ':' : '.'}`, ...(command ? [`  ${command}`] : [])].map(
       (line) => `           ${toSingleLine(line)}`,
     ),
   );
-  return [head, ...rows.flatMap((row, at) => [row, ...(below[at] ?? [])])].join('\n');
+  return [header, ...rows.flatMap((row, index) => [row, ...(details[index] ?? [])])].join('\n');
 };
 
-const words = { ADDED: 'new', UPDATED: 'changed', REMOVED: 'over' } as const;
+const labelByChangeKind = { ADDED: 'new', UPDATED: 'changed', REMOVED: 'over' } as const;
 
-const watch = async (session: Session, cluster: string | undefined, after: string): Promise<void> => {
+const watchProblems = async (session: Session, cluster: string | undefined, after: string): Promise<void> => {
   for await (const { problemChanged: event } of session.subscribe(
     ProblemChangedDocument,
     { cluster },
     { after },
   )) {
     const { severity, what, cause, nextStep } = event.problem;
-    const why =
+    const detail =
       event.kind === 'REMOVED'
         ? ''
         : `: ${cause}. ${nextStep.text}${nextStep.command ? `: ${nextStep.command}` : ''}`;
     session.out(
       session.format === 'json'
         ? JSON.stringify(event)
-        : toSingleLine(`${event.at} ${words[event.kind]} ${severity.toLowerCase()} ${what}${why}`),
+        : toSingleLine(
+            `${event.at} ${labelByChangeKind[event.kind]} ${severity.toLowerCase()} ${what}${detail}`,
+          ),
     );
   }
 };
 
-export const addProblems = (setting: CliRuntime, program: Command): void => {
+export const addProblems = (runtime: CliRuntime, program: Command): void => {
   addSubcommand<{ watch?: boolean }>(
-    setting,
+    runtime,
     program,
     'problems',
     {
@@ -63,8 +69,8 @@ export const addProblems = (setting: CliRuntime, program: Command): void => {
       const { problems, eventCursor } = await session.request(ProblemsDocument, { cluster });
       if (session.quiet) for (const { id } of problems) session.out(toSingleLine(id));
       else if (session.format === 'json') session.out(JSON.stringify(problems, null, 2));
-      else session.out(problems.length === 0 ? 'No problems.' : listed(problems));
-      if (options.watch) await watch(session, cluster, eventCursor);
+      else session.out(problems.length === 0 ? 'No problems.' : formatProblems(problems));
+      if (options.watch) await watchProblems(session, cluster, eventCursor);
       return problems.some(({ severity }) => severity !== 'NOTE') ? 'differs' : 'succeeded';
     },
   );

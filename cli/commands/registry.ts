@@ -1,4 +1,5 @@
-// `skep registry`: credentials that services of a cluster use for private images. A password is never an argument.
+// `skep registry`: manages the credentials that a cluster's services use for private images. Passwords are
+// never passed as arguments.
 import { type Command, Option } from 'commander';
 import { runAction, runForEach } from '../act.ts';
 import { addGroup, addSubcommand, type CliRuntime, noOptions } from '../command.ts';
@@ -19,11 +20,11 @@ const columns: Column<RegistryCredentialsQuery['registryCredentials'][number]>[]
   ['SAVED', ({ savedAt }) => formatTimeAgo(savedAt)],
 ];
 
-export const addRegistry = (setting: CliRuntime, program: Command): void => {
+export const addRegistry = (runtime: CliRuntime, program: Command): void => {
   const registry = addGroup(program, 'registry', 'Manage the registry credentials of a cluster');
 
   addSubcommand(
-    setting,
+    runtime,
     registry,
     'ls',
     { summary: 'List registries with saved credentials', aliases: ['list'], examples: ['registry ls'] },
@@ -37,7 +38,7 @@ export const addRegistry = (setting: CliRuntime, program: Command): void => {
   );
 
   addSubcommand<{ username?: string; password?: string; updateServices?: boolean }>(
-    setting,
+    runtime,
     registry,
     'add [registry]',
     {
@@ -53,7 +54,7 @@ export const addRegistry = (setting: CliRuntime, program: Command): void => {
       command
         .option('-u, --username <name>', 'user name')
         .option('--password-stdin', 'read the password or access token from standard input')
-        // Docker has it, and it is refused with the reason.
+        // The Docker CLI has this flag. It is declared only so that it can be rejected with an explanation.
         .addOption(new Option('-p, --password <password>').hideHelp())
         .option('--update-services', 'also give them to services that run; their tasks do not restart'),
     async (session, [name = 'docker.io'], options) => {
@@ -75,7 +76,7 @@ export const addRegistry = (setting: CliRuntime, program: Command): void => {
   );
 
   addSubcommand(
-    setting,
+    runtime,
     registry,
     'rm <registry...>',
     {
@@ -87,8 +88,14 @@ export const addRegistry = (setting: CliRuntime, program: Command): void => {
     noOptions,
     async (session, names, options) => {
       const { id: cluster } = await resolveCluster(session);
-      return runForEach(session, names, options, (name, own) =>
-        runAction(session, RemoveRegistryCredentialsDocument, { cluster, registry: name }, own, () => [name]),
+      return runForEach(session, names, options, (name, actionOptions) =>
+        runAction(
+          session,
+          RemoveRegistryCredentialsDocument,
+          { cluster, registry: name },
+          actionOptions,
+          () => [name],
+        ),
       );
     },
   );

@@ -1,4 +1,4 @@
-// `skep service create` and `skep service update`, with docker's flags.
+// `skep service create` and `skep service update`, with the flags of the Docker CLI.
 import { randomBytes } from 'node:crypto';
 import type { Command } from 'commander';
 import { getAtPath, isObject, type Json } from '../../shared/json.ts';
@@ -13,15 +13,20 @@ import {
   UpdateServiceDocument,
 } from '../generated/documents.ts';
 import { readRegistryCredentials } from '../registry-auth.ts';
-import { container } from '../service/draft.ts';
-import { environmentOf } from '../service/environment.ts';
+import { containerSpecPath } from '../service/draft.ts';
+import { toEnvironmentInput } from '../service/environment.ts';
 import { withNetworkIds } from '../service/network-ids.ts';
-import { addServiceFlags, givenOf } from '../service/options.ts';
-import { changeOf, removedNothing, replacedLists, specificationOf } from '../service/specification.ts';
+import { addServiceFlags, toFlagValues } from '../service/options.ts';
+import {
+  buildServiceSpec,
+  buildSpecChange,
+  getNoOpRemovalWarnings,
+  getReplacedListWarnings,
+} from '../service/specification.ts';
 import type { Session } from '../session.ts';
 import { parseDuration } from '../values.ts';
 
-type Options = {
+type ServiceChangeOptions = {
   deadline?: number;
   detach?: boolean;
   withRegistryAuth?: boolean;
@@ -39,28 +44,33 @@ const addImageFlags = (command: Command): Command =>
     .option('--with-registry-auth', 'send your login for the registry of the image, as docker login saved it')
     .option('--no-resolve-image', 'do not ask the registry for the digest of the image');
 
-/** What the server needs beside the name of the image. */
-const ofImage = (setting: CliRuntime, session: Session, image: string, options: Options) => ({
+/** Builds the inputs that the server needs in addition to the image name. */
+const toImageInput = (
+  runtime: CliRuntime,
+  session: Session,
+  image: string,
+  options: ServiceChangeOptions,
+) => ({
   resolveImage: options.resolveImage === false ? false : undefined,
   credentials: options.withRegistryAuth
-    ? readRegistryCredentials([image], setting.env, session.err)
+    ? readRegistryCredentials([image], runtime.env, session.err)
     : undefined,
 });
 
-const warnTo =
+const createWarn =
   (session: Session) =>
   (text: string): void =>
     session.err(`Warning: ${text}`);
 
-/** `nginx-3f9a`: docker makes up a name, too. */
-const nameFor = (image: string): string => {
+/** Generates a name such as `nginx-3f9a`, because the name is optional in Docker too. */
+const generateServiceName = (image: string): string => {
   const base = image.replace(/[@:][^/]*$/, '').replace(/^.*\//, '');
   return `${base.replace(/[^a-zA-Z0-9]+/g, '-').slice(0, 50)}-${randomBytes(2).toString('hex')}`;
 };
 
-const addCreate = (setting: CliRuntime, service: Command): void => {
-  addSubcommand<Options & { name?: string }>(
-    setting,
+const addCreate = (runtime: CliRuntime, service: Command): void => {
+  addSubcommand<ServiceChangeOptions & { name?: string }>(
+    runtime,
     service,
     'create <image> [command...]',
     {
@@ -75,22 +85,26 @@ const addCreate = (setting: CliRuntime, service: Command): void => {
       command.passThroughOptions().option('--name <name>', 'service name; default: made from the image');
       addServiceFlags(addImageFlags(addWaitingFlags(command)), 'create');
     },
-    async (session, [image = '', ...args], { name = nameFor(image), deadline, detach, ...options }) => {
-      const typed = givenOf('create', options);
-      const { env } = environmentOf(typed, warnTo(session));
-      // What is wrong is said before the server is asked.
-      specificationOf(typed);
+    async (
+      session,
+      [image = '', ...args],
+      { name = generateServiceName(image), deadline, detach, ...options },
+    ) => {
+      const flagValues = toFlagValues('create', options);
+      const { env } = toEnvironmentInput(flagValues, createWarn(session));
+      // Validates the flags before the first request to the server.
+      buildServiceSpec(flagValues);
       const { id: cluster } = await resolveCluster(session);
-      const words = args.filter((word) => word !== undefined);
+      const commandArgs = args.filter((arg) => arg !== undefined);
       const input = {
         cluster,
         name,
         image,
         env,
-        spec: specificationOf(await withNetworkIds(session, cluster, typed), words),
+        spec: buildServiceSpec(await withNetworkIds(session, cluster, flagValues), commandArgs),
         deadlineSeconds: deadline,
         detach,
-        ...ofImage(setting, session, image, options),
+        ...toImageInput(runtime, session, image, options),
       };
       return runAction(session, CreateServiceDocument, input, options, (operation) => [
         operation.targets[0]?.id ?? name,
@@ -99,17 +113,20 @@ const addCreate = (setting: CliRuntime, service: Command): void => {
   );
 };
 
-/** As docker has it now. @throws Complaint when there is none */
-const readSpecification = async (session: Session, cluster: string, name: string): Promise<Json> => {
+/**
+ * Fetches the service's current spec from Docker.
+ * @throws CliError if the service does not exist
+ */
+const fetchSpec = async (session: Session, cluster: string, name: string): Promise<Json> => {
   const { service } = await session.request(ServiceInDockerDocument, { cluster, id: name });
-  const found = getAtPath(service?.docker, 'Spec');
-  if (!isObject(found)) throw notFoundError(`There is no service ${name}.`, 'List services: skep service ls');
-  return found;
+  const spec = getAtPath(service?.docker, 'Spec');
+  if (!isObject(spec)) throw notFoundError(`There is no service ${name}.`, 'List services: skep service ls');
+  return spec;
 };
 
-const addUpdate = (setting: CliRuntime, service: Command): void => {
-  addSubcommand<Options & { image?: string; force?: boolean; rollback?: boolean }>(
-    setting,
+const addUpdate = (runtime: CliRuntime, service: Command): void => {
+  addSubcommand<ServiceChangeOptions & { image?: string; force?: boolean; rollback?: boolean }>(
+    runtime,
     service,
     'update <service>',
     {
@@ -133,29 +150,32 @@ const addUpdate = (setting: CliRuntime, service: Command): void => {
       [name = ''],
       { deadline: deadlineSeconds, detach, image, force, rollback, ...options },
     ) => {
-      const typed = givenOf('update', options);
-      if (rollback && (typed.size > 0 || force || image !== undefined))
+      const flagValues = toFlagValues('update', options);
+      if (rollback && (flagValues.size > 0 || force || image !== undefined))
         throw usageError(
           '--rollback does not go together with other changes.',
           `Run: skep service rollback ${name}`,
         );
-      const environment = environmentOf(typed, warnTo(session));
+      const environment = toEnvironmentInput(flagValues, createWarn(session));
       const { id: cluster } = await resolveCluster(session);
       const common = { cluster, service: name, deadlineSeconds, detach };
       if (rollback) return runAction(session, RollbackServiceDocument, common, options, () => [name]);
-      const isRead = typed.size > 0 || options.withRegistryAuth;
-      const before = isRead ? await readSpecification(session, cluster, name) : {};
-      const given = await withNetworkIds(session, cluster, typed);
-      // What is wrong is refused here, before anything else is said of it.
-      const change = typed.size > 0 ? changeOf(before, given) : {};
-      const slips = [...replacedLists(before, given), ...removedNothing(before, given)];
-      for (const text of slips) warnTo(session)(text);
-      const pulled = image ?? String(getAtPath(before, `${container}.Image`) ?? '');
+      const needsCurrentSpec = flagValues.size > 0 || options.withRegistryAuth;
+      const currentSpec = needsCurrentSpec ? await fetchSpec(session, cluster, name) : {};
+      const resolvedFlags = await withNetworkIds(session, cluster, flagValues);
+      // Invalid flags are rejected here, before any warning about them is printed.
+      const change = flagValues.size > 0 ? buildSpecChange(currentSpec, resolvedFlags) : {};
+      const warnings = [
+        ...getReplacedListWarnings(currentSpec, resolvedFlags),
+        ...getNoOpRemovalWarnings(currentSpec, resolvedFlags),
+      ];
+      for (const text of warnings) createWarn(session)(text);
+      const effectiveImage = image ?? String(getAtPath(currentSpec, `${containerSpecPath}.Image`) ?? '');
       const input = {
         ...common,
         ...change,
         ...environment,
-        ...ofImage(setting, session, pulled, options),
+        ...toImageInput(runtime, session, effectiveImage, options),
         image,
         forceUpdate: force,
       };
@@ -164,7 +184,7 @@ const addUpdate = (setting: CliRuntime, service: Command): void => {
   );
 };
 
-export const addServiceChanges = (setting: CliRuntime, service: Command): void => {
-  addCreate(setting, service);
-  addUpdate(setting, service);
+export const addServiceChanges = (runtime: CliRuntime, service: Command): void => {
+  addCreate(runtime, service);
+  addUpdate(runtime, service);
 };

@@ -1,4 +1,4 @@
-// `skep service`: in Docker's words.
+// `skep service`: manages services, with the commands and flags of the Docker CLI.
 import type { Command } from 'commander';
 import { runAction, runForEach } from '../act.ts';
 import { addGroup, addSubcommand, type CliRuntime, noOptions } from '../command.ts';
@@ -26,10 +26,10 @@ import {
 } from '../list.ts';
 import { fetchAllPages } from '../pages.ts';
 import { type Column, printList } from '../print.ts';
-import { networkNames, withNames } from '../service/network-ids.ts';
-import { prettyService } from '../service/pretty.ts';
-import { publishedPorts } from '../service/published-ports.ts';
-import { withDefaults } from '../service/with-defaults.ts';
+import { fetchNetworkNames, replaceIdsWithNames } from '../service/network-ids.ts';
+import { formatPrettyService } from '../service/pretty.ts';
+import { formatPublishedPorts } from '../service/published-ports.ts';
+import { withDockerDefaults } from '../service/with-defaults.ts';
 import type { Session } from '../session.ts';
 import { formatTaskCauses, printTasks } from '../tasks.ts';
 import { parseCount } from '../values.ts';
@@ -37,27 +37,27 @@ import { addLogs } from './logs.ts';
 import { addServiceChanges, addWaitingFlags } from './service-changes.ts';
 import { addServiceTop } from './top.ts';
 
-/** Of a job with what is done of it, as docker shows them. */
+/** For a job, also shows the completed tasks, as the Docker CLI does. */
 const replicas = (service: ServiceRowFragment): string => {
   const { runningTasks, desiredTasks, completedTasks, maxReplicasPerNode } = service;
-  const now = `${runningTasks ?? '?'}/${desiredTasks ?? '?'}`;
+  const ratio = `${runningTasks ?? '?'}/${desiredTasks ?? '?'}`;
   if (completedTasks !== null)
-    return `${now} (${completedTasks}/${service.replicas ?? completedTasks + (desiredTasks ?? 0)} completed)`;
-  return maxReplicasPerNode ? `${now} (max ${maxReplicasPerNode} per node)` : now;
+    return `${ratio} (${completedTasks}/${service.replicas ?? completedTasks + (desiredTasks ?? 0)} completed)`;
+  return maxReplicasPerNode ? `${ratio} (max ${maxReplicasPerNode} per node)` : ratio;
 };
 
-/** As docker service ls shows them, and docker stack services. */
+/** The columns of `docker service ls` and `docker stack services`. */
 export const serviceColumns: Column<ServiceRowFragment>[] = [
   ['ID', ({ id }) => id.slice(0, 12)],
   ['NAME', ({ name }) => name],
   ['MODE', ({ mode }) => mode.toLowerCase().replaceAll('_', ' ')],
   ['REPLICAS', replicas],
-  // Beside a tag the digest is left out, as docker does; alone it is all that there is.
+  // Like the Docker CLI, omits the digest if the image has a tag.
   [
     'IMAGE',
     ({ image }) => (image?.includes('@') ? image.replace(/(:[^/:@]+)@sha256:.*/, '$1') : (image ?? '')),
   ],
-  ['PORTS', ({ ports }) => publishedPorts(ports)],
+  ['PORTS', ({ ports }) => formatPublishedPorts(ports)],
 ];
 
 export const addServiceFilter = addFilterOption('id, label, mode or name=web');
@@ -69,26 +69,26 @@ export const printServices = (
   services: readonly (ServiceRowFragment & { labels?: Labels })[],
   filter: readonly string[] | undefined,
 ): void => {
-  const found = filterRows(services, filter, ({ id, name, mode, labels = [] }) => ({
+  const filtered = filterRows(services, filter, ({ id, name, mode, labels = [] }) => ({
     id: startsWith(id),
     name: startsWith(name),
     label: (text) => hasLabel(labels, text),
     mode: matchesEnum(mode, modes),
   }));
-  printList(session, found, serviceColumns, ({ id }) => id);
+  printList(session, filtered, serviceColumns, ({ id }) => id);
 };
 
-const noService = (name: string): CliError =>
+const serviceNotFoundError = (name: string): CliError =>
   notFoundError(`There is no service ${name}.`, 'List services: skep service ls');
 
 const warnStale = (session: Session, cluster: string): void =>
   session.err(`Warning: Cannot read ${cluster} now; showing the last known state`);
 
-export const addService = (setting: CliRuntime, program: Command): void => {
+export const addService = (runtime: CliRuntime, program: Command): void => {
   const service = addGroup(program, 'service', 'Manage services');
 
   addSubcommand<ListOptions>(
-    setting,
+    runtime,
     service,
     'ls',
     {
@@ -101,7 +101,7 @@ export const addService = (setting: CliRuntime, program: Command): void => {
     async (session, _, { filter }) => {
       const { id: cluster, name } = await resolveCluster(session);
       let isStale = false;
-      // The table has none, and they may be most of the answer.
+      // The table does not show labels, and they can make up most of the response.
       const labels = filter !== undefined || session.format === 'json';
       const services = await fetchAllPages(async (after) => {
         const page = (await session.request(ServicesDocument, { cluster, after, labels })).services;
@@ -115,7 +115,7 @@ export const addService = (setting: CliRuntime, program: Command): void => {
   );
 
   addSubcommand<ListOptions>(
-    setting,
+    runtime,
     service,
     'ps <service...>',
     {
@@ -126,12 +126,14 @@ export const addService = (setting: CliRuntime, program: Command): void => {
     addTaskFlags,
     async (session, names, options) => {
       const { id: cluster, name } = await resolveCluster(session);
-      const looked = [];
+      const results = [];
       for (const id of names)
-        looked.push((await session.request(ServiceTasksDocument, { cluster, id })).service ?? noService(id));
-      await showFound(looked, async (services) => {
+        results.push(
+          (await session.request(ServiceTasksDocument, { cluster, id })).service ?? serviceNotFoundError(id),
+        );
+      await showFound(results, async (services) => {
         if (services.some(({ stale }) => stale)) warnStale(session, name);
-        const tasks = services.flatMap((one) => one.tasks ?? []);
+        const tasks = services.flatMap((item) => item.tasks ?? []);
         const found = await printTasks(session, tasks, [cluster], options);
         const isPlain = !session.quiet && session.format !== 'json' && session.template === undefined;
         if (isPlain) for (const line of formatTaskCauses(found)) session.err(line);
@@ -141,7 +143,7 @@ export const addService = (setting: CliRuntime, program: Command): void => {
   );
 
   addSubcommand<PrettyOptions>(
-    setting,
+    runtime,
     service,
     'inspect <service...>',
     {
@@ -152,33 +154,35 @@ export const addService = (setting: CliRuntime, program: Command): void => {
     addPrettyOption,
     async (session, names, options) => {
       const { id: cluster } = await resolveCluster(session);
-      const looked = [];
+      const results = [];
       for (const id of names)
-        looked.push(
-          (await session.request(ServiceDetailsDocument, { cluster, id })).service ?? noService(id),
+        results.push(
+          (await session.request(ServiceDetailsDocument, { cluster, id })).service ??
+            serviceNotFoundError(id),
         );
-      const networks = options.pretty ? await networkNames(session, cluster) : new Map<string, string>();
-      await showFound(looked, (found) =>
+      const networks = options.pretty ? await fetchNetworkNames(session, cluster) : new Map<string, string>();
+      await showFound(results, (found) =>
         printInspected(
           session,
           found,
           options,
-          ({ docker }) => withDefaults(Object(docker)),
-          ({ docker }) => prettyService(withNames(withDefaults(Object(docker)), networks)),
-          // Docker's fields, and those that Skep had first.
-          ({ docker, ...told }) => ({ ...withDefaults(Object(docker)), ...told }),
+          ({ docker }) => withDockerDefaults(Object(docker)),
+          ({ docker }) =>
+            formatPrettyService(replaceIdsWithNames(withDockerDefaults(Object(docker)), networks)),
+          // Docker's fields, plus the fields that Skep printed before it added those.
+          ({ docker, ...skepFields }) => ({ ...withDockerDefaults(Object(docker)), ...skepFields }),
         ),
       );
       return 'succeeded';
     },
   );
 
-  addLogs(setting, service, 'service');
+  addLogs(runtime, service, 'service');
 
-  addServiceChanges(setting, service);
+  addServiceChanges(runtime, service);
 
   addSubcommand<{ deadline?: number; detach?: boolean }>(
-    setting,
+    runtime,
     service,
     'scale <service=replicas...>',
     {
@@ -203,7 +207,7 @@ export const addService = (setting: CliRuntime, program: Command): void => {
   );
 
   addSubcommand<{ deadline?: number; detach?: boolean }>(
-    setting,
+    runtime,
     service,
     'rollback <service>',
     {
@@ -220,7 +224,7 @@ export const addService = (setting: CliRuntime, program: Command): void => {
   );
 
   addSubcommand(
-    setting,
+    runtime,
     service,
     'rm <service...>',
     { summary: 'Remove services', isAction: true, aliases: ['remove'], examples: ['service rm web'] },
@@ -232,5 +236,5 @@ export const addService = (setting: CliRuntime, program: Command): void => {
       );
     },
   );
-  addServiceTop(setting, service);
+  addServiceTop(runtime, service);
 };

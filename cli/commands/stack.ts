@@ -1,4 +1,5 @@
-// `skep stack`: in Docker's words. https://docs.docker.com/reference/cli/docker/stack/
+// `skep stack`: manages stacks, with the commands and flags of the Docker CLI.
+// https://docs.docker.com/reference/cli/docker/stack/
 import type { Command } from 'commander';
 import { isFinal } from '../../shared/operation-states.ts';
 import { performAction, reportResult, runAction, runForEach } from '../act.ts';
@@ -30,8 +31,8 @@ import { parseDuration, parseEnum } from '../values.ts';
 import { addLogs } from './logs.ts';
 import { addServiceFilter, printServices } from './services.ts';
 
-type Files = { composeFile?: string[][] };
-type Deploy = Files & {
+type FileOptions = { composeFile?: string[][] };
+type DeployOptions = FileOptions & {
   prune?: boolean;
   detach?: boolean;
   rollbackOnFailure?: boolean;
@@ -40,7 +41,7 @@ type Deploy = Files & {
   withRegistryAuth?: boolean;
 };
 
-const addFiles = (command: Command): Command =>
+const addFileOption = (command: Command): Command =>
   command.addOption(
     repeatableParsedOption(
       '-c, --compose-file <file,…>',
@@ -54,14 +55,14 @@ const stackColumns: Column<{ name: string; services: ServiceRowFragment[] }>[] =
   ['SERVICES', ({ services }) => String(services.length)],
 ];
 
-const stacksIn = async (session: Session) => {
+const fetchStacks = async (session: Session) => {
   const { id: cluster } = await resolveCluster(session);
   return { cluster, stacks: (await session.request(StacksDocument, { cluster })).stacks ?? [] };
 };
 
-const addDeploy = (setting: CliRuntime, stack: Command): void => {
-  addSubcommand<Deploy>(
-    setting,
+const addDeploy = (runtime: CliRuntime, stack: Command): void => {
+  addSubcommand<DeployOptions>(
+    runtime,
     stack,
     'deploy <stack>',
     {
@@ -74,7 +75,7 @@ const addDeploy = (setting: CliRuntime, stack: Command): void => {
       ],
     },
     (command) =>
-      addFiles(command)
+      addFileOption(command)
         .option('--prune', 'remove services that the files no longer have')
         .addOption(
           parsedOption(
@@ -88,12 +89,12 @@ const addDeploy = (setting: CliRuntime, stack: Command): void => {
         .option('--rollback-on-failure', 'if a service does not start, restore the stack as it was')
         .option('-d, --detach', 'end when Docker has taken the services; do not wait for their tasks'),
     async (session, [name = ''], options) => {
-      // Asked for while the files are read; a mistake in them is told first.
-      const asked = resolveCluster(session);
-      asked.catch(() => undefined);
+      // The cluster is resolved while the files are read, but an error in the files is reported first.
+      const clusterPromise = resolveCluster(session);
+      clusterPromise.catch(() => undefined);
       const { readStackSource } = await import('../stack-source.ts');
-      const { source, images } = readStackSource(name, (options.composeFile ?? []).flat(), setting.env);
-      const { id: cluster } = await asked;
+      const { source, images } = readStackSource(name, (options.composeFile ?? []).flat(), runtime.env);
+      const { id: cluster } = await clusterPromise;
       const { readRegistryCredentials } = await import('../registry-auth.ts');
       const input = {
         cluster,
@@ -101,7 +102,7 @@ const addDeploy = (setting: CliRuntime, stack: Command): void => {
         prune: options.prune,
         resolveImage: options.resolveImage,
         credentials: options.withRegistryAuth
-          ? readRegistryCredentials(images, setting.env, session.err)
+          ? readRegistryCredentials(images, runtime.env, session.err)
           : undefined,
         ...source,
       };
@@ -117,17 +118,17 @@ const addDeploy = (setting: CliRuntime, stack: Command): void => {
         return isDeployable(plan) ? 'succeeded' : 'refused';
       }
       const { detach, rollbackOnFailure, deadline: deadlineSeconds } = options;
-      const own = { ...input, detach, rollbackOnFailure, deadlineSeconds };
-      return runAction(session, DeployStackDocument, own, options, ({ targets }) =>
+      const deployInput = { ...input, detach, rollbackOnFailure, deadlineSeconds };
+      return runAction(session, DeployStackDocument, deployInput, options, ({ targets }) =>
         session.quiet ? [name] : targets.map(({ kind, name: target }) => `${kind.toLowerCase()} ${target}`),
       );
     },
   );
 };
 
-const addRemove = (setting: CliRuntime, stack: Command): void => {
+const addRemove = (runtime: CliRuntime, stack: Command): void => {
   addSubcommand<{ detach?: boolean }>(
-    setting,
+    runtime,
     stack,
     'rm <stack...>',
     {
@@ -139,15 +140,21 @@ const addRemove = (setting: CliRuntime, stack: Command): void => {
     (command) => command.option('-d, --detach', 'end when the removal has begun'),
     async (session, names, options) => {
       const { id: cluster } = await resolveCluster(session);
-      const waiting = options.detach ? { ...options, wait: false as const } : options;
-      return runForEach(session, names, waiting, async (name, one) => {
-        const done = await performAction(session, RemoveStackDocument, { cluster, stack: name }, one);
-        if (options.detach && !isFinal(done.operation.state)) {
+      const waitOptions = options.detach ? { ...options, wait: false as const } : options;
+      return runForEach(session, names, waitOptions, async (name, actionOptions) => {
+        const result = await performAction(
+          session,
+          RemoveStackDocument,
+          { cluster, stack: name },
+          actionOptions,
+        );
+        if (options.detach && !isFinal(result.operation.state)) {
           session.out(name);
           return 'succeeded';
         }
-        if (done.operation.failure?.code !== 'NOT_FOUND') return reportResult(session, done, () => [name]);
-        // As docker: nothing to remove is no failure.
+        if (result.operation.failure?.code !== 'NOT_FOUND')
+          return reportResult(session, result, () => [name]);
+        // As in the Docker CLI, removing a stack that does not exist is not an error.
         session.err(`Nothing found in stack: ${name}`);
         return 'succeeded';
       });
@@ -155,9 +162,9 @@ const addRemove = (setting: CliRuntime, stack: Command): void => {
   );
 };
 
-const addRollback = (setting: CliRuntime, stack: Command): void => {
+const addRollback = (runtime: CliRuntime, stack: Command): void => {
   addSubcommand<{ deadline?: number }>(
-    setting,
+    runtime,
     stack,
     'rollback <stack>',
     {
@@ -175,33 +182,33 @@ const addRollback = (setting: CliRuntime, stack: Command): void => {
   );
 };
 
-export const addStack = (setting: CliRuntime, program: Command): void => {
+export const addStack = (runtime: CliRuntime, program: Command): void => {
   const stack = addGroup(program, 'stack', 'Manage stacks of services');
-  addLogs(setting, stack, 'stack');
-  addDeploy(setting, stack);
-  addRollback(setting, stack);
-  addRemove(setting, stack);
+  addLogs(runtime, stack, 'stack');
+  addDeploy(runtime, stack);
+  addRollback(runtime, stack);
+  addRemove(runtime, stack);
 
   addSubcommand(
-    setting,
+    runtime,
     stack,
     'ls',
     { summary: 'List stacks', aliases: ['list'], template: true, examples: ['stack ls'] },
     noOptions,
     async (session) => {
-      printList(session, (await stacksIn(session)).stacks, stackColumns);
+      printList(session, (await fetchStacks(session)).stacks, stackColumns);
       return 'succeeded';
     },
   );
 
   addSubcommand<ListOptions>(
-    setting,
+    runtime,
     stack,
     'services <stack>',
     { summary: 'List the services of a stack', template: true, examples: ['stack services shop'] },
     addServiceFilter,
     async (session, [name = ''], { filter }) => {
-      const found = (await stacksIn(session)).stacks.find((one) => one.name === name);
+      const found = (await fetchStacks(session)).stacks.find((candidate) => candidate.name === name);
       if (found) printServices(session, found.services, filter);
       else session.err(`Nothing found in stack: ${name}`);
       return 'succeeded';
@@ -209,7 +216,7 @@ export const addStack = (setting: CliRuntime, program: Command): void => {
   );
 
   addSubcommand<ListOptions>(
-    setting,
+    runtime,
     stack,
     'ps <stack>',
     { summary: 'List the tasks of a stack', template: true, examples: ['stack ps shop'] },
@@ -217,7 +224,7 @@ export const addStack = (setting: CliRuntime, program: Command): void => {
     async (session, [name = ''], options) => {
       const { id: cluster } = await resolveCluster(session);
       const found = (await session.request(StackTasksDocument, { cluster })).stacks?.find(
-        (one) => one.name === name,
+        (candidate) => candidate.name === name,
       );
       if (!found) throw notFoundError(`Nothing found in stack: ${name}`, 'List stacks: skep stack ls');
       const tasks = found.services.flatMap((service) => service.tasks ?? []);
@@ -230,17 +237,17 @@ export const addStack = (setting: CliRuntime, program: Command): void => {
     .command('config')
     .summary('Print stack files as one, with variables replaced')
     .description('Print stack files as one, with variables replaced. Does not ask the server.');
-  addFiles(config)
+  addFileOption(config)
     .option('--skip-interpolation', 'leave variables as they are written')
     .addHelpText('after', '\nExamples:\n  skep stack config -c stack.yml -c production.yml\n')
     .action(async () => {
       const { composeFile = [], skipInterpolation = false } = config.opts<
-        Files & { skipInterpolation?: boolean }
+        FileOptions & { skipInterpolation?: boolean }
       >();
       const { loadStackFiles } = await import('../stack-source.ts');
       const { configText } = await import('../../stack-file/config-text.ts');
       const { formatStackWarnings } = await import('../stack-page.ts');
-      const loaded = loadStackFiles(composeFile.flat(), setting.env, skipInterpolation);
+      const loaded = loadStackFiles(composeFile.flat(), runtime.env, skipInterpolation);
       for (const line of formatStackWarnings(loaded)) process.stderr.write(`${line}\n`);
       process.stdout.write(configText(loaded));
     });

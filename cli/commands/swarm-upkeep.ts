@@ -1,4 +1,4 @@
-// `skep swarm`, what it is set to: its settings, its root certificate, and the key of locked managers.
+// The `skep swarm` commands for a swarm's settings, root certificate and unlock key.
 import type { Command } from 'commander';
 import { performAction, reportResult, runAction, runInSequence } from '../act.ts';
 import { addSubcommand, type CliRuntime, parsedOption, repeatableOption } from '../command.ts';
@@ -16,17 +16,17 @@ import type { Session } from '../session.ts';
 import { addCaFlags, addSettingFlags, type SwarmSettings, toSettingsInput } from '../swarm-settings.ts';
 import { parseDuration, parseEnum, readKey } from '../values.ts';
 
-const rootCa = async (session: Session, cluster: string): Promise<string> => {
+const fetchRootCa = async (session: Session, cluster: string): Promise<string> => {
   const { nodes } = await session.request(RootCaDocument, { cluster });
   const root = nodes.edges.map(({ node }) => node.tlsInfo?.trustRoot).find(Boolean);
   if (!root) throw notFoundError('No manager tells the root CA.');
   return root;
 };
 
-/** @param swarm the group of `skep swarm` */
-export const addSwarmUpkeep = (setting: CliRuntime, swarm: Command): void => {
+/** @param swarm the `skep swarm` command group */
+export const addSwarmSettingsCommands = (runtime: CliRuntime, swarm: Command): void => {
   addSubcommand<SwarmSettings & { autolock?: boolean }>(
-    setting,
+    runtime,
     swarm,
     'update',
     {
@@ -46,8 +46,8 @@ export const addSwarmUpkeep = (setting: CliRuntime, swarm: Command): void => {
       const settings = toSettingsInput(options);
       if (!settings) throw usageError('Nothing to change.', 'List the settings: skep swarm update --help');
       const cluster = (await resolveCluster(session)).id;
-      // As docker has it: one without a certificate signs with the root CA of the swarm.
-      const root = options.externalCa ? await rootCa(session, cluster) : null;
+      // As in the Docker CLI, an external CA without a certificate uses the swarm's root CA.
+      const root = options.externalCa ? await fetchRootCa(session, cluster) : null;
       const externalCas = options.externalCa?.map((ca) => ({
         ...ca,
         caCertificate: ca.caCertificate ?? root,
@@ -60,7 +60,7 @@ export const addSwarmUpkeep = (setting: CliRuntime, swarm: Command): void => {
   addSubcommand<
     SwarmSettings & { rotate?: boolean; deadline?: number; detach?: boolean; caCert?: string; caKey?: string }
   >(
-    setting,
+    runtime,
     swarm,
     'ca',
     {
@@ -78,7 +78,7 @@ export const addSwarmUpkeep = (setting: CliRuntime, swarm: Command): void => {
     async (session, _, { detach, ...options }) => {
       const settings = toSettingsInput(options);
       const { caCert, caKey, externalCa } = options;
-      // Docker takes an external CA here only with --ca-cert.
+      // The Docker CLI accepts an external CA here only together with --ca-cert.
       if (caCert !== undefined || caKey !== undefined || externalCa !== undefined)
         throw usageError(
           'Skep does not carry the private key of a CA.',
@@ -88,22 +88,26 @@ export const addSwarmUpkeep = (setting: CliRuntime, swarm: Command): void => {
         throw usageError('--cert-expiry needs --rotate here.', 'Or run: skep swarm update');
       const cluster = (await resolveCluster(session)).id;
       if (!options.rotate) {
-        session.out((await rootCa(session, cluster)).trimEnd());
+        session.out((await fetchRootCa(session, cluster)).trimEnd());
         return 'succeeded';
       }
-      const own = detach ? { ...options, wait: false as const } : options;
+      const rotateOptions = detach ? { ...options, wait: false as const } : options;
       const rotate = () =>
-        runAction(session, RotateCaDocument, { cluster, deadlineSeconds: options.deadline }, own, () => [
-          'Root CA rotated. All nodes have new certificates.',
-        ]);
+        runAction(
+          session,
+          RotateCaDocument,
+          { cluster, deadlineSeconds: options.deadline },
+          rotateOptions,
+          () => ['Root CA rotated. All nodes have new certificates.'],
+        );
       const update = () => runAction(session, UpdateClusterDocument, { cluster, ...settings }, options);
-      const ending = await runInSequence(session, options, settings ? [update, rotate] : [rotate]);
-      return detach && ending === 'open' ? 'succeeded' : ending;
+      const status = await runInSequence(session, options, settings ? [update, rotate] : [rotate]);
+      return detach && status === 'open' ? 'succeeded' : status;
     },
   );
 
   addSubcommand<{ rotate?: boolean }>(
-    setting,
+    runtime,
     swarm,
     'unlock-key',
     {
@@ -114,12 +118,12 @@ export const addSwarmUpkeep = (setting: CliRuntime, swarm: Command): void => {
     (command) => command.option('--rotate', 'rotate the unlock key first'),
     async (session, _, options) => {
       const cluster = (await resolveCluster(session)).id;
-      const tellKey = async () => {
-        const done = await performAction(session, RevealUnlockKeyDocument, { cluster }, options, {
+      const revealKey = async () => {
+        const result = await performAction(session, RevealUnlockKeyDocument, { cluster }, options, {
           secret: true,
         });
-        return reportResult(session, done, (operation, { unlockKey, operation: answered }) => {
-          const isFirst = options.idempotencyKey === undefined && answered.state === 'SUCCEEDED';
+        return reportResult(session, result, (operation, { unlockKey, operation: initialOperation }) => {
+          const isFirst = options.idempotencyKey === undefined && initialOperation.state === 'SUCCEEDED';
           if (unlockKey === null && isFirst)
             throw new CliError(
               'failed',
@@ -139,19 +143,19 @@ export const addSwarmUpkeep = (setting: CliRuntime, swarm: Command): void => {
               ];
         });
       };
-      if (!options.rotate) return tellKey();
+      if (!options.rotate) return revealKey();
       return runInSequence(session, options, [
         () =>
           runAction(session, RotateUnlockKeyDocument, { cluster }, options, () =>
             session.quiet ? [] : ['Successfully rotated manager unlock key.', ''],
           ),
-        ...(options.dryRun ? [] : [tellKey]),
+        ...(options.dryRun ? [] : [revealKey]),
       ]);
     },
   );
 
   addSubcommand<{ host?: string[]; unlockKeyFile?: string }>(
-    setting,
+    runtime,
     swarm,
     'unlock',
     {

@@ -1,4 +1,5 @@
-// `skep swarm`, who is in it, in Docker’s words; what happens on a host is done by its agent.
+// The `skep swarm` commands that create, join and leave a swarm, with the flags of the Docker CLI. Each
+// host's agent does the work on that host.
 import type { Command } from 'commander';
 import { performAction, reportResult, runAction, runInSequence } from '../act.ts';
 import {
@@ -27,39 +28,42 @@ import { hasWarning } from '../report.ts';
 import type { Session } from '../session.ts';
 import { addSettingFlags, type SwarmSettings, toSettingsInput } from '../swarm-settings.ts';
 import { asText, parseCount, parseEnum, parseLabel } from '../values.ts';
-import { addSwarmUpkeep } from './swarm-upkeep.ts';
+import { addSwarmSettingsCommands } from './swarm-upkeep.ts';
 
-/** Where a swarm is to begin: the host that was named, or the one that has the address. */
-const firstHost = async (
+/**
+ * Selects the host for `swarm init`: the named host, the one with the advertised address, or the only
+ * connected one that is not in a swarm.
+ */
+const selectInitHost = async (
   session: Session,
-  named: string | undefined,
+  hostName: string | undefined,
   address: string | undefined,
 ): Promise<HostFieldsFragment> => {
-  const name = named ?? session.settings.on;
+  const name = hostName ?? session.settings.on;
   if (name !== null && name !== undefined) return resolveHost(session, name);
   const hosts = await fetchAllHosts(session);
-  const wanted = address?.replace(/^\[(.*)\](:\d+)?$/, '$1').replace(/^([^:]+):\d+$/, '$1');
-  const fits =
-    wanted === undefined
+  const bareAddress = address?.replace(/^\[(.*)\](:\d+)?$/, '$1').replace(/^([^:]+):\d+$/, '$1');
+  const candidates =
+    bareAddress === undefined
       ? hosts.filter(({ status, swarm }) => status === 'CONNECTED' && swarm?.localState === 'INACTIVE')
       : hosts.filter(({ addresses }) =>
-          addresses.some((one) => one.address === wanted || one.interface === wanted),
+          addresses.some((entry) => entry.address === bareAddress || entry.interface === bareAddress),
         );
-  const [only, second] = fits;
+  const [only, second] = candidates;
   if (only && !second) return only;
   const hint = 'Add --host HOST. List hosts: skep host ls';
-  if (wanted === undefined) throw usageError('--host is required.', hint);
-  throw usageError(`${only ? 'Several hosts have' : 'No host has'} the address ${wanted}.`, hint);
+  if (bareAddress === undefined) throw usageError('--host is required.', hint);
+  throw usageError(`${only ? 'Several hosts have' : 'No host has'} the address ${bareAddress}.`, hint);
 };
 
-const joinLines = (role: NodeRole, command: string): string[] => [
+const formatJoinInstructions = (role: NodeRole, command: string): string[] => [
   `To add a ${role.toLowerCase()} to this swarm, run the following command:`,
   '',
   `    ${command}`,
   '',
 ];
 
-export const addSwarm = (setting: CliRuntime, program: Command): void => {
+export const addSwarm = (runtime: CliRuntime, program: Command): void => {
   const swarm = addGroup(program, 'swarm', 'Manage swarms');
 
   addSubcommand<
@@ -77,7 +81,7 @@ export const addSwarm = (setting: CliRuntime, program: Command): void => {
       forceNewCluster?: boolean;
     } & SwarmSettings
   >(
-    setting,
+    runtime,
     swarm,
     'init',
     {
@@ -118,7 +122,7 @@ export const addSwarm = (setting: CliRuntime, program: Command): void => {
           '`skep swarm init` does not restart a swarm from one manager.',
           'Run: skep cluster recover CLUSTER --host HOST --confirm CLUSTER',
         );
-      const host = await firstHost(session, options.host, advertiseAddr);
+      const host = await selectInitHost(session, options.host, advertiseAddr);
       const input = {
         host: host.id,
         name,
@@ -130,37 +134,38 @@ export const addSwarm = (setting: CliRuntime, program: Command): void => {
         subnetSize: options.defaultAddrPoolMaskLength,
         autolock,
       };
-      const done = await performAction(session, InitClusterDocument, input, options);
+      const result = await performAction(session, InitClusterDocument, input, options);
       const node =
-        done.operation.state === 'SUCCEEDED' && !options.dryRun
+        result.operation.state === 'SUCCEEDED' && !options.dryRun
           ? ((await resolveHost(session, host.id)).swarm?.nodeId ?? '')
           : '';
-      const isMade = node !== '';
-      const cluster = isMade ? (await resolveHost(session, host.id)).node?.cluster.id : undefined;
-      const { autolock: _locked, ...more } = options;
-      const settings = toSettingsInput(more);
+      const isCreated = node !== '';
+      const cluster = isCreated ? (await resolveHost(session, host.id)).node?.cluster.id : undefined;
+      const { autolock: _locked, ...otherOptions } = options;
+      const settings = toSettingsInput(otherOptions);
       const { availability } = options;
-      // Docker has no place for them in its request, or Skep has an action of its own.
+      // These options are applied afterwards, because Docker's init request lacks them or Skep has a separate
+      // action for them.
       if (cluster && settings) {
         const updated = await performAction(session, UpdateClusterDocument, { cluster, ...settings }, {});
         if (updated.operation.state !== 'SUCCEEDED') return reportResult(session, updated);
       }
       if (cluster && availability && availability !== 'ACTIVE') {
         const input = { cluster, nodes: [node], availability };
-        // A new swarm has no tasks that this could stop.
+        // The guards are overridden because a new swarm has no tasks that this could stop.
         const changed = await performAction(session, SetNodeAvailabilityDocument, input, {
           reason: options.reason ?? `swarm init --availability ${availability.toLowerCase()}`,
           override: ['LAST_ACTIVE_NODE', 'HOSTS_SKEP'],
         });
         if (changed.operation.state !== 'SUCCEEDED') return reportResult(session, changed);
       }
-      return reportResult(session, done, () =>
+      return reportResult(session, result, () =>
         session.quiet
           ? [node]
           : [
               `Swarm initialized: current node (${node}) is now a manager.`,
               '',
-              ...joinLines('WORKER', 'skep swarm join --host HOST'),
+              ...formatJoinInstructions('WORKER', 'skep swarm join --host HOST'),
               "To add a manager to this swarm, run 'skep swarm join --host HOST --role manager'.",
               "To add a machine without an agent, run 'skep swarm join-token worker'.",
             ],
@@ -179,7 +184,7 @@ export const addSwarm = (setting: CliRuntime, program: Command): void => {
     restore?: boolean;
     token?: string;
   }>(
-    setting,
+    runtime,
     swarm,
     'join [address]',
     {
@@ -226,17 +231,17 @@ export const addSwarm = (setting: CliRuntime, program: Command): void => {
       };
       return runAction(session, JoinHostsDocument, input, options, (operation) =>
         hosts.map(({ id, name }) => {
-          const who = hosts.length > 1 ? name : 'This node';
+          const subject = hosts.length > 1 ? name : 'This node';
           return hasWarning(operation, 'ALREADY_MEMBER', id)
-            ? `${who} is already part of the swarm.`
-            : `${who} joined a swarm as a ${(role ?? 'WORKER').toLowerCase()}.`;
+            ? `${subject} is already part of the swarm.`
+            : `${subject} joined a swarm as a ${(role ?? 'WORKER').toLowerCase()}.`;
         }),
       );
     },
   );
 
   addSubcommand<{ rotate?: boolean }>(
-    setting,
+    runtime,
     swarm,
     'join-token <role>',
     {
@@ -245,31 +250,31 @@ export const addSwarm = (setting: CliRuntime, program: Command): void => {
       examples: ['swarm join-token worker', 'swarm join-token --rotate -q manager'],
     },
     (command) => command.option('--rotate', 'rotate the token first; the old one stops working'),
-    async (session, [word = ''], options) => {
-      const role = parseEnum('WORKER', 'MANAGER')(word);
+    async (session, [roleName = ''], options) => {
+      const role = parseEnum('WORKER', 'MANAGER')(roleName);
       const cluster = (await resolveCluster(session)).id;
-      const tellToken = async () => {
-        const done = await performAction(session, RevealJoinTokenDocument, { cluster, role }, options, {
+      const revealToken = async () => {
+        const result = await performAction(session, RevealJoinTokenDocument, { cluster, role }, options, {
           secret: true,
         });
-        return reportResult(session, done, (_, { token, command }) => {
-          if (token === null || command === null) throw secretAlreadyShownError(done.operation.id);
-          return session.quiet ? [token] : joinLines(role, command);
+        return reportResult(session, result, (_, { token, command }) => {
+          if (token === null || command === null) throw secretAlreadyShownError(result.operation.id);
+          return session.quiet ? [token] : formatJoinInstructions(role, command);
         });
       };
-      if (!options.rotate) return tellToken();
+      if (!options.rotate) return revealToken();
       return runInSequence(session, options, [
         () =>
           runAction(session, RotateJoinTokenDocument, { cluster, role }, options, () =>
             session.quiet ? [] : [`Successfully rotated ${role.toLowerCase()} join token.`, ''],
           ),
-        ...(options.dryRun ? [] : [tellToken]),
+        ...(options.dryRun ? [] : [revealToken]),
       ]);
     },
   );
 
   addSubcommand<{ host?: string[]; force?: boolean }>(
-    setting,
+    runtime,
     swarm,
     'leave',
     {
@@ -290,5 +295,5 @@ export const addSwarm = (setting: CliRuntime, program: Command): void => {
     },
   );
 
-  addSwarmUpkeep(setting, swarm);
+  addSwarmSettingsCommands(runtime, swarm);
 };

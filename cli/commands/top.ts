@@ -1,4 +1,4 @@
-// `skep node top` and `skep service top`: what is in use now, the fullest first.
+// `skep node top` and `skep service top`: show current resource usage, highest first.
 import type { Command } from 'commander';
 import { addSubcommand, type CliRuntime, parsedOption } from '../command.ts';
 import { notFoundError } from '../complaint.ts';
@@ -14,75 +14,75 @@ import { type Column, formatBytes, printList } from '../print.ts';
 import type { Session } from '../session.ts';
 import { parseEnum } from '../values.ts';
 
-const againMs = 2_000;
+const refreshIntervalMs = 2_000;
 const clearScreen = '\x1b[H\x1b[2J\x1b[3J';
 
 type Amount = number | null | undefined;
 
-const share = (part: Amount, whole: Amount): number | null =>
-  part == null || !whole ? null : (part / whole) * 100;
-const percent = (amount: Amount): string => (amount == null ? '-' : `${amount.toFixed(1)}%`);
-const bytes = (amount: Amount): string => (amount == null ? '-' : formatBytes(amount));
-const partOf = (part: Amount, whole: Amount): string =>
-  part == null ? '-' : whole == null ? formatBytes(part) : `${formatBytes(part)} / ${formatBytes(whole)}`;
+const toPercent = (used: Amount, total: Amount): number | null =>
+  used == null || !total ? null : (used / total) * 100;
+const formatPercent = (amount: Amount): string => (amount == null ? '-' : `${amount.toFixed(1)}%`);
+const formatOptionalBytes = (amount: Amount): string => (amount == null ? '-' : formatBytes(amount));
+const formatUsage = (used: Amount, total: Amount): string =>
+  used == null ? '-' : total == null ? formatBytes(used) : `${formatBytes(used)} / ${formatBytes(total)}`;
 
-/** Unknown amounts come last, equal ones by name. */
-const sorted = <Row>(
+/** Sorts in descending order with unknown amounts last. Ties are sorted by name. */
+const sortRows = <Row>(
   rows: readonly Row[],
-  amountOf: ((row: Row) => Amount) | undefined,
-  nameOf: (row: Row) => string,
+  getAmount: ((row: Row) => Amount) | undefined,
+  getName: (row: Row) => string,
 ): Row[] =>
   rows.toSorted(
-    (one, other) =>
-      (amountOf ? (amountOf(other) ?? -1) - (amountOf(one) ?? -1) : 0) ||
-      nameOf(one).localeCompare(nameOf(other), 'en', { numeric: true }),
+    (a, b) =>
+      (getAmount ? (getAmount(b) ?? -1) - (getAmount(a) ?? -1) : 0) ||
+      getName(a).localeCompare(getName(b), 'en', { numeric: true }),
   );
 
-/** Prints it again and again on a terminal, and once elsewhere. */
-const show = async <Row>(
+/** Refreshes the table continuously on a terminal, and otherwise prints it once. */
+const printUsage = async <Row>(
   session: Session,
   stream: boolean,
   columns: readonly Column<Row>[],
-  read: () => Promise<readonly Row[]>,
+  fetchRows: () => Promise<readonly Row[]>,
 ): Promise<'succeeded'> => {
   const isLive = stream && process.stdout.isTTY === true && session.format === 'table' && !session.quiet;
   for (;;) {
-    const rows = await read();
+    const rows = await fetchRows();
     if (isLive) process.stdout.write(clearScreen);
     printList(session, rows, columns);
     if (!isLive) return 'succeeded';
     const { setTimeout } = await import('node:timers/promises');
-    await setTimeout(againMs, undefined, { signal: session.signal }).catch(() => undefined);
+    await setTimeout(refreshIntervalMs, undefined, { signal: session.signal }).catch(() => undefined);
     if (session.signal.aborted) return 'succeeded';
   }
 };
 
-type Options<Word> = { sort?: Word; stream: boolean };
-const withStream = (command: Command): Command =>
+type TopOptions<SortKey> = { sort?: SortKey; stream: boolean };
+const addStreamOption = (command: Command): Command =>
   command.option('--no-stream', 'print once; default: refresh until Ctrl-C, on a terminal');
 
-export const addNodeTop = (setting: CliRuntime, node: Command): void => {
+export const addNodeTop = (runtime: CliRuntime, node: Command): void => {
   type Row = NodesTopQuery['nodes']['edges'][number]['node'];
-  const amounts = {
+  const nodeMetrics = {
     CPU: ({ usage }: Row) => usage?.cpuPercent,
-    MEMORY: ({ usage }: Row) => share(usage?.memoryUsedBytes, usage?.memoryTotalBytes),
-    DISK: ({ usage }: Row) => share(usage?.diskUsedBytes, usage?.diskTotalBytes),
+    MEMORY: ({ usage }: Row) => toPercent(usage?.memoryUsedBytes, usage?.memoryTotalBytes),
+    DISK: ({ usage }: Row) => toPercent(usage?.diskUsedBytes, usage?.diskTotalBytes),
     NETWORK: ({ usage }: Row) =>
       usage && (usage.receivedBytesPerSecond ?? 0) + (usage.sentBytesPerSecond ?? 0),
     NAME: undefined,
   };
   const columns: Column<Row>[] = [
     ['HOSTNAME', ({ hostname }) => hostname],
-    ['CPU %', (row) => percent(amounts.CPU(row))],
-    ['MEMORY', ({ usage }) => partOf(usage?.memoryUsedBytes, usage?.memoryTotalBytes)],
-    ['MEMORY %', (row) => percent(amounts.MEMORY(row))],
-    ['DISK', ({ usage }) => partOf(usage?.diskUsedBytes, usage?.diskTotalBytes)],
-    ['DISK %', (row) => percent(amounts.DISK(row))],
-    ['RECEIVED/S', ({ usage }) => bytes(usage?.receivedBytesPerSecond)],
-    ['SENT/S', ({ usage }) => bytes(usage?.sentBytesPerSecond)],
+    ['CPU %', (row) => formatPercent(nodeMetrics.CPU(row))],
+    ['MEMORY', ({ usage }) => formatUsage(usage?.memoryUsedBytes, usage?.memoryTotalBytes)],
+    ['MEMORY %', (row) => formatPercent(nodeMetrics.MEMORY(row))],
+    ['DISK', ({ usage }) => formatUsage(usage?.diskUsedBytes, usage?.diskTotalBytes)],
+    ['DISK %', (row) => formatPercent(nodeMetrics.DISK(row))],
+    ['RECEIVED/S', ({ usage }) => formatOptionalBytes(usage?.receivedBytesPerSecond)],
+    ['SENT/S', ({ usage }) => formatOptionalBytes(usage?.sentBytesPerSecond)],
   ];
-  addSubcommand<Options<keyof typeof amounts>>(
-    setting,
+  addSubcommand<TopOptions<keyof typeof nodeMetrics>>(
+    runtime,
     node,
     'top',
     {
@@ -90,7 +90,7 @@ export const addNodeTop = (setting: CliRuntime, node: Command): void => {
       examples: ['node top', 'node top --sort disk', 'node top --no-stream --format json'],
     },
     (command) =>
-      withStream(command).addOption(
+      addStreamOption(command).addOption(
         parsedOption(
           '--sort <column>',
           'cpu, memory, disk, network or name (default cpu)',
@@ -100,12 +100,12 @@ export const addNodeTop = (setting: CliRuntime, node: Command): void => {
     async (session, _, { sort = 'CPU', stream }) => {
       const cluster = await getSelectedClusterId(session);
       const filter = cluster === undefined ? undefined : { clusters: [cluster] };
-      return show(session, stream, columns, async () =>
-        sorted(
+      return printUsage(session, stream, columns, async () =>
+        sortRows(
           await fetchAllPages(
             async (after) => (await session.request(NodesTopDocument, { filter, after })).nodes,
           ),
-          amounts[sort],
+          nodeMetrics[sort],
           ({ hostname }) => hostname,
         ),
       );
@@ -113,7 +113,7 @@ export const addNodeTop = (setting: CliRuntime, node: Command): void => {
   );
 };
 
-type Used = {
+type UsageRow = {
   name: string;
   usage: {
     cpuPercent: number | null;
@@ -121,20 +121,20 @@ type Used = {
     memoryLimitBytes: number | null;
   } | null;
 };
-const ofUsed = {
-  CPU: ({ usage }: Used) => usage?.cpuPercent,
-  MEMORY: ({ usage }: Used) => usage?.memoryUsedBytes,
+const serviceMetrics = {
+  CPU: ({ usage }: UsageRow) => usage?.cpuPercent,
+  MEMORY: ({ usage }: UsageRow) => usage?.memoryUsedBytes,
   NAME: undefined,
 };
-const usedColumns: Column<Used>[] = [
-  ['CPU %', (row) => percent(ofUsed.CPU(row))],
-  ['MEMORY', ({ usage }) => partOf(usage?.memoryUsedBytes, usage?.memoryLimitBytes)],
-  ['MEMORY %', ({ usage }) => percent(share(usage?.memoryUsedBytes, usage?.memoryLimitBytes))],
+const usageColumns: Column<UsageRow>[] = [
+  ['CPU %', (row) => formatPercent(serviceMetrics.CPU(row))],
+  ['MEMORY', ({ usage }) => formatUsage(usage?.memoryUsedBytes, usage?.memoryLimitBytes)],
+  ['MEMORY %', ({ usage }) => formatPercent(toPercent(usage?.memoryUsedBytes, usage?.memoryLimitBytes))],
 ];
 
-export const addServiceTop = (setting: CliRuntime, service: Command): void => {
-  addSubcommand<Options<keyof typeof ofUsed>>(
-    setting,
+export const addServiceTop = (runtime: CliRuntime, service: Command): void => {
+  addSubcommand<TopOptions<keyof typeof serviceMetrics>>(
+    runtime,
     service,
     'top [service...]',
     {
@@ -142,7 +142,7 @@ export const addServiceTop = (setting: CliRuntime, service: Command): void => {
       examples: ['service top', 'service top --sort memory', 'service top web --no-stream'],
     },
     (command) =>
-      withStream(command).addOption(
+      addStreamOption(command).addOption(
         parsedOption(
           '--sort <column>',
           'cpu, memory or name (default cpu)',
@@ -151,7 +151,7 @@ export const addServiceTop = (setting: CliRuntime, service: Command): void => {
       ),
     async (session, names, { sort = 'CPU', stream }) => {
       const { id: cluster } = await resolveCluster(session);
-      const tasksOf = async (id: string) => {
+      const fetchRunningTasks = async (id: string) => {
         const { service: found } = await session.request(TasksTopDocument, { cluster, id });
         if (!found) throw notFoundError(`There is no service ${id}.`, 'List services: skep service ls');
         return (found.tasks ?? [])
@@ -159,27 +159,31 @@ export const addServiceTop = (setting: CliRuntime, service: Command): void => {
           .map((task) => ({ ...task, name: `${found.name}.${task.slot ?? task.nodeId ?? ''}` }));
       };
       if (names.length > 0)
-        return show(
+        return printUsage(
           session,
           stream,
-          [['TASK', ({ name }) => name], ['NODE', ({ hostname }) => hostname ?? ''], ...usedColumns],
+          [['TASK', ({ name }) => name], ['NODE', ({ hostname }) => hostname ?? ''], ...usageColumns],
           async () =>
-            sorted((await Promise.all(names.map(tasksOf))).flat(), ofUsed[sort], ({ name }) => name),
+            sortRows(
+              (await Promise.all(names.map(fetchRunningTasks))).flat(),
+              serviceMetrics[sort],
+              ({ name }) => name,
+            ),
         );
-      return show(
+      return printUsage(
         session,
         stream,
         [
           ['SERVICE', ({ name }) => name],
           ['TASKS', ({ usage, runningTasks }) => `${usage?.tasks ?? 0}/${runningTasks ?? '?'}`],
-          ...usedColumns,
+          ...usageColumns,
         ],
         async () =>
-          sorted(
+          sortRows(
             await fetchAllPages(
               async (after) => (await session.request(ServicesTopDocument, { cluster, after })).services,
             ),
-            ofUsed[sort],
+            serviceMetrics[sort],
             ({ name }) => name,
           ),
       );

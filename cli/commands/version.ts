@@ -1,4 +1,4 @@
-// `skep version`: of this command and of the server.
+// `skep version`: prints the versions of the CLI and the server.
 import type { Command } from 'commander';
 import packageFile from '../../package.json' with { type: 'json' };
 import { addSubcommand, type CliRuntime } from '../command.ts';
@@ -6,9 +6,9 @@ import { ViewerDocument } from '../generated/documents.ts';
 
 export const { version } = packageFile;
 
-export const addVersion = (setting: CliRuntime, program: Command): void => {
+export const addVersion = (runtime: CliRuntime, program: Command): void => {
   addSubcommand<{ client?: boolean }>(
-    setting,
+    runtime,
     program,
     'version',
     {
@@ -17,19 +17,21 @@ export const addVersion = (setting: CliRuntime, program: Command): void => {
     },
     (command) => command.option('--client', 'do not ask the server'),
     async (session, _, { client }) => {
-      // Also when the server does not answer.
+      // Printed first, so that it appears even if the server does not respond.
       if (session.format !== 'json') session.out(`skep ${version}, Node ${process.version}`);
-      const own = { skep: version, node: process.version, server: session.settings.url };
+      const clientInfo = { skep: version, node: process.version, server: session.settings.url };
       const hasKey = session.settings.keySource !== 'nowhere';
       if (!client && !hasKey)
         session.err('Server: not asked, because no API key is set: skep context create NAME --server URL');
       const { viewer, serverVersion } =
         client || !hasKey ? { viewer: null, serverVersion: null } : await session.request(ViewerDocument, {});
       if (session.format === 'json')
-        session.out(JSON.stringify({ ...own, serverVersion, signedInAs: viewer?.name ?? null }, null, 2));
+        session.out(
+          JSON.stringify({ ...clientInfo, serverVersion, signedInAs: viewer?.name ?? null }, null, 2),
+        );
       else if (viewer)
         session.out(
-          `server ${serverVersion} at ${own.server}, as ${viewer.name} (${viewer.role.toLowerCase()})`,
+          `server ${serverVersion} at ${clientInfo.server}, as ${viewer.name} (${viewer.role.toLowerCase()})`,
         );
       return 'succeeded';
     },

@@ -1,4 +1,4 @@
-// `skep watch`: changes as they are seen, from now or from a cursor on.
+// `skep watch`: streams changes as they are observed, starting now or after a cursor.
 import type { Command } from 'commander';
 import { addSubcommand, type CliRuntime, parsedOption } from '../command.ts';
 import { getSelectedClusterId } from '../find.ts';
@@ -14,31 +14,31 @@ import type { Session } from '../session.ts';
 import { parseEnum, parsePositiveCount } from '../values.ts';
 
 type Change = { path: string; old: unknown; new: unknown };
-type By = { action: string; reason: string | null; actor: { name: string } } | null;
-type Seen = {
+type CausingOperation = { action: string; reason: string | null; actor: { name: string } } | null;
+type WatchEvent = {
   at: string;
   kind: string;
   cursor: string;
-  what: string;
+  subject: string;
   changes: Change[];
-  by: By;
+  causedBy: CausingOperation;
   event: object;
 };
 
 const topics = ['NODES', 'HOSTS', 'OPERATIONS', 'CLUSTERS'] as const;
 type Topic = (typeof topics)[number];
 
-async function* eventsOf(
+async function* subscribeToTopic(
   session: Session,
   topic: Topic,
   cluster: string | undefined,
-  options: { after?: string; onLine(up: boolean): void },
-): AsyncGenerator<Seen> {
+  options: { after?: string; onLine(connected: boolean): void },
+): AsyncGenerator<WatchEvent> {
   switch (topic) {
     case 'NODES': {
       const filter = cluster === undefined ? undefined : { clusters: [cluster] };
       for await (const { nodeChanged: event } of session.subscribe(NodeChangedDocument, { filter }, options))
-        yield { ...event, what: `node ${event.node.hostname}`, by: event.operation, event };
+        yield { ...event, subject: `node ${event.node.hostname}`, causedBy: event.operation, event };
       return;
     }
     case 'HOSTS':
@@ -47,7 +47,7 @@ async function* eventsOf(
         { filter: { cluster } },
         options,
       ))
-        yield { ...event, what: `host ${event.name}`, by: event.operation, event };
+        yield { ...event, subject: `host ${event.name}`, causedBy: event.operation, event };
       return;
     case 'CLUSTERS': {
       const filter = cluster === undefined ? undefined : { ids: [cluster] };
@@ -56,7 +56,7 @@ async function* eventsOf(
         { filter },
         options,
       ))
-        yield { ...event, what: `cluster ${event.name}`, by: event.operation, event };
+        yield { ...event, subject: `cluster ${event.name}`, causedBy: event.operation, event };
       return;
     }
     case 'OPERATIONS':
@@ -67,24 +67,28 @@ async function* eventsOf(
       ))
         yield {
           ...event,
-          what: `${event.operation.action} ${event.operation.id} ${event.operation.state}`,
-          by: event.operation,
+          subject: `${event.operation.action} ${event.operation.id} ${event.operation.state}`,
+          causedBy: event.operation,
           event,
         };
   }
 }
 
-const inALine = ({ at, kind, what, changes, by }: Seen): string => {
-  const told = changes
-    .map(({ path, old, new: now }) => `${path}: ${formatValue(old)} → ${formatValue(now)}`)
+const formatEvent = ({ at, kind, subject, changes, causedBy }: WatchEvent): string => {
+  const changesText = changes
+    .map(({ path, old, new: newValue }) => `${path}: ${formatValue(old)} → ${formatValue(newValue)}`)
     .join(', ');
-  const who = by ? ` (${by.action} by ${by.actor.name}${by.reason ? `: ${by.reason}` : ''})` : '';
-  return toSingleLine(`${at} ${kind.toLowerCase()} ${what}${told === '' ? '' : ` ${told}`}${who}`);
+  const causeText = causedBy
+    ? ` (${causedBy.action} by ${causedBy.actor.name}${causedBy.reason ? `: ${causedBy.reason}` : ''})`
+    : '';
+  return toSingleLine(
+    `${at} ${kind.toLowerCase()} ${subject}${changesText === '' ? '' : ` ${changesText}`}${causeText}`,
+  );
 };
 
-export const addWatch = (setting: CliRuntime, program: Command): void => {
+export const addWatch = (runtime: CliRuntime, program: Command): void => {
   addSubcommand<{ after?: string; count?: number }>(
-    setting,
+    runtime,
     program,
     'watch [topic]',
     {
@@ -95,24 +99,27 @@ export const addWatch = (setting: CliRuntime, program: Command): void => {
       command
         .option('--after <cursor>', 'start after this event; default: now')
         .addOption(parsedOption('--count <count>', 'stop after this many events', parsePositiveCount)),
-    async (session, [word], { after, count = Number.POSITIVE_INFINITY }) => {
-      const topic = parseEnum(...topics)(word ?? 'nodes');
+    async (session, [topicName], { after, count = Number.POSITIVE_INFINITY }) => {
+      const topic = parseEnum(...topics)(topicName ?? 'nodes');
       const cluster = await getSelectedClusterId(session);
-      let left = count;
+      let remaining = count;
       let cursor = after;
-      let wasUp: boolean | null = null;
-      const onLine = (up: boolean): void => {
+      let wasConnected: boolean | null = null;
+      const onLine = (connected: boolean): void => {
         if (session.signal.aborted) return;
-        if (!up) session.err('Connection to the server lost; reconnecting without missing events');
-        else if (wasUp === false) session.err('Reconnected');
+        if (!connected) session.err('Connection to the server lost; reconnecting without missing events');
+        else if (wasConnected === false) session.err('Reconnected');
         else if (!session.quiet) session.err(`Watching ${topic.toLowerCase()}`);
-        wasUp = up;
+        wasConnected = connected;
       };
-      for await (const seen of eventsOf(session, topic, cluster, { ...(after ? { after } : {}), onLine })) {
-        cursor = seen.cursor;
-        session.out(session.format === 'json' ? JSON.stringify(seen.event) : inALine(seen));
-        left -= 1;
-        if (left <= 0) break;
+      for await (const watchEvent of subscribeToTopic(session, topic, cluster, {
+        ...(after ? { after } : {}),
+        onLine,
+      })) {
+        cursor = watchEvent.cursor;
+        session.out(session.format === 'json' ? JSON.stringify(watchEvent.event) : formatEvent(watchEvent));
+        remaining -= 1;
+        if (remaining <= 0) break;
       }
       if (cursor !== undefined && !session.quiet) session.err(`To continue from here, use --after ${cursor}`);
       return 'succeeded';

@@ -1,4 +1,4 @@
-// `skep webhook`, what was sent: a test, the log of deliveries, and sending one again.
+// The `skep webhook` commands that send a test message, list deliveries and redeliver them.
 import type { Command } from 'commander';
 import { performAction, reportResult, runAction } from '../act.ts';
 import {
@@ -21,8 +21,8 @@ import { parseEnum, parsePositiveCount } from '../values.ts';
 
 type Attempt = DeliveryFieldsFragment['attempts'][number];
 
-/** The status, or why there was none. */
-const outcomeOf = (attempt: Attempt | undefined): string =>
+/** Returns the HTTP status, or the error if there was no response. */
+const formatAttemptResult = (attempt: Attempt | undefined): string =>
   attempt ? String(attempt.status ?? capitalize(attempt.error ?? '')) : '';
 
 const columns: Column<DeliveryFieldsFragment>[] = [
@@ -31,14 +31,14 @@ const columns: Column<DeliveryFieldsFragment>[] = [
   ['STATE', ({ state }) => capitalize(state)],
   ['CREATED', ({ createdAt }) => formatTimeAgo(createdAt)],
   ['ATTEMPTS', ({ attempts }) => String(attempts.length)],
-  ['LAST ANSWER', ({ attempts }) => outcomeOf(attempts.at(-1))],
+  ['LAST ANSWER', ({ attempts }) => formatAttemptResult(attempts.at(-1))],
   ['NEXT', ({ nextAttemptAt }) => nextAttemptAt ?? ''],
 ];
 
-/** @param webhook the group of `skep webhook` */
-export const addWebhookDeliveries = (setting: CliRuntime, webhook: Command): void => {
+/** @param webhook the `skep webhook` command group */
+export const addWebhookDeliveries = (runtime: CliRuntime, webhook: Command): void => {
   addSubcommand(
-    setting,
+    runtime,
     webhook,
     'test <webhook>',
     {
@@ -49,17 +49,17 @@ export const addWebhookDeliveries = (setting: CliRuntime, webhook: Command): voi
     noOptions,
     async (session, [ref = ''], options) => {
       const { id } = await resolveWebhook(session, ref);
-      const done = await performAction(session, TestWebhookDocument, { id }, options);
-      return reportResult(session, done, (_, { delivery }) => {
+      const result = await performAction(session, TestWebhookDocument, { id }, options);
+      return reportResult(session, result, (_, { delivery }) => {
         const last = delivery?.attempts.at(-1);
         if (session.quiet) return delivery ? [delivery.id] : [];
-        return [last ? `Delivered: ${outcomeOf(last)} after ${last.durationMs} ms.` : 'Delivered.'];
+        return [last ? `Delivered: ${formatAttemptResult(last)} after ${last.durationMs} ms.` : 'Delivered.'];
       });
     },
   );
 
   addSubcommand<{ state?: WebhookDeliveryState[]; last?: number }>(
-    setting,
+    runtime,
     webhook,
     'deliveries <webhook>',
     {
@@ -91,7 +91,7 @@ export const addWebhookDeliveries = (setting: CliRuntime, webhook: Command): voi
   );
 
   addSubcommand(
-    setting,
+    runtime,
     webhook,
     'redeliver <delivery>',
     {

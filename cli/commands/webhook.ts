@@ -1,4 +1,5 @@
-// `skep webhook`: who is told of alarms. An address may hold a secret: it comes from a file or standard input.
+// `skep webhook`: manages the receivers of alarms. A URL can contain a secret, so it is read from a file or
+// standard input.
 import { type Command, Option } from 'commander';
 import { performAction, reportResult, runAction, runForEach } from '../act.ts';
 import {
@@ -27,7 +28,7 @@ import type { Session } from '../session.ts';
 import { parseDuration, parseEnum, readKey } from '../values.ts';
 import { addWebhookDeliveries } from './webhook-deliveries.ts';
 
-/** All that --alarm takes. */
+/** The values that --alarm accepts. */
 export const alarmKinds = [
   'AGENT_SILENT',
   'AUDIT_UNAVAILABLE',
@@ -55,14 +56,14 @@ const columns: Column<WebhookFieldsFragment>[] = [
   ],
 ];
 
-type Flags = { urlFile?: string; alarm?: AlarmKind[]; forCluster?: string[] };
+type WebhookOptions = { urlFile?: string; alarm?: AlarmKind[]; forCluster?: string[] };
 
-const parseAlarms = (text: string, earlier: AlarmKind[] | undefined): AlarmKind[] => [
-  ...(earlier ?? []),
+const parseAlarms = (text: string, previous: AlarmKind[] | undefined): AlarmKind[] => [
+  ...(previous ?? []),
   ...text.split(',').map(parseEnum(...alarmKinds)),
 ];
 
-const withFlags = (command: Command): Command =>
+const addWebhookOptions = (command: Command): Command =>
   command
     .option('--url-file <file>', 'file with the webhook URL; - reads standard input')
     .addOption(
@@ -74,11 +75,11 @@ const withFlags = (command: Command): Command =>
       repeatableOption('--for-cluster <cluster>', 'send only alarms of this cluster; may be repeated'),
     );
 
-const outputFlag = (command: Command): Command =>
+const addOutputOption = (command: Command): Command =>
   command.option('-o, --output <file>', 'write the secret to a new file that only you can read');
 
-const readAddress = (path: string): string => {
-  // Not said again: the command line is seen by all, and what is said may be kept.
+const readUrl = (path: string): string => {
+  // The error does not repeat the URL, which may contain a secret, because error output may be logged.
   if (/^\w+:\/\//.test(path))
     throw usageError(
       '--url-file takes a file, not a URL. Other users of this machine can see URLs in arguments.',
@@ -87,14 +88,14 @@ const readAddress = (path: string): string => {
   return readKey(path, 'URL');
 };
 
-const clusterIds = async (session: Session, refs: readonly string[] | undefined) =>
+const resolveClusterIds = async (session: Session, refs: readonly string[] | undefined) =>
   refs && (await Promise.all(refs.map(async (ref) => (await resolveCluster(session, ref)).id)));
 
-export const addWebhook = (setting: CliRuntime, program: Command): void => {
+export const addWebhook = (runtime: CliRuntime, program: Command): void => {
   const webhook = addGroup(program, 'webhook', 'Manage webhooks for alarms');
 
   addSubcommand(
-    setting,
+    runtime,
     webhook,
     'ls',
     {
@@ -110,8 +111,8 @@ export const addWebhook = (setting: CliRuntime, program: Command): void => {
     },
   );
 
-  addSubcommand<Flags & { output?: string }>(
-    setting,
+  addSubcommand<WebhookOptions & { output?: string }>(
+    runtime,
     webhook,
     'create <name>',
     {
@@ -122,26 +123,28 @@ export const addWebhook = (setting: CliRuntime, program: Command): void => {
         'webhook create shop --url-file - --alarm operation-failed --for-cluster shop < address',
       ],
     },
-    (command) => outputFlag(withFlags(command)),
+    (command) => addOutputOption(addWebhookOptions(command)),
     async (session, [name = ''], options) => {
       const { alarm: alarms, urlFile } = options;
       if (urlFile === undefined) throw usageError('--url-file is required.');
       if (!alarms) throw usageError('--alarm is required.', 'Example: --alarm node-down,quorum-lost');
       checkSecretOutput(session, options.output);
-      const url = readAddress(urlFile);
-      const clusters = await clusterIds(session, options.forCluster);
+      const url = readUrl(urlFile);
+      const clusters = await resolveClusterIds(session, options.forCluster);
       const input = { name, url, alarms, clusters };
-      const done = await performAction(session, CreateWebhookDocument, input, options, { secret: true });
-      return reportResult(session, done, (_, { secret, webhook: made }) =>
+      const result = await performAction(session, CreateWebhookDocument, input, options, { secret: true });
+      return reportResult(session, result, (_, { secret, webhook: saved }) =>
         outputSecret(session, secret, options.output, [
-          `Webhook ${made?.name} (${made?.id}) sends to ${made?.host}. The secret is not shown again.`,
+          `Webhook ${saved?.name} (${saved?.id}) sends to ${saved?.host}. The secret is not shown again.`,
         ]),
       );
     },
   );
 
-  addSubcommand<Flags & { name?: string; allClusters?: boolean; enable?: boolean; disable?: boolean }>(
-    setting,
+  addSubcommand<
+    WebhookOptions & { name?: string; allClusters?: boolean; enable?: boolean; disable?: boolean }
+  >(
+    runtime,
     webhook,
     'update <webhook>',
     {
@@ -153,7 +156,7 @@ export const addWebhook = (setting: CliRuntime, program: Command): void => {
       ],
     },
     (command) =>
-      withFlags(command)
+      addWebhookOptions(command)
         .option('--name <name>', 'new name')
         .option('--all-clusters', 'send alarms of all clusters and of hosts without a cluster')
         .option('--enable', 'enable a disabled webhook')
@@ -165,9 +168,9 @@ export const addWebhook = (setting: CliRuntime, program: Command): void => {
         name,
         alarms,
         allClusters,
-        url: urlFile === undefined ? undefined : readAddress(urlFile),
+        url: urlFile === undefined ? undefined : readUrl(urlFile),
         enabled: enable || (disable ? false : undefined),
-        clusters: await clusterIds(session, options.forCluster),
+        clusters: await resolveClusterIds(session, options.forCluster),
       };
       if (Object.values(changes).every((value) => value === undefined))
         throw usageError('Nothing to change.', 'List the options: skep webhook update --help');
@@ -179,7 +182,7 @@ export const addWebhook = (setting: CliRuntime, program: Command): void => {
   );
 
   addSubcommand(
-    setting,
+    runtime,
     webhook,
     'rm <webhook...>',
     {
@@ -190,14 +193,14 @@ export const addWebhook = (setting: CliRuntime, program: Command): void => {
     },
     noOptions,
     async (session, names, options) =>
-      runForEach(session, names, options, async (ref, own) => {
+      runForEach(session, names, options, async (ref, actionOptions) => {
         const { id, name } = await resolveWebhook(session, ref);
-        return runAction(session, DeleteWebhookDocument, { id }, own, () => [name]);
+        return runAction(session, DeleteWebhookDocument, { id }, actionOptions, () => [name]);
       }),
   );
 
   addSubcommand<{ overlap?: number; output?: string }>(
-    setting,
+    runtime,
     webhook,
     'rotate <webhook>',
     {
@@ -209,7 +212,7 @@ export const addWebhook = (setting: CliRuntime, program: Command): void => {
       ],
     },
     (command) =>
-      outputFlag(
+      addOutputOption(
         command.addOption(
           parsedOption(
             '--overlap <duration>',
@@ -223,17 +226,17 @@ export const addWebhook = (setting: CliRuntime, program: Command): void => {
       const { id } = await resolveWebhook(session, ref);
       const overlapHours = options.overlap === undefined ? undefined : options.overlap / 3_600;
       const input = { id, overlapHours };
-      const done = await performAction(session, RotateWebhookSecretDocument, input, options, {
+      const result = await performAction(session, RotateWebhookSecretDocument, input, options, {
         secret: true,
       });
-      return reportResult(session, done, (_, { secret, webhook: made }) =>
+      return reportResult(session, result, (_, { secret, webhook: saved }) =>
         outputSecret(session, secret, options.output, [
-          `Webhook ${made?.name} has a new secret. It is not shown again.`,
-          ...(made?.secretsUntil ?? []).map((until) => `An old secret stays valid until ${until}.`),
+          `Webhook ${saved?.name} has a new secret. It is not shown again.`,
+          ...(saved?.secretsUntil ?? []).map((until) => `An old secret stays valid until ${until}.`),
         ]),
       );
     },
   );
 
-  addWebhookDeliveries(setting, webhook);
+  addWebhookDeliveries(runtime, webhook);
 };

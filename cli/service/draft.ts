@@ -1,29 +1,29 @@
-// A specification that is being changed: values at paths such as `TaskTemplate.Resources.Limits`.
+// Reads and writes the values of a service spec by path, such as `TaskTemplate.Resources.Limits`.
 import { getAtPath, isObject } from '../../shared/json.ts';
 
-export type Draft = { [key: string]: unknown };
+export type SpecDraft = { [key: string]: unknown };
 
-/** Makes the objects on the way. Undefined removes what is there. */
-export const put = (draft: Draft, path: string, value: unknown): void => {
+/** Creates missing parent objects. Setting undefined deletes the value. */
+export const setAtPath = (draft: SpecDraft, path: string, value: unknown): void => {
   const keys = path.split('.');
   const last = keys.pop() ?? '';
-  let place = draft;
+  let parent = draft;
   for (const key of keys) {
-    if (!isObject(place[key])) place[key] = {};
-    place = place[key] as Draft;
+    if (!isObject(parent[key])) parent[key] = {};
+    parent = parent[key] as SpecDraft;
   }
-  if (value === undefined) delete place[last];
-  else place[last] = value;
+  if (value === undefined) delete parent[last];
+  else parent[last] = value;
 };
 
-export const listAt = <Entry>(draft: Draft, path: string): Entry[] => {
-  const found = getAtPath(draft, path);
-  return Array.isArray(found) ? found : [];
+export const getListAtPath = <Entry>(draft: SpecDraft, path: string): Entry[] => {
+  const value = getAtPath(draft, path);
+  return Array.isArray(value) ? value : [];
 };
 
-export const mapAt = (draft: Draft, path: string): Record<string, string> => {
-  const found = getAtPath(draft, path);
-  return isObject(found) ? (found as Record<string, string>) : {};
+export const getMapAtPath = (draft: SpecDraft, path: string): Record<string, string> => {
+  const value = getAtPath(draft, path);
+  return isObject(value) ? (value as Record<string, string>) : {};
 };
 
-export const container = 'TaskTemplate.ContainerSpec';
+export const containerSpecPath = 'TaskTemplate.ContainerSpec';

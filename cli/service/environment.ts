@@ -1,72 +1,77 @@
-// Environment variables of a service. They may be secrets, so they go to the server apart from the specification.
+// The flags for a service's environment variables. The values may be secrets, so they are sent separately
+// from the spec.
 import { readFileSync } from 'node:fs';
 import { parseEnvFile } from '../../stack-file/env-file.ts';
 import { usageError } from '../complaint.ts';
 import type { EnvironmentVariableInput } from '../generated/documents.ts';
-import type { Flag, Given } from './flag.ts';
+import type { Flag, FlagValues } from './flag.ts';
 
-const none = (): void => undefined;
+const noChange = (): void => undefined;
 
 export const environmentFlags: readonly Flag[] = [
   {
     name: 'env',
     short: 'e',
     value: '<key[=value]>',
-    many: true,
+    repeatable: true,
     help: 'environment variable; KEY alone takes the value from your shell',
-    change: none,
+    change: noChange,
   },
   {
     name: 'env-file',
     value: '<file>',
-    many: true,
+    repeatable: true,
     help: 'read environment variables from a file',
-    change: none,
+    change: noChange,
   },
   {
     name: 'env-add',
-    on: 'update',
+    onlyFor: 'update',
     value: '<key[=value]>',
-    many: true,
+    repeatable: true,
     help: 'add or change: environment variable',
-    change: none,
+    change: noChange,
   },
   {
     name: 'env-rm',
-    on: 'update',
+    onlyFor: 'update',
     value: '<key>',
-    many: true,
+    repeatable: true,
     help: 'remove: environment variable',
-    change: none,
+    change: noChange,
   },
 ];
 
-/** @throws Complaint that names the flag */
-const readEach = <Read>(flag: string, texts: readonly string[] = [], read: (text: string) => Read): Read[] =>
+/** @throws CliError that names the flag */
+const parseEach = <Parsed>(
+  flag: string,
+  texts: readonly string[] = [],
+  parse: (text: string) => Parsed,
+): Parsed[] =>
   texts.map((text) => {
     try {
-      return read(text);
+      return parse(text);
     } catch (error) {
       throw usageError(`--${flag}: ${(error as Error).message}`, 'See: skep service create --help');
     }
   });
 
-const nameOf = (text: string): string => {
-  // Docker looks for a variable that is called `NAME=value`, and says nothing.
+const parseVariableName = (text: string): string => {
+  // Docker would look for a variable named `NAME=value` and silently do nothing.
   if (text === '' || text.includes('=')) throw new Error(`${JSON.stringify(text)}: give the name alone`);
   return text;
 };
 
-/** Without a value: as in the caller's own environment, and unset where that has none. */
-const variableOf = (text: string): EnvironmentVariableInput => {
+/** A name without a value takes it from the caller's environment, and is unset if it is not defined there. */
+const parseVariable = (text: string): EnvironmentVariableInput => {
   const [, name = '', value] = /^([^=]*)(?:=(.*))?$/s.exec(text) ?? [];
   if (name === '') throw new Error(`${JSON.stringify(text)} has no name before =`);
-  const found = value ?? process.env[name];
-  return found === undefined ? { name, unset: true } : { name, value: found };
+  const resolved = value ?? process.env[name];
+  return resolved === undefined ? { name, unset: true } : { name, value: resolved };
 };
 
-/** @param warn told of what docker reads otherwise than it looks */
-const inFile = (path: string, warn: (text: string) => void): EnvironmentVariableInput[] => {
+/** @param warn called for each line that Docker interprets differently than it appears */
+const readEnvFile = (path: string, warn: (text: string) => void): EnvironmentVariableInput[] => {
   const { variables, odd } = parseEnvFile(
     readFileSync(path === '-' ? 0 : path),
     (name) => process.env[name] ?? null,
@@ -75,12 +80,15 @@ const inFile = (path: string, warn: (text: string) => void): EnvironmentVariable
   return variables.map(([name, value]) => ({ name, value }));
 };
 
-const lastOfEach = (all: readonly EnvironmentVariableInput[]): EnvironmentVariableInput[] =>
-  all.filter(({ name }, at) => !all.slice(at + 1).some((later) => later.name === name));
+const dedupeByName = (variables: readonly EnvironmentVariableInput[]): EnvironmentVariableInput[] =>
+  variables.filter(({ name }, index) => !variables.slice(index + 1).some((later) => later.name === name));
 
-/** For the mutation. Undefined: nothing was given. @throws Complaint */
-export const environmentOf = (
-  given: Given,
+/**
+ * Builds the environment inputs of the mutation, omitting those whose flags were not used.
+ * @throws CliError
+ */
+export const toEnvironmentInput = (
+  flagValues: FlagValues,
   warn: (text: string) => void,
 ): {
   env?: EnvironmentVariableInput[];
@@ -88,15 +96,15 @@ export const environmentOf = (
   removeEnv?: string[];
 } => {
   const [files, single, added, removed] = ['env-file', 'env', 'env-add', 'env-rm'].map((name) =>
-    given.get(name),
+    flagValues.get(name),
   );
-  const whole = [
-    ...readEach('env-file', files, (path) => inFile(path, warn)).flat(),
-    ...readEach('env', single, variableOf),
+  const replacement = [
+    ...parseEach('env-file', files, (path) => readEnvFile(path, warn)).flat(),
+    ...parseEach('env', single, parseVariable),
   ];
   return {
-    ...(whole.length > 0 && { env: lastOfEach(whole) }),
-    ...(added && { setEnv: lastOfEach(readEach('env-add', added, variableOf)) }),
-    ...(removed && { removeEnv: readEach('env-rm', removed, nameOf) }),
+    ...(replacement.length > 0 && { env: dedupeByName(replacement) }),
+    ...(added && { setEnv: dedupeByName(parseEach('env-add', added, parseVariable)) }),
+    ...(removed && { removeEnv: parseEach('env-rm', removed, parseVariableName) }),
   };
 };

@@ -1,10 +1,13 @@
-// `type=volume,source=a,target=/b`: what docker reads as a line of CSV.
+// Parses flag values such as `type=volume,source=a,target=/b`, which Docker reads as a line of CSV.
 
-/** Go's encoding/csv: a field in double quotes may hold commas. @throws Error */
-export const csvFields = (text: string): string[] => {
+/**
+ * Follows Go's encoding/csv: a field in double quotes may contain commas.
+ * @throws Error
+ */
+export const splitCsvFields = (text: string): string[] => {
   const fields = [...text.matchAll(/(?:^|,)(?:"((?:[^"]|"")*)"(?=,|$)|([^",]*)(?=,|$))/g)];
-  if (fields.map(([whole]) => whole).join('') !== text) throw new Error(`${text} has a quote out of place`);
-  return fields.map(([, quoted, plain = '']) => quoted?.replaceAll('""', '"') ?? plain);
+  if (fields.map(([match]) => match).join('') !== text) throw new Error(`${text} has a quote out of place`);
+  return fields.map(([, quoted, unquoted = '']) => quoted?.replaceAll('""', '"') ?? unquoted);
 };
 
 /** Go's strconv.ParseBool. @throws Error */
@@ -14,28 +17,35 @@ export const parseBool = (text: string): boolean => {
   throw new Error(`${JSON.stringify(text)} is not true or false`);
 };
 
-/** Go's strconv.ParseUint with any base: 0444 is octal. @throws Error */
+/**
+ * Go's strconv.ParseUint with base 0, where 0444 is octal.
+ * @throws Error
+ */
 export const parseAnyBase = (text: string): number => {
-  const plain = text.toLowerCase().replace(/^0(?=\d)/, '0o');
-  if (!/^(0x[\da-f]+|0b[01]+|0o[0-7]+|\d+)$/.test(plain)) throw new Error(`${text} is not a whole number`);
-  return Number(plain);
+  const normalized = text.toLowerCase().replace(/^0(?=\d)/, '0o');
+  if (!/^(0x[\da-f]+|0b[01]+|0o[0-7]+|\d+)$/.test(normalized))
+    throw new Error(`${text} is not a whole number`);
+  return Number(normalized);
 };
 
-/** Fields with a value; others are told by `plain`. @throws Error for a name that is not in the list */
-export const readFields = (
+/**
+ * Calls the handler of each field. `getDefaultValue` supplies the value of a field without `=`.
+ * @throws Error for a field that has no handler
+ */
+export const parseCsvFields = (
   text: string,
-  readers: Readonly<Record<string, (value: string, name: string) => void>>,
-  plain: (name: string) => string | null = () => null,
-  other?: (value: string, name: string) => void,
+  handlers: Readonly<Record<string, (value: string, name: string) => void>>,
+  getDefaultValue: (name: string) => string | null = () => null,
+  handleUnknown?: (value: string, name: string) => void,
 ): void => {
-  for (const field of csvFields(text)) {
-    const at = field.indexOf('=');
-    const name = (at < 0 ? field : field.slice(0, at)).toLowerCase().trim();
-    const read = Object.hasOwn(readers, name) ? readers[name] : other;
-    if (!read)
-      throw new Error(`unexpected ${JSON.stringify(name)}; use ${Object.keys(readers).sort().join(', ')}`);
-    const value = at < 0 ? plain(name) : field.slice(at + 1);
+  for (const field of splitCsvFields(text)) {
+    const separatorIndex = field.indexOf('=');
+    const name = (separatorIndex < 0 ? field : field.slice(0, separatorIndex)).toLowerCase().trim();
+    const handle = Object.hasOwn(handlers, name) ? handlers[name] : handleUnknown;
+    if (!handle)
+      throw new Error(`unexpected ${JSON.stringify(name)}; use ${Object.keys(handlers).sort().join(', ')}`);
+    const value = separatorIndex < 0 ? getDefaultValue(name) : field.slice(separatorIndex + 1);
     if (value === null) throw new Error(`${JSON.stringify(field)} must be ${name}=VALUE`);
-    read(value, name);
+    handle(value, name);
   }
 };

@@ -1,32 +1,33 @@
-// What a flag of docker's service create and service update is: a name, and a change of the specification.
-import { type Draft, listAt, mapAt, put } from './draft.ts';
+// Defines the flags of `service create` and `service update`. Each flag has a name and a function that
+// changes the spec.
+import { getListAtPath, getMapAtPath, type SpecDraft, setAtPath } from './draft.ts';
 
-/** Texts of each flag that was typed. */
-export type Given = ReadonlyMap<string, readonly string[]>;
+/** The raw values of each flag on the command line. */
+export type FlagValues = ReadonlyMap<string, readonly string[]>;
 
 export type Flag = {
-  /** As docker has it, without dashes. */
+  /** The flag's name in the Docker CLI, without the leading dashes. */
   name: string;
   short?: string;
-  /** Only there; left out: in both. */
-  on?: 'create' | 'update';
-  /** What stands behind it; left out: a switch, whose text is `true` or `false`. */
+  /** Restricts the flag to one command. By default it belongs to both. */
+  onlyFor?: 'create' | 'update';
+  /** The placeholder for the value. If omitted, the flag is a switch whose raw value is `true` or `false`. */
   value?: string;
-  /** May be repeated; otherwise the last one counts. */
-  many?: true;
+  /** Whether the flag may be repeated. Otherwise the last value wins. */
+  repeatable?: true;
   help: string;
-  /** @throws Error for texts that mean nothing */
-  change(draft: Draft, texts: readonly string[], given: Given): void;
+  /** @throws Error for invalid values */
+  change(draft: SpecDraft, texts: readonly string[], flagValues: FlagValues): void;
 };
 
-/** A heading of the help, and the flags below it, in the order in which they are applied. */
+/** A help heading and its flags, in the order in which they are applied. */
 export type FlagGroup = { title: string; flags: readonly Flag[] };
 
-/** A flag with one value at one place. */
-export const setting = (
+/** Creates a flag that sets one value at one path. */
+export const singleValueFlag = (
   name: string,
   value: string | undefined,
-  at: string,
+  path: string,
   help: string,
   parse: (text: string) => unknown = (text) => text,
   short?: string,
@@ -35,11 +36,13 @@ export const setting = (
   ...(short && { short }),
   ...(value !== undefined && { value }),
   help,
-  change: (draft, texts) => put(draft, at, parse(texts.at(-1) ?? '')),
+  change: (draft, texts) => setAtPath(draft, path, parse(texts.at(-1) ?? '')),
 });
 
-/** Name, value, place, help and reader of a flag that is one of several at a common place. */
-export type Part = [
+/**
+ * The name, placeholder, field, help text and parser of a flag that shares a parent path with other flags.
+ */
+export type FlagDefinition = [
   name: string,
   value: string,
   part: string,
@@ -47,123 +50,146 @@ export type Part = [
   parse: (text: string) => unknown,
 ];
 
-/** @param prepare changes the specification before the flag does */
-export const after = (prepare: (draft: Draft, given: Given) => void, flag: Flag): Flag => ({
+/** @param prepare changes the spec before the flag is applied */
+export const withPreparation = (
+  prepare: (draft: SpecDraft, flagValues: FlagValues) => void,
+  flag: Flag,
+): Flag => ({
   ...flag,
-  change: (draft, texts, given) => {
-    prepare(draft, given);
-    flag.change(draft, texts, given);
+  change: (draft, texts, flagValues) => {
+    prepare(draft, flagValues);
+    flag.change(draft, texts, flagValues);
   },
 });
 
-export const isOn = (text: string): boolean => text === 'true';
+export const parseSwitch = (text: string): boolean => text === 'true';
 
 type Texts = readonly string[];
-type Changes<Value> = {
+type CollectionOptions<Value> = {
   create: string;
-  /** Begins the flags of update. */
+  /** The prefix of the update flags. */
   update?: string;
   short?: string;
   value: string;
-  /** What --…-rm takes. */
-  removes: string;
+  /** The placeholder for the value of --…-rm. */
+  removeValue: string;
   help: string;
-  /** Released versions of skep take it on update too, where it replaces all that is there. */
+  /**
+   * Released versions of skep also accept the create flag on update, where it replaces the whole collection.
+   */
   replaces?: boolean;
-  write(draft: Draft, value: Value): void;
-  read(draft: Draft): Value;
-  make(texts: Texts): Value;
-  add(present: Value, texts: Texts): Value;
-  remove(present: Value, texts: Texts): Value;
-  /** Docker removes after it has added; otherwise before. */
+  write(draft: SpecDraft, value: Value): void;
+  read(draft: SpecDraft): Value;
+  build(texts: Texts): Value;
+  add(current: Value, texts: Texts): Value;
+  remove(current: Value, texts: Texts): Value;
+  /** Whether Docker applies removals after additions. By default they are applied first. */
   removesLast?: boolean;
 };
 
-/** `--x` of create, and `--x-add` and `--x-rm` of update. */
-const collection = <Value>(all: Changes<Value>): Flag[] => {
-  const { create, update = create, short, value, removes, help, replaces = false, removesLast = false } = all;
-  const adding: Flag = {
-    name: `${update}-add`,
-    on: 'update',
+/** Creates `--x` for create, and `--x-add` and `--x-rm` for update. */
+const createCollectionFlags = <Value>(options: CollectionOptions<Value>): Flag[] => {
+  const {
+    create,
+    update = create,
+    short,
     value,
-    many: true,
+    removeValue,
+    help,
+    replaces = false,
+    removesLast = false,
+  } = options;
+  const addFlag: Flag = {
+    name: `${update}-add`,
+    onlyFor: 'update',
+    value,
+    repeatable: true,
     help: `add or change: ${help}`,
-    change: (draft, texts) => all.write(draft, all.add(all.read(draft), texts)),
+    change: (draft, texts) => options.write(draft, options.add(options.read(draft), texts)),
   };
-  const removing: Flag = {
+  const removeFlag: Flag = {
     name: `${update}-rm`,
-    on: 'update',
-    value: removes,
-    many: true,
+    onlyFor: 'update',
+    value: removeValue,
+    repeatable: true,
     help: `remove: ${help}`,
-    change: (draft, texts) => all.write(draft, all.remove(all.read(draft), texts)),
+    change: (draft, texts) => options.write(draft, options.remove(options.read(draft), texts)),
   };
-  const whole: Flag = {
+  const replaceFlag: Flag = {
     name: create,
     ...(short && { short }),
-    ...(!replaces && { on: 'create' as const }),
+    ...(!replaces && { onlyFor: 'create' as const }),
     value,
-    many: true,
+    repeatable: true,
     help,
-    change: (draft, texts) => all.write(draft, all.make(texts)),
+    change: (draft, texts) => options.write(draft, options.build(texts)),
   };
-  return [whole, ...(removesLast ? [adding, removing] : [removing, adding])];
+  return [replaceFlag, ...(removesLast ? [addFlag, removeFlag] : [removeFlag, addFlag])];
 };
 
-type Common = Pick<
-  Changes<never>,
-  'create' | 'update' | 'short' | 'value' | 'removes' | 'help' | 'replaces' | 'removesLast'
+type CommonCollectionOptions = Pick<
+  CollectionOptions<never>,
+  'create' | 'update' | 'short' | 'value' | 'removeValue' | 'help' | 'replaces' | 'removesLast'
 >;
 
-/** @param sorted of update: docker keeps most lists in order, so that the same entries make no new tasks */
-export const listFlags = <Entry>({
+/**
+ * @param sorted used on update. Docker keeps most lists sorted, so that the same entries do not cause new
+ * tasks.
+ */
+export const createListFlags = <Entry>({
   at,
   parse,
   sorted = (list) => list,
-  add = (present, added) => [...present, ...added],
-  remove = (present, texts) => present.filter((entry) => !texts.includes(String(entry))),
+  add = (current, added) => [...current, ...added],
+  remove = (current, texts) => current.filter((entry) => !texts.includes(String(entry))),
   ...common
-}: Common & {
+}: CommonCollectionOptions & {
   at: string;
-  /** One text may be several entries. */
+  /** One value may produce several entries. */
   parse(text: string): readonly Entry[];
   sorted?(list: Entry[]): Entry[];
-  add?(present: readonly Entry[], added: readonly Entry[]): Entry[];
-  remove?(present: readonly Entry[], texts: Texts): Entry[];
+  add?(current: readonly Entry[], added: readonly Entry[]): Entry[];
+  remove?(current: readonly Entry[], texts: Texts): Entry[];
 }): Flag[] =>
-  collection<Entry[]>({
+  createCollectionFlags<Entry[]>({
     ...common,
-    read: (draft) => listAt<Entry>(draft, at),
-    write: (draft, list) => put(draft, at, list.length > 0 ? list : undefined),
-    make: (texts) => texts.flatMap(parse),
-    add: (present, texts) => sorted(add(present, texts.flatMap(parse))),
-    remove: (present, texts) => sorted(remove(present, texts)),
+    read: (draft) => getListAtPath<Entry>(draft, at),
+    write: (draft, list) => setAtPath(draft, at, list.length > 0 ? list : undefined),
+    build: (texts) => texts.flatMap(parse),
+    add: (current, texts) => sorted(add(current, texts.flatMap(parse))),
+    remove: (current, texts) => sorted(remove(current, texts)),
   });
 
-/** `key=value`; without a value it is empty. @throws Error */
-export const pairOf = (text: string): [string, string] => {
+/**
+ * Parses `key=value`. A missing value is empty.
+ * @throws Error
+ */
+export const parseKeyValue = (text: string): [string, string] => {
   const [, key = '', value = ''] = /^([^=]*)=?(.*)$/s.exec(text) ?? [];
   if (key.trim() === '') throw new Error(`${JSON.stringify(text)} has no name before =`);
   return [key, value];
 };
 
-export const mapFlags = (at: string, common: Omit<Common, 'value' | 'removes'>): Flag[] => {
-  const withAll = (map: Record<string, string>, texts: Texts): Record<string, string> => ({
+export const createMapFlags = (
+  path: string,
+  common: Omit<CommonCollectionOptions, 'value' | 'removeValue'>,
+): Flag[] => {
+  const withEntries = (map: Record<string, string>, texts: Texts): Record<string, string> => ({
     ...map,
-    ...Object.fromEntries(texts.map(pairOf)),
+    ...Object.fromEntries(texts.map(parseKeyValue)),
   });
-  return collection<Record<string, string>>({
+  return createCollectionFlags<Record<string, string>>({
     ...common,
     value: '<key[=value]>',
-    removes: '<key>',
-    read: (draft) => mapAt(draft, at),
-    write: (draft, map) => put(draft, at, map),
-    make: (texts) => withAll({}, texts),
-    add: withAll,
+    removeValue: '<key>',
+    read: (draft) => getMapAtPath(draft, path),
+    write: (draft, map) => setAtPath(draft, path, map),
+    build: (texts) => withEntries({}, texts),
+    add: withEntries,
     remove: (map, texts) => {
-      // Docker looks for a label that is called `key=value`, and says nothing.
-      const odd = texts.find((text) => text.includes('=') && !Object.hasOwn(map, text));
-      if (odd !== undefined) throw new Error(`${JSON.stringify(odd)}: give the key alone`);
+      // Docker would look for a label named `key=value` and silently do nothing.
+      const invalid = texts.find((text) => text.includes('=') && !Object.hasOwn(map, text));
+      if (invalid !== undefined) throw new Error(`${JSON.stringify(invalid)}: give the key alone`);
       return Object.fromEntries(Object.entries(map).filter(([key]) => !texts.includes(key)));
     },
   });

@@ -1,201 +1,234 @@
-// Flags of a service's containers: what runs, as whom, and with what.
+// The flags for a service's containers: command, user, mounts, secrets, DNS and so on.
 import { isIP } from 'node:net';
 import { splitWords } from '../../stack-file/form.ts';
 import { asText } from '../values.ts';
 import { capabilityFlags } from './capabilities.ts';
-import { container, type Draft, listAt, put } from './draft.ts';
-import { type Flag, isOn, listFlags, mapFlags, setting } from './flag.ts';
+import { containerSpecPath, getListAtPath, type SpecDraft, setAtPath } from './draft.ts';
+import { createListFlags, createMapFlags, type Flag, parseSwitch, singleValueFlag } from './flag.ts';
 import { type Mount, parseMount } from './mount.ts';
-import { type File, parseFile, parseUlimit, type Ulimit } from './references.ts';
-import { integer, nanoseconds } from './units.ts';
+import { type File, parseFileReference, parseUlimit, type Ulimit } from './references.ts';
+import { parseInteger, parseNanoseconds } from './units.ts';
 
-/** Repeated, each text is one word; alone it is split as a shell does. */
-const words = (name: string, at: string, on: Pick<Flag, 'on'>, help: string): Flag => ({
+/** If the flag is repeated, each value is one argument. A single value is split as a shell would. */
+const createCommandFlag = (name: string, path: string, scope: Pick<Flag, 'onlyFor'>, help: string): Flag => ({
   name,
-  ...on,
+  ...scope,
   value: '<words>',
-  many: true,
+  repeatable: true,
   help,
-  change: (draft, texts) => put(draft, at, texts.length > 1 ? texts : splitWords(texts[0] ?? '')),
+  change: (draft, texts) => setAtPath(draft, path, texts.length > 1 ? texts : splitWords(texts[0] ?? '')),
 });
 
-const byText =
-  <Entry>(textOf: (entry: Entry) => string) =>
+const sortBy =
+  <Entry>(getKey: (entry: Entry) => string) =>
   (list: Entry[]): Entry[] =>
-    list.toSorted((a, b) => (textOf(a) < textOf(b) ? -1 : textOf(a) > textOf(b) ? 1 : 0));
+    list.toSorted((a, b) => (getKey(a) < getKey(b) ? -1 : getKey(a) > getKey(b) ? 1 : 0));
 
-const mounts = listFlags<Mount>({
+const mountFlags = createListFlags<Mount>({
   create: 'mount',
   replaces: true,
   value: '<mount>',
-  removes: '<target>',
+  removeValue: '<target>',
   help: 'mount, such as type=volume,source=data,target=/data[,readonly]',
-  at: `${container}.Mounts`,
+  at: `${containerSpecPath}.Mounts`,
   parse: (text) => [parseMount(text)],
-  add: (present, added) => [
+  add: (current, added) => [
     ...added,
-    ...present.filter(({ Target }) => !added.some((mount) => mount.Target === Target)),
+    ...current.filter(({ Target }) => !added.some((mount) => mount.Target === Target)),
   ],
-  remove: (present, targets) => present.filter(({ Target }) => !targets.includes(Target ?? '')),
+  remove: (current, targets) => current.filter(({ Target }) => !targets.includes(Target ?? '')),
   removesLast: true,
-  sorted: byText(({ Source = '', Target = '' }) => `${Source}\0${Target}`),
+  sorted: sortBy(({ Source = '', Target = '' }) => `${Source}\0${Target}`),
 });
 
-const files = (kind: 'Secret' | 'Config'): Flag[] =>
-  listFlags<File>({
+const createFileFlags = (kind: 'Secret' | 'Config'): Flag[] =>
+  createListFlags<File>({
     create: kind.toLowerCase(),
     replaces: true,
     value: `<${kind.toLowerCase()}>`,
-    removes: '<name>',
+    removeValue: '<name>',
     help: `${kind.toLowerCase()} as a file: NAME, or source=NAME,target=FILE,uid=0,gid=0,mode=0400`,
-    at: `${container}.${kind}s`,
-    parse: parseFile(kind),
-    remove: (present, names) => present.filter((file) => !names.includes(String(file[`${kind}Name`]))),
+    at: `${containerSpecPath}.${kind}s`,
+    parse: parseFileReference(kind),
+    remove: (current, names) => current.filter((file) => !names.includes(String(file[`${kind}Name`]))),
   });
 
-const ulimits = listFlags<Ulimit>({
+const ulimitFlags = createListFlags<Ulimit>({
   create: 'ulimit',
   value: '<name=soft[:hard]>',
-  removes: '<name>',
+  removeValue: '<name>',
   help: 'ulimit, such as nofile=1024:2048',
-  at: `${container}.Ulimits`,
+  at: `${containerSpecPath}.Ulimits`,
   parse: parseUlimit,
-  add: (present, added) => [
-    ...present.filter(({ Name }) => !added.some((ulimit) => ulimit.Name === Name)),
+  add: (current, added) => [
+    ...current.filter(({ Name }) => !added.some((ulimit) => ulimit.Name === Name)),
     ...added,
   ],
-  remove: (present, names) =>
-    present.filter(({ Name }) => !names.some((name) => name.split('=')[0] === Name)),
-  sorted: byText(({ Name }) => Name),
+  remove: (current, names) =>
+    current.filter(({ Name }) => !names.some((name) => name.split('=')[0] === Name)),
+  sorted: sortBy(({ Name }) => Name),
 });
 
-const address = (text: string): string => {
-  const plain = text.trim().replace(/^\[(.*)\]$/, '$1');
-  if (isIP(plain) === 0) throw new Error(`${JSON.stringify(text)} is not an IP address`);
-  return plain;
+const parseIpAddress = (text: string): string => {
+  const bare = text.trim().replace(/^\[(.*)\]$/, '$1');
+  if (isIP(bare) === 0) throw new Error(`${JSON.stringify(text)} is not an IP address`);
+  return bare;
 };
 
-const dns = (
+const createDnsFlags = (
   name: string,
-  part: string,
+  field: string,
   value: string,
   help: string,
   parse = (text: string) => text,
 ): Flag[] =>
-  listFlags<string>({
+  createListFlags<string>({
     create: name,
     value,
-    removes: value,
+    removeValue: value,
     help,
-    at: `${container}.DNSConfig.${part}`,
+    at: `${containerSpecPath}.DNSConfig.${field}`,
     parse: (text) => [parse(text)],
-    add: (present, added) => [...new Set([...present, ...added])],
+    add: (current, added) => [...new Set([...current, ...added])],
     removesLast: true,
-    sorted: byText((text) => text),
+    sorted: sortBy((text) => text),
   });
 
-/** `name:address` as a line of /etc/hosts. */
-const hostLine = (text: string): string[] => {
+/** Converts `name:address` to a line of /etc/hosts. */
+const parseHostEntry = (text: string): string[] => {
   const [, name, ip = ''] = /^([^:=\s]+)[:=](.+)$/.exec(text) ?? [];
   if (name === undefined) throw new Error(`${JSON.stringify(text)} must be NAME:ADDRESS`);
-  return [`${ip === 'host-gateway' ? ip : address(ip)} ${name}`];
+  return [`${ip === 'host-gateway' ? ip : parseIpAddress(ip)} ${name}`];
 };
 
-/** Without the name, in all lines or in those of one address; a line without names goes. */
+/**
+ * Removes the name from all lines, or only from those with the specified address. A line without names is
+ * dropped.
+ */
 const withoutHost = (lines: readonly string[], text: string): string[] => {
   const [, name, ip = ''] = /^([^:]*):?(.*)$/.exec(text) ?? [];
   return lines.flatMap((line) => {
-    const [own = '', ...names] = line.split(/\s+/);
-    const left = ip === '' || ip === own ? names.filter((one) => one !== name) : names;
-    return left.length > 0 ? [[own, ...left].join(' ')] : [];
+    const [lineAddress = '', ...names] = line.split(/\s+/);
+    const remaining = ip === '' || ip === lineAddress ? names.filter((alias) => alias !== name) : names;
+    return remaining.length > 0 ? [[lineAddress, ...remaining].join(' ')] : [];
   });
 };
 
-const hosts = listFlags<string>({
+const hostFlags = createListFlags<string>({
   create: 'host',
   value: '<name:address>',
-  removes: '<name[:address]>',
+  removeValue: '<name[:address]>',
   help: 'line of /etc/hosts',
-  at: `${container}.Hosts`,
-  parse: hostLine,
-  add: (present, added) => [...new Set([...present, ...added])],
-  remove: (present, texts) => texts.reduce<string[]>(withoutHost, [...present]),
+  at: `${containerSpecPath}.Hosts`,
+  parse: parseHostEntry,
+  add: (current, added) => [...new Set([...current, ...added])],
+  remove: (current, texts) => texts.reduce<string[]>(withoutHost, [...current]),
 });
 
-const credential = (draft: Draft, texts: readonly string[]): void => {
+const applyCredentialSpec = (draft: SpecDraft, texts: readonly string[]): void => {
   const [, kind = '', name = ''] = /^(?:(config|file|registry):\/\/(.*))?$/.exec(texts.at(-1) ?? '') ?? [];
   if (texts.at(-1) !== '' && kind === '')
     throw new Error('must begin with config://, file:// or registry://');
-  const at = `${container}.Privileges.CredentialSpec`;
-  const configs = listAt<File>(draft, `${container}.Configs`).filter(
+  const path = `${containerSpecPath}.Privileges.CredentialSpec`;
+  const configs = getListAtPath<File>(draft, `${containerSpecPath}.Configs`).filter(
     (config) => !config.Runtime || config.ConfigName === name,
   );
-  const isThere = configs.some((config) => config.Runtime);
-  const part = { config: 'Config', file: 'File', registry: 'Registry' }[kind];
-  const all = kind === 'config' && !isThere ? [...configs, { ConfigName: name, Runtime: {} }] : configs;
-  put(draft, `${container}.Configs`, all.length > 0 ? all : undefined);
-  put(draft, at, part && { [part]: name });
+  const hasRuntimeConfig = configs.some((config) => config.Runtime);
+  const field = { config: 'Config', file: 'File', registry: 'Registry' }[kind];
+  const nextConfigs =
+    kind === 'config' && !hasRuntimeConfig ? [...configs, { ConfigName: name, Runtime: {} }] : configs;
+  setAtPath(draft, `${containerSpecPath}.Configs`, nextConfigs.length > 0 ? nextConfigs : undefined);
+  setAtPath(draft, path, field && { [field]: name });
 };
 
 export const containerFlags: readonly Flag[] = [
-  words('args', `${container}.Args`, { on: 'update' }, 'arguments of the command'),
-  words('entrypoint', `${container}.Command`, {}, 'replace the entrypoint of the image'),
-  setting('workdir', '<folder>', `${container}.Dir`, 'working directory in the container', asText, 'w'),
-  setting('user', '<user>', `${container}.User`, 'user name or UID[:GID] in the container', asText, 'u'),
-  ...listFlags<string>({
+  createCommandFlag('args', `${containerSpecPath}.Args`, { onlyFor: 'update' }, 'arguments of the command'),
+  createCommandFlag('entrypoint', `${containerSpecPath}.Command`, {}, 'replace the entrypoint of the image'),
+  singleValueFlag(
+    'workdir',
+    '<folder>',
+    `${containerSpecPath}.Dir`,
+    'working directory in the container',
+    asText,
+    'w',
+  ),
+  singleValueFlag(
+    'user',
+    '<user>',
+    `${containerSpecPath}.User`,
+    'user name or UID[:GID] in the container',
+    asText,
+    'u',
+  ),
+  ...createListFlags<string>({
     create: 'group',
     value: '<group>',
-    removes: '<group>',
+    removeValue: '<group>',
     help: 'supplementary group in the container',
-    at: `${container}.Groups`,
+    at: `${containerSpecPath}.Groups`,
     parse: (text) => [text],
     removesLast: true,
-    sorted: byText((text) => text),
+    sorted: sortBy((text) => text),
   }),
-  setting('hostname', '<name>', `${container}.Hostname`, 'hostname of the containers'),
-  setting(
+  singleValueFlag('hostname', '<name>', `${containerSpecPath}.Hostname`, 'hostname of the containers'),
+  singleValueFlag(
     'init',
     undefined,
-    `${container}.Init`,
+    `${containerSpecPath}.Init`,
     'run an init that forwards signals and reaps processes',
-    isOn,
+    parseSwitch,
   ),
-  setting('tty', undefined, `${container}.TTY`, 'allocate a pseudo-TTY', isOn, 't'),
-  setting('read-only', undefined, `${container}.ReadOnly`, 'mount the root filesystem as read only', isOn),
-  setting('stop-signal', '<signal>', `${container}.StopSignal`, 'signal to stop the container'),
-  setting(
+  singleValueFlag('tty', undefined, `${containerSpecPath}.TTY`, 'allocate a pseudo-TTY', parseSwitch, 't'),
+  singleValueFlag(
+    'read-only',
+    undefined,
+    `${containerSpecPath}.ReadOnly`,
+    'mount the root filesystem as read only',
+    parseSwitch,
+  ),
+  singleValueFlag(
+    'stop-signal',
+    '<signal>',
+    `${containerSpecPath}.StopSignal`,
+    'signal to stop the container',
+  ),
+  singleValueFlag(
     'stop-grace-period',
     '<duration>',
-    `${container}.StopGracePeriod`,
+    `${containerSpecPath}.StopGracePeriod`,
     'time to wait before force killing a container',
-    nanoseconds,
+    parseNanoseconds,
   ),
-  ...mounts,
-  ...files('Secret'),
-  ...files('Config'),
-  ...mapFlags(`${container}.Labels`, { create: 'container-label', replaces: true, help: 'container label' }),
-  ...mapFlags(`${container}.Sysctls`, { create: 'sysctl', help: 'sysctl of the container' }),
-  ...ulimits,
+  ...mountFlags,
+  ...createFileFlags('Secret'),
+  ...createFileFlags('Config'),
+  ...createMapFlags(`${containerSpecPath}.Labels`, {
+    create: 'container-label',
+    replaces: true,
+    help: 'container label',
+  }),
+  ...createMapFlags(`${containerSpecPath}.Sysctls`, { create: 'sysctl', help: 'sysctl of the container' }),
+  ...ulimitFlags,
   ...capabilityFlags,
-  setting(
+  singleValueFlag(
     'oom-score-adj',
     '<number>',
-    `${container}.OomScoreAdj`,
+    `${containerSpecPath}.OomScoreAdj`,
     'preference of the kernel when memory runs out: -1000 to 1000',
-    integer,
+    parseInteger,
   ),
-  setting('isolation', '<mode>', `${container}.Isolation`, 'isolation mode, only on Windows'),
+  singleValueFlag('isolation', '<mode>', `${containerSpecPath}.Isolation`, 'isolation mode, only on Windows'),
   {
     name: 'credential-spec',
     value: '<spec>',
     help: 'credentials for a managed service account, only on Windows: config://…, file://… or registry://…',
-    change: credential,
+    change: applyCredentialSpec,
   },
 ];
 
 export const dnsFlags: readonly Flag[] = [
-  ...dns('dns', 'Nameservers', '<address>', 'DNS server', address),
-  ...dns('dns-search', 'Search', '<domain>', 'DNS search domain'),
-  ...dns('dns-option', 'Options', '<option>', 'DNS option'),
-  ...hosts,
+  ...createDnsFlags('dns', 'Nameservers', '<address>', 'DNS server', parseIpAddress),
+  ...createDnsFlags('dns-search', 'Search', '<domain>', 'DNS search domain'),
+  ...createDnsFlags('dns-option', 'Options', '<option>', 'DNS option'),
+  ...hostFlags,
 ];

@@ -1,45 +1,59 @@
-// Flags of health checks and logging.
-import { container, listAt, put } from './draft.ts';
-import { after, type Flag, isOn, type Part, pairOf, setting } from './flag.ts';
-import { nanoseconds, wholeNumber } from './units.ts';
+// The flags for health checks and logging.
+import { containerSpecPath, getListAtPath, setAtPath } from './draft.ts';
+import {
+  type Flag,
+  type FlagDefinition,
+  parseKeyValue,
+  parseSwitch,
+  singleValueFlag,
+  withPreparation,
+} from './flag.ts';
+import { parseNanoseconds, parseUnsignedInteger } from './units.ts';
 
-const healthcheck = `${container}.Healthcheck`;
-const healthFlag = (...[name, value, part, help, parse]: Part): Flag =>
-  after(
-    (draft, given) => {
-      if (given.has('no-healthcheck')) throw new Error('does not go together with --no-healthcheck');
-      // A check that was off begins anew.
-      if (listAt(draft, `${healthcheck}.Test`)[0] === 'NONE') put(draft, `${healthcheck}.Test`, undefined);
+const healthcheckPath = `${containerSpecPath}.Healthcheck`;
+const healthFlag = (...[name, value, field, help, parse]: FlagDefinition): Flag =>
+  withPreparation(
+    (draft, flagValues) => {
+      if (flagValues.has('no-healthcheck')) throw new Error('does not go together with --no-healthcheck');
+      // Any health flag re-enables a check that was disabled.
+      if (getListAtPath(draft, `${healthcheckPath}.Test`)[0] === 'NONE')
+        setAtPath(draft, `${healthcheckPath}.Test`, undefined);
     },
-    setting(`health-${name}`, value, `${healthcheck}.${part}`, help, parse),
+    singleValueFlag(`health-${name}`, value, `${healthcheckPath}.${field}`, help, parse),
   );
 
 export const healthFlags: readonly Flag[] = [
   healthFlag('cmd', '<command>', 'Test', 'command that checks the health', (text) =>
     text === '' ? undefined : ['CMD-SHELL', text],
   ),
-  healthFlag('interval', '<duration>', 'Interval', 'time between two checks', nanoseconds),
-  healthFlag('timeout', '<duration>', 'Timeout', 'maximum time of one check', nanoseconds),
-  healthFlag('retries', '<count>', 'Retries', 'number of failed checks until it is unhealthy', wholeNumber),
+  healthFlag('interval', '<duration>', 'Interval', 'time between two checks', parseNanoseconds),
+  healthFlag('timeout', '<duration>', 'Timeout', 'maximum time of one check', parseNanoseconds),
+  healthFlag(
+    'retries',
+    '<count>',
+    'Retries',
+    'number of failed checks until it is unhealthy',
+    parseUnsignedInteger,
+  ),
   healthFlag(
     'start-period',
     '<duration>',
     'StartPeriod',
     'time after the start in which failures do not count',
-    nanoseconds,
+    parseNanoseconds,
   ),
   healthFlag(
     'start-interval',
     '<duration>',
     'StartInterval',
     'time between two checks in the start period',
-    nanoseconds,
+    parseNanoseconds,
   ),
   {
     name: 'no-healthcheck',
     help: 'turn off the health check of the image',
     change: (draft, texts) => {
-      if (isOn(texts.at(-1) ?? '')) put(draft, healthcheck, { Test: ['NONE'] });
+      if (parseSwitch(texts.at(-1) ?? '')) setAtPath(draft, healthcheckPath, { Test: ['NONE'] });
     },
   },
 ];
@@ -49,19 +63,19 @@ export const logFlags: readonly Flag[] = [
     name: 'log-driver',
     value: '<driver>',
     help: 'logging driver; also replaces its options',
-    change: (draft, texts, given) => {
+    change: (draft, texts, flagValues) => {
       const Name = texts.at(-1) ?? '';
-      const Options = Object.fromEntries((given.get('log-opt') ?? []).map(pairOf));
-      if (Name !== '') put(draft, 'TaskTemplate.LogDriver', { Name, Options });
+      const Options = Object.fromEntries((flagValues.get('log-opt') ?? []).map(parseKeyValue));
+      if (Name !== '') setAtPath(draft, 'TaskTemplate.LogDriver', { Name, Options });
     },
   },
   {
     name: 'log-opt',
     value: '<key=value>',
-    many: true,
+    repeatable: true,
     help: 'option of the logging driver; needs --log-driver',
-    change: (_, __, given) => {
-      if (!given.get('log-driver')?.at(-1))
+    change: (_, __, flagValues) => {
+      if (!flagValues.get('log-driver')?.at(-1))
         throw new Error('needs --log-driver; docker ignores it otherwise');
     },
   },

@@ -1,33 +1,33 @@
-// Flags of how a service is reached, and its own labels.
+// The flags for a service's networks, ports and labels.
 
 import { getAtPath } from '../../shared/json.ts';
-import { type Draft, put } from './draft.ts';
-import { type Flag, listFlags, mapFlags, setting } from './flag.ts';
-import { type Network, type Port, parseNetwork, parsePublished } from './references.ts';
+import { type SpecDraft, setAtPath } from './draft.ts';
+import { createListFlags, createMapFlags, type Flag, singleValueFlag } from './flag.ts';
+import { type NetworkAttachment, type PortConfig, parseNetwork, parsePublishedPorts } from './references.ts';
 import { oneOf } from './units.ts';
 
-const textOf = ({ PublishedPort = 0, TargetPort, Protocol, PublishMode }: Port): string =>
+const toPortKey = ({ PublishedPort = 0, TargetPort, Protocol, PublishMode }: PortConfig): string =>
   `${PublishedPort}:${TargetPort}/${Protocol}/${PublishMode}`;
 
-const ports = listFlags<Port>({
+const portFlags = createListFlags<PortConfig>({
   create: 'publish',
   short: 'p',
   replaces: true,
   value: '<port>',
-  removes: '<target-port>',
+  removeValue: '<target-port>',
   help: 'published port: 8080:80[/udp], or published=…,target=…,protocol=…,mode=host',
   at: 'EndpointSpec.Ports',
-  parse: parsePublished,
-  add: (present, added) => [
-    ...present,
-    ...added.filter((port) => !present.some((one) => textOf(one) === textOf(port))),
+  parse: parsePublishedPorts,
+  add: (current, added) => [
+    ...current,
+    ...added.filter((port) => !current.some((existing) => toPortKey(existing) === toPortKey(port))),
   ],
-  // What it is published as does not count.
-  remove: (present, texts) => {
-    const gone = texts.flatMap(parsePublished);
-    return present.filter(
+  // The published port is ignored when matching.
+  remove: (current, texts) => {
+    const removed = texts.flatMap(parsePublishedPorts);
+    return current.filter(
       (port) =>
-        !gone.some(
+        !removed.some(
           ({ TargetPort, Protocol, PublishMode }) =>
             port.TargetPort === TargetPort &&
             (port.Protocol ?? 'tcp') === Protocol &&
@@ -35,45 +35,44 @@ const ports = listFlags<Port>({
         ),
     );
   },
-  sorted: (list) => list.toSorted((a, b) => (textOf(a) < textOf(b) ? -1 : 1)),
+  sorted: (list) => list.toSorted((a, b) => (toPortKey(a) < toPortKey(b) ? -1 : 1)),
 });
 
-/** Services of before API 1.25 have them beside the template. */
-const withNetworksInTask = (draft: Draft): void => {
+/** Services created before API 1.25 have their networks outside the task template. */
+const moveNetworksToTaskTemplate = (draft: SpecDraft): void => {
   if (!Array.isArray(draft.Networks)) return;
   if (getAtPath(draft, 'TaskTemplate.Networks') === undefined)
-    put(draft, 'TaskTemplate.Networks', draft.Networks);
-  put(draft, 'Networks', undefined);
+    setAtPath(draft, 'TaskTemplate.Networks', draft.Networks);
+  setAtPath(draft, 'Networks', undefined);
 };
 
-/** @param idOf of a name or id */
-const networks = listFlags<Network>({
+const attachmentFlags = createListFlags<NetworkAttachment>({
   create: 'network',
   replaces: true,
   value: '<network>',
-  removes: '<network>',
+  removeValue: '<network>',
   help: 'network: a name or id, or name=…,alias=…,driver-opt=…',
   at: 'TaskTemplate.Networks',
   parse: parseNetwork,
-  add: (present, added) => {
-    if (added.some(({ Target }) => present.some((one) => one.Target === Target)))
+  add: (current, added) => {
+    if (added.some(({ Target }) => current.some((existing) => existing.Target === Target)))
       throw new Error('the service is already attached to this network');
-    return [...present, ...added];
+    return [...current, ...added];
   },
-  remove: (present, names) => present.filter(({ Target }) => !names.includes(Target)),
+  remove: (current, names) => current.filter(({ Target }) => !names.includes(Target)),
   sorted: (list) => list.toSorted((a, b) => (a.Target < b.Target ? -1 : 1)),
 }).map((flag) => ({
   ...flag,
-  change: (draft: Draft, ...rest: [readonly string[], ReadonlyMap<string, readonly string[]>]) => {
-    withNetworksInTask(draft);
+  change: (draft: SpecDraft, ...rest: [readonly string[], ReadonlyMap<string, readonly string[]>]) => {
+    moveNetworksToTaskTemplate(draft);
     flag.change(draft, ...rest);
   },
 }));
 
 export const networkFlags: readonly Flag[] = [
-  ...networks,
-  ...ports,
-  setting(
+  ...attachmentFlags,
+  ...portFlags,
+  singleValueFlag(
     'endpoint-mode',
     '<mode>',
     'EndpointSpec.Mode',
@@ -82,7 +81,7 @@ export const networkFlags: readonly Flag[] = [
   ),
 ];
 
-export const labelFlags: readonly Flag[] = mapFlags('Labels', {
+export const labelFlags: readonly Flag[] = createMapFlags('Labels', {
   create: 'label',
   short: 'l',
   replaces: true,

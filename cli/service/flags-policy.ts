@@ -1,52 +1,63 @@
-// Flags of what happens when tasks fail, are replaced, or go back.
+// The flags for restart, update and rollback policies.
 
 import { getAtPath, isObject } from '../../shared/json.ts';
 import { defaultRestartPolicy, defaultUpdateConfig } from '../../shared/service-defaults.ts';
-import { put } from './draft.ts';
-import { after, type Flag, type Part, setting } from './flag.ts';
-import { nanoseconds, oneOf, ratio, wholeNumber } from './units.ts';
+import { setAtPath } from './draft.ts';
+import { type Flag, type FlagDefinition, singleValueFlag, withPreparation } from './flag.ts';
+import { oneOf, parseNanoseconds, parseRatio, parseUnsignedInteger } from './units.ts';
 
-const policyFlag = (at: string, defaults: object, ...[name, value, part, help, parse]: Part): Flag =>
-  after(
+const policyFlag = (
+  path: string,
+  defaults: object,
+  ...[name, value, field, help, parse]: FlagDefinition
+): Flag =>
+  withPreparation(
     (draft) => {
-      if (!isObject(getAtPath(draft, at))) put(draft, at, { ...defaults });
+      if (!isObject(getAtPath(draft, path))) setAtPath(draft, path, { ...defaults });
     },
-    setting(name, value, `${at}.${part}`, help, parse),
+    singleValueFlag(name, value, `${path}.${field}`, help, parse),
   );
 
-const changeFlags = (of: 'update' | 'rollback'): Flag[] => {
-  const at = of === 'update' ? 'UpdateConfig' : 'RollbackConfig';
-  const actions = of === 'update' ? ['pause', 'continue', 'rollback'] : ['pause', 'continue'];
-  const flag = (...[name, ...rest]: Part) => policyFlag(at, defaultUpdateConfig, `${of}-${name}`, ...rest);
+const createUpdateConfigFlags = (kind: 'update' | 'rollback'): Flag[] => {
+  const path = kind === 'update' ? 'UpdateConfig' : 'RollbackConfig';
+  const actions = kind === 'update' ? ['pause', 'continue', 'rollback'] : ['pause', 'continue'];
+  const flag = (...[name, ...rest]: FlagDefinition) =>
+    policyFlag(path, defaultUpdateConfig, `${kind}-${name}`, ...rest);
   return [
-    flag('parallelism', '<count>', 'Parallelism', 'tasks to change at a time; 0 for all', wholeNumber),
-    flag('delay', '<duration>', 'Delay', `delay between task ${of}s`, nanoseconds),
+    flag(
+      'parallelism',
+      '<count>',
+      'Parallelism',
+      'tasks to change at a time; 0 for all',
+      parseUnsignedInteger,
+    ),
+    flag('delay', '<duration>', 'Delay', `delay between task ${kind}s`, parseNanoseconds),
     flag(
       'monitor',
       '<duration>',
       'Monitor',
-      `how long to watch for failures after each task ${of}`,
-      nanoseconds,
+      `how long to watch for failures after each task ${kind}`,
+      parseNanoseconds,
     ),
     flag(
       'order',
       '<order>',
       'Order',
-      `${of} order: start-first or stop-first`,
+      `${kind} order: start-first or stop-first`,
       oneOf('start-first', 'stop-first'),
     ),
     flag(
       'failure-action',
       '<action>',
       'FailureAction',
-      `action on ${of} failure: ${actions.join(', ')}`,
+      `action on ${kind} failure: ${actions.join(', ')}`,
       oneOf(...actions),
     ),
-    flag('max-failure-ratio', '<ratio>', 'MaxFailureRatio', 'failure rate to tolerate, 0 to 1', ratio),
+    flag('max-failure-ratio', '<ratio>', 'MaxFailureRatio', 'failure rate to tolerate, 0 to 1', parseRatio),
   ];
 };
 
-const restartFlag = (...[name, ...rest]: Part) =>
+const restartFlag = (...[name, ...rest]: FlagDefinition) =>
   policyFlag('TaskTemplate.RestartPolicy', defaultRestartPolicy, `restart-${name}`, ...rest);
 
 export const restartFlags: readonly Flag[] = [
@@ -57,15 +68,18 @@ export const restartFlags: readonly Flag[] = [
     'when to restart: none, on-failure or any',
     oneOf('none', 'on-failure', 'any'),
   ),
-  restartFlag('delay', '<duration>', 'Delay', 'delay between restart attempts', nanoseconds),
+  restartFlag('delay', '<duration>', 'Delay', 'delay between restart attempts', parseNanoseconds),
   restartFlag(
     'max-attempts',
     '<count>',
     'MaxAttempts',
     'maximum number of restarts before giving up',
-    wholeNumber,
+    parseUnsignedInteger,
   ),
-  restartFlag('window', '<duration>', 'Window', 'time window for counting restarts', nanoseconds),
+  restartFlag('window', '<duration>', 'Window', 'time window for counting restarts', parseNanoseconds),
 ];
 
-export const updateFlags: readonly Flag[] = [...changeFlags('update'), ...changeFlags('rollback')];
+export const updateFlags: readonly Flag[] = [
+  ...createUpdateConfigFlags('update'),
+  ...createUpdateConfigFlags('rollback'),
+];

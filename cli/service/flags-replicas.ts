@@ -1,11 +1,11 @@
-// Flags of how many tasks a service has, and where.
+// The flags for the number and placement of a service's tasks.
 
 import { getAtPath, isObject } from '../../shared/json.ts';
-import { type Draft, put } from './draft.ts';
-import { type Flag, type Given, listFlags, setting } from './flag.ts';
-import { oneOf, wholeNumber } from './units.ts';
+import { type SpecDraft, setAtPath } from './draft.ts';
+import { createListFlags, type Flag, type FlagValues, singleValueFlag } from './flag.ts';
+import { oneOf, parseUnsignedInteger } from './units.ts';
 
-const placement = 'TaskTemplate.Placement';
+const placementPath = 'TaskTemplate.Placement';
 
 const modes = {
   replicated: 'Replicated',
@@ -14,39 +14,41 @@ const modes = {
   'global-job': 'GlobalJob',
 } as const;
 
-const setMode = (draft: Draft, text: string, given: Given): void => {
+const setMode = (draft: SpecDraft, text: string, flagValues: FlagValues): void => {
   const mode = modes[oneOf(...Object.keys(modes))(text) as keyof typeof modes];
   const isReplicated = mode === 'Replicated' || mode === 'ReplicatedJob';
   for (const name of ['replicas', 'replicas-max-per-node'])
-    if (!isReplicated && given.has(name)) throw new Error(`--${name} does not apply to a global service`);
+    if (!isReplicated && flagValues.has(name))
+      throw new Error(`--${name} does not apply to a global service`);
   if (mode.endsWith('Job'))
-    for (const name of given.keys())
+    for (const name of flagValues.keys())
       if (/^(update|rollback)-/.test(name)) throw new Error(`--${name} does not apply to a job`);
-  put(draft, 'Mode', { [mode]: {} });
+  setAtPath(draft, 'Mode', { [mode]: {} });
 };
 
-const setReplicas = (draft: Draft, count: number): void => {
+const setReplicas = (draft: SpecDraft, count: number): void => {
   if (isObject(getAtPath(draft, 'Mode.ReplicatedJob'))) {
-    put(draft, 'Mode.ReplicatedJob.TotalCompletions', count);
+    setAtPath(draft, 'Mode.ReplicatedJob.TotalCompletions', count);
     if (getAtPath(draft, 'Mode.ReplicatedJob.MaxConcurrent') === undefined)
-      put(draft, 'Mode.ReplicatedJob.MaxConcurrent', count);
-  } else if (isObject(getAtPath(draft, 'Mode.Replicated'))) put(draft, 'Mode.Replicated.Replicas', count);
+      setAtPath(draft, 'Mode.ReplicatedJob.MaxConcurrent', count);
+  } else if (isObject(getAtPath(draft, 'Mode.Replicated')))
+    setAtPath(draft, 'Mode.Replicated.Replicas', count);
   else throw new Error('applies to a replicated service only');
 };
 
 export const replicaFlags: readonly Flag[] = [
   {
     name: 'mode',
-    on: 'create',
+    onlyFor: 'create',
     value: '<mode>',
     help: 'service mode: replicated, global, replicated-job or global-job',
-    change: (draft, texts, given) => setMode(draft, texts.at(-1) ?? '', given),
+    change: (draft, texts, flagValues) => setMode(draft, texts.at(-1) ?? '', flagValues),
   },
   {
     name: 'replicas',
     value: '<count>',
     help: 'number of tasks',
-    change: (draft, texts) => setReplicas(draft, wholeNumber(texts.at(-1) ?? '')),
+    change: (draft, texts) => setReplicas(draft, parseUnsignedInteger(texts.at(-1) ?? '')),
   },
   {
     name: 'max-concurrent',
@@ -55,41 +57,41 @@ export const replicaFlags: readonly Flag[] = [
     change: (draft, texts) => {
       if (!isObject(getAtPath(draft, 'Mode.ReplicatedJob')))
         throw new Error('applies to a replicated job only');
-      put(draft, 'Mode.ReplicatedJob.MaxConcurrent', wholeNumber(texts.at(-1) ?? ''));
+      setAtPath(draft, 'Mode.ReplicatedJob.MaxConcurrent', parseUnsignedInteger(texts.at(-1) ?? ''));
     },
   },
-  setting(
+  singleValueFlag(
     'replicas-max-per-node',
     '<count>',
-    `${placement}.MaxReplicas`,
+    `${placementPath}.MaxReplicas`,
     'maximum number of tasks per node; 0 for no limit',
-    wholeNumber,
+    parseUnsignedInteger,
   ),
-  ...listFlags<string>({
+  ...createListFlags<string>({
     create: 'constraint',
     replaces: true,
     value: '<constraint>',
-    removes: '<constraint>',
+    removeValue: '<constraint>',
     help: 'placement constraint, such as node.labels.zone==b',
-    at: `${placement}.Constraints`,
+    at: `${placementPath}.Constraints`,
     parse: (text) => [text],
     removesLast: true,
     sorted: (list) => list.toSorted(),
   }),
-  ...listFlags<{ Spread?: { SpreadDescriptor: string } }>({
+  ...createListFlags<{ Spread?: { SpreadDescriptor: string } }>({
     create: 'placement-pref',
     replaces: true,
     value: '<preference>',
-    removes: '<preference>',
+    removeValue: '<preference>',
     help: 'placement preference, such as spread=node.labels.zone',
-    at: `${placement}.Preferences`,
+    at: `${placementPath}.Preferences`,
     parse: (text) => {
       const [, strategy = 'spread', label = ''] = /^(?:([^=.]*)=)?(.*)$/.exec(text) ?? [];
       if (strategy !== 'spread') throw new Error(`${text}: only spread=LABEL is supported`);
       return [{ Spread: { SpreadDescriptor: label } }];
     },
-    remove: (present, texts) =>
-      present.filter(({ Spread }) =>
+    remove: (current, texts) =>
+      current.filter(({ Spread }) =>
         texts.every((text) => text.replace(/^spread=/, '') !== Spread?.SpreadDescriptor),
       ),
   }),

@@ -1,80 +1,95 @@
-// Flags of what each task may use, and has to itself.
+// The flags for the resource limits and reservations of each task.
 import { parseCpus, parseSize } from '../../stack-file/form.ts';
-import { type Flag, listFlags, setting } from './flag.ts';
-import { type Generic, parseGeneric } from './references.ts';
-import { integer } from './units.ts';
+import { createListFlags, type Flag, singleValueFlag } from './flag.ts';
+import { type GenericResource, parseGenericResource } from './references.ts';
+import { parseInteger } from './units.ts';
 
-const resources = 'TaskTemplate.Resources';
+const resourcesPath = 'TaskTemplate.Resources';
 
-const cpus = (text: string): number => {
-  const found = parseCpus(text);
-  if (found < 0) throw new Error(`${text} is not a number from 0`);
-  return found;
+const parseCpuAmount = (text: string): number => {
+  const nanoCpus = parseCpus(text);
+  if (nanoCpus < 0) throw new Error(`${text} is not a number from 0`);
+  return nanoCpus;
 };
 
-const swapBytes = (text: string): number => (text === '-1' ? -1 : parseSize(text));
+const parseSwapBytes = (text: string): number => (text === '-1' ? -1 : parseSize(text));
 
-const swappiness = (text: string): number => {
-  const value = integer(text);
+const parseSwappiness = (text: string): number => {
+  const value = parseInteger(text);
   if (value < -1 || value > 100) throw new Error(`${text} is not from 0 to 100, or -1 for the default`);
   return value;
 };
 
-const genericKind = ({ DiscreteResourceSpec }: Generic): string => DiscreteResourceSpec?.Kind ?? '';
+const getResourceKind = ({ DiscreteResourceSpec }: GenericResource): string =>
+  DiscreteResourceSpec?.Kind ?? '';
 
 export const resourceFlags: readonly Flag[] = [
-  setting('limit-cpu', '<cpus>', `${resources}.Limits.NanoCPUs`, 'CPU limit per task', cpus),
-  setting(
+  singleValueFlag(
+    'limit-cpu',
+    '<cpus>',
+    `${resourcesPath}.Limits.NanoCPUs`,
+    'CPU limit per task',
+    parseCpuAmount,
+  ),
+  singleValueFlag(
     'limit-memory',
     '<bytes>',
-    `${resources}.Limits.MemoryBytes`,
+    `${resourcesPath}.Limits.MemoryBytes`,
     'memory limit per task, such as 64m',
     parseSize,
   ),
-  setting(
+  singleValueFlag(
     'limit-pids',
     '<count>',
-    `${resources}.Limits.Pids`,
+    `${resourcesPath}.Limits.Pids`,
     'maximum number of processes per task; 0 for no limit',
-    integer,
+    parseInteger,
   ),
-  setting(
+  singleValueFlag(
     'memory-swap',
     '<bytes>',
-    `${resources}.SwapBytes`,
+    `${resourcesPath}.SwapBytes`,
     'swap per task on top of --limit-memory; -1 for no limit (Engine 29)',
-    swapBytes,
+    parseSwapBytes,
   ),
-  setting(
+  singleValueFlag(
     'memory-swappiness',
     '<0-100>',
-    `${resources}.MemorySwappiness`,
+    `${resourcesPath}.MemorySwappiness`,
     'how readily memory is swapped; -1 for the default (Engine 29)',
-    swappiness,
+    parseSwappiness,
   ),
-  setting('reserve-cpu', '<cpus>', `${resources}.Reservations.NanoCPUs`, 'CPUs to reserve per task', cpus),
-  setting(
+  singleValueFlag(
+    'reserve-cpu',
+    '<cpus>',
+    `${resourcesPath}.Reservations.NanoCPUs`,
+    'CPUs to reserve per task',
+    parseCpuAmount,
+  ),
+  singleValueFlag(
     'reserve-memory',
     '<bytes>',
-    `${resources}.Reservations.MemoryBytes`,
+    `${resourcesPath}.Reservations.MemoryBytes`,
     'memory to reserve per task',
     parseSize,
   ),
-  ...listFlags<Generic>({
+  ...createListFlags<GenericResource>({
     create: 'generic-resource',
     value: '<kind=count>',
-    removes: '<kind>',
+    removeValue: '<kind>',
     help: 'resource of a kind that you named on the nodes, such as gpu=1',
-    at: `${resources}.Reservations.GenericResources`,
-    parse: parseGeneric,
-    add: (present, added) => [
-      ...present.filter((one) => !added.some((other) => genericKind(other) === genericKind(one))),
+    at: `${resourcesPath}.Reservations.GenericResources`,
+    parse: parseGenericResource,
+    add: (current, added) => [
+      ...current.filter(
+        (resource) => !added.some((other) => getResourceKind(other) === getResourceKind(resource)),
+      ),
       ...added,
     ],
-    remove: (present, kinds) => {
-      const missing = kinds.find((kind) => !present.some((one) => genericKind(one) === kind));
+    remove: (current, kinds) => {
+      const missing = kinds.find((kind) => !current.some((resource) => getResourceKind(resource) === kind));
       if (missing !== undefined) throw new Error(`the service has no resource ${missing}`);
-      return present.filter((one) => !kinds.includes(genericKind(one)));
+      return current.filter((resource) => !kinds.includes(getResourceKind(resource)));
     },
     removesLast: true,
   }),

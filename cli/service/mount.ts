@@ -1,15 +1,20 @@
-// `--mount`, as docker reads it: https://docs.docker.com/reference/cli/docker/service/create/#mount
+// Parses `--mount` as Docker does: https://docs.docker.com/reference/cli/docker/service/create/#mount
 import { resolve } from 'node:path';
 import { parseSize } from '../../stack-file/form.ts';
-import { type Draft, put } from './draft.ts';
-import { parseBool, readFields } from './fields.ts';
+import { type SpecDraft, setAtPath } from './draft.ts';
+import { parseBool, parseCsvFields } from './fields.ts';
 
-export type Mount = Draft & { Type: string; Target?: string; Source?: string; ReadOnly?: boolean };
+export type Mount = SpecDraft & { Type: string; Target?: string; Source?: string; ReadOnly?: boolean };
 
-/** Whose mounts have which options. */
-const owners = { VolumeOptions: 'volume', BindOptions: 'bind', TmpfsOptions: 'tmpfs', ImageOptions: 'image' };
+/** The mount type that each group of options applies to. */
+const mountTypeByOptions = {
+  VolumeOptions: 'volume',
+  BindOptions: 'bind',
+  TmpfsOptions: 'tmpfs',
+  ImageOptions: 'image',
+};
 
-const recursion: Readonly<Record<string, string | null>> = {
+const bindRecursiveOptions: Readonly<Record<string, string | null>> = {
   enabled: null,
   disabled: 'NonRecursive',
   writable: 'ReadOnlyNonRecursive',
@@ -19,22 +24,22 @@ const recursion: Readonly<Record<string, string | null>> = {
 /** @throws Error */
 export const parseMount = (text: string): Mount => {
   const mount: Mount = { Type: 'volume' };
-  const at =
+  const setField =
     (path: string, parse: (value: string) => unknown = (value) => value) =>
     (value: string) =>
-      put(mount, path, parse(value));
-  /** `a=b` is one more entry of a map. */
-  const into = (path: string) => (value: string) => {
+      setAtPath(mount, path, parse(value));
+  /** Adds `a=b` as an entry to the map at a path. */
+  const addMapEntry = (path: string) => (value: string) => {
     const [, key = '', rest = ''] = /^([^=]*)=?(.*)$/s.exec(value) ?? [];
-    if (key !== '') put(mount, path, { ...Object(mapOf(mount, path)), [key]: rest });
+    if (key !== '') setAtPath(mount, path, { ...Object(getField(mount, path)), [key]: rest });
   };
-  const source = at('Source', (value) => (value.startsWith('.') ? resolve(value) : value));
-  const target = at('Target');
-  const readOnly = at('ReadOnly', (value) => parseBool(value) || undefined);
-  readFields(
+  const source = setField('Source', (value) => (value.startsWith('.') ? resolve(value) : value));
+  const target = setField('Target');
+  const readOnly = setField('ReadOnly', (value) => parseBool(value) || undefined);
+  parseCsvFields(
     text,
     {
-      type: at('Type', (value) => value.toLowerCase()),
+      type: setField('Type', (value) => value.toLowerCase()),
       source,
       src: source,
       target,
@@ -42,43 +47,43 @@ export const parseMount = (text: string): Mount => {
       destination: target,
       readonly: readOnly,
       ro: readOnly,
-      consistency: at('Consistency', (value) => value.toLowerCase()),
-      'bind-propagation': at('BindOptions.Propagation', (value) => value.toLowerCase()),
-      'bind-nonrecursive': at('BindOptions.NonRecursive', parseBool),
+      consistency: setField('Consistency', (value) => value.toLowerCase()),
+      'bind-propagation': setField('BindOptions.Propagation', (value) => value.toLowerCase()),
+      'bind-nonrecursive': setField('BindOptions.NonRecursive', parseBool),
       'bind-recursive': (value) => {
-        const option = recursion[value];
+        const option = bindRecursiveOptions[value];
         if (option === undefined)
-          throw new Error(`bind-recursive=${value}: use ${Object.keys(recursion).join(', ')}`);
-        if (option) put(mount, `BindOptions.${option}`, true);
+          throw new Error(`bind-recursive=${value}: use ${Object.keys(bindRecursiveOptions).join(', ')}`);
+        if (option) setAtPath(mount, `BindOptions.${option}`, true);
       },
-      'volume-subpath': at('VolumeOptions.Subpath'),
-      'volume-nocopy': at('VolumeOptions.NoCopy', parseBool),
-      'volume-label': into('VolumeOptions.Labels'),
-      'volume-driver': at('VolumeOptions.DriverConfig.Name'),
-      'volume-opt': into('VolumeOptions.DriverConfig.Options'),
-      'image-subpath': at('ImageOptions.Subpath'),
-      'tmpfs-size': at('TmpfsOptions.SizeBytes', parseSize),
-      'tmpfs-mode': at('TmpfsOptions.Mode', (value) => {
+      'volume-subpath': setField('VolumeOptions.Subpath'),
+      'volume-nocopy': setField('VolumeOptions.NoCopy', parseBool),
+      'volume-label': addMapEntry('VolumeOptions.Labels'),
+      'volume-driver': setField('VolumeOptions.DriverConfig.Name'),
+      'volume-opt': addMapEntry('VolumeOptions.DriverConfig.Options'),
+      'image-subpath': setField('ImageOptions.Subpath'),
+      'tmpfs-size': setField('TmpfsOptions.SizeBytes', parseSize),
+      'tmpfs-mode': setField('TmpfsOptions.Mode', (value) => {
         if (!/^[0-7]+$/.test(value)) throw new Error(`tmpfs-mode=${value} is not an octal number`);
         return Number.parseInt(value, 8);
       }),
     },
     (name) => (['readonly', 'ro', 'volume-nocopy', 'bind-nonrecursive'].includes(name) ? 'true' : null),
   );
-  check(mount);
+  validateMount(mount);
   return mount;
 };
 
-const mapOf = (mount: Mount, path: string): unknown =>
-  path.split('.').reduce<unknown>((value, key) => (value as Draft | undefined)?.[key], mount);
+const getField = (mount: Mount, path: string): unknown =>
+  path.split('.').reduce<unknown>((value, key) => (value as SpecDraft | undefined)?.[key], mount);
 
-const check = ({ Type, Target, ReadOnly, BindOptions, ...mount }: Mount): void => {
+const validateMount = ({ Type, Target, ReadOnly, BindOptions, ...mount }: Mount): void => {
   if (!Type) throw new Error('type is required, such as type=volume');
   if (!Target) throw new Error('target is required, such as target=/data');
-  for (const [options, type] of Object.entries(owners))
+  for (const [options, type] of Object.entries(mountTypeByOptions))
     if ((options === 'BindOptions' ? BindOptions : mount[options]) && Type !== type)
       throw new Error(`${type}-… options do not apply to a mount of type ${Type}`);
-  const { ReadOnlyNonRecursive, ReadOnlyForceRecursive, Propagation } = Object(BindOptions) as Draft;
+  const { ReadOnlyNonRecursive, ReadOnlyForceRecursive, Propagation } = Object(BindOptions) as SpecDraft;
   if ((ReadOnlyNonRecursive || ReadOnlyForceRecursive) && !ReadOnly)
     throw new Error('this bind-recursive needs readonly');
   if (ReadOnlyForceRecursive && Propagation !== 'rprivate')

@@ -1,39 +1,49 @@
-// The flags of the table as options of a command, and back.
+// Converts the service flags to Commander options, and the parsed options back to flag values.
 import { type Command, Option } from 'commander';
 import { asText, collect } from '../values.ts';
-import type { Given } from './flag.ts';
-import { flagGroups, flagsOf } from './table.ts';
+import type { FlagValues } from './flag.ts';
+import { getFlagGroups, getServiceFlags } from './table.ts';
 
-/** Lists that released versions of skep replace on update, where docker has only --…-add and --…-rm. */
-const replacing = 'Replace a whole list:';
+/**
+ * The heading for the flags that replace a list on update. Released versions of skep accept them, while
+ * Docker has only --…-add and --…-rm.
+ */
+const replaceListHeading = 'Replace a whole list:';
 
-export const addServiceFlags = (command: Command, of: 'create' | 'update'): Command => {
-  const later = [];
-  for (const { title, flags } of flagGroups(of)) {
+export const addServiceFlags = (command: Command, commandName: 'create' | 'update'): Command => {
+  const replacingOptions = [];
+  for (const { title, flags } of getFlagGroups(commandName)) {
     command.optionsGroup(title);
-    for (const { name, short, value, many, help } of flags) {
-      const words = `${short ? `-${short}, ` : ''}--${name}${value ? ` ${value}` : ''}`;
-      const option = new Option(words, help);
+    for (const { name, short, value, repeatable, help } of flags) {
+      const syntax = `${short ? `-${short}, ` : ''}--${name}${value ? ` ${value}` : ''}`;
+      const option = new Option(syntax, help);
       if (value) option.argParser(collect(asText));
-      const isReplacing = of === 'update' && many && flags.some((other) => other.name === `${name}-add`);
-      if (isReplacing) later.push(option);
+      const isReplacing =
+        commandName === 'update' && repeatable && flags.some((other) => other.name === `${name}-add`);
+      if (isReplacing) replacingOptions.push(option);
       else command.addOption(option);
     }
   }
-  if (later.length > 0) command.optionsGroup(replacing);
-  for (const option of later) command.addOption(option);
+  if (replacingOptions.length > 0) command.optionsGroup(replaceListHeading);
+  for (const option of replacingOptions) command.addOption(option);
   return command.optionsGroup('Options:');
 };
 
-/** What was typed of them. @param options as commander has them: `--no-x` is x, and false */
-export const givenOf = (of: 'create' | 'update', options: Readonly<Record<string, unknown>>): Given =>
+/**
+ * Collects the service flags that the user typed.
+ * @param options as parsed by Commander, where `--no-x` sets x to false
+ */
+export const toFlagValues = (
+  commandName: 'create' | 'update',
+  options: Readonly<Record<string, unknown>>,
+): FlagValues =>
   new Map(
-    flagsOf(of).flatMap(({ name, value }) => {
+    getServiceFlags(commandName).flatMap(({ name, value }) => {
       const isNegative = name.startsWith('no-');
       const key = new Option(`--${name}`).attributeName();
-      const found = options[key];
-      if (value) return Array.isArray(found) ? [[name, found as string[]]] : [];
-      if (found === undefined || (isNegative && found === true)) return [];
-      return [[name, [String(isNegative ? found === false : found)]]];
+      const parsed = options[key];
+      if (value) return Array.isArray(parsed) ? [[name, parsed as string[]]] : [];
+      if (parsed === undefined || (isNegative && parsed === true)) return [];
+      return [[name, [String(isNegative ? parsed === false : parsed)]]];
     }),
   );

@@ -1,4 +1,4 @@
-// A service as `docker service inspect --pretty` lays it out.
+// Formats a service like `docker service inspect --pretty`.
 
 import { getAtPath, isObject, type Json } from '../../shared/json.ts';
 import { durationText } from '../../stack-file/form.ts';
@@ -7,38 +7,38 @@ import { formatBytes, formatTimeAgo } from '../print.ts';
 
 type Line = string | false | undefined | null;
 
-const listOf = (value: unknown): Json[] => (Array.isArray(value) ? value : []);
-const has = (value: unknown): boolean =>
+const toList = (value: unknown): Json[] => (Array.isArray(value) ? value : []);
+const hasContent = (value: unknown): boolean =>
   Boolean(value) && (typeof value !== 'object' || Object.keys(value as object).length > 0);
 
-/** Nothing, where there is no value. */
-const row = (title: string, value: unknown, text: (value: never) => string = formatGoValue): Line =>
-  has(value) && `${`${title}: `.padEnd(16)}${text(value as never)}`;
+/** Returns no line if there is no value. */
+const row = (title: string, value: unknown, format: (value: never) => string = formatGoValue): Line =>
+  hasContent(value) && `${`${title}: `.padEnd(16)}${format(value as never)}`;
 
-/** The heading with what stands below it, if there is anything. */
-const part = (title: string, lines: readonly Line[]): Line[] =>
+/** Returns the heading and its lines, or nothing if there are no lines. */
+const section = (title: string, lines: readonly Line[]): Line[] =>
   lines.some(Boolean) ? [`${title}:`, ...lines] : [];
 
-const pairs = (map: unknown, between: string): Line[] =>
+const formatPairs = (map: unknown, separator: string): Line[] =>
   Object.entries(Object(map))
     .sort()
-    .map(([key, value]) => ` ${key}${value ? `${between}${value}` : ''}`);
+    .map(([key, value]) => ` ${key}${value ? `${separator}${value}` : ''}`);
 
-const policy = (title: string, order: string, found: unknown): Line[] =>
-  isObject(found)
+const formatPolicy = (title: string, order: string, config: unknown): Line[] =>
+  isObject(config)
     ? [
         `${title}:`,
-        ` Parallelism:   ${found.Parallelism ?? 0}`,
-        row(' Delay', found.Delay, durationText),
-        ` On failure:    ${found.FailureAction ?? ''}`,
-        row(' Monitoring Period', found.Monitor, durationText),
-        ` Max failure ratio: ${found.MaxFailureRatio ?? 0}`,
-        row(` ${order} order`, found.Order),
+        ` Parallelism:   ${config.Parallelism ?? 0}`,
+        row(' Delay', config.Delay, durationText),
+        ` On failure:    ${config.FailureAction ?? ''}`,
+        row(' Monitoring Period', config.Monitor, durationText),
+        ` Max failure ratio: ${config.MaxFailureRatio ?? 0}`,
+        row(` ${order} order`, config.Order),
       ]
     : [];
 
-const mode = (found: unknown): Line[] => {
-  const [name = '', settings] = Object.entries(Object(found))[0] ?? [];
+const formatMode = (config: unknown): Line[] => {
+  const [name = '', settings] = Object.entries(Object(config))[0] ?? [];
   return [
     `Service Mode:   ${name.replace('Job', ' Job')}`,
     row(' Replicas', getAtPath(settings, 'Replicas')),
@@ -47,111 +47,113 @@ const mode = (found: unknown): Line[] => {
   ];
 };
 
-const amounts = (title: string, found: unknown): Line[] =>
-  part(` ${title}`, [
-    row('  CPU', getAtPath(found, 'NanoCPUs'), (cpus: number) => String(cpus / 1e9)),
-    row('  Memory', getAtPath(found, 'MemoryBytes'), (bytes: number) => formatBytes(bytes).replace(' ', '')),
-    row('  PIDs', getAtPath(found, 'Pids')),
+const formatResources = (title: string, config: unknown): Line[] =>
+  section(` ${title}`, [
+    row('  CPU', getAtPath(config, 'NanoCPUs'), (cpus: number) => String(cpus / 1e9)),
+    row('  Memory', getAtPath(config, 'MemoryBytes'), (bytes: number) => formatBytes(bytes).replace(' ', '')),
+    row('  PIDs', getAtPath(config, 'Pids')),
   ]);
 
-const files = (title: string, kind: string, list: unknown): Line[] =>
-  part(
+const formatFiles = (title: string, kind: string, list: unknown): Line[] =>
+  section(
     title,
-    listOf(list).flatMap((file) => [
+    toList(list).flatMap((file) => [
       ` Target:        ${getAtPath(file, 'File.Name') ?? ''}`,
       `  Source:       ${file[`${kind}Name`]}`,
     ]),
   );
 
-/** @param service as Docker's API has it, with the names of its networks in the place of their ids */
-export const prettyService = (service: Json): string => {
-  const at = (path: string): unknown => getAtPath(service, path);
-  const task = (path: string): unknown => at(`Spec.TaskTemplate.${path}`);
-  const container = (path: string): unknown => task(`ContainerSpec.${path}`);
-  const words = (value: unknown): string => listOf(value).join(' ');
-  const status = at('UpdateStatus');
+/** @param service the object from Docker's API, with network ids replaced by names */
+export const formatPrettyService = (service: Json): string => {
+  const getField = (path: string): unknown => getAtPath(service, path);
+  const getTaskField = (path: string): unknown => getField(`Spec.TaskTemplate.${path}`);
+  const getContainerField = (path: string): unknown => getTaskField(`ContainerSpec.${path}`);
+  const joinWords = (value: unknown): string => toList(value).join(' ');
+  const status = getField('UpdateStatus');
   const lines: Line[] = [
     '',
-    row('ID', at('ID')),
-    row('Name', at('Spec.Name')),
-    ...part('Labels', pairs(at('Spec.Labels'), '=')),
-    ...mode(at('Spec.Mode')),
-    ...part('UpdateStatus', [
+    row('ID', getField('ID')),
+    row('Name', getField('Spec.Name')),
+    ...section('Labels', formatPairs(getField('Spec.Labels'), '=')),
+    ...formatMode(getField('Spec.Mode')),
+    ...section('UpdateStatus', [
       row(' State', getAtPath(status, 'State')),
       row(' Started', getAtPath(status, 'StartedAt'), formatTimeAgo),
       row(' Completed', getAtPath(status, 'CompletedAt'), formatTimeAgo),
       row(' Message', getAtPath(status, 'Message')),
     ]),
     'Placement:',
-    row(' Constraints', task('Placement.Constraints')),
+    row(' Constraints', getTaskField('Placement.Constraints')),
     row(
       ' Preferences',
-      listOf(task('Placement.Preferences')).map((one) => getAtPath(one, 'Spread.SpreadDescriptor')),
+      toList(getTaskField('Placement.Preferences')).map((preference) =>
+        getAtPath(preference, 'Spread.SpreadDescriptor'),
+      ),
     ),
-    row(' Max Replicas Per Node', task('Placement.MaxReplicas')),
-    ...policy('UpdateConfig', 'Update', at('Spec.UpdateConfig')),
-    ...policy('RollbackConfig', 'Rollback', at('Spec.RollbackConfig')),
+    row(' Max Replicas Per Node', getTaskField('Placement.MaxReplicas')),
+    ...formatPolicy('UpdateConfig', 'Update', getField('Spec.UpdateConfig')),
+    ...formatPolicy('RollbackConfig', 'Rollback', getField('Spec.RollbackConfig')),
     'ContainerSpec:',
-    row(' Image', container('Image')),
-    row(' Args', container('Args'), words),
-    row(' Env', container('Env'), words),
-    row(' Dir', container('Dir')),
-    container('Init') !== undefined && ` Init:          ${container('Init')}`,
-    row(' User', container('User')),
-    ...part('Capabilities', [
-      row(' Add', container('CapabilityAdd'), (list: string[]) => list.join(', ')),
-      row(' Drop', container('CapabilityDrop'), (list: string[]) => list.join(', ')),
+    row(' Image', getContainerField('Image')),
+    row(' Args', getContainerField('Args'), joinWords),
+    row(' Env', getContainerField('Env'), joinWords),
+    row(' Dir', getContainerField('Dir')),
+    getContainerField('Init') !== undefined && ` Init:          ${getContainerField('Init')}`,
+    row(' User', getContainerField('User')),
+    ...section('Capabilities', [
+      row(' Add', getContainerField('CapabilityAdd'), (list: string[]) => list.join(', ')),
+      row(' Drop', getContainerField('CapabilityDrop'), (list: string[]) => list.join(', ')),
     ]),
-    ...part('SysCtls', pairs(container('Sysctls'), ': ')),
-    ...part(
+    ...section('SysCtls', formatPairs(getContainerField('Sysctls'), ': ')),
+    ...section(
       'Ulimits',
-      listOf(container('Ulimits')).map(({ Name, Soft = 0, Hard = 0 }) => ` ${Name}: ${Soft}:${Hard}`),
+      toList(getContainerField('Ulimits')).map(({ Name, Soft = 0, Hard = 0 }) => ` ${Name}: ${Soft}:${Hard}`),
     ),
-    ...part(
+    ...section(
       'Mounts',
-      listOf(container('Mounts')).flatMap(({ Target, Source, ReadOnly, Type }) => [
+      toList(getContainerField('Mounts')).flatMap(({ Target, Source, ReadOnly, Type }) => [
         ` Target:        ${Target}`,
         `  Source:       ${Source ?? ''}`,
         `  ReadOnly:     ${ReadOnly ?? false}`,
         `  Type:         ${Type}`,
       ]),
     ),
-    ...files('Configs', 'Config', container('Configs')),
-    ...files('Secrets', 'Secret', container('Secrets')),
-    ...part('Log Driver', [
-      row(' Name', task('LogDriver.Name')),
-      ...part(
+    ...formatFiles('Configs', 'Config', getContainerField('Configs')),
+    ...formatFiles('Secrets', 'Secret', getContainerField('Secrets')),
+    ...section('Log Driver', [
+      row(' Name', getTaskField('LogDriver.Name')),
+      ...section(
         ' LogOpts',
-        pairs(task('LogDriver.Options'), ': ').map((line) => ` ${line}`),
+        formatPairs(getTaskField('LogDriver.Options'), ': ').map((line) => ` ${line}`),
       ),
     ]),
-    ...part('Resources', [
-      ...amounts('Reservations', task('Resources.Reservations')),
-      ...amounts('Limits', task('Resources.Limits')),
+    ...section('Resources', [
+      ...formatResources('Reservations', getTaskField('Resources.Reservations')),
+      ...formatResources('Limits', getTaskField('Resources.Limits')),
     ]),
     row(
       'Networks',
-      listOf(task('Networks')).map(({ Target }) => Target),
-      words,
+      toList(getTaskField('Networks')).map(({ Target }) => Target),
+      joinWords,
     ),
-    row('Endpoint Mode', at('Endpoint.Spec.Mode') ?? at('Spec.EndpointSpec.Mode')),
-    ...part(
+    row('Endpoint Mode', getField('Endpoint.Spec.Mode') ?? getField('Spec.EndpointSpec.Mode')),
+    ...section(
       'Ports',
-      listOf(at('Endpoint.Ports') ?? at('Spec.EndpointSpec.Ports')).flatMap((port) => [
+      toList(getField('Endpoint.Ports') ?? getField('Spec.EndpointSpec.Ports')).flatMap((port) => [
         ` PublishedPort = ${port.PublishedPort ?? 0}`,
         `  Protocol = ${port.Protocol}`,
         `  TargetPort = ${port.TargetPort}`,
         `  PublishMode = ${port.PublishMode}`,
       ]),
     ),
-    ...part(' Healthcheck', [
-      row('  Interval', container('Healthcheck.Interval'), durationText),
-      row('  Retries', container('Healthcheck.Retries')),
-      row('  StartPeriod', container('Healthcheck.StartPeriod'), durationText),
-      row('  Timeout', container('Healthcheck.Timeout'), durationText),
-      ...part(
+    ...section(' Healthcheck', [
+      row('  Interval', getContainerField('Healthcheck.Interval'), durationText),
+      row('  Retries', getContainerField('Healthcheck.Retries')),
+      row('  StartPeriod', getContainerField('Healthcheck.StartPeriod'), durationText),
+      row('  Timeout', getContainerField('Healthcheck.Timeout'), durationText),
+      ...section(
         '  Tests',
-        listOf(container('Healthcheck.Test')).map((text) => `   Test = ${text}`),
+        toList(getContainerField('Healthcheck.Test')).map((text) => `   Test = ${text}`),
       ),
     ]),
   ];

@@ -1,31 +1,33 @@
-// The ports of a service as `docker service ls` shows them.
+// Formats a service's ports like `docker service ls`.
 import type { ServiceRowFragment } from '../generated/documents.ts';
 
 type Port = ServiceRowFragment['ports'][number];
-/** Neighbours: `*:80-81->80-81/tcp`. */
-type Range = { protocol: string; published: [number, number]; target: [number, number] };
+/** Consecutive ports, shown as `*:80-81->80-81/tcp`. */
+type PortRange = { protocol: string; published: [number, number]; target: [number, number] };
 
-const textOf = ([first, last]: readonly [number, number]): string =>
+const formatRange = ([first, last]: readonly [number, number]): string =>
   first === last ? `${first}` : `${first}-${last}`;
 
-/** Those of the routing mesh. Ports of single nodes are shown with their tasks. */
-export const publishedPorts = (ports: readonly Port[]): string => {
-  const ranges: Range[] = [];
-  const open = ports
+/** Shows only the ports of the routing mesh. Host-mode ports are shown with their tasks. */
+export const formatPublishedPorts = (ports: readonly Port[]): string => {
+  const ranges: PortRange[] = [];
+  const ingressPorts = ports
     .flatMap(({ published, target, protocol, mode }) =>
       mode === 'INGRESS' && published !== null
         ? [{ published, target, protocol: protocol.toLowerCase() }]
         : [],
     )
     .sort((a, b) => a.protocol.localeCompare(b.protocol) || a.published - b.published);
-  for (const { published, target, protocol } of open) {
+  for (const { published, target, protocol } of ingressPorts) {
     const last = ranges.at(-1);
-    const isNext =
+    const isConsecutive =
       last?.protocol === protocol && published === last.published[1] + 1 && target === last.target[1] + 1;
-    if (isNext) [last.published[1], last.target[1]] = [published, target];
+    if (isConsecutive) [last.published[1], last.target[1]] = [published, target];
     else ranges.push({ protocol, published: [published, published], target: [target, target] });
   }
   return ranges
-    .map(({ protocol, published, target }) => `*:${textOf(published)}->${textOf(target)}/${protocol}`)
+    .map(
+      ({ protocol, published, target }) => `*:${formatRange(published)}->${formatRange(target)}/${protocol}`,
+    )
     .join(', ');
 };

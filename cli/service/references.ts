@@ -1,25 +1,33 @@
-// What flags name: ports, networks, secrets, configs, and resources of a kind that people make up.
+// Parses the flag values for ports, networks, secrets, configs, generic resources and ulimits.
 import { parsePorts } from '../../stack-file/port.ts';
-import type { Draft } from './draft.ts';
-import { parseAnyBase, readFields } from './fields.ts';
+import type { SpecDraft } from './draft.ts';
+import { parseAnyBase, parseCsvFields } from './fields.ts';
 
-export type Port = { Protocol: string; TargetPort: number; PublishedPort?: number; PublishMode: string };
+export type PortConfig = {
+  Protocol: string;
+  TargetPort: number;
+  PublishedPort?: number;
+  PublishMode: string;
+};
 
-const oneOf =
-  (name: string, ...words: readonly string[]) =>
+const parseChoice =
+  (name: string, ...choices: readonly string[]) =>
   (text: string): string => {
-    const word = text.toLowerCase();
-    if (!words.includes(word)) throw new Error(`${name}=${text}: use ${words.join(', ')}`);
-    return word;
+    const choice = text.toLowerCase();
+    if (!choices.includes(choice)) throw new Error(`${name}=${text}: use ${choices.join(', ')}`);
+    return choice;
   };
 
-const portNumber = (text: string): number => {
+const parsePortNumber = (text: string): number => {
   if (!/^\d+$/.test(text) || Number(text) > 65_535) throw new Error(`${text} is not a port`);
   return Number(text);
 };
 
-/** `8080:80/tcp`, also with ranges, or `published=8080,target=80,protocol=tcp,mode=host`. @throws Error */
-export const parsePublished = (text: string): Port[] => {
+/**
+ * Parses `8080:80/tcp`, also with ranges, or `published=8080,target=80,protocol=tcp,mode=host`.
+ * @throws Error
+ */
+export const parsePublishedPorts = (text: string): PortConfig[] => {
   if (!text.includes('=')) {
     const { ports, address } = parsePorts(text);
     if (address !== null)
@@ -31,40 +39,43 @@ export const parsePublished = (text: string): Port[] => {
       PublishMode: mode,
     }));
   }
-  const port: Port = { Protocol: 'tcp', TargetPort: 0, PublishMode: 'ingress' };
-  readFields(text, {
+  const port: PortConfig = { Protocol: 'tcp', TargetPort: 0, PublishMode: 'ingress' };
+  parseCsvFields(text, {
     target: (value) => {
-      port.TargetPort = portNumber(value);
+      port.TargetPort = parsePortNumber(value);
     },
     published: (value) => {
-      port.PublishedPort = portNumber(value);
+      port.PublishedPort = parsePortNumber(value);
     },
     protocol: (value) => {
-      port.Protocol = oneOf('protocol', 'tcp', 'udp', 'sctp')(value);
+      port.Protocol = parseChoice('protocol', 'tcp', 'udp', 'sctp')(value);
     },
     mode: (value) => {
-      port.PublishMode = oneOf('mode', 'ingress', 'host')(value);
+      port.PublishMode = parseChoice('mode', 'ingress', 'host')(value);
     },
   });
   if (port.TargetPort === 0) throw new Error('target is required, such as target=80');
   return [port];
 };
 
-export type File = Draft & { File: { Name: string; UID: string; GID: string; Mode: number } };
+export type File = SpecDraft & { File: { Name: string; UID: string; GID: string; Mode: number } };
 
-/** `name`, or `source=name,target=file,uid=0,gid=0,mode=0400`. @throws Error */
-export const parseFile =
+/**
+ * Parses `name` or `source=name,target=file,uid=0,gid=0,mode=0400`.
+ * @throws Error
+ */
+export const parseFileReference =
   (kind: 'Secret' | 'Config') =>
   (text: string): File[] => {
     const File = { Name: '', UID: '0', GID: '0', Mode: 0o444 };
     let name = text.includes('=') || text.includes(',') ? '' : text;
-    const source = (value: string): void => {
+    const setSource = (value: string): void => {
       name = value;
     };
     if (name === '')
-      readFields(text, {
-        source,
-        src: source,
+      parseCsvFields(text, {
+        source: setSource,
+        src: setSource,
         target: (value) => {
           File.Name = value;
         },
@@ -82,13 +93,16 @@ export const parseFile =
     return [{ [`${kind}Name`]: name, File: { ...File, Name: File.Name || name } }];
   };
 
-export type Network = { Target: string; Aliases?: string[]; DriverOpts?: Record<string, string> };
+export type NetworkAttachment = { Target: string; Aliases?: string[]; DriverOpts?: Record<string, string> };
 
-/** `name`, or `name=front,alias=web,driver-opt=a=b`. @throws Error */
-export const parseNetwork = (text: string): Network[] => {
+/**
+ * Parses `name` or `name=front,alias=web,driver-opt=a=b`.
+ * @throws Error
+ */
+export const parseNetwork = (text: string): NetworkAttachment[] => {
   if (!/\w=\w/.test(text)) return [{ Target: text }];
-  const network: Network = { Target: '' };
-  readFields(text.toLowerCase(), {
+  const network: NetworkAttachment = { Target: '' };
+  parseCsvFields(text.toLowerCase(), {
     name: (value) => {
       network.Target = value.trim();
     },
@@ -105,10 +119,13 @@ export const parseNetwork = (text: string): Network[] => {
   return [network];
 };
 
-export type Generic = { DiscreteResourceSpec?: { Kind: string; Value: number } };
+export type GenericResource = { DiscreteResourceSpec?: { Kind: string; Value: number } };
 
-/** `gpu=2`. @throws Error */
-export const parseGeneric = (text: string): Generic[] => {
+/**
+ * Parses `gpu=2`.
+ * @throws Error
+ */
+export const parseGenericResource = (text: string): GenericResource[] => {
   const [, kind, count] = /^([^=]+)=(\d+)$/.exec(text) ?? [];
   if (!kind || !count) throw new Error(`${text} must be KIND=NUMBER, such as gpu=2`);
   return [{ DiscreteResourceSpec: { Kind: kind, Value: Number(count) } }];
@@ -116,7 +133,10 @@ export const parseGeneric = (text: string): Generic[] => {
 
 export type Ulimit = { Name: string; Soft: number; Hard: number };
 
-/** `nofile=1024:2048`; -1 for no limit. @throws Error */
+/**
+ * Parses `nofile=1024:2048`, where -1 means no limit.
+ * @throws Error
+ */
 export const parseUlimit = (text: string): Ulimit[] => {
   const [, name = '', soft, hard = soft] = /^([a-z]+)=(-?\d+)(?::(-?\d+))?$/i.exec(text) ?? [];
   if (soft === undefined) throw new Error(`${text} must be NAME=SOFT[:HARD], such as nofile=1024:2048`);

@@ -1,72 +1,78 @@
-// From typed flags to a specification, or to a change of one.
+// Builds a service spec, or a change to one, from flag values.
 import { isDeepStrictEqual } from 'node:util';
 import { isObject, type Json } from '../../shared/json.ts';
 import { usageError } from '../complaint.ts';
-import { container, type Draft, listAt, put } from './draft.ts';
-import type { Given } from './flag.ts';
-import { flagsOf } from './table.ts';
+import { containerSpecPath, getListAtPath, type SpecDraft, setAtPath } from './draft.ts';
+import type { FlagValues } from './flag.ts';
+import { getServiceFlags } from './table.ts';
 
-/** What docker sends without any flag. */
-const plain: Json = {
+/** The spec that the Docker CLI sends without any flags. */
+const baseSpec: Json = {
   Labels: {},
   TaskTemplate: { ContainerSpec: { Init: false } },
   Mode: { Replicated: {} },
   EndpointSpec: { Mode: 'vip' },
 };
 
-/** @throws Complaint that names the flag */
-const withFlags = (of: 'create' | 'update', before: Json, given: Given): Json => {
-  const draft = structuredClone(before) as Draft;
-  for (const { name, change } of flagsOf(of)) {
-    const texts = given.get(name);
+/** @throws CliError that names the flag */
+const applyFlags = (commandName: 'create' | 'update', before: Json, flagValues: FlagValues): Json => {
+  const draft = structuredClone(before) as SpecDraft;
+  for (const { name, change } of getServiceFlags(commandName)) {
+    const texts = flagValues.get(name);
     if (texts === undefined) continue;
     try {
-      change(draft, texts, given);
+      change(draft, texts, flagValues);
     } catch (error) {
-      throw usageError(`--${name}: ${(error as Error).message}`, `See: skep service ${of} --help`);
+      throw usageError(`--${name}: ${(error as Error).message}`, `See: skep service ${commandName} --help`);
     }
   }
   return draft;
 };
 
-/** @param args of its command */
-export const specificationOf = (given: Given, args: readonly string[] = []): Json => {
-  const draft = withFlags('create', plain, given) as Draft;
-  if (args.length > 0) put(draft, `${container}.Args`, args);
+/** @param args the arguments of the container's command */
+export const buildServiceSpec = (flagValues: FlagValues, args: readonly string[] = []): Json => {
+  const draft = applyFlags('create', baseSpec, flagValues) as SpecDraft;
+  if (args.length > 0) setAtPath(draft, `${containerSpecPath}.Args`, args);
   return draft;
 };
 
-/** What a flag such as --publish takes away, which adds in docker service create, and replaces here. */
-export const replacedLists = (before: Json, given: Given): string[] => {
-  const flags = flagsOf('update');
+/**
+ * Warns when a flag such as --publish discards entries: it adds on create, but replaces the whole list on
+ * update.
+ */
+export const getReplacedListWarnings = (before: Json, flagValues: FlagValues): string[] => {
+  const flags = getServiceFlags('update');
   return flags.flatMap(({ name, change }) => {
-    const hasAdding = flags.some((flag) => flag.name === `${name}-add`);
-    if (!hasAdding || !given.has(name)) return [];
-    const emptied = structuredClone(before) as Draft;
-    if (name === 'env') put(emptied, `${container}.Env`, undefined);
-    else change(emptied, [], given);
+    const hasAddFlag = flags.some((flag) => flag.name === `${name}-add`);
+    if (!hasAddFlag || !flagValues.has(name)) return [];
+    const emptied = structuredClone(before) as SpecDraft;
+    if (name === 'env') setAtPath(emptied, `${containerSpecPath}.Env`, undefined);
+    else change(emptied, [], flagValues);
     return isDeepStrictEqual(emptied, before)
       ? []
       : [`--${name} replaces the whole list; to add to it, use --${name}-add`];
   });
 };
 
-/** Warns of flags that remove what the service does not have. Often a mistake, such as the published port instead of the task's. */
-export const removedNothing = (before: Json, given: Given): string[] => {
-  const variables = listAt<string>(structuredClone(before) as Draft, `${container}.Env`);
-  return flagsOf('update').flatMap(({ name, value, change }) => {
-    const without = (texts: readonly string[]): Json => {
+/**
+ * Warns about flags that remove something the service does not have. This is often a mistake, such as using
+ * the published port instead of the target port.
+ */
+export const getNoOpRemovalWarnings = (before: Json, flagValues: FlagValues): string[] => {
+  const variables = getListAtPath<string>(structuredClone(before) as SpecDraft, `${containerSpecPath}.Env`);
+  return getServiceFlags('update').flatMap(({ name, value, change }) => {
+    const applyRemoval = (texts: readonly string[]): Json => {
       if (name === 'env-rm')
-        return { left: variables.filter((one) => !texts.includes(one.split('=')[0] ?? '')) };
-      const draft = structuredClone(before) as Draft;
-      change(draft, texts, given);
+        return { left: variables.filter((entry) => !texts.includes(entry.split('=')[0] ?? '')) };
+      const draft = structuredClone(before) as SpecDraft;
+      change(draft, texts, flagValues);
       return draft;
     };
-    const texts = name.endsWith('-rm') ? (given.get(name) ?? []) : [];
+    const texts = name.endsWith('-rm') ? (flagValues.get(name) ?? []) : [];
     if (texts.length === 0) return [];
-    const unchanged = without([]);
+    const unchanged = applyRemoval([]);
     return texts
-      .filter((text) => isDeepStrictEqual(without([text]), unchanged))
+      .filter((text) => isDeepStrictEqual(applyRemoval([text]), unchanged))
       .map(
         (text) =>
           `--${name} ${text} removes nothing: the service has no such ${value?.slice(1, -1).replace('-', ' ')}`,
@@ -74,21 +80,21 @@ export const removedNothing = (before: Json, given: Given): string[] => {
   });
 };
 
-/** The parts that differ, of both. Lists are whole. */
-const differing = (before: Json, after: Json): [Json, Json] => {
-  const [from, spec]: [Draft, Draft] = [{}, {}];
+/** Returns the differing fields of both specs. Lists are compared as a whole. */
+const diffSpecs = (before: Json, after: Json): [Json, Json] => {
+  const [from, spec]: [SpecDraft, SpecDraft] = [{}, {}];
   for (const key of new Set([...Object.keys(before), ...Object.keys(after)])) {
     const [old, next] = [before[key], after[key]];
     if (isDeepStrictEqual(old, next)) continue;
-    const [a, b] = isObject(old) && isObject(next) ? differing(old, next) : [old, next];
+    const [a, b] = isObject(old) && isObject(next) ? diffSpecs(old, next) : [old, next];
     if (a !== undefined) from[key] = a;
     if (b !== undefined) spec[key] = b;
   }
   return [from, spec];
 };
 
-/** For updateService: what was read, and what it is to be, both without the rest. */
-export const changeOf = (before: Json, given: Given): { from: Json; spec: Json } => {
-  const [from, spec] = differing(before, withFlags('update', before, given));
+/** Builds the input of updateService: the old and new values of only the changed fields. */
+export const buildSpecChange = (before: Json, flagValues: FlagValues): { from: Json; spec: Json } => {
+  const [from, spec] = diffSpecs(before, applyFlags('update', before, flagValues));
   return { from, spec };
 };

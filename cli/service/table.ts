@@ -1,4 +1,4 @@
-// All flags of docker's service create and service update that change the specification.
+// All flags of `docker service create` and `docker service update` that change the spec.
 import { environmentFlags } from './environment.ts';
 import type { Flag, FlagGroup } from './flag.ts';
 import { containerFlags, dnsFlags } from './flags-container.ts';
@@ -18,7 +18,11 @@ const groups: readonly FlagGroup[] = [
   { title: 'Restarts and updates:', flags: [...restartFlags, ...updateFlags] },
 ];
 
-export const flagGroups = (of: 'create' | 'update'): FlagGroup[] =>
-  groups.map(({ title, flags }) => ({ title, flags: flags.filter(({ on = of }) => on === of) }));
+export const getFlagGroups = (commandName: 'create' | 'update'): FlagGroup[] =>
+  groups.map(({ title, flags }) => ({
+    title,
+    flags: flags.filter(({ onlyFor = commandName }) => onlyFor === commandName),
+  }));
 
-export const flagsOf = (of: 'create' | 'update'): Flag[] => flagGroups(of).flatMap(({ flags }) => flags);
+export const getServiceFlags = (commandName: 'create' | 'update'): Flag[] =>
+  getFlagGroups(commandName).flatMap(({ flags }) => flags);

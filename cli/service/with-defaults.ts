@@ -1,4 +1,4 @@
-// What the swarm does where a service says nothing, as `docker service inspect` shows it.
+// Fills in the swarm's defaults for unset fields of a service, as `docker service inspect` does.
 
 import { getAtPath, type Json } from '../../shared/json.ts';
 import {
@@ -7,26 +7,26 @@ import {
   defaultUpdateConfig,
 } from '../../shared/service-defaults.ts';
 
-/** Only to be shown: sent back, the defaults would become the service's own. */
-export const withDefaults = (service: Json): Json => {
-  const at = (path: string): object | undefined => Object(getAtPath(service, path) ?? undefined);
+/** For display only: if the result were sent back, the defaults would become explicit settings. */
+export const withDockerDefaults = (service: Json): Json => {
+  const getObject = (path: string): object | undefined => Object(getAtPath(service, path) ?? undefined);
   const container = getAtPath(service, 'Spec.TaskTemplate.ContainerSpec');
   if (!service.Spec) return service;
-  const given = (path: string, otherwise: object, part: object): object =>
-    getAtPath(service, path) == null ? otherwise : { ...part, ...at(path) };
+  const resolveConfig = (path: string, defaults: object, fieldDefaults: object): object =>
+    getAtPath(service, path) == null ? defaults : { ...fieldDefaults, ...getObject(path) };
   const { Delay } = defaultRestartPolicy;
   const { Monitor } = defaultUpdateConfig;
   return {
     ...service,
     Spec: {
-      ...at('Spec'),
+      ...getObject('Spec'),
       TaskTemplate: {
-        ...at('Spec.TaskTemplate'),
+        ...getObject('Spec.TaskTemplate'),
         ...(container ? { ContainerSpec: { StopGracePeriod: defaultStopGracePeriodNs, ...container } } : {}),
-        RestartPolicy: given('Spec.TaskTemplate.RestartPolicy', defaultRestartPolicy, { Delay }),
+        RestartPolicy: resolveConfig('Spec.TaskTemplate.RestartPolicy', defaultRestartPolicy, { Delay }),
       },
-      UpdateConfig: given('Spec.UpdateConfig', defaultUpdateConfig, { Monitor }),
-      RollbackConfig: given('Spec.RollbackConfig', defaultUpdateConfig, { Monitor }),
+      UpdateConfig: resolveConfig('Spec.UpdateConfig', defaultUpdateConfig, { Monitor }),
+      RollbackConfig: resolveConfig('Spec.RollbackConfig', defaultUpdateConfig, { Monitor }),
     },
   };
 };

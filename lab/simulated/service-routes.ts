@@ -1,5 +1,5 @@
 // GET /services, /tasks and the few service calls that give a drain something to move.
-import { withDefaults } from '../../cli/service/with-defaults.ts';
+import { withDockerDefaults } from '../../cli/service/with-defaults.ts';
 import { ApiError, grpcError } from './api-error.ts';
 import { endedWith, idOf } from './containers.ts';
 import { control } from './control.ts';
@@ -109,7 +109,7 @@ export const inspectService = async (
 ): Promise<JsonObject> => {
   const cluster = await control(world, engine, 'read');
   const service = serviceJson(cluster, findService(cluster, ref));
-  return hasDefaults ? withDefaults(service) : service;
+  return hasDefaults ? withDockerDefaults(service) : service;
 };
 
 /** POST /services/create. */
