@@ -81,7 +81,7 @@ export async function startAgent({
   const serviceRules = createServiceRules({
     allowsPrivileged: config.allowsPrivileged,
     allowsEngine: config.allowsEngine,
-    own: [config.dockerSocket, config.stateFolder],
+    agentPaths: [config.dockerSocket, config.stateFolder],
   });
   const reporter = createReporter({ observe, clock, log });
   const usageReporter = createTellUsage({

@@ -16,7 +16,13 @@ import { createNetwork, readNetworks, removeNetwork } from './networks.ts';
 import { readTasks, removeNode, updateNode } from './nodes.ts';
 import { createProbeListener } from './probe-listen.ts';
 import { answerProbes, probePorts } from './probes.ts';
-import { compareKept, createKept, readKept, removeKept, updateKept } from './secrets.ts';
+import {
+  compareSecretOrConfig,
+  createSecretOrConfig,
+  readSecretsOrConfigs,
+  removeSecretOrConfig,
+  updateSecretOrConfig,
+} from './secrets.ts';
 import { readServiceTasks } from './service-changes.ts';
 import { createServiceRules, type ServiceRules } from './service-rules.ts';
 import {
@@ -52,7 +58,7 @@ export type Execute = (body: CommandBody) => Promise<ExecutionResult>;
 export function createExecute({
   engine,
   lastRead = createLastRead(),
-  serviceRules = createServiceRules({ allowsPrivileged: false, own: [] }),
+  serviceRules = createServiceRules({ allowsPrivileged: false, agentPaths: [] }),
   update = async () => {
     throw new CommandFailure('FAILED', 'ENGINE_ERROR', 'this agent has no program of its own');
   },
@@ -76,35 +82,35 @@ export function createExecute({
   const executors: Executors = {
     AnswerProbes: (body) => answerProbes(listener, body),
     CheckRegistryLogin: (body) => checkRegistryLogin(engine, body),
-    CompareConfig: (body) => compareKept(engine, 'configs', body),
-    CompareSecret: (body) => compareKept(engine, 'secrets', body),
-    CreateConfig: (body) => createKept(engine, 'configs', body),
+    CompareConfig: (body) => compareSecretOrConfig(engine, 'configs', body),
+    CompareSecret: (body) => compareSecretOrConfig(engine, 'secrets', body),
+    CreateConfig: (body) => createSecretOrConfig(engine, 'configs', body),
     CreateNetwork: (body) => createNetwork(engine, body, serviceRules),
-    CreateSecret: (body) => createKept(engine, 'secrets', body),
+    CreateSecret: (body) => createSecretOrConfig(engine, 'secrets', body),
     CreateService: (body) => createService(engine, body, serviceRules),
     FreeDisk: (body) => freeDisk(engine, body),
     InitSwarm: (body) => listener.close().then(() => initSwarm(engine, body)),
     JoinSwarm: (body) => listener.close().then(() => joinSwarm(engine, body)),
     LeaveSwarm: (body) => leaveSwarm(engine, body),
     ReadCluster: readClusterChanges,
-    ReadConfigs: (body) => readKept(engine, 'configs', body),
+    ReadConfigs: (body) => readSecretsOrConfigs(engine, 'configs', body),
     ReadContainers: (body) => readContainers(engine, body),
     ReadDisk: readDiskOnce,
     ReadImage: (body) => readImage(engine, body),
     ReadJoinToken: (body) => readJoinToken(engine, body),
     ReadNetworks: (body) => readNetworks(engine, body),
     ReadRemovable: () => readRemovable(engine),
-    ReadSecrets: (body) => readKept(engine, 'secrets', body),
+    ReadSecrets: (body) => readSecretsOrConfigs(engine, 'secrets', body),
     ReadServiceTasks: (body) => readServiceTasks(engine, body),
     ReadServices: (body) => readServices(engine, body, serviceRules, lastServices),
     ReadTasks: (body) => readTasks(engine, body),
     ReadUnlockKey: () => readUnlockKey(engine),
     ReadWorkload: () => readWorkload(engine),
     RecoverSwarm: (body) => recoverSwarm(engine, body),
-    RemoveConfig: (body) => removeKept(engine, 'configs', body.config),
+    RemoveConfig: (body) => removeSecretOrConfig(engine, 'configs', body.config),
     RemoveNetwork: (body) => removeNetwork(engine, body),
     RemoveNode: (body) => removeNode(engine, body),
-    RemoveSecret: (body) => removeKept(engine, 'secrets', body.secret),
+    RemoveSecret: (body) => removeSecretOrConfig(engine, 'secrets', body.secret),
     RemoveService: (body) => removeService(engine, body),
     ReplaceService: (body) => replaceService(engine, body, serviceRules, lastServices),
     RollBackService: (body) => rollBackService(engine, body, serviceRules),
@@ -112,8 +118,8 @@ export function createExecute({
     SendProbes: probePorts,
     UnlockSwarm: (body) => unlockSwarm(engine, body),
     UpdateAgent: (body) => update(body.sha256),
-    UpdateConfig: (body) => updateKept(engine, 'configs', body),
-    UpdateSecret: (body) => updateKept(engine, 'secrets', body),
+    UpdateConfig: (body) => updateSecretOrConfig(engine, 'configs', body),
+    UpdateSecret: (body) => updateSecretOrConfig(engine, 'secrets', body),
     UpdateService: (body) => updateService(engine, body, serviceRules),
     UpdateSwarm: (body) => updateSwarm(engine, body),
   };

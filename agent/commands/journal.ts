@@ -1,4 +1,4 @@
-// The agent's memory of commands that change something: what makes each of them take effect at most once.
+// The agent's journal of commands that change something. It ensures that each takes effect at most once.
 
 import { closeSync, existsSync, fsyncSync, ftruncateSync, openSync, readFileSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
@@ -10,7 +10,7 @@ import { redact, redactFields } from '../../shared/redact.ts';
 import { replaceFile } from '../durable-file.ts';
 import { type Completion, completionSchema } from './completion.ts';
 
-const lineShape = z.discriminatedUnion('state', [
+const journalLineSchema = z.discriminatedUnion('state', [
   z.object({
     state: z.literal('accepted'),
     id: z.string(),
@@ -24,18 +24,21 @@ const lineShape = z.discriminatedUnion('state', [
   z.object({ state: z.literal('confirmed'), id: z.string(), at: z.number() }),
 ]);
 
-type Line = z.infer<typeof lineShape>;
+type JournalLine = z.infer<typeof journalLineSchema>;
 
-/** What the journal knows of a command. */
+/** The journaled state of a command. */
 export interface JournalEntry {
   readonly state: 'accepted' | 'started' | 'result';
   readonly completion?: Completion;
-  /** The server has taken the result. */
+  /** True once the server has received the result. */
   readonly isConfirmed: boolean;
 }
 
-/** An effect as it is told to a server whose database was restored; `at`: milliseconds since 1970. */
-export interface Remembered {
+/**
+ * An effect as it is reported to a server whose database was restored. `at` is in milliseconds since the Unix
+ * epoch.
+ */
+export interface RecalledCommand {
   readonly id: string;
   readonly kind: string;
   readonly at: number;
@@ -43,45 +46,46 @@ export interface Remembered {
   readonly args: unknown;
 }
 
-/** The journal. Each method throws when the disk refuses. What was written is on the disk when `synced` resolves. */
+/** Each method throws if the disk write fails. Writes are durable once `synced` resolves. */
 export type Journal = ReturnType<typeof openJournal>;
 
-const keptMs = 7 * 24 * 3600 * 1000;
-/** Settled commands that are kept, the newest. */
-const keptMost = 10_000;
+const retentionMs = 7 * 24 * 3600 * 1000;
+/** The number of settled commands to retain. The oldest are dropped first. */
+const maxRetainedCommands = 10_000;
 const compactAboveBytes = 4 * 1024 * 1024;
 
 /**
- * Opens the journal of a state folder: one JSON object a line. A torn last line, the mark of a crash in the middle of
- * an append, was never acted on and is cut off. A result goes once it is confirmed and older than seven days, or not among the newest 10,000.
+ * Opens the journal of a state folder, which has one JSON object per line. An incomplete last line comes from
+ * a crash during an append; nothing was done based on it, so it is removed. A confirmed result is dropped
+ * once it is older than seven days or not among the newest 10,000.
  *
- * @throws Error when a line before the last cannot be read: a lost «started» could let a command run twice
+ * @throws Error if any other line is corrupt, because a lost `started` line could let a command run twice
  */
 export function openJournal({ folder, now = Date.now }: { folder: string; now?: () => number }) {
   const path = join(folder, 'journal.jsonl');
-  const commands = new Map<string, Line[]>();
-  for (const line of readLines(path)) remember(redactLine(line));
+  const commands = new Map<string, JournalLine[]>();
+  for (const line of readLines(path)) indexLine(redactLine(line));
   let handle = -1;
   let bytes = 0;
   let compactAbove = compactAboveBytes;
   let isBroken = false;
-  let syncing: Promise<void> | undefined;
+  let pendingSync: Promise<void> | undefined;
   compact();
 
-  function remember(line: Line): void {
+  function indexLine(line: JournalLine): void {
     commands.set(line.id, [...(commands.get(line.id) ?? []), line]);
   }
 
-  // Also the way in: it rewrites the file without its torn end.
+  // Also runs on opening, to rewrite the file without an incomplete last line.
   function compact(): void {
-    const oldest = now() - keptMs;
-    // Never begun counts as settled too: sent again, it would be accepted anew.
+    const cutoff = now() - retentionMs;
+    // A command that never started counts as settled too: if it is sent again, it is simply accepted again.
     const settled = [...commands].filter(
-      ([, lines]) => lines.some((line) => line.state === 'confirmed') || entryOf(lines).state === 'accepted',
+      ([, lines]) => lines.some((line) => line.state === 'confirmed') || toEntry(lines).state === 'accepted',
     );
-    const tooMany = settled.length - keptMost;
+    const excess = settled.length - maxRetainedCommands;
     for (const [index, [id, lines]] of settled.entries())
-      if (index < tooMany || lines.every((line) => line.at < oldest)) commands.delete(id);
+      if (index < excess || lines.every((line) => line.at < cutoff)) commands.delete(id);
     const content = [...commands.values()].flat().map((line) => `${JSON.stringify(line)}\n`);
     replaceFile(path, content.join(''));
     if (handle !== -1) closeSync(handle);
@@ -90,74 +94,78 @@ export function openJournal({ folder, now = Date.now }: { folder: string; now?: 
     compactAbove = Math.max(compactAboveBytes, 2 * bytes);
   }
 
-  function append(line: Line): void {
+  function append(line: JournalLine): void {
     if (isBroken) throw new Error('the journal is closed or could not be repaired; restart the agent');
     const data = Buffer.from(`${JSON.stringify(line)}\n`);
     try {
       if (writeSync(handle, data) !== data.length) throw new Error('the journal was only partly written');
     } catch (error) {
-      // Half a line must not stand before the next one.
+      // Remove the partial line, so that the next one is not appended to it.
       isBroken = true;
       ftruncateSync(handle, bytes);
       isBroken = false;
       throw error;
     }
     bytes += data.length;
-    remember(line);
+    indexLine(line);
   }
 
   return {
     get: (id: string): JournalEntry | undefined => {
       const lines = commands.get(id);
-      return lines === undefined ? undefined : entryOf(lines);
+      return lines === undefined ? undefined : toEntry(lines);
     },
-    /** Results that the server has not confirmed, oldest first. */
+    /** Returns the results that the server has not confirmed, oldest first. */
     unconfirmed: (): { id: string; completion: Completion }[] =>
       [...commands].flatMap(([id, lines]) => {
-        const entry = entryOf(lines);
+        const entry = toEntry(lines);
         return entry.completion === undefined || entry.isConfirmed
           ? []
           : [{ id, completion: entry.completion }];
       }),
-    /** All effects that are remembered, oldest first. */
-    all: (): Remembered[] =>
+    /** Returns all journaled effects, oldest first. */
+    all: (): RecalledCommand[] =>
       [...commands].flatMap(([id, lines]) => {
         const accepted = lines.find((line) => line.state === 'accepted');
         if (accepted === undefined) return [];
         const { kind, at, args = null } = accepted;
-        return [{ id, kind, at, outcome: entryOf(lines).completion?.outcome ?? null, args }];
+        return [{ id, kind, at, outcome: toEntry(lines).completion?.outcome ?? null, args }];
       }),
-    /** Ids that were started and have no result: the process was stopped in between. */
+    /**
+     * Returns the ids of commands that started but have no result, because the process stopped in between.
+     */
     interrupted: (): string[] =>
-      [...commands].filter(([, lines]) => entryOf(lines).state === 'started').map(([id]) => id),
-    /** `args` without secrets; `argsHash` over those. */
+      [...commands].filter(([, lines]) => toEntry(lines).state === 'started').map(([id]) => id),
+    /** `args` must not contain secrets, and `argsHash` is computed from those redacted arguments. */
     accepted: (id: string, command: { kind: string; argsHash: string; args: unknown }): void =>
       append({ state: 'accepted', id, at: now(), ...command }),
     started: (id: string): void => append({ state: 'started', id, at: now() }),
-    /** All that was written so far is on the disk: one sync for all who ask in the same turn. */
+    /**
+     * Resolves when all earlier writes are on disk. Callers in the same event loop iteration share one fsync.
+     */
     synced: (): Promise<void> => {
-      syncing ??= setImmediate().then(() => {
-        syncing = undefined;
+      pendingSync ??= setImmediate().then(() => {
+        pendingSync = undefined;
         fsyncSync(handle);
       });
-      return syncing;
+      return pendingSync;
     },
-    /** Not synced: a power cut may lose it, and costs no more than an answer (UNKNOWN) then. */
-    result: (id: string, ended: Completion): void => {
-      append({ state: 'result', id, at: now(), completion: ended });
+    /** This is not synced. If a power cut loses it, the only cost is that the outcome becomes UNKNOWN. */
+    result: (id: string, completion: Completion): void => {
+      append({ state: 'result', id, at: now(), completion });
       if (bytes > compactAbove) compact();
     },
-    /** Not waited for: a lost confirmation only sends a result twice. */
+    /** This is not synced, because a lost confirmation only causes the result to be sent twice. */
     confirmed: (id: string): void => append({ state: 'confirmed', id, at: now() }),
     close: (): void => {
-      // The number of a closed handle may soon be another file's.
+      // The descriptor of a closed file may soon be reused for another file.
       isBroken = true;
       closeSync(handle);
     },
   };
 }
 
-function entryOf(lines: readonly Line[]): JournalEntry {
+function toEntry(lines: readonly JournalLine[]): JournalEntry {
   const result = lines.find((line) => line.state === 'result');
   const isConfirmed = lines.some((line) => line.state === 'confirmed');
   if (result !== undefined) return { state: 'result', completion: result.completion, isConfirmed };
@@ -165,7 +173,7 @@ function entryOf(lines: readonly Line[]): JournalEntry {
 }
 
 /** Earlier versions journaled the values of driver options. Opening the journal rewrites it without them. */
-function redactLine(line: Line): Line {
+function redactLine(line: JournalLine): JournalLine {
   if (line.state === 'result' && line.completion.outcome !== 'DONE') return redact(line);
   if (line.state !== 'accepted') return line;
   const args = redactFields(line.args);
@@ -173,12 +181,12 @@ function redactLine(line: Line): Line {
   return isDeepStrictEqual(args, line.args) ? line : { ...line, args, argsHash: '' };
 }
 
-function readLines(path: string): Line[] {
+function readLines(path: string): JournalLine[] {
   if (!existsSync(path)) return [];
   const texts = readFileSync(path, 'utf8').split('\n');
-  // Behind the last newline stands nothing, or a line whose append was never finished.
+  // The text after the last newline is empty, or a line whose append never finished.
   return texts.slice(0, -1).map((text, index) => {
-    const parsed = lineShape.safeParse(parseJson(text));
+    const parsed = journalLineSchema.safeParse(parseJson(text));
     if (!parsed.success) throw new Error(`${path}, line ${index + 1} is damaged; check the disk`);
     return parsed.data;
   });

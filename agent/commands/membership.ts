@@ -1,4 +1,4 @@
-// Carries out what changes this host's own membership: init, join, leave, unlock.
+// Executes the commands that change this host's swarm membership: init, join, leave, recover and unlock.
 
 import { setTimeout as delay } from 'node:timers/promises';
 import type { CommandBodyOf } from '../../protocol/commands.ts';
@@ -10,7 +10,7 @@ import { afterWrite, CommandFailure, hasCode } from './failure.ts';
 const settleIntervalMs = 100;
 const settleAttempts = 100;
 
-/** POST /swarm/init. Answers the ids of the new node and cluster, once /info shows both. */
+/** POST /swarm/init. Returns the ids of the new node and cluster once /info shows both. */
 export async function initSwarm(
   engine: Engine,
   body: CommandBodyOf<'InitSwarm'>,
@@ -26,11 +26,11 @@ export async function initSwarm(
     ForceNewCluster: false,
     Spec: { EncryptionConfig: { AutoLockManagers: body.autolock } },
   });
-  const clusterId = await settled(engine, (info) => info.Swarm.Cluster?.ID);
+  const clusterId = await pollInfo(engine, (info) => info.Swarm.Cluster?.ID);
   return { nodeId, clusterId };
 }
 
-/** POST /swarm/join. The engine's answer names no node: it is read from /info. */
+/** POST /swarm/join. The response has no node id, so it is read from /info. */
 export async function joinSwarm(
   engine: Engine,
   body: CommandBodyOf<'JoinSwarm'>,
@@ -44,10 +44,12 @@ export async function joinSwarm(
     JoinToken: body.token,
     Availability: body.availability,
   });
-  return { nodeId: await settled(engine, (info) => info.Swarm.NodeID) };
+  return { nodeId: await pollInfo(engine, (info) => info.Swarm.NodeID) };
 }
 
-/** POST /swarm/leave, of the membership named and no other. A pending or locked host has no node id: the empty one. */
+/**
+ * POST /swarm/leave, only if the host is the named node. For a pending or locked host, the node id is empty.
+ */
 export async function leaveSwarm(
   engine: Engine,
   body: CommandBodyOf<'LeaveSwarm'>,
@@ -70,9 +72,10 @@ export async function leaveSwarm(
 }
 
 /**
- * POST /swarm/init with ForceNewCluster: this manager alone goes on, with the swarm's id, tokens and labels. The engine
- * would do so to a healthy swarm too; one that sees a leader is refused here. It stops its node before it looks at the
- * addresses, so they are always given. https://docs.docker.com/engine/swarm/admin_guide/#recover-from-losing-the-quorum
+ * POST /swarm/init with ForceNewCluster: this manager continues alone, with the swarm's id, tokens and
+ * labels. The engine would do that to a healthy swarm too, so the command is refused if it sees a leader. The
+ * engine stops its node before it checks the addresses, so they are always passed.
+ * https://docs.docker.com/engine/swarm/admin_guide/#recover-from-losing-the-quorum
  */
 export async function recoverSwarm(
   engine: Engine,
@@ -90,17 +93,21 @@ export async function recoverSwarm(
     throw new CommandFailure('FAILED', 'NOT_MANAGER', 'the host does not work as a manager');
   }
   if (!swarm.Error) throw new CommandFailure('FAILED', 'HAS_QUORUM', 'the engine sees a leader');
-  const begun = engine.recoverSwarm({
+  const recovery = engine.recoverSwarm({
     ListenAddr: body.listenAddr,
     AdvertiseAddr: body.advertiseAddr,
     DataPathAddr: body.dataPathAddr ?? undefined,
-    // All else stays as the swarm has it, but for this one: left out it counts as 0, and another count renews the CA.
+    // The swarm keeps all other settings. This one counts as 0 if omitted, and a different value rotates the
+    // CA.
     Spec: { CAConfig: { ForceRotate: body.forceRotate ?? 0 } },
   });
-  return { nodeId: await begun.catch(explainLocked) };
+  return { nodeId: await recovery.catch(explainLocked) };
 }
 
-/** Autolock was turned on where the server did not see it: the swarm's files are there, and must not be overwritten. */
+/**
+ * Autolock was turned on without the server noticing. The swarm's files still exist and must not be
+ * overwritten.
+ */
 function explainLocked(error: unknown): never {
   if (!hasCode(error, 'SWARM_LOCKED')) throw error;
   throw new CommandFailure(
@@ -110,7 +117,7 @@ function explainLocked(error: unknown): never {
   );
 }
 
-/** POST /swarm/unlock. An engine that is not locked, or no longer: nothing is sent to it. */
+/** POST /swarm/unlock. Nothing is sent to an engine that is not locked. */
 export async function unlockSwarm(
   engine: Engine,
   { unlockKey }: CommandBodyOf<'UnlockSwarm'>,
@@ -135,14 +142,14 @@ async function requireNoSwarm(engine: Engine): Promise<void> {
       : new CommandFailure('FAILED', 'ALREADY_IN_SWARM', `the host is already in a swarm (${state})`);
 }
 
-async function settled(
+async function pollInfo(
   engine: Engine,
-  find: (info: EngineInfo) => string | null | undefined,
+  select: (info: EngineInfo) => string | null | undefined,
 ): Promise<string> {
   return await afterWrite(async () => {
     for (let attempt = 0; attempt < settleAttempts; attempt++) {
-      const found = find(await engine.info());
-      if (found) return found;
+      const value = select(await engine.info());
+      if (value) return value;
       await delay(settleIntervalMs);
     }
     throw new CommandFailure(

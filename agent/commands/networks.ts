@@ -1,4 +1,4 @@
-// Carries out what a manager does with the swarm's networks: list them with who is attached, create one, remove one.
+// Executes the network commands on a manager: list with attached services, create and remove.
 
 import type * as z from 'zod/mini';
 import type { CommandBodyOf } from '../../protocol/commands.ts';
@@ -13,7 +13,7 @@ import type { ServiceRules } from './service-rules.ts';
 type EngineNetwork = z.infer<typeof networksShape>[number];
 type EngineService = z.infer<typeof attachedServicesShape>[number];
 
-/** GET /networks of the swarm, and of its services what they are attached to. */
+/** Lists the swarm's networks, and the networks that each service is attached to. */
 export async function readNetworks(
   engine: Engine,
   { withoutServices }: CommandBodyOf<'ReadNetworks'>,
@@ -22,7 +22,7 @@ export async function readNetworks(
     readSwarmNetworks(engine),
     withoutServices ? [] : engine.attachedServices(),
   ]);
-  return { networks: networks.map(told), services: services.map(attached) };
+  return { networks: networks.map(toNetwork), services: services.map(toAttachedService) };
 }
 
 /** POST /networks/create. */
@@ -32,11 +32,13 @@ export async function createNetwork(
   rules: ServiceRules,
 ): Promise<ResultOf<'CreateNetwork'>> {
   // Engines before 25.0 check for a network with the same name only on request.
-  const always = { Name: body.name, CheckDuplicate: true };
+  const commonFields = { Name: body.name, CheckDuplicate: true };
   if (body.spec != null)
-    return { networkId: (await engine.createNetwork({ ...rules.checkNetwork(body.spec), ...always })).Id };
+    return {
+      networkId: (await engine.createNetwork({ ...rules.checkNetwork(body.spec), ...commonFields })).Id,
+    };
   const { Id } = await engine.createNetwork({
-    ...always,
+    ...commonFields,
     Driver: 'overlay',
     Attachable: body.attachable,
     Internal: body.internal,
@@ -59,7 +61,7 @@ export async function createNetwork(
   return { networkId: Id };
 }
 
-/** DELETE /networks/{id}. A network that is gone: done. */
+/** DELETE /networks/{id}. A network that is already gone counts as success. */
 export async function removeNetwork(
   engine: Engine,
   body: CommandBodyOf<'RemoveNetwork'>,
@@ -68,7 +70,7 @@ export async function removeNetwork(
     await engine.removeNetwork(body.network);
   } catch (error) {
     if (!hasCode(error, 'NOT_FOUND')) throw error;
-    // The engine also says so when no manager answers it.
+    // The engine also reports "not found" when no manager responds.
     const networks = await readSwarmNetworks(engine);
     if (networks.some(({ Id }) => Id === body.network)) throw error;
   }
@@ -76,11 +78,11 @@ export async function removeNetwork(
 }
 
 /** `encrypted` is reported as a field, and the swarm assigns the VXLAN ids itself. */
-const reportedOrAssigned = ['encrypted', 'com.docker.network.driver.overlay.vxlanid_list'];
+const omittedOptions = ['encrypted', 'com.docker.network.driver.overlay.vxlanid_list'];
 
-function told(network: EngineNetwork): Network {
+function toNetwork(network: EngineNetwork): Network {
   const optionNames = Object.keys({ ...network.Options, ...network.IPAM?.Options }).filter(
-    (name) => !reportedOrAssigned.includes(name),
+    (name) => !omittedOptions.includes(name),
   );
   return {
     id: network.Id,
@@ -102,8 +104,8 @@ function told(network: EngineNetwork): Network {
   };
 }
 
-/** The ingress network stands in no spec: that a service is attached to it shows in its virtual IP there. */
-function attached({ ID, Spec, Endpoint }: EngineService): AttachedService {
+/** The ingress network is not in any spec. A service's attachment to it shows only as a virtual IP. */
+function toAttachedService({ ID, Spec, Endpoint }: EngineService): AttachedService {
   const virtualIps = new Map((Endpoint?.VirtualIPs ?? []).map(({ NetworkID, Addr }) => [NetworkID, Addr]));
   const aliases = new Map(
     [...(Spec.Networks ?? []), ...(Spec.TaskTemplate?.Networks ?? [])].map(({ Target, Aliases }) => [
@@ -118,7 +120,7 @@ function attached({ ID, Spec, Endpoint }: EngineService): AttachedService {
     networks: [...new Set([...aliases.keys(), ...virtualIps.keys()])].map((id) => ({
       id,
       aliases: aliases.get(id) ?? [],
-      // Told with the subnet's prefix length.
+      // The engine appends the subnet's prefix length.
       virtualIp: virtualIps.get(id)?.replace(/\/\d+$/, '') || null,
     })),
   };

@@ -1,4 +1,4 @@
-// Carries out what a manager does to nodes: change one, remove one, list its tasks.
+// Executes the node commands on a manager: update, remove and list tasks.
 
 import type { CommandBodyOf } from '../../protocol/commands.ts';
 import type { ResultOf } from '../../protocol/results.ts';
@@ -9,31 +9,31 @@ import type { ExecutionResult } from './completion.ts';
 import { CommandFailure, removeIfExists } from './failure.ts';
 
 /**
- * Reads the node, changes what is given and nothing else, writes with the version read. Where it was read a moment ago,
- * as a judgement is, that version is tried first, but not for a role, and never to say that nothing is to do. `version` in the answer is the
- * one that was read last: the one written over, or, with `changed` false, the present one. `seen` is the node as it is
- * then, read after the write.
+ * Reads the node, changes only the requested fields, and writes it with the version that was read. If the
+ * node was read a moment ago, as during validation, that version is tried first, but never for a role change
+ * or to conclude that nothing needs to change. `version` in the result is the last one read: the one that was
+ * overwritten or, if `changed` is false, the current one. `seen` is the node as read after the write.
  */
 export async function updateNode(
   engine: Engine,
   body: CommandBodyOf<'UpdateNode'>,
   lastRead: LastRead,
 ): Promise<ExecutionResult<'UpdateNode'>> {
-  const last = lastRead.take(body.node);
-  let known = last && body.role == null && wantedSpec(last, body) ? last : undefined;
+  const cached = lastRead.take(body.node);
+  let firstAttemptNode = cached && body.role == null && buildDesiredSpec(cached, body) ? cached : undefined;
   return await writeAgain(async (attempts) => {
-    const node = known ?? (await nodeOf(engine, body.node));
-    known = undefined;
+    const node = firstAttemptNode ?? (await readNodeById(engine, body.node));
+    firstAttemptNode = undefined;
     const version = node.Version.Index;
-    const spec = wantedSpec(node, body);
+    const spec = buildDesiredSpec(node, body);
     if (spec === undefined) return { result: { changed: false, version, attempts }, seen: node };
     lastRead.writes(node.ID);
     try {
       await engine.updateNode(node.ID, version, spec);
-      // It was written, whatever becomes of this read: without it the server looks by itself.
-      const seen = await nodeOf(engine, body.node).catch(() => undefined);
-      if (seen) lastRead.one(seen, true);
-      return { result: { changed: true, version, attempts }, seen };
+      // The write succeeded even if this read fails. The server then reads the node itself.
+      const observed = await readNodeById(engine, body.node).catch(() => undefined);
+      if (observed) lastRead.one(observed, true);
+      return { result: { changed: true, version, attempts }, seen: observed };
     } catch (error) {
       lastRead.isOwnEvent(node.ID);
       throw error;
@@ -41,13 +41,13 @@ export async function updateNode(
   });
 }
 
-/** DELETE /nodes/{id}. A node that is gone: done. */
+/** DELETE /nodes/{id}. A node that is already gone counts as success. */
 export async function removeNode(
   engine: Engine,
   body: CommandBodyOf<'RemoveNode'>,
 ): Promise<ResultOf<'RemoveNode'>> {
   return await removeIfExists('NODE_NOT_FOUND', async () =>
-    engine.removeNode((await nodeOf(engine, body.node)).ID, body.force),
+    engine.removeNode((await readNodeById(engine, body.node)).ID, body.force),
   );
 }
 
@@ -59,14 +59,14 @@ export async function readTasks(
   return { tasks: await engine.tasksOf(body.node) };
 }
 
-// The engine also takes a hostname or a prefix for an id: another node than the one meant.
-async function nodeOf(engine: Engine, id: string): Promise<EngineNode> {
+// The engine also accepts a hostname or a prefix as an id, which could match a different node.
+async function readNodeById(engine: Engine, id: string): Promise<EngineNode> {
   const node = await engine.node(id);
   if (node.ID !== id) throw new CommandFailure('FAILED', 'NODE_NOT_FOUND', `node ${id} not found`);
   return node;
 }
 
-function wantedSpec({ Spec: spec }: EngineNode, body: CommandBodyOf<'UpdateNode'>): object | undefined {
+function buildDesiredSpec({ Spec: spec }: EngineNode, body: CommandBodyOf<'UpdateNode'>): object | undefined {
   const labels = new Map(Object.entries(spec.Labels));
   for (const key of body.removeLabels) labels.delete(key);
   for (const { key, value } of body.setLabels) labels.set(key, value);

@@ -1,35 +1,36 @@
-// Which effects may run beside each other: those of different nodes. All others run alone.
+// Schedules effects in lanes. Effects in different lanes, such as on different nodes, run in parallel, and
+// effects without a lane run exclusively.
 
-/** Lanes without any work. */
 export function createLanes() {
   const lanes = new Map<string, Promise<void>>();
-  let alone: Promise<void> | undefined;
+  let exclusive: Promise<void> | undefined;
 
-  const inTheWay = (lane: string | null): Promise<void>[] => {
-    const own = lane === null ? [...lanes.values()] : [lanes.get(lane)];
-    return [...own, alone].filter((work) => work !== undefined);
+  const listBlockers = (lane: string | null): Promise<void>[] => {
+    const laneTails = lane === null ? [...lanes.values()] : [lanes.get(lane)];
+    return [...laneTails, exclusive].filter((work) => work !== undefined);
   };
 
   return {
     /**
-     * Runs `work` after all that came before it in its lane.
+     * Runs `work` after all earlier work in its lane.
      *
-     * @param lane - what it changes; null: anything of the host, so it waits for all, and all later ones wait for it
-     * @param work - never rejects
+     * @param lane - the object that it changes. Null means anything on the host, so it waits for all earlier
+     * work and blocks all later work.
+     * @param work - must not reject
      */
     run: (lane: string | null, work: () => Promise<void>): Promise<void> => {
-      const before = inTheWay(lane);
-      const done = before.length === 0 ? work() : Promise.all(before).then(work);
-      if (lane === null) alone = done;
+      const blockers = listBlockers(lane);
+      const done = blockers.length === 0 ? work() : Promise.all(blockers).then(work);
+      if (lane === null) exclusive = done;
       else lanes.set(lane, done);
       return done.finally(() => {
-        if (alone === done) alone = undefined;
+        if (exclusive === done) exclusive = undefined;
         if (lane !== null && lanes.get(lane) === done) lanes.delete(lane);
       });
     },
-    /** Resolves when all that was asked for so far has ended. */
+    /** Resolves when all work queued so far has ended. */
     idle: async (): Promise<void> => {
-      await Promise.all(inTheWay(null));
+      await Promise.all(listBlockers(null));
     },
   };
 }

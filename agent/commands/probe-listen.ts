@@ -1,78 +1,83 @@
-// Answers probes of ports for a few seconds: the only time at which an agent listens.
+// Responds to port probes for a few seconds. This is the only time that an agent listens on the network.
 
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { createServer, type Server, type Socket } from 'node:net';
 import type { ListeningPoint } from '../../protocol/results/probes.ts';
 import {
-  codeOf,
+  deriveProbeTokens,
+  findEndpointProblem,
+  getErrorCode,
+  getUdpType,
   type ProbePoint,
-  type ProbeWords,
+  type ProbeTokens,
   probeBytes,
-  probeWords,
-  udpOf,
-  whyBadPoint,
 } from './probe-wire.ts';
 
-/** Sockets that answer probes. */
+/** Manages the sockets that respond to probes. */
 export interface ProbeListener {
   /**
-   * Answers probes that carry the nonce until the time is over; with 0 seconds it stops answering those at once.
+   * Responds to probes that carry the nonce for the given time. With 0 seconds, it stops responding to them
+   * immediately.
    *
-   * @param seconds - 10 at most, more is taken as 10
-   * @returns what became of each point; when it resolves, those that are LISTENING answer, and those of 0 seconds are free
+   * @param seconds - capped at 10
+   * @returns the state of each endpoint. When it resolves, the LISTENING ones respond, or with 0 seconds the
+   * ports are free.
    */
-  answer(order: { nonce: string; points: readonly ProbePoint[]; seconds: number }): Promise<ListeningPoint[]>;
-  /** Frees every port: an engine is about to need them. */
+  answer(options: {
+    nonce: string;
+    points: readonly ProbePoint[];
+    seconds: number;
+  }): Promise<ListeningPoint[]>;
+  /** Frees all ports, because the engine is about to need them. */
   close(): Promise<void>;
 }
 
 const maxSeconds = 10;
-/** A stranger that connects and says nothing is not kept. */
-const strangerMs = 2_000;
+/** A client that connects and sends nothing is disconnected after this time. */
+const idleTimeoutMs = 2_000;
 const maxConnections = 512;
 
-interface Door {
-  /** By nonce: two preflights may ask of the same port at once. */
-  readonly words: Map<string, ProbeWords>;
-  readonly shut: () => Promise<void>;
+interface OpenPort {
+  /** The tokens by nonce, because two preflights may probe the same port at once. */
+  readonly tokens: Map<string, ProbeTokens>;
+  readonly close: () => Promise<void>;
 }
 
-/** A listener without a port yet. */
 export function createProbeListener(): ProbeListener {
-  const doors = new Map<string, Promise<Door>>();
-  /** Ports that are being freed: whoever wants one again waits for that. */
-  const shutting = new Map<string, Promise<void>>();
+  const openPorts = new Map<string, Promise<OpenPort>>();
+  /** Ports that are being closed. Reopening one waits for that to finish. */
+  const closingPorts = new Map<string, Promise<void>>();
   const timers = new Map<string, NodeJS.Timeout>();
 
-  const forget = async (nonce: string): Promise<void> => {
+  const releaseNonce = async (nonce: string): Promise<void> => {
     clearTimeout(timers.get(nonce));
     timers.delete(nonce);
     await Promise.all(
-      [...doors].map(async ([key, opening]) => {
-        const door = await opening.catch(() => undefined);
-        if (door === undefined || !door.words.delete(nonce) || door.words.size > 0) return;
-        doors.delete(key);
-        const shut = door.shut().finally(() => shutting.delete(key));
-        shutting.set(key, shut);
-        await shut;
+      [...openPorts].map(async ([key, opening]) => {
+        const openPort = await opening.catch(() => undefined);
+        if (openPort === undefined || !openPort.tokens.delete(nonce) || openPort.tokens.size > 0) return;
+        openPorts.delete(key);
+        const closing = openPort.close().finally(() => closingPorts.delete(key));
+        closingPorts.set(key, closing);
+        await closing;
       }),
     );
   };
 
   const listenAt = async (nonce: string, point: ProbePoint): Promise<ListeningPoint> => {
-    const why = whyBadPoint(point);
-    if (why !== null) return { ...point, state: 'FAILED', detail: why };
+    const problem = findEndpointProblem(point);
+    if (problem !== null) return { ...point, state: 'FAILED', detail: problem };
     const key = `${point.protocol} ${point.address} ${point.port}`;
-    await shutting.get(key);
+    await closingPorts.get(key);
     try {
-      const opening = doors.get(key) ?? (point.protocol === 'tcp' ? openTcp(point) : openUdp(point));
-      doors.set(key, opening);
-      (await opening).words.set(nonce, probeWords(nonce, point));
+      const opening = openPorts.get(key) ?? (point.protocol === 'tcp' ? openTcp(point) : openUdp(point));
+      openPorts.set(key, opening);
+      (await opening).tokens.set(nonce, deriveProbeTokens(nonce, point));
       return { ...point, state: 'LISTENING', detail: null };
     } catch (error) {
-      doors.delete(key);
-      const detail = codeOf(error);
+      openPorts.delete(key);
+      const detail = getErrorCode(error);
       const state =
         detail === 'EADDRINUSE' ? 'HELD' : detail === 'EADDRNOTAVAIL' ? 'NOT_LOCAL' : ('FAILED' as const);
       return { ...point, state, detail };
@@ -81,64 +86,64 @@ export function createProbeListener(): ProbeListener {
 
   return {
     answer: async ({ nonce, points, seconds }) => {
-      await forget(nonce);
+      await releaseNonce(nonce);
       if (seconds <= 0) return [];
-      const timer = setTimeout(() => void forget(nonce), Math.min(seconds, maxSeconds) * 1_000);
+      const timer = setTimeout(() => void releaseNonce(nonce), Math.min(seconds, maxSeconds) * 1_000);
       timers.set(nonce, timer.unref());
       return Promise.all(points.map((point) => listenAt(nonce, point)));
     },
     close: async () => {
-      await Promise.all([...timers.keys()].map(forget));
+      await Promise.all([...timers.keys()].map(releaseNonce));
     },
   };
 }
 
-async function openTcp({ address, port }: ProbePoint): Promise<Door> {
-  const words: Door['words'] = new Map();
+async function openTcp({ address, port }: ProbePoint): Promise<OpenPort> {
+  const tokens: OpenPort['tokens'] = new Map();
   const sockets = new Set<Socket>();
   const server: Server = createServer((socket) => {
     sockets.add(socket);
-    let heard = Buffer.alloc(0);
-    socket.setTimeout(strangerMs, () => socket.destroy());
+    let received = Buffer.alloc(0);
+    socket.setTimeout(idleTimeoutMs, () => socket.destroy());
     socket.on('error', () => socket.destroy());
     socket.on('close', () => sockets.delete(socket));
     socket.on('data', (bytes) => {
-      heard = Buffer.concat([heard, bytes]);
-      if (heard.length < probeBytes) return;
-      const answer = answerTo(words, heard);
-      if (answer === undefined) socket.destroy();
-      else socket.write(answer);
+      received = Buffer.concat([received, bytes]);
+      if (received.length < probeBytes) return;
+      const response = findResponse(tokens, received);
+      if (response === undefined) socket.destroy();
+      else socket.write(response);
     });
   });
   server.maxConnections = maxConnections;
   server.listen({ host: address, port, exclusive: true });
   await once(server, 'listening');
   server.on('error', () => undefined);
-  const shut = (): Promise<void> =>
+  const close = (): Promise<void> =>
     new Promise((resolve) => {
       server.close(() => resolve());
       for (const socket of sockets) socket.destroy();
     });
-  return { words, shut };
+  return { tokens, close };
 }
 
-async function openUdp({ address, port }: ProbePoint): Promise<Door> {
-  const words: Door['words'] = new Map();
-  const socket = createSocket({ type: udpOf(address) });
+async function openUdp({ address, port }: ProbePoint): Promise<OpenPort> {
+  const tokens: OpenPort['tokens'] = new Map();
+  const socket = createSocket({ type: getUdpType(address) });
   socket.bind({ address, port, exclusive: true });
   await once(socket, 'listening').catch((error: unknown) => {
     socket.close();
     throw error;
   });
   socket.on('error', () => undefined);
-  socket.on('message', (bytes, from) => {
-    const answer = answerTo(words, bytes);
-    if (answer !== undefined) socket.send(answer, from.port, from.address, () => undefined);
+  socket.on('message', (bytes, remote) => {
+    const response = findResponse(tokens, bytes);
+    if (response !== undefined) socket.send(response, remote.port, remote.address, () => undefined);
   });
-  return { words, shut: () => new Promise((resolve) => socket.close(() => resolve())) };
+  return { tokens, close: () => new Promise((resolve) => socket.close(() => resolve())) };
 }
 
-function answerTo(words: Door['words'], heard: Buffer): Buffer | undefined {
-  for (const { ask, answer } of words.values()) if (heard.equals(ask)) return answer;
+function findResponse(tokens: OpenPort['tokens'], received: Buffer): Buffer | undefined {
+  for (const { request, response } of tokens.values()) if (received.equals(request)) return response;
   return undefined;
 }

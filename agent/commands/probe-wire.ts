@@ -1,45 +1,51 @@
-// What a probe of a port says: proofs by the preflight's nonce, so that a stranger neither answers nor is answered.
+// The payloads of port probes. They are derived from the preflight's nonce, so third parties can neither
+// respond nor get a response.
 import { createHmac } from 'node:crypto';
 import { isIP, isIPv6 } from 'node:net';
 
-/** Where a probe is answered. */
+/** An endpoint that responds to probes. */
 export interface ProbePoint {
   readonly address: string;
   readonly port: number;
   readonly protocol: 'tcp' | 'udp';
 }
 
-/** What a probe sends, and what it is answered with: as long as each other, so that nothing is amplified. */
-export interface ProbeWords {
-  readonly ask: Buffer;
-  readonly answer: Buffer;
+/**
+ * The payloads of a probe and its response. They have the same length, which prevents traffic amplification.
+ */
+export interface ProbeTokens {
+  readonly request: Buffer;
+  readonly response: Buffer;
 }
 
-/** Of a probe and of its answer. */
+/** The length of a probe and of its response. */
 export const probeBytes = 32;
 
-/** The words of one preflight for one port: the nonce itself never crosses the network between hosts. */
-export function probeWords(nonce: string, { port, protocol }: Omit<ProbePoint, 'address'>): ProbeWords {
-  const word = (kind: string): Buffer =>
+/** Derives the payloads of one preflight for one port. The nonce itself is never sent between hosts. */
+export function deriveProbeTokens(
+  nonce: string,
+  { port, protocol }: Omit<ProbePoint, 'address'>,
+): ProbeTokens {
+  const deriveToken = (kind: string): Buffer =>
     createHmac('sha256', nonce).update(`skep-probe ${kind} ${protocol} ${port}`).digest();
-  return { ask: word('ask'), answer: word('answer') };
+  return { request: deriveToken('ask'), response: deriveToken('answer') };
 }
 
-/** The kind of a UDP socket for an address. */
-export function udpOf(address: string): 'udp4' | 'udp6' {
+export function getUdpType(address: string): 'udp4' | 'udp6' {
   return isIPv6(address) ? 'udp6' : 'udp4';
 }
 
 /**
- * Why a point cannot be used, or null. Node throws for some of these and looks others up in the DNS.
+ * Returns why an endpoint is invalid, or null. Node would throw for some invalid values and look others up in
+ * DNS.
  */
-export function whyBadPoint({ address, port }: Pick<ProbePoint, 'address' | 'port'>): string | null {
+export function findEndpointProblem({ address, port }: Pick<ProbePoint, 'address' | 'port'>): string | null {
   if (isIP(address) === 0) return 'not an IP address';
   return port >= 1 && port <= 65_535 ? null : 'not a port';
 }
 
-/** `EADDRINUSE`, or the message of an error without a code. */
-export function codeOf(error: unknown): string {
+/** Returns a code such as `EADDRINUSE`, or the message of an error without a code. */
+export function getErrorCode(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
   return 'code' in error && typeof error.code === 'string' ? error.code : error.message;
 }

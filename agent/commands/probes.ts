@@ -1,4 +1,4 @@
-// Preflight on this host: answering probes of its ports, and sending probes to those of others.
+// Executes the preflight commands: responding to probes of this host's ports, and probing other hosts.
 
 import type { CommandBodyOf } from '../../protocol/commands.ts';
 import type { ResultOf } from '../../protocol/results.ts';
@@ -6,7 +6,10 @@ import { readInterfaceMtus } from '../observe/interface-mtu.ts';
 import type { ProbeListener } from './probe-listen.ts';
 import { sendProbes } from './probe-send.ts';
 
-/** Opens the ports for a moment; also tells this host's clock and MTUs, which are asked for at the same time. */
+/**
+ * Opens the ports briefly. It also returns this host's clock and MTUs, which the preflight needs at the same
+ * time.
+ */
 export async function answerProbes(
   listener: ProbeListener,
   body: CommandBodyOf<'AnswerProbes'>,
@@ -15,7 +18,7 @@ export async function answerProbes(
   return { points, interfaces: readInterfaceMtus(), clockMs: Date.now() };
 }
 
-/** What came of each probe, in the order of the command. */
+/** Returns the outcome of each probe, in the order of the command. */
 export async function probePorts(body: CommandBodyOf<'SendProbes'>): Promise<ResultOf<'SendProbes'>> {
   const probes = body.probes.map((probe) => ({ ...probe, source: probe.source ?? null }));
   return { outcomes: await sendProbes({ nonce: body.nonce, probes, timeoutMs: body.timeoutMs }) };

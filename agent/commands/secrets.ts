@@ -1,22 +1,22 @@
-// Carries out what a manager does with secrets and configs: list them with who uses them, create one, remove one.
+// Executes the commands for secrets and configs on a manager: list, create, update, compare and remove.
 
 import type { CommandBodyOf } from '../../protocol/commands.ts';
 import type { ResultOf } from '../../protocol/results.ts';
 import type { Engine, Kept } from '../engine/engine.ts';
 import { CommandFailure, removeIfExists } from './failure.ts';
 
-/** GET /secrets or GET /configs without any value, and of the services which of them they use. */
-export async function readKept(
+/** Lists secrets or configs without their values, and the ones that each service uses. */
+export async function readSecretsOrConfigs(
   engine: Engine,
   kind: Kept,
   { withoutServices }: CommandBodyOf<'ReadSecrets'> | CommandBodyOf<'ReadConfigs'>,
 ): Promise<ResultOf<'ReadSecrets' | 'ReadConfigs'>> {
-  const [kept, services] = await Promise.all([
+  const [objects, services] = await Promise.all([
     engine.kept(kind),
     withoutServices ? [] : engine.usingServices(),
   ]);
   return {
-    kept: kept.map(({ ID, Version, CreatedAt, UpdatedAt, Spec }) => ({
+    kept: objects.map(({ ID, Version, CreatedAt, UpdatedAt, Spec }) => ({
       id: ID,
       version: Version.Index,
       createdAt: CreatedAt,
@@ -36,7 +36,7 @@ export async function readKept(
 }
 
 /** POST /secrets/create or POST /configs/create. The value goes to the engine and nowhere else. */
-export async function createKept(
+export async function createSecretOrConfig(
   engine: Engine,
   kind: Kept,
   body: CommandBodyOf<'CreateSecret'> | CommandBodyOf<'CreateConfig'>,
@@ -50,8 +50,8 @@ export async function createKept(
   return { id: ID };
 }
 
-/** POST /secrets/{id}/update or POST /configs/{id}/update. The engine refuses another value. */
-export async function updateKept(
+/** POST /secrets/{id}/update or POST /configs/{id}/update. The engine refuses a changed value. */
+export async function updateSecretOrConfig(
   engine: Engine,
   kind: Kept,
   body: CommandBodyOf<'UpdateSecret'> | CommandBodyOf<'UpdateConfig'>,
@@ -63,10 +63,11 @@ export async function updateKept(
 }
 
 /**
- * Engines give out no secret, but refuse an update with another value, and do so before they look at its version. With a
- * version that no object has, the other refusal means the same value, and nothing is ever written.
+ * Compares a value with the stored one. Engines never return a secret, but they refuse an update with a
+ * different value before they check its version. So with a version that no object has, a version error means
+ * that the value is the same, and nothing is ever written.
  */
-export async function compareKept(
+export async function compareSecretOrConfig(
   engine: Engine,
   kind: Kept,
   { id, spec, value }: CommandBodyOf<'CompareSecret'> | CommandBodyOf<'CompareConfig'>,
@@ -81,8 +82,8 @@ export async function compareKept(
   return { isSame: true };
 }
 
-/** DELETE /secrets/{id} or DELETE /configs/{id}. One that is gone: done. */
-export async function removeKept(
+/** DELETE /secrets/{id} or DELETE /configs/{id}. An object that is already gone counts as success. */
+export async function removeSecretOrConfig(
   engine: Engine,
   kind: Kept,
   id: string,

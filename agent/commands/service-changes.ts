@@ -1,4 +1,5 @@
-// Tells what of the services and their tasks is other than the server has it: little, wherever little changes.
+// Computes which services and tasks differ from what the server has, so that responses stay small when little
+// changes.
 
 import type { CommandBodyOf } from '../../protocol/commands.ts';
 import type { ResultOf } from '../../protocol/results.ts';
@@ -7,22 +8,25 @@ import { hasCode } from './failure.ts';
 
 type EngineTask = Awaited<ReturnType<Engine['serviceTasks']>>[number];
 
-/** Their counts move without a new version. */
-function markOf({ Version, ServiceStatus, UpdateStatus }: EngineService): string {
+/** The mark includes the task counts, because they change without a new version. */
+function computeMark({ Version, ServiceStatus, UpdateStatus }: EngineService): string {
   const { RunningTasks, DesiredTasks, CompletedTasks } = ServiceStatus ?? {};
   return [Version.Index, RunningTasks, DesiredTasks, CompletedTasks, UpdateStatus?.State].join(' ');
 }
 
-/** Services whose marks are not `known`, with their marks, and which of those that were asked for are gone. */
-export function changedServices(
-  found: readonly EngineService[],
+/**
+ * Returns the services whose marks differ from `known`, their new marks, and the requested ids that no longer
+ * exist.
+ */
+export function findChangedServices(
+  listed: readonly EngineService[],
   { ids, known }: Pick<CommandBodyOf<'ReadServices'>, 'ids' | 'known'>,
 ): { services: EngineService[]; marks: Record<string, string>; gone: string[] } {
-  const asked = ids && new Set(ids);
-  // The engine takes each id as the beginning of one.
-  const present = asked ? found.filter(({ ID }) => asked.has(ID)) : found;
-  const marks = new Map(present.map((service) => [service.ID, markOf(service)]));
-  const services = present.filter(({ ID }) => known?.[ID] !== marks.get(ID));
+  const requestedIds = ids && new Set(ids);
+  // The engine treats each id as a prefix.
+  const matching = requestedIds ? listed.filter(({ ID }) => requestedIds.has(ID)) : listed;
+  const marks = new Map(matching.map((service) => [service.ID, computeMark(service)]));
+  const services = matching.filter(({ ID }) => known?.[ID] !== marks.get(ID));
   return {
     services,
     marks: Object.fromEntries(services.map(({ ID }) => [ID, marks.get(ID) ?? ''])),
@@ -30,22 +34,23 @@ export function changedServices(
   };
 }
 
-/** GET /tasks of several services; one that is gone has none. */
+/** GET /tasks of several services. A removed service has no tasks. */
 export async function readServiceTasks(
   engine: Engine,
   { services, known }: CommandBodyOf<'ReadServiceTasks'>,
 ): Promise<ResultOf<'ReadServiceTasks'>> {
-  const all = new Map<string, EngineTask[]>(services.map((id) => [id, []]));
-  for (const task of await tasksOf(engine, services)) all.get(task.ServiceID ?? '')?.push(task);
-  const earlier = new Map(Object.entries(known ?? {}));
-  const changed = [...all].flatMap(([service, tasks]) => {
-    const newest = Math.max(0, ...tasks.map(({ Version }) => Version.Index));
-    const mark = `${newest} ${tasks.length}`;
-    const before = earlier.get(service);
-    if (before === mark) return [];
-    const told = Number(before?.split(' ')[0] ?? 0);
-    // Each write of the managers has a higher version than the one before, unless they were set back to a backup.
-    const news = newest < told ? tasks : tasks.filter(({ Version }) => Version.Index > told);
+  const tasksByService = new Map<string, EngineTask[]>(services.map((id) => [id, []]));
+  for (const task of await listTasks(engine, services)) tasksByService.get(task.ServiceID ?? '')?.push(task);
+  const knownMarks = new Map(Object.entries(known ?? {}));
+  const changed = [...tasksByService].flatMap(([service, tasks]) => {
+    const newestVersion = Math.max(0, ...tasks.map(({ Version }) => Version.Index));
+    const mark = `${newestVersion} ${tasks.length}`;
+    const knownMark = knownMarks.get(service);
+    if (knownMark === mark) return [];
+    const knownVersion = Number(knownMark?.split(' ')[0] ?? 0);
+    // Versions increase with every write, unless the managers were restored from a backup.
+    const news =
+      newestVersion < knownVersion ? tasks : tasks.filter(({ Version }) => Version.Index > knownVersion);
     return [{ service, mark, ids: tasks.map(({ ID }) => ID), news }];
   });
   return {
@@ -54,15 +59,15 @@ export async function readServiceTasks(
   };
 }
 
-async function tasksOf(engine: Engine, services: readonly string[]): Promise<EngineTask[]> {
+async function listTasks(engine: Engine, services: readonly string[]): Promise<EngineTask[]> {
   if (services.length === 0) return [];
   try {
     return await engine.serviceTasks(services, false);
   } catch (error) {
-    // The engine refuses the whole request when one of them is gone.
+    // The engine refuses the whole request if one of the services is gone.
     if (!hasCode(error, 'SERVICE_NOT_FOUND')) throw error;
     const existing = new Set((await engine.services()).map(({ ID }) => ID));
-    return await tasksOf(
+    return await listTasks(
       engine,
       services.filter((id) => existing.has(id)),
     );

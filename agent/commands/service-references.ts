@@ -1,4 +1,4 @@
-// What a service's specification names: networks, secrets and configs, looked up before anything is written.
+// Resolves the networks, secrets and configs that a service spec refers to, before anything is written.
 
 import { getAtPath, isObject, type Json } from '../../shared/json.ts';
 import { listSpecNetworks } from '../../shared/spec-policy/classify.ts';
@@ -6,31 +6,40 @@ import type { Engine, EngineService } from '../engine/engine.ts';
 import { findNetwork, isNotFound } from './certain-networks.ts';
 import { CommandFailure } from './failure.ts';
 
-/** What is given with each of them, where the caller says nothing. Docker mounts a secret below /run/secrets, a config below the root. */
-const folders = { Secret: '', Config: '/' } as const;
+/**
+ * The prefix of the default file name. Docker mounts a secret below /run/secrets and a config below the root.
+ */
+const defaultTargetFolders = { Secret: '', Config: '/' } as const;
 
-const predefined: ReadonlySet<string> = new Set(['host', 'bridge', 'none']);
+const predefinedNetworks: ReadonlySet<string> = new Set(['host', 'bridge', 'none']);
 
 /**
- * The same specification, or change of one, with the ids of what it names.
+ * Returns the spec, or spec change, with its references resolved to ids.
  *
- * @throws CommandFailure INVALID_ARGUMENT for one that is not there.
+ * @throws CommandFailure INVALID_ARGUMENT if a referenced object does not exist.
  */
-export async function withReferences(engine: Engine, spec: Json): Promise<Json> {
-  const file = async (kind: 'Secret' | 'Config', entry: unknown): Promise<unknown> => {
-    // A config for the engine itself is no file.
+export async function resolveReferences(engine: Engine, spec: Json): Promise<Json> {
+  const resolveFile = async (kind: 'Secret' | 'Config', entry: unknown): Promise<unknown> => {
+    // A config that the engine itself uses has no file.
     if (!isObject(entry) || (!isObject(entry.File) && entry.ConfigID !== undefined)) return entry;
     const ref = String(entry[`${kind}ID`] ?? entry[`${kind}Name`]);
-    const found = await fileObject(engine, kind, ref);
+    const found = await findSecretOrConfig(engine, kind, ref);
     if (found === null) throw missing(kind, ref);
     if (!isObject(entry.File)) return { ...entry, ConfigID: found.id, ConfigName: found.name };
-    const File = { Name: `${folders[kind]}${found.name}`, UID: '0', GID: '0', Mode: 0o444, ...entry.File };
+    const File = {
+      Name: `${defaultTargetFolders[kind]}${found.name}`,
+      UID: '0',
+      GID: '0',
+      Mode: 0o444,
+      ...entry.File,
+    };
     return { ...entry, [`${kind}ID`]: found.id, [`${kind}Name`]: found.name, File };
   };
-  const network = async (entry: unknown): Promise<unknown> => {
+  const resolveNetwork = async (entry: unknown): Promise<unknown> => {
     const ref = String(getAtPath(entry, 'Target'));
-    // Every engine has these itself, or none of that name, and knows the swarm's by it.
-    if (predefined.has(ref)) return entry;
+    // An engine either has these networks built in or has none of that name, and it resolves the swarm's
+    // network by this name.
+    if (predefinedNetworks.has(ref)) return entry;
     const found = await findNetwork(engine, ref);
     if (found === null) throw missing('Network', ref);
     return { ...Object(entry), Target: found.Scope === 'swarm' ? found.Id : ref };
@@ -38,14 +47,16 @@ export async function withReferences(engine: Engine, spec: Json): Promise<Json> 
   const task = spec.TaskTemplate;
   if (!isObject(task)) return spec;
   const { ContainerSpec: container, Networks: networks } = task;
-  const resolved = async (list: unknown, resolve: (entry: unknown) => Promise<unknown>): Promise<unknown> =>
-    Array.isArray(list) ? await Promise.all(list.map(resolve)) : list;
+  const resolveList = async (
+    list: unknown,
+    resolve: (entry: unknown) => Promise<unknown>,
+  ): Promise<unknown> => (Array.isArray(list) ? await Promise.all(list.map(resolve)) : list);
   const [Secrets, Configs, Networks] = await Promise.all([
-    resolved(getAtPath(container, 'Secrets'), (entry) => file('Secret', entry)),
-    resolved(getAtPath(container, 'Configs'), (entry) => file('Config', entry)),
-    resolved(networks, network),
+    resolveList(getAtPath(container, 'Secrets'), (entry) => resolveFile('Secret', entry)),
+    resolveList(getAtPath(container, 'Configs'), (entry) => resolveFile('Config', entry)),
+    resolveList(networks, resolveNetwork),
   ]);
-  const Privileges = withCredentials(getAtPath(container, 'Privileges'), Configs);
+  const Privileges = resolveCredentialSpec(getAtPath(container, 'Privileges'), Configs);
   return {
     ...spec,
     TaskTemplate: {
@@ -58,8 +69,8 @@ export async function withReferences(engine: Engine, spec: Json): Promise<Json> 
   };
 }
 
-/** A credential specification names its config by id alone. */
-function withCredentials(privileges: unknown, configs: unknown): unknown {
+/** A credential spec refers to its config only by id. */
+function resolveCredentialSpec(privileges: unknown, configs: unknown): unknown {
   const name = getAtPath(privileges, 'CredentialSpec.Config');
   const config = (Array.isArray(configs) ? configs : []).find(({ ConfigName }) => ConfigName === name);
   if (typeof name !== 'string' || config === undefined) return privileges;
@@ -70,8 +81,8 @@ function present(values: Json): Json {
   return Object.fromEntries(Object.entries(values).filter(([, value]) => value !== undefined));
 }
 
-/** A secret or config by id or exact name. */
-async function fileObject(
+/** Finds a secret or config by id or exact name. */
+async function findSecretOrConfig(
   engine: Engine,
   kind: 'Secret' | 'Config',
   ref: string,
@@ -86,29 +97,31 @@ async function fileObject(
 }
 
 /**
- * What the specification before this one needs and the swarm no longer has, in words: the engine would go back all the
- * same, to tasks without a network or to none. What the present one uses cannot have been removed.
+ * Describes the objects that the previous spec needs but the swarm no longer has. The engine would roll back
+ * anyway, resulting in tasks without a network or in no tasks. Objects that the current spec uses cannot have
+ * been removed.
  */
-export async function missingToRollBack(
+export async function findMissingForRollback(
   engine: Engine,
   { Spec, PreviousSpec }: EngineService,
 ): Promise<string[]> {
   if (PreviousSpec == null) return [];
-  const present = new Set(namedBy(Spec).map(({ id }) => id));
-  const missing = await Promise.all(
-    namedBy(PreviousSpec)
-      .filter(({ id }) => !present.has(id))
+  const currentIds = new Set(listReferences(Spec).map(({ id }) => id));
+  const missingNames = await Promise.all(
+    listReferences(PreviousSpec)
+      .filter(({ id }) => !currentIds.has(id))
       .map(async ({ kind, id, name }) => {
-        const found = kind === 'Network' ? await findNetwork(engine, id) : await fileObject(engine, kind, id);
+        const found =
+          kind === 'Network' ? await findNetwork(engine, id) : await findSecretOrConfig(engine, kind, id);
         return found === null ? [`${kind.toLowerCase()} ${name}`] : [];
       }),
   );
-  return missing.flat();
+  return missingNames.flat();
 }
 
-function namedBy(spec: object): { kind: 'Network' | 'Secret' | 'Config'; id: string; name: string }[] {
-  const container = objectAt(objectAt(spec, 'TaskTemplate'), 'ContainerSpec');
-  const files = (kind: 'Secret' | 'Config') =>
+function listReferences(spec: object): { kind: 'Network' | 'Secret' | 'Config'; id: string; name: string }[] {
+  const container = getObject(getObject(spec, 'TaskTemplate'), 'ContainerSpec');
+  const listFiles = (kind: 'Secret' | 'Config') =>
     (Array.isArray(container[`${kind}s`]) ? (container[`${kind}s`] as Json[]) : []).map((file) => ({
       kind,
       id: String(file[`${kind}ID`]),
@@ -116,13 +129,13 @@ function namedBy(spec: object): { kind: 'Network' | 'Secret' | 'Config'; id: str
     }));
   return [
     ...listSpecNetworks(spec).map((id) => ({ kind: 'Network' as const, id, name: id })),
-    ...files('Secret'),
-    ...files('Config'),
+    ...listFiles('Secret'),
+    ...listFiles('Config'),
   ];
 }
 
-function objectAt(from: object, key: string): Json {
-  const value = (from as Json)[key];
+function getObject(source: object, key: string): Json {
+  const value = (source as Json)[key];
   return typeof value === 'object' && value !== null ? (value as Json) : {};
 }
 

@@ -1,4 +1,5 @@
-// Enforces the spec policy on this host: the agent's allow list and the caller's rights must both cover a spec.
+// Enforces the spec policy on this host: both the agent's allow list and the caller's permissions must cover
+// a spec.
 import { realpathSync } from 'node:fs';
 import type { Json } from '../../shared/json.ts';
 import { findDenial, type HostAccessPermissions } from '../../shared/spec-policy/authorize.ts';
@@ -13,13 +14,18 @@ import { CommandFailure } from './failure.ts';
 /** Checks whole specs of any origin: a service that Docker's CLI created is checked when it is changed here. */
 export interface ServiceRules {
   /** Describes each part of a stored spec that gives its tasks access to their hosts. */
-  privilegedIn(spec: object, hostNetworks: ReadonlySet<string>): string[];
+  describeHostAccess(spec: object, hostNetworks: ReadonlySet<string>): string[];
   /**
-   * @param may - the caller's rights, as the server reports them
-   * @param stored - the spec that the engine has now
+   * @param permissions - the caller's permissions, as the server reports them
+   * @param stored - the engine's current spec
    * @throws CommandFailure NOT_ALLOWED, INVALID_ARGUMENT
    */
-  check(spec: object, hostNetworks: ReadonlySet<string>, may: HostAccessPermissions, stored?: object): void;
+  check(
+    spec: object,
+    hostNetworks: ReadonlySet<string>,
+    permissions: HostAccessPermissions,
+    stored?: object,
+  ): void;
   /** Returns the normalized request. @throws CommandFailure NOT_ALLOWED, INVALID_ARGUMENT */
   checkNetwork(request: Json): Json;
 }
@@ -27,44 +33,47 @@ export interface ServiceRules {
 /**
  * @param allowsPrivileged - whether the agent was started with `services:privileged`
  * @param allowsEngine - whether it was started with `services:engine`
- * @param own - the engine's socket and the state folder of this agent
+ * @param agentPaths - the engine's socket and the state folder of this agent
  */
 export function createServiceRules({
   allowsPrivileged,
   allowsEngine = false,
-  own,
+  agentPaths,
 }: {
   allowsPrivileged: boolean;
   allowsEngine?: boolean;
-  own: readonly string[];
+  agentPaths: readonly string[];
 }): ServiceRules {
-  const spellingsOf = (path: string): string[] => [
+  const listSpellings = (path: string): string[] => [
     canonicalizePath(path),
     canonicalizePath(resolveLinks(path)),
   ];
-  const protectedPaths = [...enginePaths, ...own.flatMap(spellingsOf)];
+  const protectedPaths = [...enginePaths, ...agentPaths.flatMap(listSpellings)];
   const isEnginePath = (source: string): boolean =>
-    spellingsOf(source).some((path) => protectedPaths.some((place) => pathsOverlap(place, path)));
+    listSpellings(source).some((path) =>
+      protectedPaths.some((protectedPath) => pathsOverlap(protectedPath, path)),
+    );
 
   const assertAgentAllows = (findings: readonly Finding[]): void => {
     const denial = findDenial(findings, { mayPrivileged: allowsPrivileged, mayControlEngine: allowsEngine });
     if (denial === null) return;
     const { level, summary } = denial;
-    if (level === 'invalid') throw refusal(summary);
-    throw refusal(
+    if (level === 'invalid') throw notAllowed(summary);
+    throw notAllowed(
       `${summary}: this agent does not allow services:${level}${level === 'engine' ? ', and the caller needs the permission service:engine' : ''}`,
     );
   };
 
   return {
-    privilegedIn: (spec, hostNetworks) =>
+    describeHostAccess: (spec, hostNetworks) =>
       classifyService(spec as Json, { hostNetworks }).map(({ description }) => description),
-    check: (spec, hostNetworks, may, stored) => {
+    check: (spec, hostNetworks, permissions, stored) => {
       const context = { hostNetworks, isEnginePath };
       const findings = classifyWrite(normalizeService(spec), stored as Json | undefined, context);
       assertAgentAllows(findings);
-      const denial = findDenial(findings, may);
-      if (denial) throw refusal(`${denial.summary}: the caller lacks the permission service:${denial.level}`);
+      const denial = findDenial(findings, permissions);
+      if (denial)
+        throw notAllowed(`${denial.summary}: the caller lacks the permission service:${denial.level}`);
     },
     checkNetwork: (request) => {
       const normalized = normalize(networkFields, request);
@@ -88,7 +97,7 @@ function normalize(fields: StructField, spec: Json): Json {
   }
 }
 
-function refusal(message: string): CommandFailure {
+function notAllowed(message: string): CommandFailure {
   return new CommandFailure('REFUSED', 'NOT_ALLOWED', message);
 }
 

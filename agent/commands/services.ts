@@ -1,4 +1,4 @@
-// Carries out what a manager does to services: list, create, change, roll back, remove.
+// Executes the service commands on a manager: list, create, update, roll back and remove.
 
 import { isDeepStrictEqual } from 'node:util';
 import type { CommandBodyOf } from '../../protocol/commands.ts';
@@ -14,11 +14,14 @@ import type { LastServices } from '../engine/last-services.ts';
 import { writeAgain } from '../engine/write-again.ts';
 import { findNetworkDriver } from './certain-networks.ts';
 import { CommandFailure, removeIfExists } from './failure.ts';
-import { changedServices } from './service-changes.ts';
-import { missingToRollBack, withReferences } from './service-references.ts';
+import { findChangedServices } from './service-changes.ts';
+import { findMissingForRollback, resolveReferences } from './service-references.ts';
 import { normalizeService, type ServiceRules } from './service-rules.ts';
 
-/** GET /services and, for one service, its tasks and the ids of those that its present spec made. */
+/**
+ * GET /services. For a single service, it also returns its tasks and the ids of those that match its current
+ * spec.
+ */
 export async function readServices(
   engine: Engine,
   body: CommandBodyOf<'ReadServices'>,
@@ -30,25 +33,28 @@ export async function readServices(
     body.ofStack == null
       ? body.ids && { id: body.ids }
       : { label: [`com.docker.stack.namespace=${body.ofStack}`] };
-  const listed = ref === null ? await engine.serviceList(filters ?? null) : await serviceNamed(engine, ref);
-  // A deployment reads the stack, and then writes these.
+  const listed =
+    ref === null ? await engine.serviceList(filters ?? null) : await findServiceByRef(engine, ref);
+  // A deployment reads its stack and then writes these services, so they are cached.
   if (body.ofStack != null) lastServices.keep(listed);
-  const { services: found, ...changes } = changedServices(listed, body);
-  const [one] = found;
-  const withTasks = ref !== null && one !== undefined;
+  const { services: changedServices, ...changes } = findChangedServices(listed, body);
+  const [first] = changedServices;
+  const withTasks = ref !== null && first !== undefined;
   const [tasks, upToDate, missing, hostNetworks] = await Promise.all([
-    withTasks ? engine.serviceTasks([one.ID], false) : [],
-    withTasks ? engine.serviceTasks([one.ID], true) : [],
-    withTasks ? missingToRollBack(engine, one) : [],
-    hostNetworksOf(
+    withTasks ? engine.serviceTasks([first.ID], false) : [],
+    withTasks ? engine.serviceTasks([first.ID], true) : [],
+    withTasks ? findMissingForRollback(engine, first) : [],
+    findHostNetworks(
       engine,
-      found.flatMap(({ Spec, PreviousSpec }) => (withTasks && PreviousSpec ? [Spec, PreviousSpec] : [Spec])),
+      changedServices.flatMap(({ Spec, PreviousSpec }) =>
+        withTasks && PreviousSpec ? [Spec, PreviousSpec] : [Spec],
+      ),
     ),
   ]);
   return {
-    services: found.map((service): Json & Required<ServiceAnnotations> => ({
+    services: changedServices.map((service): Json & Required<ServiceAnnotations> => ({
       ...service,
-      Privileged: rules.privilegedIn(service.Spec, hostNetworks),
+      Privileged: rules.describeHostAccess(service.Spec, hostNetworks),
       MissingToRollBack: missing,
     })),
     tasks,
@@ -58,12 +64,15 @@ export async function readServices(
   };
 }
 
-/** The environment comes apart, since it is secret. */
+/** The environment is sent separately from the spec, because it is secret. */
 function withEnv(spec: Json, env: readonly string[] | null | undefined): Json {
   return env == null ? spec : applySpecChange(spec, { TaskTemplate: { ContainerSpec: { Env: env } } });
 }
 
-/** GET /distribution/{image}/json. Docker leaves out what is no platform, and the variants of arm. */
+/**
+ * GET /distribution/{image}/json. Like Docker, it omits empty platform values and the `arm` architecture,
+ * which has variants.
+ */
 export async function readImage(
   engine: Engine,
   body: CommandBodyOf<'ReadImage'>,
@@ -78,10 +87,11 @@ export async function readImage(
   return { digest: Descriptor.digest, platforms };
 }
 
-/** Amazon's registry answers 400 to a wrong password; 429 says nothing of it. */
-const refusedLogin = /unauthorized|incorrect username|denied|forbidden|failed with status: 4(?!29)\d\d/i;
+/** Amazon's registry responds with 400 to a wrong password. A 429 reveals nothing about the login. */
+const refusedLoginPattern =
+  /unauthorized|incorrect username|denied|forbidden|failed with status: 4(?!29)\d\d/i;
 
-/** POST /auth: the engine logs in, and keeps nothing of it. */
+/** POST /auth. The engine logs in but does not store the credentials. */
 export async function checkRegistryLogin(
   engine: Engine,
   { registry, username, password }: CommandBodyOf<'CheckRegistryLogin'>,
@@ -90,7 +100,7 @@ export async function checkRegistryLogin(
     await engine.logIn({ username, password, serveraddress: registry });
     return { accepted: true };
   } catch (error) {
-    if (!(error instanceof CommandFailure && refusedLogin.test(error.message))) throw error;
+    if (!(error instanceof CommandFailure && refusedLoginPattern.test(error.message))) throw error;
     return { accepted: false };
   }
 }
@@ -101,25 +111,25 @@ export async function createService(
   body: CommandBodyOf<'CreateService'>,
   rules: ServiceRules,
 ): Promise<ResultOf<'CreateService'>> {
-  const wanted = await withReferences(engine, withEnv(normalizeService(body.spec), body.env));
-  const spec = withPlacement(applySpecChange({}, wanted));
-  rules.check(spec, await hostNetworksOf(engine, [spec]), body);
+  const desired = await resolveReferences(engine, withEnv(normalizeService(body.spec), body.env));
+  const spec = withPlacement(applySpecChange({}, desired));
+  rules.check(spec, await findHostNetworks(engine, [spec]), body);
   const { ID, Warnings } = await engine.createService(spec, body.registryAuth);
-  return { id: ID, warnings: warningsOf(Warnings) };
+  return { id: ID, warnings: toWarnings(Warnings) };
 }
 
 /**
- * Reads the service, changes what is given and nothing else, writes it whole with the version read: what this agent does
- * not know stays as it is. `changed` false: it was so already.
+ * Reads the service, changes only the requested fields, and writes the full spec with the version that was
+ * read. Fields unknown to this agent are preserved. `changed` is false if the spec already matched.
  */
 export async function updateService(
   engine: Engine,
   body: CommandBodyOf<'UpdateService'>,
   rules: ServiceRules,
 ): Promise<ServiceWriteResult> {
-  const change = await withReferences(engine, normalizeService(body.change));
+  const change = await resolveReferences(engine, normalizeService(body.change));
   const before = body.before && normalizeService(body.before);
-  return await writing(engine, body.service, async (service, attempts) => {
+  return await writeWithRetry(engine, body.service, async (service, attempts) => {
     const version = service.Version.Index;
     const ForceUpdate = Number(getAtPath(service.Spec, 'TaskTemplate.ForceUpdate') ?? 0) + 1;
     const restart = body.forceUpdate ? { TaskTemplate: { ForceUpdate } } : {};
@@ -134,8 +144,8 @@ export async function updateService(
 }
 
 /**
- * Writes the specification as it is given, and nothing of the earlier one but how often its tasks were restarted. Over the
- * version that was read a moment ago, where there is one: the engine refuses it when that is no longer the present one.
+ * Replaces the spec, preserving only the `ForceUpdate` counter. It first tries a recently read version, if
+ * there is one; the engine refuses that if it is no longer current.
  */
 export async function replaceService(
   engine: Engine,
@@ -143,16 +153,19 @@ export async function replaceService(
   rules: ServiceRules,
   lastServices: LastServices,
 ): Promise<ServiceWriteResult> {
-  const wanted = await withReferences(engine, withEnv(normalizeService(body.spec), body.env));
+  const desired = await resolveReferences(engine, withEnv(normalizeService(body.spec), body.env));
   const write = async (service: EngineService, attempts: number): Promise<ServiceWriteResult> => {
     const ForceUpdate = Number(getAtPath(service.Spec, 'TaskTemplate.ForceUpdate') ?? 0);
-    const spec = withPlacement(applySpecChange(wanted, { TaskTemplate: { ForceUpdate } }));
+    const spec = withPlacement(applySpecChange(desired, { TaskTemplate: { ForceUpdate } }));
     return await checkAndWrite(engine, rules, { service, spec, attempts }, body);
   };
-  return await writing(engine, body.service, write, lastServices.take(body.service));
+  return await writeWithRetry(engine, body.service, write, lastServices.take(body.service));
 }
 
-/** Checks the host access of a new spec against the caller's rights, then writes it over the version that was read. */
+/**
+ * Checks the host access of a new spec against the caller's permissions, then writes it over the version that
+ * was read.
+ */
 async function checkAndWrite(
   engine: Engine,
   rules: ServiceRules,
@@ -160,7 +173,7 @@ async function checkAndWrite(
   body: CommandBodyOf<'UpdateService'> | CommandBodyOf<'ReplaceService'>,
 ): Promise<ServiceWriteResult> {
   if (changesHostAccess(service.Spec, spec))
-    rules.check(spec, await hostNetworksOf(engine, [spec]), body, service.Spec);
+    rules.check(spec, await findHostNetworks(engine, [spec]), body, service.Spec);
   const warnings = await writeSpec(engine, service, spec, body.registryAuth);
   return { changed: true, version: service.Version.Index, attempts, warnings };
 }
@@ -181,87 +194,90 @@ async function writeSpec(
       throw new CommandFailure('FAILED', 'OUT_OF_SEQUENCE', 'the service was changed meanwhile');
     version = current.Version.Index;
   }
-  return warningsOf((await engine.updateService(ID, version, spec, {}, registryAuth)).Warnings);
+  return toWarnings((await engine.updateService(ID, version, spec, {}, registryAuth)).Warnings);
 }
 
 /**
- * POST /services/{id}/update?rollback=previous. The engine takes the spec before the present one. If that has no
- * Placement, it is written as an ordinary update instead.
+ * POST /services/{id}/update?rollback=previous, which restores the previous spec. If that has no Placement,
+ * it is written as an ordinary update instead.
  */
 export async function rollBackService(
   engine: Engine,
   body: CommandBodyOf<'RollBackService'>,
   rules: ServiceRules,
 ): Promise<ServiceWriteResult> {
-  return await writing(engine, body.service, async (service, attempts) => {
+  return await writeWithRetry(engine, body.service, async (service, attempts) => {
     const { PreviousSpec: previous, Spec, Version } = service;
     if (previous == null)
       throw new CommandFailure('REFUSED', 'NO_PREVIOUS_SPEC', 'the service has no previous spec');
-    const missing = await missingToRollBack(engine, service);
+    const missing = await findMissingForRollback(engine, service);
     if (missing.length > 0)
       throw new CommandFailure(
         'REFUSED',
         'NO_PREVIOUS_SPEC',
         `the previous spec needs objects that the swarm no longer has: ${missing.join(', ')}`,
       );
-    rules.check(previous, await hostNetworksOf(engine, [previous]), body, previous);
+    rules.check(previous, await findHostNetworks(engine, [previous]), body, previous);
     const isNative = hasPlacement(previous);
     const { Warnings } = isNative
       ? await engine.updateService(service.ID, Version.Index, Spec, { rollback: 'previous' })
       : await engine.updateService(service.ID, Version.Index, withPlacement(previous), {
           registryAuthFrom: 'previous-spec',
         });
-    return { changed: true, version: Version.Index, attempts, warnings: warningsOf(Warnings) };
+    return { changed: true, version: Version.Index, attempts, warnings: toWarnings(Warnings) };
   });
 }
 
-/** DELETE /services/{id}. A service that is gone: done. */
+/** DELETE /services/{id}. A service that is already gone counts as success. */
 export async function removeService(
   engine: Engine,
   body: CommandBodyOf<'RemoveService'>,
 ): Promise<ResultOf<'RemoveService'>> {
   return await removeIfExists('SERVICE_NOT_FOUND', async () =>
-    engine.removeService((await serviceOf(engine, body.service)).ID),
+    engine.removeService((await readServiceById(engine, body.service)).ID),
   );
 }
 
 /** The service with exactly this id or, if there is none, this name. */
-async function serviceNamed(engine: Engine, ref: string): Promise<readonly EngineService[]> {
+async function findServiceByRef(engine: Engine, ref: string): Promise<readonly EngineService[]> {
   if (ref === '') return [];
   const byId = (await engine.serviceList({ id: [ref] })).filter(({ ID }) => ID === ref);
   if (byId.length > 0) return byId;
   return (await engine.serviceList({ name: [ref] })).filter(({ Spec }) => Spec.Name === ref);
 }
 
-async function writing(
+async function writeWithRetry(
   engine: Engine,
   id: string,
   write: (service: EngineService, attempts: number) => Promise<ServiceWriteResult>,
-  read?: EngineService,
+  cached?: EngineService,
 ): Promise<ServiceWriteResult> {
   return await writeAgain(async (attempts) => {
-    const service = attempts === 1 ? read : undefined;
-    return await write(service ?? (await serviceOf(engine, id)), attempts);
+    const service = attempts === 1 ? cached : undefined;
+    return await write(service ?? (await readServiceById(engine, id)), attempts);
   });
 }
 
-// The engine also takes a name or a prefix for an id: another service than the one meant.
-async function serviceOf(engine: Engine, id: string): Promise<EngineService> {
+// The engine also accepts a name or a prefix as an id, which could match a different service.
+async function readServiceById(engine: Engine, id: string): Promise<EngineService> {
   const service = await engine.service(id);
   if (service.ID !== id) throw new CommandFailure('FAILED', 'SERVICE_NOT_FOUND', `service ${id} not found`);
   return service;
 }
 
-/** Those networks of the specs that are the host's own: it has a name and, in a spec that was stored, an id. */
-async function hostNetworksOf(engine: Engine, specs: readonly object[]): Promise<ReadonlySet<string>> {
+/**
+ * Returns the references in the specs that point to the host network, either by name or, in a stored spec, by
+ * id.
+ */
+async function findHostNetworks(engine: Engine, specs: readonly object[]): Promise<ReadonlySet<string>> {
   const names = [...new Set(specs.flatMap(listSpecNetworks))];
-  // Of one that is not there the engine will say so itself.
+  // A missing network is ignored here, because the engine reports it itself.
   const drivers = await Promise.all(
     names.map((name) => (name === 'host' ? name : findNetworkDriver(engine, name))),
   );
   return new Set(names.filter((_, index) => drivers[index] === 'host'));
 }
 
-function warningsOf(warnings: string[] | null | undefined): string[] {
+function toWarnings(warnings: string[] | null | undefined): string[] {
   return warnings ?? [];
 }

@@ -1,4 +1,4 @@
-// Carries out what changes the swarm's own spec: its settings, the rotation of the unlock key and of the CA.
+// Executes changes to the swarm's own spec: its settings, and the rotation of the unlock key and the CA.
 
 import { isDeepStrictEqual } from 'node:util';
 import type { CommandBodyOf } from '../../protocol/commands.ts';
@@ -8,30 +8,30 @@ import { partOf, type SwarmWrite, writeSwarm } from '../engine/write-swarm.ts';
 import { readUnlockKeyDigest } from './cluster.ts';
 import { afterWrite } from './failure.ts';
 
-const secondNs = 1_000_000_000;
+const nsPerSecond = 1_000_000_000;
 
-/** One value of the spec: section, name, and what it is to be. */
-type Wanted = readonly [section: string, name: string, value: number | boolean | readonly unknown[]];
+/** The desired value of one field of the spec. */
+type SpecSetting = readonly [section: string, name: string, value: number | boolean | readonly unknown[]];
 
-/** Changes what is given and nothing else. Answers what each value was, and the digest of a new unlock key. */
+/** Changes only the requested settings. Returns their old values, and the digest of a rotated unlock key. */
 export async function updateSwarm(
   engine: Engine,
   body: CommandBodyOf<'UpdateSwarm'>,
 ): Promise<ResultOf<'UpdateSwarm'>> {
   let changes: ResultOf<'UpdateSwarm'>['changes'] = [];
   const attempts = await writeSwarm(engine, ({ Spec }): SwarmWrite | null => {
-    const wanted = wantedOf(body).filter(([section, name, value]) => {
+    const changedSettings = listDesiredSettings(body).filter(([section, name, value]) => {
       const old = partOf(Spec, section)[name];
       return name === 'ForceRotate' ? Number(old ?? 0) < Number(value) : !isDeepStrictEqual(old, value);
     });
-    changes = wanted.map(([section, name, value]) => ({
+    changes = changedSettings.map(([section, name, value]) => ({
       path: `${section}.${name}`,
       old: partOf(Spec, section)[name] ?? null,
       new: value,
     }));
-    if (wanted.length === 0 && !body.rotateUnlockKey) return null;
+    if (changedSettings.length === 0 && !body.rotateUnlockKey) return null;
     return {
-      spec: wanted.reduce(withValue, Spec),
+      spec: changedSettings.reduce(applySetting, Spec),
       rotate: body.rotateUnlockKey ? { rotateManagerUnlockKey: 'true' } : {},
     };
   });
@@ -46,28 +46,31 @@ export async function updateSwarm(
   );
 }
 
-function wantedOf(body: CommandBodyOf<'UpdateSwarm'>): Wanted[] {
-  const seconds = (value: number | null | undefined): number | null =>
-    value == null ? null : value * secondNs;
-  const all: readonly (readonly [string, string, Wanted[2] | null | undefined])[] = [
+function listDesiredSettings(body: CommandBodyOf<'UpdateSwarm'>): SpecSetting[] {
+  const toNanoseconds = (value: number | null | undefined): number | null =>
+    value == null ? null : value * nsPerSecond;
+  const settings: readonly (readonly [string, string, SpecSetting[2] | null | undefined])[] = [
     ['EncryptionConfig', 'AutoLockManagers', body.autolock],
-    ['CAConfig', 'NodeCertExpiry', seconds(body.certificateExpirySeconds)],
+    ['CAConfig', 'NodeCertExpiry', toNanoseconds(body.certificateExpirySeconds)],
     ['CAConfig', 'ForceRotate', body.forceRotate],
     ['CAConfig', 'ExternalCAs', body.externalCas],
-    ['Dispatcher', 'HeartbeatPeriod', seconds(body.heartbeatPeriodSeconds)],
+    ['Dispatcher', 'HeartbeatPeriod', toNanoseconds(body.heartbeatPeriodSeconds)],
     ['Orchestration', 'TaskHistoryRetentionLimit', body.taskHistoryLimit],
     ['Raft', 'SnapshotInterval', body.snapshotInterval],
     ['Raft', 'KeepOldSnapshots', body.keepOldSnapshots],
   ];
-  return all.flatMap(([section, name, value]) => (value == null ? [] : [[section, name, value] as const]));
+  return settings.flatMap(([section, name, value]) =>
+    value == null ? [] : [[section, name, value] as const],
+  );
 }
 
-function withValue(spec: object, [section, name, value]: Wanted): object {
-  const part: Record<string, unknown> = { ...partOf(spec, section), [name]: value };
-  // As `docker swarm ca --rotate`: the engine makes the new root itself, whatever was given to it once.
+function applySetting(spec: object, [section, name, value]: SpecSetting): object {
+  const sectionValues: Record<string, unknown> = { ...partOf(spec, section), [name]: value };
+  // As with `docker swarm ca --rotate`, the engine generates the new root itself, even if one was supplied
+  // earlier.
   if (name === 'ForceRotate') {
-    delete part.SigningCACert;
-    delete part.SigningCAKey;
+    delete sectionValues.SigningCACert;
+    delete sectionValues.SigningCAKey;
   }
-  return { ...spec, [section]: part };
+  return { ...spec, [section]: sectionValues };
 }

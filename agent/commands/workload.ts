@@ -1,22 +1,23 @@
-// What runs: services and tasks of the cluster as far as placement goes, and the containers of this host's own engine.
+// Reads what is running: the placement-related fields of the cluster's services and tasks, and the containers
+// of this host.
 
 import type { CommandBodyOf } from '../../protocol/commands.ts';
 import type { ResultOf } from '../../protocol/results.ts';
 import type { Engine } from '../engine/engine.ts';
 
-/** Named in an answer; all are counted. */
-const namedContainers = 20;
-/** Two calls of the engine each. */
+/** A result names at most this many containers, but counts all of them. */
+const maxNamedContainers = 20;
+/** Each ended task costs two engine calls. */
 const maxEndedTasks = 20;
 const maxHealthCharacters = 300;
 
 /** The label that the engine gives to each container of a task. */
 const taskLabel = 'com.docker.swarm.task.id';
 
-/** GET /services and GET /tasks, without anything that a container is given. */
+/** GET /services and GET /tasks, without any container configuration. */
 export async function readWorkload(engine: Engine): Promise<ResultOf<'ReadWorkload'>> {
   const services = await engine.services();
-  // Tasks are of services: where there are none the second call is spared.
+  // Without services there are no tasks, so the second call is skipped.
   const tasks = services.length === 0 ? [] : await engine.runningTasks();
   return {
     services: services.map(({ ID: id, Spec: { Name: name, Mode: mode, TaskTemplate: template } }) => ({
@@ -29,7 +30,7 @@ export async function readWorkload(engine: Engine): Promise<ResultOf<'ReadWorklo
         architecture: Architecture ?? '',
         os: OS ?? '',
       })),
-      ...reserved(template.Resources),
+      ...toReservations(template.Resources),
     })),
     tasks: tasks.map(({ ID, ServiceID, NodeID, Slot, Status, Spec }) => ({
       id: ID,
@@ -37,24 +38,27 @@ export async function readWorkload(engine: Engine): Promise<ResultOf<'ReadWorklo
       nodeId: NodeID || null,
       slot: Slot ?? null,
       state: Status.State,
-      ...reserved(Spec?.Resources),
+      ...toReservations(Spec?.Resources),
     })),
   };
 }
 
-/** What the engine knows of the end of a task's container; nothing of one that is gone. */
-async function endOf(engine: Engine, task: string): Promise<{ outOfMemory: boolean; health: string | null }> {
+/** Reads why a task's container exited. A container that is gone yields no information. */
+async function readTaskExit(
+  engine: Engine,
+  task: string,
+): Promise<{ outOfMemory: boolean; health: string | null }> {
   for (const { Id } of await engine.containersOfTask(task)) {
-    const ended = await engine.container(Id).catch(() => null);
-    const health = ended?.State.Health?.Log?.at(-1)?.Output?.trim().slice(0, maxHealthCharacters) || null;
-    if (ended) return { outOfMemory: ended.State.OOMKilled === true, health };
+    const container = await engine.container(Id).catch(() => null);
+    const health = container?.State.Health?.Log?.at(-1)?.Output?.trim().slice(0, maxHealthCharacters) || null;
+    if (container) return { outOfMemory: container.State.OOMKilled === true, health };
   }
   return { outOfMemory: false, health: null };
 }
 
 /**
- * GET /containers/json: the running containers that no task has, which a drain leaves where they are; and which of the
- * tasks that ended had too little memory.
+ * GET /containers/json. Reports the running containers that belong to no task, which a drain does not move,
+ * and which of the ended tasks ran out of memory.
  */
 export async function readContainers(
   engine: Engine,
@@ -64,23 +68,23 @@ export async function readContainers(
   const outOfMemory: string[] = [];
   const health: { task: string; output: string }[] = [];
   for (const task of (body.endedTasks ?? []).slice(0, maxEndedTasks)) {
-    const end = await endOf(engine, task);
-    if (end.outOfMemory) outOfMemory.push(task);
-    if (end.health !== null) health.push({ task, output: end.health });
+    const exit = await readTaskExit(engine, task);
+    if (exit.outOfMemory) outOfMemory.push(task);
+    if (exit.health !== null) health.push({ task, output: exit.health });
   }
   const standalone = running.filter(({ Labels }) => !Object.hasOwn(Labels, taskLabel));
   return {
     running: running.length,
     standalone: standalone.length,
     names: standalone
-      .slice(0, namedContainers)
+      .slice(0, maxNamedContainers)
       .map(({ Id, Names }) => (Names?.[0] ?? Id.slice(0, 12)).replace(/^\//, '')),
     outOfMemory,
     health,
   };
 }
 
-function reserved(
+function toReservations(
   resources:
     | { Reservations?: { NanoCPUs?: number | null; MemoryBytes?: number | null } | null }
     | null

@@ -1,39 +1,43 @@
 // Response schemas for the images, containers, volumes and build cache of this host.
 import * as z from 'zod/mini';
 
-const text = z._default(z.nullable(z.string()), null);
-const texts = z.pipe(
+const nullableStringSchema = z._default(z.nullable(z.string()), null);
+const stringListSchema = z.pipe(
   z.nullish(z.array(z.string())),
   z.transform((list) => list ?? []),
 );
-const labels = z.pipe(
+const labelsSchema = z.pipe(
   z.nullish(z.record(z.string(), z.string())),
   z.transform((value) => value ?? {}),
 );
 /** It is -1, 0 or missing if the engine did not compute it. */
-const size = z._default(z.nullable(z.number()), null);
+const sizeSchema = z._default(z.nullable(z.number()), null);
 
-const image = z.object({
+const imageSchema = z.object({
   Id: z.string(),
-  RepoTags: texts,
-  RepoDigests: texts,
-  Size: size,
-  SharedSize: size,
+  RepoTags: stringListSchema,
+  RepoDigests: stringListSchema,
+  Size: sizeSchema,
+  SharedSize: sizeSchema,
 });
-const container = z.object({
+const containerSchema = z.object({
   Id: z.string(),
-  Names: texts,
-  ImageID: text,
-  State: text,
-  Labels: labels,
-  SizeRw: size,
+  Names: stringListSchema,
+  ImageID: nullableStringSchema,
+  State: nullableStringSchema,
+  Labels: labelsSchema,
+  SizeRw: sizeSchema,
 });
-const volume = z.object({
+const volumeSchema = z.object({
   Name: z.string(),
-  Labels: labels,
+  Labels: labelsSchema,
   UsageData: z.nullish(z.object({ Size: z.number(), RefCount: z.number() })),
 });
-const cache = z.object({ Size: size, InUse: z.nullish(z.boolean()), Shared: z.nullish(z.boolean()) });
+const buildCacheSchema = z.object({
+  Size: sizeSchema,
+  InUse: z.nullish(z.boolean()),
+  Shared: z.nullish(z.boolean()),
+});
 
 const listOf = <T extends z.ZodMiniType>(item: T) =>
   z.pipe(
@@ -42,18 +46,18 @@ const listOf = <T extends z.ZodMiniType>(item: T) =>
   );
 
 /** GET /images/json. */
-export const imagesSchema = listOf(image);
+export const imagesSchema = listOf(imageSchema);
 /** GET /containers/json?all=true. */
-export const allContainersSchema = listOf(container);
+export const allContainersSchema = listOf(containerSchema);
 /** GET /volumes. */
-export const volumesSchema = z.object({ Volumes: listOf(volume) });
+export const volumesSchema = z.object({ Volumes: listOf(volumeSchema) });
 /** GET /system/df. */
 export const diskUsageSchema = z.object({
-  LayersSize: size,
-  Images: listOf(image),
-  Containers: listOf(container),
-  Volumes: listOf(volume),
-  BuildCache: listOf(cache),
+  LayersSize: sizeSchema,
+  Images: listOf(imageSchema),
+  Containers: listOf(containerSchema),
+  Volumes: listOf(volumeSchema),
+  BuildCache: listOf(buildCacheSchema),
 });
 /** POST /build/prune. */
-export const prunedSchema = z.object({ SpaceReclaimed: size });
+export const prunedSchema = z.object({ SpaceReclaimed: sizeSchema });

@@ -8,7 +8,7 @@ import {
 } from '../../protocol/messages.ts';
 import { maxReconnectDelayMs } from '../../protocol/timing.ts';
 import type { Clock } from '../../shared/clock.ts';
-import type { Remembered } from '../commands/journal.ts';
+import type { RecalledCommand } from '../commands/journal.ts';
 import { failpoint } from '../failpoints.ts';
 import type { Log } from '../log.ts';
 import { type Connection, ConnectionLost, ServerRefusal, type Told } from './connection.ts';
@@ -85,7 +85,7 @@ export async function runLink({
   dialled?: Dialled | undefined;
   describe: () => Promise<HostDescription>;
   newestHead: () => SignedHead | null;
-  remembered: () => readonly Remembered[];
+  remembered: () => readonly RecalledCommand[];
   onAttached: (session: Session & Sender) => Promise<void>;
   onCommand: (command: Envelope) => void;
   onHead: (notice: HeadNotice) => void;

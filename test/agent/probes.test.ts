@@ -5,7 +5,7 @@ import { connect, createServer } from 'node:net';
 import { afterEach, expect, it } from 'vitest';
 import { createProbeListener } from '../../agent/commands/probe-listen.ts';
 import { type Probe, sendProbes } from '../../agent/commands/probe-send.ts';
-import { type ProbePoint, probeBytes, probeWords } from '../../agent/commands/probe-wire.ts';
+import { deriveProbeTokens, type ProbePoint, probeBytes } from '../../agent/commands/probe-wire.ts';
 import { reservePort } from '../../lab/processes.ts';
 import { until } from '../support/until.ts';
 
@@ -61,10 +61,10 @@ it('a stranger is not answered, and does not answer for the agent', async () => 
 
 it('nothing is amplified, and the nonce itself does not cross the network', () => {
   for (const point of bothAt(7_946)) {
-    const { ask, answer } = probeWords(nonce, point);
-    expect([ask.length, answer.length]).toEqual([probeBytes, probeBytes]);
-    expect(ask.equals(answer)).toBe(false);
-    expect(Buffer.concat([ask, answer]).includes(nonce)).toBe(false);
+    const { request, response } = deriveProbeTokens(nonce, point);
+    expect([request.length, response.length]).toEqual([probeBytes, probeBytes]);
+    expect(request.equals(response)).toBe(false);
+    expect(Buffer.concat([request, response]).includes(nonce)).toBe(false);
   }
 });
 

@@ -7,8 +7,8 @@ import { CommandFailure } from '../../agent/commands/failure.ts';
 import { createServiceRules } from '../../agent/commands/service-rules.ts';
 
 const own = ['/opt/engine/docker.sock', '/opt/agent/state'];
-const rules = createServiceRules({ allowsPrivileged: true, own });
-const plain = createServiceRules({ allowsPrivileged: false, own });
+const rules = createServiceRules({ allowsPrivileged: true, agentPaths: own });
+const plain = createServiceRules({ allowsPrivileged: false, agentPaths: own });
 const none = new Set<string>();
 const may = { mayPrivileged: true };
 const mayNot = { mayPrivileged: false };
@@ -63,7 +63,7 @@ test.each([
 
 test('the engine’s socket is mounted where the host and the caller both allow it', () => {
   const socket = mounting('/var/run/docker.sock');
-  const open = createServiceRules({ allowsPrivileged: true, allowsEngine: true, own });
+  const open = createServiceRules({ allowsPrivileged: true, allowsEngine: true, agentPaths: own });
   const mayControl = { mayPrivileged: true, mayControlEngine: true };
   expect(refusal(() => open.check(socket, none, mayControl))).toBeNull();
   expect(refusal(() => open.check(socket, none, may))).toContain('the permission service:engine');
@@ -114,7 +114,7 @@ test.each([
   ],
 ])('%s needs leave', (_, spec) => {
   const hosts = new Set(['host', 'abc']);
-  expect(rules.privilegedIn(spec, hosts)).not.toEqual([]);
+  expect(rules.describeHostAccess(spec, hosts)).not.toEqual([]);
   expect(refusal(() => plain.check(spec, hosts, may))).toContain('services:privileged');
   expect(refusal(() => rules.check(spec, hosts, mayNot))).toContain('the caller lacks the permission');
   expect(refusal(() => rules.check(spec, hosts, may))).toBeNull();
@@ -142,6 +142,6 @@ test('what stays in its container needs none', () => {
     { Mounts: [{ Type: 'volume', Source: 'data', Target: '/data' }], Privileges: { NoNewPrivileges: true } },
     { Networks: [{ Target: 'net' }] },
   );
-  expect(plain.privilegedIn(spec, new Set(['host']))).toEqual([]);
+  expect(plain.describeHostAccess(spec, new Set(['host']))).toEqual([]);
   expect(refusal(() => plain.check(spec, new Set(['host']), mayNot))).toBeNull();
 });

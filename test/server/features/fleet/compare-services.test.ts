@@ -1,7 +1,7 @@
 // A service made from any document shows no difference, whatever the agent and Docker make of it; and what is changed does.
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { withReferences } from '../../../../agent/commands/service-references.ts';
+import { resolveReferences } from '../../../../agent/commands/service-references.ts';
 import type { Engine } from '../../../../agent/engine/engine.ts';
 import { compareServices } from '../../../../server/features/fleet/compare-services.ts';
 import type { ServiceEntry } from '../../../../server/features/fleet/document.ts';
@@ -33,7 +33,7 @@ const engine = {
 /** As GET /services shows what the agent writes for it. */
 const serviceOf = async ({ desired }: ServiceEntry): Promise<Service> => {
   const Mode = desired.mode === 'GLOBAL' ? { Global: {} } : { Replicated: { Replicas: 1 } };
-  const Spec = applySpecChange({ Name: 'web', Mode }, await withReferences(engine, changeOf(desired)));
+  const Spec = applySpecChange({ Name: 'web', Mode }, await resolveReferences(engine, changeOf(desired)));
   const at = '2026-01-01T00:00:00Z';
   return engineService.parse({ ID: 's', Version: { Index: 1 }, CreatedAt: at, UpdatedAt: at, Spec });
 };
