@@ -48,7 +48,7 @@ export const startBenchServer = async (
     () =>
       startSystem({
         processes: 'all',
-        isInStep: false,
+        syncClocks: false,
         engines: { kind: 'simulated', version: '28.5', speed: 50 },
         hosts: 1,
         env: { SKEP_WATCH_INTERVAL_MS: '60000', SKEP_LOG_LEVEL: 'info', ...env },

@@ -37,7 +37,7 @@ const main = async (): Promise<void> => {
     () =>
       startSystem({
         processes: 'all',
-        isInStep: false,
+        syncClocks: false,
         engines: { kind: 'simulated', version: '28.5', speed: 10 },
         hosts: Number(values.hosts),
         env: { ...inspectorEnv, SKEP_LOG_LEVEL: 'info' },

@@ -29,7 +29,7 @@ export const startThreeEngines = async (context: MeasureContext): Promise<ThreeE
     () =>
       startSystem({
         processes: 'all',
-        isInStep: false,
+        syncClocks: false,
         engines:
           unavailableReason === null
             ? { kind: 'real', version: '20.10' }

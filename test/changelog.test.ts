@@ -4,13 +4,13 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import { diffSchemas, type SchemaChange } from '../scripts/schema-changes.ts';
-import { aboutRelease, fileOfRelease, newestRelease, releases } from './support/releases.ts';
+import { getReleaseFile, newestRelease, readReleaseInfo, releases } from './support/releases.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const read = (path: string): string => readFileSync(join(root, path), 'utf8');
 const contract = 'schema.graphql';
 /** Of the last release. */
-const released = (file: string): string => readFileSync(fileOfRelease(newestRelease, file), 'utf8');
+const released = (file: string): string => readFileSync(getReleaseFile(newestRelease, file), 'utf8');
 
 const changelog = read('CHANGELOG.md');
 /** Versions from the newest on, with what stands below each. */
@@ -51,7 +51,7 @@ describe('CHANGELOG.md', () => {
   });
 
   it('names every migration', () => {
-    const newest = aboutRelease(newestRelease).lastMigration;
+    const newest = readReleaseInfo(newestRelease).lastMigration;
     const named = lines.flatMap(namesIn);
     const absent = readdirSync(join(root, 'prisma/migrations'))
       .filter((name) => /^\d/.test(name) && name > newest && !named.includes(name))

@@ -3,7 +3,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { docker } from '../../test/support/docker.ts';
 import { createService } from '../../test/support/services.ts';
-import { skepOf } from '../../test/support/skep.ts';
+import { createAdminCli } from '../../test/support/skep.ts';
 import { startSystem } from '../../test/support/system.ts';
 import { until } from '../../test/support/until.ts';
 import type { Measure, Sample } from '../measure.ts';
@@ -41,7 +41,7 @@ export const serviceLogs: Measure = {
       replicas,
       command: ['sh', '-c', `trap "exit 0" TERM; seq ${linesPerTask}; sleep 100000 & wait`],
     });
-    const skep = skepOf(system);
+    const skep = createAdminCli(system);
     const readLogs = async (): Promise<string[]> =>
       (await skep('service logs --raw --timestamps many')).out.trim().split('\n');
     await until(

@@ -47,7 +47,7 @@ const startSwarm = async (context: MeasureContext, count: number, replicas: numb
     () =>
       startSystem({
         processes: 'all',
-        isInStep: false,
+        syncClocks: false,
         engines: { kind: 'simulated', version: '20.10', speed: 50 },
         hosts: 2,
         // Periodic polling must not be counted as the cost of a change.

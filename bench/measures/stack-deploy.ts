@@ -6,8 +6,8 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { getLabFolder } from '../../lab/engines/lab.ts';
 import { callDocker } from '../../test/support/docker.ts';
-import { passwordOf, startRegistry, whyNoRegistry } from '../../test/support/registry.ts';
-import { skepOf } from '../../test/support/skep.ts';
+import { getPassword, getRegistrySkipReason, startRegistry } from '../../test/support/registry.ts';
+import { createAdminCli } from '../../test/support/skep.ts';
 import { until } from '../../test/support/until.ts';
 import type { Measure, Sample } from '../measure.ts';
 import { startThreeEngines } from '../three-engines.ts';
@@ -55,7 +55,7 @@ export const stackDeploy: Measure = {
     const manager = system.members[0]?.host;
     if (!manager) throw new Error('no host');
     const unavailableReason = existsSync(dockerPath)
-      ? whyNoRegistry()
+      ? getRegistrySkipReason()
       : `the docker client is missing: ${dockerPath}`;
     if (unavailableReason !== null) throw new Error(unavailableReason);
     const registry = await context.manage(startRegistry, (started) => started.stop());
@@ -63,9 +63,9 @@ export const stackDeploy: Measure = {
     for (let tag = 0; tag < serviceCount; tag += 1) await registry.push(repository, String(tag), String(tag));
     const path = join(system.dir, 'stack.json');
     writeFileSync(path, createStackFile(registry.name));
-    const auth = Buffer.from(`ci:${passwordOf('first')}`).toString('base64');
+    const auth = Buffer.from(`ci:${getPassword('first')}`).toString('base64');
     writeFileSync(join(system.dir, 'config.json'), JSON.stringify({ auths: { [registry.name]: { auth } } }));
-    const skep = skepOf(system);
+    const skep = createAdminCli(system);
     const deployArgs = ['stack', 'deploy', '--with-registry-auth', '-c', path];
     const env = { DOCKER_CONFIG: system.dir, DOCKER_HOST: `unix://${manager.socketPath}` };
     const deployWithDocker = async (name: string): Promise<void> =>

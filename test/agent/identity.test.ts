@@ -39,7 +39,7 @@ const connect = async (key: AgentKey): Promise<FakeAgent> => {
 };
 
 const enrol = async (engineId: string | null = 'engine-1'): Promise<AgentKey> =>
-  enrolFakeAgent(url, createAgentKey(), await server.enrolment(), { engineId });
+  enrolFakeAgent(url, createAgentKey(), await server.createEnrolment(), { engineId });
 
 const hostOf = async ({ host }: AgentKey): Promise<any> =>
   (
@@ -183,7 +183,7 @@ describe('one key twice', () => {
 
 test('an engine that is another host’s is refused: at enrolment, attached, reported, released', async () => {
   const first = await enrol('engine-1');
-  const secret = await server.enrolment();
+  const secret = await server.createEnrolment();
   await expect(enrolFakeAgent(url, createAgentKey(), secret, { engineId: 'engine-1' })).rejects.toThrow(
     'ENGINE_CLAIMED',
   );
@@ -214,7 +214,7 @@ test('a reinstalled agent is told to remove its earlier host, unless that is con
   const earlier = await enrol('engine-1');
   const listHosts = async () => (await server.ask('{ hosts { edges { node { name } } } }')).hosts.edges;
   const { name } = (await listHosts())[0].node;
-  const secret = await server.enrolment();
+  const secret = await server.createEnrolment();
   const reinstall = () => enrolFakeAgent(url, createAgentKey(), secret, { engineId: 'engine-1' });
   const readRemedy = async (): Promise<string> => {
     await expect(reinstall()).rejects.toThrow('ENGINE_CLAIMED');

@@ -78,12 +78,12 @@ const relay = async (to = server.app.port): Promise<TlsRelay> => {
 };
 
 test('an agent enrols and attaches over TLS with a certificate that nobody has signed', async () => {
-  await start({ SKEP_AGENT_ENROLMENT: await server.enrolment() });
+  await start({ SKEP_AGENT_ENROLMENT: await server.createEnrolment() });
   await until(isAttached, 'the agent is attached');
 });
 
 test('somebody who relays between two TLS connections hears no enrolment secret', async () => {
-  const secret = await server.enrolment();
+  const secret = await server.createEnrolment();
   const between = await relay();
   await start({ SKEP_AGENT_SERVER: agentUrl(between.port), SKEP_AGENT_ENROLMENT: secret });
   await until(
@@ -94,7 +94,7 @@ test('somebody who relays between two TLS connections hears no enrolment secret'
 });
 
 test('an enrolled agent is not attached through somebody in between, and is attached without', async () => {
-  await start({ SKEP_AGENT_ENROLMENT: await server.enrolment() });
+  await start({ SKEP_AGENT_ENROLMENT: await server.createEnrolment() });
   await until(isAttached, 'the agent is attached');
   await agents.pop()?.stop(0);
   await until(async () => (await hosts())[0]?.status === 'DISCONNECTED', 'it is gone');
@@ -109,7 +109,7 @@ test('an enrolled agent is not attached through somebody in between, and is atta
 });
 
 test('the server does not take a proof that was given on another TLS connection', async () => {
-  const key = await enrolFakeAgent(agentUrl(), createAgentKey(), await server.enrolment());
+  const key = await enrolFakeAgent(agentUrl(), createAgentKey(), await server.createEnrolment());
   const between = await relay();
   // An agent that would not look at the server's proof: its own is refused all the same.
   const through = await connectFakeAgent(agentUrl(between.port), key);
@@ -119,7 +119,7 @@ test('the server does not take a proof that was given on another TLS connection'
 });
 
 test('an agent that asks for no binding is refused where there is TLS and no proxy', async () => {
-  const key = await enrolFakeAgent(agentUrl(), createAgentKey(), await server.enrolment());
+  const key = await enrolFakeAgent(agentUrl(), createAgentKey(), await server.createEnrolment());
   await expect(connectFakeAgent(agentUrl(), key, { binding: 'none' })).rejects.toThrow('closed 4403');
   await expect(connectFakeAgent(agentUrl(), key, { maxVersion: 'TLSv1.2' })).rejects.toThrow('closed 4403');
 });
@@ -131,7 +131,7 @@ test('SKEP_AGENT_CA_FILE makes the agent trust a certificate that is not from a 
     { SKEP_TLS: 'self-signed', SKEP_BEHIND_PROXY: 'yes' },
     server.adminKey,
   );
-  const settings = { SKEP_AGENT_BINDING: 'none', SKEP_AGENT_ENROLMENT: await server.enrolment() };
+  const settings = { SKEP_AGENT_BINDING: 'none', SKEP_AGENT_ENROLMENT: await server.createEnrolment() };
   await expect(
     start({ ...settings, SKEP_AGENT_CA_FILE: join(folder, 'data/server-key.pem') }),
   ).rejects.toThrow('has no PEM certificate');
@@ -146,7 +146,7 @@ test('behind a proxy that ends the TLS the agent has to be told, and then trusts
   const proxy = await relay();
   const settings = {
     SKEP_AGENT_SERVER: agentUrl(proxy.port),
-    SKEP_AGENT_ENROLMENT: await server.enrolment(),
+    SKEP_AGENT_ENROLMENT: await server.createEnrolment(),
   };
   // The proxy's certificate is signed by nobody that this host trusts.
   await start({ ...settings, SKEP_AGENT_BINDING: 'none' });
@@ -164,7 +164,7 @@ test('behind a proxy that ends the TLS the agent has to be told, and then trusts
 });
 
 test('an attach that was overheard is worth nothing on another connection', async () => {
-  const key = await enrolFakeAgent(agentUrl(), createAgentKey(), await server.enrolment());
+  const key = await enrolFakeAgent(agentUrl(), createAgentKey(), await server.createEnrolment());
   const first = await connectFakeAgent(agentUrl(), key);
   let overheard = '';
   const send = first.socket.send.bind(first.socket);
@@ -178,7 +178,7 @@ test('an attach that was overheard is worth nothing on another connection', asyn
 });
 
 test('an agent with another pin tells its enrolment to nobody', async () => {
-  const secret = await server.enrolment();
+  const secret = await server.createEnrolment();
   const wrong = `${secret.split('.').slice(0, 2).join('.')}.${'A'.repeat(43)}`;
   await start({ SKEP_AGENT_ENROLMENT: wrong });
   await until(

@@ -3,13 +3,13 @@ import { spawnSync } from 'node:child_process';
 import { chmodSync, existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { createSkep, type Skep, skepFile, skepOf } from '../support/skep.ts';
+import { type CliRunner, createAdminCli, createCliRunner, skepFile } from '../support/skep.ts';
 import { type System, startSystem } from '../support/system.ts';
 import { until } from '../support/until.ts';
 
 describe('skep, on SIMULATED engines', () => {
   let system: System;
-  let skep: Skep;
+  let skep: CliRunner;
   let [first, second, third] = ['', '', ''];
 
   beforeAll(async () => {
@@ -18,13 +18,13 @@ describe('skep, on SIMULATED engines', () => {
       engines: { kind: 'simulated', version: '28.5', speed: 4 },
     });
     await system.formSwarm();
-    skep = skepOf(system);
+    skep = createAdminCli(system);
     [first, second, third] = system.members.map(({ host }) => host.hostname) as [string, string, string];
   });
   afterAll(() => system?.stop());
 
   /** A line that must succeed. */
-  const type = async (line: string, options: Parameters<Skep>[1] = {}): Promise<string> => {
+  const type = async (line: string, options: Parameters<CliRunner>[1] = {}): Promise<string> => {
     const { code, out, err } = await skep(line, options);
     expect({ line, code, err: code === 0 ? '' : err }).toEqual({ line, code: 0, err: '' });
     return out;
@@ -179,10 +179,10 @@ describe('skep, on SIMULATED engines', () => {
   });
 
   describe('contexts', () => {
-    let own: Skep;
+    let own: CliRunner;
     let file: string;
     beforeAll(() => {
-      own = createSkep(system.dir, {});
+      own = createCliRunner(system.dir, {});
       file = join(own.env.XDG_CONFIG_HOME ?? '', 'skep/contexts.json');
     });
 
@@ -272,7 +272,7 @@ describe('skep, on SIMULATED engines', () => {
     it('are in no list of processes: neither among the arguments nor, with a file, in the environment', async () => {
       const file = join(system.dir, 'admin.key');
       writeFileSync(file, system.server.adminKey, { mode: 0o600 });
-      const own = createSkep(system.dir, { SKEP_SERVER: system.server.url, SKEP_KEY_FILE: file });
+      const own = createCliRunner(system.dir, { SKEP_SERVER: system.server.url, SKEP_KEY_FILE: file });
       const child = own.start('watch nodes');
       let err = '';
       child.stderr?.setEncoding('utf8').on('data', (text: string) => {

@@ -4,17 +4,17 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type InProcessServer, startInProcessServer } from '../support/inside.ts';
-import { createSkep, type Skep } from '../support/skep.ts';
+import { type CliRunner, createCliRunner } from '../support/skep.ts';
 
 describe('a server with a certificate of its own', () => {
   const dir = mkdtempSync(join(tmpdir(), 'skep-'));
   let server: InProcessServer;
-  let skep: Skep;
+  let skep: CliRunner;
   let url: string;
 
   beforeAll(async () => {
     server = await startInProcessServer({ dir, env: { SKEP_TLS: 'self-signed' } });
-    skep = createSkep(dir, {});
+    skep = createCliRunner(dir, {});
     url = server.url.replace('http:', 'https:').replace('/graphql', '');
   });
   afterAll(async () => {

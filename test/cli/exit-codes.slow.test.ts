@@ -7,21 +7,21 @@ import { exitCodes } from '../../cli/exit-codes.ts';
 import { reservePort } from '../../lab/processes.ts';
 import { at } from '../support/at.ts';
 import { createPerform } from '../support/perform.ts';
-import { createService, runningOn, stubborn } from '../support/services.ts';
-import { type Skep, skepFile, skepOf } from '../support/skep.ts';
+import { createService, ignoreSigtermCommand, listRunningTasks } from '../support/services.ts';
+import { type CliRunner, createAdminCli, skepFile } from '../support/skep.ts';
 import { type System, startSystem } from '../support/system.ts';
 import { until } from '../support/until.ts';
 
 describe('exit codes, on SIMULATED engines', () => {
   let system: System;
-  let skep: Skep;
+  let skep: CliRunner;
   let viewer: string;
   let [manager, worker, other] = ['', '', ''];
 
   beforeAll(async () => {
     system = await startSystem({ engines: { kind: 'simulated', version: '28.5', speed: 4 } });
     await system.formSwarm();
-    skep = skepOf(system);
+    skep = createAdminCli(system);
     [manager, worker, other] = system.members.map(({ host }) => host.hostname) as [string, string, string];
     const perform = createPerform(system.server.url, system.server.adminKey);
     viewer = (await perform('createApiKey', { name: 'looks', role: 'VIEWER' })).payload.key;
@@ -31,11 +31,11 @@ describe('exit codes, on SIMULATED engines', () => {
     const id = nodes.edges.find((edge: any) => edge.node.hostname === worker).node.id;
     await createService(first, {
       name: 'stubborn',
-      command: stubborn,
+      command: ignoreSigtermCommand,
       container: { StopGracePeriod: 86_400e9 },
       template: { Placement: { Constraints: [`node.hostname != ${manager}`, `node.hostname != ${other}`] } },
     });
-    await until(async () => (await runningOn(first, id)).length === 1, 'the task runs');
+    await until(async () => (await listRunningTasks(first, id)).length === 1, 'the task runs');
   });
   afterAll(() => system?.stop());
 

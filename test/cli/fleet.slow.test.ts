@@ -3,19 +3,19 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createPerform } from '../support/perform.ts';
-import { type Skep, skepOf } from '../support/skep.ts';
+import { type CliRunner, createAdminCli } from '../support/skep.ts';
 import { type System, startSystem } from '../support/system.ts';
 import { until } from '../support/until.ts';
 
 describe('skep fleet, on SIMULATED engines', () => {
   let system: System;
-  let skep: Skep;
+  let skep: CliRunner;
   let cluster: string;
   let viewer: { env: NodeJS.ProcessEnv };
   let file: string;
   let [first, second] = ['', ''];
 
-  const type = async (line: string, options: Parameters<Skep>[1] = {}): Promise<string> => {
+  const type = async (line: string, options: Parameters<CliRunner>[1] = {}): Promise<string> => {
     const { code, out, err } = await skep(line, options);
     expect({ line, code, err: code === 0 ? '' : err }).toEqual({ line, code: 0, err: '' });
     return out;
@@ -37,7 +37,7 @@ describe('skep fleet, on SIMULATED engines', () => {
       env: { SKEP_DRIFT_INTERVAL_MS: '1000' },
     });
     cluster = await system.formSwarm();
-    skep = skepOf(system);
+    skep = createAdminCli(system);
     [first, second] = system.members.map(({ host }) => host.hostname) as [string, string];
     const perform = createPerform(system.server.url, system.server.adminKey);
     const { payload } = await perform('createApiKey', { name: 'looks', role: 'VIEWER' });

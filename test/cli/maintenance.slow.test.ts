@@ -2,18 +2,18 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type HookServer, startHookServer } from '../server/features/maintenance/hook-server.ts';
 import { createPerform } from '../support/perform.ts';
-import { type Skep, skepOf } from '../support/skep.ts';
+import { type CliRunner, createAdminCli } from '../support/skep.ts';
 import { type System, startSystem } from '../support/system.ts';
 import { until } from '../support/until.ts';
 
 describe('skep maintenance, on SIMULATED engines', () => {
   let system: System;
   let hook: HookServer;
-  let skep: Skep;
+  let skep: CliRunner;
   let viewer: { env: NodeJS.ProcessEnv };
   let [manager, second, third] = ['', '', ''];
 
-  const type = async (line: string, options: Parameters<Skep>[1] = {}): Promise<string> => {
+  const type = async (line: string, options: Parameters<CliRunner>[1] = {}): Promise<string> => {
     const { code, out, err } = await skep(line, options);
     expect({ line, code, err: code === 0 ? '' : err }).toEqual({ line, code: 0, err: '' });
     return out;
@@ -44,7 +44,7 @@ describe('skep maintenance, on SIMULATED engines', () => {
       env: { SKEP_MAINTENANCE_HOOKS: `reboot=${hook.url}?token=not-for-records` },
     });
     await system.formSwarm();
-    skep = skepOf(system);
+    skep = createAdminCli(system);
     [manager, second, third] = system.members.map(({ host }) => host.hostname) as [string, string, string];
     const perform = createPerform(system.server.url, system.server.adminKey);
     const { payload } = await perform('createApiKey', { name: 'looks', role: 'VIEWER' });

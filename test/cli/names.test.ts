@@ -6,13 +6,13 @@ import { createProgram } from '../../cli/program.ts';
 import { at } from '../support/at.ts';
 import { changeNode, readNode } from '../support/docker.ts';
 import { createEngineApi } from '../support/engine-api.ts';
-import { type Skep, skepOf } from '../support/skep.ts';
+import { type CliRunner, createAdminCli } from '../support/skep.ts';
 import { type Member, type System, startSystem } from '../support/system.ts';
 import { until } from '../support/until.ts';
 
 describe('names, on SIMULATED engines', () => {
   let system: System;
-  let skep: Skep;
+  let skep: CliRunner;
   let ids: string[];
   const member = (index: number): Member => at(system.members, index);
   const name = (index: number): string => member(index).host.hostname;
@@ -23,7 +23,7 @@ describe('names, on SIMULATED engines', () => {
       // As on every member of a swarm, whose first address is that of a bridge.
       agentEnv: ({ address }) => ({ SKEP_AGENT_ADDRESSES: `172.17.0.1/16,${address}/24` }),
     });
-    skep = skepOf(system);
+    skep = createAdminCli(system);
     await system.formSwarm();
     ids = await Promise.all(
       system.members.map(async ({ host }) => (await createEngineApi(host).get('/info')).Swarm.NodeID),

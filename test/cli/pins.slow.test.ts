@@ -12,8 +12,8 @@ import { reservePort } from '../../lab/processes.ts';
 import { computePin } from '../../shared/certificate-pin.ts';
 import { startConnectProxy } from '../support/connect-proxy.ts';
 import { engines } from '../support/engines.ts';
-import { programOfRelease, releases } from '../support/releases.ts';
-import { createSkep, type Skep } from '../support/skep.ts';
+import { extractReleaseProgram, releases } from '../support/releases.ts';
+import { type CliRunner, createCliRunner } from '../support/skep.ts';
 import { type System, startSystem } from '../support/system.ts';
 import { until } from '../support/until.ts';
 
@@ -90,8 +90,8 @@ const startFront = async ({ cert, key }: Certificate) => {
   };
 };
 
-const createContext = async (options: string, env: NodeJS.ProcessEnv = {}): Promise<Skep> => {
-  const skep = createSkep(system.dir, env);
+const createContext = async (options: string, env: NodeJS.ProcessEnv = {}): Promise<CliRunner> => {
+  const skep = createCliRunner(system.dir, env);
   expect(await skep(`context create main ${options}`, { input: system.server.adminKey })).toMatchObject({
     code: 0,
   });
@@ -99,7 +99,7 @@ const createContext = async (options: string, env: NodeJS.ProcessEnv = {}): Prom
 };
 
 /** Only the server knows that the service is missing, so these answers prove that each kind of connection works. */
-const expectAllTransports = async (skep: Skep): Promise<void> => {
+const expectAllTransports = async (skep: CliRunner): Promise<void> => {
   const watch = await skep(`watch hosts --count 1 --after ${cursor}`);
   expect(watch).toMatchObject({
     code: 0,
@@ -144,7 +144,7 @@ describe('a context with a pin', () => {
     const [forShell, forWatch] = [await startFront(first), await startFront(first)];
     const env = { SKEP_KEY: system.server.adminKey, SKEP_SERVER_PIN: first.pin };
     for (const front of [forShell, forWatch]) front.swapAfterRequest(second);
-    const skep = createSkep(system.dir, env);
+    const skep = createCliRunner(system.dir, env);
     const shell = await skep(`exec --server ${forShell.url} nosuch.1 sh`);
     expect(shell).toMatchObject({ code: 6, err: expect.stringContaining(second.pin) });
     const watch = skep.start(`watch hosts --server ${forWatch.url} --cluster test`);
@@ -177,14 +177,14 @@ describe('a context with a pin', () => {
     const front = await startFront(first);
     const skep = await createContext(`--server ${front.url} --pin ${first.pin}`);
     const env = { ...skep.env, NODE_EXTRA_CA_CERTS: first.file };
-    const older = createSkep(system.dir, env, programOfRelease(release, 'skep.cjs', system.dir));
+    const older = createCliRunner(system.dir, env, extractReleaseProgram(release, 'skep.cjs', system.dir));
     for (const command of ['host ls', 'context use main'])
       expect(await older(command)).toMatchObject({ code: 0 });
     expect(await skep('host ls')).toMatchObject({ code: 0, err: '' });
   });
 
   it('refuses a pin that is cut off, a missing file, and plain HTTP', async () => {
-    const skep = createSkep(system.dir, {});
+    const skep = createCliRunner(system.dir, {});
     for (const [options, message] of [
       [`https://127.0.0.1:1 --pin ${first.pin.slice(0, -5)}`, 'is not a complete pin'],
       ['https://127.0.0.1:1 --pin nosuch.pem', 'neither a pin nor a readable certificate file'],
@@ -201,7 +201,7 @@ describe('without a pin', () => {
   it('trusts each of two certificates with the same subject in NODE_EXTRA_CA_CERTS, but only for their names', async () => {
     const both = join(system.dir, 'both.pem');
     writeFileSync(both, first.cert + second.cert);
-    const skep = createSkep(system.dir, { SKEP_KEY: system.server.adminKey, NODE_EXTRA_CA_CERTS: both });
+    const skep = createCliRunner(system.dir, { SKEP_KEY: system.server.adminKey, NODE_EXTRA_CA_CERTS: both });
     for (const certificate of [first, second]) {
       const { url, port } = await startFront(certificate);
       expect(await skep(`host ls --server ${url}`)).toMatchObject({ code: 0, err: '' });
@@ -213,7 +213,7 @@ describe('without a pin', () => {
   });
 
   it('names the URL of the API when a sub-path is not a Skep server', async () => {
-    const skep = createSkep(system.dir, { SKEP_KEY: system.server.adminKey });
+    const skep = createCliRunner(system.dir, { SKEP_KEY: system.server.adminKey });
     const subPath = new URL('/skep/', system.server.url).href;
     expect((await skep(`host ls --server ${subPath}`)).err).toContain(
       `use the URL of its API: ${subPath}graphql`,

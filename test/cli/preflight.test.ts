@@ -4,7 +4,7 @@ import { at } from '../support/at.ts';
 import { engines, enginesLabel } from '../support/engines.ts';
 import { closePort, getFirewallSkipReason } from '../support/firewall.ts';
 import { createPerform } from '../support/perform.ts';
-import { type Skep, skepOf } from '../support/skep.ts';
+import { type CliRunner, createAdminCli } from '../support/skep.ts';
 import { type System, startSystem } from '../support/system.ts';
 import { until } from '../support/until.ts';
 
@@ -13,7 +13,7 @@ const whyNotClosed = isReal ? getFirewallSkipReason() : 'simulated hosts have no
 
 describe(`skep preflight, on ${enginesLabel}`, () => {
   let system: System;
-  let skep: Skep;
+  let skep: CliRunner;
   let viewer: { env: NodeJS.ProcessEnv };
   let [first, second, third] = ['', '', ''];
 
@@ -31,7 +31,7 @@ describe(`skep preflight, on ${enginesLabel}`, () => {
 
   beforeAll(async () => {
     system = await startSystem({ engines, hosts: 3 });
-    skep = skepOf(system);
+    skep = createAdminCli(system);
     [first, second, third] = system.members.map(({ host }) => host.hostname) as [string, string, string];
     const perform = createPerform(system.server.url, system.server.adminKey);
     const { payload } = await perform('createApiKey', { name: 'looks', role: 'VIEWER' });

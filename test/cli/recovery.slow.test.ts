@@ -3,12 +3,12 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { clusterIs, readCluster } from '../server/swarm/membership/recovery-steps.ts';
 import { at } from '../support/at.ts';
 import { createPerform } from '../support/perform.ts';
-import { type Skep, skepOf } from '../support/skep.ts';
+import { type CliRunner, createAdminCli } from '../support/skep.ts';
 import { type System, startSystem } from '../support/system.ts';
 
 describe('skep cluster advice and recover, on SIMULATED engines', () => {
   let system: System;
-  let skep: Skep;
+  let skep: CliRunner;
   let cluster: string;
   let admin: { env: NodeJS.ProcessEnv };
   let [first, second] = ['', ''];
@@ -19,7 +19,7 @@ describe('skep cluster advice and recover, on SIMULATED engines', () => {
   beforeAll(async () => {
     system = await startSystem({ engines: { kind: 'simulated', version: '28.5', speed: 4 } });
     cluster = await system.formSwarm({ managers: 3 });
-    skep = skepOf(system);
+    skep = createAdminCli(system);
     [first, second] = system.members.map(({ host }) => host.hostname) as [string, string];
     const perform = createPerform(system.server.url, system.server.adminKey);
     const { payload } = await perform('createApiKey', { name: 'admin', role: 'ADMIN' });

@@ -2,13 +2,13 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createEngineApi, type EngineApi, readSwarmSettings } from '../support/engine-api.ts';
 import { enginesLabel, everyEngine } from '../support/engines.ts';
-import { type Skep, skepOf } from '../support/skep.ts';
+import { type CliRunner, createAdminCli } from '../support/skep.ts';
 import { type System, startSystem } from '../support/system.ts';
 import { until } from '../support/until.ts';
 
 describe.each(everyEngine)(`the seed typed with skep on $kind $version (${enginesLabel})`, (engines) => {
   let system: System;
-  let skep: Skep;
+  let skep: CliRunner;
   let manager: EngineApi;
   let address: string;
   let [cloud01, cloud02, cloud03] = ['', '', ''];
@@ -44,7 +44,7 @@ describe.each(everyEngine)(`the seed typed with skep on $kind $version (${engine
 
   beforeAll(async () => {
     system = await startSystem({ engines });
-    skep = skepOf(system);
+    skep = createAdminCli(system);
     const [first, second, third] = system.members.map(({ host }) => host);
     if (!first || !second || !third) throw new Error('three hosts are needed');
     [cloud01, cloud02, cloud03] = [first.hostname, second.hostname, third.hostname];

@@ -6,17 +6,17 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { exitStatusFromOperation } from '../../cli/exit-codes.ts';
 import { reservePort } from '../../lab/processes.ts';
-import { type Skep, skepOf, type Typed } from '../support/skep.ts';
+import { type CliRunner, type CliRunResult, createAdminCli } from '../support/skep.ts';
 import { type System, startSystem } from '../support/system.ts';
 import { until } from '../support/until.ts';
 
 describe('mistakes, on SIMULATED engines', () => {
   let system: System;
-  let skep: Skep;
+  let skep: CliRunner;
   let [first, second, apart] = ['', '', ''];
   const inOne = { env: { SKEP_CLUSTER: 'one' } };
 
-  const one = (line: string): Promise<Typed> => skep(line, inOne);
+  const one = (line: string): Promise<CliRunResult> => skep(line, inOne);
   const type = async (line: string): Promise<string> => {
     const { code, out, err } = await one(line);
     expect({ line, code, err: code === 0 ? '' : err }).toEqual({ line, code: 0, err: '' });
@@ -27,7 +27,7 @@ describe('mistakes, on SIMULATED engines', () => {
 
   beforeAll(async () => {
     system = await startSystem({ engines: { kind: 'simulated', version: '28.5', speed: 4 } });
-    skep = skepOf(system);
+    skep = createAdminCli(system);
     [first, second, apart] = system.members.map(({ host }) => host.hostname) as [string, string, string];
     for (const line of [
       `swarm init --host ${first} --name one`,

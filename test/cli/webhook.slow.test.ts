@@ -10,20 +10,20 @@ import {
   verified,
 } from '../server/features/webhooks/receiver.ts';
 import { createPerform } from '../support/perform.ts';
-import { type Skep, skepOf } from '../support/skep.ts';
+import { type CliRunner, createAdminCli } from '../support/skep.ts';
 import { type System, startSystem } from '../support/system.ts';
 import { until } from '../support/until.ts';
 
 describe('skep webhook, on SIMULATED engines', () => {
   let system: System;
-  let skep: Skep;
+  let skep: CliRunner;
   let receiver: Receiver;
   let cluster: string;
   let viewer: { env: NodeJS.ProcessEnv };
   let address: string;
   const secretFile = (): string => join(skep.env.HOME ?? '', 'pager.secret');
 
-  const type = async (line: string, options: Parameters<Skep>[1] = {}): Promise<string> => {
+  const type = async (line: string, options: Parameters<CliRunner>[1] = {}): Promise<string> => {
     const { code, out, err } = await skep(line, options);
     expect({ line, code, err: code === 0 ? '' : err }).toEqual({ line, code: 0, err: '' });
     expect(out + err).not.toContain(secretOfAddress);
@@ -39,7 +39,7 @@ describe('skep webhook, on SIMULATED engines', () => {
   beforeAll(async () => {
     system = await startSystem({ engines: { kind: 'simulated', version: '28.5', speed: 4 } });
     cluster = await system.formSwarm();
-    skep = skepOf(system);
+    skep = createAdminCli(system);
     receiver = await startReceiver();
     address = join(system.dir, 'address');
     writeFileSync(address, `${receiver.url}\n`, { mode: 0o600 });

@@ -6,9 +6,9 @@ import { listNodes } from '../support/docker.ts';
 import { createEngineApi } from '../support/engine-api.ts';
 import { engines, enginesLabel } from '../support/engines.ts';
 import { findAuditFaults, readExternalChanges } from '../support/history.ts';
-import { begin, connected, ended } from '../support/operations.ts';
+import { startOperation, waitForAgents, waitForOperation } from '../support/operations.ts';
 import { createPerform, type Perform } from '../support/perform.ts';
-import { createService, listTasks, runningOn } from '../support/services.ts';
+import { createService, listRunningTasks, listTasks } from '../support/services.ts';
 import { type System, startSystem } from '../support/system.ts';
 import { until } from '../support/until.ts';
 
@@ -48,13 +48,13 @@ describe(`the main job on ${enginesLabel}`, () => {
     await createService(manager, { name: 'web', replicas: 3 });
     const drained = at(ids, 1);
     await until(
-      async () => (await runningOn(manager, drained)).length > 0,
+      async () => (await listRunningTasks(manager, drained)).length > 0,
       'a task runs on the node',
       60_000,
     );
     const operation = await perform('drainNodes', { cluster, nodes: [drained], waitSeconds: 60 });
     expect(operation).toMatchObject({ state: 'SUCCEEDED', failure: null });
-    expect(await runningOn(manager, drained)).toEqual([]);
+    expect(await listRunningTasks(manager, drained)).toEqual([]);
     await until(
       async () => (await listTasks(manager)).filter(({ Status }) => Status.State === 'running').length === 3,
       'all three run again',
@@ -64,32 +64,32 @@ describe(`the main job on ${enginesLabel}`, () => {
   });
 
   it('finishes a change when the server is killed', async () => {
-    const { id } = await begin(system.ask, 'updateNodeLabels', {
+    const { id } = await startOperation(system.ask, 'updateNodeLabels', {
       cluster,
       nodes: ids,
       set: [{ key: 'server', value: 'killed' }],
     });
     await system.server.kill9();
     await system.server.start();
-    expect(await ended(system.ask, id)).toMatchObject({ state: 'SUCCEEDED', failure: null });
+    expect(await waitForOperation(system.ask, id)).toMatchObject({ state: 'SUCCEEDED', failure: null });
     for (const node of ids) expect(await labelsOf(node)).toMatchObject({ server: 'killed' });
-    await connected(system.ask);
+    await waitForAgents(system.ask);
   });
 
   it('tells the truth when the manager’s agent is killed', async () => {
     const { agent } = at(system.members, 0);
-    const { id } = await begin(system.ask, 'updateNodeLabels', {
+    const { id } = await startOperation(system.ask, 'updateNodeLabels', {
       cluster,
       nodes: ids,
       set: [{ key: 'agent', value: 'killed' }],
     });
     await agent.kill9();
     await agent.start();
-    const { targets } = await ended(system.ask, id);
+    const { targets } = await waitForOperation(system.ask, id);
     for (const { id: node, state } of targets)
       if (state === 'SUCCEEDED') expect(await labelsOf(node)).toMatchObject({ agent: 'killed' });
       else if (state === 'FAILED') expect(await labelsOf(node)).not.toHaveProperty('agent');
-    await connected(system.ask);
+    await waitForAgents(system.ask);
   });
 
   it('lets the hosts leave, and the history has each change once', async () => {

@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { postGraphQL } from '../../lab/client.ts';
 import { at } from '../support/at.ts';
 import { engines, enginesLabel } from '../support/engines.ts';
-import { connected } from '../support/operations.ts';
+import { waitForAgents } from '../support/operations.ts';
 import { type System, startSystem } from '../support/system.ts';
 import { until } from '../support/until.ts';
 
@@ -53,7 +53,7 @@ describe(`lists, on ${enginesLabel}`, () => {
   it('a list that cannot be read now says so, of each node and of the cluster, and never shrinks', async () => {
     const read = () =>
       system.ask('{ nodes { totalCount edges { node { stale } } } clusters { watcher { stale trouble } } }');
-    await connected(system.ask);
+    await waitForAgents(system.ask);
     const { agent } = at(system.members, 0);
     await agent.stop();
     const blind = await until(
@@ -67,7 +67,7 @@ describe(`lists, on ${enginesLabel}`, () => {
     expect(blind.nodes).toEqual({ totalCount: 3, edges: Array(3).fill({ node: { stale: true } }) });
     expect(blind.clusters[0].watcher.trouble).not.toBeNull();
     await agent.start();
-    await connected(system.ask);
+    await waitForAgents(system.ask);
     expect((await read()).nodes.edges).toEqual(Array(3).fill({ node: { stale: false } }));
   });
 });

@@ -8,7 +8,7 @@ import { readLog } from '../../lab/processes.ts';
 import { at } from '../support/at.ts';
 import { blockAuditWrites, queryDatabase } from '../support/database.ts';
 import { findAuditFaults } from '../support/history.ts';
-import { begin, ended } from '../support/operations.ts';
+import { startOperation, waitForOperation } from '../support/operations.ts';
 import { createPerform, type Perform } from '../support/perform.ts';
 import { type System, startSystem } from '../support/system.ts';
 import { until } from '../support/until.ts';
@@ -62,14 +62,14 @@ describe('the record comes first, on SIMULATED engines (which tell what they hea
 
   it('an intent is on the disk before the engine hears of it, also when the server dies right then', async () => {
     engine().fault({ match: 'POST /nodes/*/update', times: 1, kind: 'hold', when: 'before' });
-    const { id } = await begin(system.ask, 'updateNodeLabels', await label('first recorded'));
+    const { id } = await startOperation(system.ask, 'updateNodeLabels', await label('first recorded'));
     await until(() => engine().faultsLeft() === 0, 'the engine has heard it');
     await system.server.kill9();
     engine().clearFaults();
     const records = 'SELECT "phase" FROM "AuditRecord" WHERE "operationId" = ? ORDER BY "seq"';
     expect(await queryDatabase(system.dir, records, id)).toEqual([{ phase: 'INTENT' }]);
     await system.server.start();
-    expect(await ended(system.ask, id)).toMatchObject({ state: 'SUCCEEDED' });
+    expect(await waitForOperation(system.ask, id)).toMatchObject({ state: 'SUCCEEDED' });
   });
 
   it('no intent, no outcome', async () => {
@@ -104,7 +104,7 @@ it('no record, no secret: a token is not read while the database takes no record
     } finally {
       await recordAgain();
     }
-    expect(await ended(system.ask, id)).toMatchObject({
+    expect(await waitForOperation(system.ask, id)).toMatchObject({
       state: 'FAILED',
       failure: { code: 'AUDIT_UNAVAILABLE' },
     });

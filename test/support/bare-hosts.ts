@@ -9,7 +9,7 @@ import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import type { LabHost } from '../../lab/engines/host.ts';
 import { runScriptOn } from './boxes.ts';
-import { firstKeyIn } from './server-inside.ts';
+import { findFirstAdminKey } from './server-inside.ts';
 
 /** The directory for a lab host's private files. The rest of its disk is shared by all hosts. */
 export const hostDataDir = '/var/lib/docker/skep';
@@ -93,7 +93,7 @@ export const startBareServer = async ({
   await new Promise<void>((resolve, reject) => {
     if (server.stdout)
       createInterface(server.stdout).on('line', (line) => {
-        if (line.includes('skep_key_')) key = firstKeyIn(line);
+        if (line.includes('skep_key_')) key = findFirstAdminKey(line);
         // The first start prints the key before this line.
         if (line.includes('"msg":"listening"')) resolve();
       });

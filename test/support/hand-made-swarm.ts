@@ -67,7 +67,7 @@ export const attachManager = async (
   engineId: string,
 ): Promise<FakeAgent> => {
   const url = `wss://127.0.0.1:${server.app.port}/agent`;
-  const key = await enrolFakeAgent(url, createAgentKey(), await server.enrolment(), {
+  const key = await enrolFakeAgent(url, createAgentKey(), await server.createEnrolment(), {
     engineId,
     hostname: engineId,
   });

@@ -3,7 +3,7 @@ import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import { at } from './at.ts';
-import { connected, ended } from './operations.ts';
+import { waitForAgents, waitForOperation } from './operations.ts';
 import { createPerform } from './perform.ts';
 import type { System } from './system.ts';
 import { until } from './until.ts';
@@ -41,7 +41,7 @@ export const runKilledAtFailpoint = async (
     env.SKEP_FAILPOINTS = `file:${file}`;
     await system.server.start();
   }
-  await connected(system.ask);
+  await waitForAgents(system.ask);
   writeFileSync(file, `${name}=kill@${count}`);
   const perform = createPerform(system.server.url, system.server.adminKey);
   await expect(perform(mutation, { waitSeconds: 60, ...input })).rejects.toThrow('fetch failed');
@@ -50,5 +50,5 @@ export const runKilledAtFailpoint = async (
   const { operations } = await system.ask(
     `{ operations(filter: { action: "${mutation}" }, first: 1) { edges { node { id } } } }`,
   );
-  return ended(system.ask, at(operations.edges as any[], 0).node.id);
+  return waitForOperation(system.ask, at(operations.edges as any[], 0).node.id);
 };

@@ -2,7 +2,7 @@
 // node that is down.
 import { setTimeout as delay } from 'node:timers/promises';
 import { createSimulatedUsage, type SimulatedUsage } from './night-use.ts';
-import { createPerform, type Perform, type Performed } from './perform.ts';
+import { createPerform, type Perform, type PerformResult } from './perform.ts';
 import { type Member, type System, startSystem } from './system.ts';
 
 /** The number of hosts that enrol concurrently. */
@@ -83,7 +83,7 @@ export type ScreenshotScene = {
 /** Retries an operation, because engines on a busy machine sometimes do not respond. */
 const withRetries =
   (perform: Perform) =>
-  async (...args: Parameters<Perform>): Promise<Performed> => {
+  async (...args: Parameters<Perform>): Promise<PerformResult> => {
     for (let attempt = 1; ; attempt += 1) {
       const result = await perform(...args);
       if (result.state !== 'REFUSED' && result.state !== 'FAILED') return result;

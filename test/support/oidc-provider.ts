@@ -1,32 +1,37 @@
-// A real OpenID provider on this machine, by the package oidc-provider, with a page to sign in that asks for a name alone.
+// A real local OpenID provider, built on the oidc-provider package, whose sign-in page requires only a name.
 import { generateKeyPairSync } from 'node:crypto';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import Provider, { type Configuration } from 'oidc-provider';
 import { reservePort } from '../../lab/processes.ts';
 
-/** What the provider tells of somebody, beside `sub`. */
+/** The claims about a user, in addition to `sub`. */
 export type Account = { preferred_username?: string; name?: string; email?: string; groups?: unknown };
 
 export type RunningProvider = {
   issuer: string;
-  /** By the name that is typed in; may be changed while it runs. */
+  /** The accounts by login name. Tests may change them while the provider runs. */
   accounts: Map<string, Account>;
   stop(): Promise<void>;
-  /** At the same address, with nobody signed in. */
+  /** Restarts the provider at the same address, without any sessions. */
   start(): Promise<void>;
 };
 
-const page = (uid: string): string => `<!doctype html><title>Provider</title><link rel="icon" href="data:,">
+const renderLoginPage = (
+  uid: string,
+): string => `<!doctype html><title>Provider</title><link rel="icon" href="data:,">
 <form method="post" action="/interaction/${uid}"><label>Name <input name="login" autofocus></label>
 <button name="do" value="enter">Enter</button><button name="do" value="cancel">Cancel</button></form>`;
 
-const bodyOf = async (request: IncomingMessage): Promise<URLSearchParams> => {
+const readFormBody = async (request: IncomingMessage): Promise<URLSearchParams> => {
   let text = '';
   for await (const chunk of request) text += chunk;
   return new URLSearchParams(text);
 };
 
-/** @param secret of the client; null: a public one. @param method by which it authenticates. */
+/**
+ * @param secret the client secret, or null for a public client.
+ * @param method how the client authenticates.
+ */
 export const startProvider = async ({
   redirectUri,
   postLogoutUri,
@@ -42,7 +47,7 @@ export const startProvider = async ({
 }): Promise<RunningProvider> => {
   const port = await reservePort();
   const issuer = `http://127.0.0.1:${port}`;
-  const known = new Map(Object.entries(accounts));
+  const accountsByName = new Map(Object.entries(accounts));
   const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2_048 });
   const configuration: Configuration = {
     clients: [
@@ -59,7 +64,7 @@ export const startProvider = async ({
     ],
     ...(secret === null ? {} : { clientAuthMethods: [method] }),
     jwks: { keys: [{ ...privateKey.export({ format: 'jwk' }), kid: 'one', use: 'sig', alg: 'RS256' }] },
-    // Said, or it says itself that nobody did.
+    // Without explicit lifetimes, oidc-provider prints notices about its defaults.
     ttl: { Interaction: 600, Grant: 600, Session: 600, AccessToken: 600, IdToken: 600 },
     cookies: { keys: ['only for tests'] },
     claims: { openid: ['sub'], profile: ['name', 'preferred_username', 'groups'], email: ['email'] },
@@ -67,12 +72,12 @@ export const startProvider = async ({
     features: { devInteractions: { enabled: false } },
     interactions: { url: (_, { uid }) => `/interaction/${uid}` },
     findAccount: (_, sub) => {
-      const account = known.get(sub);
+      const account = accountsByName.get(sub);
       return account && { accountId: sub, claims: () => ({ sub, ...account }) };
     },
-    // Nobody is asked for consent.
-    loadExistingGrant: async ({ oidc: { provider: own, session, client, params } }) => {
-      const grant = new own.Grant({ accountId: session?.accountId, clientId: client?.clientId });
+    // Grants every scope, which skips the consent page.
+    loadExistingGrant: async ({ oidc: { provider: instance, session, client, params } }) => {
+      const grant = new instance.Grant({ accountId: session?.accountId, clientId: client?.clientId });
       grant.addOIDCScope(String(params?.scope));
       await grant.save();
       return grant;
@@ -83,24 +88,27 @@ export const startProvider = async ({
   const start = async (): Promise<void> => {
     const provider = new Provider(issuer, configuration);
     const callback = provider.callback();
-    const interact = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
+    const handleInteraction = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
       const { uid } = await provider.interactionDetails(request, response);
       if (request.method === 'GET') {
-        response.setHeader('content-type', 'text/html').end(page(uid));
+        response.setHeader('content-type', 'text/html').end(renderLoginPage(uid));
         return;
       }
-      const body = await bodyOf(request);
+      const body = await readFormBody(request);
       const accountId = body.get('login') ?? '';
-      const isIn = body.get('do') !== 'cancel' && known.has(accountId);
+      const isAccepted = body.get('do') !== 'cancel' && accountsByName.has(accountId);
       await provider.interactionFinished(
         request,
         response,
-        isIn ? { login: { accountId } } : { error: 'access_denied', error_description: 'not let in' },
+        isAccepted ? { login: { accountId } } : { error: 'access_denied', error_description: 'not let in' },
       );
     };
     const running = createServer((request, response) => {
       if (!request.url?.startsWith('/interaction/')) void callback(request, response);
-      else interact(request, response).catch((error: unknown) => response.writeHead(500).end(String(error)));
+      else
+        handleInteraction(request, response).catch((error: unknown) =>
+          response.writeHead(500).end(String(error)),
+        );
     });
     server = running;
     await new Promise<void>((resolve) => running.listen(port, '127.0.0.1', resolve));
@@ -108,7 +116,7 @@ export const startProvider = async ({
   await start();
   return {
     issuer,
-    accounts: known,
+    accounts: accountsByName,
     start,
     stop: async () => {
       const running = server;

@@ -1,4 +1,4 @@
-// A server and a real OpenID provider that know each other, and what a person asks once signed in.
+// A server and a real OpenID provider that are configured for each other, and requests as a signed-in user.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -8,58 +8,64 @@ import { send } from '../server/api/raw.ts';
 import { getOrigin } from './console.ts';
 import { signInWithOidc } from './oidc-browser.ts';
 import { type Account, type RunningProvider, startProvider } from './oidc-provider.ts';
-import { documentOf, type Performed } from './perform.ts';
+import { buildMutationDocument, type PerformResult } from './perform.ts';
 
-/** Who signed in, by the cookie. */
-export type Person = {
+/** A user who is authenticated by a session cookie. */
+export type SignedInUser = {
   cookie: string;
-  /** @returns the data. @throws Error with the codes. */
+  /**
+   * @returns the data.
+   * @throws Error with the error codes.
+   */
   ask(query: string, variables?: object): Promise<Record<string, any>>;
-  /** Codes of the refusal. @throws Error when it was answered. */
-  refused(query: string, variables?: object): Promise<(string | undefined)[]>;
-  perform(mutation: string, input: Record<string, unknown>): Promise<Performed>;
+  /**
+   * @returns the error codes.
+   * @throws Error if the request succeeds.
+   */
+  expectRefusal(query: string, variables?: object): Promise<(string | undefined)[]>;
+  perform(mutation: string, input: Record<string, unknown>): Promise<PerformResult>;
 };
 
 type Server = Pick<ServerProcess, 'url' | 'adminKey'>;
 
-export const personBy = (server: Server, cookie: string): Person => {
-  const tell = (query: string, variables: object = {}) =>
+export const createUserFromCookie = (server: Server, cookie: string): SignedInUser => {
+  const post = (query: string, variables: object = {}) =>
     send(server, {
       key: null,
       body: JSON.stringify({ query, variables }),
       headers: { cookie, origin: getOrigin(server) },
     });
-  const ask: Person['ask'] = async (query, variables) => {
-    const { data, codes, text } = await tell(query, variables);
+  const ask: SignedInUser['ask'] = async (query, variables) => {
+    const { data, codes, text } = await post(query, variables);
     if (codes.length > 0 || !data) throw new Error(`${codes.join(', ')}: ${text}`);
     return data;
   };
   return {
     cookie,
     ask,
-    refused: async (query, variables) => {
-      const { codes, text } = await tell(query, variables);
+    expectRefusal: async (query, variables) => {
+      const { codes, text } = await post(query, variables);
       if (codes.length === 0) throw new Error(`it was answered: ${text}`);
       return codes;
     },
     perform: async (mutation, input) => {
-      const answer = (await ask(documentOf(mutation), { input }))[mutation];
-      const { operation, ...payload } = 'operation' in answer ? answer : { operation: answer };
+      const result = (await ask(buildMutationDocument(mutation), { input }))[mutation];
+      const { operation, ...payload } = 'operation' in result ? result : { operation: result };
       return { ...operation, payload };
     },
   };
 };
 
-/** @throws Error when not let in. */
-export const personAt = async (server: Server, login: string): Promise<Person> => {
+/** @throws Error if the sign-in is refused. */
+export const signInAsUser = async (server: Server, login: string): Promise<SignedInUser> => {
   const { cookie, code, location } = await signInWithOidc(server, login);
   if (cookie === null) throw new Error(`${login} is not let in: ${code} ${location}`);
-  return personBy(server, cookie);
+  return createUserFromCookie(server, cookie);
 };
 
 export const clientSecret = 'a-secret-of-the-client-in-a-file';
 
-export const writeSettings = (dir: string, issuer: string, rules: string): NodeJS.ProcessEnv => {
+export const writeOidcSettings = (dir: string, issuer: string, rules: string): NodeJS.ProcessEnv => {
   writeFileSync(join(dir, 'groups.yaml'), rules);
   writeFileSync(join(dir, 'client-secret'), `${clientSecret}\n`);
   return {
@@ -71,16 +77,16 @@ export const writeSettings = (dir: string, issuer: string, rules: string): NodeJ
   };
 };
 
-export type World = {
+export type OidcFixture = {
   dir: string;
   server: ServerProcess;
   provider: RunningProvider;
-  /** As the first admin. */
+  /** Sends a request as the first admin. */
   ask: GraphQLRequester;
   stop(): Promise<void>;
 };
 
-export const startWorld = async ({
+export const startOidcFixture = async ({
   rules,
   accounts,
   env = {},
@@ -90,7 +96,7 @@ export const startWorld = async ({
   accounts: Record<string, Account>;
   env?: NodeJS.ProcessEnv;
   method?: 'client_secret_basic' | 'client_secret_post';
-}): Promise<World> => {
+}): Promise<OidcFixture> => {
   const dir = mkdtempSync(join(tmpdir(), 'skep-'));
   const port = await reservePort();
   const provider = await startProvider({
@@ -99,7 +105,7 @@ export const startWorld = async ({
     method,
     accounts,
   });
-  const settings = writeSettings(dir, provider.issuer, rules);
+  const settings = writeOidcSettings(dir, provider.issuer, rules);
   const server = await startServer({ dir, port, env: { SKEP_LOG_LEVEL: 'debug', ...settings, ...env } });
   return {
     dir,

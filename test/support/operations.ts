@@ -1,10 +1,10 @@
-// Operations that are begun and not waited for: what tests of restarts and of many clients do with them.
+// Starts operations without waiting for them, for tests of restarts and of concurrent clients.
 import type { GraphQLRequester } from '../../lab/client.ts';
 import { operationFields, type System } from './system.ts';
 import { until } from './until.ts';
 
-/** Begins an operation and returns it as it stands. `waitSeconds` 0 unless given. */
-export const begin = async (
+/** Starts an operation and returns its current state. `waitSeconds` defaults to 0. */
+export const startOperation = async (
   ask: GraphQLRequester,
   mutation: string,
   input: Record<string, unknown>,
@@ -22,15 +22,19 @@ export const readOperation = async (ask: GraphQLRequester, id: string): Promise<
   return operation;
 };
 
-/** The operation once it is final. */
-export const ended = (ask: GraphQLRequester, id: string, withinMs = 120_000): Promise<Record<string, any>> =>
+/** Waits until the operation is final and returns it. */
+export const waitForOperation = (
+  ask: GraphQLRequester,
+  id: string,
+  timeoutMs = 120_000,
+): Promise<Record<string, any>> =>
   until(
     async () => {
       const operation = await readOperation(ask, id);
       return operation.endedAt === null ? null : operation;
     },
     `operation ${id} ends`,
-    withinMs,
+    timeoutMs,
   );
 
 /**
@@ -44,15 +48,15 @@ export const runIntoDeadline = async (
   isWaiting: (step: { name: string; detail: string | null }) => boolean | undefined,
 ): Promise<Record<string, any>> => {
   const id = await withFrozenClock(async () => {
-    const { id } = await begin(ask, mutation, input);
+    const { id } = await startOperation(ask, mutation, input);
     await until(async () => (await readOperation(ask, id)).steps.some(isWaiting), `${mutation} waits`);
     return id as string;
   });
-  return ended(ask, id);
+  return waitForOperation(ask, id);
 };
 
-/** Until every agent is connected and the clusters are read again. */
-export const connected = (ask: GraphQLRequester): Promise<true> =>
+/** Waits until every agent is connected and the clusters have been read again. */
+export const waitForAgents = (ask: GraphQLRequester): Promise<true> =>
   until(
     async () => {
       const { clusters, hosts } = await ask(

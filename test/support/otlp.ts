@@ -1,70 +1,70 @@
-// A receiver of traces: takes OTLP over HTTP as JSON, as a collector does. https://opentelemetry.io/docs/specs/otlp/
+// Receives traces as OTLP/HTTP JSON, as a collector does. https://opentelemetry.io/docs/specs/otlp/
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 
 export type ReceivedSpan = {
   traceId: string;
   spanId: string;
-  /** '' for the first of a trace. */
+  /** Empty for the root span. */
   parentSpanId: string;
   name: string;
   kind: number;
-  /** Of the resource, `service.name`. */
+  /** The resource's `service.name`. */
   service: string;
   attributes: Record<string, string | number | boolean>;
-  /** The code of a failure; null: none was told. */
+  /** The status message of a failed span, which is the failure's code, or null if it did not fail. */
   failed: string | null;
   start: number;
   end: number;
 };
 
-export type Receiver = {
+export type OtlpReceiver = {
   url: string;
   spans: readonly ReceivedSpan[];
-  /** Connections that were made so far. */
+  /** Returns the number of connections so far. */
   connections(): number;
-  /** Headers of the newest request. */
+  /** Returns the headers of the latest request. */
   headers(): Record<string, unknown>;
-  /** All that came, as it came. */
+  /** Returns all raw request bodies, concatenated. */
   text(): string;
   stop(): Promise<void>;
 };
 
-/** Of OTLP, `AnyValue`: 64-bit integers are text. */
-const anyValue = (value: Record<string, any>): string | number | boolean =>
+/** Parses OTLP's `AnyValue`, which encodes 64-bit integers as strings. */
+const parseAnyValue = (value: Record<string, any>): string | number | boolean =>
   value.stringValue ?? value.boolValue ?? Number(value.intValue ?? value.doubleValue);
-const attributesOf = (list: { key: string; value: Record<string, any> }[] = []) =>
-  Object.fromEntries(list.map(({ key, value }) => [key, anyValue(value)]));
-const msOf = (nanoseconds: string): number => Number(BigInt(nanoseconds) / 1_000n) / 1_000;
+const parseAttributes = (list: { key: string; value: Record<string, any> }[] = []) =>
+  Object.fromEntries(list.map(({ key, value }) => [key, parseAnyValue(value)]));
+const nanosToMs = (nanoseconds: string): number => Number(BigInt(nanoseconds) / 1_000n) / 1_000;
 
-export const startReceiver = async (): Promise<Receiver> => {
+export const startOtlpReceiver = async (): Promise<OtlpReceiver> => {
   const spans: ReceivedSpan[] = [];
   let connections = 0;
   let headers = {};
-  let all = '';
+  let allBodies = '';
   const server = createServer((request, response) => {
     let text = '';
     headers = request.headers;
-    request.setEncoding('utf8').on('data', (part: string) => {
-      text += part;
+    request.setEncoding('utf8').on('data', (chunk: string) => {
+      text += chunk;
     });
     request.on('end', () => {
-      all += text;
+      allBodies += text;
       if (request.method !== 'POST' || request.url !== '/v1/traces') return response.writeHead(404).end();
       for (const { resource, scopeSpans } of JSON.parse(text).resourceSpans)
-        for (const { spans: sent } of scopeSpans)
-          for (const span of sent)
+        for (const { spans: batch } of scopeSpans)
+          for (const span of batch)
             spans.push({
               traceId: span.traceId,
               spanId: span.spanId,
               parentSpanId: span.parentSpanId ?? '',
               name: span.name,
               kind: span.kind,
-              service: String(attributesOf(resource.attributes)['service.name']),
-              attributes: attributesOf(span.attributes),
+              service: String(parseAttributes(resource.attributes)['service.name']),
+              attributes: parseAttributes(span.attributes),
               failed: span.status?.code === 2 ? String(span.status.message ?? '') : null,
-              start: msOf(span.startTimeUnixNano),
-              end: msOf(span.endTimeUnixNano),
+              start: nanosToMs(span.startTimeUnixNano),
+              end: nanosToMs(span.endTimeUnixNano),
             });
       return response.writeHead(200, { 'content-type': 'application/json' }).end('{}');
     });
@@ -77,7 +77,7 @@ export const startReceiver = async (): Promise<Receiver> => {
     spans,
     connections: () => connections,
     headers: () => headers,
-    text: () => all,
+    text: () => allBodies,
     stop: () =>
       new Promise<void>((resolve) => {
         server.close(() => resolve());

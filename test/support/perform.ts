@@ -1,23 +1,27 @@
-// Asking for a change by the mutation's name, as a caller does: the operation, what came beside it, or the error.
+// Runs a mutation by name, as an API client does, and returns the operation with the rest of its payload, or
+// the error.
 import { postGraphQL } from '../../lab/client.ts';
 import { operationFields } from './system.ts';
 
-/** An operation as `operationFields` tells it; `payload` holds what a mutation answers beside it (a secret). */
-export type Performed = Record<string, any> & { payload: Record<string, any> };
+/** An operation with the `operationFields`. `payload` holds the mutation's other fields, such as a secret. */
+export type PerformResult = Record<string, any> & { payload: Record<string, any> };
 
 export type Perform = {
-  /** @throws Error when the answer is no operation. */
-  (mutation: string, input: Record<string, unknown>): Promise<Performed>;
-  /** The error of a call that must not become an operation. @throws Error when it does. */
+  /** @throws Error if the response contains no operation. */
+  (mutation: string, input: Record<string, unknown>): Promise<PerformResult>;
+  /**
+   * Returns the error of a call that must not create an operation.
+   * @throws Error if the call succeeds.
+   */
   error(mutation: string, input: Record<string, unknown>): Promise<{ code: string; message: string }>;
 };
 
-/** What tests want of a readiness. */
+/** The fields of a readiness report that tests use. */
 export const readinessFields =
   'ready hosts { id name address dataPathAddress engineVersion apiVersion clockAheadMs mtu findings { code } } links { from { name } to { name } port protocol result needed detail } findings { severity code message hostId remedy }';
 
-/** Mutations that answer with more than an operation. */
-const beside: Record<string, string> = {
+/** The extra fields of mutations that return more than an operation. */
+const payloadFields: Record<string, string> = {
   revealJoinToken: 'token command',
   revealUnlockKey: 'unlockKey',
   preflight: `readiness { ${readinessFields} }`,
@@ -31,35 +35,42 @@ const beside: Record<string, string> = {
   createEnrolment: 'secret command enrolment { id hostName expiresAt }',
 };
 
-export const documentOf = (mutation: string): string => {
-  const more = beside[mutation];
-  const fields = more === undefined ? operationFields : `operation { ${operationFields} } ${more}`;
+export const buildMutationDocument = (mutation: string): string => {
+  const extraFields = payloadFields[mutation];
+  const fields =
+    extraFields === undefined ? operationFields : `operation { ${operationFields} } ${extraFields}`;
   const input = `${mutation.charAt(0).toUpperCase()}${mutation.slice(1)}Input`;
   return `mutation($input: ${input}!) { ${mutation}(input: $input) { ${fields} } }`;
 };
 
-/** The lab has no registry, and its images are on the engines: without this each new service would warn. */
+/**
+ * The lab has no registry and its images are preloaded, so without this each new service would produce a
+ * warning.
+ */
 const withoutRegistry: Record<string, object> = {
   createService: { resolveImage: false },
   updateService: { resolveImage: false },
 };
 
-/** @param url of GraphQL. @param key who asks. */
+/**
+ * @param url the GraphQL endpoint.
+ * @param key the caller's API key.
+ */
 export const createPerform = (url: string, key: string): Perform => {
   const send = async (mutation: string, input: Record<string, unknown>) =>
     (
-      await postGraphQL(url, key, documentOf(mutation), {
+      await postGraphQL(url, key, buildMutationDocument(mutation), {
         input: { ...withoutRegistry[mutation], ...input },
       })
     ).body;
-  const perform = async (mutation: string, input: Record<string, unknown>): Promise<Performed> => {
+  const perform = async (mutation: string, input: Record<string, unknown>): Promise<PerformResult> => {
     const { data, errors } = await send(mutation, input);
     if (errors || !data)
       throw new Error(
         `${mutation}: ${errors?.map(({ message, extensions }) => `${extensions?.code}: ${message}`).join('; ')}`,
       );
-    const answer = data[mutation] as Record<string, any>;
-    const { operation, ...payload } = mutation in beside ? answer : { operation: answer };
+    const result = data[mutation] as Record<string, any>;
+    const { operation, ...payload } = mutation in payloadFields ? result : { operation: result };
     return { ...operation, payload };
   };
   return Object.assign(perform, {

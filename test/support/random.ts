@@ -1,13 +1,13 @@
-// Chance that can be repeated: a small seeded generator, for tests that print their seed.
+// A small seeded random generator, for reproducible tests that print their seed.
 
 export type Random = {
   seed: number;
-  /** At least 0, below 1. */
+  /** Returns a number in [0, 1). */
   next(): number;
-  /** An integer, at least 0, below `below`. */
-  below(below: number): number;
-  /** One of them. @throws Error when there is none. */
-  pick<T>(of: readonly T[]): T;
+  /** Returns an integer in [0, limit). */
+  below(limit: number): number;
+  /** @throws Error if the list is empty. */
+  pick<T>(items: readonly T[]): T;
 };
 
 /** Fixed, so that each run of the tests makes the same choices. SKEP_TEST_SEED explores others. */
@@ -27,10 +27,10 @@ export const createRandom = (seed = testSeed): Random => {
     seed,
     next,
     below,
-    pick: (of) => {
-      const found = of[below(of.length)];
-      if (found === undefined) throw new Error('nothing to pick from');
-      return found;
+    pick: (items) => {
+      const item = items[below(items.length)];
+      if (item === undefined) throw new Error('nothing to pick from');
+      return item;
     },
   };
 };

@@ -1,60 +1,62 @@
-// A way to the server that can be cut: what a browser dials instead.
+// A TCP relay between a browser and the server, whose connections a test can cut.
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 
 export type Relay = {
   port: number;
-  /** Connections end without a word, and no new one gets through until `heal`. */
+  /** Destroys all connections and refuses new ones until `heal`. */
   cut(): void;
   heal(): void;
-  /** Connections that are open stay so and nothing gets through them, until `thaw`; new ones are not harmed. */
+  /**
+   * Stops the traffic on open connections until `thaw`, without closing them. New connections work normally.
+   */
   freeze(): void;
-  /** The same, for new connections too: as if the machine behind it was gone. */
+  /** Like `freeze`, but also for new connections, as if the server's machine were gone. */
   silence(): void;
   thaw(): void;
   close(): Promise<void>;
 };
 
-/** @param to the server's port on loopback. */
-export const startRelay = async (to: number): Promise<Relay> => {
-  const open = new Set<Socket>();
-  const frozen = new Set<() => void>();
+/** @param serverPort the server's port on loopback. */
+export const startRelay = async (serverPort: number): Promise<Relay> => {
+  const sockets = new Set<Socket>();
+  const resumeCallbacks = new Set<() => void>();
   const pipes = new Set<readonly [Socket, Socket]>();
   let isCut = false;
   let isSilent = false;
-  const server = createServer((near) => {
+  const server = createServer((client) => {
     if (isCut) {
-      near.destroy();
+      client.destroy();
       return;
     }
-    const far = connect(to, '127.0.0.1');
+    const upstream = connect(serverPort, '127.0.0.1');
     for (const [socket, other] of [
-      [near, far],
-      [far, near],
+      [client, upstream],
+      [upstream, client],
     ] as const) {
-      open.add(socket);
+      sockets.add(socket);
       socket
         .on('error', () => undefined)
         .on('close', () => {
-          open.delete(socket);
+          sockets.delete(socket);
           other.destroy();
         });
     }
-    if (isSilent) frozen.add(() => near.pipe(far).pipe(near));
-    else near.pipe(far).pipe(near);
-    const pipe = [near, far] as const;
+    if (isSilent) resumeCallbacks.add(() => client.pipe(upstream).pipe(client));
+    else client.pipe(upstream).pipe(client);
+    const pipe = [client, upstream] as const;
     pipes.add(pipe);
-    near.on('close', () => pipes.delete(pipe));
+    client.on('close', () => pipes.delete(pipe));
   });
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const cut = (): void => {
     isCut = true;
-    for (const socket of open) socket.destroy();
+    for (const socket of sockets) socket.destroy();
   };
   const freeze = (): void => {
-    for (const [near, far] of pipes) {
-      near.unpipe(far).pause();
-      far.unpipe(near).pause();
-      frozen.add(() => near.pipe(far).pipe(near));
+    for (const [client, upstream] of pipes) {
+      client.unpipe(upstream).pause();
+      upstream.unpipe(client).pause();
+      resumeCallbacks.add(() => client.pipe(upstream).pipe(client));
     }
   };
   return {
@@ -70,8 +72,8 @@ export const startRelay = async (to: number): Promise<Relay> => {
     },
     thaw: () => {
       isSilent = false;
-      for (const melt of frozen) melt();
-      frozen.clear();
+      for (const resume of resumeCallbacks) resume();
+      resumeCallbacks.clear();
     },
     close: async () => {
       cut();

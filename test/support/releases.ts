@@ -1,4 +1,5 @@
-// What earlier releases left behind (test/fixtures/make-release.ts), and a release that is later than this checkout.
+// The fixtures of earlier releases (see test/fixtures/make-release.ts), and a simulated release that is newer
+// than this checkout.
 import { execFileSync } from 'node:child_process';
 import { copyFileSync, cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -9,52 +10,58 @@ import type { About } from '../fixtures/make-release.ts';
 
 const checkout = fileURLToPath(new URL('../..', import.meta.url));
 
-/** The newest first. */
+/** Ordered newest first. */
 export const releases = listReleases(checkout);
 export const newestRelease = releases[0] ?? '';
 
-export const fileOfRelease = (name: string, file: string): string =>
+export const getReleaseFile = (name: string, file: string): string =>
   join(releaseFolder(checkout, name), file);
 
-export const aboutRelease = (name: string): About =>
-  JSON.parse(readFileSync(fileOfRelease(name, 'about.json'), 'utf8'));
+export const readReleaseInfo = (name: string): About =>
+  JSON.parse(readFileSync(getReleaseFile(name, 'about.json'), 'utf8'));
 
-/** Makes the data folder at `to`, as the release's server left it. */
-export const unpackRelease = (name: string, to: string): void => {
-  mkdirSync(to, { recursive: true, mode: 0o700 });
-  const backup = fileOfRelease(name, 'backup.tar.gz');
-  execFileSync('tar', ['xzf', backup, '--exclude=manifest.json', '-C', to]);
-  copyFileSync(fileOfRelease(name, 'generation.json'), join(to, 'generation.json'));
+/** Restores the data directory as the release's server left it. */
+export const unpackRelease = (name: string, dataDir: string): void => {
+  mkdirSync(dataDir, { recursive: true, mode: 0o700 });
+  const backup = getReleaseFile(name, 'backup.tar.gz');
+  execFileSync('tar', ['xzf', backup, '--exclude=manifest.json', '-C', dataDir]);
+  copyFileSync(getReleaseFile(name, 'generation.json'), join(dataDir, 'generation.json'));
 };
 
 const now = Date.now();
-/** Settings of a process that lives a second after the release's server ended: no key and no session has expired. */
-export const timeOfRelease = (name: string): NodeJS.ProcessEnv => ({
+/**
+ * Returns the environment for a process whose clock starts a second after the release's server stopped, so
+ * that no key or session has expired.
+ */
+export const getReleaseClockEnv = (name: string): NodeJS.ProcessEnv => ({
   NODE_OPTIONS: `--require ${fileURLToPath(new URL('moved-clock.cjs', import.meta.url))}`,
-  TEST_CLOCK_AHEAD_MS: String(Date.parse(aboutRelease(name).endedAt) + 1_000 - now),
+  TEST_CLOCK_AHEAD_MS: String(Date.parse(readReleaseInfo(name).endedAt) + 1_000 - now),
 });
 
-/** @returns the path of the release's program, below `dir`. */
-export const programOfRelease = (
+/** @returns the path of the extracted program inside `dir`. */
+export const extractReleaseProgram = (
   name: string,
   program: 'agent.cjs' | 'skep.cjs' | 'client.js' | 'documents.js',
   dir: string,
 ): string => {
-  // The client is an ES module, and `dir` has no package.json to say so.
+  // The client is an ES module, and `dir` has no package.json that declares this.
   const path = join(dir, program.replace(/\.js$/, '.mjs'));
-  writeFileSync(path, brotliDecompressSync(readFileSync(fileOfRelease(name, `${program}.br`))));
+  writeFileSync(path, brotliDecompressSync(readFileSync(getReleaseFile(name, `${program}.br`))));
   return path;
 };
 
-/** @param entry of the server, in a folder of its own. */
+/** @param entry the entry file of a server that was copied to its own directory. */
 export const addMigration = (entry: string, name: string, sql: string): void => {
   const migration = join(dirname(entry), 'migrations', name);
   mkdirSync(migration);
   for (const file of ['migration.sql', 'migration.postgres.sql']) writeFileSync(join(migration, file), sql);
 };
 
-/** The server as it was built, below `dir`, with one migration more: what a later release is to this one. */
-export const laterRelease = (dir: string, sql: string): string => {
+/**
+ * Copies the built server into `dir` and adds a migration, to simulate a later release.
+ * @returns its entry file.
+ */
+export const createLaterRelease = (dir: string, sql: string): string => {
   const dist = join(dir, 'later');
   cpSync(join(checkout, 'dist'), dist, { recursive: true, filter: (path) => !path.endsWith('.map') });
   symlinkSync(join(checkout, 'node_modules'), join(dir, 'node_modules'));

@@ -1,4 +1,4 @@
-// The server in the test's own process, speaking TLS, and a caller that trusts the certificate that it is given.
+// An in-process server that uses TLS, and a client that trusts a specific certificate.
 import { readFileSync } from 'node:fs';
 import { request } from 'node:https';
 import { join } from 'node:path';
@@ -6,10 +6,10 @@ import type { GraphQLResponse } from '../../lab/client.ts';
 import type { App } from '../../server/app.ts';
 import { startInProcessServer } from './inside.ts';
 
-/** POSTs a document over TLS. Rejects when the certificate does not convince. */
+/** POSTs a document over TLS. Rejects if the certificate cannot be verified. */
 export const securePost = (url: string, ca: string, key: string, query: string): Promise<GraphQLResponse> =>
   new Promise((resolve, reject) => {
-    const sent = request(
+    const outgoing = request(
       url,
       {
         method: 'POST',
@@ -18,33 +18,34 @@ export const securePost = (url: string, ca: string, key: string, query: string):
       },
       (response) => {
         let text = '';
-        response.setEncoding('utf8').on('data', (part: string) => {
-          text += part;
+        response.setEncoding('utf8').on('data', (chunk: string) => {
+          text += chunk;
         });
         response.on('end', () => resolve(JSON.parse(text) as GraphQLResponse));
       },
     );
-    sent.on('error', reject).end(JSON.stringify({ query }));
+    outgoing.on('error', reject).end(JSON.stringify({ query }));
   });
 
 export type SecureApp = {
   app: App;
   adminKey: string;
-  /** What a caller has to trust; read when asked for. */
+  /** Reads the current certificate, which clients must trust. */
   certificate(): string;
   ask(query: string): Promise<Record<string, any>>;
-  /** The secret of a new enrolment. */
-  enrolment(): Promise<string>;
+  /** Creates an enrolment and returns its secret. */
+  createEnrolment(): Promise<string>;
 };
 
 /**
- * @param env beside the data folder and any free port; by default TLS with a certificate of its own.
- * @param knownKey of the first admin, where the folder has been used before.
+ * @param env settings in addition to the data directory and a free port; by default TLS with a self-signed
+ * certificate.
+ * @param existingAdminKey the first admin's key, if the directory has been used before.
  */
 export const startSecureApp = async (
   dir: string,
   env: Record<string, string> = { SKEP_TLS: 'self-signed' },
-  knownKey = '',
+  existingAdminKey = '',
 ): Promise<SecureApp> => {
   const server = await startInProcessServer({
     dir,
@@ -52,7 +53,7 @@ export const startSecureApp = async (
     env: { SKEP_PORT: '0', SKEP_LOG_LEVEL: 'silent', ...env },
   });
   const app = server.app();
-  const adminKey = server.adminKey || knownKey;
+  const adminKey = server.adminKey || existingAdminKey;
   const certificate = (): string =>
     readFileSync(env.SKEP_TLS_CERT ?? join(dir, 'data/tls-certificate.pem'), 'utf8');
   const ask = async (query: string): Promise<Record<string, any>> => {
@@ -65,7 +66,7 @@ export const startSecureApp = async (
     adminKey,
     certificate,
     ask,
-    enrolment: async () => {
+    createEnrolment: async () => {
       const { createEnrolment } = await ask('mutation { createEnrolment(input: {}) { secret } }');
       return createEnrolment.secret as string;
     },

@@ -1,4 +1,4 @@
-// A caller of a server that runs on a host of a lab, with a certificate that it made itself.
+// A client for a server that runs on a lab host with a self-signed certificate.
 import { createRequester, type GraphQLRequester } from '../../lab/client.ts';
 import type { LabHost } from '../../lab/engines/host.ts';
 import type { Lab } from '../../lab/engines/lab.ts';
@@ -6,35 +6,37 @@ import { forwardIntoNetns } from '../../lab/engines/lab-door.ts';
 import { createPerform, type Perform } from './perform.ts';
 import { until } from './until.ts';
 
-export type ServerInside = {
-  /** Where a browser of this machine reaches the console. */
+export type LabServerClient = {
+  /** The console's URL for a local browser. */
   url: string;
   ask: GraphQLRequester;
   perform: Perform;
-  /** Until the server answers. */
-  answers(): Promise<unknown>;
-  /** Until the agent of that name has reported its engine. @returns the host's id */
-  hostWithEngine(name: string): Promise<string>;
+  waitUntilReady(): Promise<unknown>;
+  /**
+   * Waits until the agent with that name has reported its engine.
+   * @returns the host's id.
+   */
+  waitForHost(name: string): Promise<string>;
   close(): Promise<void>;
 };
 
-/** Opens a door to the server of a host; asks with an admin's key. */
-export const callServerOn = async (
+/** Forwards a local port to the server on a host, and sends requests with an admin key. */
+export const connectToLabServer = async (
   lab: Lab,
   host: Pick<LabHost, 'address'>,
   key: string,
-): Promise<ServerInside> => {
-  // This process asks as a browser would after a warning.
+): Promise<LabServerClient> => {
+  // This process accepts the certificate, as a browser does after its warning.
   process.env.NODE_TLS_REJECT_UNAUTHORIZED = '0';
-  const door = await forwardIntoNetns(lab.netns, host.address, 4000);
-  const url = `https://127.0.0.1:${door.port}/graphql`;
+  const forward = await forwardIntoNetns(lab.netns, host.address, 4000);
+  const url = `https://127.0.0.1:${forward.port}/graphql`;
   const ask = createRequester(() => url, key);
   return {
-    url: `https://127.0.0.1:${door.port}/`,
+    url: `https://127.0.0.1:${forward.port}/`,
     ask,
     perform: createPerform(url, key),
-    answers: () => until(async () => (await ask('{ eventCursor }')).eventCursor, 'the server answers'),
-    hostWithEngine: (name) =>
+    waitUntilReady: () => until(async () => (await ask('{ eventCursor }')).eventCursor, 'the server answers'),
+    waitForHost: (name) =>
       until(
         async () => {
           const { hosts } = await ask('{ hosts { edges { node { id name engine { id } } } } }');
@@ -48,13 +50,16 @@ export const callServerOn = async (
       ),
     close: async () => {
       delete process.env.NODE_TLS_REJECT_UNAUTHORIZED;
-      await door.close();
+      await forward.close();
     },
   };
 };
 
-/** The admin key that a first start printed. @throws Error when there is none */
-export const firstKeyIn = (log: string): string => {
+/**
+ * Finds the admin key in the output of a first start.
+ * @throws Error if there is none.
+ */
+export const findFirstAdminKey = (log: string): string => {
   const key = /skep_key_\w{8}_[\w-]{43}/.exec(log)?.[0];
   if (key === undefined) throw new Error('no first key was shown');
   return key;

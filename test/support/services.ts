@@ -1,4 +1,4 @@
-// Services on a swarm, set up behind Skep's back: what gives a drain something to move.
+// Creates services directly on the engine, without Skep, so that a drain has tasks to move.
 import type { LabHost } from '../../lab/host.ts';
 import { callDocker } from './docker.ts';
 
@@ -11,17 +11,17 @@ export type EngineTask = {
   Status: { State: string };
 };
 
-/** Ends at once when it is asked to. */
-export const obedient = ['sh', '-c', 'trap "exit 0" TERM; sleep 86400 & wait'];
-/** Never does: it is killed when its grace is over, 10 seconds if not said otherwise. */
-export const stubborn = ['sleep', '100000'];
+/** Exits immediately on SIGTERM. */
+export const gracefulCommand = ['sh', '-c', 'trap "exit 0" TERM; sleep 86400 & wait'];
+/** Ignores SIGTERM, so it is killed after the grace period (10 seconds by default). */
+export const ignoreSigtermCommand = ['sleep', '100000'];
 
 /** @returns the service's id. */
 export const createService = async (
   manager: LabHost,
   {
     name,
-    command = obedient,
+    command = gracefulCommand,
     replicas = 1,
     container = {},
     template = {},
@@ -58,6 +58,6 @@ export const removeServices = async (manager: LabHost): Promise<void> => {
 export const listTasks = (manager: LabHost): Promise<EngineTask[]> =>
   callDocker<EngineTask[]>(manager, 'GET', '/tasks');
 
-/** Tasks of the node that run, by what is observed. */
-export const runningOn = async (manager: LabHost, nodeId: string): Promise<EngineTask[]> =>
+/** Returns the node's tasks whose observed state is running. */
+export const listRunningTasks = async (manager: LabHost, nodeId: string): Promise<EngineTask[]> =>
   (await listTasks(manager)).filter(({ NodeID, Status }) => NodeID === nodeId && Status.State === 'running');

@@ -1,4 +1,4 @@
-// The built command line as a child process, as somebody types it.
+// Runs the built CLI as a child process, as a user does.
 import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
@@ -7,48 +7,51 @@ import type { System } from './system.ts';
 
 export const skepFile = fileURLToPath(new URL('../../dist/skep.cjs', import.meta.url));
 
-export type Typed = { code: number; out: string; err: string };
+export type CliRunResult = { code: number; out: string; err: string };
 
-export type Skep = {
-  /** @param line arguments as a shell would split them: words, and 'words in quotes' */
-  (line: string, options?: { env?: NodeJS.ProcessEnv; input?: string }): Promise<Typed>;
-  /** Started and not waited for. */
+export type CliRunner = {
+  /** @param line the arguments, split as by a shell: at whitespace, except inside single quotes. */
+  (line: string, options?: { env?: NodeJS.ProcessEnv; input?: string }): Promise<CliRunResult>;
+  /** Starts the CLI without waiting for it. */
   start(line: string, env?: NodeJS.ProcessEnv): ChildProcess;
-  /** The environment that it runs in: nothing of this process's but PATH. */
+  /** The CLI's environment. It inherits only PATH from this process. */
   env: NodeJS.ProcessEnv;
 };
 
-export const wordsOf = (line: string): string[] =>
+export const splitArgs = (line: string): string[] =>
   [...line.matchAll(/(?:'[^']*'|[^\s'])+/g)].map(([word]) => word.replaceAll("'", ''));
 
-/** With a configuration folder of its own in `dir`. @param program default: the one that this checkout built */
-export const createSkep = (dir: string, settings: NodeJS.ProcessEnv, program = skepFile): Skep => {
+/**
+ * Creates a runner with its own configuration directory in `dir`.
+ * @param program by default the CLI built from this checkout.
+ */
+export const createCliRunner = (dir: string, settings: NodeJS.ProcessEnv, program = skepFile): CliRunner => {
   const home = mkdtempSync(join(dir, 'home-'));
   const env = { PATH: process.env.PATH, HOME: home, XDG_CONFIG_HOME: join(home, 'config'), ...settings };
-  const start = (line: string, more: NodeJS.ProcessEnv = {}): ChildProcess =>
-    spawn(process.execPath, [program, ...wordsOf(line)], { env: { ...env, ...more }, cwd: home });
-  const type = async (
+  const start = (line: string, extraEnv: NodeJS.ProcessEnv = {}): ChildProcess =>
+    spawn(process.execPath, [program, ...splitArgs(line)], { env: { ...env, ...extraEnv }, cwd: home });
+  const run = async (
     line: string,
-    { env: more, input = '' }: { env?: NodeJS.ProcessEnv; input?: string } = {},
-  ): Promise<Typed> => {
-    const child = start(line, more);
-    const told = { out: '', err: '' };
+    { env: extraEnv, input = '' }: { env?: NodeJS.ProcessEnv; input?: string } = {},
+  ): Promise<CliRunResult> => {
+    const child = start(line, extraEnv);
+    const output = { out: '', err: '' };
     child.stdout?.setEncoding('utf8').on('data', (text: string) => {
-      told.out += text;
+      output.out += text;
     });
     child.stderr?.setEncoding('utf8').on('data', (text: string) => {
-      told.err += text;
+      output.err += text;
     });
-    // It may end before it has read.
+    // The CLI may exit before it reads its input.
     child.stdin?.on('error', () => undefined).end(input);
     const code = await new Promise<number>((resolve, reject) => {
-      child.once('error', reject).once('close', (ended) => resolve(ended ?? -1));
+      child.once('error', reject).once('close', (exitCode) => resolve(exitCode ?? -1));
     });
-    return { code, ...told };
+    return { code, ...output };
   };
-  return Object.assign(type, { start, env });
+  return Object.assign(run, { start, env });
 };
 
-/** For a system, as its first admin. */
-export const skepOf = (system: System, program = skepFile): Skep =>
-  createSkep(system.dir, { SKEP_SERVER: system.server.url, SKEP_KEY: system.server.adminKey }, program);
+/** Creates a runner that is signed in to a system as its first admin. */
+export const createAdminCli = (system: System, program = skepFile): CliRunner =>
+  createCliRunner(system.dir, { SKEP_SERVER: system.server.url, SKEP_KEY: system.server.adminKey }, program);

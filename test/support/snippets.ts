@@ -1,12 +1,12 @@
-// The snippets of the documents, taken out of their page to the letter, as a reader copies them.
+// Extracts code snippets from the documentation verbatim, as a reader copies them.
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { getOperationAST, Kind, OperationTypeNode, parse } from 'graphql';
 
 export type Snippet = { path: string; line: number; language: string; text: string };
 
-/** @param path from the root, such as `docs/swarm.md`. */
-export const snippetsOf = (path: string): Snippet[] => {
+/** @param path relative to the repository root, such as `docs/swarm.md`. */
+export const readSnippets = (path: string): Snippet[] => {
   const text = readFileSync(fileURLToPath(new URL(`../../${path}`, import.meta.url)), 'utf8');
   return [...text.matchAll(/^```(\w*)\n(.*?)^```$/gms)].map(({ 1: language = '', 2: code = '', index }) => ({
     path,
@@ -16,8 +16,8 @@ export const snippetsOf = (path: string): Snippet[] => {
   }));
 };
 
-/** A query, or a mutation that is a dry run: what a reader can paste and change nothing by. */
-export const changesNothing = (text: string): boolean => {
+/** Returns whether a snippet is a query or a dry run, which a reader can paste without changing anything. */
+export const isReadOnlySnippet = (text: string): boolean => {
   const [definition] = parse(text).definitions;
   return (
     definition?.kind === Kind.OPERATION_DEFINITION &&
@@ -25,23 +25,25 @@ export const changesNothing = (text: string): boolean => {
   );
 };
 
-/** What the operation of a GraphQL snippet is called; null: it has no name. */
-export const nameOf = (text: string): string | null => getOperationAST(parse(text))?.name?.value ?? null;
+/** Returns the name of a GraphQL snippet's operation, or null if it is anonymous. */
+export const getOperationName = (text: string): string | null =>
+  getOperationAST(parse(text))?.name?.value ?? null;
 
 /**
- * A GraphQL snippet of a page. docs.test.ts looks for calls with both arguments written out: so it knows which are run.
- * @throws Error unless there is exactly one of the name.
+ * Returns the GraphQL snippet with this operation name. Pass both arguments as literals: docs.test.ts
+ * searches for such calls to determine which snippets are run.
+ * @throws Error unless exactly one has that name.
  */
 export const snippet = (path: string, name: string): string => {
-  const [found, ...others] = snippetsOf(path).filter(
-    ({ language, text }) => language === 'graphql' && nameOf(text) === name,
+  const [found, ...others] = readSnippets(path).filter(
+    ({ language, text }) => language === 'graphql' && getOperationName(text) === name,
   );
   if (!found || others.length > 0) throw new Error(`${path} has not one snippet ${name}`);
   return found.text;
 };
 
 /** @returns the page with this table between `<!-- name: … -->` and `<!-- /name -->`. */
-export const withTable = (page: string, name: string, table: string): string => {
+export const replaceTable = (page: string, name: string, table: string): string => {
   const [start = '', after] = page.split(new RegExp(`(?<=<!-- ${name}: .* -->\\n)`));
   const end = after?.indexOf(`<!-- /${name} -->`) ?? -1;
   if (end === -1) throw new Error(`there is no place for the table ${name}`);

@@ -1,10 +1,13 @@
-// A subscriber over SSE, as scripts are: one POST per subscription, by graphql-sse's own client.
+// Subscribes over SSE, as scripts do: one POST per subscription, with the graphql-sse client.
 // https://github.com/enisdenjo/graphql-sse/blob/master/PROTOCOL.md#distinct-connections-mode
 import { createClient } from 'graphql-sse';
 import type { Subscriber } from './live.ts';
 import { until } from './until.ts';
 
-/** Like `subscribe` of live.ts, over SSE. `isOpen`: the server accepted the stream. `ended`: it closed it. */
+/**
+ * The SSE equivalent of the WebSocket `subscribe`. `isOpen` is true once the server has accepted the stream,
+ * and `ended` once it has closed it.
+ */
 export const subscribeSse = (
   url: string,
   key: string,
@@ -28,8 +31,8 @@ export const subscribeSse = (
   const stop = client.subscribe<Record<string, any>>(
     { query, variables },
     {
-      next: ({ data, errors: failed }) => {
-        if (failed) errors.push(...failed);
+      next: ({ data, errors: resultErrors }) => {
+        if (resultErrors) errors.push(...resultErrors);
         const [item] = Object.values(data ?? {});
         if (item) received.push(item);
       },
@@ -45,7 +48,8 @@ export const subscribeSse = (
   return {
     received,
     errors,
-    next: (fits, what, withinMs) => until(() => received.find(fits), what, withinMs),
+    next: (predicate, description, timeoutMs) =>
+      until(() => received.find(predicate), description, timeoutMs),
     stop,
     isOpen: () => isOpen,
     ended: () => ended,

@@ -1,4 +1,4 @@
-// The real system, started for a test: engines, the built server, an agent on each host.
+// Starts the real system for a test: engines, the built server, and an agent on each host.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -15,47 +15,52 @@ import { until } from './until.ts';
 export type Member = { host: LabHost; hostId: string; agent: AgentProcess };
 
 export type System = {
-  /** Everything that its processes keep: data, state, logs. */
+  /** The directory with the data, state and logs of all its processes. */
   dir: string;
   machines: Machines;
   server: ServerProcess;
   members: readonly Member[];
-  /** The date by which the server lives. */
+  /** Returns the current time on the server's clock. */
   now(): Date;
-  /** A server that has a process of its own needs `canFreezeClock` for this. */
+  /** If the server is a separate process, this requires `canFreezeClock`. */
   withFrozenClock: WithFrozenClock;
   /** Runs `action` while simulated engines postpone a transition. Real engines do not postpone it. */
   whileHolding<T>(transition: Transition, action: () => Promise<T>): Promise<T>;
-  /** As the first admin, who holds every permission. */
+  /** Sends a request as the first admin, who has every permission. */
   ask: GraphQLRequester;
-  /** As somebody else. */
+  /** Returns a requester for another API key. */
   as(key: string): GraphQLRequester;
   /** Enrols a machine and waits until its agent has reported. */
   enrol(host: LabHost): Promise<Member>;
-  /** A swarm of all members: the first the manager, the others as told. @returns the cluster's id. */
+  /**
+   * Forms a swarm of all members. The first `managers` of them become managers, the rest workers.
+   * @returns the cluster's id.
+   */
   formSwarm(options?: { managers?: number; listenAddr?: string }): Promise<string>;
   stop(): Promise<void>;
 };
 
-/** Fields that most tests want of an operation. */
+/** The fields of an operation that most tests use. */
 export const operationFields =
   'id action state clusterId: cluster { id } reason actor { kind id name } guards { guard message } warnings { code message target } failure { code message hint retryable } targets { kind id name state failure { code message } } steps { name target state detail startedAt endedAt } overrides observedAt startedAt endedAt impact { managersBefore managersAfter reachableAfter toleratesBefore toleratesAfter tasksMoving servicesWithGap unplaceable standaloneContainers } progress { done total unit }';
 
-let systems = 0;
+let systemCount = 0;
 
-const isServerInside = (server: ServerProcess): server is InProcessServer => 'withFrozenClock' in server;
+const isInProcessServer = (server: ServerProcess): server is InProcessServer => 'withFrozenClock' in server;
 
 /**
- * @param engines which engines; see engines.ts for what a run asks for.
- * @param launch starts the server. @default the built one
- * @param processes what has a process of its own, which a test can kill and give failpoints; slower by seconds.
+ * @param engines see engines.ts for those of the current run.
+ * @param launch starts the server; by default the built one.
+ * @param processes what runs as a separate process, which a test can kill and give failpoints; slower by
+ * seconds.
  * @param canFreezeClock prepares a server process for `withFrozenClock`.
- * @param env more settings of the server; read at each start, so that a test may change the object in between.
+ * @param env extra server settings; read at each start, so that a test may change the object in between.
  * @param agentEnv the same for each agent.
- * @param agentEntry the agent's program. @default the one that this checkout built
- * @param isInStep false: server and agents live in real time, though simulated engines are faster.
- * @param prefix of the hostnames of simulated engines. @default one of this process
- * @param through what an agent dials instead of the server, such as a proxy that breaks its way.
+ * @param agentEntry the agent's program; by default the one built from this checkout.
+ * @param syncClocks if false, server and agents run in real time although simulated engines are faster.
+ * @param prefix the hostname prefix of simulated engines; by default one that is unique to this process.
+ * @param resolveAgentUrl returns the URL that an agent connects to instead of the server's, such as a fault
+ * proxy.
  */
 export const startSystem = async ({
   engines,
@@ -66,9 +71,9 @@ export const startSystem = async ({
   launch = processes === undefined ? startInProcessServer : startServer,
   agentEnv = () => ({}),
   agentEntry,
-  isInStep = true,
+  syncClocks = true,
   prefix,
-  through = async (url) => url,
+  resolveAgentUrl = async (url) => url,
 }: {
   engines: EngineKind;
   hosts?: number;
@@ -78,44 +83,44 @@ export const startSystem = async ({
   launch?: typeof startServer;
   agentEnv?: (host: LabHost) => NodeJS.ProcessEnv;
   agentEntry?: string;
-  isInStep?: boolean;
+  syncClocks?: boolean;
   prefix?: string;
-  through?: (agentUrl: string, host: LabHost) => Promise<string>;
+  resolveAgentUrl?: (agentUrl: string, host: LabHost) => Promise<string>;
 }): Promise<System> => {
-  const letter = String.fromCharCode(97 + (systems % 26));
-  systems += 1;
+  const letter = String.fromCharCode(97 + (systemCount % 26));
+  systemCount += 1;
   const dir = mkdtempSync(join(tmpdir(), 'skep-'));
   const machines = await startMachines({
     engines,
     count: hosts,
     prefix: prefix ?? createProcessPrefix(`s${letter}`),
   });
-  const pace = isInStep ? machines.clockEnv : {};
-  // One key does in a minute what people do in a day; test/server/api has the limits themselves.
+  const clockEnv = syncClocks ? machines.clockEnv : {};
+  // One test key does in a minute what users do in a day. test/server/api tests the rate limits.
   const unlimited = { SKEP_MUTATIONS_PER_MINUTE: '1000000', SKEP_REVEALS_PER_HOUR: '1000000' };
   const freezableClock = canFreezeClock ? createFreezableProcessClock(dir) : null;
-  // The caller's own object, not a copy: it is read anew at each start.
+  // This must be the caller's object, not a copy, because it is read again at each start.
   const server = await launch({
     dir,
-    env: Object.assign(env, { ...unlimited, ...env, ...pace, ...freezableClock?.env }),
+    env: Object.assign(env, { ...unlimited, ...env, ...clockEnv, ...freezableClock?.env }),
   });
   const ask = createRequester(() => server.url, server.adminKey);
   const members: Member[] = [];
   const agents: AgentProcess[] = [];
 
-  const attach = async (host: LabHost): Promise<Member> => {
+  const startMember = async (host: LabHost): Promise<Member> => {
     const { createEnrolment } = await ask(
       'mutation($name: String) { createEnrolment(input: { name: $name }) { secret } }',
       { name: host.hostname },
     );
-    // A real host has a network of its own, which only a process can be in.
-    const isInside = processes !== 'all' && agentEntry === undefined && host.netns === undefined;
-    const agent = await (isInside ? startInProcessAgent : startAgent)({
+    // A real host has its own network namespace, which only a separate process can enter.
+    const isInProcess = processes !== 'all' && agentEntry === undefined && host.netns === undefined;
+    const agent = await (isInProcess ? startInProcessAgent : startAgent)({
       dir,
       host,
-      server: await through(server.agentUrl, host),
+      server: await resolveAgentUrl(server.agentUrl, host),
       enrolment: createEnrolment.secret,
-      env: Object.assign(agentEnv(host), pace),
+      env: Object.assign(agentEnv(host), clockEnv),
       ...(agentEntry === undefined ? {} : { entry: agentEntry }),
     });
     agents.push(agent);
@@ -141,9 +146,9 @@ export const startSystem = async ({
     machines,
     server,
     members,
-    now: isInStep ? machines.now : () => new Date(),
+    now: syncClocks ? machines.now : () => new Date(),
     withFrozenClock: (action) => {
-      const owner = isServerInside(server) ? server : freezableClock;
+      const owner = isInProcessServer(server) ? server : freezableClock;
       if (!owner) throw new Error('Start the system with canFreezeClock');
       return owner.withFrozenClock(action);
     },
@@ -158,7 +163,7 @@ export const startSystem = async ({
     ask,
     as: (key) => createRequester(() => server.url, key),
     enrol: async (host) => {
-      const member = await attach(host);
+      const member = await startMember(host);
       members.push(member);
       return member;
     },
@@ -198,7 +203,7 @@ export const startSystem = async ({
     },
   };
   try {
-    members.push(...(await Promise.all(machines.hosts.map(attach))));
+    members.push(...(await Promise.all(machines.hosts.map(startMember))));
   } catch (error) {
     await system.stop();
     throw error;

@@ -1,12 +1,16 @@
-// What somebody can do who owns the server's disk: change the history behind the triggers, chain it anew, sign it anew.
+// Tampers with the audit log as someone with access to the server's disk could: rebuilds the hash chain and
+// signs it again.
 
 import { createHash, createPrivateKey, sign } from 'node:crypto';
 import type { Query } from './database.ts';
 
 type Row = Record<string, unknown> & { seq: number; at: string; hash: string; previousHash: string };
 
-/** docs/operating.md says how: written anew here, so that a slip in the server's own code shows. */
-const hashOf = ({ hash: _, ...row }: Row): string => {
+/**
+ * Implements the hash as docs/operating.md describes it, independently of the server, so that a mistake in
+ * the server's code is detected.
+ */
+const hashRecord = ({ hash: _, ...row }: Row): string => {
   const covered: Record<string, unknown> = { ...row, at: new Date(row.at).toISOString() };
   const sorted = Object.fromEntries(
     Object.keys(covered)
@@ -18,12 +22,12 @@ const hashOf = ({ hash: _, ...row }: Row): string => {
     .digest('hex');
 };
 
-/** Computes all hashes anew, so that the chain holds again. */
-export const chainAnew = async (query: Query): Promise<void> => {
+/** Recomputes all hashes, so that the chain is valid again. */
+export const rebuildHashChain = async (query: Query): Promise<void> => {
   const rows = await query<Row>('SELECT * FROM "AuditRecord" ORDER BY "seq"');
   let previousHash = rows[0]?.previousHash ?? '';
   for (const row of rows) {
-    const hash = hashOf({ ...row, previousHash });
+    const hash = hashRecord({ ...row, previousHash });
     await query(
       'UPDATE "AuditRecord" SET "previousHash" = ?, "hash" = ? WHERE "seq" = ?',
       previousHash,
@@ -34,8 +38,11 @@ export const chainAnew = async (query: Query): Promise<void> => {
   }
 };
 
-/** Signs all heads anew with the server's own key, as only its owner can; heads of records that are gone go. */
-export const signAnew = async (query: Query, server: string, keyPem: string | Buffer): Promise<void> => {
+/**
+ * Signs all heads again with the server's own key, as only its owner can, and deletes the heads of deleted
+ * records.
+ */
+export const resignHeads = async (query: Query, server: string, keyPem: string | Buffer): Promise<void> => {
   const key = createPrivateKey(keyPem);
   await query('DELETE FROM "AuditHead" WHERE "seq" NOT IN (SELECT "seq" FROM "AuditRecord")');
   const heads = await query<{ generation: string; seq: number; hash: string; at: string }>(

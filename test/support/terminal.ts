@@ -1,6 +1,6 @@
 // A terminal of a test: a program runs in it as in a person's, with a size that can change.
 import { spawn } from 'node:child_process';
-import { type Skep, skepFile, wordsOf } from './skep.ts';
+import { type CliRunner, skepFile, splitArgs } from './skep.ts';
 
 export type Terminal = {
   type(text: string): void;
@@ -30,8 +30,12 @@ while True:
 sys.exit(os.waitstatus_to_exitcode(os.waitpid(child, 0)[1]))
 `;
 
-export const typeInTerminal = (skep: Skep, line: string, size: [columns: number, rows: number]): Terminal => {
-  const command = [process.execPath, skepFile, ...wordsOf(line)];
+export const typeInTerminal = (
+  skep: CliRunner,
+  line: string,
+  size: [columns: number, rows: number],
+): Terminal => {
+  const command = [process.execPath, skepFile, ...splitArgs(line)];
   const child = spawn('python3', ['-c', relay, JSON.stringify(size), ...command], {
     env: { ...skep.env, TERM: 'xterm' },
     stdio: ['pipe', 'pipe', 'inherit'],

@@ -1,7 +1,7 @@
 // Keeps what a test asked for and how it ended, to be found again in the audit log.
 import { expect } from 'vitest';
 import type { GraphQLRequester } from '../../lab/client.ts';
-import type { Perform, Performed } from './perform.ts';
+import type { Perform, PerformResult } from './perform.ts';
 
 export type Said = {
   action: string;
@@ -18,7 +18,7 @@ export type Transcript = {
     mutation: string,
     input: Record<string, unknown>,
     expected: { targets: (string | null)[]; outcome?: string; code?: string },
-  ): Promise<Performed>;
+  ): Promise<PerformResult>;
 };
 
 export const createTranscript = (perform: Perform): Transcript => {

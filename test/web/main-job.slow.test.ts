@@ -17,7 +17,7 @@ import {
   waitForOutcome,
 } from '../support/console-acts.ts';
 import { engines, enginesLabel } from '../support/engines.ts';
-import { createService, stubborn } from '../support/services.ts';
+import { createService, ignoreSigtermCommand } from '../support/services.ts';
 import { type System, startSystem } from '../support/system.ts';
 import { until } from '../support/until.ts';
 
@@ -156,7 +156,7 @@ describe.skipIf(browserSkipReason)(
       const { id } = await nodeOf(worker);
       await createService(at(system.members, 0).host, {
         name: 'slow',
-        command: stubborn,
+        command: ignoreSigtermCommand,
         // The task outlives the test, so only the Stop button ends the drain.
         container: { StopGracePeriod: 86_400e9 },
         template: { Placement: { Constraints: [`node.id==${id}`] } },

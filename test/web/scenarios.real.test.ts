@@ -18,7 +18,7 @@ import { browserSkipReason, openBrowser, openBrowserSession, signIn } from '../s
 import { engines } from '../support/engines.ts';
 import { createInputDevice, type InputDevice } from '../support/hands.ts';
 import { hasFewRepetitions } from '../support/repetitions.ts';
-import { callServerOn, type ServerInside } from '../support/server-inside.ts';
+import { connectToLabServer, type LabServerClient } from '../support/server-inside.ts';
 import { deployAndRollBack, formSwarm, giveTasksBack, readLogsWhileDrained } from './scenarios.ts';
 
 const version = engines.kind === 'real' ? engines.version : '20.10';
@@ -35,7 +35,7 @@ describe.skipIf(browserSkipReason ?? whyNoRealEngines())(
     let hosts: LabHost[];
     let browser: Browser;
     let running: BareServer;
-    let server: ServerInside;
+    let server: LabServerClient;
     let hands: InputDevice[] = [];
     const faults: string[][] = [];
 
@@ -49,7 +49,7 @@ describe.skipIf(browserSkipReason ?? whyNoRealEngines())(
     const startServer = async (name: string): Promise<void> => {
       const { netns, address } = lab;
       running = await startBareServer({ netns, address, dataDir: join(folder, name) });
-      server = await callServerOn(lab, lab, running.key);
+      server = await connectToLabServer(lab, lab, running.key);
     };
     const form = async (name: InputDevice['name']): Promise<InputDevice> => {
       const hand = await enter(name);

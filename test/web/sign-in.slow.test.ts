@@ -12,7 +12,7 @@ import {
 } from '../support/browser.ts';
 import { confirmAction, openPage, runConsoleAction } from '../support/console-acts.ts';
 import { type RunningProvider, startProvider } from '../support/oidc-provider.ts';
-import { clientSecret, writeSettings } from '../support/oidc-world.ts';
+import { clientSecret, writeOidcSettings } from '../support/oidc-world.ts';
 import { createPerform } from '../support/perform.ts';
 import { type System, startSystem } from '../support/system.ts';
 import { readHistory } from '../support/transcript.ts';
@@ -49,7 +49,7 @@ describe.skipIf(browserSkipReason)(
         engines: { kind: 'simulated', version: '28.5', speed: 10 },
         hosts: 2,
         launch: ({ dir, env }) =>
-          startServer({ dir, port, env: { ...writeSettings(dir, provider.issuer, rules), ...env } }),
+          startServer({ dir, port, env: { ...writeOidcSettings(dir, provider.issuer, rules), ...env } }),
       });
       cluster = await system.formSwarm();
       browser = await openBrowser();

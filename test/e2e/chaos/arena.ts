@@ -8,7 +8,7 @@ import type { ExitStatus } from '../../../lab/processes.ts';
 import type { SimulatedEngine } from '../../../lab/simulated/world.ts';
 import { at } from '../../support/at.ts';
 import { createFaultProxy, type FaultProxy } from '../../support/fault-proxy.ts';
-import { begin, ended } from '../../support/operations.ts';
+import { startOperation, waitForOperation } from '../../support/operations.ts';
 import type { Random } from '../../support/random.ts';
 import { createService } from '../../support/services.ts';
 import { type Member, type System, startSystem } from '../../support/system.ts';
@@ -76,7 +76,7 @@ export const createArena = async ({
     hosts: shape.reduce((sum, { managers, workers }) => sum + managers + workers, 0),
     env: serverEnv,
     agentEnv,
-    through: async (url, host) => {
+    resolveAgentUrl: async (url, host) => {
       const path = join(folder, `p${proxies.size}.sock`);
       const proxy = await createFaultProxy({ path, server: url, random, collect: secrets });
       proxies.set(host, proxy);
@@ -103,21 +103,26 @@ export const createArena = async ({
       const members = system.members.slice(next, next + managers + workers);
       next += members.length;
       const first = at(members, 0);
-      const init = await begin(system.ask, 'initCluster', {
+      const init = await startOperation(system.ask, 'initCluster', {
         host: first.hostId,
         name,
         advertiseAddr: first.host.address,
         waitSeconds: 60,
       });
-      const cluster: string = (await ended(system.ask, init.id)).clusterId.id;
+      const cluster: string = (await waitForOperation(system.ask, init.id)).clusterId.id;
       for (const [role, joining] of [
         ['MANAGER', members.slice(1, managers)],
         ['WORKER', members.slice(managers)],
       ] as const) {
         if (joining.length === 0) continue;
         const hosts = joining.map(({ hostId }) => ({ host: hostId }));
-        const { id } = await begin(system.ask, 'joinHosts', { cluster, hosts, role, waitSeconds: 60 });
-        const operation = await ended(system.ask, id);
+        const { id } = await startOperation(system.ask, 'joinHosts', {
+          cluster,
+          hosts,
+          role,
+          waitSeconds: 60,
+        });
+        const operation = await waitForOperation(system.ask, id);
         if (operation.state !== 'SUCCEEDED') throw new Error(`join: ${JSON.stringify(operation)}`);
       }
       // Something to move when a node is drained.

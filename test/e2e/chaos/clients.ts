@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import { type GraphQLResponse, postGraphQL } from '../../../lab/client.ts';
 import { at } from '../../support/at.ts';
-import { documentOf } from '../../support/perform.ts';
+import { buildMutationDocument } from '../../support/perform.ts';
 import type { Arena } from './arena.ts';
 
 /** One call, from its first attempt to its answer. */
@@ -194,7 +194,7 @@ export const createClients = (arena: Arena): Clients => {
       const { body } = await postGraphQL(
         system.server.url,
         system.server.adminKey,
-        documentOf(call.mutation),
+        buildMutationDocument(call.mutation),
         { input: call.input },
         call.input.waitSeconds * 1_000 + answerMs,
       );

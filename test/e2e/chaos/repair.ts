@@ -1,5 +1,5 @@
 // Between two rounds the clusters get their managers and members back, by the API as everything else.
-import { begin, ended } from '../../support/operations.ts';
+import { startOperation, waitForOperation } from '../../support/operations.ts';
 import type { Arena } from './arena.ts';
 
 const leastManagers = 3;
@@ -8,8 +8,12 @@ const leastManagers = 3;
 export const mend = async ({ system, clusters, note }: Arena): Promise<void> => {
   const act = async (mutation: string, input: Record<string, unknown>): Promise<void> => {
     try {
-      const { id } = await begin(system.ask, mutation, { reason: 'mend', waitSeconds: 60, ...input });
-      const { state, failure } = await ended(system.ask, id);
+      const { id } = await startOperation(system.ask, mutation, {
+        reason: 'mend',
+        waitSeconds: 60,
+        ...input,
+      });
+      const { state, failure } = await waitForOperation(system.ask, id);
       note('mend', { mutation, input, state, failure });
     } catch (error) {
       note('mend', { mutation, input, error: String(error) });

@@ -9,8 +9,8 @@ import { send } from '../../server/api/raw.ts';
 import { readShellBlocks } from '../../support/boxes.ts';
 import { getOrigin, requestSession, signIn } from '../../support/console.ts';
 import { runServerCommand } from '../../support/server-command.ts';
-import { createSkep } from '../../support/skep.ts';
-import { snippet, snippetsOf } from '../../support/snippets.ts';
+import { createCliRunner } from '../../support/skep.ts';
+import { readSnippets, snippet } from '../../support/snippets.ts';
 
 describe('access as documented, on no engines', () => {
   let dir: string;
@@ -54,8 +54,8 @@ describe('access as documented, on no engines', () => {
   });
 
   it('docs/access.md: accounts and keys, as typed', async () => {
-    const skep = createSkep(dir, { SKEP_SERVER: server.url, SKEP_KEY: server.adminKey });
-    const lines = snippetsOf('docs/access.md')
+    const skep = createCliRunner(dir, { SKEP_SERVER: server.url, SKEP_KEY: server.adminKey });
+    const lines = readSnippets('docs/access.md')
       .filter(({ language }) => language === 'bash')
       .flatMap(({ text }) => text.trim().split('\n'));
     expect(lines.length).toBeGreaterThan(8);
@@ -66,9 +66,12 @@ describe('access as documented, on no engines', () => {
   });
 
   it('docs/access.md: commands on the server', async () => {
-    await createSkep(dir, { SKEP_SERVER: server.url, SKEP_KEY: server.adminKey })('account create alice', {
-      input: 'a long password',
-    });
+    await createCliRunner(dir, { SKEP_SERVER: server.url, SKEP_KEY: server.adminKey })(
+      'account create alice',
+      {
+        input: 'a long password',
+      },
+    );
     for (const [heading, printed] of [
       ['## Sign in for the first time', /#ticket=skep_ticket_/],
       ['## Accounts', /^[\w-]{20}$/m],

@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../support/at.ts';
 import type { Subscriber } from '../../support/live.ts';
-import { createReader, examplesOf } from '../../support/reader.ts';
+import { createManualShell, readBashExamples } from '../../support/reader.ts';
 import { snippet } from '../../support/snippets.ts';
 import { type System, startSystem } from '../../support/system.ts';
 import { transports } from '../../support/transports.ts';
@@ -20,9 +20,9 @@ describe('docs/api.md, on SIMULATED engines', () => {
     await system?.stop();
   });
 
-  it.each(examplesOf('docs/api.md'))('%s prints the nodes', async (_, example) => {
+  it.each(readBashExamples('docs/api.md'))('%s prints the nodes', async (_, example) => {
     const here = example.replace('https://skep.example.org/graphql', system.server.url);
-    const { code, output } = await createReader(system).paste(here);
+    const { code, output } = await createManualShell(system).paste(here);
     expect(code, output).toBe(0);
     const { hostname } = at(system.members, 0).host;
     expect(output).toContain(`{"hostname":"${hostname}","role":"MANAGER","status":{"state":"READY"}}`);

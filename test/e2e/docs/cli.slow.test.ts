@@ -6,11 +6,11 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../support/at.ts';
 import { engines, enginesLabel } from '../../support/engines.ts';
 import { skepFile } from '../../support/skep.ts';
-import { snippetsOf } from '../../support/snippets.ts';
+import { readSnippets } from '../../support/snippets.ts';
 import { type System, startSystem } from '../../support/system.ts';
 
 const boxes = ['docs/cli.md', 'docs/monitoring.md']
-  .flatMap(snippetsOf)
+  .flatMap(readSnippets)
   .filter(({ language }) => language === 'bash')
   .map(({ path, line, text }): [string, string] => [`${path}:${line}`, text]);
 /** What a box with this word must have printed, in this order. */

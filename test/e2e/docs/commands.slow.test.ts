@@ -10,7 +10,7 @@ import { at } from '../../support/at.ts';
 import { readShellBlocks } from '../../support/boxes.ts';
 import { engines, enginesLabel } from '../../support/engines.ts';
 import { repetitions } from '../../support/repetitions.ts';
-import { firstKeyIn } from '../../support/server-inside.ts';
+import { findFirstAdminKey } from '../../support/server-inside.ts';
 import { createService } from '../../support/services.ts';
 import { skepFile } from '../../support/skep.ts';
 import { type System, startSystem } from '../../support/system.ts';
@@ -146,7 +146,7 @@ describe(`commands of the pages, on ${enginesLabel}`, () => {
     const { told, ended } = type(box, { SKEP_DATA_DIR: data, SKEP_PORT: port }, root);
     await until(() => told().includes('"msg":"listening"'), 'the server listens', 60_000);
     expect(told()).toContain('audit.afterIntent');
-    const key = firstKeyIn(told());
+    const key = findFirstAdminKey(told());
     const ask = { SKEP_SERVER: `http://127.0.0.1:${port}`, SKEP_KEY: key };
     for (const name of ['one', 'two']) await typed(`skep host enrol ${name}`, ask);
     await type('skep host enrol three', ask).ended;

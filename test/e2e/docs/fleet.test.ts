@@ -4,8 +4,8 @@ import { at } from '../../support/at.ts';
 import { changeNode } from '../../support/docker.ts';
 import { createEngineApi } from '../../support/engine-api.ts';
 import type { Subscriber } from '../../support/live.ts';
-import { createReader, examplesOf, type Reader } from '../../support/reader.ts';
-import { snippet, snippetsOf } from '../../support/snippets.ts';
+import { createManualShell, type ManualShell, readBashExamples } from '../../support/reader.ts';
+import { readSnippets, snippet } from '../../support/snippets.ts';
 import { type System, startSystem } from '../../support/system.ts';
 import { transports } from '../../support/transports.ts';
 
@@ -13,7 +13,7 @@ const page = 'docs/fleet.md';
 
 describe('docs/fleet.md, on SIMULATED engines', () => {
   let system: System;
-  let reader: Reader;
+  let reader: ManualShell;
   let drift: Subscriber;
 
   beforeAll(async () => {
@@ -21,15 +21,15 @@ describe('docs/fleet.md, on SIMULATED engines', () => {
       engines: { kind: 'simulated', version: '28.5', speed: 4 },
       env: { SKEP_DRIFT_INTERVAL_MS: '2000' },
     });
-    reader = createReader(system);
-    reader.save('fleet.yaml', snippetsOf(page).find(({ language }) => language === 'yaml')?.text ?? '');
+    reader = createManualShell(system);
+    reader.save('fleet.yaml', readSnippets(page).find(({ language }) => language === 'yaml')?.text ?? '');
   });
   afterAll(async () => {
     drift?.stop();
     await system?.stop();
   });
 
-  it.each(examplesOf(page))('%s plans, applies and shows the document', async (_, example) => {
+  it.each(readBashExamples(page))('%s plans, applies and shows the document', async (_, example) => {
     const { code, output } = await reader.paste(example);
     expect(code, output).toBe(0);
     expect(output).toContain('exit code 7');

@@ -1,14 +1,14 @@
 // docs/maintenance.md, on SIMULATED engines.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { readShellBlocks } from '../../support/boxes.ts';
-import { createReader, examplesOf, type Reader } from '../../support/reader.ts';
+import { createManualShell, type ManualShell, readBashExamples } from '../../support/reader.ts';
 import { type System, startSystem } from '../../support/system.ts';
 
 const page = 'docs/maintenance.md';
 
 describe('docs/maintenance.md, on SIMULATED engines', () => {
   let system: System;
-  let reader: Reader;
+  let reader: ManualShell;
 
   const drained = async (): Promise<number> => {
     const { nodes } = await system.ask('{ nodes { edges { node { availability } } } }');
@@ -18,7 +18,7 @@ describe('docs/maintenance.md, on SIMULATED engines', () => {
   beforeAll(async () => {
     system = await startSystem({ engines: { kind: 'simulated', version: '28.5', speed: 4 } });
     await system.formSwarm();
-    reader = createReader(system);
+    reader = createManualShell(system);
   });
   afterAll(() => system?.stop());
 
@@ -39,7 +39,7 @@ describe('docs/maintenance.md, on SIMULATED engines', () => {
     expect(await drained()).toBe(0);
   });
 
-  it.each(examplesOf(page))('%s runs', async (_, example) => {
+  it.each(readBashExamples(page))('%s runs', async (_, example) => {
     const { code, output } = await reader.paste(example);
     expect(code, output).toBe(0);
     expect(await drained()).toBe(0);

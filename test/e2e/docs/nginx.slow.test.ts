@@ -12,8 +12,8 @@ import { readLog, reservePort, startAgent } from '../../../lab/processes.ts';
 import { openCertificate } from '../../../server/api/certificate.ts';
 import { browserSkipReason, openBrowser, openBrowserSession, signIn } from '../../support/browser.ts';
 import { engines } from '../../support/engines.ts';
-import { createSkep, type Skep } from '../../support/skep.ts';
-import { snippetsOf } from '../../support/snippets.ts';
+import { type CliRunner, createCliRunner } from '../../support/skep.ts';
+import { readSnippets } from '../../support/snippets.ts';
 import { type Member, type System, startSystem } from '../../support/system.ts';
 import { until } from '../../support/until.ts';
 
@@ -21,14 +21,14 @@ const program = ['/usr/sbin/nginx', '/usr/bin/nginx'].find((path) => existsSync(
 const skipReason = program === undefined ? 'no nginx: apt-get install nginx-light' : null;
 if (skipReason !== null && process.env.CI === 'true') throw new Error(`CI has ${skipReason}`);
 
-const [example = ''] = snippetsOf('docs/operating.md').flatMap(({ language, text }) =>
+const [example = ''] = readSnippets('docs/operating.md').flatMap(({ language, text }) =>
   language === 'nginx' ? text : [],
 );
 
 describe.skipIf(skipReason !== null)(`behind nginx${skipReason === null ? '' : ` (${skipReason})`}`, () => {
   let system: System;
   let nginx: ChildProcess;
-  let skep: Skep;
+  let skep: CliRunner;
   let member: Member;
   let ca: string;
   let caFile: string;
@@ -92,7 +92,7 @@ describe.skipIf(skipReason !== null)(`behind nginx${skipReason === null ? '' : `
     nginx = spawn(program ?? '', ['-p', folder, '-c', 'nginx.conf', '-e', 'stderr'], {
       stdio: ['ignore', 'ignore', 'inherit'],
     });
-    skep = createSkep(system.dir, {
+    skep = createCliRunner(system.dir, {
       SKEP_SERVER: origin,
       SKEP_KEY: system.server.adminKey,
       NODE_EXTRA_CA_CERTS: caFile,

@@ -10,10 +10,10 @@ import { reservePort } from '../../../lab/processes.ts';
 import { readShellBlocks } from '../../support/boxes.ts';
 import { readAudit } from '../../support/history.ts';
 import {
-  aboutRelease,
-  laterRelease,
+  createLaterRelease,
+  getReleaseClockEnv,
   newestRelease,
-  timeOfRelease,
+  readReleaseInfo,
   unpackRelease,
 } from '../../support/releases.ts';
 
@@ -76,7 +76,7 @@ const type = (text: string): Promise<{ code: number | null; told: string }> => {
     ${here}`;
   return new Promise((resolve, reject) => {
     const shell = spawn('bash', ['-c', machine], {
-      env: { ...process.env, ...timeOfRelease(newestRelease) },
+      env: { ...process.env, ...getReleaseClockEnv(newestRelease) },
       stdio: ['ignore', 'pipe', 'pipe'],
     });
     let told = '';
@@ -97,7 +97,7 @@ const types = async (...texts: string[]): Promise<string> => {
   }
   return all;
 };
-const about = aboutRelease(newestRelease);
+const about = readReleaseInfo(newestRelease);
 const ask = createRequester(() => `http://127.0.0.1:${port}/graphql`, about.adminKey);
 const restores = async (): Promise<number> => (await readAudit(ask, { action: 'restored' })).length;
 const generationNow = (): string =>
@@ -109,7 +109,7 @@ it('upgrade, and going back', async () => {
   unpackRelease(newestRelease, data());
   const { version } = JSON.parse(readFileSync(join(checkout, 'package.json'), 'utf8'));
   const old = program;
-  program = laterRelease(dir, 'CREATE TABLE later (id TEXT);');
+  program = createLaterRelease(dir, 'CREATE TABLE later (id TEXT);');
   expect(await types(...snippets('## Upgrade'))).toContain(version);
   expect(await restores()).toBe(0);
   await isWhole();

@@ -3,19 +3,19 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { clusterIs } from '../../server/swarm/membership/recovery-steps.ts';
 import { at } from '../../support/at.ts';
 import { readShellBlocks } from '../../support/boxes.ts';
-import { createReader, type Reader } from '../../support/reader.ts';
+import { createManualShell, type ManualShell } from '../../support/reader.ts';
 import { type System, startSystem } from '../../support/system.ts';
 import { until } from '../../support/until.ts';
 
 describe('recovery as documented, on SIMULATED engines', () => {
   let system: System;
-  let reader: Reader;
+  let reader: ManualShell;
   let cluster: string;
 
   beforeAll(async () => {
     system = await startSystem({ engines: { kind: 'simulated', version: '28.5', speed: 4 } });
     cluster = await system.formSwarm({ managers: 3 });
-    reader = createReader(system);
+    reader = createManualShell(system);
   });
   afterAll(() => system?.stop());
 

@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../support/at.ts';
 import type { Subscriber } from '../../support/live.ts';
-import { createReader, examplesOf, type Reader } from '../../support/reader.ts';
+import { createManualShell, type ManualShell, readBashExamples } from '../../support/reader.ts';
 import { snippet } from '../../support/snippets.ts';
 import { type System, startSystem } from '../../support/system.ts';
 import { transports } from '../../support/transports.ts';
@@ -11,7 +11,7 @@ const page = 'docs/services.md';
 
 describe('docs/services.md, on SIMULATED engines', () => {
   let system: System;
-  let reader: Reader;
+  let reader: ManualShell;
   let cluster: string;
   let followed: Subscriber;
 
@@ -20,7 +20,7 @@ describe('docs/services.md, on SIMULATED engines', () => {
   beforeAll(async () => {
     system = await startSystem({ engines: { kind: 'simulated', version: '28.5', speed: 4 } });
     cluster = await system.formSwarm();
-    reader = createReader(system);
+    reader = createManualShell(system);
     followed = at(transports, 0).listen(system, snippet('docs/services.md', 'Follow'), { cluster });
   });
   afterAll(async () => {
@@ -28,7 +28,7 @@ describe('docs/services.md, on SIMULATED engines', () => {
     await system?.stop();
   });
 
-  it.each(examplesOf(page))('%s runs', async (_, example) => {
+  it.each(readBashExamples(page))('%s runs', async (_, example) => {
     const { code, output } = await reader.paste(example);
     expect(code, output).toBe(0);
   });

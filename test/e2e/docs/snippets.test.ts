@@ -7,7 +7,7 @@ import { buildSchema, Kind, parse, validate } from 'graphql';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { parseDocument } from '../../../server/features/fleet/parse.ts';
 import { engines, enginesLabel } from '../../support/engines.ts';
-import { changesNothing, nameOf, type Snippet, snippetsOf } from '../../support/snippets.ts';
+import { getOperationName, isReadOnlySnippet, readSnippets, type Snippet } from '../../support/snippets.ts';
 import { type System, startSystem } from '../../support/system.ts';
 
 const root = fileURLToPath(new URL('../../..', import.meta.url));
@@ -18,13 +18,13 @@ const filesIn = (folder: string, ending: string): string[] =>
     .map((path) => join(folder, path));
 const documents = ['README.md', 'CONTRIBUTING.md', 'CHANGELOG.md', ...filesIn('docs', '.md')];
 
-const snippets = documents.flatMap(snippetsOf);
+const snippets = documents.flatMap(readSnippets);
 const inLanguage = (language: string): [title: string, snippet: Snippet][] =>
   snippets
     .filter((snippet) => snippet.language === language)
     .map((snippet) => [`${snippet.path}:${snippet.line}`, snippet]);
 
-const runnable = inLanguage('graphql').filter(([, { text }]) => changesNothing(text));
+const runnable = inLanguage('graphql').filter(([, { text }]) => isReadOnlySnippet(text));
 
 const schemaText = read('schema.graphql');
 const source = ['server', 'agent', 'cli', 'lab', 'demo'].flatMap((folder) => filesIn(folder, '.ts'));
@@ -52,11 +52,11 @@ describe('snippets', () => {
 
   // Queries and dry runs are run below. A change is run by the test that takes it by its page and its name.
   const tests = filesIn('test', '.test.ts').map(read).join('\n');
-  it.each(inLanguage('graphql').filter(([, { text }]) => !changesNothing(text)))(
+  it.each(inLanguage('graphql').filter(([, { text }]) => !isReadOnlySnippet(text)))(
     '%s is run by a test',
     (_, { path, text }) => {
-      const taken = new RegExp(`'${path}',\\s*'${nameOf(text)}'`).test(tests);
-      expect(taken, `a test has snippet('${path}', '${nameOf(text)}')`).toBe(true);
+      const taken = new RegExp(`'${path}',\\s*'${getOperationName(text)}'`).test(tests);
+      expect(taken, `a test has snippet('${path}', '${getOperationName(text)}')`).toBe(true);
     },
   );
 

@@ -3,15 +3,15 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../support/at.ts';
 import { readShellBlocks } from '../../support/boxes.ts';
 import { createEngineApi } from '../../support/engine-api.ts';
-import { createReader, examplesOf, type Reader } from '../../support/reader.ts';
+import { createManualShell, type ManualShell, readBashExamples } from '../../support/reader.ts';
 import { type System, startSystem } from '../../support/system.ts';
 import { until } from '../../support/until.ts';
 
 describe('docs/swarm.md, on SIMULATED engines', () => {
   let system: System;
-  let reader: Reader;
+  let reader: ManualShell;
 
-  const [create, ...changes] = examplesOf('docs/swarm.md');
+  const [create, ...changes] = readBashExamples('docs/swarm.md');
   /** @returns what it printed */
   const paste = async (example = '', exitCode = 0): Promise<string> => {
     const { code, output } = await reader.paste(example);
@@ -25,7 +25,7 @@ describe('docs/swarm.md, on SIMULATED engines', () => {
 
   beforeAll(async () => {
     system = await startSystem({ engines: { kind: 'simulated', version: '28.5', speed: 4 } });
-    reader = createReader(system);
+    reader = createManualShell(system);
   });
   afterAll(() => system?.stop());
 

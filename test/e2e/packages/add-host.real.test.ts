@@ -19,8 +19,8 @@ import {
 } from '../../support/bare-hosts.ts';
 import { type BootedMachine, bootMachine, getSystemdSkipReason } from '../../support/booted.ts';
 import { readShellBlocks, runScriptOn } from '../../support/boxes.ts';
-import { newestRelease, programOfRelease } from '../../support/releases.ts';
-import { callServerOn, type ServerInside } from '../../support/server-inside.ts';
+import { extractReleaseProgram, newestRelease } from '../../support/releases.ts';
+import { connectToLabServer, type LabServerClient } from '../../support/server-inside.ts';
 import { skepFile } from '../../support/skep.ts';
 import { until } from '../../support/until.ts';
 
@@ -36,7 +36,7 @@ describe.skipIf(getSystemdSkipReason() !== null)('one line a host, on real engin
   let folder: string;
   let machine: BootedMachine;
   let running: BareServer;
-  let server: ServerInside;
+  let server: LabServerClient;
   let skepEnv: NodeJS.ProcessEnv;
   const host = (index: number): LabHost => at(hosts, index);
 
@@ -74,8 +74,8 @@ describe.skipIf(getSystemdSkipReason() !== null)('one line a host, on real engin
       SKEP_KEY: running.key,
       NODE_EXTRA_CA_CERTS: join(folder, 'data/tls-certificate.pem'),
     };
-    server = await callServerOn(lab, host(0), running.key);
-    await server.answers();
+    server = await connectToLabServer(lab, host(0), running.key);
+    await server.waitUntilReady();
   }, 300_000);
 
   afterAll(async () => {
@@ -88,7 +88,7 @@ describe.skipIf(getSystemdSkipReason() !== null)('one line a host, on real engin
 
   it('an agent of the last release under systemd becomes this one, and stays the same host', async () => {
     const secret = type('skep host enrol booted');
-    programOfRelease(newestRelease, 'agent.cjs', machine.folder);
+    extractReleaseProgram(newestRelease, 'agent.cjs', machine.folder);
     await machine.type(`
       getent group docker || groupadd --system docker
       chgrp docker /run/docker.sock
@@ -197,7 +197,7 @@ END
   it('an agent of the last release in a container becomes this one, and stays the same host', async () => {
     const old = join(folder, 'old');
     mkdirSync(old);
-    programOfRelease(newestRelease, 'agent.cjs', old);
+    extractReleaseProgram(newestRelease, 'agent.cjs', old);
     copyFileSync(process.execPath, join(old, 'node'));
     await copyToHost(host(2), old, 'old');
     await runScriptOn(

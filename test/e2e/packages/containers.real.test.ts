@@ -8,7 +8,7 @@ import { readShellBlocks, runScriptOn } from '../../support/boxes.ts';
 import { docker } from '../../support/docker.ts';
 import { readAudit } from '../../support/history.ts';
 import { createImageBuildContext, type ImageBuildContext } from '../../support/images.ts';
-import { callServerOn, firstKeyIn, type ServerInside } from '../../support/server-inside.ts';
+import { connectToLabServer, findFirstAdminKey, type LabServerClient } from '../../support/server-inside.ts';
 
 const [startServer = '', ...moreOfInstalling] = readShellBlocks(
   'docs/install.md',
@@ -36,18 +36,18 @@ describe.skipIf(whyNoRealEngines() !== null)('the boxes about containers, on a r
   let lab: Lab;
   let host: LabHost;
   let images: ImageBuildContext;
-  let server: ServerInside | undefined;
+  let server: LabServerClient | undefined;
 
   /** Types what a reader would, who has another address and keeps backups in another folder. */
   const type = (box: string, folder?: string): Promise<string> =>
     runScriptOn(host, box.replaceAll('10.0.0.1', host.address).replaceAll('/backup', '/tmp/backup'), folder);
-  const call = async (key: string): Promise<ServerInside> => {
+  const call = async (key: string): Promise<LabServerClient> => {
     await server?.close();
-    server = await callServerOn(lab, host, key);
-    await server.answers();
+    server = await connectToLabServer(lab, host, key);
+    await server.waitUntilReady();
     return server;
   };
-  const called = (): ServerInside => {
+  const called = (): LabServerClient => {
     if (server === undefined) throw new Error('no server was started');
     return server;
   };
@@ -76,7 +76,7 @@ describe.skipIf(whyNoRealEngines() !== null)('the boxes about containers, on a r
   });
 
   it('starts a server that shows its first key', async () => {
-    await call(firstKeyIn(await type(withoutBuild(startServer))));
+    await call(findFirstAdminKey(await type(withoutBuild(startServer))));
   });
 
   it('backs it up and restores it', async () => {
@@ -88,7 +88,7 @@ describe.skipIf(whyNoRealEngines() !== null)('the boxes about containers, on a r
     expect(await enrolled()).toEqual(['lost', 'kept']);
 
     await type(restore);
-    await called().answers();
+    await called().waitUntilReady();
     expect(await enrolled()).toEqual(['kept']);
     expect((await called().ask('{ verifyAudit { ok } }')).verifyAudit).toEqual({ ok: true });
     expect(await readAudit(called().ask, { action: 'restored' })).toHaveLength(1);
@@ -97,14 +97,14 @@ describe.skipIf(whyNoRealEngines() !== null)('the boxes about containers, on a r
   it('starts an agent that reports its engine', async () => {
     const { payload } = await called().perform('createEnrolment', { name: 'first' });
     await type(withoutBuild(startAgent).replace('skep_enr_…', payload.secret));
-    await called().hostWithEngine('first');
+    await called().waitForHost('first');
   });
 
   it('starts a server as a service, which is healthy and shows its first key', async () => {
     // A machine that has none yet.
     await docker(host, 'rm', '--force', 'skep', 'skep-agent');
     await docker(host, 'volume', 'rm', '--force', 'skep', 'skep-agent');
-    const { ask } = await call(firstKeyIn(await type(startService)));
+    const { ask } = await call(findFirstAdminKey(await type(startService)));
     expect(await ask('{ enrolments { id } }')).toEqual({ enrolments: [] });
     expect(await docker(host, 'ps', '--format', '{{.Status}}')).toMatch(/^Up [^\n]* \(healthy\)\n$/);
   });

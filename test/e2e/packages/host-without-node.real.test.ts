@@ -7,7 +7,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createLab, createProcessPrefix, getLabFolder, type Lab } from '../../../lab/engines/lab.ts';
 import { type BareServer, startBareServer } from '../../support/bare-hosts.ts';
 import { type BootedMachine, bootMachine, getSystemdSkipReason } from '../../support/booted.ts';
-import { callServerOn, type ServerInside } from '../../support/server-inside.ts';
+import { connectToLabServer, type LabServerClient } from '../../support/server-inside.ts';
 
 /*
  * The engine's socket gets an unusual path, so that the agent works only if the setting passes through sudo. Where sudo
@@ -34,7 +34,7 @@ describe.skipIf(getSystemdSkipReason() !== null)('the host line with systemd and
   let lab: Lab;
   let machine: BootedMachine;
   let running: BareServer;
-  let server: ServerInside;
+  let server: LabServerClient;
   let hostAddress: string;
   let firstOutput: string;
 
@@ -65,7 +65,7 @@ describe.skipIf(getSystemdSkipReason() !== null)('the host line with systemd and
       address: hostAddress,
       dataDir: join(folder, 'data'),
     });
-    server = await callServerOn(lab, host, running.key);
+    server = await connectToLabServer(lab, host, running.key);
     firstOutput = await pasteLine(
       `SKEP_AGENT_DOCKER_SOCKET=/run/engine/docker.sock https_proxy=http://127.0.0.1:1 no_proxy=${hostAddress}`,
     );

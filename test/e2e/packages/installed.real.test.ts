@@ -14,7 +14,7 @@ import { whyNoRealEngines } from '../../../lab/machines.ts';
 import { at } from '../../support/at.ts';
 import { installCurl, pasteOnHost, resetToBareHost } from '../../support/bare-hosts.ts';
 import { findCommands, readShellBlocks, runScriptOn } from '../../support/boxes.ts';
-import { firstKeyIn } from '../../support/server-inside.ts';
+import { findFirstAdminKey } from '../../support/server-inside.ts';
 import { until } from '../../support/until.ts';
 
 const run = promisify(execFile);
@@ -108,7 +108,7 @@ describe.skipIf(whyNoRealEngines() !== null)('installed programs, on real engine
       const env = {
         ...options.env,
         SKEP_SERVER: `https://${manager.address}:4000`,
-        SKEP_KEY: firstKeyIn(log),
+        SKEP_KEY: findFirstAdminKey(log),
         NODE_EXTRA_CA_CERTS: join(folder, 'data/tls-certificate.pem'),
       };
       const type = async (command: string): Promise<string> =>

@@ -8,7 +8,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { reservePort } from '../../../lab/processes.ts';
 import { startEngineDouble } from '../../agent/fake-engine.ts';
 import { startConnectProxy } from '../../support/connect-proxy.ts';
-import { personAt, startWorld } from '../../support/oidc-world.ts';
+import { signInAsUser, startOidcFixture } from '../../support/oidc-world.ts';
 import { startSecureApp } from '../../support/secure-app.ts';
 import { until } from '../../support/until.ts';
 
@@ -58,7 +58,7 @@ it('an agent enrols with the TLS binding, and downloads its update', async () =>
 
 it('a user signs in at an OpenID provider', async () => {
   const proxy = await startConnectProxy();
-  const world = await startWorld({
+  const world = await startOidcFixture({
     rules: readFileSync(new URL('../../../docs/examples/groups.yaml', import.meta.url), 'utf8'),
     accounts: { admin: { preferred_username: 'admin', groups: ['ops'] } },
     env: proxy.env,
@@ -75,6 +75,6 @@ it('a user signs in at an OpenID provider', async () => {
   );
 
   proxy.route(Number(new URL(world.provider.issuer).port));
-  const user = await personAt(world.server, 'admin');
+  const user = await signInAsUser(world.server, 'admin');
   expect(await user.ask('{ viewer { name } }')).toEqual({ viewer: { name: 'admin' } });
 });

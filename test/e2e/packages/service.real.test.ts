@@ -12,9 +12,9 @@ import { at } from '../../support/at.ts';
 import { findCommands, readShellBlocks, runScriptOn } from '../../support/boxes.ts';
 import { callDocker, docker } from '../../support/docker.ts';
 import { createImageBuildContext, type ImageBuildContext } from '../../support/images.ts';
-import { connected } from '../../support/operations.ts';
+import { waitForAgents } from '../../support/operations.ts';
 import type { Perform } from '../../support/perform.ts';
-import { callServerOn, firstKeyIn, type ServerInside } from '../../support/server-inside.ts';
+import { connectToLabServer, findFirstAdminKey, type LabServerClient } from '../../support/server-inside.ts';
 import { until } from '../../support/until.ts';
 
 const page = 'docs/install.md';
@@ -36,7 +36,7 @@ describe.skipIf(whyNoRealEngines() !== null)('Skep on its own swarm, on real eng
   let lab: Lab;
   let hosts: LabHost[];
   let images: ImageBuildContext;
-  let server: ServerInside;
+  let server: LabServerClient;
   let ask: GraphQLRequester;
   let perform: Perform;
   let cluster: string;
@@ -70,7 +70,7 @@ describe.skipIf(whyNoRealEngines() !== null)('Skep on its own swarm, on real eng
         // The lab's hosts share a kernel: the others say that theirs is another.
         .replace('--env', `--env SKEP_AGENT_BOOT_ID=${index === home ? bootId : `other-${index}`} --env`),
     );
-    hostIds[index] = await server.hostWithEngine(host(index).hostname);
+    hostIds[index] = await server.waitForHost(host(index).hostname);
   };
 
   beforeAll(async () => {
@@ -94,10 +94,10 @@ describe.skipIf(whyNoRealEngines() !== null)('Skep on its own swarm, on real eng
     await docker(host(manager), 'node', 'update', '--label-add', 'skep=yes', host(home).hostname);
     const create = commandOf(service, 'docker service create');
     await runScriptOn(host(manager), create.replace('10.0.0.1', host(home).address));
-    const key = firstKeyIn(await docker(host(home), 'logs', await serverContainer()));
-    server = await callServerOn(lab, host(home), key);
+    const key = findFirstAdminKey(await docker(host(home), 'logs', await serverContainer()));
+    server = await connectToLabServer(lab, host(home), key);
     ({ ask, perform } = server);
-    await server.answers();
+    await server.waitUntilReady();
     for (const index of [home, manager, third]) await startAgent(index);
   }, 300_000);
 
@@ -204,7 +204,7 @@ describe.skipIf(whyNoRealEngines() !== null)('Skep on its own swarm, on real eng
       60_000,
     );
     expect(after).not.toBe(before);
-    await connected(ask);
+    await waitForAgents(ask);
     // Asked again: those that were on record are the same ones.
     const again = await until(
       async () => {

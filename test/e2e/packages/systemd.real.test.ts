@@ -9,7 +9,7 @@ import type { LabHost } from '../../../lab/engines/host.ts';
 import { createLab, createProcessPrefix, getLabFolder, type Lab } from '../../../lab/engines/lab.ts';
 import { type BootedMachine, bootMachine, getSystemdSkipReason } from '../../support/booted.ts';
 import { readShellBlocks } from '../../support/boxes.ts';
-import { firstKeyIn } from '../../support/server-inside.ts';
+import { findFirstAdminKey } from '../../support/server-inside.ts';
 import { until } from '../../support/until.ts';
 
 const root = fileURLToPath(new URL('../../..', import.meta.url));
@@ -81,7 +81,7 @@ describe.skipIf(getSystemdSkipReason() !== null)(
     });
 
     it('the server starts as nobody special, and its first key is kept', async () => {
-      const key = firstKeyIn(await type(server));
+      const key = findFirstAdminKey(await type(server));
       writeFileSync(join(machine.folder, 'admin.key'), key, { mode: 0o600 });
       await type(connect);
       expect(await type(ownKey)).toContain('first admin');

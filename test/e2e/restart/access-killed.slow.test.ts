@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { requestSession, signIn } from '../../support/console.ts';
 import { findAuditFaults, readAudit } from '../../support/history.ts';
 import { runKilledAtFailpoint } from '../../support/killed.ts';
-import { createPerform, type Performed } from '../../support/perform.ts';
+import { createPerform, type PerformResult } from '../../support/perform.ts';
 import { type System, startSystem } from '../../support/system.ts';
 
 describe('a server that is killed after a change of its own data', () => {
@@ -16,7 +16,7 @@ describe('a server that is killed after a change of its own data', () => {
   });
   afterAll(() => system?.stop());
 
-  const perform = (mutation: string, input: Record<string, unknown>): Promise<Performed> =>
+  const perform = (mutation: string, input: Record<string, unknown>): Promise<PerformResult> =>
     createPerform(system.server.url, system.server.adminKey)(mutation, input);
   const killed = (mutation: string, input: Record<string, unknown>) =>
     runKilledAtFailpoint(system, env, 'operation.observed', mutation, input);

@@ -6,7 +6,7 @@ import { findCommandsStartedTwice, listJournaledCommands } from '../../support/c
 import { listNodes } from '../../support/docker.ts';
 import { engines, enginesLabel } from '../../support/engines.ts';
 import { findAuditFaults, readExternalChanges } from '../../support/history.ts';
-import { begin, connected, ended } from '../../support/operations.ts';
+import { startOperation, waitForAgents, waitForOperation } from '../../support/operations.ts';
 import { createRandom } from '../../support/random.ts';
 import { type System, startSystem } from '../../support/system.ts';
 import { transports } from '../../support/transports.ts';
@@ -28,12 +28,18 @@ describe(`agents and engines that are killed, on ${enginesLabel}`, () => {
   afterAll(() => system?.stop());
 
   const begun = async (value: string): Promise<string> =>
-    (await begin(system.ask, 'updateNodeLabels', { cluster, nodes: ids, set: [{ key: 'l', value }] })).id;
+    (
+      await startOperation(system.ask, 'updateNodeLabels', {
+        cluster,
+        nodes: ids,
+        set: [{ key: 'l', value }],
+      })
+    ).id;
 
   /** The operation's end, held against what the manager's engine shows. */
   const expectTruth = async (id: string, value: string, afterMs: number): Promise<void> => {
-    const operation = await ended(system.ask, id);
-    await connected(system.ask);
+    const operation = await waitForOperation(system.ask, id);
+    await waitForAgents(system.ask);
     const nodes = await listNodes(at(system.members, 0).host);
     for (const target of operation.targets) {
       const shown = nodes.find(({ ID }) => ID === target.id)?.Spec.Labels?.l;
@@ -101,8 +107,8 @@ describe(`agents and engines that are killed, on ${enginesLabel}`, () => {
       heard.push(...subscriber.received);
       subscriber.stop();
       await system.server.start();
-      expect(await ended(system.ask, id)).toMatchObject({ state: 'SUCCEEDED', failure: null });
-      await connected(system.ask);
+      expect(await waitForOperation(system.ask, id)).toMatchObject({ state: 'SUCCEEDED', failure: null });
+      await waitForAgents(system.ask);
     }
     const isLast = ({ changes, node }: Record<string, any>): boolean =>
       changes.some(

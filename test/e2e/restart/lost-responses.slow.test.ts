@@ -10,7 +10,7 @@ import { findCommandsStartedTwice, listJournaledCommands } from '../../support/c
 import { postgresLacks } from '../../support/database.ts';
 import { listNodes } from '../../support/docker.ts';
 import { findAuditFaults, readExternalChanges } from '../../support/history.ts';
-import { begin, connected, ended, readOperation } from '../../support/operations.ts';
+import { readOperation, startOperation, waitForAgents, waitForOperation } from '../../support/operations.ts';
 import { type System, startSystem } from '../../support/system.ts';
 import { until } from '../../support/until.ts';
 
@@ -40,14 +40,20 @@ describe('answers that are lost, on SIMULATED engines (which lose them when told
   const labelOf = async (node = id): Promise<string | undefined> =>
     (await listNodes(at(system.members, 0).host)).find(({ ID }) => ID === node)?.Spec.Labels?.l;
   const label = async (value: string, node = id): Promise<string> =>
-    (await begin(system.ask, 'updateNodeLabels', { cluster, nodes: [node], set: [{ key: 'l', value }] })).id;
+    (
+      await startOperation(system.ask, 'updateNodeLabels', {
+        cluster,
+        nodes: [node],
+        set: [{ key: 'l', value }],
+      })
+    ).id;
   /** What agents were told to do for this value, and what they know of it. */
   const ofLabel = (value: string) =>
     listJournaledCommands(system.members).filter(({ args }) => args?.setLabels?.[0]?.value === value);
 
   it('says SUCCEEDED when the change is seen though its answer was lost', async () => {
     fault({ kind: 'die', when: 'after' });
-    expect(await ended(system.ask, await label('taken'))).toMatchObject({ state: 'SUCCEEDED' });
+    expect(await waitForOperation(system.ask, await label('taken'))).toMatchObject({ state: 'SUCCEEDED' });
     expect(await labelOf()).toBe('taken');
   });
 
@@ -60,9 +66,9 @@ describe('answers that are lost, on SIMULATED engines (which lose them when told
     expect(await readOperation(system.ask, operation)).toMatchObject({ endedAt: null });
     await agent.kill9();
     await agent.start();
-    expect(await ended(system.ask, operation)).toMatchObject({ state: 'SUCCEEDED' });
+    expect(await waitForOperation(system.ask, operation)).toMatchObject({ state: 'SUCCEEDED' });
     expect(ofLabel('unheard')).toMatchObject([{ outcome: 'UNKNOWN' }]);
-    await connected(system.ask);
+    await waitForAgents(system.ask);
     expect((await system.ask('{ hosts { edges { node { id name } } } }')).hosts).toEqual(known);
   });
 
@@ -81,7 +87,7 @@ describe('answers that are lost, on SIMULATED engines (which lose them when told
     await agent.kill9();
     await agent.start();
     for (const operation of [lost, killed])
-      expect(await ended(system.ask, operation)).toMatchObject({
+      expect(await waitForOperation(system.ask, operation)).toMatchObject({
         state: 'UNRESOLVED',
         failure: { code: 'OUTCOME_UNKNOWN' },
       });
@@ -96,7 +102,7 @@ describe('answers that are lost, on SIMULATED engines (which lose them when told
     await system.server.kill9();
     engine().clearFaults();
     await system.server.start();
-    expect(await ended(system.ask, operation)).toMatchObject({ state: 'SUCCEEDED' });
+    expect(await waitForOperation(system.ask, operation)).toMatchObject({ state: 'SUCCEEDED' });
     expect(ofLabel('slow')).toMatchObject([{ outcome: 'DONE', result: { changed: true } }]);
   });
 
@@ -115,7 +121,7 @@ describe('answers that are lost, on SIMULATED engines (which lose them when told
         // A write waits two seconds for the lock, and a few stand before the one that keeps what the agent saw.
         await delay(9_000);
         db.exec('ROLLBACK');
-        expect(await ended(system.ask, operation)).toMatchObject({ state: 'SUCCEEDED' });
+        expect(await waitForOperation(system.ask, operation)).toMatchObject({ state: 'SUCCEEDED' });
       } finally {
         db.close();
       }

@@ -8,7 +8,7 @@ import { type EngineNode, listNodes } from '../../support/docker.ts';
 import { engines, enginesLabel } from '../../support/engines.ts';
 import { findAuditFaults, readExternalChanges } from '../../support/history.ts';
 import { runConcurrently } from '../../support/labels.ts';
-import { begin, ended } from '../../support/operations.ts';
+import { startOperation, waitForOperation } from '../../support/operations.ts';
 import { createRandom } from '../../support/random.ts';
 import { type System, startSystem } from '../../support/system.ts';
 import { until } from '../../support/until.ts';
@@ -52,7 +52,7 @@ describe(`five clients at once, on ${enginesLabel}`, () => {
             ['updateNodeLabels', { remove: ['l'] }],
           ] as const);
     const override = number === 0 || random.below(2) === 0 ? ['NO_FAULT_TOLERANCE'] : [];
-    const { id } = await begin(system.ask, mutation, {
+    const { id } = await startOperation(system.ask, mutation, {
       cluster,
       nodes,
       override,
@@ -60,7 +60,7 @@ describe(`five clients at once, on ${enginesLabel}`, () => {
       waitSeconds: 20,
       ...own,
     });
-    const { state, failure } = await ended(system.ask, id);
+    const { state, failure } = await waitForOperation(system.ask, id);
     const what = `${mutation} ${failure?.code ?? state}`;
     tally.set(what, (tally.get(what) ?? 0) + 1);
     if (state === 'SUCCEEDED') return;

@@ -5,7 +5,7 @@ import { findCommandsStartedTwice, listJournaledCommands } from '../../support/c
 import { listNodes } from '../../support/docker.ts';
 import { engines, enginesLabel } from '../../support/engines.ts';
 import { findAuditFaults, readAudit, readExternalChanges } from '../../support/history.ts';
-import { begin, connected, ended, readOperation } from '../../support/operations.ts';
+import { readOperation, startOperation, waitForAgents, waitForOperation } from '../../support/operations.ts';
 import { type System, startSystem } from '../../support/system.ts';
 import { until } from '../../support/until.ts';
 
@@ -42,16 +42,18 @@ describe(`operations, on ${enginesLabel}`, () => {
       idempotencyKey: 'key 1',
       waitSeconds: 60,
     };
-    const answers = await Promise.all([0, 1, 2].map(() => begin(system.ask, 'updateNodeLabels', input)));
+    const answers = await Promise.all(
+      [0, 1, 2].map(() => startOperation(system.ask, 'updateNodeLabels', input)),
+    );
     expect(new Set(answers.map(({ id }) => id)).size).toBe(1);
     await system.server.kill9();
     await system.server.start();
-    const again = await begin(system.ask, 'updateNodeLabels', input);
+    const again = await startOperation(system.ask, 'updateNodeLabels', input);
     expect(again).toMatchObject({ id: at(answers, 0).id, state: 'SUCCEEDED' });
     await expect(
-      begin(system.ask, 'updateNodeLabels', { ...input, set: [{ key: 'once', value: 'no' }] }),
+      startOperation(system.ask, 'updateNodeLabels', { ...input, set: [{ key: 'once', value: 'no' }] }),
     ).rejects.toThrow('IDEMPOTENCY_CONFLICT');
-    await connected(system.ask);
+    await waitForAgents(system.ask);
     const writes = listJournaledCommands(system.members).filter(
       ({ args }) => args?.setLabels?.[0]?.key === 'once',
     );
@@ -64,12 +66,12 @@ describe(`operations, on ${enginesLabel}`, () => {
 
   it('are the same for an idempotency key that is asked again while it runs on after a kill', async () => {
     const input = { cluster, nodes: [at(workers, 0)], idempotencyKey: 'key 2', reason: 'test' };
-    const { id } = await begin(system.ask, 'promoteNodes', input);
+    const { id } = await startOperation(system.ask, 'promoteNodes', input);
     await system.server.kill9();
     await system.server.start();
-    const again = await begin(system.ask, 'promoteNodes', { ...input, waitSeconds: 90 });
+    const again = await startOperation(system.ask, 'promoteNodes', { ...input, waitSeconds: 90 });
     expect(again).toMatchObject({ id, state: 'SUCCEEDED' });
-    const back = await begin(system.ask, 'demoteNodes', {
+    const back = await startOperation(system.ask, 'demoteNodes', {
       cluster,
       nodes: [at(workers, 0)],
       waitSeconds: 90,
@@ -78,26 +80,33 @@ describe(`operations, on ${enginesLabel}`, () => {
   });
 
   it('can be cancelled: what runs is finished, what is not begun is left, what is queued never begins', async () => {
-    await connected(system.ask);
+    await waitForAgents(system.ask);
     // A frozen engine takes no new role, so the first promotion goes on for as long as the test wants.
     const frozen = await memberOf(at(workers, 0));
     const running = await system.whileHolding('nodeDown', async () => {
       await frozen.host.pause();
-      const running = await begin(system.ask, 'promoteNodes', { cluster, nodes: workers, reason: 'test' });
+      const running = await startOperation(system.ask, 'promoteNodes', {
+        cluster,
+        nodes: workers,
+        reason: 'test',
+      });
       await until(
         async () => (await readOperation(system.ask, running.id)).targets[0].state === 'RUNNING',
         'the first target is begun',
       );
       return running;
     });
-    const queued = await begin(system.ask, 'demoteNodes', {
+    const queued = await startOperation(system.ask, 'demoteNodes', {
       cluster,
       nodes: workers,
       reason: 'test',
       waitSeconds: 0.1,
     });
     // Its own patience is over sooner than a cancellation can come.
-    expect(await ended(system.ask, queued.id)).toMatchObject({ state: 'REFUSED', failure: { code: 'BUSY' } });
+    expect(await waitForOperation(system.ask, queued.id)).toMatchObject({
+      state: 'REFUSED',
+      failure: { code: 'BUSY' },
+    });
     const patient = system.ask(
       'mutation($input: DemoteNodesInput!) { demoteNodes(input: $input) { id state } }',
       { input: { cluster, nodes: workers, reason: 'patient', waitSeconds: 120 } },
@@ -108,14 +117,14 @@ describe(`operations, on ${enginesLabel}`, () => {
       );
       return operations.edges[0]?.node.id as string | undefined;
     }, 'the patient one is queued');
-    const cancel = (id: string) => begin(system.ask, 'cancelOperation', { id, waitSeconds: 30 });
+    const cancel = (id: string) => startOperation(system.ask, 'cancelOperation', { id, waitSeconds: 30 });
     expect(await cancel(waiting)).toMatchObject({ state: 'SUCCEEDED' });
-    expect(await ended(system.ask, waiting)).toMatchObject({ state: 'CANCELLED' });
+    expect(await waitForOperation(system.ask, waiting)).toMatchObject({ state: 'CANCELLED' });
     expect((await patient).demoteNodes).toMatchObject({ id: waiting, state: 'CANCELLED' });
     expect(await cancel(running.id)).toMatchObject({ state: 'SUCCEEDED' });
     expect(await readOperation(system.ask, running.id)).toMatchObject({ state: 'CANCELLING' });
     await frozen.host.resume();
-    const end = await ended(system.ask, running.id);
+    const end = await waitForOperation(system.ask, running.id);
     expect({ state: end.state, targets: end.targets.map(({ state }: { state: string }) => state) }).toEqual({
       state: 'CANCELLED',
       targets: ['SUCCEEDED', 'SKIPPED'],
@@ -125,18 +134,18 @@ describe(`operations, on ${enginesLabel}`, () => {
       state: 'REFUSED',
       failure: { code: 'NOT_CANCELLABLE' },
     });
-    await begin(system.ask, 'demoteNodes', { cluster, nodes: workers, waitSeconds: 90 });
+    await startOperation(system.ask, 'demoteNodes', { cluster, nodes: workers, waitSeconds: 90 });
   });
 
   it('are ended by the next start when the server is asked to stop under load', async () => {
-    await connected(system.ask);
+    await waitForAgents(system.ask);
     const answers: Record<string, any>[] = [];
     const broken: unknown[] = [];
     const clients = Array.from({ length: 6 }, async (_, client) => {
       for (let round = 0; ; round += 1) {
         try {
           answers.push(
-            await begin(system.ask, 'updateNodeLabels', {
+            await startOperation(system.ask, 'updateNodeLabels', {
               cluster,
               nodes: workers,
               set: [{ key: `load${client}`, value: String(round) }],
@@ -160,8 +169,9 @@ describe(`operations, on ${enginesLabel}`, () => {
       '{ operations(filter: { open: true }, first: 100) { edges { node { id } } } }',
     );
     for (const { node } of open.operations.edges)
-      expect(await ended(system.ask, node.id)).toMatchObject({ state: 'SUCCEEDED' });
-    for (const { id } of answers) expect(await ended(system.ask, id)).toMatchObject({ state: 'SUCCEEDED' });
+      expect(await waitForOperation(system.ask, node.id)).toMatchObject({ state: 'SUCCEEDED' });
+    for (const { id } of answers)
+      expect(await waitForOperation(system.ask, id)).toMatchObject({ state: 'SUCCEEDED' });
     expect(stopMs).toBeLessThan(10_000);
   });
 

@@ -1,7 +1,7 @@
 // What a restart finds queued may have been made hopeless by what ran before it: it is told so at once.
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { at } from '../../support/at.ts';
-import { begin, ended, readOperation } from '../../support/operations.ts';
+import { readOperation, startOperation, waitForOperation } from '../../support/operations.ts';
 import { type System, startSystem } from '../../support/system.ts';
 import { until } from '../../support/until.ts';
 
@@ -13,7 +13,7 @@ beforeAll(async () => {
   system = await startSystem({
     processes: 'server',
     engines: { kind: 'simulated', version: '28.5', speed: 4 },
-    isInStep: false,
+    syncClocks: false,
     hosts: 2,
   });
   cluster = await system.formSwarm({ managers: 2 });
@@ -24,14 +24,18 @@ it('a queued demotion of the manager that is the last one by its turn is refused
   const [stays, goes] = system.members.map(({ host }) => host.hostname);
   const engine = at(system.machines.world?.engines() ?? [], 1);
   engine.putOffDemotions(60_000);
-  const { id: first } = await begin(system.ask, 'demoteNodes', { cluster, nodes: [goes], ...override });
+  const { id: first } = await startOperation(system.ask, 'demoteNodes', {
+    cluster,
+    nodes: [goes],
+    ...override,
+  });
   await until(
     async () =>
       (await readOperation(system.ask, first)).steps.some(({ name }: { name: string }) => name === 'observe'),
     'the first is being carried out',
   );
   // Its connection is cut by the kill.
-  const patient = begin(system.ask, 'demoteNodes', {
+  const patient = startOperation(system.ask, 'demoteNodes', {
     cluster,
     nodes: [stays],
     ...override,
@@ -47,8 +51,11 @@ it('a queued demotion of the manager that is the last one by its turn is refused
   await patient;
   await system.server.start();
   engine.putOffDemotions(0);
-  expect(await ended(system.ask, first, 60_000)).toMatchObject({ state: 'SUCCEEDED', failure: null });
-  expect(await ended(system.ask, second, 20_000)).toMatchObject({
+  expect(await waitForOperation(system.ask, first, 60_000)).toMatchObject({
+    state: 'SUCCEEDED',
+    failure: null,
+  });
+  expect(await waitForOperation(system.ask, second, 20_000)).toMatchObject({
     state: 'REFUSED',
     failure: { code: 'LAST_MANAGER' },
   });

@@ -2,8 +2,8 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { at } from '../../support/at.ts';
 import { listNodes } from '../../support/docker.ts';
-import { begin, connected, ended } from '../../support/operations.ts';
-import { createService, runningOn, stubborn } from '../../support/services.ts';
+import { startOperation, waitForAgents, waitForOperation } from '../../support/operations.ts';
+import { createService, ignoreSigtermCommand, listRunningTasks } from '../../support/services.ts';
 import { type System, startSystem } from '../../support/system.ts';
 import { until } from '../../support/until.ts';
 
@@ -29,26 +29,26 @@ it('a change that was under way goes on when a drain that came after it has ende
   // Its task takes longer to stop than a queued operation would wait.
   await createService(host, {
     name: 'slow',
-    command: stubborn,
+    command: ignoreSigtermCommand,
     container: { StopGracePeriod: 200e9 },
     template: { Placement: { Constraints: [`node.id == ${last}`] } },
   });
-  await until(async () => (await runningOn(host, last)).length === 1, 'the task runs');
+  await until(async () => (await listRunningTasks(host, last)).length === 1, 'the task runs');
   await system.server.kill9();
   env.SKEP_FAILPOINTS = 'operation.lockTaken=sleep(2000)@1; command.beforeResult=kill@1';
   await system.server.start();
-  await connected(system.ask);
+  await waitForAgents(system.ask);
   const killed = system.server.whenEnded();
-  const { id } = await begin(system.ask, 'updateNodeLabels', {
+  const { id } = await startOperation(system.ask, 'updateNodeLabels', {
     cluster,
     nodes,
     set: [{ key: 'zone', value: 'a' }],
   });
   const drain = { cluster, nodes: [last], waitSeconds: 120 };
   // Its connection is cut by the kill.
-  await begin(system.ask, 'drainNodes', drain).catch(() => null);
+  await startOperation(system.ask, 'drainNodes', drain).catch(() => null);
   await killed;
   delete env.SKEP_FAILPOINTS;
   await system.server.start();
-  expect(await ended(system.ask, id)).toMatchObject({ state: 'SUCCEEDED', failure: null });
+  expect(await waitForOperation(system.ask, id)).toMatchObject({ state: 'SUCCEEDED', failure: null });
 });

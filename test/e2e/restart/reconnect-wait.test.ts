@@ -12,7 +12,7 @@ let manager: Member;
 let newcomer: Member;
 
 beforeAll(async () => {
-  system = await startSystem({ engines, hosts: 2, env, isInStep: false });
+  system = await startSystem({ engines, hosts: 2, env, syncClocks: false });
   perform = createPerform(system.server.url, system.server.adminKey);
   [manager, newcomer] = system.members as [Member, Member];
   const { state, cluster: created } = (

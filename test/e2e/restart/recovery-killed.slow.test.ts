@@ -6,7 +6,7 @@ import { at } from '../../support/at.ts';
 import { findCommandsStartedTwice, listJournaledCommands, readJournal } from '../../support/commands.ts';
 import { engines as asked, enginesLabel } from '../../support/engines.ts';
 import { findAuditFaults, readExternalChanges } from '../../support/history.ts';
-import { begin, ended } from '../../support/operations.ts';
+import { startOperation, waitForOperation } from '../../support/operations.ts';
 import { type System, startSystem } from '../../support/system.ts';
 import { until } from '../../support/until.ts';
 
@@ -23,7 +23,7 @@ const startWithoutQuorum = async (): Promise<{ system: System; cluster: string }
 };
 
 const recover = (system: System, cluster: string) =>
-  begin(system.ask, 'recoverCluster', {
+  startOperation(system.ask, 'recoverCluster', {
     cluster,
     host: at(system.members, 0).hostId,
     confirm: 'test',
@@ -56,7 +56,7 @@ describe.concurrent(`recoverCluster, killed (${enginesLabel})`, () => {
       );
       await system.server.kill9();
       await system.server.start();
-      const done = await ended(system.ask, id);
+      const done = await waitForOperation(system.ask, id);
       expect(done).toMatchObject({ state: 'SUCCEEDED', failure: null });
       expect(done.observedAt).not.toBeNull();
       await expectRecoveredOnce(system, cluster);
@@ -90,7 +90,7 @@ describe.concurrent(`recoverCluster, killed (${enginesLabel})`, () => {
       );
       await agent.whenEnded();
       await agent.start();
-      const done = await ended(system.ask, id);
+      const done = await waitForOperation(system.ask, id);
       expect(done).toMatchObject({ state: 'SUCCEEDED', failure: null });
       const [told] = listJournaledCommands(system.members).filter(({ kind }) => kind === 'RecoverSwarm');
       expect(told?.outcome).toBe('UNKNOWN');

@@ -11,7 +11,7 @@ import { postgresLacks } from '../../support/database.ts';
 import { listNodes } from '../../support/docker.ts';
 import { engines, enginesLabel } from '../../support/engines.ts';
 import { readAudit } from '../../support/history.ts';
-import { begin, connected, ended, readOperation } from '../../support/operations.ts';
+import { readOperation, startOperation, waitForAgents, waitForOperation } from '../../support/operations.ts';
 import { type System, startSystem } from '../../support/system.ts';
 import { until } from '../../support/until.ts';
 
@@ -52,9 +52,15 @@ describe.skipIf(postgresLacks('a file to copy and to put back'))(
       return Buffer.from(eventCursor, 'base64url').toString().split(':')[0] ?? '';
     };
     const label = async (key: string, value: string): Promise<Record<string, any>> =>
-      ended(
+      waitForOperation(
         system.ask,
-        (await begin(system.ask, 'updateNodeLabels', { cluster, nodes: [worker], set: [{ key, value }] })).id,
+        (
+          await startOperation(system.ask, 'updateNodeLabels', {
+            cluster,
+            nodes: [worker],
+            set: [{ key, value }],
+          })
+        ).id,
       );
     const labels = async (): Promise<Record<string, string>> =>
       (await listNodes(at(system.members, 0).host)).find(({ ID }) => ID === worker)?.Spec.Labels ?? {};
@@ -98,7 +104,7 @@ describe.skipIf(postgresLacks('a file to copy and to put back'))(
       // Open in the backup: its manager's agent does not answer while the copy is made.
       const [manager] = system.members;
       process.kill(manager?.agent.pid() ?? 0, 'SIGSTOP');
-      const open = await begin(system.ask, 'updateNodeLabels', {
+      const open = await startOperation(system.ask, 'updateNodeLabels', {
         cluster,
         nodes: [worker],
         set: [{ key: 'once', value: 'yes' }],
@@ -108,7 +114,7 @@ describe.skipIf(postgresLacks('a file to copy and to put back'))(
       process.kill(manager?.agent.pid() ?? 0, 'SIGCONT');
 
       // The time that will be lost.
-      expect(await ended(system.ask, open.id)).toMatchObject({ state: 'SUCCEEDED' });
+      expect(await waitForOperation(system.ask, open.id)).toMatchObject({ state: 'SUCCEEDED' });
       expect(await label('lost', 'yes')).toMatchObject({ state: 'SUCCEEDED' });
       expect(await label('once', 'undone')).toMatchObject({ state: 'SUCCEEDED' });
       const { eventCursor: lostCursor } = await system.ask('{ eventCursor }');
@@ -126,7 +132,7 @@ describe.skipIf(postgresLacks('a file to copy and to put back'))(
         failure: { code: 'RESTORED' },
         targets: [{ state: 'UNKNOWN' }],
       });
-      await connected(system.ask);
+      await waitForAgents(system.ask);
       expect(await readAudit(system.ask, { action: 'restored' })).toMatchObject([
         { phase: 'OBSERVED', actor: { kind: 'SYSTEM' }, input: { previous: first, generation: second } },
       ]);
@@ -169,7 +175,7 @@ describe.skipIf(postgresLacks('a file to copy and to put back'))(
     });
 
     it('with an old copy of the whole folder, agents of the later generation refuse to go back, until told', async () => {
-      await connected(system.ask);
+      await waitForAgents(system.ask);
       await witnessed();
       const later = await backUp();
       await system.server.kill9();
@@ -196,7 +202,7 @@ describe.skipIf(postgresLacks('a file to copy and to put back'))(
       await system.server.kill9();
       restore(later.database, later.beside);
       await system.server.start();
-      await connected(system.ask);
+      await waitForAgents(system.ask);
       expect(await generation()).toBe(second);
       // Or the old copy is to go on for it.
       await system.server.kill9();
@@ -205,7 +211,7 @@ describe.skipIf(postgresLacks('a file to copy and to put back'))(
       await system.server.start();
       const third = await generation();
       expect([first, second]).not.toContain(third);
-      await connected(system.ask);
+      await waitForAgents(system.ask);
       expect(await label('third', 'yes')).toMatchObject({ state: 'SUCCEEDED' });
       // Said once, it says nothing more.
       await system.server.stop();
@@ -214,7 +220,7 @@ describe.skipIf(postgresLacks('a file to copy and to put back'))(
     });
 
     it('is found out by the agents when the whole folder was copied back', async () => {
-      await connected(system.ask);
+      await waitForAgents(system.ask);
       await witnessed();
       const before = await generation();
       const whole = await backUp();
@@ -230,7 +236,7 @@ describe.skipIf(postgresLacks('a file to copy and to put back'))(
       restore(whole.database, whole.beside);
       await system.server.start();
       await until(async () => (await generation()) !== before, 'the server has begun anew', 60_000);
-      await connected(system.ask);
+      await waitForAgents(system.ask);
       const [record] = (await readAudit(system.ask, { action: 'restored' })).slice(-1);
       expect(record?.input.why).toContain('has seen record');
       expect(findCommandsStartedTwice(system.members)).toEqual([]);
@@ -245,7 +251,7 @@ describe.skipIf(postgresLacks('a file to copy and to put back'))(
       expect(await generation()).not.toBe(before);
       expect(existsSync(data('generation.json'))).toBe(true);
       expect(JSON.parse(readFileSync(data('generation.json'), 'utf8')).generation).toBe(await generation());
-      await connected(system.ask);
+      await waitForAgents(system.ask);
     });
   },
 );

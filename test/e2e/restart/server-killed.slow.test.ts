@@ -6,7 +6,7 @@ import { findCommandsStartedTwice, listJournaledCommands } from '../../support/c
 import { callDocker, listNodes } from '../../support/docker.ts';
 import { engines, enginesLabel } from '../../support/engines.ts';
 import { findAuditFaults, readExternalChanges } from '../../support/history.ts';
-import { begin, connected, ended } from '../../support/operations.ts';
+import { startOperation, waitForAgents, waitForOperation } from '../../support/operations.ts';
 import { createRandom } from '../../support/random.ts';
 import { repetitions } from '../../support/repetitions.ts';
 import { type System, startSystem } from '../../support/system.ts';
@@ -37,7 +37,7 @@ describe(`a server that is killed, on ${enginesLabel}`, () => {
     input: Record<string, unknown>,
     afterMs: number,
   ): Promise<Record<string, any>> => {
-    const { id } = await begin(system.ask, mutation, {
+    const { id } = await startOperation(system.ask, mutation, {
       override: mutation === 'updateNodeLabels' ? [] : ['NO_FAULT_TOLERANCE', 'LAST_ACTIVE_NODE'],
       reason: 'test',
       ...input,
@@ -46,8 +46,8 @@ describe(`a server that is killed, on ${enginesLabel}`, () => {
     await delay(afterMs);
     await system.server.kill9();
     await system.server.start();
-    const operation = await ended(system.ask, id);
-    await connected(system.ask);
+    const operation = await waitForOperation(system.ask, id);
+    await waitForAgents(system.ask);
     return { afterMs, ...operation };
   };
 
@@ -106,7 +106,7 @@ describe(`a server that is killed, on ${enginesLabel}`, () => {
         ({ Spec }) => Spec.Labels?.joined === 'yes' && Spec.Availability === 'active',
       );
       expect(now).toMatchObject({ Description: { Hostname: host.hostname }, Status: { State: 'ready' } });
-      await begin(system.ask, 'updateNodeLabels', {
+      await startOperation(system.ask, 'updateNodeLabels', {
         cluster,
         nodes: [now?.ID],
         remove: ['joined'],

@@ -9,10 +9,10 @@ import { createEngineApi, type EngineApi } from '../../support/engine-api.ts';
 import { engines, enginesLabel } from '../../support/engines.ts';
 import { findAuditFaults } from '../../support/history.ts';
 import { runKilledAtFailpoint } from '../../support/killed.ts';
-import { begin, connected, ended, readOperation } from '../../support/operations.ts';
+import { readOperation, startOperation, waitForAgents, waitForOperation } from '../../support/operations.ts';
 import { createPerform } from '../../support/perform.ts';
 import { repetitions } from '../../support/repetitions.ts';
-import { obedient } from '../../support/services.ts';
+import { gracefulCommand } from '../../support/services.ts';
 import { type System, startSystem } from '../../support/system.ts';
 import { until } from '../../support/until.ts';
 
@@ -61,7 +61,7 @@ describe(`a server that is killed while it changes services, on ${enginesLabel}`
     const made = await perform('createService', {
       name,
       image: 'bb:1',
-      command: obedient,
+      command: gracefulCommand,
       endpointMode: 'DNSRR',
       restartPolicy: { condition: 'ANY', delaySeconds: 0.1 },
       updateConfig: { failureAction: 'ROLLBACK', monitorSeconds: 1 },
@@ -102,8 +102,8 @@ describe(`a server that is killed while it changes services, on ${enginesLabel}`
     });
 
     it('killed while a change that fails converges: it is told that the managers took it back', async () => {
-      await connected(system.ask);
-      const { id: operation } = await begin(system.ask, 'updateService', {
+      await waitForAgents(system.ask);
+      const { id: operation } = await startOperation(system.ask, 'updateService', {
         cluster,
         service: 'web',
         image: 'nosuch:9',
@@ -115,7 +115,7 @@ describe(`a server that is killed while it changes services, on ${enginesLabel}`
       );
       await system.server.kill9();
       await system.server.start();
-      const end = await ended(system.ask, operation);
+      const end = await waitForOperation(system.ask, operation);
       expect(end).toMatchObject({ state: 'FAILED', failure: { code: 'ROLLED_BACK' } });
       expect((await container('web')).Image).toBe('bb:1');
     });
@@ -211,7 +211,7 @@ describe(`a server that is killed while it changes services, on ${enginesLabel}`
     await make('queued');
     const service = { cluster, service: 'queued' };
     const constraints = ['node.labels.disk == none'];
-    const stuck = await begin(system.ask, 'updateService', {
+    const stuck = await startOperation(system.ask, 'updateService', {
       ...service,
       constraints,
       deadlineSeconds: 3_000,
@@ -231,14 +231,14 @@ describe(`a server that is killed while it changes services, on ${enginesLabel}`
     await system.server.kill9();
     await lost;
     await system.server.start();
-    expect(await ended(system.ask, id)).toMatchObject({ state: 'SUCCEEDED' });
-    const { state, steps } = await ended(system.ask, stuck.id);
+    expect(await waitForOperation(system.ask, id)).toMatchObject({ state: 'SUCCEEDED' });
+    const { state, steps } = await waitForOperation(system.ask, stuck.id);
     expect(state).toBe('CANCELLED');
     expect(steps.filter((step: any) => step.endedAt === null)).toEqual([]);
   });
 
   it('leaves a history without a fault, and no value on a disk', async () => {
-    await connected(system.ask);
+    await waitForAgents(system.ask);
     expect(findCommandsStartedTwice(system.members)).toEqual([]);
     expect(await findAuditFaults(system.ask)).toEqual([]);
     const ours = readdirSync(system.dir, { recursive: true, encoding: 'utf8' })

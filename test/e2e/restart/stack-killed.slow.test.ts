@@ -4,7 +4,7 @@ import { at } from '../../support/at.ts';
 import { createEngineApi, type EngineApi } from '../../support/engine-api.ts';
 import { runKilledAtFailpoint } from '../../support/killed.ts';
 import { createPerform } from '../../support/perform.ts';
-import { obedient } from '../../support/services.ts';
+import { gracefulCommand } from '../../support/services.ts';
 import { type System, startSystem } from '../../support/system.ts';
 
 describe('a server that is killed while it deploys a stack', () => {
@@ -27,7 +27,7 @@ describe('a server that is killed while it deploys a stack', () => {
     ['audit.beforeOutcome', ['SUCCEEDED', 'SUCCEEDED', 'SUCCEEDED']],
   ])('at %s', async (place, ended) => {
     const stack = place.replace(/\W/g, '-').toLowerCase();
-    const service = `{image: bb:1, entrypoint: ${JSON.stringify(obedient)}, deploy: {replicas: 1, update_config: {monitor: 10ms}}}`;
+    const service = `{image: bb:1, entrypoint: ${JSON.stringify(gracefulCommand)}, deploy: {replicas: 1, update_config: {monitor: 10ms}}}`;
     const content = `services:\n  a: ${service}\n  b: ${service}\n`;
     const files = [{ name: 'stack.yml', content }];
     const input = { cluster, stack, files, resolveImage: 'NEVER' };
@@ -45,7 +45,7 @@ describe('a server that is killed while it deploys a stack', () => {
   it('knows what needed no change, also when its first command was not sent', async () => {
     const perform = createPerform(system.server.url, system.server.adminKey);
     const ask = (value: string) => {
-      const service = `{image: bb:1, entrypoint: ${JSON.stringify(obedient)}, environment: {VALUE: ${value}}}`;
+      const service = `{image: bb:1, entrypoint: ${JSON.stringify(gracefulCommand)}, environment: {VALUE: ${value}}}`;
       const files = [{ name: 'stack.yml', content: `services:\n  a: ${service}\n` }];
       return { cluster, stack: 'kept', files, resolveImage: 'NEVER' };
     };
@@ -66,7 +66,7 @@ describe('a server that is killed while it deploys a stack', () => {
   it('restores what it had done with --rollback-on-failure, and nothing of it is stored', async () => {
     const perform = createPerform(system.server.url, system.server.adminKey);
     const ask = (value: string) => {
-      const service = `{image: bb:1, entrypoint: ${JSON.stringify(obedient)}, environment: {VALUE: ${value}}, deploy: {replicas: 1, update_config: {monitor: 10ms}}}`;
+      const service = `{image: bb:1, entrypoint: ${JSON.stringify(gracefulCommand)}, environment: {VALUE: ${value}}, deploy: {replicas: 1, update_config: {monitor: 10ms}}}`;
       const files = [{ name: 'stack.yml', content: `services:\n  a: ${service}\n  b: ${service}\n` }];
       return { cluster, stack: 'back', files, resolveImage: 'NEVER', rollbackOnFailure: true };
     };

@@ -9,7 +9,7 @@ import { type ExitStatus, readLog, type ServerProcess, startServer } from '../..
 import { openSqlite } from '../../../server/platform/database/open-sqlite.ts';
 import { postgresLacks } from '../../support/database.ts';
 import { engines } from '../../support/engines.ts';
-import { addMigration, laterRelease } from '../../support/releases.ts';
+import { addMigration, createLaterRelease } from '../../support/releases.ts';
 import { startSystem } from '../../support/system.ts';
 import { until } from '../../support/until.ts';
 
@@ -53,7 +53,7 @@ it.each(['SIGTERM', 'SIGINT'] as const)('ends well by %s before it listens', asy
 it.skipIf(postgresLacks('a copy of the file that shows when they begin'))(
   'finishes its migrations first',
   async () => {
-    const entry = laterRelease(dir, 'CREATE TABLE later (id TEXT);');
+    const entry = createLaterRelease(dir, 'CREATE TABLE later (id TEXT);');
     server = await startServer({ dir, entry });
     await server.stop();
     const name = '20990102000000_slow';

@@ -12,7 +12,7 @@ import { findCommandsStartedTwice, listJournaledCommands } from '../../support/c
 import { listNodes } from '../../support/docker.ts';
 import { engines } from '../../support/engines.ts';
 import { findAuditFaults, readAudit } from '../../support/history.ts';
-import { connected } from '../../support/operations.ts';
+import { waitForAgents } from '../../support/operations.ts';
 import { type System, startSystem } from '../../support/system.ts';
 import { until } from '../../support/until.ts';
 
@@ -105,12 +105,12 @@ describe('a second server', () => {
       hosts: 1,
       processes: 'server',
       env,
-      isInStep: false,
+      syncClocks: false,
       launch: async (options) => {
         active = await startServer(options);
         return active;
       },
-      through: async (url) => `${url},${url.replace('/server.sock', '/second/server.sock')}`,
+      resolveAgentUrl: async (url) => `${url},${url.replace('/server.sock', '/second/server.sock')}`,
     });
     const second = join(system.dir, 'second');
     mkdirSync(join(second, 'data'), { recursive: true });
@@ -201,7 +201,7 @@ describe('a second server', () => {
     const labels = listJournaledCommands(system.members).flatMap(({ args }) => args?.setLabels ?? []);
     expect(new Set(labels.map(({ value }) => value)).size).toBe(labels.length);
     // Agents refuse a server of an earlier term than they know (test/agent/link.test.ts).
-    await connected(ask);
+    await waitForAgents(ask);
     for (const { agent } of system.members) {
       const { term } = JSON.parse(readFileSync(join(agent.stateDir, 'membership.json'), 'utf8'));
       expect(term).toBeGreaterThan(tookEachMs.length);

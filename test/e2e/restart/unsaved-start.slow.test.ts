@@ -7,9 +7,9 @@ import { findCommandsStartedTwice, listJournaledCommands } from '../../support/c
 import { callDocker, listNodes } from '../../support/docker.ts';
 import { findAuditFaults } from '../../support/history.ts';
 import { restartKilledServer } from '../../support/killed.ts';
-import { begin, connected, ended } from '../../support/operations.ts';
+import { startOperation, waitForAgents, waitForOperation } from '../../support/operations.ts';
 import { createPerform } from '../../support/perform.ts';
-import { createService, stubborn } from '../../support/services.ts';
+import { createService, ignoreSigtermCommand } from '../../support/services.ts';
 import { type System, startSystem } from '../../support/system.ts';
 import { until } from '../../support/until.ts';
 
@@ -21,7 +21,7 @@ describe('an operation whose beginning was not saved, on SIMULATED engines', () 
   const restart = async (): Promise<void> => {
     await system.server.kill9();
     await system.server.start();
-    await connected(system.ask);
+    await waitForAgents(system.ask);
   };
 
   beforeAll(async () => {
@@ -38,13 +38,13 @@ describe('an operation whose beginning was not saved, on SIMULATED engines', () 
   it('it is gone on with, and its command is not sent anew', async () => {
     env.SKEP_FAILPOINTS = 'operation.beforeSave=sleep(600000)';
     await restart();
-    const { id } = await begin(system.ask, 'updateCluster', { cluster, taskHistoryLimit: 7 });
+    const { id } = await startOperation(system.ask, 'updateCluster', { cluster, taskHistoryLimit: 7 });
     const done = () =>
       listJournaledCommands(system.members).filter((effect) => effect.kind === 'UpdateSwarm');
     await until(() => done().at(-1)?.outcome === 'DONE', 'the agent has carried it out');
     delete env.SKEP_FAILPOINTS;
     await restart();
-    expect(await ended(system.ask, id)).toMatchObject({ state: 'SUCCEEDED', failure: null });
+    expect(await waitForOperation(system.ask, id)).toMatchObject({ state: 'SUCCEEDED', failure: null });
     expect(done()).toHaveLength(1);
     expect(readLog(system.server.logPath)).not.toContain('unexpectedly');
   });
@@ -57,7 +57,7 @@ describe('an operation whose beginning was not saved, on SIMULATED engines', () 
     const template = { Placement: { Constraints: [`node.id == ${node}`] } };
     // The task outlives the test, so the drain is still open after the restarts.
     const container = { StopGracePeriod: 86_400e9 };
-    await createService(host, { name: 'web', command: stubborn, container, template });
+    await createService(host, { name: 'web', command: ignoreSigtermCommand, container, template });
     await until(async () => {
       const tasks = await callDocker<any[]>(host, 'GET', '/tasks');
       return tasks.some(({ Status }) => Status.State === 'running');
@@ -70,7 +70,7 @@ describe('an operation whose beginning was not saved, on SIMULATED engines', () 
     env.SKEP_FAILPOINTS = 'command.afterSend=kill';
     await restart();
     await expect(
-      begin(system.ask, 'drainNodes', { cluster, nodes: [node], waitSeconds: 60 }),
+      startOperation(system.ask, 'drainNodes', { cluster, nodes: [node], waitSeconds: 60 }),
     ).rejects.toThrow();
     delete env.SKEP_FAILPOINTS;
     await restartKilledServer(system);
@@ -80,7 +80,7 @@ describe('an operation whose beginning was not saved, on SIMULATED engines', () 
     );
     const { id } = operations.edges[0].node;
     await createPerform(system.server.url, system.server.adminKey)('cancelOperation', { id });
-    expect(await ended(system.ask, id)).toMatchObject({ state: 'CANCELLED' });
+    expect(await waitForOperation(system.ask, id)).toMatchObject({ state: 'CANCELLED' });
     expect(await availability()).toBe('pause');
   });
 

@@ -12,7 +12,7 @@ import {
 } from 'graphql';
 import { describe, expect, it } from 'vitest';
 import { type Contract, readContract } from '../../fixtures/read-contract.ts';
-import { fileOfRelease, releases } from '../../support/releases.ts';
+import { getReleaseFile, releases } from '../../support/releases.ts';
 
 const checkout = fileURLToPath(new URL('../../..', import.meta.url));
 const read = (path: string): string => readFileSync(path, 'utf8');
@@ -31,10 +31,10 @@ const permissionsIn = (of: GraphQLSchema): Record<string, readonly string[]> =>
   );
 
 describe.each(releases)('what programs for %s rely on', (name) => {
-  const then: Contract = JSON.parse(read(fileOfRelease(name, 'contract.json')));
+  const then: Contract = JSON.parse(read(getReleaseFile(name, 'contract.json')));
 
   it('GraphQL documents of its console and command line are valid', () => {
-    const document = parse(read(fileOfRelease(name, 'documents.graphql')));
+    const document = parse(read(getReleaseFile(name, 'documents.graphql')));
     expect(
       document.definitions.filter(({ kind }) => kind === Kind.OPERATION_DEFINITION).length,
     ).toBeGreaterThan(100);
@@ -45,7 +45,7 @@ describe.each(releases)('what programs for %s rely on', (name) => {
 
   it('fields need the same permissions', () => {
     expect(permissionsIn(schema)).toMatchObject(
-      permissionsIn(buildSchema(read(fileOfRelease(name, 'schema.graphql')))),
+      permissionsIn(buildSchema(read(getReleaseFile(name, 'schema.graphql')))),
     );
   });
 

@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync } from 'node:fs';
 import { afterAll, beforeAll, describe } from 'vitest';
 import { getPostgresProgramPath, type Postgres, startPostgres } from '../../../lab/postgres.ts';
-import { fileOfRelease, releases } from '../../support/releases.ts';
+import { getReleaseFile, releases } from '../../support/releases.ts';
 import { testReleaseData } from './release-data.ts';
 
 let postgres: Postgres;
@@ -12,19 +12,19 @@ beforeAll(async () => {
 });
 afterAll(() => postgres?.stop());
 
-const releasesWithPostgres = releases.filter((name) => existsSync(fileOfRelease(name, 'postgres')));
+const releasesWithPostgres = releases.filter((name) => existsSync(getReleaseFile(name, 'postgres')));
 
 describe.each(releasesWithPostgres)('today’s server on the PostgreSQL data of %s', (release) => {
   const name = `${release}/postgres`;
   testReleaseData(name, async (data) => {
     mkdirSync(data, { mode: 0o700 });
-    execFileSync('tar', ['xzf', fileOfRelease(name, 'data.tar.gz'), '--no-same-owner', '-C', data]);
+    execFileSync('tar', ['xzf', getReleaseFile(name, 'data.tar.gz'), '--no-same-owner', '-C', data]);
     const url = await postgres.createDatabase(`skep_${release}`);
     const restore = [
       '--no-owner',
       '--exit-on-error',
       `--dbname=${url}`,
-      fileOfRelease(name, 'database.dump'),
+      getReleaseFile(name, 'database.dump'),
     ];
     execFileSync(getPostgresProgramPath('pg_restore'), restore);
     return { SKEP_DATABASE: url };

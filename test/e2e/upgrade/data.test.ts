@@ -12,13 +12,13 @@ import { at } from '../../support/at.ts';
 import { readAudit } from '../../support/history.ts';
 import { readOperation } from '../../support/operations.ts';
 import {
-  aboutRelease,
   addMigration,
-  fileOfRelease,
-  laterRelease,
+  createLaterRelease,
+  getReleaseClockEnv,
+  getReleaseFile,
   newestRelease,
+  readReleaseInfo,
   releases,
-  timeOfRelease,
   unpackRelease,
 } from '../../support/releases.ts';
 import { runServerCommand } from '../../support/server-command.ts';
@@ -41,7 +41,7 @@ const lastMigrationIn = (file: string): string => {
 const copiesIn = (data: string): string[] => readdirSync(data).filter((file) => file.includes('.before-'));
 
 describe.each(releases)('today’s server on the data of %s', (name) => {
-  const about = aboutRelease(name);
+  const about = readReleaseInfo(name);
   const running = testReleaseData(name, async (data) => {
     unpackRelease(name, data);
     return {};
@@ -59,7 +59,7 @@ describe.each(releases)('today’s server on the data of %s', (name) => {
 
 describe('today’s server on a restored backup of the last release', () => {
   const name = newestRelease;
-  const about = aboutRelease(name);
+  const about = readReleaseInfo(name);
   const ask = createRequester(() => server?.url ?? '', about.adminKey);
   let dir: string;
   let data: string;
@@ -67,7 +67,11 @@ describe('today’s server on a restored backup of the last release', () => {
   let later: string;
   let server: ServerProcess | null = null;
   const start = async (entry?: string): Promise<void> => {
-    server = await startServer({ dir, env: timeOfRelease(name), ...(entry === undefined ? {} : { entry }) });
+    server = await startServer({
+      dir,
+      env: getReleaseClockEnv(name),
+      ...(entry === undefined ? {} : { entry }),
+    });
   };
   const stop = async (): Promise<void> => {
     await server?.stop();
@@ -77,7 +81,7 @@ describe('today’s server on a restored backup of the last release', () => {
   beforeAll(async () => {
     dir = mkdtempSync(join(tmpdir(), 'skep-'));
     data = join(dir, 'data');
-    const from = fileOfRelease(name, 'backup.tar.gz');
+    const from = getReleaseFile(name, 'backup.tar.gz');
     expect(await runServerCommand(['restore', '--from', from, '--to', data])).toMatchObject({ code: 0 });
   });
   afterAll(async () => {
@@ -86,7 +90,7 @@ describe('today’s server on a restored backup of the last release', () => {
   });
 
   it('starts after a later release whose migration failed', async () => {
-    later = laterRelease(dir, 'CREATE TABLE later (id TEXT); INSERT INTO none VALUES (1);');
+    later = createLaterRelease(dir, 'CREATE TABLE later (id TEXT); INSERT INTO none VALUES (1);');
     await expect(start(later)).rejects.toThrow(
       /The migration 20990101000000_later failed and was undone: .*a copy from before the first one is .*skep\.db\.before-/s,
     );

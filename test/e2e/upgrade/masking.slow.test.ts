@@ -7,11 +7,11 @@ import { createRequester } from '../../../lab/client.ts';
 import { type ServerProcess, startServer } from '../../../lab/processes.ts';
 import { secretMarker } from '../../fixtures/play-stack.ts';
 import { postgresLacks } from '../../support/database.ts';
-import { aboutRelease, timeOfRelease, unpackRelease } from '../../support/releases.ts';
+import { getReleaseClockEnv, readReleaseInfo, unpackRelease } from '../../support/releases.ts';
 import { readAllEvents, readAllQueries } from '../../support/viewer-responses.ts';
 
 const release = '8663e03';
-const about = aboutRelease(release);
+const about = readReleaseInfo(release);
 
 describe.skipIf(postgresLacks('a data folder to unpack'))(`values that ${release} stored`, () => {
   let dir: string;
@@ -20,7 +20,7 @@ describe.skipIf(postgresLacks('a data folder to unpack'))(`values that ${release
   beforeAll(async () => {
     dir = mkdtempSync(join(tmpdir(), 'skep-'));
     unpackRelease(release, join(dir, 'data'));
-    server = await startServer({ dir, env: timeOfRelease(release) });
+    server = await startServer({ dir, env: getReleaseClockEnv(release) });
   });
   afterAll(async () => {
     await server?.stop();

@@ -7,16 +7,16 @@ import { type AgentProcess, startAgent } from '../../../lab/processes.ts';
 import { at } from '../../support/at.ts';
 import { listNodes } from '../../support/docker.ts';
 import { createEngineApi } from '../../support/engine-api.ts';
-import { aboutRelease, fileOfRelease, programOfRelease, releases } from '../../support/releases.ts';
+import { extractReleaseProgram, getReleaseFile, readReleaseInfo, releases } from '../../support/releases.ts';
 import { createService } from '../../support/services.ts';
-import { createSkep, type Skep, skepOf } from '../../support/skep.ts';
+import { type CliRunner, createAdminCli, createCliRunner } from '../../support/skep.ts';
 import { type System, startSystem } from '../../support/system.ts';
 import { until } from '../../support/until.ts';
 
 describe.each(releases)('agents and skep of %s with today’s server', (name) => {
   let dir: string;
   let system: System;
-  let skep: Skep;
+  let skep: CliRunner;
   let worker: string;
   let newer: AgentProcess | null = null;
 
@@ -25,9 +25,9 @@ describe.each(releases)('agents and skep of %s with today’s server', (name) =>
     system = await startSystem({
       engines: { kind: 'simulated', version: '20.10', speed: 10 },
       hosts: 2,
-      agentEntry: programOfRelease(name, 'agent.cjs', dir),
+      agentEntry: extractReleaseProgram(name, 'agent.cjs', dir),
     });
-    skep = skepOf(system, programOfRelease(name, 'skep.cjs', dir));
+    skep = createAdminCli(system, extractReleaseProgram(name, 'skep.cjs', dir));
     await system.formSwarm();
     worker = at(system.members, 1).host.hostname;
   });
@@ -55,7 +55,7 @@ describe.each(releases)('agents and skep of %s with today’s server', (name) =>
 
   if (name === 'fb85647')
     it('says how to get what these agents do not have yet', async () => {
-      const today = skepOf(system);
+      const today = createAdminCli(system);
       await until(async () => / 1\/1 /.test(await type('service ls')), 'web runs');
       for (const line of ['service logs web', 'exec web.1 ps', `host df ${worker}`, `host prune ${worker}`])
         expect((await today(line)).err, line).toMatch(/too old for [\s\S]*skep host update /);
@@ -87,7 +87,7 @@ describe.each(releases)('agents and skep of %s with today’s server', (name) =>
     });
   });
 
-  if (aboutRelease(name).stack)
+  if (readReleaseInfo(name).stack)
     it('deploys a stack twice and rolls it back', async () => {
       const read = async () =>
         (await createEngineApi(at(system.members, 0).host).get('/services/shop_web')).Spec.TaskTemplate
@@ -106,7 +106,7 @@ describe.each(releases)('agents and skep of %s with today’s server', (name) =>
       expect(await read()).toMatchObject({ Image: 'bb:1', Secrets: [{ SecretName: 'shop_key' }] });
     });
 
-  if (aboutRelease(name).stack)
+  if (readReleaseInfo(name).stack)
     it('deploys more configs than that release’s server accepted, each of the largest size', async () => {
       const content = Buffer.alloc(1_023_999, 'x');
       writeFileSync(join(dir, 'large.txt'), content);
@@ -118,10 +118,10 @@ describe.each(releases)('agents and skep of %s with today’s server', (name) =>
       await type('stack rm large');
     });
 
-  if (existsSync(fileOfRelease(name, 'client.js.br')))
+  if (existsSync(getReleaseFile(name, 'client.js.br')))
     it('serves its TypeScript client, whose exports today’s client still has', async () => {
-      const client = await import(programOfRelease(name, 'client.js', dir));
-      const documents = await import(programOfRelease(name, 'documents.js', dir));
+      const client = await import(extractReleaseProgram(name, 'client.js', dir));
+      const documents = await import(extractReleaseProgram(name, 'documents.js', dir));
       expect(Object.keys(await import('../../../client/client.ts'))).toEqual(
         expect.arrayContaining(Object.keys(client)),
       );
@@ -151,7 +151,7 @@ describe.each(releases)('agents and skep of %s with today’s server', (name) =>
       input: SKEP_KEY,
     });
     expect(code).toBe(0);
-    const today = await createSkep(dir, env)('node ls -q --context lab');
+    const today = await createCliRunner(dir, env)('node ls -q --context lab');
     expect(today).toEqual({ code: 0, out: await type('node ls -q'), err: '' });
   });
 

@@ -12,16 +12,16 @@ import { send } from '../../server/api/raw.ts';
 import { startReceiver } from '../../server/features/webhooks/receiver.ts';
 import { getOrigin, signIn } from '../../support/console.ts';
 import { readAudit } from '../../support/history.ts';
-import { begin, ended, readOperation } from '../../support/operations.ts';
+import { readOperation, startOperation, waitForOperation } from '../../support/operations.ts';
 import { createPerform } from '../../support/perform.ts';
-import { aboutRelease, fileOfRelease, timeOfRelease } from '../../support/releases.ts';
+import { getReleaseClockEnv, getReleaseFile, readReleaseInfo } from '../../support/releases.ts';
 import { runServerCommand } from '../../support/server-command.ts';
 import { subscribeSse } from '../../support/sse.ts';
 import { until } from '../../support/until.ts';
 
 /** Checks that the audit log verifies and still contains the last signed record of the release. */
 export const holdsHistory = async (ask: GraphQLRequester, name: string): Promise<void> => {
-  const { head } = aboutRelease(name);
+  const { head } = readReleaseInfo(name);
   const { verifyAudit, auditLog } = await ask(
     'query($filter: AuditFilter) { verifyAudit { ok fault { seq message } } auditLog(filter: $filter) { edges { node { hash } } } }',
     { filter: { fromSeq: head.seq, toSeq: head.seq + 1 } },
@@ -67,14 +67,14 @@ export const testReleaseData = (
   name: string,
   install: (data: string) => Promise<NodeJS.ProcessEnv>,
 ): (() => { data: string; server: ServerProcess }) => {
-  const about = aboutRelease(name);
+  const about = readReleaseInfo(name);
   const answers: Answered[] = JSON.parse(
-    gunzipSync(readFileSync(fileOfRelease(name, 'answers.json.gz'))).toString(),
+    gunzipSync(readFileSync(getReleaseFile(name, 'answers.json.gz'))).toString(),
   );
   const permissions = new Set<string>(
     answers.flatMap(({ data }: any) => data.permissions ?? []).map((one) => one.name),
   );
-  const env = timeOfRelease(name);
+  const env = getReleaseClockEnv(name);
   let dir: string;
   let server: ServerProcess;
   let ask: GraphQLRequester;
@@ -114,7 +114,7 @@ export const testReleaseData = (
   it('verifies an export of the history that the release made', async () => {
     const data = join(dir, 'data');
     const sealed = readdirSync(join(data, 'sealed')).map((file) => join(data, 'sealed', file));
-    const files = [...sealed, fileOfRelease(name, 'export.ndjson')];
+    const files = [...sealed, getReleaseFile(name, 'export.ndjson')];
     const verified = await runServerCommand([
       'verify-audit',
       '--server-key',
@@ -190,7 +190,7 @@ export const testReleaseData = (
     const { openOperation, openMaintenance } = about;
     expect(await readOperation(ask, openMaintenance)).toMatchObject({ endedAt: null });
     expect(await readOperation(ask, openOperation)).toMatchObject({ endedAt: null });
-    await begin(ask, 'cancelOperation', { id: openOperation });
+    await startOperation(ask, 'cancelOperation', { id: openOperation });
     await until(
       async () => /^CANCELL/.test((await readOperation(ask, openOperation)).state),
       'the cancellation is stored',
@@ -199,7 +199,7 @@ export const testReleaseData = (
     await server.stop();
     env.SKEP_CLOCK_SPEED = '50';
     await server.start();
-    expect(await ended(ask, openOperation)).toMatchObject({ state: 'CANCELLED' });
+    expect(await waitForOperation(ask, openOperation)).toMatchObject({ state: 'CANCELLED' });
     expect(await readAudit(ask, { operation: openOperation, phase: ['OUTCOME'] })).toHaveLength(1);
   });
 

@@ -1,6 +1,6 @@
 // As much of services as a drain needs: tasks that run, are moved, and say where they are.
 import { expect, test } from 'vitest';
-import { obedient } from '../../support/services.ts';
+import { gracefulCommand } from '../../support/services.ts';
 import { describeContract, type Member } from './describe-contract.ts';
 import { containerShape, serviceShape, taskShape } from './engine-shapes.ts';
 import { change, idOf, init, join, until } from './swarm-steps.ts';
@@ -36,7 +36,7 @@ describeContract('services', (lab) => {
       [1, 2, 3].map((index) => lab.member(index === 1 ? 1 : index === 2 ? 2 : 3).host.importImage?.()),
     );
     await change(manager, await idOf(manager), { Availability: 'drain' });
-    const web = service('web', obedient);
+    const web = service('web', gracefulCommand);
     expect((await manager.api.call('POST', '/services/create', web)).status).toBe(201);
     await until(async () => expect(await running({ service: ['web'] })).toHaveLength(2));
     for (const index of [2, 3] as const) {
@@ -51,7 +51,7 @@ describeContract('services', (lab) => {
   test('refuses a published port that another service has, and a name in other letters', async () => {
     const { api } = lab.member(1);
     const published = (name: string, ...ports: number[]) => ({
-      ...service(name, obedient),
+      ...service(name, gracefulCommand),
       Mode: { Replicated: { Replicas: 0 } },
       EndpointSpec: { Ports: ports.map((PublishedPort) => ({ TargetPort: 80, PublishedPort })) },
     });
@@ -81,7 +81,7 @@ describeContract('services', (lab) => {
     const { api } = lab.member(1);
     const made = await api.call('POST', '/networks/create', { Name: 'app', Driver: 'overlay' });
     const { Id } = JSON.parse(made.text);
-    const attached = service('attached', obedient, { Networks: [{ Target: 'app', Aliases: ['db'] }] });
+    const attached = service('attached', gracefulCommand, { Networks: [{ Target: 'app', Aliases: ['db'] }] });
     const idle = { ...attached, Mode: { Replicated: { Replicas: 0 } } };
     expect((await api.call('POST', '/services/create', idle)).status).toBe(201);
     const { Spec } = JSON.parse((await api.call('GET', '/services/attached')).text);

@@ -10,7 +10,7 @@ import { ensureRowsFile } from '../../support/database.ts';
 import { type InProcessServer, startInProcessServer } from '../../support/inside.ts';
 import { createPerform, type Perform } from '../../support/perform.ts';
 import { runServerCommand } from '../../support/server-command.ts';
-import { createSkep } from '../../support/skep.ts';
+import { createCliRunner } from '../../support/skep.ts';
 import { readHistory } from '../../support/transcript.ts';
 
 const dir = mkdtempSync(join(tmpdir(), 'skep-'));
@@ -157,7 +157,7 @@ describe('an account', () => {
   });
 
   it('is managed with skep, which reads passwords from standard input or a file', async () => {
-    const skep = createSkep(dir, { SKEP_SERVER: server.url, SKEP_KEY: server.adminKey });
+    const skep = createCliRunner(dir, { SKEP_SERVER: server.url, SKEP_KEY: server.adminKey });
     const type = async (line: string, input = '') => {
       const { code, out, err } = await skep(line, { input });
       expect([line, code, code === 0 ? '' : err]).toEqual([line, 0, '']);

@@ -20,7 +20,7 @@ describe(`what is open with a key that ends (${enginesLabel})`, () => {
   const document = 'subscription { auditRecorded { cursor } }';
 
   beforeAll(async () => {
-    system = await startSystem({ engines, hosts: 1, isInStep: false });
+    system = await startSystem({ engines, hosts: 1, syncClocks: false });
     perform = createPerform(system.server.url, system.server.adminKey);
   });
   afterAll(() => system?.stop());

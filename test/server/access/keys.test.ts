@@ -4,7 +4,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import WebSocket from 'ws';
 import type { GraphQLRequester } from '../../../lab/client.ts';
 import { engines, enginesLabel } from '../../support/engines.ts';
-import { createPerform, type Perform, type Performed } from '../../support/perform.ts';
+import { createPerform, type Perform, type PerformResult } from '../../support/perform.ts';
 import { subscribeSse } from '../../support/sse.ts';
 import { type Member, type System, startSystem } from '../../support/system.ts';
 import { readHistory } from '../../support/transcript.ts';
@@ -20,7 +20,7 @@ describe(`keys and scopes (${enginesLabel})`, () => {
   let scopedKey: string;
   let scoped: GraphQLRequester;
 
-  const create = async (input: Record<string, unknown>): Promise<Performed> => {
+  const create = async (input: Record<string, unknown>): Promise<PerformResult> => {
     const made = await perform('createApiKey', { role: 'VIEWER', ...input });
     expect(made).toMatchObject({ state: 'SUCCEEDED' });
     return made;
@@ -28,7 +28,7 @@ describe(`keys and scopes (${enginesLabel})`, () => {
   const as = (key: string): Perform => createPerform(system.server.url, key);
 
   beforeAll(async () => {
-    system = await startSystem({ engines, hosts: 2, isInStep: false });
+    system = await startSystem({ engines, hosts: 2, syncClocks: false });
     perform = createPerform(system.server.url, system.server.adminKey);
     ({ eventCursor: cursor } = await system.ask('{ eventCursor }'));
     const [first, second] = system.members;

@@ -53,7 +53,7 @@ describe(`rights (${enginesLabel})`, () => {
     system = await startSystem({
       engines,
       hosts: 1,
-      isInStep: false,
+      syncClocks: false,
       env: { SKEP_WRONG_KEYS_PER_MINUTE: '1000000' },
     });
     ({ eventCursor: after } = await system.ask('{ eventCursor }'));

@@ -15,7 +15,7 @@ import {
 } from '../../support/oidc-browser.ts';
 import { type Forgery, type ForgingProvider, startForgingProvider } from '../../support/oidc-forger.ts';
 import { startProvider } from '../../support/oidc-provider.ts';
-import { clientSecret, personAt, startWorld, writeSettings } from '../../support/oidc-world.ts';
+import { clientSecret, signInAsUser, startOidcFixture, writeOidcSettings } from '../../support/oidc-world.ts';
 import { readHistory } from '../../support/transcript.ts';
 import { until } from '../../support/until.ts';
 
@@ -32,7 +32,7 @@ describe('a provider that answers what it should not', () => {
   beforeAll(async () => {
     dir = mkdtempSync(join(tmpdir(), 'skep-'));
     forger = await startForgingProvider({ clientId: 'skep', secret: clientSecret });
-    const env = writeSettings(dir, forger.issuer, rules);
+    const env = writeOidcSettings(dir, forger.issuer, rules);
     server = await startServer({ dir, env: { SKEP_LOG_LEVEL: 'debug', ...env } });
     ask = createRequester(() => server.url, server.adminKey);
     own = getOrigin(server);
@@ -164,7 +164,7 @@ describe('a provider that answers what it should not', () => {
       claims: { groups: null, preferred_username: null },
       userinfo: { groups: 'ops', email: 'a@b.example' },
     });
-    const person = await personAt(server, 'somebody');
+    const person = await signInAsUser(server, 'somebody');
     expect((await person.ask('{ viewer { name role } }')).viewer).toEqual({
       name: 'a@b.example',
       role: 'OPERATOR',
@@ -188,10 +188,10 @@ describe('a provider that answers what it should not', () => {
 });
 
 describe('the way to the provider and back', () => {
-  let world: Awaited<ReturnType<typeof startWorld>>;
+  let world: Awaited<ReturnType<typeof startOidcFixture>>;
   let own: string;
   beforeAll(async () => {
-    world = await startWorld({ rules, accounts, method: 'client_secret_post' });
+    world = await startOidcFixture({ rules, accounts, method: 'client_secret_post' });
     own = getOrigin(world.server);
   });
   afterAll(() => world.stop());
@@ -355,7 +355,7 @@ it('a provider that is down when the server starts: it starts all the same, and 
     accounts,
   });
   await provider.stop();
-  const server = await startServer({ dir, port, env: writeSettings(dir, provider.issuer, rules) });
+  const server = await startServer({ dir, port, env: writeOidcSettings(dir, provider.issuer, rules) });
   try {
     const own = getOrigin(server);
     const told = await createHeadlessBrowser().request(`${own}/session/oidc`);
@@ -365,7 +365,7 @@ it('a provider that is down when the server starts: it starts all the same, and 
       'the log says so',
     );
     await provider.start();
-    const person = await personAt(server, 'olga');
+    const person = await signInAsUser(server, 'olga');
     expect((await person.ask('{ viewer { name } }')).viewer.name).toBe('olga');
     // And down again between the two ends of a sign-in.
     const browser = createHeadlessBrowser();
@@ -386,10 +386,10 @@ it('a public client has no secret, and PKCE alone', async () => {
     redirectUri: `http://127.0.0.1:${port}/session/callback`,
     accounts,
   });
-  const { SKEP_OIDC_CLIENT_SECRET_FILE: _, ...env } = writeSettings(dir, provider.issuer, rules);
+  const { SKEP_OIDC_CLIENT_SECRET_FILE: _, ...env } = writeOidcSettings(dir, provider.issuer, rules);
   const server = await startServer({ dir, port, env });
   try {
-    const person = await personAt(server, 'olga');
+    const person = await signInAsUser(server, 'olga');
     expect((await person.ask('{ viewer { kind name } }')).viewer).toEqual({ kind: 'PERSON', name: 'olga' });
   } finally {
     await server.stop();
@@ -403,7 +403,7 @@ it('behind TLS the cookies are for TLS alone, and the provider is told the addre
   const forger = await startForgingProvider({ clientId: 'skep', secret: clientSecret });
   const console1 = 'https://skep.example';
   const env = { SKEP_BEHIND_PROXY: 'yes', SKEP_CONSOLE_URL: `${console1}/` };
-  const server = await startServer({ dir, env: { ...writeSettings(dir, forger.issuer, rules), ...env } });
+  const server = await startServer({ dir, env: { ...writeOidcSettings(dir, forger.issuer, rules), ...env } });
   try {
     const own = getOrigin(server);
     const browser = createHeadlessBrowser();

@@ -7,11 +7,11 @@ import { getOrigin, requestSession, signIn, signOut } from '../../support/consol
 import { createHeadlessBrowser, signInWithOidc } from '../../support/oidc-browser.ts';
 import {
   clientSecret,
-  type Person,
-  personAt,
-  personBy,
-  startWorld,
-  type World,
+  createUserFromCookie,
+  type OidcFixture,
+  type SignedInUser,
+  signInAsUser,
+  startOidcFixture,
 } from '../../support/oidc-world.ts';
 import { createPerform, type Perform } from '../../support/perform.ts';
 import { readHistory } from '../../support/transcript.ts';
@@ -27,7 +27,7 @@ const rules = `
 const who = '{ viewer { kind id name role clusters permissions } }';
 const waiting = 'subscription { auditRecorded { cursor } }';
 
-let world: World;
+let world: OidcFixture;
 let perform: Perform;
 let own: string;
 const sockets: RawSocket[] = [];
@@ -35,7 +35,7 @@ const sockets: RawSocket[] = [];
 const secrets: string[] = [clientSecret];
 
 beforeAll(async () => {
-  world = await startWorld({
+  world = await startOidcFixture({
     rules,
     accounts: {
       anna: { preferred_username: 'anna', name: 'Anna A.', groups: ['admins'] },
@@ -59,13 +59,13 @@ afterAll(async () => {
   await world.stop();
 });
 
-const enter = async (login: string): Promise<Person> => {
-  const person = await personAt(world.server, login);
+const enter = async (login: string): Promise<SignedInUser> => {
+  const person = await signInAsUser(world.server, login);
   secrets.push(person.cookie.split('=')[1] ?? '');
   return person;
 };
-const idOf = async ({ ask }: Person): Promise<string> => (await ask('{ viewer { id } }')).viewer.id;
-const connected = async ({ cookie }: Person): Promise<RawSocket> => {
+const idOf = async ({ ask }: SignedInUser): Promise<string> => (await ask('{ viewer { id } }')).viewer.id;
+const connected = async ({ cookie }: SignedInUser): Promise<RawSocket> => {
   const socket = openSocket(world.server, { headers: { cookie }, origin: own });
   sockets.push(socket);
   socket.init(null);
@@ -124,7 +124,7 @@ describe('a person', () => {
       'skep_signin=; Path=/; Max-Age=0; HttpOnly; SameSite=Lax',
       expect.stringMatching(/^skep_signout=[\w-]+; Path=\/; Max-Age=\d+; HttpOnly; SameSite=Strict$/),
     ]);
-    const olga = personBy(world.server, cookie ?? '');
+    const olga = createUserFromCookie(world.server, cookie ?? '');
     // It ends with the session, 12 hours after the sign-in.
     const { sessions } = await olga.ask('{ sessions { isCurrent expiresAt } }');
     const expiresAt = Date.parse(sessions.find(({ isCurrent }: any) => isCurrent).expiresAt);
@@ -175,7 +175,7 @@ describe('a person', () => {
       },
     });
     await signOut(world.server, rita.cookie);
-    expect(await rita.refused(who)).toEqual(['UNAUTHENTICATED']);
+    expect(await rita.expectRefusal(who)).toEqual(['UNAUTHENTICATED']);
     expect(
       (await readHistory(world.ask, { actor: id })).map(({ action, actor }) => [action, actor.kind]),
     ).toEqual([
@@ -187,7 +187,7 @@ describe('a person', () => {
   it('is refused what the group does not allow, on record', async () => {
     const olga = await enter('olga');
     const id = await idOf(olga);
-    expect(await olga.refused('{ apiKeys { id } }')).toEqual(['FORBIDDEN']);
+    expect(await olga.expectRefusal('{ apiKeys { id } }')).toEqual(['FORBIDDEN']);
     await expect(olga.perform('createApiKey', { name: 'x', role: 'VIEWER' })).rejects.toThrow('FORBIDDEN');
     const denied = await until(async () => {
       const found = await readHistory(world.ask, { actor: id, phase: ['DENIED'] });
@@ -251,7 +251,7 @@ describe('a person', () => {
   it('is limited as a key is, by itself and over all of its sessions', async () => {
     const [one, other] = [await enter('moves'), await enter('moves')];
     const id = await idOf(one);
-    const ask = (person: Person) =>
+    const ask = (person: SignedInUser) =>
       person.ask('mutation { createSignInLink(input: { dryRun: true }) { operation { state } } }').then(
         () => 'answered',
         (error: unknown) => String(error),
@@ -272,7 +272,10 @@ describe('a person', () => {
     const olga = await enter('olga');
     const made = await olga.perform('createSignInLink', {});
     expect(made.targets).toMatchObject([{ kind: 'PERSON', id: await idOf(olga), name: 'olga' }]);
-    const linked = personBy(world.server, await signIn(world.server, { ticket: made.payload.ticket }));
+    const linked = createUserFromCookie(
+      world.server,
+      await signIn(world.server, { ticket: made.payload.ticket }),
+    );
     secrets.push(made.payload.ticket, linked.cookie.split('=')[1] ?? '');
     expect((await linked.ask(who)).viewer).toEqual((await olga.ask(who)).viewer);
     const { sessions } = await linked.ask('{ sessions { expiresAt isCurrent } }');
@@ -323,7 +326,7 @@ describe('a person', () => {
 });
 
 describe('a session of a person', () => {
-  const sessionsOf = async (person: Person): Promise<any[]> =>
+  const sessionsOf = async (person: SignedInUser): Promise<any[]> =>
     (await person.ask('{ sessions { id actor { kind id name } role isCurrent sourceAddress expiresAt } }'))
       .sessions;
 
@@ -366,7 +369,7 @@ describe('a session of a person', () => {
     const ended = await staying.perform('revokeSession', { id, reason: 'a lost laptop' });
     expect(ended).toMatchObject({ state: 'SUCCEEDED', targets: [{ kind: 'SESSION', id, name: 'olga' }] });
     expect(await socket.closed).toMatchObject({ code: 4403 });
-    expect(await olga.refused(who)).toEqual(['UNAUTHENTICATED']);
+    expect(await olga.expectRefusal(who)).toEqual(['UNAUTHENTICATED']);
     // Nor is there a way back in by what was made over it.
     expect(await requestSession(world.server, { body: { ticket: payload.ticket } })).toMatchObject({
       status: 401,
@@ -390,7 +393,7 @@ describe('a session of a person', () => {
       ({ actor }: any) => actor.name === 'kim',
     );
     for (const { id } of kims) await perform('revokeSession', { id });
-    expect(await kim.refused(who)).toEqual(['UNAUTHENTICATED']);
+    expect(await kim.expectRefusal(who)).toEqual(['UNAUTHENTICATED']);
     // A ticket of before is worth nothing either.
     expect(await requestSession(world.server, { body: { ticket: link.payload.ticket } })).toMatchObject({
       status: 401,
@@ -412,7 +415,7 @@ describe('a session of a person', () => {
       clusters: ['somewhere', 'elsewhere'],
     });
     expect(await socket.closed).toMatchObject({ code: 4403 });
-    expect(await before.refused(who)).toEqual(['UNAUTHENTICATED']);
+    expect(await before.expectRefusal(who)).toEqual(['UNAUTHENTICATED']);
     expect(await idOf(await enter('moves'))).toBe(await idOf(after));
   });
 
@@ -427,7 +430,7 @@ describe('a session of a person', () => {
       cookie: null,
       code: 'NO_GROUP_FITS',
     });
-    expect(await before.refused(who)).toEqual(['UNAUTHENTICATED']);
+    expect(await before.expectRefusal(who)).toEqual(['UNAUTHENTICATED']);
     expect(await socket.closed).toMatchObject({ code: 4403 });
     const ended = await readHistory(world.ask, { actor: id, action: 'signOut' });
     expect(ended).toMatchObject([{ phase: 'OBSERVED', actor: { id } }]);

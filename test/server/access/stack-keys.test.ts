@@ -5,13 +5,13 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../support/at.ts';
 import { createEngineApi, type EngineApi } from '../../support/engine-api.ts';
 import { createPerform, type Perform } from '../../support/perform.ts';
-import { obedient } from '../../support/services.ts';
+import { gracefulCommand } from '../../support/services.ts';
 import { type System, startSystem } from '../../support/system.ts';
 import { until } from '../../support/until.ts';
 import { overHttp } from './call.ts';
 
 const schema = buildSchema(readFileSync(new URL('../../../schema.graphql', import.meta.url), 'utf8'));
-const service = `image: bb:1, entrypoint: ${JSON.stringify(obedient)}`;
+const service = `image: bb:1, entrypoint: ${JSON.stringify(gracefulCommand)}`;
 const file = (own = '', top = 'secrets: {key: {file: key.txt}}'): string =>
   `services: {web: {${service}, secrets: [key], deploy: {update_config: {monitor: 10ms}}${own}}}\n${top}\n`;
 

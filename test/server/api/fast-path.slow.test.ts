@@ -47,7 +47,7 @@ describe(`the lane before yoga (${enginesLabel})`, () => {
     }, `nothing changes while ${query.name} is asked`);
 
   beforeAll(async () => {
-    system = await startSystem({ engines, hosts: 3, isInStep: false });
+    system = await startSystem({ engines, hosts: 3, syncClocks: false });
     const [first, second, third] = system.members;
     if (!first || !second || !third) throw new Error('three hosts were asked for');
     perform = createPerform(system.server.url, system.server.adminKey);

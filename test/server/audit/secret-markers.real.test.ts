@@ -5,8 +5,8 @@ import { at } from '../../support/at.ts';
 import { createEngineApi } from '../../support/engine-api.ts';
 import { engines } from '../../support/engines.ts';
 import { createMarkers, readAllFiles, readAsViewer } from '../../support/markers.ts';
-import { createPerform, type Performed } from '../../support/perform.ts';
-import { obedient } from '../../support/services.ts';
+import { createPerform, type PerformResult } from '../../support/perform.ts';
+import { gracefulCommand } from '../../support/services.ts';
 import { type System, startSystem } from '../../support/system.ts';
 
 const { plant, findLeaks } = createMarkers();
@@ -37,7 +37,7 @@ describe.skipIf(engines.kind !== 'real' || whyNoRealEngines())('errors of a real
   });
   afterAll(() => system?.stop());
 
-  const create = (name: string, TaskTemplate: object, more: object = {}): Promise<Performed> =>
+  const create = (name: string, TaskTemplate: object, more: object = {}): Promise<PerformResult> =>
     createPerform(system.server.url, system.server.adminKey)('createService', {
       cluster,
       name,
@@ -45,7 +45,7 @@ describe.skipIf(engines.kind !== 'real' || whyNoRealEngines())('errors of a real
       spec: {
         TaskTemplate: {
           ...TaskTemplate,
-          ContainerSpec: { Command: obedient, ...Object(TaskTemplate).ContainerSpec },
+          ContainerSpec: { Command: gracefulCommand, ...Object(TaskTemplate).ContainerSpec },
           RestartPolicy: { Condition: 'none' },
         },
       },

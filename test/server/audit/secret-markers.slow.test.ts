@@ -5,9 +5,9 @@ import { createEngineApi, type EngineApi } from '../../support/engine-api.ts';
 import { engines, enginesLabel } from '../../support/engines.ts';
 import { readAudit } from '../../support/history.ts';
 import { createMarkers, readAllFiles, readAsViewer } from '../../support/markers.ts';
-import { startReceiver as startCollector } from '../../support/otlp.ts';
-import { createPerform, type Perform, type Performed } from '../../support/perform.ts';
-import { skepOf } from '../../support/skep.ts';
+import { startOtlpReceiver as startCollector } from '../../support/otlp.ts';
+import { createPerform, type Perform, type PerformResult } from '../../support/perform.ts';
+import { createAdminCli } from '../../support/skep.ts';
 import { subscribeSse } from '../../support/sse.ts';
 import { type System, startSystem } from '../../support/system.ts';
 import { until } from '../../support/until.ts';
@@ -103,7 +103,7 @@ describe(`sensitive values (${enginesLabel}, seed ${random.seed})`, () => {
   let collector: Awaited<ReturnType<typeof startCollector>>;
   let webhook: Awaited<ReturnType<typeof startReceiver>>;
 
-  const succeed = async (mutation: string, input: object): Promise<Performed> => {
+  const succeed = async (mutation: string, input: object): Promise<PerformResult> => {
     const isDetached = /^(create|update|rollback)Service$|^deployStack$/.test(mutation);
     const hasCluster = !/^(undoOperation|applyFleet)$/.test(mutation);
     const operation = await perform(mutation, {
@@ -122,7 +122,7 @@ describe(`sensitive values (${enginesLabel}, seed ${random.seed})`, () => {
       spec: { TaskTemplate, Mode: { Replicated: { Replicas: 0 } } },
       ...more,
     });
-  const setLogToken = async (service: string, token: string): Promise<Performed> => {
+  const setLogToken = async (service: string, token: string): Promise<PerformResult> => {
     const { LogDriver } = (await specOf(service)).TaskTemplate;
     return succeed('updateService', {
       service,
@@ -155,7 +155,7 @@ describe(`sensitive values (${enginesLabel}, seed ${random.seed})`, () => {
     const [env, log, volume] = ['environment', 'log option', 'volume option'].map((place) =>
       plant(`flags: ${place}`),
     );
-    const created = await skepOf(system)(
+    const created = await createAdminCli(system)(
       `service create -d --name flags --replicas 0 --no-resolve-image -e PW=${env} --log-driver splunk --log-opt splunk-token=${log} ` +
         `--mount src=data,dst=/d,volume-opt=type=nfs,volume-opt=device=:/export,volume-opt=o=password=${volume} bb:1`,
     );

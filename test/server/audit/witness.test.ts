@@ -7,7 +7,7 @@ import { type Query, withDatabase } from '../../support/database.ts';
 import { engines, enginesLabel } from '../../support/engines.ts';
 import { createPerform, type Perform } from '../../support/perform.ts';
 import { type System, startSystem } from '../../support/system.ts';
-import { chainAnew, signAnew } from '../../support/tamper.ts';
+import { rebuildHashChain, resignHeads } from '../../support/tamper.ts';
 import { readHistory } from '../../support/transcript.ts';
 import { until } from '../../support/until.ts';
 
@@ -119,8 +119,8 @@ describe(`agents as witnesses (${enginesLabel})`, () => {
     const { server } = (await system.ask('{ auditHead { server } }')).auditHead;
     await edit(async (query) => {
       await query('UPDATE "AuditRecord" SET "actorName" = ? WHERE "seq" = ?', 'somebody else', seq);
-      await chainAnew(query);
-      await signAnew(query, server, serverKey());
+      await rebuildHashChain(query);
+      await resignHeads(query, server, serverKey());
     });
     const { ok, fault, witnesses: told } = await verifyAudit();
     expect({ ok, message: fault.message }).toEqual({

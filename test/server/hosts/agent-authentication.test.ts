@@ -29,15 +29,17 @@ const enrol = (secret: string, engineId: string | null = null) =>
   enrolFakeAgent(url, createAgentKey(), secret, { engineId });
 
 test('a secret is good for one host', async () => {
-  const secret = await server.enrolment();
+  const secret = await server.createEnrolment();
   await enrol(secret);
   await expect(enrol(secret)).rejects.toThrow('NOT_FOUND');
   expect(await count()).toBe(1);
 });
 
 test('a key that is a host’s, or was one’s before it was revoked, is not enrolled again', async () => {
-  const key = await enrolFakeAgent(url, createAgentKey(), await server.enrolment(), { engineId: 'engine-1' });
-  const secret = await server.enrolment();
+  const key = await enrolFakeAgent(url, createAgentKey(), await server.createEnrolment(), {
+    engineId: 'engine-1',
+  });
+  const secret = await server.createEnrolment();
   await expect(enrolFakeAgent(url, key, secret, { engineId: null })).rejects.toThrow('KEY_KNOWN');
   await server.ask(`mutation { revokeHost(input: { id: "${key.host}" }) { state } }`);
   await expect(enrolFakeAgent(url, key, secret, { engineId: 'engine-1' })).rejects.toThrow('KEY_KNOWN');
@@ -47,7 +49,7 @@ test('a key that is a host’s, or was one’s before it was revoked, is not enr
 });
 
 test('a secret that is wrong in one letter, unknown or malformed is nothing', async () => {
-  const secret = await server.enrolment();
+  const secret = await server.createEnrolment();
   const [id = '', text = '', pin = ''] = secret.split('.');
   const other = text.startsWith('A') ? `B${text.slice(1)}` : `A${text.slice(1)}`;
   await expect(enrol(`${id}.${other}.${pin}`)).rejects.toThrow('NOT_FOUND');
@@ -58,7 +60,7 @@ test('a secret that is wrong in one letter, unknown or malformed is nothing', as
 });
 
 test('a secret ends after fifteen minutes', async () => {
-  const secret = await server.enrolment();
+  const secret = await server.createEnrolment();
   const [ages] = await queryDatabase(folder, 'SELECT "expiresAt", "createdAt" FROM "Enrolment"');
   expect(Date.parse(ages?.expiresAt) - Date.parse(ages?.createdAt)).toBe(15 * 60_000);
   await queryDatabase(
@@ -71,7 +73,7 @@ test('a secret ends after fifteen minutes', async () => {
 });
 
 test('of a hundred that try one secret at once, one is enrolled', async () => {
-  const secret = await server.enrolment();
+  const secret = await server.createEnrolment();
   const tries = await Promise.allSettled(
     Array.from({ length: 100 }, (_, number) => enrol(secret, `engine-${number}`)),
   );
@@ -80,7 +82,7 @@ test('of a hundred that try one secret at once, one is enrolled', async () => {
 });
 
 test('wrong secrets are limited by where they come from, and are on record without what was tried', async () => {
-  const [, text = '', pin = ''] = (await server.enrolment()).split('.');
+  const [, text = '', pin = ''] = (await server.createEnrolment()).split('.');
   const wrong = `skep_enr_000000000000.${text}.${pin}`;
   const codes: string[] = [];
   for (let n = 0; n < 22; n += 1) await enrol(wrong).catch((error: Error) => void codes.push(error.message));

@@ -13,7 +13,7 @@ import {
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { postGraphQL } from '../../../lab/client.ts';
 import { isFailureCode } from '../../../server/platform/failure.ts';
-import { createPerform, documentOf } from '../../support/perform.ts';
+import { buildMutationDocument, createPerform } from '../../support/perform.ts';
 import { type System, startSystem } from '../../support/system.ts';
 
 const schema = buildSchema(readFileSync(new URL('../../../schema.graphql', import.meta.url), 'utf8'));
@@ -148,7 +148,9 @@ it('whatever a mutation is given, it ends with a result or an expected refusal',
         inputs.map(async (input, at) => {
           const name = mutations[at]?.name ?? '';
           const { server } = system;
-          const { body } = await postGraphQL(server.url, server.adminKey, documentOf(name), { input });
+          const { body } = await postGraphQL(server.url, server.adminKey, buildMutationDocument(name), {
+            input,
+          });
           return { name, input, ...body };
         }),
       );

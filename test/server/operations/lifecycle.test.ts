@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createEngineApi, type EngineApi, readSwarmSettings } from '../../support/engine-api.ts';
 import { enginesInRealTime, enginesLabel } from '../../support/engines.ts';
-import { createPerform, documentOf, type Perform } from '../../support/perform.ts';
+import { buildMutationDocument, createPerform, type Perform } from '../../support/perform.ts';
 import { type Member, operationFields, type System, startSystem } from '../../support/system.ts';
 import { readHistory } from '../../support/transcript.ts';
 import { until } from '../../support/until.ts';
@@ -222,7 +222,7 @@ describe(`the one door for change (${enginesLabel})`, () => {
           authorization: `Bearer ${system.server.adminKey}`,
         },
         body: JSON.stringify({
-          query: documentOf('promoteNodes'),
+          query: buildMutationDocument('promoteNodes'),
           variables: { input: { nodes: [name(fourth)], reason: 'nobody listens' } },
         }),
         signal: stop.signal,

@@ -10,7 +10,7 @@ import * as server from '../../../server/platform/failpoints.ts';
 import { at } from '../../support/at.ts';
 import { postgresLacks } from '../../support/database.ts';
 import { listNodes } from '../../support/docker.ts';
-import { begin, connected } from '../../support/operations.ts';
+import { startOperation, waitForAgents } from '../../support/operations.ts';
 import { createPerform } from '../../support/perform.ts';
 import { startSystem } from '../../support/system.ts';
 import { until } from '../../support/until.ts';
@@ -105,7 +105,11 @@ describe('failpoints, on SIMULATED engines', () => {
       try {
         const cluster = await system.formSwarm();
         const nodes = (await listNodes(at(system.members, 0).host)).map(({ ID }) => ID);
-        await begin(system.ask, 'updateNodeLabels', { cluster, nodes, set: [{ key: 'l', value: '1' }] });
+        await startOperation(system.ask, 'updateNodeLabels', {
+          cluster,
+          nodes,
+          set: [{ key: 'l', value: '1' }],
+        });
         const perform = createPerform(system.server.url, system.server.adminKey);
         await perform('revealJoinToken', { cluster, role: 'WORKER', reason: 'test' });
         await perform('createWebhook', {
@@ -120,7 +124,7 @@ describe('failpoints, on SIMULATED engines', () => {
         await perform('sealAudit', { before: system.now().toISOString() });
         await system.server.stop();
         await system.server.start();
-        await connected(system.ask);
+        await waitForAgents(system.ask);
         const notReached = (names: readonly string[], paths: readonly string[]): string[] => {
           const lines = paths.map(readLog).join('\n');
           return names.filter((name) => !lines.includes(`"failpoint":"${name}"`));

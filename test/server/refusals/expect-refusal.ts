@@ -1,7 +1,7 @@
 // What every refusal has in common: the same verdict dry and real, nothing changed, intent and outcome on record.
 import { expect } from 'vitest';
 import { type EngineApi, readSwarmSettings } from '../../support/engine-api.ts';
-import type { Perform, Performed } from '../../support/perform.ts';
+import type { Perform, PerformResult } from '../../support/perform.ts';
 import type { System } from '../../support/system.ts';
 import { readHistory } from '../../support/transcript.ts';
 
@@ -21,7 +21,7 @@ const lookAtManagers = (engines: readonly EngineApi[]): Promise<unknown> =>
   Promise.all(engines.map((engine) => readSwarmSettings(engine).catch(() => null)));
 
 /** The verdict, without what differs from one call to the next. */
-const verdictOf = ({ state, failure, guards, warnings, impact, targets, overrides }: Performed) => ({
+const verdictOf = ({ state, failure, guards, warnings, impact, targets, overrides }: PerformResult) => ({
   state,
   failure,
   guards,
@@ -41,7 +41,7 @@ export const expectRefusal = async (
   perform: Perform,
   managers: readonly EngineApi[],
   { mutation, code, input }: { mutation: string; code: string; input: Record<string, unknown> },
-): Promise<Performed> => {
+): Promise<PerformResult> => {
   const before = await lookAtManagers(managers);
   const dry = await perform(mutation, { ...input, dryRun: true });
   const reason = `is refused with ${code}`;

@@ -4,7 +4,7 @@ import { at } from '../../support/at.ts';
 import { engines } from '../../support/engines.ts';
 import { readAuditHead, readExternalChanges } from '../../support/history.ts';
 import { createPerform } from '../../support/perform.ts';
-import { obedient } from '../../support/services.ts';
+import { gracefulCommand } from '../../support/services.ts';
 import { type System, startSystem } from '../../support/system.ts';
 
 let system: System;
@@ -20,7 +20,7 @@ it('a change that follows another at once is still Skep’s own', async () => {
   const cluster = await system.formSwarm();
   await at(system.members, 0).host.importImage?.();
   const perform = createPerform(system.server.url, system.server.adminKey);
-  const service = { cluster, image: 'bb:1', command: obedient, endpointMode: 'DNSRR' };
+  const service = { cluster, image: 'bb:1', command: gracefulCommand, endpointMode: 'DNSRR' };
   await perform('createService', { ...service, name: 'busy' });
   const head = await readAuditHead(system.ask);
   const changes = Array.from({ length: 20 }, (_, index) => ({ key: 'n', value: `${index}` }));

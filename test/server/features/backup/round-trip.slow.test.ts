@@ -8,7 +8,12 @@ import { postgresLacks } from '../../../support/database.ts';
 import { listNodes } from '../../../support/docker.ts';
 import { engines, enginesLabel } from '../../../support/engines.ts';
 import { readAudit } from '../../../support/history.ts';
-import { begin, connected, ended, readOperation } from '../../../support/operations.ts';
+import {
+  readOperation,
+  startOperation,
+  waitForAgents,
+  waitForOperation,
+} from '../../../support/operations.ts';
 import { runServerCommand } from '../../../support/server-command.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
@@ -31,10 +36,10 @@ describe.skipIf(postgresLacks('the file that a backup copies'))(
     afterAll(() => system?.stop());
 
     const label = async (key: string): Promise<Record<string, any>> =>
-      ended(
+      waitForOperation(
         system.ask,
         (
-          await begin(system.ask, 'updateNodeLabels', {
+          await startOperation(system.ask, 'updateNodeLabels', {
             cluster,
             nodes: [worker],
             set: [{ key, value: 'yes' }],
@@ -57,7 +62,7 @@ describe.skipIf(postgresLacks('the file that a backup copies'))(
       // Open in the backup: the agent of its manager does not answer while the copy is made.
       const { agent } = at(system.members, 0);
       process.kill(agent.pid(), 'SIGSTOP');
-      const open = await begin(system.ask, 'updateNodeLabels', {
+      const open = await startOperation(system.ask, 'updateNodeLabels', {
         cluster,
         nodes: [worker],
         set: [{ key: 'once', value: 'yes' }],
@@ -86,7 +91,7 @@ describe.skipIf(postgresLacks('the file that a backup copies'))(
       const [, seq, hash] = /up to record (\d+), (\w{64})$/m.exec(made.text) ?? [];
       expect(made.text).toMatch(/files .*sealed\/audit-.*server-key\.pem, skep\.db/);
 
-      expect(await ended(system.ask, open.id)).toMatchObject({ state: 'SUCCEEDED' });
+      expect(await waitForOperation(system.ask, open.id)).toMatchObject({ state: 'SUCCEEDED' });
       expect(await label('lost')).toMatchObject({ state: 'SUCCEEDED' });
       const lostCursor = await cursor();
       const before = listJournaledCommands(system.members).length;
@@ -113,7 +118,7 @@ describe.skipIf(postgresLacks('the file that a backup copies'))(
         state: 'UNRESOLVED',
         failure: { code: 'RESTORED' },
       });
-      await connected(system.ask);
+      await waitForAgents(system.ask);
       const told = await until(async () => {
         const records = await readAudit(system.ask, { action: 'commandsOfLostTime' });
         return records.length > 0 ? records : null;
@@ -142,7 +147,7 @@ describe.skipIf(postgresLacks('the file that a backup copies'))(
       expect(again).toMatchObject({ code: 0, text: expect.stringContaining('The previous files are in') });
       await system.server.start();
       expect(generationOf(await cursor())).not.toBe(second);
-      await connected(system.ask);
+      await waitForAgents(system.ask);
       expect(await label('third')).toMatchObject({ state: 'SUCCEEDED' });
       expect(await readAudit(system.ask, { action: 'otherServer' })).toEqual([]);
       expect((await system.ask('{ verifyAudit { ok } }')).verifyAudit).toEqual({ ok: true });
@@ -153,7 +158,7 @@ describe.skipIf(postgresLacks('the file that a backup copies'))(
         code: 0,
       });
       await system.server.start();
-      await connected(system.ask);
+      await waitForAgents(system.ask);
       expect(await label('fourth')).toMatchObject({ state: 'SUCCEEDED' });
       expect(findCommandsStartedTwice(system.members)).toEqual([]);
     });

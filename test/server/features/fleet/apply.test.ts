@@ -8,7 +8,7 @@ import { engines, enginesLabel } from '../../../support/engines.ts';
 import { readAudit } from '../../../support/history.ts';
 import type { Subscriber } from '../../../support/live.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
-import { obedient } from '../../../support/services.ts';
+import { gracefulCommand } from '../../../support/services.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 import { transports } from '../../../support/transports.ts';
 import { until } from '../../../support/until.ts';
@@ -37,7 +37,7 @@ describe(`applyFleet, on ${enginesLabel}`, { timeout: 240_000 }, () => {
         {
           name: 'web',
           image: 'bb:1',
-          command: obedient,
+          command: gracefulCommand,
           replicas: 2,
           constraints: ['node.labels.zone == b'],
           networks: ['backend'],
@@ -244,7 +244,7 @@ describe(`applyFleet, on ${enginesLabel}`, { timeout: 240_000 }, () => {
         restartPolicy: { condition: 'none' },
         deadlineSeconds: 3,
       },
-      { name: 'fine', image: 'bb:1', command: obedient, replicas: 1, endpointMode: 'dnsrr' },
+      { name: 'fine', image: 'bb:1', command: gracefulCommand, replicas: 1, endpointMode: 'dnsrr' },
     ];
     const failed = await apply({ services });
     expect(failed.state).toBe('FAILED');
@@ -263,7 +263,7 @@ describe(`applyFleet, on ${enginesLabel}`, { timeout: 240_000 }, () => {
     const services = ['one', 'two', 'three'].map((name) => ({
       name,
       image: 'bb:1',
-      command: obedient,
+      command: gracefulCommand,
       replicas: 1,
       endpointMode: 'dnsrr',
       updateConfig: { monitorSeconds: 1 },

@@ -3,12 +3,12 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
 import { createEngineApi, type EngineApi } from '../../../support/engine-api.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
-import { obedient } from '../../../support/services.ts';
+import { gracefulCommand } from '../../../support/services.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
 
 const file = (replicas: number): string =>
-  `services: {web: {image: bb:1, entrypoint: ${JSON.stringify(obedient)}, environment: {TOKEN: $TOKEN}, deploy: {replicas: ${replicas}, update_config: {monitor: 10ms}}}}`;
+  `services: {web: {image: bb:1, entrypoint: ${JSON.stringify(gracefulCommand)}, environment: {TOKEN: $TOKEN}, deploy: {replicas: ${replicas}, update_config: {monitor: 10ms}}}}`;
 
 describe('stacks of a fleet document', () => {
   let system: System;

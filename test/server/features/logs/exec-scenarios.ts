@@ -6,7 +6,7 @@ import { at } from '../../../support/at.ts';
 import { queryDatabase } from '../../../support/database.ts';
 import { createPerform } from '../../../support/perform.ts';
 import { createService } from '../../../support/services.ts';
-import { createSkep, type Skep } from '../../../support/skep.ts';
+import { type CliRunner, createCliRunner } from '../../../support/skep.ts';
 import type { System } from '../../../support/system.ts';
 import { typeInTerminal } from '../../../support/terminal.ts';
 import { until } from '../../../support/until.ts';
@@ -23,9 +23,9 @@ const outputOf = (child: ChildProcess): Promise<string> =>
     child.once('close', () => resolve(out));
   });
 
-export const execStories = (of: { system: () => System; skep: () => Skep }): void => {
-  let skep: Skep;
-  let slowProgram: ReturnType<Skep>;
+export const execStories = (of: { system: () => System; skep: () => CliRunner }): void => {
+  let skep: CliRunner;
+  let slowProgram: ReturnType<CliRunner>;
   let slowReader: ChildProcess;
 
   beforeAll(async () => {
@@ -109,8 +109,8 @@ export const execStories = (of: { system: () => System; skep: () => Skep }): voi
       role: 'VIEWER',
       permissions: ['task:exec'],
     });
-    const dev = createSkep(system.dir, { SKEP_SERVER: system.server.url, SKEP_KEY: payload.key });
-    const answer = (who: Skep, task: string) =>
+    const dev = createCliRunner(system.dir, { SKEP_SERVER: system.server.url, SKEP_KEY: payload.key });
+    const answer = (who: CliRunner, task: string) =>
       until(async () => {
         const told = await who(`exec ${task} sh -c ''`);
         return /does not run|NOT_FOUND/.test(told.err) ? undefined : told;

@@ -3,8 +3,8 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
 import { callDocker } from '../../../support/docker.ts';
 import { engines, enginesLabel } from '../../../support/engines.ts';
-import { createService, runningOn } from '../../../support/services.ts';
-import { type Skep, skepOf } from '../../../support/skep.ts';
+import { createService, listRunningTasks } from '../../../support/services.ts';
+import { type CliRunner, createAdminCli } from '../../../support/skep.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
 import { consoleStories } from './console-scenarios.ts';
@@ -15,7 +15,7 @@ const sleeps = 'sleep 100000 & wait';
 
 describe.skipIf(engines.kind !== 'real')(`tasks (${enginesLabel})`, () => {
   let system: System;
-  let skep: Skep;
+  let skep: CliRunner;
   let cluster: string;
 
   const make = (name: string, script: string, more: object = {}) =>
@@ -33,7 +33,7 @@ describe.skipIf(engines.kind !== 'real')(`tasks (${enginesLabel})`, () => {
     });
     cluster = await system.formSwarm();
     await Promise.all(system.members.map(({ host }) => host.importImage?.()));
-    skep = skepOf(system);
+    skep = createAdminCli(system);
     await make('many', `seq 100000; ${sleeps}`);
     await make('long', `head -c 1000000 /dev/zero | tr "\\0" x; echo; echo end; ${sleeps}`);
     await make('bytes', `printf "\\377\\000\\033]0;owned\\007 end\\n"; ${sleeps}`);
@@ -124,7 +124,7 @@ describe.skipIf(engines.kind !== 'real')(`tasks (${enginesLabel})`, () => {
     const { ID } = await callDocker<{ ID: string }>(second.host, 'GET', '/info').then((info: any) => ({
       ID: info.Swarm.NodeID as string,
     }));
-    expect(await runningOn(first.host, ID)).not.toEqual([]);
+    expect(await listRunningTasks(first.host, ID)).not.toEqual([]);
     await until(() => told.out.includes(`@${second.host.hostname}`), 'lines of both', 30_000);
     await Promise.all([second.host.kill9(), second.agent.end()]);
     await until(() => told.err.includes(second.host.hostname), 'the node is named', 60_000);

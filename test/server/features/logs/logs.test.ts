@@ -8,7 +8,7 @@ import { callDocker } from '../../../support/docker.ts';
 import { engines, enginesLabel } from '../../../support/engines.ts';
 import { createPerform } from '../../../support/perform.ts';
 import { createService } from '../../../support/services.ts';
-import { createSkep, type Skep, skepFile, skepOf } from '../../../support/skep.ts';
+import { type CliRunner, createAdminCli, createCliRunner, skepFile } from '../../../support/skep.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
 
@@ -23,12 +23,12 @@ describe(`logs, on ${enginesLabel}`, () => {
   let system: System;
   let cluster: string;
   let client: SkepClient;
-  let skep: Skep;
+  let skep: CliRunner;
 
   beforeAll(async () => {
     system = await startSystem({ engines, hosts: 2 });
     client = createSkepClient({ url: system.server.url, key: system.server.adminKey });
-    skep = skepOf(system);
+    skep = createAdminCli(system);
     cluster = await system.formSwarm();
     await Promise.all(system.members.map(({ host }) => host.importImage?.()));
     const manager = at(system.members, 0).host;
@@ -216,7 +216,7 @@ describe(`logs, on ${enginesLabel}`, () => {
   it('and shells need permissions of their own, and shells also an agent that allows them', async () => {
     const perform = createPerform(system.server.url, system.server.adminKey);
     const { payload } = await perform('createApiKey', { name: 'nosy', role: 'VIEWER' });
-    const nosy = createSkep(system.dir, { SKEP_SERVER: system.server.url, SKEP_KEY: payload.key });
+    const nosy = createCliRunner(system.dir, { SKEP_SERVER: system.server.url, SKEP_KEY: payload.key });
     for (const [line, permission] of [
       ['service logs talk', 'lack the permission for logLines'],
       ['exec talk.1 sh', 'requires the permission task:exec'],

@@ -6,7 +6,7 @@ import { at } from '../../../support/at.ts';
 import { type EngineNode, listNodes } from '../../../support/docker.ts';
 import { enginesLabel, everyEngine } from '../../../support/engines.ts';
 import { readExternalChanges } from '../../../support/history.ts';
-import { begin, ended, readOperation } from '../../../support/operations.ts';
+import { readOperation, startOperation, waitForOperation } from '../../../support/operations.ts';
 import { type Member, type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
 
@@ -124,7 +124,7 @@ describe.each(everyEngine)(
         120_000,
       );
       const watch = watchCluster(system.members);
-      const { id, state, failure } = await begin(system.ask, 'rollMaintenance', {
+      const { id, state, failure } = await startOperation(system.ask, 'rollMaintenance', {
         cluster,
         selector: { all: true },
         maxUnavailable: 2,
@@ -163,7 +163,7 @@ describe.each(everyEngine)(
       });
       await Promise.all(works);
       await watch.stop();
-      const end = await ended(system.ask, id);
+      const end = await waitForOperation(system.ask, id);
       expect(end.failure).toBeNull();
       expect(end).toMatchObject({ state: 'SUCCEEDED', progress: { done: 5, total: 5 } });
       expect(begun.size).toBe(5);
@@ -182,7 +182,12 @@ describe.each(everyEngine)(
         await restart(memberOf(node));
         // The server may be dying just now.
         const said = await until(
-          () => begin(system.ask, 'proceedMaintenance', { operation: id, nodes: [node], waitSeconds: 30 }),
+          () =>
+            startOperation(system.ask, 'proceedMaintenance', {
+              operation: id,
+              nodes: [node],
+              waitSeconds: 30,
+            }),
           'it was heard',
           60_000,
         );

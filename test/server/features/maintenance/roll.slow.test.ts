@@ -6,9 +6,19 @@ import { at } from '../../../support/at.ts';
 import { listNodes } from '../../../support/docker.ts';
 import { createEngineApi } from '../../../support/engine-api.ts';
 import { findAuditFaults, readAudit, readExternalChanges } from '../../../support/history.ts';
-import { begin, connected, ended, readOperation } from '../../../support/operations.ts';
+import {
+  readOperation,
+  startOperation,
+  waitForAgents,
+  waitForOperation,
+} from '../../../support/operations.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
-import { createService, removeServices, runningOn, stubborn } from '../../../support/services.ts';
+import {
+  createService,
+  ignoreSigtermCommand,
+  listRunningTasks,
+  removeServices,
+} from '../../../support/services.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
 import { type HookServer, startHookServer } from './hook-server.ts';
@@ -32,7 +42,7 @@ describe('rollMaintenance, on SIMULATED engines', () => {
   };
   const allActive = ['active', 'active', 'active', 'active', 'active'];
   const roll = (input: Record<string, unknown>) =>
-    begin(system.ask, 'rollMaintenance', { cluster, ...input });
+    startOperation(system.ask, 'rollMaintenance', { cluster, ...input });
   const stateOf = (operation: Record<string, any>, id: string): string =>
     operation.targets.find((target: any) => target.id === id).state;
   /** Ids of the nodes that wait for a go-ahead. */
@@ -61,11 +71,11 @@ describe('rollMaintenance, on SIMULATED engines', () => {
     );
   /** Does not wait for locks; answered when it has ended. */
   const impatient = async (mutation: string, input: Record<string, unknown>) => {
-    const { id } = await begin(system.ask, mutation, { ...input, waitSeconds: 0.2 });
-    return ended(system.ask, id);
+    const { id } = await startOperation(system.ask, mutation, { ...input, waitSeconds: 0.2 });
+    return waitForOperation(system.ask, id);
   };
   const steer = (mutation: string, operation: string, more: Record<string, unknown> = {}) =>
-    begin(system.ask, mutation, { operation, waitSeconds: 30, ...more });
+    startOperation(system.ask, mutation, { operation, waitSeconds: 30, ...more });
 
   beforeAll(async () => {
     hook = await startHookServer();
@@ -93,8 +103,8 @@ describe('rollMaintenance, on SIMULATED engines', () => {
       '{ operations(filter: { open: true, action: "rollMaintenance" }) { edges { node { id } } } }',
     );
     for (const { node } of open.operations.edges) {
-      await begin(system.ask, 'cancelOperation', { id: node.id });
-      await ended(system.ask, node.id);
+      await startOperation(system.ask, 'cancelOperation', { id: node.id });
+      await waitForOperation(system.ask, node.id);
     }
     await removeServices(manager);
     await perform('setNodeAvailability', { cluster, nodes: ids, availability: 'ACTIVE' });
@@ -146,10 +156,10 @@ describe('rollMaintenance, on SIMULATED engines', () => {
     });
     await perform('setNodeAvailability', { cluster, nodes: ids, availability: 'ACTIVE' });
     const only = { Placement: { Constraints: [`node.id == ${at(ids, 3)}`] } };
-    await createService(manager, { name: 'web', command: stubborn, template: only });
-    await until(async () => (await runningOn(manager, at(ids, 3))).length === 1, 'it runs there');
+    await createService(manager, { name: 'web', command: ignoreSigtermCommand, template: only });
+    await until(async () => (await listRunningTasks(manager, at(ids, 3))).length === 1, 'it runs there');
     const drain = await system.whileHolding('taskShutdown', async () => {
-      const drain = await begin(system.ask, 'drainNodes', { cluster, nodes: [at(ids, 3)] });
+      const drain = await startOperation(system.ask, 'drainNodes', { cluster, nodes: [at(ids, 3)] });
       await until(async () => (await availabilities())[3] === 'drain', 'it is being drained');
       expect(await perform('rollMaintenance', { cluster, nodes: [at(ids, 4)] })).toMatchObject({
         state: 'REFUSED',
@@ -157,14 +167,14 @@ describe('rollMaintenance, on SIMULATED engines', () => {
       });
       return drain;
     });
-    await ended(system.ask, drain.id);
+    await waitForOperation(system.ask, drain.id);
   });
 
   it('is guarded on the host of the server itself', async () => {
     env.SKEP_OWN_HOST = at(system.members, 3).hostId;
     await system.server.stop();
     await system.server.start();
-    await connected(system.ask);
+    await waitForAgents(system.ask);
     perform = createPerform(system.server.url, system.server.adminKey);
     expect(await perform('rollMaintenance', { cluster, selector: { role: 'WORKER' } })).toMatchObject({
       state: 'REFUSED',
@@ -173,7 +183,7 @@ describe('rollMaintenance, on SIMULATED engines', () => {
     env.SKEP_OWN_HOST = 'none';
     await system.server.stop();
     await system.server.start();
-    await connected(system.ask);
+    await waitForAgents(system.ask);
     perform = createPerform(system.server.url, system.server.adminKey);
   });
 
@@ -197,7 +207,7 @@ describe('rollMaintenance, on SIMULATED engines', () => {
     }
     expect(order.slice(0, 2).sort()).toEqual([at(ids, 3), at(ids, 4)].sort());
     expect(order.at(-1)).toBe(at(ids, 0));
-    const done = await ended(system.ask, id);
+    const done = await waitForOperation(system.ask, id);
     expect(done).toMatchObject({ state: 'SUCCEEDED', progress: { done: 5, total: 5, unit: 'nodes' } });
     expect(await availabilities()).toEqual(allActive);
     expect(done.steps.find(({ name }: any) => name === 'go-ahead').detail).toBe(
@@ -226,7 +236,7 @@ describe('rollMaintenance, on SIMULATED engines', () => {
       failure: { code: 'NOT_FOUND' },
     });
     await steer('cancelOperation', id, { operation: undefined, id });
-    await ended(system.ask, id);
+    await waitForOperation(system.ask, id);
     for (const mutation of ['proceedMaintenance', 'pauseMaintenance', 'resumeMaintenance'])
       expect(await steer(mutation, id)).toMatchObject({
         state: 'REFUSED',
@@ -246,7 +256,7 @@ describe('rollMaintenance, on SIMULATED engines', () => {
       failure: { code: 'BUSY' },
     });
     await steer('proceedMaintenance', id);
-    expect(await ended(system.ask, id)).toMatchObject({ state: 'SUCCEEDED' });
+    expect(await waitForOperation(system.ask, id)).toMatchObject({ state: 'SUCCEEDED' });
     expect(await perform('setNodeAvailability', node)).toMatchObject({ state: 'SUCCEEDED' });
   });
 
@@ -265,7 +275,7 @@ describe('rollMaintenance, on SIMULATED engines', () => {
     await steer('resumeMaintenance', id);
     await until(async () => (await waiting(id)).length === 1, 'the other waits');
     await steer('proceedMaintenance', id);
-    expect(await ended(system.ask, id)).toMatchObject({ state: 'SUCCEEDED' });
+    expect(await waitForOperation(system.ask, id)).toMatchObject({ state: 'SUCCEEDED' });
   });
 
   it('cancelled: nodes in work get their availability back, the others are left', async () => {
@@ -273,7 +283,7 @@ describe('rollMaintenance, on SIMULATED engines', () => {
     const { id } = await roll({ nodes: ids.slice(2), maxUnavailable: 2, ...meant });
     await waits(id, ids.slice(3));
     await steer('cancelOperation', id, { operation: undefined, id });
-    const end = await ended(system.ask, id);
+    const end = await waitForOperation(system.ask, id);
     expect(end.state).toBe('CANCELLED');
     expect(end.targets.map(({ state }: any) => state)).toEqual(['SKIPPED', 'SKIPPED', 'SKIPPED']);
     expect(await availabilities()).toEqual(['active', 'active', 'active', 'pause', 'active']);
@@ -294,7 +304,7 @@ describe('rollMaintenance, on SIMULATED engines', () => {
     );
     expect(Date.parse(drains[1].startedAt)).toBeGreaterThanOrEqual(Date.parse(seen.endedAt));
     await perform('cancelOperation', { id });
-    expect(await ended(system.ask, id)).toMatchObject({ state: 'CANCELLED' });
+    expect(await waitForOperation(system.ask, id)).toMatchObject({ state: 'CANCELLED' });
   });
 
   it('a node that somebody else drained counts: it waits for it', async () => {
@@ -306,7 +316,7 @@ describe('rollMaintenance, on SIMULATED engines', () => {
     await perform('setNodeAvailability', { cluster, nodes: [at(ids, 4)], availability: 'ACTIVE' });
     await waits(id, [at(ids, 3)]);
     await steer('proceedMaintenance', id);
-    const end = await ended(system.ask, id);
+    const end = await waitForOperation(system.ask, id);
     expect(end).toMatchObject({
       state: 'SUCCEEDED',
       warnings: expect.arrayContaining([expect.objectContaining({ code: 'ALREADY_UNAVAILABLE' })]),
@@ -321,13 +331,13 @@ describe('rollMaintenance, on SIMULATED engines', () => {
     await perform('setNodeAvailability', { cluster, nodes: [at(ids, 0)], availability: 'ACTIVE' });
     await waits(id, ids.slice(3));
     await steer('proceedMaintenance', id);
-    expect(await ended(system.ask, id)).toMatchObject({ state: 'SUCCEEDED' });
+    expect(await waitForOperation(system.ask, id)).toMatchObject({ state: 'SUCCEEDED' });
   });
 
   it('stops at the first failure: the node stays in drain, the others in work are finished, no other begins', async () => {
     const only = { Placement: { Constraints: [`node.id == ${at(ids, 3)}`] } };
-    await createService(manager, { name: 'web', command: stubborn, template: only });
-    await until(async () => (await runningOn(manager, at(ids, 3))).length === 1, 'it runs there');
+    await createService(manager, { name: 'web', command: ignoreSigtermCommand, template: only });
+    await until(async () => (await listRunningTasks(manager, at(ids, 3))).length === 1, 'it runs there');
     const id = await system.whileHolding('taskShutdown', async () => {
       // The deadline must not pass before the empty node is drained.
       const { id } = await system.withFrozenClock(async () => {
@@ -347,7 +357,7 @@ describe('rollMaintenance, on SIMULATED engines', () => {
       return id;
     });
     await steer('proceedMaintenance', id);
-    const end = await ended(system.ask, id);
+    const end = await waitForOperation(system.ask, id);
     expect(end).toMatchObject({ state: 'FAILED', failure: { code: 'PARTIAL' } });
     expect(
       Object.fromEntries(end.targets.map((one: any) => [one.id, `${one.state} ${one.failure?.code ?? ''}`])),
@@ -384,7 +394,7 @@ describe('rollMaintenance, on SIMULATED engines', () => {
         env.SKEP_MAINTENANCE_HOOK_SECONDS = '2';
         await system.server.stop();
         await system.server.start();
-        await connected(system.ask);
+        await waitForAgents(system.ask);
       }
       hook.answer(answer);
       const failed = await perform('rollMaintenance', {
@@ -427,7 +437,7 @@ describe('rollMaintenance, on SIMULATED engines', () => {
     await told(id, /does not answer/);
     expect((await availabilities())[3]).toBe('drain');
     await host.start();
-    const end = await ended(system.ask, id);
+    const end = await waitForOperation(system.ask, id);
     expect(end).toMatchObject({ state: 'SUCCEEDED' });
     const { endedAt } = end.steps.find((step: any) => step.name === 'go-ahead');
     expect(Date.parse(endedAt)).toBeGreaterThanOrEqual(stoppedMs);
@@ -440,7 +450,7 @@ describe('rollMaintenance, on SIMULATED engines', () => {
     const { host } = at(system.members, 3);
     await host.stop();
     await steer('proceedMaintenance', id);
-    const end = await ended(system.ask, id);
+    const end = await waitForOperation(system.ask, id);
     expect(end).toMatchObject({ state: 'FAILED', failure: { code: 'NOT_BACK' } });
     expect(end.failure.message).toMatch(/does not answer/);
     await host.start();
@@ -462,7 +472,7 @@ describe('rollMaintenance, on SIMULATED engines', () => {
     const again = async (way: 'kill9' | 'stop' = 'kill9') => {
       await system.server[way]();
       await system.server.start();
-      await connected(system.ask);
+      await waitForAgents(system.ask);
     };
     await waits(id, ids.slice(3));
     await again();
@@ -488,7 +498,7 @@ describe('rollMaintenance, on SIMULATED engines', () => {
       await steer('proceedMaintenance', id);
       await until(async () => (await waiting(id)).length === 0, 'it goes on');
     }
-    const end = await ended(system.ask, id);
+    const end = await waitForOperation(system.ask, id);
     expect(end).toMatchObject({ state: 'SUCCEEDED', progress: { done: 4, total: 4 } });
     expect(await availabilities()).toEqual(['active', 'active', 'active', 'pause', 'active']);
     expect(await findAuditFaults(system.ask)).toEqual([]);

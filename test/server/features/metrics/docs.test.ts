@@ -6,7 +6,7 @@ import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { createMetricRecorders } from '../../../../server/features/metrics/counts.ts';
 import { createMetrics } from '../../../../server/features/metrics/metrics.ts';
-import { withTable } from '../../../support/snippets.ts';
+import { replaceTable } from '../../../support/snippets.ts';
 
 const read = (path: string): string =>
   readFileSync(fileURLToPath(new URL(`../../../../${path}`, import.meta.url)), 'utf8');
@@ -45,7 +45,7 @@ it('docs/monitoring.md lists every metric of Skep; otherwise run: npm run docs',
   expect(others.length + rows.length).toBe(all.size);
   expect(others.filter((name) => !/^(process|nodejs)_/.test(name))).toEqual([]);
   const table = `| metric | labels | meaning |\n| --- | --- | --- |\n${rows.join('')}`;
-  await expect(withTable(read('docs/monitoring.md'), 'metrics', table)).toMatchFileSnapshot(
+  await expect(replaceTable(read('docs/monitoring.md'), 'metrics', table)).toMatchFileSnapshot(
     '../../../../docs/monitoring.md',
   );
 });

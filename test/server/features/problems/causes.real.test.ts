@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { whyNoRealEngines } from '../../../../lab/machines.ts';
 import { engines } from '../../../support/engines.ts';
-import { createService, stubborn } from '../../../support/services.ts';
+import { createService, ignoreSigtermCommand } from '../../../support/services.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
 
@@ -38,7 +38,7 @@ describe.runIf(whyNoRealEngines() === null)('failures, on a real engine', () => 
     ],
     health: [
       {
-        command: stubborn,
+        command: ignoreSigtermCommand,
         container: {
           StopGracePeriod: 1,
           Healthcheck: {

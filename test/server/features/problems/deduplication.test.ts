@@ -12,7 +12,7 @@ beforeAll(async () => {
   system = await startSystem({
     engines,
     hosts: 2,
-    through: async (url, host) => {
+    resolveAgentUrl: async (url, host) => {
       doors.set(host.hostname, await startEngineInterceptor(host));
       return url;
     },

@@ -3,8 +3,8 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { engines, enginesLabel } from '../../../support/engines.ts';
 import { connect, subscribe } from '../../../support/live.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
-import { obedient } from '../../../support/services.ts';
-import { skepOf } from '../../../support/skep.ts';
+import { gracefulCommand } from '../../../support/services.ts';
+import { createAdminCli } from '../../../support/skep.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
 
@@ -27,7 +27,7 @@ describe(`what is wrong in a cluster (${enginesLabel})`, () => {
     cluster,
     name,
     image: 'bb:1',
-    command: obedient,
+    command: gracefulCommand,
     endpointMode: 'DNSRR',
     updateConfig: { monitorSeconds: 0.1 },
     waitSeconds: 60,
@@ -109,7 +109,7 @@ describe(`what is wrong in a cluster (${enginesLabel})`, () => {
       nextStep: { command: 'skep service logs --tail 50 crashing' },
     });
     expect(await isHealthy()).toBe(false);
-    const skep = skepOf(system);
+    const skep = createAdminCli(system);
     const told = await skep('problems');
     expect(told.code).toBe(7);
     expect(told.out).toContain('crashing has 0 of 1 tasks');

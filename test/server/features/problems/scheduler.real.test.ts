@@ -10,7 +10,7 @@ import { engineService } from '../../../../server/swarm/services/swarm-service.t
 import { callDocker, changeNode } from '../../../support/docker.ts';
 import { engines } from '../../../support/engines.ts';
 import { createRandom } from '../../../support/random.ts';
-import { stubborn } from '../../../support/services.ts';
+import { ignoreSigtermCommand } from '../../../support/services.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
 
@@ -71,7 +71,7 @@ describe.runIf(whyNoRealEngines() === null)('placement, on real engines', () => 
       callDocker(manager, 'POST', '/services/create', {
         Name: `s${index}`,
         TaskTemplate: {
-          ContainerSpec: { Image: 'bb:1', Command: stubborn, StopGracePeriod: 1 },
+          ContainerSpec: { Image: 'bb:1', Command: ignoreSigtermCommand, StopGracePeriod: 1 },
           // All that the nodes have is soon reserved: few containers run, and most tasks wait.
           Resources: {
             Reservations: {

@@ -7,11 +7,11 @@ import { createEngineApi, type EngineApi } from '../../../support/engine-api.ts'
 import { type EngineInterceptor, startEngineInterceptor } from '../../../support/engine-door.ts';
 import { startInProcessServer } from '../../../support/inside.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
-import { obedient } from '../../../support/services.ts';
+import { gracefulCommand } from '../../../support/services.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
 
-const command = JSON.stringify(obedient);
+const command = JSON.stringify(gracefulCommand);
 const file = (more = '', of = ''): string => `
 services:
   web:
@@ -40,7 +40,7 @@ describe('a stack', () => {
       hosts: 1,
       // A queued deployment waits for a whole other one, which can take more than ten seconds.
       launch: (options) => startInProcessServer({ ...options, hasRealTimeouts: true }),
-      through: async (url, host) => {
+      resolveAgentUrl: async (url, host) => {
         door = await startEngineInterceptor(host);
         return url;
       },

@@ -11,7 +11,7 @@ import { createEngineApi } from '../../../support/engine-api.ts';
 import { engines } from '../../../support/engines.ts';
 import { oversizedFleetDocuments, oversizedStackFiles } from '../../../support/oversized-input.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
-import { skepOf } from '../../../support/skep.ts';
+import { createAdminCli } from '../../../support/skep.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 
 const planStack = 'query($input: PlanStackInput!) { planStack(input: $input) { steps { name } } }';
@@ -84,14 +84,16 @@ describe('a large stack', () => {
   };
 
   it('deploys with 10 MB of configs through skep', async () => {
-    expect(await skepOf(system)(`stack deploy -c ${folder}/10.yml --resolve-image never cli`)).toMatchObject({
+    expect(
+      await createAdminCli(system)(`stack deploy -c ${folder}/10.yml --resolve-image never cli`),
+    ).toMatchObject({
       code: 0,
     });
     await expectDeployed('cli');
   });
 
   it('deploys with 10 MB of configs from a fleet document', async () => {
-    expect(await skepOf(system)(`fleet apply ${writeFleet(['fleet'])}`)).toMatchObject({ code: 0 });
+    expect(await createAdminCli(system)(`fleet apply ${writeFleet(['fleet'])}`)).toMatchObject({ code: 0 });
     await expectDeployed('fleet');
   });
 
@@ -110,8 +112,8 @@ describe('a large stack', () => {
   it('is refused above the limit, with its largest files', async () => {
     const largest = /the limit is 16777216\. The largest are \S*c0 \(1000000 bytes\), \S*c1 \(999999 bytes\)/;
     expect((await perform.error('deployStack', input('more', 17))).message).toMatch(largest);
-    expect((await skepOf(system)(`stack deploy -c ${folder}/17.yml more`)).err).toMatch(largest);
-    expect((await skepOf(system)(`fleet plan ${writeFleet(['one', 'two'])}`)).err).toMatch(
+    expect((await createAdminCli(system)(`stack deploy -c ${folder}/17.yml more`)).err).toMatch(largest);
+    expect((await createAdminCli(system)(`fleet plan ${writeFleet(['one', 'two'])}`)).err).toMatch(
       /larger than 25165824 bytes; the largest files are \S*c0 \(1000000 bytes\)/,
     );
   });

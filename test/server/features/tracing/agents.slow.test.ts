@@ -15,13 +15,13 @@ import {
   createFakeSwarm,
   managerId,
 } from '../../../support/hand-made-swarm.ts';
-import { type Receiver, startReceiver } from '../../../support/otlp.ts';
+import { type OtlpReceiver, startOtlpReceiver } from '../../../support/otlp.ts';
 import { type SecureApp, startSecureApp } from '../../../support/secure-app.ts';
 import { until } from '../../../support/until.ts';
 
 let folder: string;
 let server: SecureApp;
-let receiver: Receiver;
+let receiver: OtlpReceiver;
 let agent: FakeAgent;
 let swarm: ReturnType<typeof createFakeSwarm>;
 let commands: ReturnType<typeof createCommandReader>;
@@ -73,7 +73,7 @@ const setLabel = async (more: object): Promise<void> => {
 
 beforeEach(async () => {
   vi.stubEnv('OTEL_BSP_SCHEDULE_DELAY', '50');
-  receiver = await startReceiver();
+  receiver = await startOtlpReceiver();
 });
 afterEach(async () => {
   agent.socket.terminate();

@@ -3,8 +3,8 @@ import { randomBytes } from 'node:crypto';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { engines, enginesLabel } from '../../../support/engines.ts';
 import { connect, subscribe } from '../../../support/live.ts';
-import { type ReceivedSpan, type Receiver, startReceiver } from '../../../support/otlp.ts';
-import { createPerform, documentOf, type Perform } from '../../../support/perform.ts';
+import { type OtlpReceiver, type ReceivedSpan, startOtlpReceiver } from '../../../support/otlp.ts';
+import { buildMutationDocument, createPerform, type Perform } from '../../../support/perform.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
 
@@ -12,13 +12,13 @@ const secretValue = 'canary-in-a-trace';
 const reason = 'a reason that no trace tells';
 
 describe(`traces (${enginesLabel})`, () => {
-  let receiver: Receiver;
+  let receiver: OtlpReceiver;
   let system: System;
   let perform: Perform;
   let cluster: string;
 
   beforeAll(async () => {
-    receiver = await startReceiver();
+    receiver = await startOtlpReceiver();
     system = await startSystem({
       processes: 'server',
       engines,
@@ -46,7 +46,7 @@ describe(`traces (${enginesLabel})`, () => {
         authorization: `Bearer ${system.server.adminKey}`,
         ...headers,
       },
-      body: JSON.stringify({ query: documentOf(mutation), variables: { input } }),
+      body: JSON.stringify({ query: buildMutationDocument(mutation), variables: { input } }),
     }).then(async (response) => ((await response.json()) as any).data[mutation]);
   /** A caller's trace, and the span of the caller. */
   const begin = (flags = '01') => {

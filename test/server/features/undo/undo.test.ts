@@ -3,21 +3,21 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
 import { callDocker, changeNode, readNode } from '../../../support/docker.ts';
 import { engines, enginesLabel } from '../../../support/engines.ts';
-import { createPerform, type Perform, type Performed } from '../../../support/perform.ts';
+import { createPerform, type Perform, type PerformResult } from '../../../support/perform.ts';
 import { createService } from '../../../support/services.ts';
-import { type Skep, skepOf } from '../../../support/skep.ts';
+import { type CliRunner, createAdminCli } from '../../../support/skep.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
 
 describe(`undo (${enginesLabel})`, () => {
   let system: System;
   let perform: Perform;
-  let skep: Skep;
+  let skep: CliRunner;
   let cluster: string;
   let nodes: string[];
   const manager = () => at(system.members, 0).host;
   const name = (index: number): string => at(system.members, index).host.hostname;
-  const undo = (id: string, more: object = {}): Promise<Performed> =>
+  const undo = (id: string, more: object = {}): Promise<PerformResult> =>
     perform('undoOperation', { id, waitSeconds: 60, ...more });
   const labels = async (index: number) => (await readNode(manager(), at(nodes, index))).Spec.Labels ?? {};
 
@@ -25,7 +25,7 @@ describe(`undo (${enginesLabel})`, () => {
     system = await startSystem({ engines, hosts: 3 });
     await Promise.all(system.members.map(({ host }) => host.importImage?.()));
     perform = createPerform(system.server.url, system.server.adminKey);
-    skep = skepOf(system);
+    skep = createAdminCli(system);
     cluster = await system.formSwarm({ managers: 3 });
     const { nodes: page } = await system.ask('{ nodes { edges { node { id hostname } } } }');
     nodes = system.members.map(

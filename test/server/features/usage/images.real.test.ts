@@ -8,14 +8,14 @@ import { at } from '../../../support/at.ts';
 import { createEngineApi, type EngineApi } from '../../../support/engine-api.ts';
 import { engines, enginesLabel } from '../../../support/engines.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
-import { passwordOf, startRegistry, whyNoRegistry } from '../../../support/registry.ts';
-import { skepOf } from '../../../support/skep.ts';
+import { getPassword, getRegistrySkipReason, startRegistry } from '../../../support/registry.ts';
+import { createAdminCli } from '../../../support/skep.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
 
-const missing = engines.kind === 'real' ? whyNoRegistry() : 'it means nothing on simulated engines';
+const missing = engines.kind === 'real' ? getRegistrySkipReason() : 'it means nothing on simulated engines';
 const isExpected = process.env.CI === 'true' && engines.kind === 'real';
-const login = { username: 'ci', password: passwordOf('first') };
+const login = { username: 'ci', password: getPassword('first') };
 
 describe(`pulled images on ${enginesLabel}${missing === null ? '' : ` (${missing})`}`, {
   skip: missing !== null && !isExpected,
@@ -75,7 +75,7 @@ describe(`pulled images on ${enginesLabel}${missing === null ? '' : ` (${missing
     const { images } = (await system.ask(query, { id: hostId })).host.disk;
     expect(images.reclaimableBytes).toBeLessThan(images.bytes / 2);
 
-    const skep = skepOf(system);
+    const skep = createAdminCli(system);
     const preview = await skep(`host prune ${host.hostname} --dry-run`);
     const { ApiVersion } = await engine.get('/version');
     const knowsSharedSizes = ApiVersion !== '1.41' && (await engine.get('/info')).Driver !== 'overlayfs';

@@ -4,7 +4,7 @@ import { at } from '../../../support/at.ts';
 import { callDocker } from '../../../support/docker.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { createService, listTasks } from '../../../support/services.ts';
-import { type Skep, skepOf } from '../../../support/skep.ts';
+import { type CliRunner, createAdminCli } from '../../../support/skep.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
 
@@ -13,7 +13,7 @@ const digest = `sha256:${'a'.repeat(64)}`;
 describe('host prune, on simulated engines', () => {
   let system: System;
   let perform: Perform;
-  let skep: Skep;
+  let skep: CliRunner;
   let cluster: string;
   let service: string;
   const hostId = (index: number): string => at(system.members, index).hostId;
@@ -32,7 +32,7 @@ describe('host prune, on simulated engines', () => {
       agentEnv: ({ index }) => (index === 3 ? { SKEP_AGENT_ALLOW: 'reads,membership' } : {}),
     });
     perform = createPerform(system.server.url, system.server.adminKey);
-    skep = skepOf(system);
+    skep = createAdminCli(system);
     cluster = await system.formSwarm();
     service = await createService(at(system.members, 0).host, {
       name: 'shop',

@@ -4,7 +4,7 @@ import { at } from '../../../support/at.ts';
 import { callDocker } from '../../../support/docker.ts';
 import { engines, enginesLabel } from '../../../support/engines.ts';
 import { createService } from '../../../support/services.ts';
-import { skepOf } from '../../../support/skep.ts';
+import { createAdminCli } from '../../../support/skep.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
 
@@ -85,7 +85,7 @@ describe.skipIf(engines.kind !== 'real')(`usage on ${enginesLabel}`, () => {
 
   it('prunes what nothing needs, and neither the images of services nor volumes', async () => {
     const { host } = at(system.members, 0);
-    const skep = skepOf(system);
+    const skep = createAdminCli(system);
     const post = <T>(path: string, body?: object): Promise<T> => callDocker<T>(host, 'POST', path, body);
     await post('/containers/create?name=left', { Image: 'bb:1', Cmd: ['true'] });
     for (const [index, repo] of ['old', 'kept', ''].entries())

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { scrape } from '../../../support/metrics.ts';
 import { createService, listTasks } from '../../../support/services.ts';
-import { skepOf } from '../../../support/skep.ts';
+import { createAdminCli } from '../../../support/skep.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
 import { createHostRoot, gib, type HostRoot } from './host-root.ts';
@@ -127,7 +127,7 @@ describe('usage on simulated engines', () => {
   });
 
   it('skep node top and skep service top show it, the fullest first and the unknown last', async () => {
-    const skep = skepOf(system);
+    const skep = createAdminCli(system);
     const name = (index: number): string => system.members[index]?.host.hostname ?? '';
     const nodes = await skep('node top --sort memory');
     expect(nodes).toMatchObject({ code: 0, err: '' });

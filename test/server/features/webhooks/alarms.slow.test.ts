@@ -4,7 +4,7 @@ import { at } from '../../../support/at.ts';
 import { blockAuditWrites, queryDatabase } from '../../../support/database.ts';
 import { changeNode } from '../../../support/docker.ts';
 import { createEngineApi } from '../../../support/engine-api.ts';
-import { connected } from '../../../support/operations.ts';
+import { waitForAgents } from '../../../support/operations.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
@@ -36,7 +36,7 @@ describe('alarms, on SIMULATED engines', () => {
       engines: { kind: 'simulated', version: '28.5', speed: 4 },
       hosts: 4,
       // Grace and retries are short as they are.
-      isInStep: false,
+      syncClocks: false,
       env: { SKEP_WEBHOOK_GRACE_SECONDS: '0.5', SKEP_DRIFT_INTERVAL_MS: '300' },
     });
     perform = createPerform(system.server.url, system.server.adminKey);
@@ -142,7 +142,7 @@ describe('alarms, on SIMULATED engines', () => {
       '2020-01-31T00:00:00.000+00:00',
     );
     await system.server.start();
-    await connected(system.ask);
+    await waitForAgents(system.ask);
     const overdue = await receiver.of('token.overdue');
     expect(overdue.body.data).toMatchObject({
       alarm: { kind: 'TOKEN_OVERDUE', since: '2020-07-31T00:00:00.000Z' },

@@ -3,7 +3,7 @@
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
 import { engines, enginesLabel } from '../../../support/engines.ts';
-import { connected } from '../../../support/operations.ts';
+import { waitForAgents } from '../../../support/operations.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 import { readHistory } from '../../../support/transcript.ts';
@@ -87,7 +87,7 @@ describe(`deliveries (${enginesLabel})`, () => {
       return delivery;
     } finally {
       await agent.start();
-      await connected(system.ask);
+      await waitForAgents(system.ask);
       await until(
         () => witness.received.slice(witnessed).some(({ body }) => body.type === 'agent.back'),
         'the end of the alarm is delivered',

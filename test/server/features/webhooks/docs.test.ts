@@ -15,7 +15,7 @@ import { alarmKinds, alarms } from '../../../../server/features/webhooks/alarms.
 import { headersOf } from '../../../../server/features/webhooks/deliver.ts';
 import { postgresLacks } from '../../../support/database.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
-import { snippetsOf, withTable } from '../../../support/snippets.ts';
+import { readSnippets, replaceTable } from '../../../support/snippets.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
 
@@ -29,7 +29,7 @@ it('the page lists the alarms; otherwise run: npm run docs', async () => {
     return `| \`${kind}\` | ${means} | \`${begins}\`${ends === null ? '' : `, \`${ends}\``} |\n`;
   });
   const table = `| alarm | meaning | messages |\n| --- | --- | --- |\n${rows.join('')}`;
-  await expect(withTable(read('monitoring.md'), 'alarms', table)).toMatchFileSnapshot(
+  await expect(replaceTable(read('monitoring.md'), 'alarms', table)).toMatchFileSnapshot(
     '../../../../docs/monitoring.md',
   );
 });
@@ -180,7 +180,8 @@ describe('receivers, on no engines', () => {
   );
 
   it('the message has the fields that the page shows, in their order', async () => {
-    const message = snippetsOf('docs/monitoring.md').find(({ language }) => language === 'json')?.text ?? '';
+    const message =
+      readSnippets('docs/monitoring.md').find(({ language }) => language === 'json')?.text ?? '';
     const { webhooks } = await system.ask('{ webhooks { deliveries { edges { node { body } } } } }');
     const { body } = webhooks.flatMap(({ deliveries }: any) => deliveries.edges)[0].node;
     const [shown, real] = [JSON.parse(message), JSON.parse(body)];

@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
 import { restartKilledServer } from '../../../support/killed.ts';
-import { connected } from '../../../support/operations.ts';
+import { waitForAgents } from '../../../support/operations.ts';
 import { createPerform } from '../../../support/perform.ts';
 import { repetitions } from '../../../support/repetitions.ts';
 import { type System, startSystem } from '../../../support/system.ts';
@@ -46,7 +46,7 @@ describe('servers killed with an alarm under way, on SIMULATED engines', () => {
     await system.server.stop();
     env.SKEP_FAILPOINTS = `${place}=kill@1`;
     await system.server.start();
-    await connected(system.ask);
+    await waitForAgents(system.ask);
     const killed = system.server.whenEnded();
     await host.kill9();
     expect(await killed).toMatchObject({ signal: 'SIGKILL' });

@@ -2,7 +2,7 @@
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
-import { skepOf } from '../../../support/skep.ts';
+import { createAdminCli } from '../../../support/skep.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 
 const movedClock = fileURLToPath(new URL('../../../support/moved-clock.cjs', import.meta.url));
@@ -20,7 +20,7 @@ beforeAll(async () => {
 afterAll(() => system?.stop());
 
 it('preflight blocks, and a join is refused with the clock as the reason', async () => {
-  const skep = skepOf(system);
+  const skep = createAdminCli(system);
   const [first, late] = [0, 1].map((index) => at(system.members, index).host.hostname);
   const preflight = await skep(`preflight ${first} ${late}`);
   expect(preflight.code).toBe(7);

@@ -3,13 +3,13 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
 import { createEngineApi } from '../../../support/engine-api.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
-import { type Skep, skepOf } from '../../../support/skep.ts';
+import { type CliRunner, createAdminCli } from '../../../support/skep.ts';
 import { type Member, type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
 
 let system: System;
 let perform: Perform;
-let skep: Skep;
+let skep: CliRunner;
 let cluster: string;
 const env: Record<string, NodeJS.ProcessEnv> = {};
 const member = (index: number): Member => at(system.members, index);
@@ -40,7 +40,7 @@ beforeAll(async () => {
     },
   });
   perform = createPerform(system.server.url, system.server.adminKey);
-  skep = skepOf(system);
+  skep = createAdminCli(system);
   const made = await perform('initCluster', { host: member(0).hostId, name: 'test' });
   cluster = made.clusterId.id;
 });

@@ -3,7 +3,12 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createEngineApi, type EngineApi } from '../../../support/engine-api.ts';
 import { engines, enginesLabel } from '../../../support/engines.ts';
-import { begin, connected, ended, readOperation } from '../../../support/operations.ts';
+import {
+  readOperation,
+  startOperation,
+  waitForAgents,
+  waitForOperation,
+} from '../../../support/operations.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { type Member, type System, startSystem } from '../../../support/system.ts';
 import { readHistory } from '../../../support/transcript.ts';
@@ -93,7 +98,7 @@ describe(`rotating the root CA (${enginesLabel})`, () => {
     expect((await clusterIs()).rootRotationInProgress).toBe(false);
 
     const begun = await system.withFrozenClock(async () => {
-      const begun = await begin(system.ask, 'rotateCA', { cluster, deadlineSeconds: 1 });
+      const begun = await startOperation(system.ask, 'rotateCA', { cluster, deadlineSeconds: 1 });
       const waiting = await until(async () => {
         const operation = await readOperation(system.ask, begun.id);
         const step = operation.steps.find(({ name }: any) => name === 'await certificates');
@@ -103,7 +108,7 @@ describe(`rotating the root CA (${enginesLabel})`, () => {
       expect((await progressOf(begun.id)).total).toBe(2);
       return begun;
     });
-    const done = await ended(system.ask, begun.id);
+    const done = await waitForOperation(system.ask, begun.id);
     expect(done).toMatchObject({ state: 'FAILED', failure: { code: 'CA_ROTATION_BLOCKED' } });
     expect(done.failure.message).toContain(worker.host.hostname);
     expect(done.warnings).toMatchObject([{ code: 'JOIN_TOKENS_CHANGE' }, blocked]);
@@ -113,13 +118,13 @@ describe(`rotating the root CA (${enginesLabel})`, () => {
 
   it('asked for again it begins no second rotation, waits for the first, and can be left', async () => {
     const { Spec } = await api.get('/swarm');
-    const begun = await begin(system.ask, 'rotateCA', { cluster, deadlineSeconds: 600 });
+    const begun = await startOperation(system.ask, 'rotateCA', { cluster, deadlineSeconds: 600 });
     await until(
       async () => (await readOperation(system.ask, begun.id)).steps.some(({ detail }: any) => detail),
       'it waits',
     );
     await perform('cancelOperation', { id: begun.id });
-    const done = await ended(system.ask, begun.id);
+    const done = await waitForOperation(system.ask, begun.id);
     expect(done.state).toBe('CANCELLED');
     expect(done.warnings.map(({ code }: any) => code)).toEqual(
       expect.arrayContaining(['CA_ROTATION_RUNNING', 'CA_ROTATION_GOES_ON']),
@@ -155,15 +160,15 @@ describe(`rotating the root CA (${enginesLabel})`, () => {
     await worker.host.kill9();
     await workerIs('down');
     const { Spec, TLSInfo } = await api.get('/swarm');
-    const begun = await begin(system.ask, 'rotateCA', { cluster });
+    const begun = await startOperation(system.ask, 'rotateCA', { cluster });
     await until(async () => (await api.get('/swarm')).RootRotationInProgress, 'the rotation is begun');
     await system.server.kill9();
     // It ends while nobody looks: the new root is there before the server is.
     await worker.host.start();
     await until(async () => !(await api.get('/swarm')).RootRotationInProgress, 'it ends', 60_000);
     await system.server.start();
-    await connected(system.ask);
-    const done = await ended(system.ask, begun.id);
+    await waitForAgents(system.ask);
+    const done = await waitForOperation(system.ask, begun.id);
     expect(done).toMatchObject({ state: 'SUCCEEDED', failure: null });
     const swarm = await api.get('/swarm');
     expect(swarm.Spec.CAConfig.ForceRotate).toBe(Spec.CAConfig.ForceRotate + 1);

@@ -7,7 +7,7 @@ import { listJournaledCommands } from '../../../support/commands.ts';
 import { ensureRowsFile } from '../../../support/database.ts';
 import { createEngineApi, type EngineApi } from '../../../support/engine-api.ts';
 import { engines, enginesLabel } from '../../../support/engines.ts';
-import { begin, connected, ended } from '../../../support/operations.ts';
+import { startOperation, waitForAgents, waitForOperation } from '../../../support/operations.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { type Member, type System, startSystem } from '../../../support/system.ts';
 import { readHistory } from '../../../support/transcript.ts';
@@ -204,15 +204,15 @@ describe(`unlocking managers (${enginesLabel})`, () => {
     const sent = (): number =>
       listJournaledCommands([member(1)]).filter(({ kind }) => kind === 'UnlockSwarm').length;
     const before = sent();
-    const operation = await begin(system.ask, 'unlockHosts', {
+    const operation = await startOperation(system.ask, 'unlockHosts', {
       hosts: [member(1).hostId],
       unlockKey: UnlockKey,
     });
     await until(() => sent() > before, 'the agent has it');
     await system.server.kill9();
     await system.server.start();
-    await connected(system.ask);
-    const done = await ended(system.ask, operation.id);
+    await waitForAgents(system.ask);
+    const done = await waitForOperation(system.ask, operation.id);
     expect(['SUCCEEDED', 'FAILED']).toContain(done.state);
     if (done.state === 'FAILED') expect(done.failure.code).toBe('INTERRUPTED');
     else expect((await stateOf(1)).LocalNodeState).toBe('active');

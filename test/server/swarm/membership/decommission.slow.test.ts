@@ -6,9 +6,20 @@ import { findCommandsStartedTwice } from '../../../support/commands.ts';
 import { listNodes } from '../../../support/docker.ts';
 import { createEngineApi } from '../../../support/engine-api.ts';
 import { findAuditFaults, readExternalChanges } from '../../../support/history.ts';
-import { begin, connected, ended, readOperation, runIntoDeadline } from '../../../support/operations.ts';
+import {
+  readOperation,
+  runIntoDeadline,
+  startOperation,
+  waitForAgents,
+  waitForOperation,
+} from '../../../support/operations.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
-import { createService, removeServices, runningOn, stubborn } from '../../../support/services.ts';
+import {
+  createService,
+  ignoreSigtermCommand,
+  listRunningTasks,
+  removeServices,
+} from '../../../support/services.ts';
 import { type Member, type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
 
@@ -96,11 +107,11 @@ describe('decommissionNodes, on SIMULATED engines', () => {
     const id = await idOf(member(4));
     await createService(manager, {
       name: 'web',
-      command: stubborn,
+      command: ignoreSigtermCommand,
       template: { Placement: { Constraints: ['node.role == worker'] } },
       replicas: 2,
     });
-    await until(async () => (await runningOn(manager, id)).length === 1, 'a task runs there');
+    await until(async () => (await listRunningTasks(manager, id)).length === 1, 'a task runs there');
     const done = await perform('decommissionNodes', { cluster, nodes: [id], waitSeconds: 60 });
     expect(done).toMatchObject({
       state: 'SUCCEEDED',
@@ -117,7 +128,7 @@ describe('decommissionNodes, on SIMULATED engines', () => {
     expect(done.observedAt).not.toBeNull();
     expect(await localState(member(4))).toBe('inactive');
     expect(await listed(id)).toBe(false);
-    expect(await runningOn(manager, await idOf(member(3)))).toHaveLength(2);
+    expect(await listRunningTasks(manager, await idOf(member(3)))).toHaveLength(2);
     await removeServices(manager);
   });
 
@@ -231,7 +242,7 @@ describe('decommissionNodes, on SIMULATED engines', () => {
     await member(3).agent.start();
     await createEngineApi(member(3).host).post('/swarm/leave?force=1');
     await until(async () => (await localState(member(3))) === 'inactive', 'it has left');
-    await connected(system.ask);
+    await waitForAgents(system.ask);
   });
 
   it('goes on after the server was killed in any of its steps', async () => {
@@ -247,7 +258,10 @@ describe('decommissionNodes, on SIMULATED engines', () => {
         30_000,
       );
       const id = await join(member(4), 'MANAGER');
-      const { id: operation } = await begin(system.ask, 'decommissionNodes', { cluster, nodes: [id] });
+      const { id: operation } = await startOperation(system.ask, 'decommissionNodes', {
+        cluster,
+        nodes: [id],
+      });
       await until(
         async () => (await readOperation(system.ask, operation)).steps.some(({ name }: any) => name === step),
         `${step} is begun`,
@@ -255,14 +269,14 @@ describe('decommissionNodes, on SIMULATED engines', () => {
       );
       await system.server.kill9();
       await system.server.start();
-      const done = await ended(system.ask, operation);
+      const done = await waitForOperation(system.ask, operation);
       expect({ step, state: done.state, failure: done.failure }).toEqual({
         step,
         state: 'SUCCEEDED',
         failure: null,
       });
       expect(await listed(id)).toBe(false);
-      await connected(system.ask);
+      await waitForAgents(system.ask);
     }
     expect(findCommandsStartedTwice(system.members)).toEqual([]);
   });
@@ -271,19 +285,22 @@ describe('decommissionNodes, on SIMULATED engines', () => {
     const id = await join(member(4));
     await createService(manager, {
       name: 'web',
-      command: stubborn,
+      command: ignoreSigtermCommand,
       template: { Placement: { Constraints: [`node.id == ${id}`] } },
     });
-    await until(async () => (await runningOn(manager, id)).length === 1, 'a task runs there');
+    await until(async () => (await listRunningTasks(manager, id)).length === 1, 'a task runs there');
     const done = await system.whileHolding('taskShutdown', async () => {
-      const { id: operation } = await begin(system.ask, 'decommissionNodes', { cluster, nodes: [id] });
+      const { id: operation } = await startOperation(system.ask, 'decommissionNodes', {
+        cluster,
+        nodes: [id],
+      });
       await until(
         async () =>
           (await readOperation(system.ask, operation)).steps.some(({ name }: any) => name === 'await empty'),
         'it waits for its tasks',
       );
       await perform('cancelOperation', { id: operation });
-      return ended(system.ask, operation);
+      return waitForOperation(system.ask, operation);
     });
     expect(done).toMatchObject({
       state: 'CANCELLED',
@@ -299,11 +316,11 @@ describe('decommissionNodes, on SIMULATED engines', () => {
     const id = await idOf(member(4));
     await createService(manager, {
       name: 'never',
-      command: stubborn,
+      command: ignoreSigtermCommand,
       container: { StopGracePeriod: 3_600e9 },
       template: { Placement: { Constraints: [`node.id == ${id}`] } },
     });
-    await until(async () => (await runningOn(manager, id)).length === 1, 'a task runs there');
+    await until(async () => (await listRunningTasks(manager, id)).length === 1, 'a task runs there');
     const done = await runIntoDeadline(
       system,
       'decommissionNodes',
@@ -345,7 +362,10 @@ describe('decommissionNodes, on SIMULATED engines', () => {
   it('cancelled later it stops before its next step, and says how the node stands', async () => {
     const id = await idOf(member(4));
     const operation = await system.whileHolding('nodeDown', async () => {
-      const { id: operation } = await begin(system.ask, 'decommissionNodes', { cluster, nodes: [id] });
+      const { id: operation } = await startOperation(system.ask, 'decommissionNodes', {
+        cluster,
+        nodes: [id],
+      });
       await until(
         async () =>
           (await readOperation(system.ask, operation)).steps.some(({ name }: any) => name === 'await down'),
@@ -354,7 +374,7 @@ describe('decommissionNodes, on SIMULATED engines', () => {
       await perform('cancelOperation', { id: operation });
       return operation;
     });
-    const done = await ended(system.ask, operation);
+    const done = await waitForOperation(system.ask, operation);
     expect(done).toMatchObject({ state: 'CANCELLED' });
     expect(done.targets[0].failure.message).toContain('still listed');
     expect((await listNodes(manager)).find(({ ID }) => ID === id)?.Status.State).toBe('down');

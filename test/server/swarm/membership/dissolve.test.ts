@@ -5,7 +5,7 @@ import { findCommandsStartedTwice, listJournaledCommands } from '../../../suppor
 import { createEngineApi } from '../../../support/engine-api.ts';
 import { engines, enginesLabel } from '../../../support/engines.ts';
 import { findAuditFaults, readExternalChanges } from '../../../support/history.ts';
-import { begin, ended, readOperation } from '../../../support/operations.ts';
+import { readOperation, startOperation, waitForOperation } from '../../../support/operations.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
@@ -61,7 +61,7 @@ describe(`dissolveCluster (${enginesLabel})`, () => {
   });
 
   it('lets the workers leave first and the managers by force, also when the server is killed meanwhile', async () => {
-    const { id } = await begin(system.ask, 'dissolveCluster', { cluster, ...input });
+    const { id } = await startOperation(system.ask, 'dissolveCluster', { cluster, ...input });
     await until(
       async () =>
         (await readOperation(system.ask, id)).targets.some(({ state }: any) => state === 'SUCCEEDED'),
@@ -69,7 +69,7 @@ describe(`dissolveCluster (${enginesLabel})`, () => {
     );
     await system.server.kill9();
     await system.server.start();
-    const done = await ended(system.ask, id);
+    const done = await waitForOperation(system.ask, id);
     expect(done).toMatchObject({ state: 'SUCCEEDED', failure: null });
     expect(done.observedAt).not.toBeNull();
     expect(done.targets.map((target: any) => target.name)[0]).toBe(name(3));

@@ -3,8 +3,8 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createEngineApi, type EngineApi } from '../../../support/engine-api.ts';
 import { engines, enginesLabel } from '../../../support/engines.ts';
-import { ended } from '../../../support/operations.ts';
-import { createPerform, type Perform, type Performed } from '../../../support/perform.ts';
+import { waitForOperation } from '../../../support/operations.ts';
+import { createPerform, type Perform, type PerformResult } from '../../../support/perform.ts';
 import { type Member, type System, startSystem } from '../../../support/system.ts';
 import { readHistory } from '../../../support/transcript.ts';
 import { until } from '../../../support/until.ts';
@@ -21,7 +21,7 @@ describe(`membership (${enginesLabel})`, () => {
 
   const name = ({ host }: Member): string => host.hostname;
   const swarmOf = async ({ host }: Member) => (await createEngineApi(host).get('/info')).Swarm;
-  const stepsOf = ({ steps }: Performed, target: string): string[] =>
+  const stepsOf = ({ steps }: PerformResult, target: string): string[] =>
     steps
       .filter((step: { target: string | null }) => step.target === target)
       .map((step: { name: string; state: string }) => `${step.name}: ${step.state}`);
@@ -196,7 +196,7 @@ describe(`membership (${enginesLabel})`, () => {
     expect(refused).toMatchObject({ state: 'REFUSED', failure: { code: 'NOT_IN_SWARM' }, steps: [] });
     expect(refused.failure.message).toContain(`node ${NodeID}`);
     expect(refused.failure.message).toContain(`node ${old}`);
-    expect(await ended(system.ask, open.id)).toMatchObject({ state: 'SUCCEEDED' });
+    expect(await waitForOperation(system.ask, open.id)).toMatchObject({ state: 'SUCCEEDED' });
     expect(await perform('removeNodes', { cluster, nodes: [old] })).toMatchObject({ state: 'SUCCEEDED' });
   });
 

@@ -5,7 +5,7 @@ import { callDocker } from '../../../support/docker.ts';
 import { createEngineApi } from '../../../support/engine-api.ts';
 import { engines, enginesLabel } from '../../../support/engines.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
-import { createService, listTasks, runningOn } from '../../../support/services.ts';
+import { createService, listRunningTasks, listTasks } from '../../../support/services.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
 
@@ -39,10 +39,10 @@ describe(`a drain, on ${enginesLabel}`, () => {
     const manager = at(system.members, 0).host;
     const worker = (await createEngineApi(manager).nodes())[at(system.members, 1).host.hostname].ID;
     await createService(manager, { name: 'spread', replicas: 2 });
-    await until(async () => (await runningOn(manager, worker)).length === 1, 'one runs there', 60_000);
+    await until(async () => (await listRunningTasks(manager, worker)).length === 1, 'one runs there', 60_000);
     const here = { Placement: { Constraints: [`node.id == ${worker}`] } };
     await createService(manager, { name: 'here', template: here });
-    await until(async () => (await runningOn(manager, worker)).length === 2, 'both run there', 60_000);
+    await until(async () => (await listRunningTasks(manager, worker)).length === 2, 'both run there', 60_000);
     await runContainer(1, 'registry');
     const impact = {
       tasksMoving: 2,
@@ -62,7 +62,7 @@ describe(`a drain, on ${enginesLabel}`, () => {
       progress: { done: 2, total: 2, unit: 'tasks' },
       warnings: [{ code: 'SERVICE_GAP' }, { code: 'UNPLACEABLE' }, { code: 'CONTAINERS_STAY' }],
     });
-    expect(await runningOn(manager, worker)).toEqual([]);
+    expect(await listRunningTasks(manager, worker)).toEqual([]);
     const containers = await callDocker<{ Names: string[] }[]>(
       at(system.members, 1).host,
       'GET',

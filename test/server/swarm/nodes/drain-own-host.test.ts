@@ -3,7 +3,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
 import { createEngineApi } from '../../../support/engine-api.ts';
-import { connected } from '../../../support/operations.ts';
+import { waitForAgents } from '../../../support/operations.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { type Member, type System, startSystem } from '../../../support/system.ts';
 
@@ -24,7 +24,7 @@ describe('the server’s own host, on SIMULATED engines', () => {
     env.SKEP_OWN_HOST = ownHost;
     await system.server.stop();
     await system.server.start();
-    await connected(system.ask);
+    await waitForAgents(system.ask);
   };
 
   beforeAll(async () => {

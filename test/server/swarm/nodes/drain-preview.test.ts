@@ -4,7 +4,7 @@ import type { LabHost } from '../../../../lab/host.ts';
 import { at } from '../../../support/at.ts';
 import { createEngineApi } from '../../../support/engine-api.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
-import { createService, listTasks, removeServices, runningOn } from '../../../support/services.ts';
+import { createService, listRunningTasks, listTasks, removeServices } from '../../../support/services.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
 
@@ -59,7 +59,7 @@ describe('the preview of a drain, on SIMULATED engines', () => {
     await createService(manager, { name: 'elsewhere', ...only(`node.id != ${at(ids, 1)}`) });
     await createService(manager, { name: 'each', mode: { Global: {} } });
     await running(6);
-    const there = (await runningOn(manager, at(ids, 1))).map(({ ID }) => ID);
+    const there = (await listRunningTasks(manager, at(ids, 1))).map(({ ID }) => ID);
     const dry = await preview([at(ids, 1)]);
     expect(dry).toMatchObject({
       state: 'SUCCEEDED',
@@ -72,7 +72,7 @@ describe('the preview of a drain, on SIMULATED engines', () => {
       },
     });
     expect(dry.warnings.map(({ code }: any) => code)).toEqual(['SERVICE_GAP', 'UNPLACEABLE']);
-    expect((await runningOn(manager, at(ids, 1))).map(({ ID }) => ID)).toEqual(there);
+    expect((await listRunningTasks(manager, at(ids, 1))).map(({ ID }) => ID)).toEqual(there);
 
     const done = await perform('drainNodes', { cluster, nodes: [at(ids, 1)] });
     expect(done).toMatchObject({ state: 'SUCCEEDED', impact: dry.impact, warnings: dry.warnings });
@@ -81,7 +81,7 @@ describe('the preview of a drain, on SIMULATED engines', () => {
     expect(done.progress).toEqual({ done: 3, total: 3, unit: 'tasks' });
     const { ID } = await createEngineApi(manager).get('/services/here');
     await until(
-      async () => (await runningOn(manager, at(ids, 2))).length === 4,
+      async () => (await listRunningTasks(manager, at(ids, 2))).length === 4,
       'the tasks of spread, elsewhere and each run on the other',
     );
     // The scheduler makes the new task a moment after the old one has ended.

@@ -4,9 +4,20 @@ import type { LabHost } from '../../../../lab/host.ts';
 import { at } from '../../../support/at.ts';
 import { changeNode, listNodes } from '../../../support/docker.ts';
 import { createEngineApi } from '../../../support/engine-api.ts';
-import { begin, ended, readOperation, runIntoDeadline } from '../../../support/operations.ts';
+import {
+  readOperation,
+  runIntoDeadline,
+  startOperation,
+  waitForOperation,
+} from '../../../support/operations.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
-import { createService, listTasks, removeServices, runningOn, stubborn } from '../../../support/services.ts';
+import {
+  createService,
+  ignoreSigtermCommand,
+  listRunningTasks,
+  listTasks,
+  removeServices,
+} from '../../../support/services.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
 
@@ -29,7 +40,10 @@ describe('drainNodes, on SIMULATED engines', () => {
       .filter(({ NodeID, Status }) => NodeID === nodeId && !final.includes(Status.State))
       .map(({ ID }) => ID);
   const settled = (nodeId: string, count: number) =>
-    until(async () => (await runningOn(manager, nodeId)).length === count, `${count} tasks on ${nodeId}`);
+    until(
+      async () => (await listRunningTasks(manager, nodeId)).length === count,
+      `${count} tasks on ${nodeId}`,
+    );
   const activate = async () => {
     const nodes = await listNodes(manager);
     const drained = nodes.filter(({ Spec }) => Spec.Availability !== 'active').map(({ ID }) => ID);
@@ -84,7 +98,7 @@ describe('drainNodes, on SIMULATED engines', () => {
     await createService(manager, { name: 'web', replicas: 3 });
     await settled(at(ids, 1), 1);
     const open = await system.whileHolding('taskShutdown', async () => {
-      const open = await begin(system.ask, 'drainNodes', { cluster, nodes: [at(ids, 1)] });
+      const open = await startOperation(system.ask, 'drainNodes', { cluster, nodes: [at(ids, 1)] });
       await until(
         async () => (await availabilities())[at(ids, 1)] === 'drain' && (await notEndedOn(at(ids, 1))).length,
         'it is in drain and its task still runs',
@@ -101,7 +115,7 @@ describe('drainNodes, on SIMULATED engines', () => {
       });
       return open;
     });
-    const done = await ended(system.ask, open.id);
+    const done = await waitForOperation(system.ask, open.id);
     expect(await notEndedOn(at(ids, 1))).toEqual([]);
     expect(done).toMatchObject({
       state: 'SUCCEEDED',
@@ -119,7 +133,7 @@ describe('drainNodes, on SIMULATED engines', () => {
 
   it('drains one node after the other, or all at once', async () => {
     await perform('setNodeAvailability', { cluster, nodes: [at(ids, 0)], availability: 'PAUSE' });
-    await createService(manager, { name: 'web', command: stubborn, replicas: 3 });
+    await createService(manager, { name: 'web', command: ignoreSigtermCommand, replicas: 3 });
     await settled(at(ids, 1), 1);
     const done = await perform('drainNodes', { cluster, nodes: ids.slice(1, 3), parallel: false });
     expect(done).toMatchObject({ state: 'SUCCEEDED' });
@@ -130,12 +144,18 @@ describe('drainNodes, on SIMULATED engines', () => {
     await until(async () => (await notEndedOn(at(ids, 3))).length === 0, 'the tasks are on the two others');
     await until(
       async () =>
-        (await runningOn(manager, at(ids, 1))).length + (await runningOn(manager, at(ids, 2))).length === 3,
+        (await listRunningTasks(manager, at(ids, 1))).length +
+          (await listRunningTasks(manager, at(ids, 2))).length ===
+        3,
       'all run there',
     );
     await perform('setNodeAvailability', { cluster, nodes: ids.slice(1), availability: 'ACTIVE' });
     const { id } = await system.whileHolding('taskShutdown', async () => {
-      const open = await begin(system.ask, 'drainNodes', { cluster, nodes: ids.slice(1, 3), parallel: true });
+      const open = await startOperation(system.ask, 'drainNodes', {
+        cluster,
+        nodes: ids.slice(1, 3),
+        parallel: true,
+      });
       await until(async () => {
         const { steps } = await readOperation(system.ask, open.id);
         return (
@@ -144,7 +164,7 @@ describe('drainNodes, on SIMULATED engines', () => {
       }, 'it waits for both nodes at once');
       return open;
     });
-    expect(await ended(system.ask, id)).toMatchObject({ state: 'SUCCEEDED' });
+    expect(await waitForOperation(system.ask, id)).toMatchObject({ state: 'SUCCEEDED' });
   });
 
   it('says what is so already, and a node that was empty is done', async () => {
@@ -180,10 +200,10 @@ describe('drainNodes, on SIMULATED engines', () => {
     await settled(at(ids, 2), 1);
     await perform('setNodeAvailability', { cluster, nodes: [at(ids, 2)], availability: 'PAUSE' });
     const done = await system.whileHolding('taskShutdown', async () => {
-      const { id } = await begin(system.ask, 'drainNodes', { cluster, nodes: ids.slice(1) });
+      const { id } = await startOperation(system.ask, 'drainNodes', { cluster, nodes: ids.slice(1) });
       await until(async () => (await availabilities())[at(ids, 2)] === 'drain', 'the second is in work');
       await perform('cancelOperation', { id });
-      return ended(system.ask, id);
+      return waitForOperation(system.ask, id);
     });
     expect(done).toMatchObject({ state: 'CANCELLED', failure: null });
     expect(done.targets).toMatchObject([
@@ -202,14 +222,14 @@ describe('drainNodes, on SIMULATED engines', () => {
     await createService(manager, { name: 'web', template: onlyOn(at(ids, 1)) });
     await settled(at(ids, 1), 1);
     const id = await system.whileHolding('taskShutdown', async () => {
-      const { id } = await begin(system.ask, 'drainNodes', { cluster, nodes: ids.slice(1, 3) });
+      const { id } = await startOperation(system.ask, 'drainNodes', { cluster, nodes: ids.slice(1, 3) });
       await until(async () => (await availabilities())[at(ids, 1)] === 'drain', 'the first is in work');
       // By hand, so that no rule of Skep's stands in the way.
       for (const other of [at(ids, 0), at(ids, 3)])
         await changeNode(manager, other, () => ({ Availability: 'pause' }));
       return id;
     });
-    const done = await ended(system.ask, id);
+    const done = await waitForOperation(system.ask, id);
     expect(done).toMatchObject({ state: 'FAILED', failure: { code: 'PARTIAL' } });
     expect(done.targets).toMatchObject([
       { state: 'SUCCEEDED' },
@@ -222,13 +242,13 @@ describe('drainNodes, on SIMULATED engines', () => {
     await createService(manager, { name: 'web', template: onlyOn(at(ids, 1)) });
     await settled(at(ids, 1), 1);
     await system.whileHolding('taskShutdown', async () => {
-      const { id } = await begin(system.ask, 'drainNodes', { cluster, nodes: [at(ids, 1)] });
+      const { id } = await startOperation(system.ask, 'drainNodes', { cluster, nodes: [at(ids, 1)] });
       await until(
         async () => (await readOperation(system.ask, id)).steps.at(-1)?.name === 'await empty',
         'it is waited for',
       );
       await changeNode(manager, at(ids, 1), () => ({ Availability: 'active' }));
-      expect(await ended(system.ask, id)).toMatchObject({
+      expect(await waitForOperation(system.ask, id)).toMatchObject({
         state: 'FAILED',
         failure: { code: 'NOT_OBSERVED' },
       });
@@ -239,7 +259,7 @@ describe('drainNodes, on SIMULATED engines', () => {
     await createService(manager, { name: 'web', template: onlyOn(at(ids, 1)) });
     await settled(at(ids, 1), 1);
     const open = await system.whileHolding('taskShutdown', async () => {
-      const open = await begin(system.ask, 'drainNodes', { cluster, nodes: [at(ids, 1)] });
+      const open = await startOperation(system.ask, 'drainNodes', { cluster, nodes: [at(ids, 1)] });
       for (const [mutation, more] of [
         ['drainNodes', {}],
         ['setNodeAvailability', { availability: 'DRAIN' }],
@@ -271,7 +291,7 @@ describe('drainNodes, on SIMULATED engines', () => {
       expect(meant).toMatchObject({ state: 'SUCCEEDED', overrides: ['CONCURRENT_DRAIN'] });
       return open;
     });
-    expect(await ended(system.ask, open.id)).toMatchObject({ state: 'SUCCEEDED' });
+    expect(await waitForOperation(system.ask, open.id)).toMatchObject({ state: 'SUCCEEDED' });
   });
 
   it('of several drains that come at once, one is carried out', async () => {
@@ -282,13 +302,13 @@ describe('drainNodes, on SIMULATED engines', () => {
       const begun = await Promise.all(
         ids
           .slice(1)
-          .map((id) => begin(system.ask, 'drainNodes', { cluster, nodes: [id], reason: 'at once' })),
+          .map((id) => startOperation(system.ask, 'drainNodes', { cluster, nodes: [id], reason: 'at once' })),
       );
       for (const { id } of begun)
         await until(async () => (await readOperation(system.ask, id)).state !== 'QUEUED', 'it is validated');
       return begun;
     });
-    const all = await Promise.all(open.map(({ id }) => ended(system.ask, id)));
+    const all = await Promise.all(open.map(({ id }) => waitForOperation(system.ask, id)));
     expect(all.map(({ state }) => state).sort()).toEqual(['REFUSED', 'REFUSED', 'SUCCEEDED']);
     expect(Object.values(await availabilities()).filter((now) => now === 'drain')).toHaveLength(1);
   });
@@ -297,26 +317,26 @@ describe('drainNodes, on SIMULATED engines', () => {
     await createService(manager, { name: 'web', template: onlyOn(at(ids, 1)) });
     await settled(at(ids, 1), 1);
     const drained = await system.whileHolding('taskShutdown', async () => {
-      const drained = await begin(system.ask, 'drainNodes', { cluster, nodes: [at(ids, 1)] });
+      const drained = await startOperation(system.ask, 'drainNodes', { cluster, nodes: [at(ids, 1)] });
       await until(async () => (await availabilities())[at(ids, 1)] === 'drain', 'it is in drain');
       await system.server.kill9();
       await system.server.start();
       return drained;
     });
-    const done = await ended(system.ask, drained.id);
+    const done = await waitForOperation(system.ask, drained.id);
     expect(done).toMatchObject({ state: 'SUCCEEDED' });
     expect(await notEndedOn(at(ids, 1))).toEqual([]);
     // One that never stops.
     const grace = { StopGracePeriod: 3_600e9 };
     await createService(manager, {
       name: 'never',
-      command: stubborn,
+      command: ignoreSigtermCommand,
       container: grace,
       template: onlyOn(at(ids, 2)),
     });
     await settled(at(ids, 2), 1);
     const late = await system.withFrozenClock(async () => {
-      const late = await begin(system.ask, 'drainNodes', {
+      const late = await startOperation(system.ask, 'drainNodes', {
         cluster,
         nodes: [at(ids, 2)],
         deadlineSeconds: 6,
@@ -330,7 +350,7 @@ describe('drainNodes, on SIMULATED engines', () => {
       'the deadline has passed',
     );
     await system.server.start();
-    const { state, failure, steps } = await ended(system.ask, late.id);
+    const { state, failure, steps } = await waitForOperation(system.ask, late.id);
     expect({ state, code: failure.code }).toEqual({ state: 'FAILED', code: 'DRAIN_DEADLINE' });
     // Not six seconds more from the restart on: one look.
     const { name, startedAt, endedAt } = steps.at(-1);
@@ -343,7 +363,7 @@ describe('drainNodes, on SIMULATED engines', () => {
     await settled(at(ids, 1), 1);
     await system.whileHolding('taskShutdown', async () => {
       // No write is taken, so that the restoring is still to come when the server is killed.
-      const { id } = await begin(system.ask, 'drainNodes', { cluster, nodes: [at(ids, 1)] });
+      const { id } = await startOperation(system.ask, 'drainNodes', { cluster, nodes: [at(ids, 1)] });
       await until(async () => (await availabilities())[at(ids, 1)] === 'drain', 'it is in drain');
       const engine = at(system.machines.world?.engines() ?? [], 0);
       engine.fault({
@@ -362,7 +382,7 @@ describe('drainNodes, on SIMULATED engines', () => {
       await system.server.kill9();
       engine.clearFaults();
       await system.server.start();
-      expect(await ended(system.ask, id)).toMatchObject({ state: 'CANCELLED' });
+      expect(await waitForOperation(system.ask, id)).toMatchObject({ state: 'CANCELLED' });
       expect(await availabilities()).toMatchObject({ [at(ids, 1)]: 'active' });
     });
   });

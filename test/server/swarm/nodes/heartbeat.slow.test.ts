@@ -2,10 +2,10 @@
 import { once } from 'node:events';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
-import { begin, ended, readOperation } from '../../../support/operations.ts';
+import { readOperation, startOperation, waitForOperation } from '../../../support/operations.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
-import { createService, runningOn } from '../../../support/services.ts';
-import { skepOf } from '../../../support/skep.ts';
+import { createService, listRunningTasks } from '../../../support/services.ts';
+import { createAdminCli } from '../../../support/skep.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
 
@@ -32,15 +32,15 @@ it('a drain says that its node is down, and a second one that another change run
   const { node } = nodes.edges.find(({ node }: any) => node.hostname === host.hostname);
   const template = { Placement: { Constraints: [`node.id == ${node.id}`] } };
   await createService(manager, { name: 'web', template });
-  await until(async () => (await runningOn(manager, node.id)).length === 1, 'its task runs');
+  await until(async () => (await listRunningTasks(manager, node.id)).length === 1, 'its task runs');
   await host.powerOff();
-  const { id } = await begin(system.ask, 'drainNodes', { cluster, nodes: [node.id] });
+  const { id } = await startOperation(system.ask, 'drainNodes', { cluster, nodes: [node.id] });
   const reason = `${host.hostname} is down; its tasks can end only when it is back`;
   await until(
     async () => (await readOperation(system.ask, id)).steps.some(({ detail }: any) => detail === reason),
     'it says why',
   );
-  const second = skepOf(system).start(`drain ${host.hostname}`);
+  const second = createAdminCli(system).start(`drain ${host.hostname}`);
   let said = '';
   second.stderr?.on('data', (text) => {
     said += text;
@@ -60,6 +60,6 @@ it('a drain says that its node is down, and a second one that another change run
 it('a leave waits as long as the managers need to see the node Down', async () => {
   const settings = { cluster, heartbeatPeriodSeconds: 150 };
   expect(await perform('updateCluster', settings)).toMatchObject({ state: 'SUCCEEDED' });
-  const { id } = await begin(system.ask, 'leaveSwarm', { hosts: [at(system.members, 1).hostId] });
-  expect(await ended(system.ask, id)).toMatchObject({ state: 'SUCCEEDED', failure: null });
+  const { id } = await startOperation(system.ask, 'leaveSwarm', { hosts: [at(system.members, 1).hostId] });
+  expect(await waitForOperation(system.ask, id)).toMatchObject({ state: 'SUCCEEDED', failure: null });
 });

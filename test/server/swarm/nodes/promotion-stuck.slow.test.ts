@@ -3,7 +3,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
 import { listNodes } from '../../../support/docker.ts';
-import { begin, ended } from '../../../support/operations.ts';
+import { startOperation, waitForOperation } from '../../../support/operations.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
 
@@ -16,13 +16,13 @@ describe('a promotion without the manager that its host joined by, on SIMULATED 
     index: number,
     ...override: string[]
   ): Promise<Record<string, any>> => {
-    const { id } = await begin(system.ask, mutation, {
+    const { id } = await startOperation(system.ask, mutation, {
       cluster,
       nodes: [hostname(index)],
       override: ['NO_FAULT_TOLERANCE', ...override],
       reason: 'the join address',
     });
-    return ended(system.ask, id);
+    return waitForOperation(system.ask, id);
   };
 
   beforeAll(async () => {
@@ -49,7 +49,7 @@ describe('a promotion without the manager that its host joined by, on SIMULATED 
   });
 
   it('is promoted after the one that it waits for, when both are asked for at once', async () => {
-    const dry = await begin(system.ask, 'promoteNodes', {
+    const dry = await startOperation(system.ask, 'promoteNodes', {
       cluster,
       nodes: [hostname(1), hostname(0)],
       dryRun: true,

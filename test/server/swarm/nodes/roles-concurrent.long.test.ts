@@ -8,7 +8,7 @@ import type { EngineNode } from '../../../support/docker.ts';
 import { engines, enginesLabel } from '../../../support/engines.ts';
 import { findAuditFaults, readExternalChanges } from '../../../support/history.ts';
 import { runConcurrently } from '../../../support/labels.ts';
-import { begin, ended } from '../../../support/operations.ts';
+import { startOperation, waitForOperation } from '../../../support/operations.ts';
 import { createRandom } from '../../../support/random.ts';
 import { type Member, type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
@@ -40,8 +40,12 @@ describe(`five clients at once, leaves and joins too, on ${enginesLabel}`, () =>
   /** How often which mutation ended how: a run in which chance asked for no leave proves little. */
   const tally = new Map<string, number>();
   const change = async (mutation: string, input: Record<string, unknown>): Promise<string> => {
-    const { id } = await begin(system.ask, mutation, { reason: 'chance', waitSeconds: 90, ...input });
-    const { state, failure, targets, steps } = await ended(system.ask, id, 240_000);
+    const { id } = await startOperation(system.ask, mutation, {
+      reason: 'chance',
+      waitSeconds: 90,
+      ...input,
+    });
+    const { state, failure, targets, steps } = await waitForOperation(system.ask, id, 240_000);
     const code: string =
       state === 'SUCCEEDED' ? state : (targets.find((one: any) => one.failure)?.failure.code ?? failure.code);
     tally.set(`${mutation} ${code}`, (tally.get(`${mutation} ${code}`) ?? 0) + 1);
@@ -130,8 +134,8 @@ describe(`five clients at once, leaves and joins too, on ${enginesLabel}`, () =>
     system = await startSystem({ engines, hosts: 3 });
     cluster = await system.formSwarm({ managers: 3 });
     // So that a node that left is Down after 2 seconds, not 15.
-    const { id } = await begin(system.ask, 'updateCluster', { cluster, heartbeatPeriodSeconds: 1 });
-    expect(await ended(system.ask, id)).toMatchObject({ state: 'SUCCEEDED' });
+    const { id } = await startOperation(system.ask, 'updateCluster', { cluster, heartbeatPeriodSeconds: 1 });
+    expect(await waitForOperation(system.ask, id)).toMatchObject({ state: 'SUCCEEDED' });
   });
   afterAll(() => system?.stop());
 

@@ -5,7 +5,7 @@ import { at } from '../../../support/at.ts';
 import { readJournal } from '../../../support/commands.ts';
 import { changeNode, listNodes } from '../../../support/docker.ts';
 import { createEngineApi } from '../../../support/engine-api.ts';
-import { begin, ended, readOperation } from '../../../support/operations.ts';
+import { readOperation, startOperation, waitForOperation } from '../../../support/operations.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { type Member, type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
@@ -34,7 +34,7 @@ describe('steps of role changes, on SIMULATED engines', () => {
     reason: 'a test',
   };
   const demote = (indexes: number[], more: Record<string, unknown> = {}) =>
-    begin(system.ask, 'demoteNodes', { cluster, nodes: indexes.map(name), ...more });
+    startOperation(system.ask, 'demoteNodes', { cluster, nodes: indexes.map(name), ...more });
   const promote = (index: number) =>
     perform('promoteNodes', { cluster, nodes: [name(index)], ...override, waitSeconds: 120 });
   const step = ({ steps }: Record<string, any>, wanted: string): Step =>
@@ -87,7 +87,7 @@ describe('steps of role changes, on SIMULATED engines', () => {
       await until(async () => (await reachability(0, 4)) === 'unreachable', 'the leader has noticed');
       return id;
     });
-    const done = await ended(system.ask, id);
+    const done = await waitForOperation(system.ask, id);
     expect(done).toMatchObject({
       state: 'FAILED',
       failure: { code: 'PARTIAL' },
@@ -103,7 +103,7 @@ describe('steps of role changes, on SIMULATED engines', () => {
     await until(async () => (await reachability(0, 4)) === 'reachable', 'it is back');
     expect(await promote(first)).toMatchObject({ state: 'SUCCEEDED' });
     const id = await system.whileHolding('nodeDown', async () => {
-      const { id } = await begin(system.ask, 'leaveSwarm', {
+      const { id } = await startOperation(system.ask, 'leaveSwarm', {
         hosts: [member(first).hostId, member(second).hostId],
         waitSeconds: 0,
       });
@@ -116,7 +116,7 @@ describe('steps of role changes, on SIMULATED engines', () => {
       await changeNode(member(0).host, byHand?.ID ?? '', () => ({ Role: 'worker' }));
       return id;
     });
-    const done = await ended(system.ask, id);
+    const done = await waitForOperation(system.ask, id);
     expect(done.targets).toMatchObject([
       { state: 'SUCCEEDED' },
       { state: 'FAILED', failure: { code: 'NO_FAULT_TOLERANCE' } },
@@ -129,7 +129,7 @@ describe('steps of role changes, on SIMULATED engines', () => {
     await until(async () => (await watcher()) === name(0), 'the leader is read');
     const earlier = [0, second, 3].map((index) => demotions(index).length);
     const { id } = await demote([0], override);
-    const done = await ended(system.ask, id);
+    const done = await waitForOperation(system.ask, id);
     expect(done).toMatchObject({ state: 'SUCCEEDED' });
     expect(done.warnings.map(({ code }: { code: string }) => code)).toContain('LEADER_MOVES');
     expect(done.steps.map((one: Step) => one.name)).toEqual([
@@ -145,7 +145,7 @@ describe('steps of role changes, on SIMULATED engines', () => {
     expect(demotions(second).length + demotions(3).length).toBe(at(earlier, 1) + at(earlier, 2) + 1);
     expect(await promote(0)).toMatchObject({ state: 'SUCCEEDED' });
     for (const index of [second, 3])
-      expect(await ended(system.ask, (await demote([index], override)).id)).toMatchObject({
+      expect(await waitForOperation(system.ask, (await demote([index], override)).id)).toMatchObject({
         state: 'SUCCEEDED',
       });
     await until(async () => (await watcher()) === name(0), 'it is read again');
@@ -182,7 +182,7 @@ describe('steps of role changes, on SIMULATED engines', () => {
     simulated(3).putOffDemotions(3_600_000);
     const { id } = await demote([3], override);
     expect((await told(id, 'observe', 'Docker delays the demotion')).state).toBe('RUNNING');
-    const done = await ended(system.ask, id);
+    const done = await waitForOperation(system.ask, id);
     expect(done).toMatchObject({ state: 'FAILED', failure: { code: 'DEMOTION_PUT_OFF' } });
     // While it hangs it counts as gone, too: without it and that one none but 0 would be left, and without both of them nobody.
     const all = await perform('demoteNodes', { nodes: [name(0), name(second)], cluster, ...override });
@@ -209,7 +209,7 @@ describe('the first write with two managers, on SIMULATED engines at the pace of
     const names = system.members.map(({ host }) => host.hostname);
     const perform = createPerform(system.server.url, system.server.adminKey);
     const { promotion, slow } = await system.whileHolding('secondManagerSettling', async () => {
-      const promotion = await begin(system.ask, 'promoteNodes', { cluster, nodes: [at(names, 1)] });
+      const promotion = await startOperation(system.ask, 'promoteNodes', { cluster, nodes: [at(names, 1)] });
       // One of the writes meets the half second in which the raft group of two begins.
       const slow = await until(async () => {
         const done = await perform('updateNodeLabels', {
@@ -230,7 +230,7 @@ describe('the first write with two managers, on SIMULATED engines at the pace of
     expect(seconds).toBeLessThanOrEqual(
       Math.ceil((Date.parse(slow.endedAt) - Date.parse(slow.startedAt)) / 1_000),
     );
-    expect(await ended(system.ask, promotion.id)).toMatchObject({ state: 'SUCCEEDED' });
+    expect(await waitForOperation(system.ask, promotion.id)).toMatchObject({ state: 'SUCCEEDED' });
   });
 
   it('a node that its host has left is not counted as active until it is Down', async () => {

@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { findCommandsStartedTwice } from '../../../support/commands.ts';
 import { findAuditFaults, readExternalChanges } from '../../../support/history.ts';
 import { runConcurrently } from '../../../support/labels.ts';
-import { begin, ended } from '../../../support/operations.ts';
+import { startOperation, waitForOperation } from '../../../support/operations.ts';
 import { createRandom } from '../../../support/random.ts';
 import { type Member, type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
@@ -41,8 +41,12 @@ describe('a storm on five managers, on SIMULATED engines', () => {
   };
 
   const change = async (mutation: string, input: Record<string, unknown>): Promise<void> => {
-    const { id } = await begin(system.ask, mutation, { reason: 'chance', waitSeconds: 60, ...input });
-    const { state, failure, targets, steps } = await ended(system.ask, id, 300_000);
+    const { id } = await startOperation(system.ask, mutation, {
+      reason: 'chance',
+      waitSeconds: 60,
+      ...input,
+    });
+    const { state, failure, targets, steps } = await waitForOperation(system.ask, id, 300_000);
     const code: string =
       state === 'SUCCEEDED'
         ? state

@@ -8,7 +8,7 @@ import { engines, enginesLabel } from '../../../support/engines.ts';
 import { readAudit, readAuditHead, readExternalChanges } from '../../../support/history.ts';
 import type { Subscriber } from '../../../support/live.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
-import { createService, obedient } from '../../../support/services.ts';
+import { createService, gracefulCommand } from '../../../support/services.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 import { transports } from '../../../support/transports.ts';
 import { until } from '../../../support/until.ts';
@@ -138,7 +138,7 @@ describe(`objects of a swarm, on ${enginesLabel}`, () => {
       cluster,
       name: 'ours',
       image: 'bb:1',
-      command: obedient,
+      command: gracefulCommand,
       env: [{ name: 'TOKEN', value: 'open-sesame' }],
       restartPolicy: { condition: 'ANY', delaySeconds: 0.1 },
       updateConfig: { monitorSeconds: 0.5 },
@@ -196,7 +196,7 @@ describe(`objects of a swarm, on ${enginesLabel}`, () => {
       cluster,
       name: 'fragile',
       image: 'bb:1',
-      command: obedient,
+      command: gracefulCommand,
       restartPolicy: { condition: 'NONE' },
       updateConfig: { failureAction: 'ROLLBACK', monitorSeconds: 1 },
       rollbackConfig: { monitorSeconds: 0.5 },

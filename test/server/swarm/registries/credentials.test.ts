@@ -5,7 +5,7 @@ import { at } from '../../../support/at.ts';
 import { readJournal } from '../../../support/commands.ts';
 import { createEngineApi, type EngineApi } from '../../../support/engine-api.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
-import { obedient } from '../../../support/services.ts';
+import { gracefulCommand } from '../../../support/services.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 
 const digest = `@sha256:${'ab'.repeat(32)}`;
@@ -45,7 +45,7 @@ describe('registry credentials', () => {
       name,
       image: 'private.test/known:1',
       resolveImage: true,
-      command: obedient,
+      command: gracefulCommand,
       updateConfig: { monitorSeconds: 0.01 },
       ...more,
     });

@@ -6,11 +6,11 @@ import { at } from '../../../support/at.ts';
 import { createEngineApi, type EngineApi } from '../../../support/engine-api.ts';
 import { engines, enginesLabel } from '../../../support/engines.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
-import { passwordOf, startRegistry, whyNoRegistry } from '../../../support/registry.ts';
-import { type Skep, skepOf } from '../../../support/skep.ts';
+import { getPassword, getRegistrySkipReason, startRegistry } from '../../../support/registry.ts';
+import { type CliRunner, createAdminCli } from '../../../support/skep.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 
-const missing = engines.kind === 'real' ? whyNoRegistry() : 'it means nothing on simulated engines';
+const missing = engines.kind === 'real' ? getRegistrySkipReason() : 'it means nothing on simulated engines';
 const isExpected = process.env.CI === 'true' && engines.kind === 'real';
 
 describe(`a private registry on ${enginesLabel}${missing === null ? '' : ` (${missing})`}`, {
@@ -21,7 +21,7 @@ describe(`a private registry on ${enginesLabel}${missing === null ? '' : ` (${mi
   let registry: Awaited<ReturnType<typeof startRegistry>>;
   let perform: Perform;
   let engine: EngineApi;
-  let type: Skep;
+  let type: CliRunner;
   let cluster: string;
   let digest: string;
 
@@ -29,7 +29,7 @@ describe(`a private registry on ${enginesLabel}${missing === null ? '' : ` (${mi
     [system, registry] = await Promise.all([startSystem({ engines, hosts: 2 }), startRegistry()]);
     for (const { host } of system.members) registry.serveOn(host);
     perform = createPerform(system.server.url, system.server.adminKey);
-    type = skepOf(system);
+    type = createAdminCli(system);
     engine = createEngineApi(at(system.members, 0).host);
     cluster = await system.formSwarm();
     digest = await registry.push('team/app', '1', 'one');
@@ -73,7 +73,7 @@ describe(`a private registry on ${enginesLabel}${missing === null ? '' : ` (${mi
   });
 
   it('is used with saved credentials by all nodes, which run the same digest', async () => {
-    const input = `${passwordOf('first')}\n`;
+    const input = `${getPassword('first')}\n`;
     expect(await type(`registry add --username ci http://${registry.name}/v2/`, { input })).toMatchObject({
       code: 0,
       out: `${registry.name}\n`,
@@ -85,7 +85,7 @@ describe(`a private registry on ${enginesLabel}${missing === null ? '' : ` (${mi
   it('is used by a node that joins after the password was changed', async () => {
     registry.setPassword('second');
     const line = `registry add --username ci --update-services ${registry.name}`;
-    expect(await type(line, { input: passwordOf('second') })).toMatchObject({ code: 0 });
+    expect(await type(line, { input: getPassword('second') })).toMatchObject({ code: 0 });
     // No task was replaced for it.
     const web = (await engine.get('/services/web')).ID;
     const tasks = (await engine.get('/tasks')).filter(({ ServiceID }: any) => ServiceID === web);
@@ -112,7 +112,7 @@ describe(`a private registry on ${enginesLabel}${missing === null ? '' : ` (${mi
   });
 
   it('is used by services and stacks with the docker login of the person who deploys', async () => {
-    const auth = Buffer.from(`ci:${passwordOf('second')}`).toString('base64');
+    const auth = Buffer.from(`ci:${getPassword('second')}`).toString('base64');
     await type(`registry rm ${registry.name}`);
     const folder = join(system.dir, 'docker');
     mkdirSync(folder);
@@ -134,7 +134,7 @@ describe(`a private registry on ${enginesLabel}${missing === null ? '' : ` (${mi
   });
 
   it('can be down: a service keeps its image, and its tasks run on', async () => {
-    registry.shut();
+    registry.stopServing();
     const before = await imageOf('web');
     const labels = [{ key: 'a', value: 'b' }];
     const update = { cluster, service: 'web', image: image(), resolveImage: true, labels };

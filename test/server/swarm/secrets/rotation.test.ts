@@ -4,7 +4,7 @@ import { callDocker, docker } from '../../../support/docker.ts';
 import { createEngineApi, type EngineApi } from '../../../support/engine-api.ts';
 import { engines, enginesLabel } from '../../../support/engines.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
-import { obedient } from '../../../support/services.ts';
+import { gracefulCommand } from '../../../support/services.ts';
 import { type Member, type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
 
@@ -61,7 +61,7 @@ describe(`rotation, on ${enginesLabel}`, () => {
         cluster,
         name: service,
         image: 'bb:1',
-        command: obedient,
+        command: gracefulCommand,
         endpointMode: 'DNSRR',
         restartPolicy: { condition: 'ANY', delaySeconds: 0.1 },
         updateConfig: { failureAction: 'ROLLBACK', monitorSeconds: 1 },
@@ -203,7 +203,7 @@ describe(`rotation, on ${enginesLabel}`, () => {
 
     it('stops at a service that does not bear the new value, which has the old one again', async () => {
       const name = `${one}.spoilt`;
-      const command = ['sh', '-c', `grep -q spoilt ${kind.path} && exit 1; ${obedient[2]}`];
+      const command = ['sh', '-c', `grep -q spoilt ${kind.path} && exit 1; ${gracefulCommand[2]}`];
       const old = await make(kind, name, {
         [`one${one}`]: {},
         [`two${one}`]: { command },

@@ -6,9 +6,9 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
 import { createEngineApi, type EngineApi } from '../../../support/engine-api.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
-import { programOfRelease } from '../../../support/releases.ts';
+import { extractReleaseProgram } from '../../../support/releases.ts';
 import { createService } from '../../../support/services.ts';
-import { skepOf } from '../../../support/skep.ts';
+import { createAdminCli } from '../../../support/skep.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 
 const container = (ContainerSpec: object): object => ({ TaskTemplate: { ContainerSpec } });
@@ -43,7 +43,7 @@ describe.each(['this version', '8663e03'])('host access with an agent of %s', (v
       engines: { kind: 'simulated', version: '28.5', speed: 10 },
       hosts: 1,
       agentEnv: () => ({ SKEP_AGENT_ALLOW: 'default,services' }),
-      ...(version !== 'this version' && { agentEntry: programOfRelease(version, 'agent.cjs', dir) }),
+      ...(version !== 'this version' && { agentEntry: extractReleaseProgram(version, 'agent.cjs', dir) }),
     });
     cluster = await system.formSwarm();
     engine = createEngineApi(at(system.members, 0).host);
@@ -193,7 +193,9 @@ describe.each(['this version', '8663e03'])('host access with an agent of %s', (v
   });
 
   it('refuses --mount with an empty type, as docker does', async () => {
-    const typed = await skepOf(system)('service create -d --name never --mount type=,src=/etc,dst=/x bb:1');
+    const typed = await createAdminCli(system)(
+      'service create -d --name never --mount type=,src=/etc,dst=/x bb:1',
+    );
     expect(typed).toMatchObject({ code: 2, err: expect.stringContaining('type is required') });
   });
 });

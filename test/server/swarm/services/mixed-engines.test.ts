@@ -4,7 +4,7 @@ import { callDocker } from '../../../support/docker.ts';
 import { createEngineApi } from '../../../support/engine-api.ts';
 import { engines, enginesLabel } from '../../../support/engines.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
-import { obedient } from '../../../support/services.ts';
+import { gracefulCommand } from '../../../support/services.ts';
 import { type Member, type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
 
@@ -38,7 +38,7 @@ describe.each(['20.10', 'newest'] as const)(`services in a swarm led by %s, on $
     cluster,
     name,
     image: 'bb:1',
-    command: obedient,
+    command: gracefulCommand,
     endpointMode: 'DNSRR',
   });
   const listed = (): Promise<any> =>
@@ -53,7 +53,7 @@ describe.each(['20.10', 'newest'] as const)(`services in a swarm led by %s, on $
       const Healthcheck = { Test: ['CMD', 'true'], Interval: 2e9, StartInterval: 1e9, StartPeriod: 5e9 };
       await callDocker(young.host, 'POST', '/services/create', {
         Name: 'newer',
-        TaskTemplate: { ContainerSpec: { Image: 'bb:1', Command: obedient, Healthcheck } },
+        TaskTemplate: { ContainerSpec: { Image: 'bb:1', Command: gracefulCommand, Healthcheck } },
         Mode: { Replicated: { Replicas: 0 } },
         EndpointSpec: { Mode: 'dnsrr' },
       });

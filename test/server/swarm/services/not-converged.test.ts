@@ -4,16 +4,16 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
 import { createEngineApi, type EngineApi } from '../../../support/engine-api.ts';
 import { engines, enginesLabel } from '../../../support/engines.ts';
-import { begin, ended, readOperation } from '../../../support/operations.ts';
+import { readOperation, startOperation, waitForOperation } from '../../../support/operations.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
-import { obedient } from '../../../support/services.ts';
-import { skepOf } from '../../../support/skep.ts';
+import { gracefulCommand } from '../../../support/services.ts';
+import { createAdminCli } from '../../../support/skep.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
 
 const stackOf = (constraint: string) => {
   const deploy = `{placement: {constraints: ['${constraint}']}, update_config: {monitor: 1s}}`;
-  const content = `services: {a: {image: 'bb:1', entrypoint: ${JSON.stringify(obedient)}, deploy: ${deploy}}}`;
+  const content = `services: {a: {image: 'bb:1', entrypoint: ${JSON.stringify(gracefulCommand)}, deploy: ${deploy}}}`;
   return { stack: 'mended', resolveImage: 'NEVER', files: [{ name: 'stack.yml', content }] };
 };
 
@@ -38,7 +38,7 @@ describe(`services that do not converge, on ${enginesLabel}`, () => {
     cluster,
     name,
     image: 'bb:1',
-    command: obedient,
+    command: gracefulCommand,
     endpointMode: 'DNSRR',
     restartPolicy: { condition: 'ANY', delaySeconds: 0.1 },
     updateConfig: { failureAction: 'PAUSE', monitorSeconds: 1 },
@@ -48,7 +48,7 @@ describe(`services that do not converge, on ${enginesLabel}`, () => {
 
   /** Begins, waits until `wanted` steps wait for convergence, cancels, and waits for the end. */
   const cancelled = async (mutation: string, input: object, wanted = 1): Promise<any> => {
-    const { id } = await begin(system.ask, mutation, { cluster, ...input });
+    const { id } = await startOperation(system.ask, mutation, { cluster, ...input });
     await until(async () => {
       const { steps } = await readOperation(system.ask, id);
       const waiting = steps.filter(
@@ -58,7 +58,7 @@ describe(`services that do not converge, on ${enginesLabel}`, () => {
       return waiting.length === wanted;
     }, 'it is waited for');
     expect(await perform('cancelOperation', { id })).toMatchObject({ state: 'SUCCEEDED' });
-    return ended(system.ask, id);
+    return waitForOperation(system.ask, id);
   };
   const left = (name: string) => ({
     kind: 'SERVICE',
@@ -85,7 +85,7 @@ describe(`services that do not converge, on ${enginesLabel}`, () => {
     ['deployStack', stackOf('node.labels.disk == none'), stackOf('node.labels.disk != none')],
   ])('%s does not wait for one before it whose tasks cannot run', async (mutation, wrong, right) => {
     if (mutation === 'updateService') await perform('createService', service('stuck'));
-    const { id } = await begin(system.ask, mutation, { cluster, ...wrong });
+    const { id } = await startOperation(system.ask, mutation, { cluster, ...wrong });
     await until(async () => {
       const { steps } = await readOperation(system.ask, id);
       return steps.some(({ detail }: any) => detail?.includes('no suitable node'));
@@ -93,14 +93,14 @@ describe(`services that do not converge, on ${enginesLabel}`, () => {
     const mended = await perform(mutation, { cluster, waitSeconds: 100, ...right });
     expect(mended).toMatchObject({ state: 'SUCCEEDED' });
     const message = expect.stringContaining(`replaced by operation ${mended.id}`);
-    const { state, targets } = await ended(system.ask, id);
+    const { state, targets } = await waitForOperation(system.ask, id);
     expect(state).toBe('CANCELLED');
     expect(targets).toContainEqual(expect.objectContaining({ failure: { code: 'CANCELLED', message } }));
   });
 
   it('a change that is refused replaces none, and skep says which one replaced another', async () => {
     await perform('createService', service('kept'));
-    const skep = skepOf(system);
+    const skep = createAdminCli(system);
     const first = skep("service update --constraint-add 'node.labels.disk == none' kept");
     const filter = { open: true, action: 'updateService' };
     const query = 'query($filter: OperationFilter) { operations(filter: $filter) { edges { node { id } } } }';
@@ -123,7 +123,7 @@ describe(`services that do not converge, on ${enginesLabel}`, () => {
     const updateConfig = { failureAction: 'CONTINUE', monitorSeconds: 1_000 };
     await perform('createService', service('slow'));
     const input = { cluster, service: 'slow', args: ['x'], updateConfig };
-    const { id } = await begin(system.ask, 'updateService', input);
+    const { id } = await startOperation(system.ask, 'updateService', input);
     const converges = async (wanted: RegExp): Promise<boolean> =>
       (await readOperation(system.ask, id)).steps.some(
         ({ name, detail }: any) => name === 'converge' && wanted.test(detail ?? ''),
@@ -141,7 +141,7 @@ describe(`services that do not converge, on ${enginesLabel}`, () => {
   it('skep names the change that it waits for', async () => {
     const updateConfig = { monitorSeconds: 1_000 };
     await perform('createService', service('watched'));
-    const { id } = await begin(system.ask, 'updateService', {
+    const { id } = await startOperation(system.ask, 'updateService', {
       cluster,
       service: 'watched',
       args: ['x'],
@@ -151,7 +151,7 @@ describe(`services that do not converge, on ${enginesLabel}`, () => {
       const { steps } = await readOperation(system.ask, id);
       return steps.some(({ name, detail }: any) => name === 'converge' && detail?.startsWith('1 of 1'));
     }, 'its new task is being watched');
-    const typing = skepOf(system).start('service update --label-add a=b watched');
+    const typing = createAdminCli(system).start('service update --label-add a=b watched');
     let told = '';
     typing.stderr?.on('data', (text) => {
       told += text;

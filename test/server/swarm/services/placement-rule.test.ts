@@ -4,7 +4,7 @@ import { at } from '../../../support/at.ts';
 import { createEngineApi } from '../../../support/engine-api.ts';
 import { engines, enginesLabel } from '../../../support/engines.ts';
 import { createPerform } from '../../../support/perform.ts';
-import { createService, obedient } from '../../../support/services.ts';
+import { createService, gracefulCommand } from '../../../support/services.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 
 describe(`a service without a Placement, on ${enginesLabel}`, () => {
@@ -54,7 +54,7 @@ describe(`a service without a Placement, on ${enginesLabel}`, () => {
       Mode: { Replicated: { Replicas: 1 } },
       UpdateConfig: { Parallelism: 1, FailureAction: 'rollback', Monitor: 5e9 },
     });
-    await change('updateService', 'broken', { command: obedient });
+    await change('updateService', 'broken', { command: gracefulCommand });
     const perform = createPerform(system.server.url, system.server.adminKey);
     expect(await perform('rollbackService', { cluster, service: 'broken' })).toMatchObject({
       state: 'FAILED',

@@ -5,9 +5,9 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
 import { createEngineApi } from '../../../support/engine-api.ts';
 import { engines, enginesLabel } from '../../../support/engines.ts';
-import { begin, connected, ended } from '../../../support/operations.ts';
+import { startOperation, waitForAgents, waitForOperation } from '../../../support/operations.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
-import { createService, obedient } from '../../../support/services.ts';
+import { createService, gracefulCommand } from '../../../support/services.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 
 const allow = 'reads,secrets,membership,nodes,services:privileged';
@@ -42,7 +42,7 @@ describe(`services that reach into hosts, on ${enginesLabel}`, () => {
   });
   afterAll(() => system?.stop());
 
-  const base = { image: 'bb:1', command: obedient, endpointMode: 'DNSRR' };
+  const base = { image: 'bb:1', command: gracefulCommand, endpointMode: 'DNSRR' };
   const bind = (source: string) => ({ mounts: [{ type: 'BIND', source, target: '/mnt' }] });
 
   it.each([
@@ -139,11 +139,11 @@ describe(`services that reach into hosts, on ${enginesLabel}`, () => {
       constraints: ['node.role == worker'],
       env: [{ name: 'PASS', value }],
     };
-    const { id } = await begin(system.ask, 'createService', { ...stuck, deadlineSeconds: 20 });
+    const { id } = await startOperation(system.ask, 'createService', { ...stuck, deadlineSeconds: 20 });
     await system.server.kill9();
     await system.server.start();
-    await connected(system.ask);
-    const failure = (await ended(system.ask, id)).failure.code;
+    await waitForAgents(system.ask);
+    const failure = (await waitForOperation(system.ask, id)).failure.code;
     expect(['NOT_CONVERGED', 'INTERRUPTED']).toContain(failure);
     const ours = readdirSync(system.dir, { recursive: true, encoding: 'utf8' })
       .map((name) => join(system.dir, name))

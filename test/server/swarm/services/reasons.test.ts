@@ -2,9 +2,9 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { whyNeverReplaced } from '../../../../server/swarm/services/replacement.ts';
 import { reasonsOf } from '../../../../server/swarm/services/standing.ts';
-import { begin, readOperation, runIntoDeadline } from '../../../support/operations.ts';
+import { readOperation, runIntoDeadline, startOperation } from '../../../support/operations.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
-import { obedient } from '../../../support/services.ts';
+import { gracefulCommand } from '../../../support/services.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
 
@@ -53,7 +53,7 @@ describe('services that cannot run, on SIMULATED engines', () => {
     cluster,
     name,
     image: 'bb:1',
-    command: obedient,
+    command: gracefulCommand,
     endpointMode: 'DNSRR',
     updateConfig: { monitorSeconds: 0.1 },
     waitSeconds: 60,
@@ -61,7 +61,7 @@ describe('services that cannot run, on SIMULATED engines', () => {
   });
   /** What its steps say while it is waited for; then it is cancelled. */
   const told = async (input: Record<string, unknown>, text: string): Promise<void> => {
-    const { id } = await begin(system.ask, 'createService', { ...input, waitSeconds: 0 });
+    const { id } = await startOperation(system.ask, 'createService', { ...input, waitSeconds: 0 });
     await until(async () => {
       const query = 'query($id: ID!) { operation(id: $id) { state steps { detail waitReason } } }';
       const { steps, state } = (await system.ask(query, { id })).operation;
@@ -74,7 +74,7 @@ describe('services that cannot run, on SIMULATED engines', () => {
   };
 
   it('an image that cannot be pulled is told at once, and not waited for until the deadline', async () => {
-    const { id } = await begin(
+    const { id } = await startOperation(
       system.ask,
       'createService',
       service('pulled', { image: 'nosuch:1', replicas: 2, waitSeconds: 0 }),
@@ -147,7 +147,7 @@ describe('services that cannot run, on SIMULATED engines', () => {
   });
 
   it('errors of before the change are not its reason', async () => {
-    const image = { cluster, service: 'given-up', command: obedient, waitSeconds: 60 };
+    const image = { cluster, service: 'given-up', command: gracefulCommand, waitSeconds: 60 };
     expect(await perform('updateService', image)).toMatchObject({ state: 'SUCCEEDED' });
     const nowhere = { ...image, constraints: ['node.labels.disk == none'], args: ['x'], deadlineSeconds: 1 };
     const { failure } = await runIntoDeadline(

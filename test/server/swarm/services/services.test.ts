@@ -5,7 +5,7 @@ import { createEngineApi } from '../../../support/engine-api.ts';
 import { engines, enginesLabel } from '../../../support/engines.ts';
 import { runIntoDeadline } from '../../../support/operations.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
-import { obedient } from '../../../support/services.ts';
+import { gracefulCommand } from '../../../support/services.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
 
@@ -47,7 +47,7 @@ describe(`services, on ${enginesLabel}`, () => {
       cluster,
       name: 'web',
       image: 'bb:1',
-      command: obedient,
+      command: gracefulCommand,
       env: [{ name: 'TOKEN', value: 'open-sesame' }],
       labels: [{ key: 'team', value: 'a' }],
       replicas: 2,
@@ -90,7 +90,7 @@ describe(`services, on ${enginesLabel}`, () => {
       cluster,
       name: 'two',
       image: 'bb:1',
-      command: obedient,
+      command: gracefulCommand,
       restartPolicy,
       endpointMode: 'DNSRR',
     };
@@ -119,7 +119,7 @@ describe(`services, on ${enginesLabel}`, () => {
     expect(updated).toMatchObject({ state: 'SUCCEEDED', failure: null });
     expect(await read('web')).toMatchObject({
       image: 'bb:1',
-      command: obedient,
+      command: gracefulCommand,
       env: [{ name: 'TOKEN', value: 'open-sesame' }],
       labels: [{ key: 'team', value: 'a' }],
       replicas: 2,
@@ -178,7 +178,7 @@ describe(`services, on ${enginesLabel}`, () => {
       cluster,
       name: 'picky',
       image: 'bb:1',
-      command: obedient,
+      command: gracefulCommand,
       replicas: 2,
       constraints: ['node.labels.disk == ssd'],
       restartPolicy,

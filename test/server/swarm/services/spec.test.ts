@@ -4,10 +4,10 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
 import { createEngineApi, type EngineApi } from '../../../support/engine-api.ts';
-import { ended, readOperation } from '../../../support/operations.ts';
+import { readOperation, waitForOperation } from '../../../support/operations.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
-import { obedient } from '../../../support/services.ts';
-import { skepOf } from '../../../support/skep.ts';
+import { gracefulCommand } from '../../../support/services.ts';
+import { createAdminCli } from '../../../support/skep.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 import { until } from '../../../support/until.ts';
 
@@ -29,7 +29,7 @@ describe('the specification of a service, on SIMULATED engines 29.0', () => {
   afterAll(() => system?.stop());
 
   const create = async (name: string, more: object = {}): Promise<void> => {
-    const input = { cluster, name, image: 'bb:1', command: obedient, replicas: 0, ...more };
+    const input = { cluster, name, image: 'bb:1', command: gracefulCommand, replicas: 0, ...more };
     expect(await perform('createService', input)).toMatchObject({ state: 'SUCCEEDED' });
   };
   const update = async (service: string, more: object): Promise<void> => {
@@ -95,7 +95,7 @@ describe('the specification of a service, on SIMULATED engines 29.0', () => {
       Name: 'stack_db',
       Labels: { 'com.docker.stack.namespace': 'stack' },
       TaskTemplate: {
-        ContainerSpec: { Image: 'bb:1', Command: obedient, Mounts: [mount], Hosts: ['10.0.0.1 old'] },
+        ContainerSpec: { Image: 'bb:1', Command: gracefulCommand, Mounts: [mount], Hosts: ['10.0.0.1 old'] },
         Resources,
         Networks: [attached],
       },
@@ -213,7 +213,7 @@ describe('the specification of a service, on SIMULATED engines 29.0', () => {
       services: [{ service: 'held', replicas: 2 }],
       waitSeconds: 1,
     });
-    const scaled = await ended(system.ask, id);
+    const scaled = await waitForOperation(system.ask, id);
     expect(scaled).toMatchObject({ state: 'REFUSED', failure: { code: 'BUSY' } });
     expect(scaled.failure.message).toContain('updateService of held');
     expect(scaled.failure.hint).toContain(`skep op cancel ${updating.id}`);
@@ -268,7 +268,7 @@ describe('the specification of a service, on SIMULATED engines 29.0', () => {
   });
 
   it('the command line writes what docker writes, and warns of what does nothing or too much', async () => {
-    const skep = skepOf(system);
+    const skep = createAdminCli(system);
     const type = async (line: string) => {
       const typed = await skep(line);
       expect({ line, ...typed, out: '' }).toEqual({ line, code: 0, out: '', err: expect.any(String) });

@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { at } from '../../../support/at.ts';
 import { createEngineApi } from '../../../support/engine-api.ts';
-import { programOfRelease } from '../../../support/releases.ts';
-import { skepOf } from '../../../support/skep.ts';
+import { extractReleaseProgram } from '../../../support/releases.ts';
+import { createAdminCli } from '../../../support/skep.ts';
 import { startSystem } from '../../../support/system.ts';
 
 it('fails when the agent dropped the swap settings, and names the update that sets them', async () => {
@@ -15,11 +15,11 @@ it('fails when the agent dropped the swap settings, and names the update that se
   const system = await startSystem({
     engines: { kind: 'simulated', version: '29.0' },
     hosts: 1,
-    agentEntry: programOfRelease('8663e03', 'agent.cjs', dir),
+    agentEntry: extractReleaseProgram('8663e03', 'agent.cjs', dir),
   });
   onTestFinished(() => system.stop());
   await system.formSwarm();
-  const skep = skepOf(system);
+  const skep = createAdminCli(system);
 
   const flags = '--detach --no-resolve-image --replicas 0 --limit-memory 64m --memory-swap 1k';
   expect(await skep(`service create --name web ${flags} bb:1`)).toMatchObject({

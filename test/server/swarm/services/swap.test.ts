@@ -3,20 +3,20 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../../support/at.ts';
 import { createEngineApi } from '../../../support/engine-api.ts';
 import { createPerform } from '../../../support/perform.ts';
-import { type Skep, skepOf } from '../../../support/skep.ts';
+import { type CliRunner, createAdminCli } from '../../../support/skep.ts';
 import { type System, startSystem } from '../../../support/system.ts';
 
 const create = 'service create --detach --no-resolve-image --replicas 0 --limit-memory 64m';
 
 describe.each(['28.5', '29.0'] as const)('swap settings on a simulated engine %s', (version) => {
   let system: System;
-  let skep: Skep;
+  let skep: CliRunner;
   let cluster: string;
 
   beforeAll(async () => {
     system = await startSystem({ engines: { kind: 'simulated', version, speed: 10 }, hosts: 1 });
     cluster = await system.formSwarm();
-    skep = skepOf(system);
+    skep = createAdminCli(system);
   });
   afterAll(() => system?.stop());
 
