@@ -6,7 +6,7 @@ import { type CliOptions, parseCLI, startVitest } from 'vitest/node';
 import { findRealEngineBlocker } from '../lab/engines/can-run.ts';
 import { getLabFolder } from '../lab/engines/lab.ts';
 import { removeAbandonedLabs } from '../lab/engines/lab-claims.ts';
-import { isEngineVersion, prepareEngine, versionOfRoot } from '../lab/engines/packages.ts';
+import { getRootVersion, isEngineVersion, prepareEngine } from '../lab/engines/packages.ts';
 import { createFailureReporter, failureMark } from './failure-reporter.ts';
 import { suiteProjects } from './suites.config.ts';
 import { browserSkipReason } from './support/browser.ts';
@@ -38,7 +38,7 @@ const prepare = async (version: string): Promise<string | null> => {
   const reason = findRealEngineBlocker();
   if (reason !== null) return reason;
   try {
-    log(`using Docker Engine ${versionOfRoot(await prepareEngine({ dir: getLabFolder(), version }))}`);
+    log(`using Docker Engine ${getRootVersion(await prepareEngine({ dir: getLabFolder(), version }))}`);
     return null;
   } catch (error) {
     return messageOf(error);

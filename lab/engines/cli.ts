@@ -3,7 +3,7 @@ import { parseArgs } from 'node:util';
 import { findRealEngineBlocker } from './can-run.ts';
 import { createLab, getLabFolder } from './lab.ts';
 import { readClaim, removeAbandonedLabs, removeLab } from './lab-claims.ts';
-import { type EngineVersion, engineVersions, isEngineVersion, prepareEveryEngine } from './packages.ts';
+import { type EngineVersion, engineVersions, isEngineVersion, prepareAllEngines } from './packages.ts';
 
 const usage = `Real Docker Engines on this machine, apart from its own.
 
@@ -41,7 +41,7 @@ async function down(prefix: string): Promise<void> {
 async function prepare(): Promise<void> {
   const blocker = findRealEngineBlocker();
   if (blocker) throw new Error(blocker);
-  await prepareEveryEngine({ dir: getLabFolder(), onProgress: console.error });
+  await prepareAllEngines({ dir: getLabFolder(), onProgress: console.error });
 }
 
 async function main(): Promise<void> {

@@ -6,7 +6,7 @@ import { importBusybox } from './busybox-image.ts';
 import { callEngine } from './engine-http.ts';
 import { createHostFolders, type HostLayout } from './host-folders.ts';
 import { attachHost, detachHost, type LabSwitch, setLinkState } from './lab-network.ts';
-import { addNetns, deleteNetns, netnsPath } from './net-namespaces.ts';
+import { addNetns, deleteNetns, getNetnsPath } from './net-namespaces.ts';
 import type { ExactVersion } from './packages.ts';
 import { bootSandbox, runInSandbox } from './sandbox.ts';
 
@@ -167,7 +167,7 @@ export function createLabHost(options: LabHostOptions): LabHost {
     hostname,
     address,
     socketPath,
-    netns: netnsPath(netnsName),
+    netns: getNetnsPath(netnsName),
     version,
     logPath,
     files: () => `/proc/${bootedPid}/root`,

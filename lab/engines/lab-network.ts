@@ -1,5 +1,5 @@
 // Connects the hosts of a lab with a bridge in its own namespace and a veth pair to each host.
-import { addNetns, netnsPath } from './net-namespaces.ts';
+import { addNetns, getNetnsPath } from './net-namespaces.ts';
 import { runCommand } from './run-command.ts';
 
 /**
@@ -19,7 +19,7 @@ export interface LabSwitch {
 function runInNetns(netnsName: string, root: string, script: string): Promise<string> {
   const enterScript = 'mount --rbind /run "$1/run"; exec chroot "$1" sh -euc "$2"';
   const program = ['unshare', '--mount', 'sh', '-euc', enterScript, 'in-network', root, script];
-  return runCommand('nsenter', [`--net=${netnsPath(netnsName)}`, ...program]);
+  return runCommand('nsenter', [`--net=${getNetnsPath(netnsName)}`, ...program]);
 }
 
 /**

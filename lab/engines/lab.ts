@@ -10,8 +10,8 @@ import { claimPrefix, claimsFolder, removeLab } from './lab-claims.ts';
 import { type ForwardedPort, forwardIntoNetns, listenInNetns } from './lab-door.ts';
 import { addSwitch } from './lab-network.ts';
 import { detectStorageDriver, raiseWatcherLimit, type StorageDriver } from './machine-limits.ts';
-import { netnsPath } from './net-namespaces.ts';
-import { type EngineVersion, prepareEngine, versionOfRoot } from './packages.ts';
+import { getNetnsPath } from './net-namespaces.ts';
+import { type EngineVersion, getRootVersion, prepareEngine } from './packages.ts';
 
 export interface LabOptions {
   /** The folder of the engine roots and the hosts' data. Several labs can share it. See `getLabFolder`. */
@@ -143,7 +143,7 @@ export function createLab(options: LabOptions): Lab {
     const { dockerdFlags = ['--bridge=none', '--iptables=false'] } = hostOptions;
     const index = allocateIndex(hostOptions.index);
     const root = await prepareEngine({ dir, version: hostOptions.version ?? '20.10', onProgress });
-    const version = versionOfRoot(root);
+    const version = getRootVersion(root);
     opening ??= open(root);
     const driver = await opening;
     const hostAddress = `${subnet}.${index}`;
@@ -180,10 +180,10 @@ export function createLab(options: LabOptions): Lab {
   }
 
   return {
-    netns: netnsPath(switchName),
+    netns: getNetnsPath(switchName),
     address,
-    listen: (port = 0) => listenInNetns(netnsPath(switchName), address, port),
-    forward: (port) => forwardIntoNetns(netnsPath(switchName), address, port),
+    listen: (port = 0) => listenInNetns(getNetnsPath(switchName), address, port),
+    forward: (port) => forwardIntoNetns(getNetnsPath(switchName), address, port),
     addHost(hostOptions) {
       const added = addHost(hostOptions);
       pendingHosts.add(added);

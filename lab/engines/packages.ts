@@ -1,4 +1,5 @@
-// Provides the root folders that hold a Docker Engine: Debian packages unpacked under the lab's folder, none installed.
+// Provides the root folders that contain a Docker Engine. Each consists of Debian packages that are unpacked
+// under the lab's folder, not installed.
 import { spawn } from 'node:child_process';
 import { existsSync, realpathSync } from 'node:fs';
 import { basename, join } from 'node:path';
@@ -8,7 +9,10 @@ import engineSources from './suites.json' with { type: 'json' };
 /** A version as an engine reports it, without the patch level. */
 export type ExactVersion = `${number}.${number}`;
 
-/** `newest` is whichever version Debian testing has. Its number names it too, for as long as Debian keeps it. */
+/**
+ * `newest` is whichever version Debian testing has. That version can also be selected by number, for as long
+ * as Debian keeps it.
+ */
 export type EngineVersion = ExactVersion | 'newest';
 
 const suites: Record<string, string> = engineSources.suites;
@@ -21,8 +25,8 @@ export const engineVersions: readonly EngineVersion[] = Object.keys(suites).filt
 /** The engine that the demo and `npm test` share. It comes from a released suite, whose version never changes. */
 export const stableVersion = engineSources.stable as ExactVersion;
 
-/** The version of the engine in a root that `prepareEngine` returned. */
-export const versionOfRoot = (root: string): ExactVersion => basename(root) as ExactVersion;
+/** Returns the engine version of a root that `prepareEngine` returned. */
+export const getRootVersion = (root: string): ExactVersion => basename(root) as ExactVersion;
 
 export interface PrepareEngineOptions {
   /** The lab's folder; the root becomes `<dir>/roots/<version>`. */
@@ -47,9 +51,9 @@ async function buildRoot({ dir, version, onProgress }: PrepareEngineOptions, sui
 }
 
 /**
- * Returns the root folder of a Docker Engine, which is built on first use and kept between runs. Many processes may
- * call this at once: one builds and the others wait. Packages are verified with Debian's keys.
- * @throws Error with one line that says what failed, why and what to do.
+ * Returns the root folder of a Docker Engine, which is built on first use and cached between runs. Many
+ * processes may call this at once: one builds and the others wait. Packages are verified with Debian's keys.
+ * @throws Error with one line that explains what failed, why, and what to do.
  */
 export async function prepareEngine(options: PrepareEngineOptions): Promise<string> {
   const { dir, version } = options;
@@ -61,13 +65,13 @@ export async function prepareEngine(options: PrepareEngineOptions): Promise<stri
     return realpathSync(root);
   }
   const newest = await prepareEngine({ ...options, version: 'newest' });
-  if (versionOfRoot(newest) === version) return newest;
+  if (getRootVersion(newest) === version) return newest;
   throw new Error(
-    `The lab has no Docker Engine ${version}. Use one of ${engineVersions.join(', ')} (which is ${versionOfRoot(newest)}).`,
+    `The lab has no Docker Engine ${version}. Use one of ${engineVersions.join(', ')} (which is ${getRootVersion(newest)}).`,
   );
 }
 
 /** Builds the roots of all versions at once; see `prepareEngine`. */
-export const prepareEveryEngine = async (options: Omit<PrepareEngineOptions, 'version'>): Promise<void> => {
+export const prepareAllEngines = async (options: Omit<PrepareEngineOptions, 'version'>): Promise<void> => {
   await Promise.all(engineVersions.map((version) => prepareEngine({ ...options, version })));
 };

@@ -1,34 +1,40 @@
-// Tells processes apart by pid and start time, so that a reused pid is never taken for the old process.
+// Identifies processes by pid and start time, so that a reused pid is never mistaken for the old process.
 import { readdir, readFile, readlink } from 'node:fs/promises';
 
-/** A process as the kernel tells it apart: its pid and its start time in clock ticks since boot. */
+/** Identifies a process uniquely by its pid and its start time in clock ticks since boot. */
 export interface ProcessIdentity {
   pid: number;
   startedTicks: string;
 }
 
-/** The identity of a running process; null when it is gone or a zombie (which `kill -0` would call alive). */
+/**
+ * Returns the identity of a running process, or null if it has exited or is a zombie (which `kill -0` would
+ * report as alive).
+ */
 export async function identifyProcess(pid: number): Promise<ProcessIdentity | null> {
   const stat = await readFile(`/proc/${pid}/stat`, 'utf8').catch(() => '');
-  // proc(5): field 2 is the name in parentheses and may hold anything; field 3 is the state, field 22 the start.
+  // See proc(5): field 2 is the name in parentheses and may contain any character, field 3 is the state, and
+  // field 22 is the start time.
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
   const [state, startedTicks] = [fields[0], fields[19]];
   return state && startedTicks && !'ZX'.includes(state) ? { pid, startedTicks } : null;
 }
 
-/** Whether that very process still runs. */
+/** Checks whether this exact process is still running. */
 export async function isRunning({ pid, startedTicks }: ProcessIdentity): Promise<boolean> {
   return (await identifyProcess(pid))?.startedTicks === startedTicks;
 }
 
-/** The processes whose network namespace has this inode number, wherever they run otherwise. */
-export async function processesInNetwork(inode: number): Promise<ProcessIdentity[]> {
+/**
+ * Lists the processes whose network namespace has this inode number, regardless of their other namespaces.
+ */
+export async function listNetnsProcesses(inode: number): Promise<ProcessIdentity[]> {
   const pids = (await readdir('/proc')).filter((name) => /^\d+$/.test(name)).map(Number);
-  const inside = await Promise.all(
+  const identities = await Promise.all(
     pids.map(async (pid) => {
       const network = await readlink(`/proc/${pid}/ns/net`).catch(() => '');
       return network === `net:[${inode}]` ? identifyProcess(pid) : null;
     }),
   );
-  return inside.filter((process) => process !== null);
+  return identities.filter((process) => process !== null);
 }

@@ -1,28 +1,33 @@
-// One host's sandbox: its own mounts, processes and hostname around an engine root, held by one process (pid 1 inside).
+// The sandbox of a host: separate mount, pid and hostname namespaces around an engine root, kept alive by one
+// process (pid 1 inside).
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
-import { netnsPath } from './net-namespaces.ts';
+import { getNetnsPath } from './net-namespaces.ts';
 import { runCommand } from './run-command.ts';
 
-/** What a sandbox is made of. */
 export interface SandboxOptions {
   /** The engine root, shared by all hosts of that version. */
   root: string;
   /** The host's own folder, with data/, etc-docker/, log/, hosts and resolv.conf. */
   folder: string;
-  /** A folder with a short path, seen inside as /run/skep: sockets have 108 characters. */
+  /**
+   * A folder that is mounted at /run/skep. Its path must be short, because socket paths are limited to 108
+   * characters.
+   */
   socketFolder: string;
   netnsName: string;
   hostname: string;
 }
 
 /*
- * $1 root, $2 host folder, $3 socket folder, $4 hostname. Prints its pid as seen from outside, then becomes pid 1.
- * pivot_root, not chroot: the engine remounts / when it unpacks images, and exec would land outside.
- * /etc/docker is the host's own: there 20.10 keeps the key from which the engine's id is made.
- * tini as pid 1 reaps; when it is killed, the kernel ends every process and mount of the sandbox.
+ * Arguments: $1 root, $2 host folder, $3 socket folder, $4 hostname. The script prints its outer pid, then
+ * becomes pid 1.
+ * It uses pivot_root instead of chroot, because the engine remounts / when it unpacks images, and exec would
+ * end up outside the root.
+ * Each host has its own /etc/docker, where 20.10 stores the key from which the engine's id is derived.
+ * tini reaps zombies as pid 1. When it is killed, the kernel removes every process and mount of the sandbox.
  */
-const boot = `
+const bootScript = `
 set -eu
 root=$1 folder=$2 sockets=$3 hostname=$4
 read -r pid rest < /proc/self/stat
@@ -50,16 +55,16 @@ exec /usr/bin/tini -s -- sleep infinity > /dev/null 2>&1
 `;
 
 /**
- * Starts a sandbox in an existing network namespace and gives the pid of its first process, as seen from outside.
- * It outlives this process; killing that pid ends it.
- * @throws Error with the last line that the start-up wrote to standard error.
+ * Starts a sandbox in an existing network namespace and returns the outer pid of its first process. The
+ * sandbox outlives this process and ends when that pid is killed.
+ * @throws Error with the last line that the boot script wrote to standard error.
  */
 export async function bootSandbox(options: SandboxOptions): Promise<number> {
   const { root, folder, socketFolder, netnsName, hostname } = options;
-  // unshare stays outside the host's network: what kills all that is in it must not orphan the first process, which
-  // would stay a zombie where the machine's own pid 1 does not reap.
-  // nsenter, not `ip netns exec`: that one remounts /sys and hides the control groups.
-  const machine = spawn(
+  // unshare stays outside the host's network namespace, so that killing everything in that namespace does not
+  // orphan the first process. An orphan would remain a zombie if the machine's own pid 1 does not reap.
+  // nsenter is used because `ip netns exec` remounts /sys, which hides the control groups.
+  const child = spawn(
     'unshare',
     [
       ...[
@@ -69,33 +74,33 @@ export async function bootSandbox(options: SandboxOptions): Promise<number> {
         '--fork',
         '--kill-child=KILL',
         'nsenter',
-        `--net=${netnsPath(netnsName)}`,
+        `--net=${getNetnsPath(netnsName)}`,
       ],
-      ...['sh', '-c', boot, 'sandbox', root, folder, socketFolder, hostname],
+      ...['sh', '-c', bootScript, 'sandbox', root, folder, socketFolder, hostname],
     ],
     { detached: true, stdio: ['ignore', 'pipe', 'pipe'] },
   );
-  let said = '';
-  machine.stderr.setEncoding('utf8').on('data', (text: string) => {
-    said += text;
+  let stderr = '';
+  child.stderr.setEncoding('utf8').on('data', (text: string) => {
+    stderr += text;
   });
   const firstLine = await new Promise<string>((resolve, reject) => {
-    const lines = createInterface(machine.stdout);
+    const lines = createInterface(child.stdout);
     lines.once('line', resolve);
-    machine.once('error', reject).once('close', () => resolve(''));
+    child.once('error', reject).once('close', () => resolve(''));
   });
-  machine.stdout.destroy();
-  machine.stderr.destroy();
-  machine.unref();
+  child.stdout.destroy();
+  child.stderr.destroy();
+  child.unref();
   if (firstLine) return Number(firstLine);
   throw new Error(
-    `The sandbox of ${hostname} did not start: ${said.trim().split('\n').at(-1) || 'no reason given'}`,
+    `The sandbox of ${hostname} did not start: ${stderr.trim().split('\n').at(-1) || 'no reason given'}`,
   );
 }
 
-/** Runs a program inside the sandbox whose first process is `pid` and gives back what it printed. */
+/** Runs a program inside the sandbox whose first process is `pid`, and returns its standard output. */
 export function runInSandbox(pid: number, command: readonly string[]): Promise<string> {
   const environment = ['env', '-i', 'PATH=/usr/sbin:/usr/bin:/sbin:/bin', 'HOME=/root', 'LANG=C.UTF-8'];
-  const enter = ['--target', String(pid), '--mount', '--uts', '--net', '--pid', '--'];
-  return runCommand('nsenter', [...enter, ...environment, ...command]);
+  const nsenterArgs = ['--target', String(pid), '--mount', '--uts', '--net', '--pid', '--'];
+  return runCommand('nsenter', [...nsenterArgs, ...environment, ...command]);
 }

@@ -1,4 +1,5 @@
-// The agent for tests, as agent/main.ts starts it: bundled by lab/inside/build.mjs.
+// The entry point of the agent for in-process tests, set up like agent/main.ts. lab/inside/build.mjs bundles
+// it.
 import { en } from 'zod/locales';
 import * as z from 'zod/mini';
 import packageJson from '../../package.json' with { type: 'json' };

@@ -1,4 +1,5 @@
-// What the tests start inside their own process, instead of a process for each server: bundled by lab/inside/build.mjs.
+// The entry point of the server for tests that run it in their own process instead of spawning one.
+// lab/inside/build.mjs bundles it.
 export { createApp } from '../../server/app.ts';
 export { readConfig } from '../../server/config/config.ts';
 export { createLog } from '../../server/platform/log.ts';

@@ -1,9 +1,9 @@
-// How the engine reads ListenAddr, AdvertiseAddr and RemoteAddrs.
+// Parses ListenAddr, AdvertiseAddr and RemoteAddrs as the engine does.
 import { isIPv4, isIPv6 } from 'node:net';
 import { ApiError } from './api-error.ts';
 import type { Engine } from './model.ts';
 
-const split = (text: string): { host: string; port: string } => {
+const splitHostPort = (text: string): { host: string; port: string } => {
   const [, host = '', port = '2377'] = /^(?:tcp:\/\/)?\[?([^\]]*?)\]?(?::(\d+))?$/.exec(text) ?? [];
   return { host, port };
 };
@@ -11,12 +11,12 @@ const split = (text: string): { host: string; port: string } => {
 const INTERFACES = new Set(['eth0', 'lo']);
 
 /**
- * Checks `ListenAddr` and returns it with its port.
- * @throws ApiError 400 for what is no address, 500 for one that is not this machine's
+ * Validates `ListenAddr` and returns it with its port.
+ * @throws ApiError 400 if it is not an address, or 500 if the address does not belong to this machine.
  */
-export const listenAddress = (engine: Engine, text: string): string => {
+export const parseListenAddress = (engine: Engine, text: string): string => {
   if (text === '') throw new ApiError(400, 'invalid ListenAddr "": invalid empty address');
-  const { host, port } = split(text);
+  const { host, port } = splitHostPort(text);
   const address = INTERFACES.has(host) ? engine.address : host;
   if (!isIPv4(address) && !isIPv6(address)) {
     throw new ApiError(
@@ -34,11 +34,11 @@ export const listenAddress = (engine: Engine, text: string): string => {
 };
 
 /**
- * The address to advertise, without its port; the engine's own where none is given.
- * @throws ApiError 400 for what is neither an address nor an interface
+ * Returns the address to advertise, without its port. The default is the engine's own address.
+ * @throws ApiError 400 if the value is neither an address nor an interface.
  */
-export const advertiseAddress = (engine: Engine, text: string): string => {
-  const { host } = split(text);
+export const parseAdvertiseAddress = (engine: Engine, text: string): string => {
+  const { host } = splitHostPort(text);
   if (text === '' || host === 'eth0') return engine.address;
   if (host === 'lo') return '127.0.0.1';
   if ((isIPv4(host) || isIPv6(host)) && host !== '0.0.0.0') return host;
@@ -48,8 +48,8 @@ export const advertiseAddress = (engine: Engine, text: string): string => {
   );
 };
 
-/** Host and port of a `RemoteAddrs` item. */
-export const remoteAddress = split;
+/** Splits an item of `RemoteAddrs` into host and port. */
+export const parseRemoteAddress = splitHostPort;
 
-/** The port of a listen address, as `listenAddress` returns it. */
-export const portOf = (listenAddr: string): string => split(listenAddr).port;
+/** Returns the port of an address that `parseListenAddress` returned. */
+export const getListenPort = (listenAddr: string): string => splitHostPort(listenAddr).port;

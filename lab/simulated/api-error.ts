@@ -1,20 +1,21 @@
-// The engine's refusals: one error class and the texts that several endpoints share, word for word.
+// The errors of the simulated engine: one error class, and the verbatim Docker messages that several
+// endpoints share.
 
-/** An answer of the Engine API that is not a success. */
+/** An error response of the Engine API. */
 export class ApiError extends Error {
   readonly status: number;
-  /** The engine sends this one as plain text instead of `{"message":...}`. */
-  readonly plain: boolean;
-  constructor(status: number, message: string, plain = false) {
+  /** If true, the engine sends the message as plain text instead of `{"message":...}`. */
+  readonly isPlainText: boolean;
+  constructor(status: number, message: string, isPlainText = false) {
     super(message);
     this.status = status;
-    this.plain = plain;
+    this.isPlainText = isPlainText;
   }
 }
 
-/** Texts of moby's daemon/cluster/errors.go and of swarmkit, as measured on 20.10, 26.1 and 28.5. */
-export const TEXT = {
-  // moby daemon/cluster/errors.go; /info tells it as the swarm's error.
+/** Messages from moby's daemon/cluster/errors.go and from swarmkit, as observed on 20.10, 26.1 and 28.5. */
+export const ERROR_MESSAGES = {
+  // From moby daemon/cluster/errors.go. /info reports it as the swarm's error.
   certificateExpired: 'Swarm certificates have expired. To replace them, leave the swarm and join again.',
   notInSwarm:
     'This node is not a swarm manager. Use "docker swarm init" or "docker swarm join" to connect this node to swarm and try again.',
@@ -46,6 +47,6 @@ const GRPC_STATUS = {
   Unknown: 500,
 } as const;
 
-/** An error that reached the engine from swarmkit: `rpc error: code = … desc = …`. */
+/** Creates an error that the engine passes on from swarmkit: `rpc error: code = … desc = …`. */
 export const grpcError = (code: keyof typeof GRPC_STATUS, message: string): ApiError =>
   new ApiError(GRPC_STATUS[code], `rpc error: code = ${code} desc = ${message}`);

@@ -1,42 +1,48 @@
-// The time of a simulated world: every duration can be shortened by one factor.
+// The clock of the simulation, which can shorten all durations by a common factor.
 import { type Clock, createClock } from '../../shared/clock.ts';
 
-/** Time as the model sees it. All durations are milliseconds of the real system, before the speed-up. */
+/**
+ * The simulation's clock. All durations are in model milliseconds, which is what a real engine would take
+ * before the speed-up.
+ */
 export type WorldClock = Pick<Clock, 'now' | 'after'> & {
-  /** Model milliseconds since the world began. */
+  /** Returns the model milliseconds since the simulation started. */
   nowMs(): number;
   wait(durationMs: number): Promise<void>;
-  /** Cancels everything that is due. */
+  /** Cancels all pending timers. */
   stop(): void;
 };
 
-/** @param speed - divides all durations; 1 is the pace of real engines. @param since - see `createClock` */
+/**
+ * @param speed divides all durations; 1 is the speed of real engines.
+ * @param since see `createClock`.
+ */
 export const createWorldClock = (speed: number, since: number): WorldClock => {
   const clock = createClock({ speed, since });
-  const beganMs = clock.monotonicMs();
-  const due = new Set<() => void>();
-  const after: WorldClock['after'] = (durationMs, act) => {
-    const end = (): void => {
-      due.delete(end);
+  const startedAtMs = clock.monotonicMs();
+  const pendingTimers = new Set<() => void>();
+  const after: WorldClock['after'] = (durationMs, callback) => {
+    const cancelTimer = (): void => {
+      pendingTimers.delete(cancelTimer);
       cancel();
     };
     const cancel = clock.after(durationMs, () => {
-      due.delete(end);
-      act();
+      pendingTimers.delete(cancelTimer);
+      callback();
     });
-    due.add(end);
-    return end;
+    pendingTimers.add(cancelTimer);
+    return cancelTimer;
   };
   return {
     now: clock.now,
     after,
-    nowMs: () => clock.monotonicMs() - beganMs,
+    nowMs: () => clock.monotonicMs() - startedAtMs,
     wait: (durationMs) =>
       new Promise((resolve) => {
         after(durationMs, resolve);
       }),
     stop: () => {
-      for (const end of due) end();
+      for (const cancelTimer of pendingTimers) cancelTimer();
     },
   };
 };

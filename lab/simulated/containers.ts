@@ -1,19 +1,20 @@
-// GET /containers/json and /containers/{id}/json: what runs on one machine, of tasks and otherwise, and how tasks ended there.
+// Implements GET /containers/json and /containers/{id}/json: the task containers and other containers of one
+// machine, and their exit status.
 import { createHash } from 'node:crypto';
 import { ApiError } from './api-error.ts';
-import { exitCodeOf } from './exit-code.ts';
-import { newId } from './identifiers.ts';
-import { type JsonObject, objectAt, textAt } from './json-fields.ts';
+import { predictExitCode } from './exit-code.ts';
+import { generateId } from './identifiers.ts';
+import { getObject, getString, type JsonObject } from './json-fields.ts';
 import { type Cluster, type Engine, engineOf, type Task, type World } from './model.ts';
 import { parseFilters, parseFlag } from './query.ts';
 
-/** States of a task in which its container has ended and is still there. */
-const ENDED = new Set(['complete', 'failed', 'shutdown']);
+/** The task states in which the container has exited but still exists. */
+const EXITED_STATES = new Set(['complete', 'failed', 'shutdown']);
 
-export const idOf = (task: Task): string => createHash('sha256').update(task.id).digest('hex');
+export const getContainerId = (task: Task): string => createHash('sha256').update(task.id).digest('hex');
 
-const labelsOf = (cluster: Cluster | undefined, task: Task): Record<string, string> => {
-  const service = textAt(cluster?.services.get(task.serviceId)?.spec ?? {}, 'Name');
+const getContainerLabels = (cluster: Cluster | undefined, task: Task): Record<string, string> => {
+  const service = getString(cluster?.services.get(task.serviceId)?.spec ?? {}, 'Name');
   return {
     'com.docker.swarm.node.id': task.nodeId ?? '',
     'com.docker.swarm.service.id': task.serviceId,
@@ -24,82 +25,103 @@ const labelsOf = (cluster: Cluster | undefined, task: Task): Record<string, stri
   };
 };
 
-/** Whether its program needs more memory than there is. */
-const lacksMemory = (cluster: Cluster, task: Task): boolean => exitCodeOf(cluster, task.spec) === 137;
+/** Checks whether the task's command needs more memory than is available. */
+const isOomKilled = (cluster: Cluster, task: Task): boolean => predictExitCode(cluster, task.spec) === 137;
 
-/** How the program of an ended task ended; it was stopped where it has no error. */
-export const endedWith = (task: Task): number => Number(/\((\d+)\)$/.exec(task.error)?.[1] ?? 0);
+/** Returns the exit code of a finished task. A task without an error was stopped, and has the code 0. */
+export const getTaskExitCode = (task: Task): number => Number(/\((\d+)\)$/.exec(task.error)?.[1] ?? 0);
 
-/** Tells it on the engine that runs the task, and nowhere else. */
-export const tellContainer = (world: World, cluster: Cluster, task: Task, action: 'start' | 'die'): void => {
+/** Emits a container event only on the engine that runs the task. */
+export const emitContainerEvent = (
+  world: World,
+  cluster: Cluster,
+  task: Task,
+  action: 'start' | 'die',
+): void => {
   const engine = engineOf(world, cluster, task.nodeId ?? '');
-  const attributes = labelsOf(cluster, task);
-  const tell = (name: string, more: Record<string, string> = {}): void =>
+  const attributes = getContainerLabels(cluster, task);
+  const emit = (name: string, extraAttributes: Record<string, string> = {}): void =>
     engine?.feed.push({
       type: 'container',
       action: name,
-      id: idOf(task),
-      attributes: { ...attributes, ...more },
+      id: getContainerId(task),
+      attributes: { ...attributes, ...extraAttributes },
       timeNano: world.nano(),
     });
-  const exitCode = endedWith(task);
-  if (action === 'die' && lacksMemory(cluster, task)) tell('oom');
-  tell(action, action === 'die' ? { exitCode: String(exitCode) } : {});
+  const exitCode = getTaskExitCode(task);
+  if (action === 'die' && isOomKilled(cluster, task)) emit('oom');
+  emit(action, action === 'die' ? { exitCode: String(exitCode) } : {});
 };
 
-const containerJson = (
+const toContainerJson = (
   name: string,
   labels: Record<string, string>,
-  id = newId().padEnd(64, '0'),
+  id = generateId().padEnd(64, '0'),
   state = 'running',
 ): JsonObject => ({ Id: id, Names: [`/${name}`], State: state, Labels: labels });
 
-const tasksOn = ({ membership }: Engine): Task[] =>
+const listEngineTasks = ({ membership }: Engine): Task[] =>
   [...(membership?.cluster?.tasks.values() ?? [])].filter((task) => task.nodeId === membership?.nodeId);
 
-/** The running containers; with `all` those that ended, too. Of filters it knows labels. */
+/** Lists the running containers, and with `all` also the exited ones. Only the label filter is supported. */
 export const listContainers = (engine: Engine, query: URLSearchParams): JsonObject[] => {
   const { cluster } = engine.membership ?? {};
   const all = parseFlag(query, 'all');
-  const wanted = parseFilters(engine.profile, query, 'any').get('label') ?? [];
-  const labelled = (container: JsonObject): boolean =>
-    wanted.every((label) => {
+  const labelFilters = parseFilters(engine.profile, query, 'any').get('label') ?? [];
+  const matchesLabels = (container: JsonObject): boolean =>
+    labelFilters.every((label) => {
       const [key = '', value] = label.split('=');
-      const labels = objectAt(container, 'Labels');
+      const labels = getObject(container, 'Labels');
       return Object.hasOwn(labels, key) && (value === undefined || labels[key] === value);
     });
-  const tasks = tasksOn(engine).filter(({ state }) => state === 'running' || (all && ENDED.has(state)));
+  const tasks = listEngineTasks(engine).filter(
+    ({ state }) => state === 'running' || (all && EXITED_STATES.has(state)),
+  );
   return [
-    ...[...engine.containers].map((name) => containerJson(name, {})),
+    ...[...engine.containers].map((name) => toContainerJson(name, {})),
     ...tasks.map((task) => {
-      const labels = labelsOf(cluster, task);
+      const labels = getContainerLabels(cluster, task);
       const state = task.state === 'running' ? 'running' : 'exited';
-      return containerJson(String(labels['com.docker.swarm.task.name']), labels, idOf(task), state);
+      return toContainerJson(
+        String(labels['com.docker.swarm.task.name']),
+        labels,
+        getContainerId(task),
+        state,
+      );
     }),
-  ].filter(labelled);
+  ].filter(matchesLabels);
 };
 
-/** The task whose container this is. @throws ApiError 404 */
-export const findTask = (engine: Engine, id: string): Task => {
-  const task = tasksOn(engine).find((one) => idOf(one) === id);
+/**
+ * Returns the task of a container.
+ * @throws ApiError 404 if the container does not exist.
+ */
+export const requireContainerTask = (engine: Engine, id: string): Task => {
+  const task = listEngineTasks(engine).find((candidate) => getContainerId(candidate) === id);
   if (!task) throw new ApiError(404, `No such container: ${id}`);
   return task;
 };
 
-/** The running task whose container this is. @throws ApiError 404, 409 */
-export const taskOfContainer = (engine: Engine, id: string): Task => {
-  const task = findTask(engine, id);
+/**
+ * Returns the running task of a container.
+ * @throws ApiError 404 if the container does not exist, or 409 if it is not running.
+ */
+export const requireRunningTask = (engine: Engine, id: string): Task => {
+  const task = requireContainerTask(engine, id);
   if (task.state !== 'running') throw new ApiError(409, `cannot kill container: ${id}: is not running`);
   return task;
 };
 
-/** How the container of a task stands. @throws ApiError 404 */
+/**
+ * Returns the state of a task's container.
+ * @throws ApiError 404 if the container does not exist.
+ */
 export const inspectContainer = (engine: Engine, id: string): JsonObject => {
-  const task = findTask(engine, id);
-  const exitCode = endedWith(task);
+  const task = requireContainerTask(engine, id);
+  const exitCode = getTaskExitCode(task);
   const isRunning = task.state === 'running';
   const cluster = engine.membership?.cluster;
-  const OOMKilled = !isRunning && cluster !== undefined && lacksMemory(cluster, task);
+  const OOMKilled = !isRunning && cluster !== undefined && isOomKilled(cluster, task);
   const Status = isRunning ? 'running' : 'exited';
   return {
     Id: id,

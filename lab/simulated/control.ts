@@ -1,23 +1,24 @@
-// The gate before every cluster call: is this engine a manager, has it a leader, and how long does the call wait.
-import { ApiError, grpcError, TEXT } from './api-error.ts';
+// The check that precedes every cluster request: whether the engine is a manager, whether it has a leader,
+// and how long the request waits for one.
+import { ApiError, ERROR_MESSAGES, grpcError } from './api-error.ts';
 import type { Cluster, Engine, World } from './model.ts';
 import { STEP_DOWN_MS, seesLeader } from './quorum.ts';
 
-/** moby's limit for one request to swarmkit. */
-const CALL_LIMIT_MS = 20_000;
+/** moby's timeout for a request to swarmkit. */
+const REQUEST_TIMEOUT_MS = 20_000;
 
-const nextChange = (world: World, withinMs: number): Promise<void> =>
+const waitForChange = (world: World, timeoutMs: number): Promise<void> =>
   new Promise((resolve) => {
     const wake = (): void => {
       cancel();
       world.waiters.delete(wake);
       resolve();
     };
-    const cancel = world.clock.after(withinMs, wake);
+    const cancel = world.clock.after(timeoutMs, wake);
     world.waiters.add(wake);
   });
 
-const closedSocket = (engine: Engine): ApiError => {
+const createClosedSocketError = (engine: Engine): ApiError => {
   const colon = engine.profile.strictBody ? ':' : '';
   return grpcError(
     'Unavailable',
@@ -26,32 +27,42 @@ const closedSocket = (engine: Engine): ApiError => {
 };
 
 /**
- * The swarm state that this engine may read or write as a manager.
- * @throws ApiError 503 when the engine is no usable manager; 500 when there is no leader: at first after 20 s of
- *   waiting (DeadlineExceeded), later at once
+ * Returns the swarm state that this engine may read or write as a manager.
+ * @throws ApiError 503 if the engine is not a usable manager, or 500 if there is no leader. Soon after the
+ * leader is lost, the 500 comes after waiting 20 s (DeadlineExceeded); later it comes immediately.
  */
-export const control = async (world: World, engine: Engine, access: 'read' | 'write'): Promise<Cluster> => {
+export const accessCluster = async (
+  world: World,
+  engine: Engine,
+  access: 'read' | 'write',
+): Promise<Cluster> => {
   const { epoch } = engine;
-  const limitMs = world.clock.nowMs() + CALL_LIMIT_MS;
+  const deadlineMs = world.clock.nowMs() + REQUEST_TIMEOUT_MS;
   for (;;) {
     if (engine.epoch !== epoch) throw new ApiError(500, 'the engine was stopped');
     const { membership } = engine;
-    if (!membership) throw new ApiError(503, TEXT.notInSwarm);
-    if (membership.state === 'locked') throw new ApiError(503, TEXT.locked);
-    if (membership.stranded) throw grpcError('Unknown', TEXT.noLeader);
+    if (!membership) throw new ApiError(503, ERROR_MESSAGES.notInSwarm);
+    if (membership.state === 'locked') throw new ApiError(503, ERROR_MESSAGES.locked);
+    if (membership.stranded) throw grpcError('Unknown', ERROR_MESSAGES.noLeader);
     if (!membership.controlAvailable) {
-      throw new ApiError(503, membership.role === 'manager' ? TEXT.beingPrepared : TEXT.notManager);
+      throw new ApiError(
+        503,
+        membership.role === 'manager' ? ERROR_MESSAGES.beingPrepared : ERROR_MESSAGES.notManager,
+      );
     }
     const { cluster } = membership;
     const now = world.clock.nowMs();
-    if (now < membership.handoverUntilMs) throw closedSocket(engine);
+    if (now < membership.handoverUntilMs) throw createClosedSocketError(engine);
     const waitMs = access === 'write' ? cluster.writesWaitUntilMs - now : 0;
     if (seesLeader(world, cluster, engine) && waitMs <= 0) return cluster;
     const lostForMs = now - (membership.leaderLostAtMs ?? now);
     const graceMs = membership.ledBefore ? STEP_DOWN_MS : 0;
     if (access === 'read' && lostForMs < graceMs) return cluster;
-    if (lostForMs > graceMs + CALL_LIMIT_MS) throw grpcError('Unknown', TEXT.noLeader);
-    if (now >= limitMs) throw grpcError('DeadlineExceeded', 'context deadline exceeded');
-    await nextChange(world, Math.max(1, Math.min(limitMs - now, waitMs > 0 ? waitMs : CALL_LIMIT_MS)));
+    if (lostForMs > graceMs + REQUEST_TIMEOUT_MS) throw grpcError('Unknown', ERROR_MESSAGES.noLeader);
+    if (now >= deadlineMs) throw grpcError('DeadlineExceeded', 'context deadline exceeded');
+    await waitForChange(
+      world,
+      Math.max(1, Math.min(deadlineMs - now, waitMs > 0 ? waitMs : REQUEST_TIMEOUT_MS)),
+    );
   }
 };

@@ -1,26 +1,29 @@
-// Images, volumes and build cache of one machine, and what of them and of ended containers is deleted.
+// The routes that list and delete the images, volumes, build cache and exited containers of one machine.
 import { createHash } from 'node:crypto';
 import { ApiError } from './api-error.ts';
 import { listContainers } from './containers.ts';
-import { type JsonObject, textAt } from './json-fields.ts';
+import { getString, type JsonObject } from './json-fields.ts';
 import type { Engine } from './model.ts';
 import { parseFilters, parseFlag } from './query.ts';
 
-const idOf = (ref: string): string => `sha256:${createHash('sha256').update(ref).digest('hex')}`;
+const toImageId = (ref: string): string => `sha256:${createHash('sha256').update(ref).digest('hex')}`;
 
-/** What a machine has from the beginning. */
+/** Creates the initial disk contents of a machine. */
 export const createDisk = (): Engine['disk'] => ({
-  images: new Map([[idOf('bb:1'), { tags: ['bb:1'], digests: [], bytes: 1_200_000 }]]),
+  images: new Map([[toImageId('bb:1'), { tags: ['bb:1'], digests: [], bytes: 1_200_000 }]]),
   volumes: new Map(),
   deleted: new Set(),
   cacheBytes: 0,
 });
 
-/** All containers with the images that they were made of; those that run have `bb:1`, which nobody has to pull. */
-const containersOf = (engine: Engine): JsonObject[] =>
+/**
+ * Lists all containers that have not been deleted, with their image. They all use `bb:1`, which never has to
+ * be pulled.
+ */
+const listDiskContainers = (engine: Engine): JsonObject[] =>
   listContainers(engine, new URLSearchParams({ all: 'true' }))
-    .filter((one) => !engine.disk.deleted.has(textAt(one, 'Id')))
-    .map((one) => ({ ...one, ImageID: idOf('bb:1'), SizeRw: 1_000 }));
+    .filter((container) => !engine.disk.deleted.has(getString(container, 'Id')))
+    .map((container) => ({ ...container, ImageID: toImageId('bb:1'), SizeRw: 1_000 }));
 
 export const listImages = ({ disk }: Engine): JsonObject[] =>
   [...disk.images].map(([Id, { tags, digests, bytes }]) => ({
@@ -32,27 +35,27 @@ export const listImages = ({ disk }: Engine): JsonObject[] =>
     Containers: -1,
   }));
 
-/** No container of the simulation has a volume. */
+/** Every volume is dangling, because simulated containers have no volumes. */
 export const listVolumes = ({ disk, profile }: Engine, query: URLSearchParams): JsonObject => ({
   Volumes: parseFilters(profile, query, ['dangling']).get('dangling')?.includes('false')
     ? []
     : [...disk.volumes].map(([Name, Size]) => ({ Name, Driver: 'local', UsageData: { Size, RefCount: 0 } })),
 });
 
-export const diskUsage = (engine: Engine): JsonObject => ({
+export const getDiskUsage = (engine: Engine): JsonObject => ({
   LayersSize: [...engine.disk.images.values()].reduce((sum, { bytes }) => sum + bytes, 0),
   Images: listImages(engine),
-  Containers: containersOf(engine),
+  Containers: listDiskContainers(engine),
   Volumes: listVolumes(engine, new URLSearchParams()).Volumes,
   BuildCache:
     engine.disk.cacheBytes === 0 ? [] : [{ Size: engine.disk.cacheBytes, InUse: false, Shared: false }],
 });
 
-/** @throws ApiError 404, and 409 of one that runs */
+/** @throws ApiError 404 if the container does not exist, or 409 if it is running. */
 export const deleteContainer = (engine: Engine, id: string): undefined => {
-  const found = containersOf(engine).find((one) => textAt(one, 'Id') === id);
+  const found = listDiskContainers(engine).find((container) => getString(container, 'Id') === id);
   if (!found) throw new ApiError(404, `No such container: ${id}`);
-  if (textAt(found, 'State') === 'running')
+  if (getString(found, 'State') === 'running')
     throw new ApiError(
       409,
       `cannot remove container "${id}": container is running: stop the container before removing or force remove`,
@@ -60,19 +63,22 @@ export const deleteContainer = (engine: Engine, id: string): undefined => {
   engine.disk.deleted.add(id);
 };
 
-/** Its last name takes the image along. @throws ApiError 404, and 409 of one that a container uses */
+/**
+ * Removes a reference, and deletes the image if it has no tags left.
+ * @throws ApiError 404 if the image does not exist, or 409 if a container uses it.
+ */
 export const deleteImage = (engine: Engine, ref: string): JsonObject[] => {
   const { images } = engine.disk;
   const found = [...images].find(([id, { tags, digests }]) => [id, ...tags, ...digests].includes(ref));
   if (!found) throw new ApiError(404, `No such image: ${ref}`);
   const [id, { tags, digests, bytes }] = found;
-  const left = {
+  const remaining = {
     tags: tags.filter((tag) => tag !== ref),
-    digests: digests.filter((one) => one !== ref),
+    digests: digests.filter((digest) => digest !== ref),
     bytes,
   };
-  if (left.tags.length > 0) images.set(id, left);
-  else if (containersOf(engine).some((one) => one.ImageID === id))
+  if (remaining.tags.length > 0) images.set(id, remaining);
+  else if (listDiskContainers(engine).some((digest) => digest.ImageID === id))
     throw new ApiError(409, `conflict: unable to remove repository reference "${ref}" (must force)`);
   else images.delete(id);
   return [{ Untagged: ref }];
@@ -88,11 +94,11 @@ export const pruneBuildCache = ({ disk }: Engine): JsonObject => {
   return { CachesDeleted: [], SpaceReclaimed };
 };
 
-/** GET /containers/json, without those that were deleted. */
-export const listKeptContainers = (engine: Engine, query: URLSearchParams): JsonObject[] => {
+/** Implements GET /containers/json, excluding deleted containers. */
+export const listExistingContainers = (engine: Engine, query: URLSearchParams): JsonObject[] => {
   const listed = listContainers(engine, query);
   if (!parseFlag(query, 'all')) return listed;
-  const kept = containersOf(engine);
-  const ids = new Set(listed.map((one) => textAt(one, 'Id')));
-  return kept.filter((one) => ids.has(textAt(one, 'Id')));
+  const existing = listDiskContainers(engine);
+  const ids = new Set(listed.map((container) => getString(container, 'Id')));
+  return existing.filter((container) => ids.has(getString(container, 'Id')));
 };

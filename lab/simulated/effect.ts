@@ -1,24 +1,33 @@
-// What the world's journal holds of a change.
+// The types of the simulation's journal, which records every change.
 
-/** Of `raft` and `left`. */
+/** How a change affected the quorum. It is set for the paths `raft` and `left`. */
 export type QuorumEffect = {
-  /** A majority of the members heard one another before, and did so after. */
+  /**
+   * `before` and `after` are true if a majority of the members could reach each other before and after the
+   * change.
+   */
   readonly before: boolean;
   readonly after: boolean;
-  /** By what managers show of each other, which is late by seconds when one is cut off: there is a majority after. */
-  readonly shown: boolean;
+  /**
+   * Whether a majority remains according to the reachability that managers report, which lags by seconds when
+   * one is disconnected.
+   */
+  readonly reportedAfter: boolean;
 };
 
-/** One change of a swarm as it really happened. */
+/** A change that actually took effect in a swarm. */
 export type Effect = {
-  /** Counts from 1; the order in which the world changed. */
+  /** The position in the order of changes, starting at 1. */
   readonly seq: number;
   /** Milliseconds since 1970. */
   readonly at: number;
-  /** Hostname of the engine that was asked; null for what the raft group did by itself. */
+  /**
+   * The hostname of the engine that received the request, or null for a change that the raft group made by
+   * itself.
+   */
   readonly through: string | null;
   readonly cluster: string;
-  /** Node id, or the cluster's id for its spec and tokens. */
+  /** The node id, or the cluster id for changes of the spec and the tokens. */
   readonly subject: string;
   /** `role`, `availability`, `labels.<key>`, `listed`, `joined`, `left`, `raft`, `token.worker`, `token.manager`, `spec`. */
   readonly path: string;

@@ -1,53 +1,57 @@
-// Elections: when one begins, who wins, and what every manager notices of it.
+// Simulates leader elections: when one starts, who wins, and what each manager observes.
 import { settleAllNodes } from './liveness.ts';
 import { type Cluster, canTalk, engineOf, type World } from './model.ts';
 import { hasMajority, memberEngine, STEP_DOWN_MS, seesLeader, workingLeader } from './quorum.ts';
 
-/** Model durations, as measured (the real ones vary: 10 to 27 s after a crash). */
-const ELECTION_MS = { stopped: 10_000, silent: 20_000, again: 300 };
+/** Election durations in model time, based on measurements. Real elections take 10 to 27 s after a crash. */
+const ELECTION_MS = { stopped: 10_000, unresponsive: 20_000, repeated: 300 };
 
-const elect = (world: World, cluster: Cluster, except?: string): void => {
+const electLeader = (world: World, cluster: Cluster, excludedNodeId?: string): void => {
   cluster.cancelElection = undefined;
-  if (cluster.leader !== except && workingLeader(world, cluster)) return;
+  if (cluster.leader !== excludedNodeId && workingLeader(world, cluster)) return;
   const candidate = [...cluster.members].find((nodeId) => {
     const engine = memberEngine(world, cluster, nodeId);
-    return nodeId !== except && engine && canTalk(engine, engine) && hasMajority(world, cluster, engine);
+    return (
+      nodeId !== excludedNodeId && engine && canTalk(engine, engine) && hasMajority(world, cluster, engine)
+    );
   });
   if (candidate === undefined) return;
   cluster.leader = candidate;
   world.log('leader elected', { cluster: cluster.id, node: candidate });
-  noteChange(world, cluster);
+  updateLeadership(world, cluster);
   settleAllNodes(world, cluster);
 };
 
-/** Passes the lead on before a node leaves the raft group; nothing when it does not lead. */
-export const passLead = (world: World, cluster: Cluster, from: string): void => {
-  if (cluster.leader === from) elect(world, cluster, from);
+/** Transfers leadership before a node leaves the raft group. Does nothing if the node is not the leader. */
+export const transferLeadership = (world: World, cluster: Cluster, nodeId: string): void => {
+  if (cluster.leader === nodeId) electLeader(world, cluster, nodeId);
 };
 
-const leaderlessForMs = (world: World, cluster: Cluster): number => {
+const getLeaderlessDurationMs = (world: World, cluster: Cluster): number => {
   const now = world.clock.nowMs();
-  const lost = [...cluster.members].map(
+  const lostAtMs = [...cluster.members].map(
     (id) => memberEngine(world, cluster, id)?.membership?.leaderLostAtMs ?? now,
   );
-  return now - Math.min(now, ...lost);
+  return now - Math.min(now, ...lostAtMs);
 };
 
 /**
- * To be called after every change of who runs, who can talk to whom and who is a member: begins or calls off an
- * election, notes on each manager since when it has had no leader, wakes the calls that wait for one.
+ * Must be called after every change to which engines run, can reach each other or are raft members. It starts
+ * or cancels an election, records when each manager lost its leader, and wakes the requests that wait for a
+ * leader.
  */
-export const noteChange = (world: World, cluster: Cluster): void => {
+export const updateLeadership = (world: World, cluster: Cluster): void => {
   const now = world.clock.nowMs();
   if (workingLeader(world, cluster)) {
     cluster.cancelElection?.();
     cluster.cancelElection = undefined;
   } else if (!cluster.cancelElection && cluster.leader !== undefined) {
-    const old = engineOf(world, cluster, cluster.leader);
-    const silent = old !== undefined && old.process !== 'stopped';
-    const firstMs = silent ? ELECTION_MS.silent : ELECTION_MS.stopped;
-    const delayMs = leaderlessForMs(world, cluster) > STEP_DOWN_MS ? ELECTION_MS.again : firstMs;
-    cluster.cancelElection = world.clock.after(delayMs, () => elect(world, cluster));
+    const oldLeader = engineOf(world, cluster, cluster.leader);
+    const isUnresponsive = oldLeader !== undefined && oldLeader.process !== 'stopped';
+    const firstElectionMs = isUnresponsive ? ELECTION_MS.unresponsive : ELECTION_MS.stopped;
+    const delayMs =
+      getLeaderlessDurationMs(world, cluster) > STEP_DOWN_MS ? ELECTION_MS.repeated : firstElectionMs;
+    cluster.cancelElection = world.clock.after(delayMs, () => electLeader(world, cluster));
   }
   for (const nodeId of cluster.members) {
     const engine = memberEngine(world, cluster, nodeId);

@@ -1,21 +1,30 @@
-// What differs between the engine versions that the simulation can play.
+// The differences between the engine versions that can be simulated.
 
-/** The versions on offer. */
+/** The supported versions. */
 export type EngineVersion = '20.10' | '26.1' | '28.5' | '29.0';
 
-/** How one engine version answers where the versions differ; each point was measured, but for 29.0: moby's source. */
+/**
+ * The version-specific behaviour of an engine. Each value was measured, except those of 29.0, which come from
+ * moby's source.
+ */
 export type EngineProfile = {
   readonly version: string;
   readonly apiVersion: string;
   readonly minApiVersion: string;
   readonly goVersion: string;
-  /** `client version … is too old` comes as plain text. */
+  /** Whether the error `client version … is too old` is sent as plain text. */
   readonly tooOldIsPlain: boolean;
-  /** GET /_ping tells the swarm state in a header. */
+  /** Whether GET /_ping reports the swarm state in a header. */
   readonly swarmHeader: boolean;
-  /** The body reader of 23.0 and later: empty is `{}`, other words for bad JSON, nothing may follow. */
+  /**
+   * Whether the engine has the body parser of 23.0 and later: an empty body is `{}`, the messages for invalid
+   * JSON differ, and trailing content is rejected.
+   */
   readonly strictBody: boolean;
-  /** Go field that labels of the wrong type are reported at, and whether the key of the label is told. */
+  /**
+   * The Go field that is named in the error for a label of the wrong type. `namesLabelKey` is true if the
+   * error also includes the label's key.
+   */
   readonly labelsField: string;
   readonly namesLabelKey: boolean;
   readonly logPlugins: readonly string[];
@@ -70,7 +79,8 @@ const PROFILES = {
     namesLabelKey: true,
     logPlugins: LOG_PLUGINS.filter((name) => name !== 'gcplogs'),
   },
-  // Not measured: the lab has no such engine. moby api/docs/CHANGELOG.md and daemon/config/config.go.
+  // These values were not measured, because the lab has no such engine. They come from moby's
+  // api/docs/CHANGELOG.md and daemon/config/config.go.
   '29.0': {
     version: '29.0.0',
     apiVersion: '1.52',
@@ -85,8 +95,6 @@ const PROFILES = {
   },
 } satisfies Record<EngineVersion, EngineProfile>;
 
-/** The profile of a version. */
-export const engineProfile = (version: EngineVersion): EngineProfile => PROFILES[version];
+export const getEngineProfile = (version: EngineVersion): EngineProfile => PROFILES[version];
 
-/** True for text that names a version on offer. */
 export const isEngineVersion = (text: string): text is EngineVersion => Object.hasOwn(PROFILES, text);

@@ -1,6 +1,6 @@
-// What an engine's event stream holds: a ring in its memory, and who listens.
+// The event stream of an engine: an in-memory ring buffer and its listeners.
 
-/** One event, shaped like GET /events. */
+/** An event, with the fields that GET /events returns. */
 export type SwarmEvent = {
   readonly type: string;
   readonly action: string;
@@ -12,37 +12,36 @@ export type SwarmEvent = {
 /** The events of one engine. */
 export type EventFeed = {
   push(event: SwarmEvent): void;
-  /** What the ring holds, oldest first. */
+  /** Returns the buffered events, oldest first. */
   recent(): readonly SwarmEvent[];
-  /** The result ends the subscription. */
+  /** @returns a function that unsubscribes. */
   subscribe(listener: (event: SwarmEvent) => void): () => void;
-  /** Holds events back: the engine is frozen or cut off. */
+  /** Holds events back while the engine is frozen or disconnected. */
   hold(): void;
   /** While true, new events are dropped. */
-  lose(isLosing: boolean): void;
-  /** Delivers what was held back. */
+  setDropping(shouldDrop: boolean): void;
+  /** Delivers the events that were held back. */
   release(): void;
-  /** What a restart of the daemon forgets: all of it. */
-  forget(): void;
+  /** Discards all events, as a restart of the daemon does. */
+  clear(): void;
 };
 
-/** Size of moby's ring, for events of all types together (daemon/events). */
-export const ringSize = 256;
+/** The size of moby's ring buffer, which events of all types share (daemon/events). */
+export const eventBufferSize = 256;
 
-/** Creates an empty feed. */
 export const createEventFeed = (): EventFeed => {
   let ring: SwarmEvent[] = [];
   let held: SwarmEvent[] | undefined;
-  let losing = false;
+  let isDropping = false;
   const listeners = new Set<(event: SwarmEvent) => void>();
   const deliver = (event: SwarmEvent): void => {
     ring.push(event);
-    if (ring.length > ringSize) ring.shift();
+    if (ring.length > eventBufferSize) ring.shift();
     for (const listener of listeners) listener(event);
   };
   return {
     push: (event) => {
-      if (losing) return;
+      if (isDropping) return;
       if (held) held.push(event);
       else deliver(event);
     },
@@ -54,15 +53,15 @@ export const createEventFeed = (): EventFeed => {
     hold: () => {
       held ??= [];
     },
-    lose: (isLosing) => {
-      losing = isLosing;
+    setDropping: (shouldDrop) => {
+      isDropping = shouldDrop;
     },
     release: () => {
-      const late = held ?? [];
+      const delayed = held ?? [];
       held = undefined;
-      for (const event of late) deliver(event);
+      for (const event of delayed) deliver(event);
     },
-    forget: () => {
+    clear: () => {
       ring = [];
       held = undefined;
     },

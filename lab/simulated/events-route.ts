@@ -1,12 +1,12 @@
-// GET /events: replay from the ring, then live.
+// Implements GET /events, which replays buffered events and then streams new ones.
 import type { ServerResponse } from 'node:http';
 import { ApiError } from './api-error.ts';
 import type { SwarmEvent } from './event-feed.ts';
-import { eventLine, scopeOf } from './events.ts';
+import { formatEventLine, getEventScope } from './events.ts';
 import type { Engine, World } from './model.ts';
 import { type Filters, parseFilters } from './query.ts';
 
-const KNOWN = [
+const VALID_FILTERS = [
   'config',
   'container',
   'daemon',
@@ -23,7 +23,7 @@ const KNOWN = [
   'volume',
 ];
 
-const timeFrom = (text: string): bigint | undefined => {
+const parseTimestamp = (text: string): bigint | undefined => {
   if (text === '' || text === '0') return undefined;
   const [, seconds, fraction = ''] = /^(\d+)(?:\.(\d{1,9}))?$/.exec(text) ?? [];
   if (seconds !== undefined) return BigInt(seconds) * 1_000_000_000n + BigInt(fraction.padEnd(9, '0'));
@@ -33,49 +33,49 @@ const timeFrom = (text: string): bigint | undefined => {
   return BigInt(ms) * 1_000_000n;
 };
 
-const fits = (event: SwarmEvent, filters: Filters): boolean => {
-  const any = (name: string, test: (value: string) => boolean): boolean =>
+const matchesFilters = (event: SwarmEvent, filters: Filters): boolean => {
+  const matchesAny = (name: string, test: (value: string) => boolean): boolean =>
     filters.get(name)?.some(test) ?? true;
   return (
-    any('type', (value) => value === event.type) &&
-    any('event', (value) => event.action.startsWith(value)) &&
-    any('scope', (value) => value === scopeOf(event)) &&
-    any(
+    matchesAny('type', (value) => value === event.type) &&
+    matchesAny('event', (value) => event.action.startsWith(value)) &&
+    matchesAny('scope', (value) => value === getEventScope(event)) &&
+    matchesAny(
       'node',
       (value) => event.type === 'node' && (value === event.id || value === event.attributes.name),
     ) &&
-    any(
+    matchesAny(
       'service',
       (value) => event.type === 'service' && (value === event.id || value === event.attributes.name),
     ) &&
-    any('label', () => false)
+    matchesAny('label', () => false)
   );
 };
 
-/** Answers with headers at once; never ends by itself unless `until` is given. */
+/** Sends the headers immediately. The response ends only if `until` is set. */
 export const streamEvents = (
   { clock }: World,
   engine: Engine,
   query: URLSearchParams,
   response: ServerResponse,
 ): void => {
-  const filters = parseFilters(engine.profile, query, KNOWN);
-  const since = timeFrom(query.get('since') ?? '');
-  const until = timeFrom(query.get('until') ?? '');
+  const filters = parseFilters(engine.profile, query, VALID_FILTERS);
+  const since = parseTimestamp(query.get('since') ?? '');
+  const until = parseTimestamp(query.get('until') ?? '');
   const send = (event: SwarmEvent): void => {
-    if (fits(event, filters) && (until === undefined || event.timeNano <= until))
-      response.write(eventLine(event));
+    if (matchesFilters(event, filters) && (until === undefined || event.timeNano <= until))
+      response.write(formatEventLine(event));
   };
   response.writeHead(200, { 'Content-Type': 'application/json' });
   response.flushHeaders();
   if (since !== undefined) for (const event of engine.feed.recent()) if (event.timeNano >= since) send(event);
-  const leftMs = until === undefined ? undefined : Number(until / 1_000_000n) - clock.now().getTime();
-  if (leftMs !== undefined && leftMs <= 0) {
+  const remainingMs = until === undefined ? undefined : Number(until / 1_000_000n) - clock.now().getTime();
+  if (remainingMs !== undefined && remainingMs <= 0) {
     response.end();
     return;
   }
   const unsubscribe = engine.feed.subscribe(send);
-  const cancel = leftMs === undefined ? undefined : clock.after(leftMs, () => response.end());
+  const cancel = remainingMs === undefined ? undefined : clock.after(remainingMs, () => response.end());
   response.on('close', () => {
     unsubscribe();
     cancel?.();

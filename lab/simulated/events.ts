@@ -1,38 +1,47 @@
-// The swarm's events: which managers send them, and how they look on the wire.
-import { ringSize, type SwarmEvent } from './event-feed.ts';
+// Publishes the swarm's events on its managers and formats them for the wire.
+import { eventBufferSize, type SwarmEvent } from './event-feed.ts';
 import { type Cluster, type Engine, engineOf, type World } from './model.ts';
 
-/** How many old events a worker that becomes a manager repeats. */
-const REPLAYED = 12;
+/** The number of old events that a promoted worker replays. */
+const REPLAYED_EVENT_COUNT = 12;
 
-/** Emits a swarm event on every manager; workers stay silent. */
-export const publish = (world: World, cluster: Cluster, event: SwarmEvent): void => {
+/** Emits a swarm event on every manager. Workers do not emit swarm events. */
+export const publishSwarmEvent = (world: World, cluster: Cluster, event: SwarmEvent): void => {
   cluster.log.push(event);
-  if (cluster.log.length > ringSize) cluster.log.shift();
+  if (cluster.log.length > eventBufferSize) cluster.log.shift();
   for (const nodeId of cluster.members) {
     const engine = engineOf(world, cluster, nodeId);
-    // A stopped engine keeps its place in the raft group but learns of this from the log, without an event.
+    // A stopped engine remains in the raft group, but later learns of this change from the log, without an
+    // event.
     if (engine?.membership?.controlAvailable && engine.process !== 'stopped') engine.feed.push(event);
   }
 };
 
-/** What a fresh manager's stream starts with: old events from the raft log, with old times and empty names. */
-export const replayLog = (cluster: Cluster, engine: Engine): void => {
-  for (const event of cluster.log.slice(-REPLAYED)) {
+/**
+ * Starts a new manager's stream with old events from the raft log, which have their original times and empty
+ * names.
+ */
+export const replayRaftEvents = (cluster: Cluster, engine: Engine): void => {
+  for (const event of cluster.log.slice(-REPLAYED_EVENT_COUNT)) {
     engine.feed.push({ ...event, attributes: { ...event.attributes, name: '' } });
   }
 };
 
-/** Of containers the engine tells that runs them, of all else the managers. */
-export const scopeOf = ({ type }: SwarmEvent): string => (type === 'container' ? 'local' : 'swarm');
+/**
+ * Container events are local to the engine that runs the container. All other events come from the managers.
+ */
+export const getEventScope = ({ type }: SwarmEvent): string => (type === 'container' ? 'local' : 'swarm');
 
-/** The line that goes over the wire. The time has more digits than a JavaScript number holds. */
-export const eventLine = (event: SwarmEvent): string => {
-  const head = JSON.stringify({
+/**
+ * Formats an event as a line of JSON. The time is appended by hand, because it has more digits than a
+ * JavaScript number can hold.
+ */
+export const formatEventLine = (event: SwarmEvent): string => {
+  const json = JSON.stringify({
     Type: event.type,
     Action: event.action,
     Actor: { ID: event.id, Attributes: Object.fromEntries(Object.entries(event.attributes).sort()) },
-    scope: scopeOf(event),
+    scope: getEventScope(event),
   });
-  return `${head.slice(0, -1)},"time":${event.timeNano / 1_000_000_000n},"timeNano":${event.timeNano}}\n`;
+  return `${json.slice(0, -1)},"time":${event.timeNano / 1_000_000_000n},"timeNano":${event.timeNano}}\n`;
 };

@@ -1,10 +1,10 @@
-// Which commands end by themselves in a simulated container, and how: `true`, `false`, one that needs too much memory, and
-// one that does not like what it reads.
-import { type JsonObject, objectAt, textsAt } from './json-fields.ts';
+// Defines which commands exit by themselves in a simulated container, and with which code: `true`, `false`,
+// commands that run out of memory, and one that fails because of a file that it reads.
+import { getObject, getStrings, type JsonObject } from './json-fields.ts';
 import type { Cluster } from './model.ts';
 import { endsByWhatItReads } from './read-files.ts';
 
-const CODES: Readonly<Record<string, number>> = {
+const EXIT_CODES: Readonly<Record<string, number>> = {
   true: 0,
   'sh -c exit 0': 0,
   false: 1,
@@ -13,9 +13,9 @@ const CODES: Readonly<Record<string, number>> = {
   'sh -c exec head -c 60000000 /dev/zero > /dev/shm/full': 137,
 };
 
-/** Null: it runs until it is stopped. */
-export const exitCodeOf = (cluster: Cluster, spec: JsonObject): number | null => {
-  const container = objectAt(spec, 'ContainerSpec');
-  const command = [...textsAt(container, 'Command'), ...textsAt(container, 'Args')].join(' ');
-  return endsByWhatItReads(cluster, spec) ? 1 : (CODES[command] ?? null);
+/** Returns the exit code of a task's command, or null if it runs until it is stopped. */
+export const predictExitCode = (cluster: Cluster, spec: JsonObject): number | null => {
+  const container = getObject(spec, 'ContainerSpec');
+  const command = [...getStrings(container, 'Command'), ...getStrings(container, 'Args')].join(' ');
+  return endsByWhatItReads(cluster, spec) ? 1 : (EXIT_CODES[command] ?? null);
 };

@@ -1,17 +1,20 @@
-// Faults that a test puts on one engine: by call, so often, before or after the call takes effect.
+// Fault injection for one engine. A rule selects requests, how many of them to affect, and whether it applies
+// before or after they take effect.
 
-/** What happens to matching calls. */
+/** Describes what happens to matching requests. */
 export type FaultRule = {
-  /** Method and path without version; a star stands for one path segment, as in `DELETE /nodes/*`. */
+  /**
+   * The method and the path without a version. An asterisk matches one path segment, as in `DELETE /nodes/*`.
+   */
   readonly match: string;
   /**
-   * `delay` answers late, `hold` once the faults are cleared, `hang` never. `die` breaks the connection, `bad-json` cuts the
-   * answer, `status` refuses.
+   * `delay` responds late, `hold` responds when the faults are cleared, and `hang` never responds. `die`
+   * breaks the connection, `bad-json` truncates the response, and `status` responds with an error.
    */
   readonly kind: 'delay' | 'hold' | 'hang' | 'die' | 'bad-json' | 'status';
-  /** How many calls it hits; default: all until `clearFaults`. */
+  /** The number of requests to affect. Default: all of them until `clearFaults`. */
   readonly times?: number;
-  /** `after`: the call takes effect first, only its answer is lost or late. Default `before`. */
+  /** With `after`, the request takes effect and only its response is lost or late. Default: `before`. */
   readonly when?: 'before' | 'after';
   /** For `delay`, in real milliseconds. */
   readonly delayMs?: number;
@@ -27,36 +30,38 @@ export type Faults = {
   clear(): void;
   /** Resolves at the next `clear`. */
   whenCleared(): Promise<void>;
-  /** How many calls that are still to come the rules with `times` will hit. */
-  left(): number;
-  /** The rule that hits this call; counts it. */
+  /** Returns how many more requests the rules with `times` will affect. */
+  remaining(): number;
+  /** Returns the rule that applies to this request, and counts the request against it. */
   take(method: string, path: string): FaultRule | undefined;
 };
 
-const fits = (match: string, call: string): boolean => {
+const matchesCall = (match: string, call: string): boolean => {
   const pattern = match.split('*').map((part) => part.replace(/[.*+?^${}()|[\]\\]/g, '\\$&'));
   return new RegExp(`^${pattern.join('[^/]+')}$`).test(call);
 };
 
-/** Starts without faults. */
 export const createFaults = (): Faults => {
-  let rules: { rule: FaultRule; left: number }[] = [];
-  const waiting: (() => void)[] = [];
+  let rules: { rule: FaultRule; remaining: number }[] = [];
+  const waiters: (() => void)[] = [];
   return {
     add: (rule) => {
-      rules.push({ rule, left: rule.times ?? Number.POSITIVE_INFINITY });
+      rules.push({ rule, remaining: rule.times ?? Number.POSITIVE_INFINITY });
     },
     clear: () => {
       rules = [];
-      for (const resume of waiting.splice(0)) resume();
+      for (const resume of waiters.splice(0)) resume();
     },
-    whenCleared: () => new Promise((resolve) => waiting.push(resolve)),
-    left: () => rules.reduce((sum, { rule, left }) => sum + (rule.times === undefined ? 0 : left), 0),
+    whenCleared: () => new Promise((resolve) => waiters.push(resolve)),
+    remaining: () =>
+      rules.reduce((sum, { rule, remaining }) => sum + (rule.times === undefined ? 0 : remaining), 0),
     take: (method, path) => {
-      const hit = rules.find(({ rule, left }) => left > 0 && fits(rule.match, `${method} ${path}`));
-      if (!hit) return undefined;
-      hit.left -= 1;
-      return hit.rule;
+      const matched = rules.find(
+        ({ rule, remaining }) => remaining > 0 && matchesCall(rule.match, `${method} ${path}`),
+      );
+      if (!matched) return undefined;
+      matched.remaining -= 1;
+      return matched.rule;
     },
   };
 };

@@ -1,4 +1,4 @@
-// Lets a test postpone a transition, so that it can act before it however slow the machine is.
+// Lets a test postpone a transition, so that the test can act first even on a slow machine.
 import type { Transition, World } from './model.ts';
 
 /** How often a postponed transition checks whether it was released, in model milliseconds. */

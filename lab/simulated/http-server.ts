@@ -1,4 +1,5 @@
-// The HTTP side of one engine: its unix socket, API versions, bodies, errors, faults.
+// The HTTP server of a simulated engine. It handles the Unix socket, API versions, request bodies, errors and
+// injected faults.
 import { linkSync, renameSync, rmSync } from 'node:fs';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -7,36 +8,38 @@ import { streamLogs } from './container-logs.ts';
 import type { EngineProfile } from './engine-versions.ts';
 import { streamEvents } from './events-route.ts';
 import type { FaultRule, Faults } from './faults.ts';
-import { swarmHeader } from './info.ts';
+import { getSwarmHeader } from './info.ts';
 import type { Engine, World } from './model.ts';
 import { parseBody } from './request-body.ts';
 import { findRoute } from './routes.ts';
 
-/** One call that an engine answered, for tests to count. */
+/** A request that an engine responded to, recorded so that tests can count requests. */
 export type CallRecord = { readonly method: string; readonly path: string; readonly status: number };
 
-/** The listening side of an engine. */
 export type EngineServer = {
   listen(): Promise<void>;
-  /** Breaks every connection. `crash` leaves the socket file behind, so that a dial is refused as after a kill -9. */
-  close(how: 'crash' | 'clean'): Promise<void>;
-  /** Lets calls through again that arrived while the engine was frozen. */
+  /**
+   * Closes every connection. `crash` leaves the socket file behind, so that connecting is refused as after a
+   * kill -9.
+   */
+  close(mode: 'crash' | 'clean'): Promise<void>;
+  /** Resumes the requests that arrived while the engine was frozen. */
   thaw(): void;
 };
 
-const versionNumber = (text: string): number => {
+const parseApiVersion = (text: string): number => {
   const [major = '0', minor = '0'] = text.split('.');
   return Number(major) * 1_000 + Number(minor);
 };
 
 const assertVersion = (profile: EngineProfile, version: string): void => {
-  if (versionNumber(version) > versionNumber(profile.apiVersion)) {
+  if (parseApiVersion(version) > parseApiVersion(profile.apiVersion)) {
     throw new ApiError(
       400,
       `client version ${version} is too new. Maximum supported API version is ${profile.apiVersion}`,
     );
   }
-  if (versionNumber(version) < versionNumber(profile.minApiVersion)) {
+  if (parseApiVersion(version) < parseApiVersion(profile.minApiVersion)) {
     throw new ApiError(
       400,
       `client version ${version} is too old. Minimum supported API version is ${profile.minApiVersion}, please upgrade your client to a newer version`,
@@ -68,7 +71,7 @@ const send = (response: ServerResponse, status: number, body: unknown): void => 
 const sendError = (response: ServerResponse, error: unknown): void => {
   if (!(error instanceof ApiError)) {
     send(response, 500, { message: error instanceof Error ? error.message : 'unknown error' });
-  } else if (error.plain) {
+  } else if (error.isPlainText) {
     response
       .writeHead(error.status, { 'Content-Type': 'text/plain; charset=utf-8' })
       .end(`${error.message}\n`);
@@ -77,7 +80,7 @@ const sendError = (response: ServerResponse, error: unknown): void => {
   }
 };
 
-const play = async (
+const applyFault = async (
   faults: Faults,
   fault: FaultRule,
   response: ServerResponse,
@@ -105,28 +108,28 @@ const play = async (
   }
 };
 
-/** Does not listen yet. */
+/** Creates the server without listening yet. */
 export const createEngineServer = ({
   world,
   engine,
   faults,
-  onAnswer,
+  onResponse,
 }: {
   world: World;
   engine: Engine;
   faults: Faults;
-  onAnswer: (call: CallRecord) => void;
+  onResponse: (call: CallRecord) => void;
 }): EngineServer => {
-  const frozen = new Set<() => void>();
+  const frozenRequests = new Set<() => void>();
   const { profile } = engine;
 
-  const answer = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
-    if (engine.process === 'paused') await new Promise<void>((resolve) => frozen.add(resolve));
+  const handleRequest = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
+    if (engine.process === 'paused') await new Promise<void>((resolve) => frozenRequests.add(resolve));
     const url = new URL(request.url ?? '/', 'http://engine');
     const [, version, rest] = /^\/v(\d+(?:\.\d+)?)(\/.*)$/.exec(url.pathname) ?? [];
     const path = rest ?? url.pathname;
     const method = request.method === 'HEAD' ? 'GET' : (request.method ?? 'GET');
-    response.on('finish', () => onAnswer({ method, path, status: response.statusCode }));
+    response.on('finish', () => onResponse({ method, path, status: response.statusCode }));
     response.setHeader('Api-Version', profile.apiVersion);
     response.setHeader('Docker-Experimental', 'false');
     response.setHeader('Ostype', 'linux');
@@ -134,9 +137,9 @@ export const createEngineServer = ({
     const text = await readText(request);
     if (version !== undefined) assertVersion(profile, version);
     const fault = faults.take(method, path);
-    if (fault && fault.when !== 'after' && (await play(faults, fault, response)) === 'done') return;
+    if (fault && fault.when !== 'after' && (await applyFault(faults, fault, response)) === 'done') return;
     if (method === 'GET' && path === '/_ping') {
-      if (profile.swarmHeader) response.setHeader('Swarm', swarmHeader(engine));
+      if (profile.swarmHeader) response.setHeader('Swarm', getSwarmHeader(engine));
       response.writeHead(200, { 'Content-Type': 'text/plain; charset=utf-8', 'Content-Length': 2 }).end('OK');
       return;
     }
@@ -144,9 +147,9 @@ export const createEngineServer = ({
       streamEvents(world, engine, url.searchParams, response);
       return;
     }
-    const [, logged] = /^\/containers\/([^/]+)\/logs$/.exec(path) ?? [];
-    if (method === 'GET' && logged !== undefined) {
-      streamLogs(world, engine, decodeURIComponent(logged), url.searchParams, response);
+    const [, logsContainerId] = /^\/containers\/([^/]+)\/logs$/.exec(path) ?? [];
+    if (method === 'GET' && logsContainerId !== undefined) {
+      streamLogs(world, engine, decodeURIComponent(logsContainerId), url.searchParams, response);
       return;
     }
     const found = findRoute(method, path);
@@ -162,12 +165,12 @@ export const createEngineServer = ({
       body,
       apiVersion: version ?? profile.apiVersion,
     });
-    if (fault?.when === 'after' && (await play(faults, fault, response)) === 'done') return;
+    if (fault?.when === 'after' && (await applyFault(faults, fault, response)) === 'done') return;
     send(response, found.route.status ?? 200, result);
   };
 
   const server = createServer((request, response) => {
-    answer(request, response).catch((error: unknown) => sendError(response, error));
+    handleRequest(request, response).catch((error: unknown) => sendError(response, error));
   });
   server.keepAliveTimeout = 0;
   server.requestTimeout = 0;
@@ -182,20 +185,20 @@ export const createEngineServer = ({
           resolve();
         });
       }),
-    close: async (how) => {
-      const spare = `${engine.socketPath}.dead`;
+    close: async (mode) => {
+      const backupPath = `${engine.socketPath}.dead`;
       // Node unlinks the socket when it closes; a killed engine does not.
-      if (how === 'crash') linkSync(engine.socketPath, spare);
+      if (mode === 'crash') linkSync(engine.socketPath, backupPath);
       await new Promise<void>((resolve) => {
         server.close(() => resolve());
         server.closeAllConnections();
       });
-      if (how === 'crash') renameSync(spare, engine.socketPath);
-      frozen.clear();
+      if (mode === 'crash') renameSync(backupPath, engine.socketPath);
+      frozenRequests.clear();
     },
     thaw: () => {
-      for (const goOn of frozen) goOn();
-      frozen.clear();
+      for (const resume of frozenRequests) resume();
+      frozenRequests.clear();
     },
   };
 };

@@ -1,20 +1,20 @@
-// GET /info and /version.
-import { ApiError, TEXT } from './api-error.ts';
-import { control } from './control.ts';
+// Implements GET /info and GET /version.
+import { ApiError, ERROR_MESSAGES } from './api-error.ts';
+import { accessCluster } from './control.ts';
 import type { JsonObject } from './json-fields.ts';
 import { type Engine, engineOf, type World } from './model.ts';
 import { managerAddress } from './nodes.ts';
 import { clusterInfoJson } from './swarm-spec.ts';
 
-const KERNEL = '6.1.0-simulated';
+const KERNEL_VERSION = '6.1.0-simulated';
 
-/** moby daemon/cluster/swarm.go. */
-const TWO_MANAGERS = `WARNING: Running Swarm in a two-manager configuration. This configuration provides
+/** From moby daemon/cluster/swarm.go. */
+const TWO_MANAGERS_WARNING = `WARNING: Running Swarm in a two-manager configuration. This configuration provides
          no fault tolerance, and poses a high risk to lose control over the cluster.
          Refer to https://docs.docker.com/engine/swarm/admin_guide/ to configure the
          Swarm for fault-tolerance.`;
 
-const remoteManagers = (world: World, engine: Engine): JsonObject[] | null => {
+const listRemoteManagers = (world: World, engine: Engine): JsonObject[] | null => {
   const { membership } = engine;
   if (membership?.state !== 'active') return null;
   const { cluster } = membership;
@@ -28,12 +28,12 @@ const remoteManagers = (world: World, engine: Engine): JsonObject[] | null => {
 };
 
 /**
- * The `Swarm` part of GET /info. It never fails; a manager without a leader waits for one first, as with every read of the
- * cluster (moby daemon/cluster/swarm.go, Info).
+ * Returns the `Swarm` section of GET /info. It never fails, but a manager without a leader first waits for
+ * one, as for every cluster read (moby daemon/cluster/swarm.go, Info).
  */
-const swarmSection = async (world: World, engine: Engine): Promise<JsonObject> => {
+const getSwarmInfo = async (world: World, engine: Engine): Promise<JsonObject> => {
   const { membership } = engine;
-  const blank = {
+  const inactive = {
     NodeID: '',
     NodeAddr: '',
     LocalNodeState: 'inactive',
@@ -43,23 +43,23 @@ const swarmSection = async (world: World, engine: Engine): Promise<JsonObject> =
   };
   if (engine.pendingJoin && !membership) {
     const RemoteManagers = [{ NodeID: '', Addr: engine.pendingJoin.remote }];
-    return { ...blank, LocalNodeState: 'pending', RemoteManagers };
+    return { ...inactive, LocalNodeState: 'pending', RemoteManagers };
   }
-  if (!membership) return blank;
+  if (!membership) return inactive;
   if (membership.state === 'locked') {
-    return { ...blank, NodeAddr: engine.address, LocalNodeState: 'locked', Error: TEXT.locked };
+    return { ...inactive, NodeAddr: engine.address, LocalNodeState: 'locked', Error: ERROR_MESSAGES.locked };
   }
-  if (engine.startError !== '') return { ...blank, LocalNodeState: 'error', Error: engine.startError };
+  if (engine.startError !== '') return { ...inactive, LocalNodeState: 'error', Error: engine.startError };
   const section = {
     NodeID: membership.nodeId,
     NodeAddr: membership.cluster.nodes.get(membership.nodeId)?.address ?? engine.address,
     LocalNodeState: membership.stranded || membership.unlocking ? 'pending' : membership.state,
     ControlAvailable: membership.controlAvailable,
     Error: '',
-    RemoteManagers: remoteManagers(world, engine),
+    RemoteManagers: listRemoteManagers(world, engine),
   };
   if (!membership.controlAvailable) return section;
-  const cluster = await control(world, engine, 'read').catch((error: unknown) => {
+  const cluster = await accessCluster(world, engine, 'read').catch((error: unknown) => {
     if (error instanceof ApiError) return error;
     throw error;
   });
@@ -68,13 +68,12 @@ const swarmSection = async (world: World, engine: Engine): Promise<JsonObject> =
     ...section,
     Nodes: cluster.nodes.size,
     Managers: cluster.members.size,
-    ...(cluster.members.size === 2 ? { Warnings: [TWO_MANAGERS] } : {}),
+    ...(cluster.members.size === 2 ? { Warnings: [TWO_MANAGERS_WARNING] } : {}),
     Cluster: clusterInfoJson(cluster),
   };
 };
 
-/** GET /info. */
-export const infoJson = async (world: World, engine: Engine): Promise<JsonObject> => ({
+export const getInfoJson = async (world: World, engine: Engine): Promise<JsonObject> => ({
   ID: engine.id,
   Containers: 0,
   ContainersRunning: 0,
@@ -91,7 +90,7 @@ export const infoJson = async (world: World, engine: Engine): Promise<JsonObject
   LoggingDriver: 'json-file',
   CgroupDriver: 'cgroupfs',
   CgroupVersion: '1',
-  KernelVersion: KERNEL,
+  KernelVersion: KERNEL_VERSION,
   OperatingSystem: 'Simulated Linux',
   OSVersion: '12',
   OSType: 'linux',
@@ -103,14 +102,13 @@ export const infoJson = async (world: World, engine: Engine): Promise<JsonObject
   Labels: Object.entries(engine.labels).map(([key, value]) => `${key}=${value}`),
   ExperimentalBuild: false,
   ServerVersion: engine.profile.version,
-  Swarm: await swarmSection(world, engine),
+  Swarm: await getSwarmInfo(world, engine),
   LiveRestoreEnabled: engine.setting === 'live-restore',
   ...(engine.setting?.endsWith('nftables') ? { FirewallBackend: { Driver: 'nftables' } } : {}),
   Warnings: null,
 });
 
-/** GET /version. */
-export const versionJson = (engine: Engine): JsonObject => ({
+export const getVersionJson = (engine: Engine): JsonObject => ({
   Platform: { Name: '' },
   Components: [
     { Name: 'Engine', Version: engine.profile.version, Details: { ApiVersion: engine.profile.apiVersion } },
@@ -122,12 +120,12 @@ export const versionJson = (engine: Engine): JsonObject => ({
   GoVersion: engine.profile.goVersion,
   Os: 'linux',
   Arch: 'amd64',
-  KernelVersion: KERNEL,
+  KernelVersion: KERNEL_VERSION,
   BuildTime: '2024-01-01T00:00:00.000000000+00:00',
 });
 
-/** The `Swarm` header of GET /_ping. */
-export const swarmHeader = (engine: Engine): string => {
+/** Returns the `Swarm` header of GET /_ping. */
+export const getSwarmHeader = (engine: Engine): string => {
   const { membership } = engine;
   if (!membership) return engine.pendingJoin ? 'pending' : 'inactive';
   if (membership.state !== 'active') return membership.state;

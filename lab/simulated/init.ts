@@ -1,11 +1,11 @@
-// POST /swarm/init: a new swarm, or a new beginning of an old one (new-beginning.ts).
-import { advertiseAddress, listenAddress } from './addresses.ts';
-import { ApiError, TEXT } from './api-error.ts';
+// Implements POST /swarm/init, which creates a swarm or, with ForceNewCluster, rebuilds an existing one.
+import { parseAdvertiseAddress, parseListenAddress } from './addresses.ts';
+import { ApiError, ERROR_MESSAGES } from './api-error.ts';
 import { createCertificateAuthority } from './certificate-authority.ts';
-import { changeRaft } from './effects.ts';
-import { noteChange } from './election.ts';
-import { goTime, newId, newTokenSecret, newUnlockKey } from './identifiers.ts';
-import { type JsonObject, numberAt, objectAt, textAt, textsAt } from './json-fields.ts';
+import { changeRaftMembership } from './effects.ts';
+import { updateLeadership } from './election.ts';
+import { formatGoTime, generateId, generateTokenSecret, generateUnlockKey } from './identifiers.ts';
+import { getNumber, getObject, getString, getStrings, type JsonObject } from './json-fields.ts';
 import { type Availability, type Cluster, type Engine, type Membership, touch, type World } from './model.ts';
 import { createIngress } from './network-routes.ts';
 import { beginAnew } from './new-beginning.ts';
@@ -14,17 +14,17 @@ import { assertSwarmSpec, mergedSwarmSpec } from './swarm-spec.ts';
 
 const INIT_MS = 500;
 
-/** The availability of an init or join body, `active` where none is given. */
-export const availabilityOf = (body: JsonObject): Availability => {
-  const text = textAt(body, 'Availability');
+/** Returns the availability in an init or join body. The default is `active`. */
+export const parseAvailability = (body: JsonObject): Availability => {
+  const text = getString(body, 'Availability');
   const availability = text.toLowerCase();
   if (availability === '') return 'active';
   if (availability === 'active' || availability === 'pause' || availability === 'drain') return availability;
   throw new ApiError(500, `invalid Availability: ${JSON.stringify(text)}`);
 };
 
-/** A fresh membership, before anything is known of it. */
-export const newMembership = (cluster: Cluster, nodeId: string, listenAddr: string): Membership => ({
+/** Creates the initial membership of a node, as an active worker. */
+export const createMembership = (cluster: Cluster, nodeId: string, listenAddr: string): Membership => ({
   state: 'active',
   nodeId,
   cluster,
@@ -40,15 +40,15 @@ export const newMembership = (cluster: Cluster, nodeId: string, listenAddr: stri
   handoverUntilMs: 0,
 });
 
-const dataPathPort = (body: JsonObject): number => {
-  const port = numberAt(body, 'DataPathPort');
+const parseDataPathPort = (body: JsonObject): number => {
+  const port = getNumber(body, 'DataPathPort');
   if (port === 0) return 4789;
   if (port >= 1024 && port <= 49151) return port;
   throw new ApiError(500, `Datapath port number is not in valid range (1024-49151) : ${port}`);
 };
 
-const addressPool = (body: JsonObject): string[] => {
-  const pools = textsAt(body, 'DefaultAddrPool');
+const parseAddressPool = (body: JsonObject): string[] => {
+  const pools = getStrings(body, 'DefaultAddrPool');
   for (const pool of pools) {
     const [, bits] = /^\d+(?:\.\d+){3}\/(\d+)$/.exec(pool) ?? [];
     if (bits === undefined || Number(bits) > 32) {
@@ -58,36 +58,40 @@ const addressPool = (body: JsonObject): string[] => {
   return pools.length > 0 ? pools : ['10.0.0.0/8'];
 };
 
-/** moby daemon/config, IsSwarmCompatible; nftables since 29.0, and allowed with the feature swarm-nftables since 29.6. */
+/**
+ * Mirrors IsSwarmCompatible in moby daemon/config. nftables is rejected since 29.0, and allowed with the
+ * feature swarm-nftables since 29.6.
+ */
 export const assertSwarmCompatible = ({ setting }: Engine): void => {
   if (setting === undefined || setting === 'swarm-nftables') return;
-  const what = setting === 'nftables' ? '--firewall-backend=nftables' : '--live-restore daemon configuration';
-  throw new ApiError(500, `${what} is incompatible with swarm mode`);
+  const option =
+    setting === 'nftables' ? '--firewall-backend=nftables' : '--live-restore daemon configuration';
+  throw new ApiError(500, `${option} is incompatible with swarm mode`);
 };
 
-const newCluster = (world: World, body: JsonObject): Cluster => {
-  const at = goTime(world.nano());
-  const spec = mergedSwarmSpec(objectAt(body, 'Spec'));
-  // Either place will do: moby sets the one, then merges the other.
+const createCluster = (world: World, body: JsonObject): Cluster => {
+  const now = formatGoTime(world.nano());
+  const spec = mergedSwarmSpec(getObject(body, 'Spec'));
+  // Either field enables autolock, because moby sets the first and then merges the second.
   const autolock =
     body.AutoLockManagers === true ||
-    objectAt(objectAt(body, 'Spec'), 'EncryptionConfig').AutoLockManagers === true;
+    getObject(getObject(body, 'Spec'), 'EncryptionConfig').AutoLockManagers === true;
   if (autolock) spec.EncryptionConfig = { AutoLockManagers: true };
   return {
-    id: newId(),
-    createdAt: at,
-    updatedAt: at,
+    id: generateId(),
+    createdAt: now,
+    updatedAt: now,
     versionIndex: 10,
     index: 10,
     spec,
-    secrets: { worker: newTokenSecret(), manager: newTokenSecret() },
+    secrets: { worker: generateTokenSecret(), manager: generateTokenSecret() },
     ca: createCertificateAuthority(),
     nextCa: undefined,
     cancelRotation: undefined,
-    unlockKey: autolock ? newUnlockKey() : '',
-    defaultAddrPool: addressPool(body),
-    subnetSize: numberAt(body, 'SubnetSize') || 24,
-    dataPathPort: dataPathPort(body),
+    unlockKey: autolock ? generateUnlockKey() : '',
+    defaultAddrPool: parseAddressPool(body),
+    subnetSize: getNumber(body, 'SubnetSize') || 24,
+    dataPathPort: parseDataPathPort(body),
     nodes: new Map(),
     services: new Map(),
     networks: new Map(),
@@ -107,29 +111,30 @@ const newCluster = (world: World, body: JsonObject): Cluster => {
 /** @returns the node id */
 export const initSwarm = async (world: World, engine: Engine, body: JsonObject): Promise<string> => {
   const force = body.ForceNewCluster === true;
-  if (engine.pendingJoin || (engine.membership && !force)) throw new ApiError(503, TEXT.alreadyInSwarm);
+  if (engine.pendingJoin || (engine.membership && !force))
+    throw new ApiError(503, ERROR_MESSAGES.alreadyInSwarm);
   assertSwarmCompatible(engine);
   if (force && engine.membership && engine.membership.role !== 'manager')
-    throw new ApiError(503, TEXT.notManager);
-  const listenAddr = listenAddress(engine, textAt(body, 'ListenAddr'));
-  const address = advertiseAddress(engine, textAt(body, 'AdvertiseAddr'));
+    throw new ApiError(503, ERROR_MESSAGES.notManager);
+  const listenAddr = parseListenAddress(engine, getString(body, 'ListenAddr'));
+  const address = parseAdvertiseAddress(engine, getString(body, 'AdvertiseAddr'));
   if (engine.membership) return beginAnew(world, engine, engine.membership, body, listenAddr);
   engine.dropped = undefined;
-  assertSwarmSpec(objectAt(body, 'Spec'));
-  const availability = availabilityOf(body);
-  const cluster = newCluster(world, body);
+  assertSwarmSpec(getObject(body, 'Spec'));
+  const availability = parseAvailability(body);
+  const cluster = createCluster(world, body);
   createIngress(world, cluster);
-  const membership = newMembership(cluster, newId(), listenAddr);
+  const membership = createMembership(cluster, generateId(), listenAddr);
   membership.role = 'manager';
   engine.membership = membership;
   await world.clock.wait(INIT_MS);
   world.clusters.add(cluster);
-  changeRaft(world, cluster, membership.nodeId, 'enter');
+  changeRaftMembership(world, cluster, membership.nodeId, 'enter');
   cluster.leader = membership.nodeId;
   membership.controlAvailable = true;
   const spec = { Labels: {}, Role: 'manager' as const, Availability: availability };
   addNode(world, cluster, engine, { id: membership.nodeId, address, spec });
-  noteChange(world, cluster);
+  updateLeadership(world, cluster);
   touch(world, cluster, cluster);
   return membership.nodeId;
 };

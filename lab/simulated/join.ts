@@ -1,25 +1,25 @@
-// POST /swarm/join: finding the manager, checking the token, becoming a node.
-import { advertiseAddress, listenAddress, portOf, remoteAddress } from './addresses.ts';
-import { ApiError, grpcError, TEXT } from './api-error.ts';
-import { noteEffect } from './effects.ts';
-import { digestHex, newId, parseJoinToken } from './identifiers.ts';
-import { assertSwarmCompatible, availabilityOf, newMembership } from './init.ts';
-import { type JsonObject, textAt, textsAt } from './json-fields.ts';
+// Implements POST /swarm/join: connects to the manager, validates the token and adds the node.
+import { getListenPort, parseAdvertiseAddress, parseListenAddress, parseRemoteAddress } from './addresses.ts';
+import { ApiError, ERROR_MESSAGES, grpcError } from './api-error.ts';
+import { recordEffect } from './effects.ts';
+import { generateId, parseJoinToken, toHexDigest } from './identifiers.ts';
+import { assertSwarmCompatible, createMembership, parseAvailability } from './init.ts';
+import { getString, getStrings, type JsonObject } from './json-fields.ts';
 import { type Availability, type Cluster, canTalk, type Engine, type Role, type World } from './model.ts';
 import { addNode } from './nodes.ts';
 import { seesLeader } from './quorum.ts';
 import { joinRaft } from './roles.ts';
 
-const WORKER_MS = 90;
-const MANAGER_MS = 550;
-/** swarmkit goes on trying that long before it gives a refusal back. */
+const WORKER_JOIN_MS = 90;
+const MANAGER_JOIN_MS = 550;
+/** swarmkit retries for this long before it returns a refusal. */
 const REFUSAL_MS = 10_000;
-const ANSWER_LIMIT_MS = 20_000;
+const RESPONSE_TIMEOUT_MS = 20_000;
 const RETRY_MS = 500;
 
 type JoinRequest = {
   readonly remote: string;
-  /** Undefined: no token was given. */
+  /** Undefined if the request has no token. */
   readonly token: { digest: string; secret: string } | undefined;
   readonly availability: Availability;
   readonly address: string;
@@ -27,40 +27,43 @@ type JoinRequest = {
 };
 
 const parseRequest = (engine: Engine, body: JsonObject): JoinRequest => {
-  const listen = textAt(body, 'ListenAddr');
+  const listen = getString(body, 'ListenAddr');
   if (listen === '') throw new ApiError(400, 'invalid ListenAddr "": invalid empty address');
-  const [remote] = textsAt(body, 'RemoteAddrs');
+  const [remote] = getStrings(body, 'RemoteAddrs');
   if (remote === undefined) throw new ApiError(400, 'at least 1 RemoteAddr is required to join');
-  const listenAddr = listenAddress(engine, listen);
+  const listenAddr = parseListenAddress(engine, listen);
   let address = engine.address;
   try {
-    address = advertiseAddress(engine, textAt(body, 'AdvertiseAddr'));
+    address = parseAdvertiseAddress(engine, getString(body, 'AdvertiseAddr'));
   } catch {
-    // The engine ignores an address that makes no sense here: the manager sees the real one anyway.
+    // The engine ignores an invalid address here, because the manager sees the real one anyway.
   }
-  const availability = availabilityOf(body);
-  const text = textAt(body, 'JoinToken');
+  const availability = parseAvailability(body);
+  const text = getString(body, 'JoinToken');
   const token = parseJoinToken(text);
   if (text !== '' && !token) throw new ApiError(500, 'invalid join token');
   return { remote, token, availability, address, listenAddr };
 };
 
-/** What answers at the address: a swarm with a leader, a closed port, or nothing. */
-const dial = (world: World, engine: Engine, remote: string): Cluster | 'closed' | 'silent' => {
-  const { host, port } = remoteAddress(remote);
+/**
+ * Returns what is found at the address: a swarm with a leader, `closed` for a closed port, or `silent` if
+ * nothing responds.
+ */
+const connectToManager = (world: World, engine: Engine, remote: string): Cluster | 'closed' | 'silent' => {
+  const { host, port } = parseRemoteAddress(remote);
   const target = [...world.engines].find((other) => other.address === host);
   if (!target?.powered || engine.cable === 'cut' || target.cable === 'cut' || target.process === 'paused')
     return 'silent';
   const { membership } = target;
-  const listens = membership ? portOf(membership.listenAddr) : '';
-  if (target.process === 'stopped' || port !== listens) return 'closed';
+  const listenPort = membership ? getListenPort(membership.listenAddr) : '';
+  if (target.process === 'stopped' || port !== listenPort) return 'closed';
   if (membership?.state !== 'active' || membership.role !== 'manager') return 'closed';
-  const answers = seesLeader(world, membership.cluster, target) && canTalk(engine, target);
-  return answers ? membership.cluster : 'silent';
+  const isResponsive = seesLeader(world, membership.cluster, target) && canTalk(engine, target);
+  return isResponsive ? membership.cluster : 'silent';
 };
 
-const closedPort = (engine: Engine, remote: string): ApiError => {
-  const { host, port } = remoteAddress(remote);
+const createConnectionRefusedError = (engine: Engine, remote: string): ApiError => {
+  const { host, port } = parseRemoteAddress(remote);
   const colon = engine.profile.strictBody ? ':' : '';
   return grpcError(
     'Unavailable',
@@ -68,8 +71,8 @@ const closedPort = (engine: Engine, remote: string): ApiError => {
   );
 };
 
-const refusal = (cluster: Cluster, token: JoinRequest['token']): ApiError | undefined => {
-  const digest = token && digestHex(token.digest);
+const findTokenError = (cluster: Cluster, token: JoinRequest['token']): ApiError | undefined => {
+  const digest = token && toHexDigest(token.digest);
   if (digest !== undefined && digest !== Buffer.from(cluster.ca.digest).toString('hex')) {
     return new ApiError(500, `remote CA does not match fingerprint. Expected: ${digest}`);
   }
@@ -77,61 +80,69 @@ const refusal = (cluster: Cluster, token: JoinRequest['token']): ApiError | unde
   return grpcError('InvalidArgument', 'A valid join token is necessary to join this cluster');
 };
 
-const enter = async (world: World, engine: Engine, cluster: Cluster, request: JoinRequest): Promise<void> => {
+const addToCluster = async (
+  world: World,
+  engine: Engine,
+  cluster: Cluster,
+  request: JoinRequest,
+): Promise<void> => {
   const role: Role = request.token?.secret === cluster.secrets.manager ? 'manager' : 'worker';
-  await world.clock.wait(role === 'worker' ? WORKER_MS : MANAGER_MS);
-  const membership = newMembership(cluster, newId(), request.listenAddr);
+  await world.clock.wait(role === 'worker' ? WORKER_JOIN_MS : MANAGER_JOIN_MS);
+  const membership = createMembership(cluster, generateId(), request.listenAddr);
   engine.membership = membership;
   const spec = { Labels: {}, Role: role, Availability: request.availability };
   const node = addNode(world, cluster, engine, { id: membership.nodeId, address: request.address, spec });
-  const about = { through: engine.hostname, cluster: cluster.id, subject: node.id };
-  noteEffect(world, { ...about, path: 'joined', old: false, new: true });
+  const source = { through: engine.hostname, cluster: cluster.id, subject: node.id };
+  recordEffect(world, { ...source, path: 'joined', old: false, new: true });
   if (role === 'manager') joinRaft(world, cluster, node);
 };
 
-const attempt = async (
+const attemptJoin = async (
   world: World,
   engine: Engine,
   request: JoinRequest,
-  stopped: () => boolean,
+  isStopped: () => boolean,
 ): Promise<void> => {
   const startMs = world.clock.nowMs();
   const refuse = async (error: ApiError): Promise<never> => {
     await world.clock.wait(startMs + REFUSAL_MS - world.clock.nowMs());
     throw error;
   };
-  while (!stopped()) {
-    const found = dial(world, engine, request.remote);
-    if (found === 'closed') return refuse(closedPort(engine, request.remote));
+  while (!isStopped()) {
+    const found = connectToManager(world, engine, request.remote);
+    if (found === 'closed') return refuse(createConnectionRefusedError(engine, request.remote));
     if (found !== 'silent') {
-      const error = refusal(found, request.token);
-      return error ? refuse(error) : enter(world, engine, found, request);
+      const error = findTokenError(found, request.token);
+      return error ? refuse(error) : addToCluster(world, engine, found, request);
     }
     await world.clock.wait(RETRY_MS);
   }
 };
 
-/** @throws ApiError as the engine: at once for a bad request, after 10 s for a refusal, after 20 s for silence */
+/**
+ * @throws ApiError with the engine's timing: immediately for a bad request, after 10 s for a refusal, and
+ * after 20 s if nothing responds.
+ */
 export const joinSwarm = async (world: World, engine: Engine, body: JsonObject): Promise<void> => {
-  if (engine.membership || engine.pendingJoin) throw new ApiError(503, TEXT.alreadyInSwarm);
+  if (engine.membership || engine.pendingJoin) throw new ApiError(503, ERROR_MESSAGES.alreadyInSwarm);
   assertSwarmCompatible(engine);
   const request = parseRequest(engine, body);
   engine.dropped = undefined;
-  let stopped = false;
+  let isStopped = false;
   const pending = {
     remote: request.remote,
     stop: () => {
-      stopped = true;
+      isStopped = true;
       if (engine.pendingJoin === pending) engine.pendingJoin = undefined;
     },
   };
   engine.pendingJoin = pending;
-  const joined = attempt(world, engine, request, () => stopped).finally(pending.stop);
-  const limit = world.clock.wait(ANSWER_LIMIT_MS).then(() => {
-    if (engine.pendingJoin === pending) throw new ApiError(503, TEXT.joinTimeout);
+  const joined = attemptJoin(world, engine, request, () => isStopped).finally(pending.stop);
+  const timeout = world.clock.wait(RESPONSE_TIMEOUT_MS).then(() => {
+    if (engine.pendingJoin === pending) throw new ApiError(503, ERROR_MESSAGES.joinTimeout);
   });
-  // The loser of the race may still fail, with nobody left to hear it.
-  limit.catch(() => {});
+  // The loser of the race may still reject, which must not become an unhandled rejection.
+  timeout.catch(() => {});
   joined.catch(() => {});
-  await Promise.race([joined, limit]);
+  await Promise.race([joined, timeout]);
 };

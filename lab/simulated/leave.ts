@@ -1,8 +1,8 @@
 // POST /swarm/leave and the unlocking of a manager.
-import { ApiError, TEXT } from './api-error.ts';
-import { control } from './control.ts';
-import { noteEffect, quorumAround } from './effects.ts';
-import { type JsonObject, textAt } from './json-fields.ts';
+import { ApiError, ERROR_MESSAGES } from './api-error.ts';
+import { accessCluster } from './control.ts';
+import { recordEffect, trackQuorum } from './effects.ts';
+import { getString, type JsonObject } from './json-fields.ts';
 import { settleReturn, settleSilence } from './machine.ts';
 import { type Cluster, type Engine, engineOf, type World } from './model.ts';
 import { isReachable } from './nodes.ts';
@@ -45,16 +45,16 @@ export const leaveSwarm = async (world: World, engine: Engine, force: boolean): 
     return world.clock.wait(PENDING_MS);
   }
   const { membership } = engine;
-  if (!membership) throw new ApiError(503, TEXT.notPartOfSwarm);
-  if (membership.state === 'locked' && !force) throw new ApiError(503, TEXT.leaveLocked);
-  const hasExpired = engine.startError === TEXT.certificateExpired;
+  if (!membership) throw new ApiError(503, ERROR_MESSAGES.notPartOfSwarm);
+  if (membership.state === 'locked' && !force) throw new ApiError(503, ERROR_MESSAGES.leaveLocked);
+  const hasExpired = engine.startError === ERROR_MESSAGES.certificateExpired;
   // Its node does not run, so it manages nothing (moby daemon/cluster/swarm.go, Leave: IsActiveManager).
   if (membership.role === 'manager' && !force && !hasExpired) {
     throw managerRefusal(world, engine, membership.cluster, membership.nodeId);
   }
   await world.clock.wait(membership.role === 'manager' ? MANAGER_MS : WORKER_MS);
   if (engine.membership !== membership) return;
-  const quorum = quorumAround(world, membership.cluster, () => {
+  const quorum = trackQuorum(world, membership.cluster, () => {
     engine.membership = undefined;
   });
   if (hasExpired) {
@@ -62,7 +62,7 @@ export const leaveSwarm = async (world: World, engine: Engine, force: boolean): 
     engine.cable = 'in';
   }
   const about = { through: engine.hostname, cluster: membership.cluster.id, subject: membership.nodeId };
-  noteEffect(world, { ...about, path: 'left', old: false, new: true, quorum });
+  recordEffect(world, { ...about, path: 'left', old: false, new: true, quorum });
   engine.changedAtMs = world.clock.nowMs();
   // The last member of a swarm takes all of it away.
   if (![...membership.cluster.nodes.keys()].some((id) => engineOf(world, membership.cluster, id))) {
@@ -73,15 +73,15 @@ export const leaveSwarm = async (world: World, engine: Engine, force: boolean): 
 
 /** GET /swarm/unlockkey. */
 export const unlockKey = async (world: World, engine: Engine): Promise<string> =>
-  (await control(world, engine, 'read')).unlockKey;
+  (await accessCluster(world, engine, 'read')).unlockKey;
 
 /** @throws ApiError 409 when not locked, 400 for a malformed key, 401 for a wrong one, 503 outside of a swarm */
 export const unlockSwarm = async (world: World, engine: Engine, body: JsonObject): Promise<void> => {
   const { membership } = engine;
-  if (!membership) throw new ApiError(503, TEXT.notInSwarm);
-  if (membership.role === 'worker') throw new ApiError(503, TEXT.notManager);
+  if (!membership) throw new ApiError(503, ERROR_MESSAGES.notInSwarm);
+  if (membership.role === 'worker') throw new ApiError(503, ERROR_MESSAGES.notManager);
   if (membership.state !== 'locked') throw new ApiError(409, 'swarm is not locked');
-  const key = textAt(body, 'UnlockKey');
+  const key = getString(body, 'UnlockKey');
   if (!/^SWMKEY-1-[A-Za-z0-9+/]{43}$/.test(key)) throw new ApiError(400, 'invalid key string');
   await world.clock.wait(UNLOCK_MS);
   if (key !== membership.lockedWith) {

@@ -1,5 +1,5 @@
 // Ready, Down and Unknown: what the leader's dispatcher makes of heartbeats. One timer per change, none per heartbeat.
-import { numberAt, objectAt } from './json-fields.ts';
+import { getNumber, getObject } from './json-fields.ts';
 import { type Cluster, engineOf, type SwarmNode, type World } from './model.ts';
 import { setNodeState } from './nodes.ts';
 import { seesLeader, workingLeader } from './quorum.ts';
@@ -12,7 +12,7 @@ const DEFAULT_PERIOD_MS = 5_000;
 const FIRST_SIGN_MS = 600;
 
 const periodMs = (cluster: Cluster): number =>
-  numberAt(objectAt(cluster.spec, 'Dispatcher'), 'HeartbeatPeriod') / 1e6 || DEFAULT_PERIOD_MS;
+  getNumber(getObject(cluster.spec, 'Dispatcher'), 'HeartbeatPeriod') / 1e6 || DEFAULT_PERIOD_MS;
 
 const isHeard = (world: World, cluster: Cluster, node: SwarmNode): boolean => {
   const engine = engineOf(world, cluster, node.id);

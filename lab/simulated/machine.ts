@@ -1,7 +1,7 @@
 // What happens to a machine: its engine is killed, frozen, started, its cable pulled. And what the swarm makes of it.
-import { noteChange } from './election.ts';
-import { replayLog } from './events.ts';
-import { objectAt } from './json-fields.ts';
+import { updateLeadership } from './election.ts';
+import { replayRaftEvents } from './events.ts';
+import { getObject } from './json-fields.ts';
 import { settleNode } from './liveness.ts';
 import type { Engine, Membership, World } from './model.ts';
 import { seesLeader, workingLeader } from './quorum.ts';
@@ -18,7 +18,7 @@ const LEARN_DEMOTION_MS = 1_000;
 /** Tells the swarm that this machine may have fallen silent. */
 export const settleSilence = (world: World, membership: Membership): void => {
   const { cluster, nodeId } = membership;
-  noteChange(world, cluster);
+  updateLeadership(world, cluster);
   const node = cluster.nodes.get(nodeId);
   if (node) settleNode(world, cluster, node, 0);
 };
@@ -39,7 +39,7 @@ export const settleReturn = (world: World, engine: Engine, how: keyof typeof BAC
   engine.reachableFromMs = world.clock.nowMs() + BACK_MS[how].reachable;
   moveToSuccessor(world, membership);
   const { cluster, nodeId } = membership;
-  noteChange(world, cluster);
+  updateLeadership(world, cluster);
   const node = cluster.nodes.get(nodeId);
   if (!node) {
     membership.stranded = membership.role === 'manager' && !cluster.members.has(nodeId);
@@ -47,7 +47,7 @@ export const settleReturn = (world: World, engine: Engine, how: keyof typeof BAC
   }
   settleNode(world, cluster, node, BACK_MS[how].ready);
   // The daemon reads the tail of its raft log again and tells it as if it were news.
-  if (how === 'start' && membership.controlAvailable) replayLog(cluster, engine);
+  if (how === 'start' && membership.controlAvailable) replayRaftEvents(cluster, engine);
   if (!seesLeader(world, cluster, engine)) return;
   if (node.spec.Role === 'worker' && membership.role === 'manager') {
     becomeWorker(world, cluster, node, LEARN_DEMOTION_MS);
@@ -67,4 +67,4 @@ export const lock = (membership: Membership): void => {
 /** True when the engine needs the unlock key after its next start. */
 export const locksAtStart = (membership: Membership): boolean =>
   membership.role === 'manager' &&
-  objectAt(membership.cluster.spec, 'EncryptionConfig').AutoLockManagers === true;
+  getObject(membership.cluster.spec, 'EncryptionConfig').AutoLockManagers === true;

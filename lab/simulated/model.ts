@@ -4,7 +4,7 @@ import type { WorldClock } from './clock.ts';
 import type { Effect } from './effect.ts';
 import type { EngineProfile, EngineVersion } from './engine-versions.ts';
 import type { EventFeed, SwarmEvent } from './event-feed.ts';
-import { goTime } from './identifiers.ts';
+import { formatGoTime } from './identifiers.ts';
 import type { JsonObject } from './json-fields.ts';
 
 /** A role, desired or observed. */
@@ -258,7 +258,7 @@ export const touch = (
   const nano = world.nano();
   cluster.index += 1;
   item.versionIndex = cluster.index;
-  item.updatedAt = goTime(nano);
+  item.updatedAt = formatGoTime(nano);
   return nano;
 };
 

@@ -1,9 +1,9 @@
 // GET /networks and the calls that make and remove a swarm's network; addresses are given out a moment later.
-import { ApiError, grpcError, TEXT } from './api-error.ts';
-import { control } from './control.ts';
-import { publish } from './events.ts';
-import { goTime, newId } from './identifiers.ts';
-import { type JsonObject, objectAt, textAt } from './json-fields.ts';
+import { ApiError, ERROR_MESSAGES, grpcError } from './api-error.ts';
+import { accessCluster } from './control.ts';
+import { publishSwarmEvent } from './events.ts';
+import { formatGoTime, generateId } from './identifiers.ts';
+import { getObject, getString, type JsonObject } from './json-fields.ts';
 import type { Cluster, Engine, SwarmNetwork, Task, World } from './model.ts';
 import { parseFilters } from './query.ts';
 
@@ -27,7 +27,7 @@ const networkJson = (engine: Engine, network: SwarmNetwork): JsonObject => ({
   ConfigFrom: { Network: '' },
   ConfigOnly: false,
   Containers: null,
-  Options: network.subnets ? { ...objectAt(network.body, 'Options') } : null,
+  Options: network.subnets ? { ...getObject(network.body, 'Options') } : null,
   Labels: network.body.Labels ?? null,
 });
 
@@ -45,16 +45,16 @@ const masked = (subnet: string): string => {
 };
 
 const allocate = (cluster: Cluster, network: SwarmNetwork): void => {
-  const configs = objectAt(network.body, 'IPAM').Config;
+  const configs = getObject(network.body, 'IPAM').Config;
   const asked: JsonObject[] = Array.isArray(configs) ? configs : [];
-  if (asked.some((config) => isTaken(cluster, textAt(config, 'Subnet')))) return;
+  if (asked.some((config) => isTaken(cluster, getString(config, 'Subnet')))) return;
   const next = `10.0.${cluster.networks.size}`;
   network.subnets =
     asked.length > 0
       ? asked.map((config) => ({
-          Gateway: textAt(config, 'Subnet').replace(/\d+\/\d+$/, '1'),
+          Gateway: getString(config, 'Subnet').replace(/\d+\/\d+$/, '1'),
           ...config,
-          Subnet: masked(textAt(config, 'Subnet')),
+          Subnet: masked(getString(config, 'Subnet')),
         }))
       : [{ Subnet: `${next}.0/24`, Gateway: `${next}.1` }];
 };
@@ -70,10 +70,10 @@ const findNetwork = (networks: readonly SwarmNetwork[], ref: string): SwarmNetwo
  * daemon/cluster/networks.go, populateNetworkID). `host` is of every engine itself.
  */
 export const withNetworkIds = (cluster: Cluster, spec: JsonObject): JsonObject => {
-  const task = objectAt(spec, 'TaskTemplate');
+  const task = getObject(spec, 'TaskTemplate');
   if (!Array.isArray(task.Networks)) return spec;
   const Networks = task.Networks.map((network: JsonObject) => {
-    const target = textAt(network, 'Target');
+    const target = getString(network, 'Target');
     if (target === 'host') return network;
     const found = [...cluster.networks.values()].find(({ id, name }) => target === id || target === name);
     if (!found) throw new ApiError(500, `network ${target} not found`);
@@ -89,7 +89,7 @@ const localNetworks = ({ membership }: Engine): SwarmNetwork[] => {
   const attached = [...cluster.tasks.values()]
     .filter((task) => task.nodeId === nodeId && task.state === 'running')
     .flatMap(({ spec }) => (Array.isArray(spec.Networks) ? spec.Networks : []))
-    .map((network: JsonObject) => textAt(network, 'Target'));
+    .map((network: JsonObject) => getString(network, 'Target'));
   return [...cluster.networks.values()].filter(({ id, body }) => body.Ingress || attached.includes(id));
 };
 
@@ -99,7 +99,7 @@ const localNetworks = ({ membership }: Engine): SwarmNetwork[] => {
  */
 const networksSeenBy = async (world: World, engine: Engine): Promise<SwarmNetwork[]> => {
   try {
-    return [...(await control(world, engine, 'read')).networks.values()];
+    return [...(await accessCluster(world, engine, 'read')).networks.values()];
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;
     return localNetworks(engine);
@@ -109,7 +109,7 @@ const networksSeenBy = async (world: World, engine: Engine): Promise<SwarmNetwor
 /** Whether each network of the task has an address left: those of its gateway and its services count, too. */
 export const hasAddressFor = (cluster: Cluster, { id, spec }: Task): boolean =>
   (Array.isArray(spec.Networks) ? spec.Networks : []).every((network: JsonObject) => {
-    const target = textAt(network, 'Target');
+    const target = getString(network, 'Target');
     const [first] = cluster.networks.get(target)?.subnets ?? [];
     if (!first) return true;
     const uses = ({ Networks }: JsonObject): boolean =>
@@ -119,7 +119,7 @@ export const hasAddressFor = (cluster: Cluster, { id, spec }: Task): boolean =>
         task.id !== id && task.nodeId !== undefined && task.desiredState === 'running' && uses(task.spec),
     );
     const services = [...cluster.services.values()].filter((service) =>
-      uses(objectAt(service.spec, 'TaskTemplate')),
+      uses(getObject(service.spec, 'TaskTemplate')),
     );
     const addresses = 2 ** (32 - Number(first.Subnet.split('/')[1])) - 2;
     return tasks.length + services.length + 1 < addresses;
@@ -127,11 +127,11 @@ export const hasAddressFor = (cluster: Cluster, { id, spec }: Task): boolean =>
 
 /** Each swarm has one from its beginning. */
 export const createIngress = (world: World, cluster: Cluster): void => {
-  const id = newId();
+  const id = generateId();
   const network = {
     id,
     name: 'ingress',
-    createdAt: goTime(world.nano()),
+    createdAt: formatGoTime(world.nano()),
     body: { Ingress: true },
     subnets: [{ Subnet: '10.0.0.0/24', Gateway: '10.0.0.1' }],
   };
@@ -139,7 +139,13 @@ export const createIngress = (world: World, cluster: Cluster): void => {
 };
 
 const emit = (world: World, cluster: Cluster, { id, name }: SwarmNetwork, action: string): void =>
-  publish(world, cluster, { type: 'network', action, id, attributes: { name }, timeNano: world.nano() });
+  publishSwarmEvent(world, cluster, {
+    type: 'network',
+    action,
+    id,
+    attributes: { name },
+    timeNano: world.nano(),
+  });
 
 /** POST /networks/prune: those that no service uses, of a filter by label none here. */
 export const pruneNetworks = async (
@@ -150,7 +156,7 @@ export const pruneNetworks = async (
   const filters = parseFilters(engine.profile, query, ['label', 'label!', 'until']);
   const removed: string[] = [];
   for (const { id, name, body } of await networksSeenBy(world, engine)) {
-    const labels = Object.keys(objectAt(body, 'Labels'));
+    const labels = Object.keys(getObject(body, 'Labels'));
     if (body.Ingress || !(filters.get('label') ?? labels).every((label) => labels.includes(label))) continue;
     await deleteNetwork(world, engine, id).then(
       () => removed.push(name),
@@ -182,9 +188,10 @@ export const listNetworks = async (
 
 /** POST /networks/create. */
 export const createNetwork = async (world: World, engine: Engine, body: JsonObject): Promise<JsonObject> => {
-  if (!engine.membership) throw new ApiError(engine.profile.strictBody ? 403 : 500, TEXT.notInSwarm);
-  const cluster = await control(world, engine, 'write');
-  const name = textAt(body, 'Name');
+  if (!engine.membership)
+    throw new ApiError(engine.profile.strictBody ? 403 : 500, ERROR_MESSAGES.notInSwarm);
+  const cluster = await accessCluster(world, engine, 'write');
+  const name = getString(body, 'Name');
   if (
     ['bridge', 'host', 'none'].includes(name) ||
     [...cluster.networks.values()].some((n) => n.name === name)
@@ -193,9 +200,9 @@ export const createNetwork = async (world: World, engine: Engine, body: JsonObje
   if (!/^[a-zA-Z0-9](?:[\w-]*[a-zA-Z0-9])?$/.test(name))
     throw grpcError('InvalidArgument', 'name must be valid as a DNS name component');
   const network: SwarmNetwork = {
-    id: newId(),
+    id: generateId(),
     name,
-    createdAt: goTime(world.nano()),
+    createdAt: formatGoTime(world.nano()),
     body,
     subnets: undefined,
   };
@@ -209,9 +216,9 @@ export const createNetwork = async (world: World, engine: Engine, body: JsonObje
 /** DELETE /networks/{id}. */
 export const deleteNetwork = async (world: World, engine: Engine, ref: string): Promise<void> => {
   const network = findNetwork(await networksSeenBy(world, engine), ref);
-  const cluster = await control(world, engine, 'write');
+  const cluster = await accessCluster(world, engine, 'write');
   for (const service of cluster.services.values()) {
-    const lists = [service.spec.Networks, objectAt(service.spec, 'TaskTemplate').Networks];
+    const lists = [service.spec.Networks, getObject(service.spec, 'TaskTemplate').Networks];
     const targets = lists.flatMap((list) => (Array.isArray(list) ? list : []));
     if (targets.some(({ Target }) => Target === network.id || Target === network.name))
       throw grpcError('FailedPrecondition', `network ${network.id} is in use by service ${service.id}`);

@@ -1,7 +1,7 @@
 // POST /swarm/init with ForceNewCluster: one manager goes on alone, with the swarm's id, tokens and nodes.
-import { ApiError, TEXT } from './api-error.ts';
-import { noteChange } from './election.ts';
-import { type JsonObject, numberAt, objectAt } from './json-fields.ts';
+import { ApiError, ERROR_MESSAGES } from './api-error.ts';
+import { updateLeadership } from './election.ts';
+import { getNumber, getObject, type JsonObject } from './json-fields.ts';
 import { settleAllNodes } from './liveness.ts';
 import { lock, locksAtStart, settleSilence } from './machine.ts';
 import { type Cluster, canTalk, type Engine, type Membership, touch, type World } from './model.ts';
@@ -44,7 +44,7 @@ const moveWorkers = (world: World, old: Cluster, fresh: Cluster, leader: Engine)
   settleAllNodes(world, fresh);
 };
 
-const rotationsOf = (spec: JsonObject): number => numberAt(objectAt(spec, 'CAConfig'), 'ForceRotate');
+const rotationsOf = (spec: JsonObject): number => getNumber(getObject(spec, 'CAConfig'), 'ForceRotate');
 
 /**
  * What is left out of the spec stays, but for two values that are taken as they come (moby daemon/cluster/convert/swarm.go,
@@ -53,12 +53,12 @@ const rotationsOf = (spec: JsonObject): number => numberAt(objectAt(spec, 'CACon
 const writeSpec = (world: World, cluster: Cluster, given: JsonObject): void => {
   const before = rotationsOf(cluster.spec);
   const spec = mergedSwarmSpec(given, cluster.spec);
-  const { ForceRotate: _, ...caConfig } = objectAt(spec, 'CAConfig');
+  const { ForceRotate: _, ...caConfig } = getObject(spec, 'CAConfig');
   const wanted = rotationsOf(given);
   cluster.spec = {
     ...spec,
     CAConfig: wanted === 0 ? caConfig : { ...caConfig, ForceRotate: wanted },
-    EncryptionConfig: { AutoLockManagers: objectAt(given, 'EncryptionConfig').AutoLockManagers === true },
+    EncryptionConfig: { AutoLockManagers: getObject(given, 'EncryptionConfig').AutoLockManagers === true },
   };
   if (wanted !== before) rotateRoot(world, cluster);
   else if (cluster.nextCa) rotateRoot(world, cluster, cluster.nextCa);
@@ -73,7 +73,7 @@ const drop = (world: World, engine: Engine, membership: Membership): never => {
   lock(membership);
   engine.dropped = membership;
   settleSilence(world, membership);
-  throw new ApiError(503, TEXT.locked);
+  throw new ApiError(503, ERROR_MESSAGES.locked);
 };
 
 /** @returns the node id */
@@ -84,7 +84,7 @@ export const beginAnew = async (
   body: JsonObject,
   listenAddr: string,
 ): Promise<string> => {
-  if (membership.role !== 'manager') throw new ApiError(503, TEXT.notManager);
+  if (membership.role !== 'manager') throw new ApiError(503, ERROR_MESSAGES.notManager);
   await world.clock.wait(FORCE_NEW_MS);
   if (locksAtStart(membership)) drop(world, engine, membership);
   const old = membership.cluster;
@@ -94,10 +94,10 @@ export const beginAnew = async (
   membership.cluster = fresh;
   membership.listenAddr = listenAddr;
   membership.leaderLostAtMs = undefined;
-  writeSpec(world, fresh, objectAt(body, 'Spec'));
+  writeSpec(world, fresh, getObject(body, 'Spec'));
   touch(world, fresh, fresh);
-  noteChange(world, old);
-  noteChange(world, fresh);
+  updateLeadership(world, old);
+  updateLeadership(world, fresh);
   settleAllNodes(world, fresh);
   world.clock.after(WORKERS_MOVE_MS, () => {
     if (!workingLeader(world, old) && membership.cluster === fresh) moveWorkers(world, old, fresh, engine);

@@ -1,8 +1,8 @@
 // GET /nodes, GET, POST update and DELETE of one node.
 import { ApiError, grpcError } from './api-error.ts';
-import { control } from './control.ts';
-import { noteEffect, noteSpec } from './effects.ts';
-import { isJsonObject, type JsonObject, textAt } from './json-fields.ts';
+import { accessCluster } from './control.ts';
+import { recordEffect, recordSpecChanges } from './effects.ts';
+import { getString, isJsonObject, type JsonObject } from './json-fields.ts';
 import type { Availability, Cluster, Engine, NodeSpec, Role, SwarmNode, World } from './model.ts';
 import { nodeJson, removeNode, writeNode } from './nodes.ts';
 import { type Filters, parseFilters, parseFlag, parseVersion } from './query.ts';
@@ -63,7 +63,7 @@ export const listNodes = async (
   const filters = parseFilters(engine.profile, query, LIST_FILTERS);
   oneOf('role', filters.get('role') ?? [], ['worker', 'manager']);
   oneOf('membership', filters.get('membership') ?? [], ['accepted', 'pending']);
-  const cluster = await control(world, engine, 'read');
+  const cluster = await accessCluster(world, engine, 'read');
   return [...cluster.nodes.values()]
     .filter((node) => fits(node, filters))
     .sort((one, other) => (one.id < other.id ? -1 : 1))
@@ -72,7 +72,7 @@ export const listNodes = async (
 
 /** GET /nodes/{id}. */
 export const inspectNode = async (world: World, engine: Engine, ref: string): Promise<JsonObject> => {
-  const cluster = await control(world, engine, 'read');
+  const cluster = await accessCluster(world, engine, 'read');
   return nodeJson(world, cluster, findNode(cluster, ref));
 };
 
@@ -120,12 +120,12 @@ const assertTexts = (engine: Engine, body: JsonObject): void => {
 };
 
 const specFrom = (labels: Record<string, string>, body: JsonObject): NodeSpec => {
-  const name = textAt(body, 'Name');
+  const name = getString(body, 'Name');
   return {
     ...(name ? { Name: name } : {}),
     Labels: labels,
-    Role: roleFrom(textAt(body, 'Role')),
-    Availability: availabilityFrom(textAt(body, 'Availability')),
+    Role: roleFrom(getString(body, 'Role')),
+    Availability: availabilityFrom(getString(body, 'Availability')),
   };
 };
 
@@ -158,7 +158,7 @@ export const updateNode = async (
   assertTexts(engine, body);
   const version = parseVersion(query, 'node');
   if (engine.membership) noteWrite(world, engine.membership.cluster);
-  const cluster = await control(world, engine, 'write');
+  const cluster = await accessCluster(world, engine, 'write');
   const spec = specFrom(labels, body);
   const node = findNode(cluster, ref);
   assertSize(spec);
@@ -167,7 +167,7 @@ export const updateNode = async (
   if (version !== node.versionIndex) throw grpcError('Unknown', 'update out of sequence');
   node.spec = spec;
   node.membershipPending = true;
-  noteSpec(world, engine, cluster, old, node);
+  recordSpecChanges(world, engine, cluster, old, node);
   const moved = old.Availability !== spec.Availability;
   writeNode(
     world,
@@ -187,7 +187,7 @@ export const deleteNode = async (
   query: URLSearchParams,
 ): Promise<void> => {
   if (engine.membership) noteWrite(world, engine.membership.cluster);
-  const cluster = await control(world, engine, 'write');
+  const cluster = await accessCluster(world, engine, 'write');
   const node = findNode(cluster, ref);
   if (node.spec.Role === 'manager' && cluster.members.has(node.id)) {
     throw grpcError(
@@ -200,6 +200,6 @@ export const deleteNode = async (
   }
   removeNode(world, cluster, node);
   const about = { through: engine.hostname, cluster: cluster.id, subject: node.id };
-  noteEffect(world, { ...about, path: 'listed', old: true, new: false });
+  recordEffect(world, { ...about, path: 'listed', old: true, new: false });
   reschedule(world, cluster);
 };

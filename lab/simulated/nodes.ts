@@ -1,7 +1,7 @@
 // The nodes of a swarm as objects: creating them, changing them with the events that follow, and their JSON.
-import { portOf } from './addresses.ts';
-import { publish } from './events.ts';
-import { goTime } from './identifiers.ts';
+import { getListenPort } from './addresses.ts';
+import { publishSwarmEvent } from './events.ts';
+import { formatGoTime } from './identifiers.ts';
 import type { JsonObject } from './json-fields.ts';
 import {
   type Cluster,
@@ -29,7 +29,7 @@ export const writeNode = (
   attributes: Readonly<Record<string, string>> = {},
 ): void => {
   const timeNano = touch(world, cluster, node);
-  publish(world, cluster, {
+  publishSwarmEvent(world, cluster, {
     type: 'node',
     action: 'update',
     id: node.id,
@@ -66,15 +66,15 @@ export const addNode = (
   const nano = world.nano();
   const node: SwarmNode = {
     id,
-    createdAt: goTime(nano),
-    updatedAt: goTime(nano),
+    createdAt: formatGoTime(nano),
+    updatedAt: formatGoTime(nano),
     versionIndex: ++cluster.index,
     spec,
     observedRole: spec.Role,
     membershipPending: false,
     hostname: '',
     address,
-    managerPort: portOf(engine.membership?.listenAddr ?? ''),
+    managerPort: getListenPort(engine.membership?.listenAddr ?? ''),
     profile: engine.profile,
     engineLabels: engine.labels,
     ca: cluster.nextCa ?? cluster.ca,
@@ -86,7 +86,13 @@ export const addNode = (
   };
   cluster.nodes.set(id, node);
   world.engineOfNode.set(id, engine);
-  publish(world, cluster, { type: 'node', action: 'create', id, attributes: { name: '' }, timeNano: nano });
+  publishSwarmEvent(world, cluster, {
+    type: 'node',
+    action: 'create',
+    id,
+    attributes: { name: '' },
+    timeNano: nano,
+  });
   for (let update = 0; update < 3; update += 1) writeNode(world, cluster, node);
   node.hostname = engine.hostname;
   setNodeState(world, cluster, node, 'ready');
@@ -98,7 +104,7 @@ export const removeNode = (world: World, cluster: Cluster, node: SwarmNode): voi
   node.stateChange?.cancel();
   node.cancelRoleChange?.();
   cluster.nodes.delete(node.id);
-  publish(world, cluster, {
+  publishSwarmEvent(world, cluster, {
     type: 'node',
     action: 'remove',
     id: node.id,

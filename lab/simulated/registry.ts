@@ -1,11 +1,11 @@
 // The registries that simulated engines ask: they know the digest of images whose name begins with `known`, and private.test
 // lets only its user ci with the password right in.
 import { ApiError } from './api-error.ts';
-import { type JsonObject, textAt } from './json-fields.ts';
+import { getString, type JsonObject } from './json-fields.ts';
 
 const isPrivate = (image: string): boolean => image.startsWith('private.test/');
 const isUser = (login: JsonObject): boolean =>
-  textAt(login, 'username') === 'ci' && textAt(login, 'password') === 'right';
+  getString(login, 'username') === 'ci' && getString(login, 'password') === 'right';
 
 const loginOf = (registryAuth: string): JsonObject => {
   try {
@@ -36,7 +36,7 @@ export const readDistribution = (image: string, registryAuth: string): JsonObjec
 
 /** POST /auth. */
 export const logIn = (login: JsonObject): JsonObject => {
-  const server = textAt(login, 'serveraddress');
+  const server = getString(login, 'serveraddress');
   if (server !== 'private.test') throw unreachable(server);
   if (!isUser(login))
     throw new ApiError(401, 'Get "https://private.test/v2/": unauthorized: incorrect username or password');

@@ -1,9 +1,9 @@
 // Promotion and demotion: the steps between the wish (Spec.Role) and the raft group, with their measured pace.
 
 import { grpcError } from './api-error.ts';
-import { changeRaft } from './effects.ts';
-import { noteChange, passLead } from './election.ts';
-import { replayLog } from './events.ts';
+import { changeRaftMembership } from './effects.ts';
+import { transferLeadership, updateLeadership } from './election.ts';
+import { replayRaftEvents } from './events.ts';
 import { scheduleTransition } from './hold.ts';
 import { type Cluster, type Engine, engineOf, type Membership, type SwarmNode, type World } from './model.ts';
 import { isReachable, writeNode } from './nodes.ts';
@@ -28,12 +28,12 @@ const SECOND_MEMBER_WAIT_MS = 5_000;
 /** Opens the manager's own socket to cluster calls; its event stream begins with what the raft log holds. */
 const openControl = (cluster: Cluster, engine: Engine, membership: Membership): void => {
   membership.controlAvailable = true;
-  replayLog(cluster, engine);
+  replayRaftEvents(cluster, engine);
 };
 
 const addMember = (world: World, cluster: Cluster, node: SwarmNode, membership: Membership): void => {
   membership.role = 'manager';
-  changeRaft(world, cluster, node.id, 'enter');
+  changeRaftMembership(world, cluster, node.id, 'enter');
   if (cluster.members.size === 2) cluster.secondMemberAtMs = world.clock.nowMs();
 };
 
@@ -43,7 +43,7 @@ export const joinRaft = (world: World, cluster: Cluster, node: SwarmNode): void 
   if (!engine?.membership) return;
   addMember(world, cluster, node, engine.membership);
   openControl(cluster, engine, engine.membership);
-  noteChange(world, cluster);
+  updateLeadership(world, cluster);
 };
 
 /** Takes a promoted node into the raft group: at once the leader counts it, its own socket follows a moment later. */
@@ -53,7 +53,7 @@ const enterRaft = (world: World, cluster: Cluster, node: SwarmNode): void => {
   addMember(world, cluster, node, membership);
   writeNode(world, cluster, node);
   writeNode(world, cluster, node);
-  noteChange(world, cluster);
+  updateLeadership(world, cluster);
   world.clock.after(CONTROL_MS, () => {
     const engine = engineOf(world, cluster, node.id);
     if (engine?.membership === membership && membership.role === 'manager')
@@ -152,12 +152,12 @@ export const demote = (world: World, cluster: Cluster, node: SwarmNode): void =>
     const led = cluster.leader === node.id;
     writeNode(world, cluster, node);
     writeNode(world, cluster, node);
-    passLead(world, cluster, node.id);
-    changeRaft(world, cluster, node.id, 'leave');
+    transferLeadership(world, cluster, node.id);
+    changeRaftMembership(world, cluster, node.id, 'leave');
     const engine = engineOf(world, cluster, node.id);
     if (engine && seesLeader(world, cluster, engine))
       becomeWorker(world, cluster, node, led ? OLD_LEADER_FORWARDS_MS : 0);
-    noteChange(world, cluster);
+    updateLeadership(world, cluster);
     node.observedRole = 'worker';
     writeNode(world, cluster, node, { 'role.new': 'worker', 'role.old': 'manager' });
   });

@@ -2,18 +2,18 @@
 
 import { ApiError } from './api-error.ts';
 import { inspectContainer } from './containers.ts';
-import { control } from './control.ts';
+import { accessCluster } from './control.ts';
 import {
   deleteContainer,
   deleteImage,
   deleteVolume,
-  diskUsage,
+  getDiskUsage,
+  listExistingContainers,
   listImages,
-  listKeptContainers,
   listVolumes,
   pruneBuildCache,
 } from './disk-routes.ts';
-import { infoJson, versionJson } from './info.ts';
+import { getInfoJson, getVersionJson } from './info.ts';
 import { initSwarm } from './init.ts';
 import { joinSwarm } from './join.ts';
 import type { JsonObject } from './json-fields.ts';
@@ -70,11 +70,11 @@ export type Route = {
 
 /** All but `/_ping` and `/events`, which answer in another form. */
 export const ROUTES: readonly Route[] = [
-  { pattern: 'GET /info', answer: ({ world, engine }) => infoJson(world, engine) },
-  { pattern: 'GET /version', answer: ({ engine }) => versionJson(engine) },
+  { pattern: 'GET /info', answer: ({ world, engine }) => getInfoJson(world, engine) },
+  { pattern: 'GET /version', answer: ({ engine }) => getVersionJson(engine) },
   {
     pattern: 'GET /swarm',
-    answer: async ({ world, engine }) => swarmJson(await control(world, engine, 'read')),
+    answer: async ({ world, engine }) => swarmJson(await accessCluster(world, engine, 'read')),
   },
   {
     pattern: 'POST /swarm/init',
@@ -207,7 +207,7 @@ export const ROUTES: readonly Route[] = [
     status: 204,
     answer: ({ world, engine, ref }) => deleteKept(world, engine, 'configs', ref),
   },
-  { pattern: 'GET /containers/json', answer: ({ engine, query }) => listKeptContainers(engine, query) },
+  { pattern: 'GET /containers/json', answer: ({ engine, query }) => listExistingContainers(engine, query) },
   { pattern: 'GET /containers/*/json', answer: ({ engine, ref }) => inspectContainer(engine, ref) },
   {
     pattern: 'DELETE /containers/*',
@@ -218,7 +218,7 @@ export const ROUTES: readonly Route[] = [
   { pattern: 'DELETE /images/*', answer: ({ engine, ref }) => deleteImage(engine, ref) },
   { pattern: 'GET /volumes', answer: ({ engine, query }) => listVolumes(engine, query) },
   { pattern: 'DELETE /volumes/*', status: 204, answer: ({ engine, ref }) => deleteVolume(engine, ref) },
-  { pattern: 'GET /system/df', answer: ({ engine }) => diskUsage(engine) },
+  { pattern: 'GET /system/df', answer: ({ engine }) => getDiskUsage(engine) },
   { pattern: 'POST /build/prune', answer: ({ engine }) => pruneBuildCache(engine) },
   {
     pattern: 'POST /containers/*/kill',

@@ -1,10 +1,10 @@
 // The orchestrator and the scheduler in small: enough that services spread, drains move tasks and constraints hold.
 
-import { taskOfContainer, tellContainer } from './containers.ts';
-import { exitCodeOf } from './exit-code.ts';
+import { emitContainerEvent, requireRunningTask } from './containers.ts';
+import { predictExitCode } from './exit-code.ts';
 import { scheduleTransition } from './hold.ts';
-import { goTime, newId } from './identifiers.ts';
-import { isJsonObject, type JsonObject, numberAt, objectAt, textAt, textsAt } from './json-fields.ts';
+import { formatGoTime, generateId } from './identifiers.ts';
+import { getNumber, getObject, getString, getStrings, isJsonObject, type JsonObject } from './json-fields.ts';
 import {
   type Cluster,
   type Engine,
@@ -30,16 +30,16 @@ const ENDED_BY_ITSELF = new Set(['complete', 'failed', 'rejected']);
 const FINAL = new Set(['complete', 'shutdown', 'failed', 'rejected', 'remove', 'orphaned']);
 
 const container = (service: Service): JsonObject =>
-  objectAt(objectAt(service.spec, 'TaskTemplate'), 'ContainerSpec');
+  getObject(getObject(service.spec, 'TaskTemplate'), 'ContainerSpec');
 
 /** `sleep` as first process of a container has no handler for SIGTERM: it dies when the grace period is over. */
 const stopMs = (service: Service | undefined): number => {
   if (!service) return OBEYS_MS;
   const spec = container(service);
-  if (textsAt(spec, 'Command')[0] !== 'sleep' || spec.Init === true) return OBEYS_MS;
+  if (getStrings(spec, 'Command')[0] !== 'sleep' || spec.Init === true) return OBEYS_MS;
   return (
     OBEYS_MS +
-    (spec.StopGracePeriod === undefined ? DEFAULT_GRACE_MS : numberAt(spec, 'StopGracePeriod') / 1e6)
+    (spec.StopGracePeriod === undefined ? DEFAULT_GRACE_MS : getNumber(spec, 'StopGracePeriod') / 1e6)
   );
 };
 
@@ -57,7 +57,7 @@ const attribute = (node: SwarmNode, key: string): string | undefined => {
 };
 
 const meetsConstraints = (service: Service, node: SwarmNode): boolean =>
-  textsAt(objectAt(objectAt(service.spec, 'TaskTemplate'), 'Placement'), 'Constraints').every(
+  getStrings(getObject(getObject(service.spec, 'TaskTemplate'), 'Placement'), 'Constraints').every(
     (constraint) => {
       const [, key = '', operator, value] = /^\s*(\S+?)\s*(==|!=)\s*(.*?)\s*$/.exec(constraint) ?? [];
       const actual = attribute(node, key);
@@ -84,9 +84,9 @@ const setTask = (
   task.state = state;
   task.message = message;
   task.error = error;
-  task.stateAt = goTime(touch(world, cluster, task));
-  if (state === 'running') tellContainer(world, cluster, task, 'start');
-  else if (wasRunning && state !== 'orphaned') tellContainer(world, cluster, task, 'die');
+  task.stateAt = formatGoTime(touch(world, cluster, task));
+  if (state === 'running') emitContainerEvent(world, cluster, task, 'start');
+  else if (wasRunning && state !== 'orphaned') emitContainerEvent(world, cluster, task, 'die');
 };
 
 const stopTask = (world: World, cluster: Cluster, task: Task): void => {
@@ -127,7 +127,7 @@ const endTask = (
 
 /** POST /containers/{id}/kill. */
 export const killContainer = (world: World, engine: Engine, id: string): void => {
-  const task = taskOfContainer(engine, id);
+  const task = requireRunningTask(engine, id);
   const cluster = engine.membership?.cluster;
   if (cluster) endTask(world, cluster, task, 'failed', 'started', 'task: non-zero exit (137)');
 };
@@ -140,7 +140,7 @@ const startTask = (world: World, cluster: Cluster, task: Task, node: SwarmNode, 
   task.isDelayed = delayMs > 0;
   setTask(world, cluster, task, waiting, 'scheduler assigned task to node');
   world.clock.after(START_MS, () => {
-    const image = textAt(objectAt(task.spec, 'ContainerSpec'), 'Image');
+    const image = getString(getObject(task.spec, 'ContainerSpec'), 'Image');
     const auth = cluster.services.get(task.serviceId)?.registryAuth ?? '';
     // The image is looked for before the delay is over.
     if (isStillMeant(waiting) && !mayPull(image, auth))
@@ -154,7 +154,7 @@ const startTask = (world: World, cluster: Cluster, task: Task, node: SwarmNode, 
     }
     if (!isStillMeant(waiting)) return;
     setTask(world, cluster, task, 'running', 'started');
-    const code = exitCodeOf(cluster, task.spec);
+    const code = predictExitCode(cluster, task.spec);
     if (code === null) return;
     if (code === 0) endTask(world, cluster, task, 'complete', 'finished');
     else endTask(world, cluster, task, 'failed', 'started', `task: non-zero exit (${code})`);
@@ -200,18 +200,18 @@ const place = (world: World, cluster: Cluster, service: Service, task: Task, del
 const newTask = (world: World, cluster: Cluster, service: Service, slot: number): Task => {
   const nano = world.nano();
   const task: Task = {
-    id: newId(),
-    createdAt: goTime(nano),
-    updatedAt: goTime(nano),
+    id: generateId(),
+    createdAt: formatGoTime(nano),
+    updatedAt: formatGoTime(nano),
     versionIndex: ++cluster.index,
     serviceId: service.id,
     slot,
-    spec: objectAt(service.spec, 'TaskTemplate'),
+    spec: getObject(service.spec, 'TaskTemplate'),
     nodeId: undefined,
     state: 'pending',
     message: 'pending task scheduling',
     error: '',
-    stateAt: goTime(nano),
+    stateAt: formatGoTime(nano),
     desiredState: 'running',
     isDelayed: false,
   };
@@ -229,13 +229,13 @@ const restartDelayMs = (service: Service, own: readonly Task[]): number | null =
   const last = own.at(-1);
   const ended = own.filter((task) => ENDED_BY_ITSELF.has(task.state) && isUpToDate(service, task));
   if (last === undefined || !ended.includes(last)) return 0;
-  const policy = objectAt(objectAt(service.spec, 'TaskTemplate'), 'RestartPolicy');
-  const condition = textAt(policy, 'Condition') || 'any';
+  const policy = getObject(getObject(service.spec, 'TaskTemplate'), 'RestartPolicy');
+  const condition = getString(policy, 'Condition') || 'any';
   const isDone = last.state === 'complete' && (condition === 'on-failure' || slotsOf(service).isJob);
   if (condition === 'none' || isDone) return null;
-  const most = numberAt(policy, 'MaxAttempts');
+  const most = getNumber(policy, 'MaxAttempts');
   if (most > 0 && ended.length > most) return null;
-  return policy.Delay === undefined ? DEFAULT_DELAY_MS : numberAt(policy, 'Delay') / 1e6;
+  return policy.Delay === undefined ? DEFAULT_DELAY_MS : getNumber(policy, 'Delay') / 1e6;
 };
 
 const fillSlots = (world: World, cluster: Cluster, service: Service, tasks: readonly Task[]): void => {
@@ -282,7 +282,7 @@ export const reschedule = (world: World, cluster: Cluster, only?: Service): void
       const node = cluster.nodes.get(task.nodeId);
       if (!node || !mayStay(service, node) || isOld) stopTask(world, cluster, task);
     }
-    if (isJsonObject(objectAt(service.spec, 'Mode').Global)) fillNodes(world, cluster, service, tasks);
+    if (isJsonObject(getObject(service.spec, 'Mode').Global)) fillNodes(world, cluster, service, tasks);
     else fillSlots(world, cluster, service, tasks);
   }
 };

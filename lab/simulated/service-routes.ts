@@ -1,11 +1,11 @@
 // GET /services, /tasks and the few service calls that give a drain something to move.
 import { withDockerDefaults } from '../../cli/service/with-defaults.ts';
 import { ApiError, grpcError } from './api-error.ts';
-import { endedWith, idOf } from './containers.ts';
-import { control } from './control.ts';
-import { publish } from './events.ts';
-import { goTime, newId } from './identifiers.ts';
-import { type JsonObject, objectAt, textAt } from './json-fields.ts';
+import { getContainerId, getTaskExitCode } from './containers.ts';
+import { accessCluster } from './control.ts';
+import { publishSwarmEvent } from './events.ts';
+import { formatGoTime, generateId } from './identifiers.ts';
+import { getObject, getString, type JsonObject } from './json-fields.ts';
 import { type Cluster, type Engine, type Service, type Task, touch, type World } from './model.ts';
 import { withNetworkIds } from './network-routes.ts';
 import { endpointOf, portStatusOf } from './published-ports.ts';
@@ -16,13 +16,13 @@ import { beginUpdate, isUpToDate, statusOf, tasksByService } from './service-upd
 
 /** An engine stores 1 where a replicated service says nothing. */
 const withReplicas = (spec: JsonObject): JsonObject => {
-  const mode = objectAt(spec, 'Mode');
+  const mode = getObject(spec, 'Mode');
   const isStored =
-    Object.keys(mode).some((key) => key !== 'Replicated') || objectAt(mode, 'Replicated').Replicas != null;
+    Object.keys(mode).some((key) => key !== 'Replicated') || getObject(mode, 'Replicated').Replicas != null;
   return isStored ? spec : { ...spec, Mode: { Replicated: { Replicas: 1 } } };
 };
 
-const nameOf = (service: Service): string => textAt(service.spec, 'Name');
+const nameOf = (service: Service): string => getString(service.spec, 'Name');
 
 const serviceJson = (cluster: Cluster, service: Service): JsonObject => ({
   ID: service.id,
@@ -54,7 +54,7 @@ const taskJson = (cluster: Cluster, task: Task): JsonObject => ({
     Message: task.message,
     ...(task.error ? { Err: task.error } : {}),
     ...(hadContainer.has(task.state)
-      ? { ContainerStatus: { ContainerID: idOf(task), PID: 0, ExitCode: endedWith(task) } }
+      ? { ContainerStatus: { ContainerID: getContainerId(task), PID: 0, ExitCode: getTaskExitCode(task) } }
       : {}),
     PortStatus: task.state === 'running' ? portStatusOf(cluster.services.get(task.serviceId)) : {},
   },
@@ -72,7 +72,7 @@ const findService = (cluster: Cluster, ref: string): Service => {
 };
 
 const emit = (world: World, cluster: Cluster, service: Service, action: string): void =>
-  publish(world, cluster, {
+  publishSwarmEvent(world, cluster, {
     type: 'service',
     action,
     id: service.id,
@@ -87,7 +87,7 @@ export const listServices = async (
   query: URLSearchParams,
 ): Promise<JsonObject[]> => {
   const filters = parseFilters(engine.profile, query, ['name', 'id', 'label', 'mode', 'runtime']);
-  const cluster = await control(world, engine, 'read');
+  const cluster = await accessCluster(world, engine, 'read');
   const tasks = query.get('status') === 'true' ? tasksByService(cluster) : null;
   return [...cluster.services.values()]
     .filter((service) =>
@@ -107,7 +107,7 @@ export const inspectService = async (
   ref: string,
   hasDefaults: boolean,
 ): Promise<JsonObject> => {
-  const cluster = await control(world, engine, 'read');
+  const cluster = await accessCluster(world, engine, 'read');
   const service = serviceJson(cluster, findService(cluster, ref));
   return hasDefaults ? withDockerDefaults(service) : service;
 };
@@ -119,12 +119,12 @@ export const createService = async (
   body: JsonObject,
   registryAuth: string,
 ): Promise<JsonObject> => {
-  const cluster = await control(world, engine, 'write');
+  const cluster = await accessCluster(world, engine, 'write');
   const spec = withReplicas(withNetworkIds(cluster, body));
   assertAcceptable(cluster, spec);
-  const at = goTime(world.nano());
+  const at = formatGoTime(world.nano());
   const service: Service = {
-    id: newId(),
+    id: generateId(),
     createdAt: at,
     updatedAt: at,
     versionIndex: ++cluster.index,
@@ -152,7 +152,7 @@ export const updateService = async (
   registryAuth: string,
 ): Promise<JsonObject> => {
   const version = parseVersion(query, 'service');
-  const cluster = await control(world, engine, 'write');
+  const cluster = await accessCluster(world, engine, 'write');
   const service = findService(cluster, ref);
   if (version !== service.versionIndex) throw grpcError('Unknown', 'update out of sequence');
   const isRollback = query.get('rollback') === 'previous';
@@ -175,7 +175,7 @@ export const updateService = async (
 
 /** DELETE /services/{id}. */
 export const deleteService = async (world: World, engine: Engine, ref: string): Promise<void> => {
-  const cluster = await control(world, engine, 'write');
+  const cluster = await accessCluster(world, engine, 'write');
   const service = findService(cluster, ref);
   cluster.services.delete(service.id);
   emit(world, cluster, service, 'remove');
@@ -198,7 +198,7 @@ export const listTasks = async (
     '_up-to-date',
     'runtime',
   ]);
-  const cluster = await control(world, engine, 'read');
+  const cluster = await accessCluster(world, engine, 'read');
   // Each is looked up first, and one that is missing ends the request (moby daemon/cluster/tasks.go).
   for (const service of filters.get('service') ?? []) findService(cluster, service);
   const any = (name: string, test: (value: string) => boolean): boolean =>
@@ -223,7 +223,7 @@ export const listTasks = async (
 
 /** GET /tasks/{id}. */
 export const inspectTask = async (world: World, engine: Engine, id: string): Promise<JsonObject> => {
-  const cluster = await control(world, engine, 'read');
+  const cluster = await accessCluster(world, engine, 'read');
   const task = cluster.tasks.get(id);
   if (!task) throw new ApiError(404, `task ${id} not found`);
   return taskJson(cluster, task);

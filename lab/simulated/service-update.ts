@@ -1,6 +1,6 @@
 // What becomes of a service that is changed: its tasks are replaced, the update ends, is paused or rolled back.
-import { goTime } from './identifiers.ts';
-import { isJsonObject, type JsonObject, numberAt, objectAt, textAt } from './json-fields.ts';
+import { formatGoTime } from './identifiers.ts';
+import { getNumber, getObject, getString, isJsonObject, type JsonObject } from './json-fields.ts';
 import type { Cluster, Service, Task, World } from './model.ts';
 
 const CHECK_MS = 200;
@@ -8,9 +8,9 @@ const CHECK_MS = 200;
 const MONITOR_MS = 5_000;
 
 const configOf = (service: Service, name: 'UpdateConfig' | 'RollbackConfig'): JsonObject =>
-  objectAt(service.spec, name);
+  getObject(service.spec, name);
 const monitorMs = (service: Service, name: 'UpdateConfig' | 'RollbackConfig'): number => {
-  const monitor = numberAt(configOf(service, name), 'Monitor');
+  const monitor = getNumber(configOf(service, name), 'Monitor');
   return monitor === 0 ? MONITOR_MS : monitor / 1e6;
 };
 
@@ -24,7 +24,7 @@ const compared = (template: JsonObject): string =>
  * change, and no other part of placement and resources).
  */
 export const isUpToDate = (service: Service, task: Task): boolean =>
-  compared(task.spec) === compared(objectAt(service.spec, 'TaskTemplate'));
+  compared(task.spec) === compared(getObject(service.spec, 'TaskTemplate'));
 
 export const tasksByService = (cluster: Cluster): Map<string, Task[]> => {
   const all = new Map<string, Task[]>();
@@ -38,7 +38,7 @@ export const tasksByService = (cluster: Cluster): Map<string, Task[]> => {
 const tasksOf = (cluster: Cluster, service: Service): Task[] => tasksByService(cluster).get(service.id) ?? [];
 
 const setStatus = (world: World, service: Service, state: string, message: string, isEnd: boolean): void => {
-  const at = goTime(world.nano());
+  const at = formatGoTime(world.nano());
   service.updateStatus = {
     StartedAt: at,
     ...service.updateStatus,
@@ -53,7 +53,7 @@ const follow = (world: World, cluster: Cluster, service: Service, step: number, 
   let runningSince: number | undefined;
   const look = (): void => {
     if (service.updateStep !== step || !cluster.services.has(service.id)) return;
-    const isRollback = textAt(service.updateStatus ?? {}, 'State') === 'rollback_started';
+    const isRollback = getString(service.updateStatus ?? {}, 'State') === 'rollback_started';
     const fresh = tasksOf(cluster, service).filter((task) => isUpToDate(service, task));
     const failed = fresh.find(({ state }) => state === 'rejected' || state === 'failed');
     if (failed) {
@@ -62,7 +62,7 @@ const follow = (world: World, cluster: Cluster, service: Service, step: number, 
     }
     const meant = tasksOf(cluster, service).filter(({ desiredState }) => desiredState === 'running');
     const isDone =
-      meant.length >= numberAt(statusOf(cluster, service), 'DesiredTasks') &&
+      meant.length >= getNumber(statusOf(cluster, service), 'DesiredTasks') &&
       meant.every((task) => isUpToDate(service, task) && task.state === 'running');
     const now = world.clock.nowMs();
     if (!isDone) runningSince = undefined;
@@ -94,7 +94,7 @@ const fail = (
   tick: () => void,
 ): void => {
   const config = configOf(service, isRollback ? 'RollbackConfig' : 'UpdateConfig');
-  const action = textAt(config, 'FailureAction') || 'pause';
+  const action = getString(config, 'FailureAction') || 'pause';
   if (action === 'continue') return;
   if (action === 'rollback' && !isRollback && service.previousSpec) {
     service.spec = service.previousSpec;
@@ -146,10 +146,10 @@ export const beginUpdate = (
 
 /** How many tasks one after another fill, of which so many run at once. Not of global services. */
 export const slotsOf = ({ spec }: Service): { wanted: number; atOnce: number; isJob: boolean } => {
-  const { Replicated, ReplicatedJob } = objectAt(spec, 'Mode');
+  const { Replicated, ReplicatedJob } = getObject(spec, 'Mode');
   const isJob = isJsonObject(ReplicatedJob);
   const mode = isJob ? ReplicatedJob : isJsonObject(Replicated) ? Replicated : {};
-  const numberOr1 = (name: string): number => (mode[name] === undefined ? 1 : numberAt(mode, name));
+  const numberOr1 = (name: string): number => (mode[name] === undefined ? 1 : getNumber(mode, name));
   const wanted = numberOr1(isJob ? 'TotalCompletions' : 'Replicas');
   return { wanted, atOnce: isJob ? numberOr1('MaxConcurrent') : wanted, isJob };
 };
@@ -160,7 +160,7 @@ export const statusOf = (
   service: Service,
   tasks: readonly Task[] = tasksOf(cluster, service),
 ): JsonObject => {
-  const isGlobal = isJsonObject(objectAt(service.spec, 'Mode').Global);
+  const isGlobal = isJsonObject(getObject(service.spec, 'Mode').Global);
   return {
     RunningTasks: tasks.filter(({ state }) => state === 'running').length,
     DesiredTasks: isGlobal

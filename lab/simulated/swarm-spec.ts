@@ -1,7 +1,7 @@
 // The swarm's own object: its spec with defaults, its JSON, and the rules of POST /swarm/update.
 import { ApiError, grpcError } from './api-error.ts';
-import { joinToken } from './identifiers.ts';
-import { isJsonObject, type JsonObject, numberAt, objectAt, textAt } from './json-fields.ts';
+import { formatJoinToken } from './identifiers.ts';
+import { getNumber, getObject, getString, isJsonObject, type JsonObject } from './json-fields.ts';
 import type { Cluster } from './model.ts';
 
 const HOUR_NS = 3_600e9;
@@ -26,34 +26,34 @@ export const defaultSwarmSpec = (): JsonObject => ({
 
 /** The spec that an update stores: what the body leaves out is gone, there is no merging. */
 export const swarmSpecFrom = (body: JsonObject): JsonObject => {
-  const raft = objectAt(body, 'Raft');
+  const raft = getObject(body, 'Raft');
   return {
     Name: 'default',
-    Labels: objectAt(body, 'Labels'),
+    Labels: getObject(body, 'Labels'),
     Orchestration: {
-      TaskHistoryRetentionLimit: numberAt(objectAt(body, 'Orchestration'), 'TaskHistoryRetentionLimit'),
+      TaskHistoryRetentionLimit: getNumber(getObject(body, 'Orchestration'), 'TaskHistoryRetentionLimit'),
     },
     Raft: {
       KeepOldSnapshots: 0,
       ...raft,
-      ElectionTick: numberAt(raft, 'ElectionTick'),
-      HeartbeatTick: numberAt(raft, 'HeartbeatTick'),
+      ElectionTick: getNumber(raft, 'ElectionTick'),
+      HeartbeatTick: getNumber(raft, 'HeartbeatTick'),
     },
-    Dispatcher: objectAt(body, 'Dispatcher'),
-    CAConfig: objectAt(body, 'CAConfig'),
-    TaskDefaults: objectAt(body, 'TaskDefaults'),
-    EncryptionConfig: { AutoLockManagers: objectAt(body, 'EncryptionConfig').AutoLockManagers === true },
+    Dispatcher: getObject(body, 'Dispatcher'),
+    CAConfig: getObject(body, 'CAConfig'),
+    TaskDefaults: getObject(body, 'TaskDefaults'),
+    EncryptionConfig: { AutoLockManagers: getObject(body, 'EncryptionConfig').AutoLockManagers === true },
   };
 };
 
 /** @throws ApiError 400 for a name other than `default`, a short certificate expiry, a negative heartbeat */
 export const assertSwarmSpec = (body: JsonObject): void => {
-  const name = textAt(body, 'Name');
+  const name = getString(body, 'Name');
   if (name !== '' && name !== 'default') throw new ApiError(400, 'swarm spec must be named "default"');
-  const expiry = numberAt(objectAt(body, 'CAConfig'), 'NodeCertExpiry');
+  const expiry = getNumber(getObject(body, 'CAConfig'), 'NodeCertExpiry');
   if (expiry !== 0 && expiry < HOUR_NS)
     throw grpcError('InvalidArgument', 'minimum certificate expiry time is: 1h0m0s');
-  if (numberAt(objectAt(body, 'Dispatcher'), 'HeartbeatPeriod') < 0) {
+  if (getNumber(getObject(body, 'Dispatcher'), 'HeartbeatPeriod') < 0) {
     throw grpcError('InvalidArgument', 'heartbeat time period cannot be a negative duration');
   }
 };
@@ -95,7 +95,7 @@ export const clusterInfoJson = (cluster: Cluster): JsonObject => ({
 export const swarmJson = (cluster: Cluster): JsonObject => ({
   ...clusterInfoJson(cluster),
   JoinTokens: {
-    Worker: joinToken(cluster.ca.digest, cluster.secrets.worker),
-    Manager: joinToken(cluster.ca.digest, cluster.secrets.manager),
+    Worker: formatJoinToken(cluster.ca.digest, cluster.secrets.worker),
+    Manager: formatJoinToken(cluster.ca.digest, cluster.secrets.manager),
   },
 });

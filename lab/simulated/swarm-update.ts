@@ -2,11 +2,11 @@
 
 import { ApiError, grpcError } from './api-error.ts';
 import { type CertificateAuthority, createCertificateAuthority } from './certificate-authority.ts';
-import { control } from './control.ts';
-import { noteEffect } from './effects.ts';
+import { accessCluster } from './control.ts';
+import { recordEffect } from './effects.ts';
 import { scheduleTransition } from './hold.ts';
-import { newTokenSecret, newUnlockKey } from './identifiers.ts';
-import { type JsonObject, numberAt, objectAt } from './json-fields.ts';
+import { generateTokenSecret, generateUnlockKey } from './identifiers.ts';
+import { getNumber, getObject, type JsonObject } from './json-fields.ts';
 import { type Cluster, type Engine, touch, type World } from './model.ts';
 import { writeNode } from './nodes.ts';
 import { parseVersion } from './query.ts';
@@ -37,7 +37,7 @@ const finishRotation = (world: World, cluster: Cluster, ca: CertificateAuthority
   cluster.cancelRotation = undefined;
   cluster.ca = ca;
   cluster.nextCa = undefined;
-  cluster.secrets = { worker: newTokenSecret(), manager: newTokenSecret() };
+  cluster.secrets = { worker: generateTokenSecret(), manager: generateTokenSecret() };
   touch(world, cluster, cluster);
   for (const node of cluster.nodes.values()) writeNode(world, cluster, node);
 };
@@ -83,23 +83,23 @@ export const updateSwarm = async (
     unlockKey: flag(query, 'rotateManagerUnlockKey'),
   };
   if (engine.membership) noteWrite(world, engine.membership.cluster);
-  const cluster = await control(world, engine, 'write');
+  const cluster = await accessCluster(world, engine, 'write');
   assertSwarmSpec(body);
   if (version !== cluster.versionIndex) throw grpcError('Unknown', 'update out of sequence');
-  const before = numberAt(objectAt(cluster.spec, 'CAConfig'), 'ForceRotate');
+  const before = getNumber(getObject(cluster.spec, 'CAConfig'), 'ForceRotate');
   const about = { through: engine.hostname, cluster: cluster.id, subject: cluster.id, old: null, new: null };
   const oldSpec = JSON.stringify(cluster.spec);
   cluster.spec = swarmSpecFrom(body);
-  if (JSON.stringify(cluster.spec) !== oldSpec) noteEffect(world, { ...about, path: 'spec' });
+  if (JSON.stringify(cluster.spec) !== oldSpec) recordEffect(world, { ...about, path: 'spec' });
   for (const role of ['worker', 'manager'] as const)
-    if (rotate[role]) noteEffect(world, { ...about, path: `token.${role}` });
+    if (rotate[role]) recordEffect(world, { ...about, path: `token.${role}` });
   const locked = cluster.unlockKey !== '';
-  const autolock = objectAt(cluster.spec, 'EncryptionConfig').AutoLockManagers === true;
+  const autolock = getObject(cluster.spec, 'EncryptionConfig').AutoLockManagers === true;
   if (!autolock) cluster.unlockKey = '';
-  else if (cluster.unlockKey === '' || rotate.unlockKey) cluster.unlockKey = newUnlockKey();
-  if (rotate.worker) cluster.secrets.worker = newTokenSecret();
-  if (rotate.manager) cluster.secrets.manager = newTokenSecret();
-  if (numberAt(objectAt(cluster.spec, 'CAConfig'), 'ForceRotate') !== before) rotateRoot(world, cluster);
+  else if (cluster.unlockKey === '' || rotate.unlockKey) cluster.unlockKey = generateUnlockKey();
+  if (rotate.worker) cluster.secrets.worker = generateTokenSecret();
+  if (rotate.manager) cluster.secrets.manager = generateTokenSecret();
+  if (getNumber(getObject(cluster.spec, 'CAConfig'), 'ForceRotate') !== before) rotateRoot(world, cluster);
   touch(world, cluster, cluster);
   if (autolock && !locked) renewCertificates(world, cluster);
 };

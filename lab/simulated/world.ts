@@ -2,11 +2,11 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { LabHost } from '../host.ts';
-import { TEXT } from './api-error.ts';
+import { ERROR_MESSAGES } from './api-error.ts';
 import { createWorldClock } from './clock.ts';
 import { createDisk } from './disk-routes.ts';
 import type { Effect } from './effect.ts';
-import { type EngineVersion, engineProfile } from './engine-versions.ts';
+import { type EngineVersion, getEngineProfile } from './engine-versions.ts';
 import { createEventFeed } from './event-feed.ts';
 import { createFaults, type FaultRule } from './faults.ts';
 import { type CallRecord, createEngineServer } from './http-server.ts';
@@ -100,7 +100,7 @@ const createEngine = (options: EngineOptions, index: number, version: EngineVers
   socketPath: options.socketPath,
   id: randomUUID(),
   release: version,
-  profile: engineProfile(version),
+  profile: getEngineProfile(version),
   labels: options.labels ?? {},
   process: 'stopped',
   powered: true,
@@ -127,7 +127,7 @@ const createHost = (world: World, engine: Engine, forget: () => void): Simulated
     world,
     engine,
     faults,
-    onAnswer: (call) => {
+    onResponse: (call) => {
       calls.push(call);
       if (calls.length > KEPT_CALLS) calls.shift();
     },
@@ -142,7 +142,7 @@ const createHost = (world: World, engine: Engine, forget: () => void): Simulated
     fallSilent(() => {
       engine.process = 'stopped';
       engine.epoch += 1;
-      engine.feed.forget();
+      engine.feed.clear();
       if (engine.membership && locksAtStart(engine.membership)) lock(engine.membership);
       engine.membership ??= engine.dropped;
       engine.dropped = undefined;
@@ -207,7 +207,7 @@ const createHost = (world: World, engine: Engine, forget: () => void): Simulated
     },
     fault: faults.add,
     clearFaults: faults.clear,
-    faultsLeft: faults.left,
+    faultsLeft: faults.remaining,
     knowOneWayIn: (address) => {
       engine.onlyWayIn = address;
     },
@@ -215,7 +215,7 @@ const createHost = (world: World, engine: Engine, forget: () => void): Simulated
       engine.putOffMs = ms;
     },
     expireCertificate: () => {
-      engine.startError = TEXT.certificateExpired;
+      engine.startError = ERROR_MESSAGES.certificateExpired;
       fallSilent(() => {
         engine.cable = 'cut';
       });
@@ -223,7 +223,7 @@ const createHost = (world: World, engine: Engine, forget: () => void): Simulated
     setUp: (setting) => {
       engine.setting = setting;
     },
-    loseEvents: (isLosing) => engine.feed.lose(isLosing),
+    loseEvents: (isLosing) => engine.feed.setDropping(isLosing),
     stormEvents: (count) => {
       const node = engine.membership?.cluster.nodes.get(engine.membership.nodeId);
       if (!node || engine.process !== 'running') return;

@@ -7,7 +7,7 @@ import { promisify } from 'node:util';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { createRequester } from '../../lab/client.ts';
 import { callEngine } from '../../lab/engines/engine-http.ts';
-import { isRunning, type ProcessIdentity, processesInNetwork } from '../../lab/engines/processes.ts';
+import { isRunning, listNetnsProcesses, type ProcessIdentity } from '../../lab/engines/processes.ts';
 import { permissions } from '../../server/access/permissions.ts';
 import { type Demo, startDemo } from '../support/demo.ts';
 import { engines, enginesLabel } from '../support/engines.ts';
@@ -37,7 +37,7 @@ const tracesOf = async (demo: Demo): Promise<Traces> => {
   // A real engine's socket is /run/skep/PREFIX/INDEX/docker.sock, and its network namespace is PREFIX and INDEX.
   const prefix = basename(kind === 'real' ? dirname(folder) : folder);
   const networks = kind === 'real' ? hosts.map((_, at) => `/run/netns/${prefix}${at + 1}`) : [];
-  const inside = await Promise.all(networks.map((path) => processesInNetwork(statSync(path).ino)));
+  const inside = await Promise.all(networks.map((path) => listNetnsProcesses(statSync(path).ino)));
   return {
     prefix,
     folder,

@@ -10,15 +10,15 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { findRealEngineBlocker } from '../../lab/engines/can-run.ts';
 import { getLabFolder } from '../../lab/engines/lab.ts';
-import { prepareEngine, stableVersion, versionOfRoot } from '../../lab/engines/packages.ts';
+import { getRootVersion, prepareEngine, stableVersion } from '../../lab/engines/packages.ts';
 
 describe.skipIf(findRealEngineBlocker() !== null)('the newest engine', () => {
   it('is also found by its number, and another number is refused', async () => {
     const dir = getLabFolder();
     const root = await prepareEngine({ dir, version: 'newest' });
-    expect(await prepareEngine({ dir, version: versionOfRoot(root) })).toBe(root);
+    expect(await prepareEngine({ dir, version: getRootVersion(root) })).toBe(root);
     await expect(prepareEngine({ dir, version: '1.13' })).rejects.toThrow(
-      `newest (which is ${versionOfRoot(root)})`,
+      `newest (which is ${getRootVersion(root)})`,
     );
   });
 });

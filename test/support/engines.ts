@@ -1,6 +1,11 @@
 // Selects the engines for a test run: simulated ones, or real ones of the version in SKEP_ENGINES.
 import { getLabFolder } from '../../lab/engines/lab.ts';
-import { engineVersions, isEngineVersion, prepareEngine, versionOfRoot } from '../../lab/engines/packages.ts';
+import {
+  engineVersions,
+  getRootVersion,
+  isEngineVersion,
+  prepareEngine,
+} from '../../lab/engines/packages.ts';
 import { type EngineKind, whyNoRealEngines } from '../../lab/machines.ts';
 
 const requested = process.env.SKEP_ENGINES ?? 'simulated';
@@ -21,7 +26,7 @@ const createSimulatedKind = (version: '20.10' | '28.5'): EngineKind => ({
 /** Tests compare the version with what the engine reports, so `newest` is resolved to its number. */
 const realVersion =
   requested === 'newest' && !isSkipped
-    ? versionOfRoot(await prepareEngine({ dir: getLabFolder(), version: requested }))
+    ? getRootVersion(await prepareEngine({ dir: getLabFolder(), version: requested }))
     : requested;
 
 /** The engines that most tests use. */

@@ -59,7 +59,7 @@ export const checkEffects = (
   const done = new Map<string, number>();
   for (const effect of effects) {
     // Nobody can know that a manager was cut off a moment ago while the others still show it as reachable.
-    if (effect.quorum?.before === true && !effect.quorum.after && !effect.quorum.shown)
+    if (effect.quorum?.before === true && !effect.quorum.after && !effect.quorum.reportedAfter)
       faults.push(`quorum was lost by a change of ours: ${JSON.stringify(effect)}`);
     if (effect.through === null) continue;
     const cause = begun

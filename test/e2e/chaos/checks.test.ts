@@ -236,7 +236,7 @@ describe('the checks of chaos', () => {
             seq: 2,
             through: null,
             path: 'raft',
-            quorum: { before: true, after: false, shown: false },
+            quorum: { before: true, after: false, reportedAfter: false },
           },
         ],
       },
