@@ -128,7 +128,7 @@ export const createApp = async ({
     swarm,
     features,
     telemetry,
-    getAgentProgram: () => agentInstall.program(),
+    getAgentProgram: () => agentInstall.getAgentHash(),
     clock,
     log,
   });
@@ -139,7 +139,7 @@ export const createApp = async ({
     agentUrl: () => urls().agent,
     agentUrls: config.agentUrls,
     behindProxy: config.behindProxy,
-    shown: tls.certificate,
+    getCertificate: tls.certificate,
     identity,
     log,
   });
@@ -192,7 +192,7 @@ export const createApp = async ({
     socket: config.socket,
     sockets: config.sockets,
     certificate: tls.certificate(),
-    answers: new Map([...api.answers, ...agentInstall.answers]),
+    answers: new Map([...api.answers, ...agentInstall.endpoints]),
     page: createConsole(web),
     upgrades: { ...api.upgrades, '/agent': agentEndpoint.upgrade },
     ready: () => checkReadiness(db),

@@ -5,7 +5,7 @@ import type { Config } from '../config/config.ts';
 import type { Features } from '../features/open.ts';
 import { createAgentEndpoint } from '../hosts/agents/endpoint.ts';
 import { createIdentityRule } from '../hosts/agents/identity-rule.ts';
-import { createBranches } from '../hosts/agents/restored-server.ts';
+import { createRestoreDetector } from '../hosts/agents/restored-server.ts';
 import type { Log } from '../platform/log.ts';
 import type { Swarm } from '../swarm/open.ts';
 import { forOlderAgents } from '../swarm/services/for-older-agents.ts';
@@ -51,7 +51,7 @@ export const wireAgentEndpoint = ({
     witnesses,
     identityRule: createIdentityRule({ db, events, audit, hosts, links, commands, clock, log }),
     denials,
-    branches: createBranches({
+    restoreDetector: createRestoreDetector({
       db,
       events,
       audit,

@@ -6,7 +6,7 @@ import { certificateNames, openCertificate } from '../api/certificate.ts';
 import { publicNames } from '../api/public-urls.ts';
 import { createStandby } from '../api/standby.ts';
 import type { Config } from '../config/config.ts';
-import { keyProblem, openServerIdentity } from '../hosts/agents/server-identity.ts';
+import { openServerIdentity, validateKeyFile } from '../hosts/agents/server-identity.ts';
 import type { Database } from '../platform/database/database.ts';
 import { getOrCreateId, readActivePublicKey } from '../platform/database/fact.ts';
 import { openGeneration } from '../platform/database/generation.ts';
@@ -44,7 +44,7 @@ export const openStorage = async ({
     migrations,
     onWaiting: (state) => {
       isTakeover = true;
-      standby.waiting({ ...state, problem: state.problem ?? keyProblem(keyFile, state.publicKey) });
+      standby.waiting({ ...state, problem: state.problem ?? validateKeyFile(keyFile, state.publicKey) });
     },
     onLeaseLost,
     log,
@@ -64,7 +64,7 @@ export const openStorage = async ({
     onAdvance: dataGeneration.recordEventSeq,
     maxRetained: config.eventsKept,
   });
-  const problem = isShared ? keyProblem(keyFile, await readActivePublicKey(db)) : null;
+  const problem = isShared ? validateKeyFile(keyFile, await readActivePublicKey(db)) : null;
   if (problem !== null) throw new Error(problem);
   const identity = openServerIdentity({ id: await getOrCreateId(db, 'id'), file: keyFile });
   return {

@@ -41,11 +41,11 @@ import { createConnectionLog } from './connection-log.ts';
 import type { Witnesses } from './history-witness.ts';
 import type { IdentityRule } from './identity-rule.ts';
 import type { RejectedAgents } from './rejected-agents.ts';
-import type { Branches } from './restored-server.ts';
+import type { RestoreDetector } from './restored-server.ts';
 import type { ServerIdentity } from './server-identity.ts';
-import { proves } from './signature.ts';
-import { linkSocketOf } from './socket.ts';
-import { channelOf } from './tls-channel.ts';
+import { verifyAgentSignature } from './signature.ts';
+import { toAgentSocket } from './socket.ts';
+import { getChannelBinding } from './tls-channel.ts';
 
 /**
  * This is longer than an agent with a hanging engine needs, and longer than the probe of an older connection.
@@ -93,7 +93,7 @@ export type AgentSessionDeps = {
   witnesses: Witnesses;
   identityRule: IdentityRule;
   denials: Denials;
-  branches: Branches;
+  restoreDetector: RestoreDetector;
   notice: (hostId: string, notice: Notice) => Promise<void>;
   /** @returns the milliseconds until the agent should report its usage again. */
   usage: (hostId: string, usage: Usage) => number;
@@ -121,7 +121,7 @@ export const createAgentSessionFactory = ({
   witnesses,
   identityRule,
   denials,
-  branches,
+  restoreDetector,
   notice,
   usage,
   admission,
@@ -161,15 +161,15 @@ export const createAgentSessionFactory = ({
         opening !== null &&
         host !== null &&
         !host.revokedAt &&
-        (await proves(host.publicKey, formatAgentProof(opening, claim), claim.signature));
+        (await verifyAgentSignature(host.publicKey, formatAgentProof(opening, claim), claim.signature));
       if (!host || !isProven)
         throw new Failure(
           'UNAUTHENTICATED',
           'the host is unknown or revoked, or the signature is not from its key',
           'enrol it again',
         );
-      const recall = await branches.compare(host, claim.head);
-      const newConnection = createAgentConnection(host.id, claim.bootId, linkSocketOf(socket));
+      const recall = await restoreDetector.compare(host, claim.head);
+      const newConnection = createAgentConnection(host.id, claim.bootId, toAgentSocket(socket));
       await identityRule.admit(host.id, claim, newConnection).catch((error: unknown) => {
         links.remove(newConnection);
         throw error;
@@ -197,7 +197,7 @@ export const createAgentSessionFactory = ({
       } catch (error) {
         if (error instanceof Failure)
           denials.note({ action, actor: anonymous, failure: error, sourceAddress });
-        return rejectedAgents.note(agent, error);
+        return rejectedAgents.recordAndRethrow(agent, error);
       }
     };
 
@@ -241,7 +241,7 @@ export const createAgentSessionFactory = ({
             args,
             at: new Date(at),
           }));
-          await branches.recalled(requireAttached().hostId, recalled);
+          await restoreDetector.recordLostCommands(requireAttached().hostId, recalled);
           return {};
         },
         witness: async ({ heads, ...rest }) => {
@@ -258,7 +258,7 @@ export const createAgentSessionFactory = ({
       greet: (payload) => {
         const { data } = helloSchema.safeParse(payload ?? {});
         if (data === undefined) return null;
-        const channel = channelOf(rawSocket, data.binding, behindProxy);
+        const channel = getChannelBinding(rawSocket, data.binding, behindProxy);
         if (!channel) {
           socket.close(4403, 'this channel allows no proof of the key');
           return null;

@@ -11,8 +11,8 @@ import { Failure, toFailureInfo } from '../../platform/failure.ts';
 import { createKeepAlive } from '../../platform/keep-alive.ts';
 import { agentLimits, createAgentAdmission } from './admission.ts';
 import { type AgentSessionDeps, createAgentSessionFactory } from './conversation.ts';
-import { type Line, type Mask, speak } from './messages.ts';
-import { createSpeakToOlder, olderProtocol } from './older-agents/speak.ts';
+import { type AgentTransport, type MaskError, serveAgent } from './messages.ts';
+import { createOlderAgentServer, olderProtocol } from './older-agents/speak.ts';
 
 /**
  * The time budget per event loop iteration for all agents, so that a thousand reconnecting agents do not
@@ -51,7 +51,7 @@ export const createAgentEndpoint = ({
     ...{ closeTimeout: 2_000 },
   });
 
-  const mask: Mask = (error) => {
+  const maskError: MaskError = (error) => {
     // The socket closed during a write. That is not a bug, and the response reaches no one.
     const isGone =
       error instanceof Error && 'code' in error && (error.code === 'EPIPE' || error.code === 'ECONNRESET');
@@ -60,9 +60,9 @@ export const createAgentEndpoint = ({
     const { code, message } = toFailureInfo(error);
     return { code, message };
   };
-  const speakToOlder = createSpeakToOlder(mask, forOlderAgents);
+  const serveOlderAgent = createOlderAgentServer(maskError, forOlderAgents);
 
-  const createTransport = (socket: WebSocket, onError: (error: unknown) => void): Line => ({
+  const createTransport = (socket: WebSocket, onError: (error: unknown) => void): AgentTransport => ({
     send: (text) => {
       if (socket.readyState === socket.OPEN) socket.send(text);
     },
@@ -102,7 +102,9 @@ export const createAgentEndpoint = ({
     const session = openSession(socket, request.socket, sourceOf(request));
     const transport = createTransport(socket, onError);
     const onClose =
-      socket.protocol === protocolName ? speak(transport, session, mask) : speakToOlder(transport, session);
+      socket.protocol === protocolName
+        ? serveAgent(transport, session, maskError)
+        : serveOlderAgent(transport, session);
     keepAlive.watch(socket);
     socket.once('error', onError).once('close', () => {
       onClose?.();

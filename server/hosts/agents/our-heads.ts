@@ -1,4 +1,4 @@
-// Whether a head of the history that an agent shows is one that this server signed.
+// Checks whether an audit log head that an agent presents was signed by this server.
 import { LRUCache } from 'lru-cache';
 import { formatAuditHead } from '../../../protocol/head-text.ts';
 import type { SignedHead } from '../../../protocol/messages.ts';
@@ -7,19 +7,19 @@ import type { ServerIdentity } from './server-identity.ts';
 
 export type IsOurHead = (head: SignedHead) => boolean;
 
-/** A thousand agents that come back at once keep the same newest head, or one of the last few. */
-const maxKnown = 200;
+/** A thousand agents that reconnect at once all hold the newest head or one of the last few. */
+const maxCachedHeads = 200;
 
 export const createIsOurHead = ({ id, publicKey }: ServerIdentity): IsOurHead => {
-  // Those alone that are: nobody else can fill it.
-  const known = new LRUCache<string, true>({ max: maxKnown });
+  // Only valid heads are cached, so that forged ones cannot fill the cache.
+  const verified = new LRUCache<string, true>({ max: maxCachedHeads });
   return (head) => {
     if (head.server !== id) return false;
     const text = formatAuditHead(head);
     const key = `${text}\n${head.signature}`;
-    if (known.has(key)) return true;
+    if (verified.has(key)) return true;
     const isOurs = verifySignature(publicKey, text, head.signature);
-    if (isOurs) known.set(key, true);
+    if (isOurs) verified.set(key, true);
     return isOurs;
   };
 };

@@ -54,9 +54,9 @@ export const createReconnects = ({
   };
 
   return {
-    /** Whether the agent of such a host is still expected back. */
+    /** Whether the agent of a matching host is still expected to reconnect. */
     isPending,
-    /** Resolves when no such agent is expected any more, or earlier when `isEnough` says so. */
+    /** Resolves when no matching agent is expected any more, or earlier if `isEnough` returns true. */
     waitFor: async (isNeeded: (host: Host) => boolean, isEnough = (): boolean => false): Promise<void> => {
       while (isPending(isNeeded) && !isEnough()) await new Promise<void>((wake) => waiters.push(wake));
     },

@@ -1,4 +1,5 @@
-// Agents that were turned away though their secret or key was good, as on copied machines: only their own logs told of it.
+// Tracks agents that were rejected despite a valid secret or key, such as on copied machines. Otherwise only
+// their own logs would show it.
 import type { Clock } from '../../../shared/clock.ts';
 import { Failure, type FailureCode } from '../../platform/failure.ts';
 
@@ -21,40 +22,40 @@ const remedies: Partial<Record<FailureCode, string>> = {
   KEY_KNOWN: 'if this machine is a copy, stop its agent, empty its state folder and enrol it again',
 };
 
-const remedyOf = ({ code, hint }: Failure): string | null | undefined =>
+const getRemedy = ({ code, hint }: Failure): string | null | undefined =>
   code === 'OTHER_SERVER' || code === 'ENGINE_CLAIMED' ? hint : remedies[code];
 
-const keptMs = 24 * 3_600_000;
-const most = 100;
+const retentionMs = 24 * 3_600_000;
+const maxEntries = 100;
 
 export const createRejectedAgents = (clock: Clock) => {
-  const kept = new Map<string, RejectedAgent>();
-  const keyOf = ({ hostname, sourceAddress }: Machine): string => `${sourceAddress} ${hostname}`;
+  const entries = new Map<string, RejectedAgent>();
+  const toKey = ({ hostname, sourceAddress }: Machine): string => `${sourceAddress} ${hostname}`;
   const listeners: (() => void)[] = [];
   const notify = (): void => {
     for (const listener of listeners) listener();
   };
   return {
     onChange: (listener: () => void): void => void listeners.push(listener),
-    /** Passes the error on; keeps it when a person has to do something about that machine. */
-    note: (machine: Machine, error: unknown): never => {
-      const remedy = error instanceof Failure ? remedyOf(error) : null;
+    /** Rethrows the error, and records it if an operator must fix something on that machine. */
+    recordAndRethrow: (machine: Machine, error: unknown): never => {
+      const remedy = error instanceof Failure ? getRemedy(error) : null;
       if (error instanceof Failure && remedy) {
-        const key = keyOf(machine);
-        kept.delete(key);
-        kept.set(key, { ...machine, code: error.code, message: error.message, remedy, at: clock.now() });
-        const [oldest] = kept.keys();
-        if (kept.size > most && oldest !== undefined) kept.delete(oldest);
+        const key = toKey(machine);
+        entries.delete(key);
+        entries.set(key, { ...machine, code: error.code, message: error.message, remedy, at: clock.now() });
+        const [oldest] = entries.keys();
+        if (entries.size > maxEntries && oldest !== undefined) entries.delete(oldest);
         notify();
       }
       throw error;
     },
-    /** It was let in. */
+    /** Removes a machine after it was admitted. */
     forget: (machine: Machine): void => {
-      if (kept.delete(keyOf(machine))) notify();
+      if (entries.delete(toKey(machine))) notify();
     },
-    /** Of the last day, the newest first. */
+    /** Lists the rejections of the last 24 hours, newest first. */
     list: (): RejectedAgent[] =>
-      [...kept.values()].filter(({ at }) => clock.now().getTime() - at.getTime() < keptMs).reverse(),
+      [...entries.values()].filter(({ at }) => clock.now().getTime() - at.getTime() < retentionMs).reverse(),
   };
 };

@@ -1,5 +1,5 @@
-// What agents know of the server's past: a database that is older than an agent remembers was restored, and a generation
-// that it has seen and this server has not is of another server with the same key.
+// Detects restores from what agents remember. A database that is older than an agent remembers was restored.
+// A generation that an agent knows and this server does not belongs to another server with the same key.
 
 import { setImmediate } from 'node:timers/promises';
 import type { CommandOutcome, SignedHead } from '../../../protocol/messages.ts';
@@ -15,24 +15,23 @@ import type { Hosts } from '../registry.ts';
 import { createIsOurHead } from './our-heads.ts';
 import type { ServerIdentity } from './server-identity.ts';
 
-/** A command of an agent's journal. */
-export type Recalled = {
+/** A command from an agent's journal. */
+export type JournalCommand = {
   id: string;
   kind: string;
   /** When it was accepted. */
   at: Date;
-  /** Null: it has no result yet. */
+  /** Null if it has no result yet. */
   outcome: CommandOutcome | null;
   args: unknown;
 };
 
-export type Branches = ReturnType<typeof createBranches>;
+export type RestoreDetector = ReturnType<typeof createRestoreDetector>;
 
-/** Of one query. */
-const maxHashes = 200;
+const maxHashesPerQuery = 200;
 
-/** @param onOlder the database was found to be older than an agent knows. */
-export const createBranches = ({
+/** @param onOlder is called when the database turns out to be older than an agent remembers. */
+export const createRestoreDetector = ({
   db,
   events,
   audit,
@@ -49,26 +48,32 @@ export const createBranches = ({
   dataGeneration: Generation;
   onOlder: () => void;
 }) => {
-  const others = new Set<string>();
-  // Signed by this server’s key, so that no agent can make one up.
+  const reportedGenerations = new Set<string>();
+  // Heads must be signed with this server's key, so that an agent cannot forge one.
   const isOurs = createIsOurHead(identity);
 
-  /** Asked by each agent that attaches: one query for all of one turn of the loop. Null: there is no such record. */
-  const hashAt = createBatcher<number, string | null>(maxHashes, async (take) => {
+  /**
+   * Every attaching agent needs this, so one query serves an entire event loop iteration. Returns null if
+   * there is no such record.
+   */
+  const readHash = createBatcher<number, string | null>(maxHashesPerQuery, async (take) => {
     await setImmediate();
-    const asked = take();
-    const hashes = await hashesOf(db.sql, asked);
-    return asked.map((seq) => hashes.get(seq) ?? null);
+    const seqs = take();
+    const hashes = await hashesOf(db.sql, seqs);
+    return seqs.map((seq) => hashes.get(seq) ?? null);
   });
 
-  /** A record that retention has taken out is not missing. */
+  /** A record that retention has removed does not count as missing. */
   const isMissing = async ({ seq, hash }: SignedHead): Promise<boolean> => {
-    const found = await hashAt(seq);
+    const found = await readHash(seq);
     return found === null ? seq > (heads.newest()?.seq ?? 0) : found !== hash;
   };
 
-  /** The event of a record outlives it: then somebody has edited or cut the history, which history-witness.ts tells. */
-  const wasHere = async ({ seq, hash }: SignedHead): Promise<boolean> => {
+  /**
+   * A record's event outlives it. If the event exists, the audit log was edited or truncated, which
+   * audit-witnesses.ts reports.
+   */
+  const hasAuditEvent = async ({ seq, hash }: SignedHead): Promise<boolean> => {
     const found = await db.read.event.findMany({
       where: { topic: 'AUDIT', subjectId: String(seq) },
       select: { afterJson: true },
@@ -76,23 +81,23 @@ export const createBranches = ({
     return found.some(({ afterJson }) => JSON.parse(afterJson).hash === hash);
   };
 
-  const older = (host: Host, { seq }: SignedHead): Failure => {
-    const why = `the agent of ${host.name} has seen record ${seq} of the audit log, but the database does not have it`;
+  const reportOutdatedDatabase = (host: Host, { seq }: SignedHead): Failure => {
+    const message = `the agent of ${host.name} has seen record ${seq} of the audit log, but the database does not have it`;
     log.error({ host: host.id, seq }, 'the database is older than an agent knows: it was restored');
-    dataGeneration.doubt(why);
+    dataGeneration.doubt(message);
     onOlder();
-    return new Failure('RESTORED', why, 'the server is starting a new generation; connect again');
+    return new Failure('RESTORED', message, 'the server is starting a new generation; connect again');
   };
 
-  const otherServer = async (host: Host, head: SignedHead): Promise<Failure> => {
+  const reportOtherServer = async (host: Host, head: SignedHead): Promise<Failure> => {
     const failure = new Failure(
       'OTHER_SERVER',
       `the agent of ${host.name} knows generation ${head.generation}, but this server does not. Either a second server runs with the same key, or this server is an old copy`,
       `stop one of the two servers. To continue with this one, start it with SKEP_TAKE_OVER=${head.generation}`,
     );
     log.error({ host: host.id, generation: head.generation }, failure.message);
-    if (others.has(head.generation)) return failure;
-    others.add(head.generation);
+    if (reportedGenerations.has(head.generation)) return failure;
+    reportedGenerations.add(head.generation);
     await events.transact(async (tx, emit) => {
       await audit.append(tx, emit, {
         phase: 'OBSERVED',
@@ -107,27 +112,28 @@ export const createBranches = ({
 
   return {
     /**
-     * @param head the newest that the agent keeps; null: none.
-     * @returns whether it was last with a generation that a restore has ended, and is to tell its journal.
-     * @throws Failure RESTORED: the server starts anew; OTHER_SERVER.
+     * @param head the newest head that the agent holds, or null.
+     * @returns whether the agent last saw a generation that a restore has ended, and should send its journal.
+     * @throws Failure RESTORED, after which the server restarts; OTHER_SERVER.
      */
     compare: async (host: Host, head: SignedHead | null): Promise<boolean> => {
       if (head === null || !isOurs(head)) return false;
       if (head.generation === dataGeneration.id) {
-        if ((await isMissing(head)) && !(await wasHere(head))) throw older(host, head);
+        if ((await isMissing(head)) && !(await hasAuditEvent(head))) throw reportOutdatedDatabase(host, head);
         return false;
       }
-      if (!dataGeneration.former.includes(head.generation)) throw await otherServer(host, head);
-      // Its newest head may be a little older than what it was told to do last: the journal says what is lost.
+      if (!dataGeneration.former.includes(head.generation)) throw await reportOtherServer(host, head);
+      // The agent's newest head may be slightly older than its last command, so only its journal shows what
+      // was lost.
       return true;
     },
-    /** Puts on record what was carried out in the lost time: commands that this database does not know. */
-    recalled: async (hostId: string, commands: readonly Recalled[]): Promise<void> => {
+    /** Records the commands that an agent executed but that are missing from the restored database. */
+    recordLostCommands: async (hostId: string, commands: readonly JournalCommand[]): Promise<void> => {
       const host = hosts.find(hostId);
       const ids = commands.map(({ id }) => id);
-      const known = await db.read.command.findMany({ where: { id: { in: ids } }, select: { id: true } });
-      const knownIds = new Set(known.map(({ id }) => id));
-      const lost = commands.filter(({ id }) => !knownIds.has(id));
+      const stored = await db.read.command.findMany({ where: { id: { in: ids } }, select: { id: true } });
+      const storedIds = new Set(stored.map(({ id }) => id));
+      const lost = commands.filter(({ id }) => !storedIds.has(id));
       if (!host || lost.length === 0) return;
       log.warn({ host: hostId, commands: lost.length }, 'commands of the lost time are on record now');
       await events.transact(async (tx, emit) => {

@@ -6,16 +6,19 @@ import { exportPublicKey } from '../../../shared/signature.ts';
 
 export type ServerIdentity = ReturnType<typeof openServerIdentity>;
 
-/** Why agents would refuse a server with this key file; null: they would not. @param shared the key of the active server. */
-export const keyProblem = (file: string, shared: string | null): string | null => {
-  if (shared === null) return null;
+/**
+ * Returns why agents would reject a server with this key file, or null.
+ * @param activeKey the public key of the active server.
+ */
+export const validateKeyFile = (file: string, activeKey: string | null): string | null => {
+  if (activeKey === null) return null;
   if (!existsSync(file)) return `${file} is missing: copy it from the active server`;
-  return exportPublicKey(createPrivateKey(readFileSync(file))) === shared
+  return exportPublicKey(createPrivateKey(readFileSync(file))) === activeKey
     ? null
     : `${file} is not the key of the active server: copy it from there`;
 };
 
-/** @param file of the private key (PEM, 0600); made when it is missing. */
+/** @param file the private key (PEM, mode 0600). It is created if it is missing. */
 export const openServerIdentity = ({ id, file }: { id: string; file: string }) => {
   const isNew = !existsSync(file);
   if (isNew) {
@@ -26,7 +29,7 @@ export const openServerIdentity = ({ id, file }: { id: string; file: string }) =
   const publicKey = exportPublicKey(privateKey);
   return {
     id,
-    /** Made just now: agents that were enrolled before refuse it. */
+    /** Whether the key was just created. Agents that were enrolled earlier reject a new key. */
     isNew,
     /** Ed25519, SPKI DER in base64url. */
     publicKey,
@@ -34,7 +37,7 @@ export const openServerIdentity = ({ id, file }: { id: string; file: string }) =
     pin: createHash('sha256').update(publicKey, 'base64url').digest('base64url'),
     /** Ed25519 signature over the text, base64url. */
     sign: (text: string): string => sign(null, Buffer.from(text), privateKey).toString('base64url'),
-    /** A key of 32 bytes for one purpose, that nothing but the private key gives (HKDF with SHA-256, RFC 5869). */
+    /** Derives a 32-byte key for one purpose from the private key (HKDF with SHA-256, RFC 5869). */
     derive: (purpose: string): Buffer =>
       Buffer.from(
         hkdfSync('sha256', privateKey.export({ type: 'pkcs8', format: 'der' }), '', `skep: ${purpose}`, 32),

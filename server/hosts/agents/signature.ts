@@ -1,24 +1,29 @@
-// Whether a signature is of an agent's key.
+// Verifies the signatures of agents.
 import { createPublicKey, type KeyObject, verify } from 'node:crypto';
 import { promisify } from 'node:util';
 
-const verifyBeside = promisify(verify);
+const verifyAsync = promisify(verify);
 
-/** What stands before the 32 bytes of an Ed25519 key in its SPKI DER (RFC 8410, 4). */
-const spkiOfEd25519 = Buffer.from('302a300506032b6570032100', 'hex');
+/** The bytes that precede the 32-byte Ed25519 key in its SPKI DER (RFC 8410, 4). */
+const ed25519SpkiPrefix = Buffer.from('302a300506032b6570032100', 'hex');
 
-/** OpenSSL takes longer to find out what a DER holds than to check a signature; a JWK says it. */
-const keyOf = (publicKey: string): KeyObject => {
+/** OpenSSL takes longer to detect a DER's key type than to check a signature. A JWK states the type. */
+const importPublicKey = (publicKey: string): KeyObject => {
   const key = Buffer.from(publicKey, 'base64url');
-  const isEd25519 = key.length === spkiOfEd25519.length + 32 && key.indexOf(spkiOfEd25519) === 0;
+  const isEd25519 = key.length === ed25519SpkiPrefix.length + 32 && key.indexOf(ed25519SpkiPrefix) === 0;
   if (!isEd25519) return createPublicKey({ key, format: 'der', type: 'spki' });
-  const x = key.toString('base64url', spkiOfEd25519.length);
+  const x = key.toString('base64url', ed25519SpkiPrefix.length);
   return createPublicKey({ key: { kty: 'OKP', crv: 'Ed25519', x }, format: 'jwk' });
 };
 
 /**
- * Checked beside the event loop, which a thousand agents at once would hold up for a tenth of a second.
- * @param publicKey Ed25519, SPKI DER in base64url. @throws what crypto says of a key that is none.
+ * Verifies in the thread pool, because a thousand agents at once would block the event loop for 100 ms.
+ * @param publicKey Ed25519, SPKI DER in base64url.
+ * @throws the error of node:crypto if the key is invalid.
  */
-export const proves = async (publicKey: string, text: string, signature: string): Promise<boolean> =>
-  verifyBeside(null, Buffer.from(text), keyOf(publicKey), Buffer.from(signature, 'base64url'));
+export const verifyAgentSignature = async (
+  publicKey: string,
+  text: string,
+  signature: string,
+): Promise<boolean> =>
+  verifyAsync(null, Buffer.from(text), importPublicKey(publicKey), Buffer.from(signature, 'base64url'));

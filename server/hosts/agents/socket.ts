@@ -1,15 +1,15 @@
-// The socket under a link: ended for good within half a second, and asked whether anybody is there.
+// Wraps an agent's WebSocket so that it closes within half a second and can be probed for liveness.
 import { randomBytes } from 'node:crypto';
 import type { WebSocket } from 'ws';
 import { protocolName } from '../../../protocol/messages.ts';
 import type { AgentSocket } from './agent-connections.ts';
 
-/** A peer that does not answer the closing is not waited for. */
-const closeWithinMs = 500;
-/** Of an agent that lives: two round trips and a busy machine. Longer than any pause of a healthy one. */
-const answerWithinMs = 5_000;
+/** A peer that does not complete the close handshake in this time is terminated. */
+const closeTimeoutMs = 500;
+/** This covers two round trips on a busy machine, and is longer than any pause of a healthy agent. */
+const probeTimeoutMs = 5_000;
 
-export const linkSocketOf = (socket: WebSocket): AgentSocket => ({
+export const toAgentSocket = (socket: WebSocket): AgentSocket => ({
   send:
     socket.protocol === protocolName
       ? (text) => {
@@ -18,24 +18,25 @@ export const linkSocketOf = (socket: WebSocket): AgentSocket => ({
       : null,
   close: (code, reason) => {
     socket.close(code, reason);
-    setTimeout(() => socket.terminate(), closeWithinMs).unref();
+    setTimeout(() => socket.terminate(), closeTimeoutMs).unref();
   },
   probe: () =>
     new Promise((resolve) => {
       if (socket.readyState !== socket.OPEN) return resolve(false);
-      // The heartbeat's pongs carry nothing: one of them may have been under way for long.
-      const asked = randomBytes(8);
-      const end = (isThere: boolean): void => {
+      // The nonce distinguishes this pong from the empty heartbeat pongs, which may have been in transit for
+      // a long time.
+      const nonce = randomBytes(8);
+      const end = (isAlive: boolean): void => {
         clearTimeout(timer);
-        socket.off('pong', heard).off('close', closed);
-        resolve(isThere);
+        socket.off('pong', onPong).off('close', onClose);
+        resolve(isAlive);
       };
-      const heard = (data: Buffer): void => {
-        if (data.equals(asked)) end(true);
+      const onPong = (data: Buffer): void => {
+        if (data.equals(nonce)) end(true);
       };
-      const closed = (): void => end(false);
-      const timer = setTimeout(closed, answerWithinMs);
-      socket.on('pong', heard).on('close', closed);
-      socket.ping(asked);
+      const onClose = (): void => end(false);
+      const timer = setTimeout(onClose, probeTimeoutMs);
+      socket.on('pong', onPong).on('close', onClose);
+      socket.ping(nonce);
     }),
 });

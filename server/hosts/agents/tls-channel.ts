@@ -1,12 +1,15 @@
-// What an agent's proof is bound to: the TLS channel that it came by, so that nobody in between can pass it on.
+// Binds an agent's proof to its TLS channel, so that a man in the middle cannot relay it.
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 
-/** `tls-exporter`: RFC 9266, of TLS 1.3; `none`: there is no TLS here, or a proxy in front ended it. */
-export type Binding = 'tls-exporter' | 'none';
+/**
+ * `tls-exporter` is RFC 9266 with TLS 1.3. `none` means that there is no TLS, or that a reverse proxy
+ * terminated it.
+ */
+export type ChannelBindingType = 'tls-exporter' | 'none';
 
-/** As both sides sign it: the exporter's 32 bytes in base64url, or `none`. */
-export type Channel = { binding: Binding; value: string };
+/** The value that both sides sign: the exporter's 32 bytes in base64url, or `none`. */
+export type ChannelBinding = { binding: ChannelBindingType; value: string };
 
 const isLoopback = (address: string): boolean => /^(?:::ffff:)?127\.|^::1$/.test(address);
 
@@ -15,18 +18,22 @@ const isLocal = ({ remoteAddress }: Socket): boolean =>
   remoteAddress === undefined || isLoopback(remoteAddress);
 
 /**
- * @param wanted what the agent asks for. `none` is granted where no binding can be: on this machine without TLS, or
- * behind a proxy that ends the TLS; anywhere else it would be a way around the binding.
- * @returns null: refused.
+ * @param requested the binding that the agent requests. `none` is only granted where binding is impossible:
+ * on this machine without TLS, or behind a proxy that terminates TLS. Elsewhere it would bypass the binding.
+ * @returns null if the request is rejected.
  */
-export const channelOf = (socket: Socket, wanted: Binding, behindProxy: boolean): Channel | null => {
+export const getChannelBinding = (
+  socket: Socket,
+  requested: ChannelBindingType,
+  behindProxy: boolean,
+): ChannelBinding | null => {
   const isTls = socket instanceof TLSSocket;
-  // Before TLS 1.3 the exporter is unique only with an extension that Node does not tell of (RFC 9266, 3).
-  if (wanted === 'tls-exporter' && isTls && socket.getProtocol() === 'TLSv1.3') {
+  // Before TLS 1.3, the exporter is only unique with an extension that Node does not expose (RFC 9266, 3).
+  if (requested === 'tls-exporter' && isTls && socket.getProtocol() === 'TLSv1.3') {
     const value = socket.exportKeyingMaterial(32, 'EXPORTER-Channel-Binding', Buffer.alloc(0));
     return { binding: 'tls-exporter', value: value.toString('base64url') };
   }
-  if (wanted === 'none' && (behindProxy || (!isTls && isLocal(socket))))
+  if (requested === 'none' && (behindProxy || (!isTls && isLocal(socket))))
     return { binding: 'none', value: 'none' };
   return null;
 };

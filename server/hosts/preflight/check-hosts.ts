@@ -1,4 +1,4 @@
-// What a preflight says of each host by itself: its address, engine, clock, MTU and name.
+// The preflight checks of individual hosts: address, engine, clock, MTU and name.
 import {
   findAddressInSameSubnet,
   findOnlyAddress,
@@ -9,44 +9,44 @@ import {
 import type { Host } from '../host.ts';
 import { getKernelFeatureState, kernelFeatures, missingFeatureMessages } from '../kernel.ts';
 import {
-  changeSetting,
   engineFaults,
-  hasFault,
-  isTooOld,
+  formatSettingRemedy,
+  getSwarmIncompatibility,
+  hasEngineFault,
+  isEngineTooOld,
   usesNftables,
-  whyIncompatible,
 } from './engine-faults.ts';
-import { aboutHost, blocks, type Finding, type ReadyHost, warns } from './readiness.ts';
+import { aboutHost, blockingFinding, type Finding, type ReadyHost, warningFinding } from './readiness.ts';
 
-/** Where a host is to be reached, and what is wrong with that. */
-export type Place = { address: string | null; dataPath: string | null; findings: Finding[] };
-export type WantedPlace = { advertiseAddr: string | null; dataPathAddr: string | null };
+/** The addresses at which a host should be reachable, and any problems with them. */
+export type HostAddresses = { address: string | null; dataPath: string | null; findings: Finding[] };
+export type RequestedAddresses = { advertiseAddr: string | null; dataPathAddr: string | null };
 
-const named = (
+const checkRequestedAddress = (
   host: Host,
-  wanted: string,
+  requested: string,
   input: string,
 ): { address: string | null; findings: Finding[] } => {
-  const address = host.report && resolveHostAddress(host.report, wanted);
+  const address = host.report && resolveHostAddress(host.report, requested);
   if (!address || isUnusableAddress(address))
     return {
       address: null,
       findings: [
-        blocks(
+        blockingFinding(
           host.id,
           'ADDRESS_UNUSABLE',
-          aboutHost(host.name, (subject) => `other hosts cannot reach ${subject} at ${wanted}`),
+          aboutHost(host.name, (subject) => `other hosts cannot reach ${subject} at ${requested}`),
           `set ${input} to one of its own addresses`,
         ),
       ],
     };
-  const isOwn = host.report?.addresses.some((own) => own.address === address);
+  const isOwn = host.report?.addresses.some((entry) => entry.address === address);
   return {
     address,
     findings: isOwn
       ? []
       : [
-          blocks(
+          blockingFinding(
             host.id,
             'ADDRESS_NOT_LOCAL',
             aboutHost(host.name, (subject) => `${subject} does not have the address ${address}`),
@@ -56,7 +56,10 @@ const named = (
   };
 };
 
-const found = (host: Host, others: readonly string[]): { address: string | null; findings: Finding[] } => {
+const detectAddress = (
+  host: Host,
+  others: readonly string[],
+): { address: string | null; findings: Finding[] } => {
   const { report } = host;
   const only = report && findOnlyAddress(report);
   if (only) return { address: only, findings: [] };
@@ -65,7 +68,7 @@ const found = (host: Host, others: readonly string[]): { address: string | null;
     return {
       address: null,
       findings: [
-        blocks(
+        blockingFinding(
           host.id,
           'ADDRESS_UNUSABLE',
           aboutHost(host.name, (subject) => `${subject} has no address that other hosts can reach`),
@@ -73,20 +76,20 @@ const found = (host: Host, others: readonly string[]): { address: string | null;
         ),
       ],
     };
-  const beside = others
+  const sameSubnetAddress = others
     .map((other) => findAddressInSameSubnet(report, other))
     .find((address) => address !== null);
-  const all = candidates.map(({ address, interface: name }) => `${address} (${name})`).join(', ');
+  const candidateList = candidates.map(({ address, interface: name }) => `${address} (${name})`).join(', ');
   return {
-    address: beside ?? null,
+    address: sameSubnetAddress ?? null,
     findings: [
-      warns(
+      warningFinding(
         host.id,
         'ADDRESS_AMBIGUOUS',
         aboutHost(
           host.name,
           (subject) =>
-            `${subject} has several addresses: ${all}; ${beside ? `tested ${beside}, which is in a network of the other hosts` : 'none was tested'}`,
+            `${subject} has several addresses: ${candidateList}; ${sameSubnetAddress ? `tested ${sameSubnetAddress}, which is in a network of the other hosts` : 'none was tested'}`,
         ),
         'set advertiseAddr',
       ),
@@ -94,16 +97,23 @@ const found = (host: Host, others: readonly string[]): { address: string | null;
   };
 };
 
-/** @param others addresses of hosts that it is to reach. */
-export const placeOf = (host: Host, wanted: WantedPlace, others: readonly string[]): Place => {
+/** @param others the addresses of the hosts that it must reach. */
+export const resolveHostAddresses = (
+  host: Host,
+  requested: RequestedAddresses,
+  others: readonly string[],
+): HostAddresses => {
   const member = host.report?.swarm?.nodeAddress ?? null;
   const control =
-    wanted.advertiseAddr !== null
-      ? named(host, wanted.advertiseAddr, 'advertiseAddr')
+    requested.advertiseAddr !== null
+      ? checkRequestedAddress(host, requested.advertiseAddr, 'advertiseAddr')
       : member !== null
         ? { address: member, findings: [] }
-        : found(host, others);
-  const data = wanted.dataPathAddr === null ? null : named(host, wanted.dataPathAddr, 'dataPathAddr');
+        : detectAddress(host, others);
+  const data =
+    requested.dataPathAddr === null
+      ? null
+      : checkRequestedAddress(host, requested.dataPathAddr, 'dataPathAddr');
   return {
     address: control.address,
     dataPath: data ? data.address : control.address,
@@ -111,19 +121,22 @@ export const placeOf = (host: Host, wanted: WantedPlace, others: readonly string
   };
 };
 
-/** Before the engine's own clock, a manager's certificate may not be valid yet. */
-const tellClockMs = 1_000;
-/** swarmkit dates certificates back by an hour (ca/certificates.go, CertBackdate). */
-const breakClockMs = 3_600_000;
-/** An overlay network sends packets of 1,450 bytes unless told otherwise; VXLAN adds 50 (libnetwork, drivers/overlay). */
-const wholeMtu = 1_500;
+/** On an engine whose clock is behind, a manager's certificate may not be valid yet. */
+const clockWarnMs = 1_000;
+/** swarmkit backdates certificates by an hour (ca/certificates.go, CertBackdate). */
+const clockBlockMs = 3_600_000;
+/**
+ * An overlay network sends packets of 1,450 bytes by default, and VXLAN adds 50 (libnetwork,
+ * drivers/overlay).
+ */
+const requiredMtu = 1_500;
 const vxlanBytes = 50;
 
-const ofEngine = ({ id, name, engineVersion }: ReadyHost): Finding[] => {
+const checkEngine = ({ id, name, engineVersion }: ReadyHost): Finding[] => {
   if (engineVersion === null) return [];
-  if (isTooOld(engineVersion))
+  if (isEngineTooOld(engineVersion))
     return [
-      blocks(
+      blockingFinding(
         id,
         'ENGINE_UNSUPPORTED',
         aboutHost(name, (subject) => `${subject} has engine ${engineVersion}; Skep supports 20.10 or newer`),
@@ -132,9 +145,9 @@ const ofEngine = ({ id, name, engineVersion }: ReadyHost): Finding[] => {
     ];
   const faults = Object.keys(engineFaults) as (keyof typeof engineFaults)[];
   return faults
-    .filter((fault) => hasFault(engineVersion, fault))
+    .filter((fault) => hasEngineFault(engineVersion, fault))
     .map((fault) =>
-      warns(
+      warningFinding(
         id,
         'ENGINE_FAULT',
         aboutHost(
@@ -147,25 +160,28 @@ const ofEngine = ({ id, name, engineVersion }: ReadyHost): Finding[] => {
     );
 };
 
-/** A host, or the server, and by how much its clock is ahead of the server's; null: not known. */
-export type Timed = Pick<ReadyHost, 'id' | 'name' | 'clockAheadMs'>;
+/** A host, or the server, and how far its clock is ahead of the server's (null if unknown). */
+export type ClockReading = Pick<ReadyHost, 'id' | 'name' | 'clockAheadMs'>;
 
-/** `1.5 s`, `2.0 h`. */
-const spanOf = (ms: number): string =>
-  Math.abs(ms) < breakClockMs
+/** Formats as `1.5 s` or `2.0 h`. */
+const formatDuration = (ms: number): string =>
+  Math.abs(ms) < clockBlockMs
     ? `${(Math.abs(ms) / 1_000).toFixed(1)} s`
     : `${(Math.abs(ms) / 3_600_000).toFixed(1)} h`;
 
 /**
- * Clocks that are off. It blocks when it is more than an hour from one that is closer to the server's.
- * @param others that each is compared with; the server alone where none of their clocks is known.
+ * Reports skewed clocks. A clock blocks if it is more than an hour from one that is closer to the server's.
+ * @param others the clocks to compare with. If none of them is known, the server's is used.
  */
-export const clockFindings = (hosts: readonly Timed[], others: readonly Timed[] = hosts): Finding[] =>
-  hosts.flatMap(({ id, name, clockAheadMs: own }) => {
-    if (own === null || Math.abs(own) <= tellClockMs) return [];
-    const known = others.flatMap((other) => (other.id === id ? [] : (other.clockAheadMs ?? [])));
-    const breaks = (known.length > 0 ? known : [0]).some(
-      (other) => Math.abs(other) < Math.abs(own) && Math.abs(own - other) > breakClockMs,
+export const checkClocks = (
+  hosts: readonly ClockReading[],
+  others: readonly ClockReading[] = hosts,
+): Finding[] =>
+  hosts.flatMap(({ id, name, clockAheadMs: aheadMs }) => {
+    if (aheadMs === null || Math.abs(aheadMs) <= clockWarnMs) return [];
+    const otherOffsets = others.flatMap((other) => (other.id === id ? [] : (other.clockAheadMs ?? [])));
+    const breaks = (otherOffsets.length > 0 ? otherOffsets : [0]).some(
+      (other) => Math.abs(other) < Math.abs(aheadMs) && Math.abs(aheadMs - other) > clockBlockMs,
     );
     return [
       {
@@ -174,7 +190,7 @@ export const clockFindings = (hosts: readonly Timed[], others: readonly Timed[] 
         ...aboutHost(
           name,
           (subject) =>
-            `the clock of ${subject} is ${spanOf(own)} ${own > 0 ? 'ahead of' : 'behind'} the server’s${breaks ? '; beyond one hour its swarm certificate would not be valid, and a join fails' : '; times in logs and events will be wrong'}`,
+            `the clock of ${subject} is ${formatDuration(aheadMs)} ${aheadMs > 0 ? 'ahead of' : 'behind'} the server’s${breaks ? '; beyond one hour its swarm certificate would not be valid, and a join fails' : '; times in logs and events will be wrong'}`,
         ),
         hostId: id,
         remedy: 'synchronise the clock with a time server (NTP)',
@@ -182,70 +198,71 @@ export const clockFindings = (hosts: readonly Timed[], others: readonly Timed[] 
     ];
   });
 
-const familyOf = (address: string): 'IPv4' | 'IPv6' => (address.includes(':') ? 'IPv6' : 'IPv4');
+const getAddressFamily = (address: string): 'IPv4' | 'IPv6' => (address.includes(':') ? 'IPv6' : 'IPv4');
 
 /**
- * Hosts that would be the only ones with an address of their family: overlay networks connect addresses of one family only
- * (https://github.com/moby/moby/issues/43643).
+ * Reports hosts whose address family differs from the majority. Overlay networks only connect addresses of
+ * one family (https://github.com/moby/moby/issues/43643).
  */
-export const familyFindings = (
+export const checkAddressFamilies = (
   hosts: readonly { id: string | null; name: string; addresses: readonly (string | null)[] }[],
   others: readonly (string | null)[],
 ): Finding[] => {
-  const known = others.filter((address) => address !== null && address !== '') as string[];
-  const count = (family: string): number => known.filter((address) => familyOf(address) === family).length;
-  const usual = count('IPv6') > count('IPv4') ? 'IPv6' : 'IPv4';
-  if (known.length === 0) return [];
+  const otherAddresses = others.filter((address) => address !== null && address !== '') as string[];
+  const count = (family: string): number =>
+    otherAddresses.filter((address) => getAddressFamily(address) === family).length;
+  const majorityFamily = count('IPv6') > count('IPv4') ? 'IPv6' : 'IPv4';
+  if (otherAddresses.length === 0) return [];
   return hosts.flatMap(({ id, name, addresses }) => {
-    const odd = addresses.find((address) => address && familyOf(address) !== usual);
-    return odd
+    const mismatched = addresses.find((address) => address && getAddressFamily(address) !== majorityFamily);
+    return mismatched
       ? [
-          blocks(
+          blockingFinding(
             id,
             'ADDRESS_FAMILY',
             aboutHost(
               name,
               (subject) =>
-                `${subject} has the ${familyOf(odd)} address ${odd}, but the others use ${usual}; overlay networks would lose all its traffic`,
+                `${subject} has the ${getAddressFamily(mismatched)} address ${mismatched}, but the others use ${majorityFamily}; overlay networks would lose all its traffic`,
             ),
-            `set its ${usual} address with --advertise-addr`,
+            `set its ${majorityFamily} address with --advertise-addr`,
           ),
         ]
       : [];
   });
 };
 
-const ofMtu = ({ id, name, mtu }: ReadyHost): Finding[] =>
-  mtu === null || mtu >= wholeMtu
+const checkMtu = ({ id, name, mtu }: ReadyHost): Finding[] =>
+  mtu === null || mtu >= requiredMtu
     ? []
     : [
-        warns(
+        warningFinding(
           id,
           'MTU_LOW',
           aboutHost(
             name,
             (subject) =>
-              `the network of ${subject} allows packets of ${mtu} bytes, but overlay networks send ${wholeMtu} (including VXLAN)`,
+              `the network of ${subject} allows packets of ${mtu} bytes, but overlay networks send ${requiredMtu} (including VXLAN)`,
           ),
           `create overlay networks with the option com.docker.network.driver.mtu=${mtu - vxlanBytes} or less`,
         ),
       ];
 
-/** All that is said of hosts alone, and of what they differ in. */
-export const hostFindings = (hosts: readonly ReadyHost[]): Finding[] => {
-  const known = hosts.filter(({ mtu }) => mtu !== null);
-  const mtus = [...new Set(known.map(({ mtu }) => mtu))].sort((a, b) => Number(a) - Number(b));
-  const told = mtus.map(
+/** Checks clocks, engines, MTUs and address families, and the differences between the hosts. */
+export const checkHosts = (hosts: readonly ReadyHost[]): Finding[] => {
+  const withMtu = hosts.filter(({ mtu }) => mtu !== null);
+  const mtus = [...new Set(withMtu.map(({ mtu }) => mtu))].sort((a, b) => Number(a) - Number(b));
+  const mtuDescriptions = mtus.map(
     (mtu) =>
-      `${mtu} (${known
+      `${mtu} (${withMtu
         .filter((host) => host.mtu === mtu)
         .map(({ name }) => name)
         .join(', ')})`,
   );
   return [
-    ...clockFindings(hosts),
-    ...hosts.flatMap((host) => [...ofEngine(host), ...ofMtu(host)]),
-    ...familyFindings(
+    ...checkClocks(hosts),
+    ...hosts.flatMap((host) => [...checkEngine(host), ...checkMtu(host)]),
+    ...checkAddressFamilies(
       hosts.map(({ id, name, address, dataPathAddress }) => ({
         id,
         name,
@@ -255,10 +272,10 @@ export const hostFindings = (hosts: readonly ReadyHost[]): Finding[] => {
     ),
     ...(mtus.length > 1
       ? [
-          warns(
+          warningFinding(
             null,
             'MTU_DIFFERS',
-            `the hosts have different MTUs: ${told.join('; ')}`,
+            `the hosts have different MTUs: ${mtuDescriptions.join('; ')}`,
             'set the same MTU on all hosts',
           ),
         ]
@@ -266,28 +283,31 @@ export const hostFindings = (hosts: readonly ReadyHost[]): Finding[] => {
   ];
 };
 
-/** Settings that an engine refuses every swarm with. */
-export const settingFindings = (hosts: readonly Host[]): Finding[] =>
+/** Reports settings with which an engine refuses to be in any swarm. */
+export const checkEngineSettings = (hosts: readonly Host[]): Finding[] =>
   hosts.flatMap((host) => {
-    const why = whyIncompatible(host);
-    return why === null
+    const reason = getSwarmIncompatibility(host);
+    return reason === null
       ? []
       : [
-          blocks(
+          blockingFinding(
             host.id,
             'ENGINE_UNSUPPORTED',
-            aboutHost(host.name, (subject) => `the engine of ${subject} does not support swarms: ${why}`),
-            changeSetting(host),
+            aboutHost(host.name, (subject) => `the engine of ${subject} does not support swarms: ${reason}`),
+            formatSettingRemedy(host),
           ),
         ];
   });
 
-/** An engine does not report whether its settings allow a swarm with nftables, so the engine decides when it is asked to. */
-export const firewallFindings = (hosts: readonly Host[]): Finding[] =>
+/**
+ * An engine does not report whether its settings allow a swarm with nftables, so this only warns and leaves
+ * the decision to the engine.
+ */
+export const checkFirewallBackends = (hosts: readonly Host[]): Finding[] =>
   hosts
     .filter((host) => usesNftables(host) && host.report?.swarm?.localState !== 'ACTIVE')
     .map(({ id, name }) =>
-      warns(
+      warningFinding(
         id,
         'FIREWALL_NFTABLES',
         aboutHost(
@@ -298,13 +318,13 @@ export const firewallFindings = (hosts: readonly Host[]): Finding[] =>
       ),
     );
 
-/** What the networks of services need of kernels, and is missing: nothing that a join needs. */
-export const kernelFindings = (hosts: readonly Host[]): Finding[] =>
+/** Warns about missing kernel features that service networks need. A join needs none of them. */
+export const checkKernels = (hosts: readonly Host[]): Finding[] =>
   hosts.flatMap((host) =>
     kernelFeatures
       .filter((feature) => getKernelFeatureState(host, feature) === 'MISSING')
       .map((feature) =>
-        warns(
+        warningFinding(
           host.id,
           'KERNEL_LACKS',
           aboutHost(
@@ -316,20 +336,20 @@ export const kernelFindings = (hosts: readonly Host[]): Finding[] =>
       ),
   );
 
-/** Swarm takes two nodes of one hostname, and then the name says neither. */
-export const hostnameFindings = (hosts: readonly Host[]): Finding[] => {
+/** Swarm accepts two nodes with the same hostname, but the name then identifies neither. */
+export const checkHostnames = (hosts: readonly Host[]): Finding[] => {
   const byName = new Map<string, Host[]>();
   for (const host of hosts) {
     const name = host.report?.hostname;
     if (name) byName.set(name, [...(byName.get(name) ?? []), host]);
   }
   return [...byName]
-    .filter(([, alike]) => alike.length > 1)
-    .map(([name, alike]) =>
-      warns(
+    .filter(([, sameName]) => sameName.length > 1)
+    .map(([name, sameName]) =>
+      warningFinding(
         null,
         'HOSTNAME_TWICE',
-        `${alike.map((host) => host.name).join(' and ')} have the same hostname, ${name}, so it does not identify a node`,
+        `${sameName.map((host) => host.name).join(' and ')} have the same hostname, ${name}, so it does not identify a node`,
         'give each machine its own hostname and restart its engine',
       ),
     );

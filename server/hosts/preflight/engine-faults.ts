@@ -1,15 +1,17 @@
-// Serious faults of old engines that a swarm suffers from, by version. Only what has a source.
+// Serious swarm bugs in old engines, by version. Only bugs with a source are listed.
 import type { Host } from '../host.ts';
 
-type Fault = {
+type EngineFault = {
   /** What goes wrong. */
   message: string;
-  /** The first version without it, and the first of each later major version that had it once more. */
+  /**
+   * The first fixed version, followed by the first fixed version of each later major release that also had
+   * the bug.
+   */
   fixedIn: readonly [string, ...string[]];
   source: string;
 };
 
-/** Each with where it is told. */
 export const engineFaults = {
   JOIN_ADDRESS: {
     message:
@@ -23,22 +25,22 @@ export const engineFaults = {
     fixedIn: ['20.10.24', '23.0.3'],
     source: 'https://github.com/moby/moby/security/advisories/GHSA-vwm3-crmr-xfxw',
   },
-} as const satisfies Record<string, Fault>;
+} as const satisfies Record<string, EngineFault>;
 
-/** A version that cannot be read is taken for a newer one. */
+/** An unparseable version is treated as newer. */
 const isBefore = (version: string, other: string): boolean =>
   /^\d/.test(version) && version.localeCompare(other, 'en', { numeric: true }) < 0;
 
-const majorOf = (version: string): number => Number.parseInt(version, 10);
+const getMajorVersion = (version: string): number => Number.parseInt(version, 10);
 
-export const hasFault = (engineVersion: string, fault: keyof typeof engineFaults): boolean => {
+export const hasEngineFault = (engineVersion: string, fault: keyof typeof engineFaults): boolean => {
   const [first, ...later] = engineFaults[fault].fixedIn;
-  const again = later.find((version) => majorOf(version) === majorOf(engineVersion));
-  return isBefore(engineVersion, again ?? first);
+  const fixInSameMajor = later.find((version) => getMajorVersion(version) === getMajorVersion(engineVersion));
+  return isBefore(engineVersion, fixInSameMajor ?? first);
 };
 
-/** Older than what Skep manages swarms with: 20.10 is the first with API 1.41, which the agent speaks. */
-export const isTooOld = (engineVersion: string): boolean => isBefore(engineVersion, '20.10.0');
+/** Skep requires 20.10, the first version with API 1.41, which the agent uses. */
+export const isEngineTooOld = (engineVersion: string): boolean => isBefore(engineVersion, '20.10.0');
 
 /** Earlier agents report nftables as an error of the swarm, although the engine may allow it. */
 const nftablesError = '--firewall-backend=nftables';
@@ -49,12 +51,12 @@ export const usesNftables = ({ report }: Host): boolean =>
       report?.swarm?.error?.startsWith(nftablesError),
   );
 
-/** The setting that keeps the engine out of every swarm, as its agent reports it; null: there is none. */
-export const whyIncompatible = ({ report }: Host): string | null => {
+/** Returns the engine's error about a setting that rules out any swarm, or null if there is none. */
+export const getSwarmIncompatibility = ({ report }: Host): string | null => {
   const error = report?.swarm?.error ?? null;
   return error?.includes('incompatible with swarm mode') && !error.startsWith(nftablesError) ? error : null;
 };
 
-/** For a setting of `whyIncompatible`. */
-export const changeSetting = ({ name }: Host): string =>
+/** The remedy for a setting that `getSwarmIncompatibility` reports. */
+export const formatSettingRemedy = ({ name }: Host): string =>
   `remove the setting from /etc/docker/daemon.json on ${name} and restart its engine`;

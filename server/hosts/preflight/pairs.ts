@@ -1,30 +1,39 @@
-// Who probes whom in a preflight: https://docs.docker.com/engine/swarm/swarm-tutorial/#open-protocols-and-ports-between-the-hosts
+// Determines which hosts probe each other in a preflight:
+// https://docs.docker.com/engine/swarm/swarm-tutorial/#open-protocols-and-ports-between-the-hosts
 import type { ProbeLink } from './probe-ports.ts';
 
-/** Where managers listen for the others. */
+/** The port on which managers listen for other nodes. */
 export const managerPort = 2_377;
-/** Gossip of the overlay networks, by TCP and UDP. */
+/** The gossip port of overlay networks, for both TCP and UDP. */
 export const gossipPort = 7_946;
-/** VXLAN; `docker swarm init --data-path-port` chooses another. */
+/** The VXLAN port. `docker swarm init --data-path-port` overrides it. */
 export const defaultDataPathPort = 4_789;
 
-/** How an end takes part. `isNamed`: the preflight is about it. `managesAt`: the port where others speak to it as a manager. */
-export type PairEnd = { isNamed: boolean; managesAt: number | null };
+/**
+ * A host's role in the probes. `isNamed` means that the preflight was requested for it. `managerListenPort`
+ * is null unless it is or will be a manager.
+ */
+export type PairEnd = { isNamed: boolean; managerListenPort: number | null };
 
-/** Up to here each host is probed with each. */
-const maxInFull = 50;
-const othersBeyond = 10;
+/** Up to this many hosts, every pair is probed. */
+const maxFullMeshHosts = 50;
+const neighborCount = 10;
 
-/** All ports of one direction. @param managesAt of the target; null: it is no manager. */
-export const linksOf = (
+/**
+ * Returns the links for all ports in one direction.
+ * @param targetManagerPort null if the target is not a manager.
+ */
+export const buildProbeLinks = (
   from: number,
   to: number,
-  managesAt: number | null,
+  targetManagerPort: number | null,
   dataPathPort: number,
 ): ProbeLink[] => {
   const control = { from, to, isData: false };
   return [
-    ...(managesAt === null ? [] : [{ ...control, port: managesAt, protocol: 'tcp' as const }]),
+    ...(targetManagerPort === null
+      ? []
+      : [{ ...control, port: targetManagerPort, protocol: 'tcp' as const }]),
     { ...control, port: gossipPort, protocol: 'tcp' },
     { ...control, port: gossipPort, protocol: 'udp' },
     { from, to, port: dataPathPort, protocol: 'udp', isData: true },
@@ -32,30 +41,30 @@ export const linksOf = (
 };
 
 /**
- * Both directions of each pair with a host that is named. Of more than 50 hosts, each that is named is paired with the
- * managers that there are and the ten that follow it in the list.
- * @returns `leftOut`: how many pairs were not taken
+ * Returns both directions of each pair that includes a named host. With more than 50 hosts, each named host
+ * is only paired with the existing managers and the next ten hosts in the list.
+ * @returns `leftOut`: the number of skipped pairs.
  */
-export const pairsOf = (
+export const planProbeLinks = (
   ends: readonly PairEnd[],
   dataPathPort: number,
 ): { links: ProbeLink[]; leftOut: number } => {
   const links: ProbeLink[] = [];
   let leftOut = 0;
-  const isNear = (a: number, b: number): boolean => (b - a + ends.length) % ends.length <= othersBeyond;
+  const isNear = (a: number, b: number): boolean => (b - a + ends.length) % ends.length <= neighborCount;
   for (const [a, first] of ends.entries())
     for (const [b, second] of ends.entries()) {
       if (a >= b || !(first.isNamed || second.isNamed)) continue;
-      const isTaken =
-        ends.length <= maxInFull ||
-        (first.managesAt !== null && !first.isNamed) ||
-        (second.managesAt !== null && !second.isNamed) ||
+      const isIncluded =
+        ends.length <= maxFullMeshHosts ||
+        (first.managerListenPort !== null && !first.isNamed) ||
+        (second.managerListenPort !== null && !second.isNamed) ||
         (first.isNamed && isNear(a, b)) ||
         (second.isNamed && isNear(b, a));
-      if (isTaken)
+      if (isIncluded)
         links.push(
-          ...linksOf(a, b, second.managesAt, dataPathPort),
-          ...linksOf(b, a, first.managesAt, dataPathPort),
+          ...buildProbeLinks(a, b, second.managerListenPort, dataPathPort),
+          ...buildProbeLinks(b, a, first.managerListenPort, dataPathPort),
         );
       else leftOut += 1;
     }

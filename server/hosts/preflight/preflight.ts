@@ -1,4 +1,4 @@
-// preflight: whether hosts are fit for a swarm, before one is made or joined.
+// The preflight action checks whether hosts are fit for a swarm before they create or join one.
 
 import * as z from 'zod';
 import { hints } from '../../../shared/hints.ts';
@@ -10,31 +10,31 @@ import { listCandidateAddresses } from '../addresses.ts';
 import type { AgentConnections } from '../agents/agent-connections.ts';
 import { getHostClusterId, getUnreachableFailure, type Host } from '../host.ts';
 import type { HostDeps } from '../parts.ts';
-import { type NetworksOf, networkFindings, poolFindings } from './address-pool.ts';
-import { blockedPorts, takenPorts, untestedPorts } from './blocked-ports.ts';
+import { checkAddressPool, checkNetworkSubnets, type ListClusterNetworks } from './address-pool.ts';
+import { checkBlockedPorts, checkTakenPorts, checkUntestedPorts } from './blocked-ports.ts';
 import {
-  firewallFindings,
-  hostFindings,
-  hostnameFindings,
-  kernelFindings,
-  type Place,
-  placeOf,
-  settingFindings,
+  checkEngineSettings,
+  checkFirewallBackends,
+  checkHostnames,
+  checkHosts,
+  checkKernels,
+  type HostAddresses,
+  resolveHostAddresses,
 } from './check-hosts.ts';
-import { defaultDataPathPort, managerPort, pairsOf } from './pairs.ts';
-import type { Probed, ProbeEnd, ProbePorts } from './probe-ports.ts';
+import { defaultDataPathPort, managerPort, planProbeLinks } from './pairs.ts';
+import type { ProbeEnd, ProbePorts, ProbeReport } from './probe-ports.ts';
 import {
   aboutHost,
   type Finding,
   type Readiness,
   type ReadyHost,
   type ReadyLink,
-  warns,
+  warningFinding,
 } from './readiness.ts';
 
 const address = z.string().trim().min(1).max(255);
 
-const input = z
+const inputSchema = z
   .object({
     cluster: optional(z.string().min(1)),
     hosts: z
@@ -54,48 +54,56 @@ const input = z
     message: 'names a host twice',
     path: ['hosts'],
   });
-type Input = z.infer<typeof input>;
+type PreflightInput = z.infer<typeof inputSchema>;
 
 type Deps = Pick<HostDeps, 'hosts' | 'links' | 'clock'> & {
   probePorts: ProbePorts;
   scopeOf: GetClusterScope;
-  /** Of a cluster that was read; null: not known. */
+  /** Returns null if the cluster has not been read. */
   dataPathPortOf: (clusterId: string) => number | null;
-  networksOf: NetworksOf;
+  networksOf: ListClusterNetworks;
 };
 
-/** A host that takes part; `isNamed`: the preflight is about it. */
-type Part = { host: Host; isNamed: boolean; managesAt: number | null; place: Place };
+/** A host that takes part in the probes. `isNamed` means that the preflight was requested for it. */
+type Participant = {
+  host: Host;
+  isNamed: boolean;
+  managerListenPort: number | null;
+  addresses: HostAddresses;
+};
 
-/** Its own port as a manager, which it tells among those of all managers; null: it is none. */
-const managesAt = ({ report }: Host): number | null => {
+/** Finds the host's manager port in its list of all managers. Returns null if it is not a manager. */
+const getManagerPort = ({ report }: Host): number | null => {
   if (!report?.swarm?.controlAvailable) return null;
   const { nodeId, remoteManagers } = report.swarm;
-  const own = remoteManagers.find((manager) => manager.nodeId === nodeId)?.address;
-  return Number(/:(\d+)$/.exec(own ?? '')?.[1] ?? managerPort);
+  const ownAddress = remoteManagers.find((manager) => manager.nodeId === nodeId)?.address;
+  return Number(/:(\d+)$/.exec(ownAddress ?? '')?.[1] ?? managerPort);
 };
 
-/** Where a member's host is now, when it does not have the address that it is expected at. */
-const movedTo = (host: Host, address: string | null): string | null => {
+/** Returns a member's current addresses if it no longer has the address that the swarm expects. */
+const findNewAddresses = (host: Host, address: string | null): string | null => {
   const { report } = host;
-  if (!report || !isMember(host) || report.addresses.some((own) => own.address === address)) return null;
+  if (!report || !isMember(host) || report.addresses.some((entry) => entry.address === address)) return null;
   return (
     listCandidateAddresses(report)
-      .map((own) => own.address)
+      .map((entry) => entry.address)
       .join(', ') || null
   );
 };
 
-const isSilent = (host: Host, links: AgentConnections): boolean =>
+const isUnreachable = (host: Host, links: AgentConnections): boolean =>
   getUnreachableFailure(host, links.get(host.id) !== null) !== null;
 
 const isMember = ({ report }: Host): boolean => report?.swarm?.localState !== 'INACTIVE';
 
-/** Those that are named, and the connected hosts of the cluster. */
-const partsOf = ({ hosts, links }: Deps, plan: Input): { parts: Part[]; left: Finding[] } => {
+/** Returns the named hosts and the connected hosts of the cluster. */
+const listParticipants = (
+  { hosts, links }: Deps,
+  plan: PreflightInput,
+): { participants: Participant[]; unreachableFindings: Finding[] } => {
   const named = plan.hosts.flatMap((wanted) => {
     const host = hosts.find(wanted.host);
-    return host ? [{ host, wanted }] : [];
+    return host ? [{ host, requested: wanted }] : [];
   });
   const members =
     plan.cluster === null
@@ -104,31 +112,31 @@ const partsOf = ({ hosts, links }: Deps, plan: Input): { parts: Part[]; left: Fi
           .list()
           .filter(
             (host) =>
-              getHostClusterId(host) === plan.cluster && !named.some((one) => one.host.id === host.id),
+              getHostClusterId(host) === plan.cluster && !named.some((entry) => entry.host.id === host.id),
           );
-  const nowhere = { advertiseAddr: null, dataPathAddr: null };
-  const present = members.filter((host) => !isSilent(host, links));
-  const others = present.flatMap((host) => host.report?.swarm?.nodeAddress ?? []);
+  const noAddresses = { advertiseAddr: null, dataPathAddr: null };
+  const reachable = members.filter((host) => !isUnreachable(host, links));
+  const others = reachable.flatMap((host) => host.report?.swarm?.nodeAddress ?? []);
   const wantsManagers = (plan.role ?? (plan.cluster === null ? 'MANAGER' : 'WORKER')) === 'MANAGER';
   return {
-    parts: [
-      ...named.map(({ host, wanted }) => ({
+    participants: [
+      ...named.map(({ host, requested }) => ({
         host,
         isNamed: true,
-        managesAt: managesAt(host) ?? (wantsManagers ? managerPort : null),
-        place: placeOf(host, wanted, others),
+        managerListenPort: getManagerPort(host) ?? (wantsManagers ? managerPort : null),
+        addresses: resolveHostAddresses(host, requested, others),
       })),
-      ...present.map((host) => ({
+      ...reachable.map((host) => ({
         host,
         isNamed: false,
-        managesAt: managesAt(host),
-        place: placeOf(host, nowhere, []),
+        managerListenPort: getManagerPort(host),
+        addresses: resolveHostAddresses(host, noAddresses, []),
       })),
     ],
-    left: members
-      .filter((host) => isSilent(host, links))
+    unreachableFindings: members
+      .filter((host) => isUnreachable(host, links))
       .map((host) =>
-        warns(
+        warningFinding(
           host.id,
           'NOT_PROBED',
           aboutHost(
@@ -142,27 +150,34 @@ const partsOf = ({ hosts, links }: Deps, plan: Input): { parts: Part[]; left: Fi
   };
 };
 
-const readyHost = ({ host, place }: Part, seen: Probed['seen'][number]): ReadyHost => {
-  const said = seen === null || seen instanceof Failure ? null : seen;
-  const { interface: name } = host.report?.addresses.find(({ address: own }) => own === place.dataPath) ?? {};
+const toReadyHost = (
+  { host, addresses }: Participant,
+  observed: ProbeReport['observations'][number],
+): ReadyHost => {
+  const observation = observed === null || observed instanceof Failure ? null : observed;
+  const { interface: name } =
+    host.report?.addresses.find(({ address: hostAddress }) => hostAddress === addresses.dataPath) ?? {};
   return {
     id: host.id,
     name: host.name,
-    address: place.address,
-    dataPathAddress: place.dataPath,
+    address: addresses.address,
+    dataPathAddress: addresses.dataPath,
     engineVersion: host.report?.engine?.version ?? null,
     apiVersion: host.report?.engine?.apiVersion ?? null,
-    clockAheadMs: said?.clockAheadMs ?? null,
-    mtu: said?.interfaces.find((one) => one.name === name)?.mtu ?? null,
+    clockAheadMs: observation?.clockAheadMs ?? null,
+    mtu: observation?.interfaces.find((entry) => entry.name === name)?.mtu ?? null,
   };
 };
 
-const notProbed = (parts: readonly Part[], seen: Probed['seen']): Finding[] =>
-  parts.flatMap(({ host }, index) => {
-    const failure = seen[index];
+const reportUnprobedHosts = (
+  participants: readonly Participant[],
+  observations: ProbeReport['observations'],
+): Finding[] =>
+  participants.flatMap(({ host }, index) => {
+    const failure = observations[index];
     return failure instanceof Failure
       ? [
-          warns(
+          warningFinding(
             host.id,
             'NOT_PROBED',
             aboutHost(host.name, (subject) => `${subject} was not tested: ${failure.message}`),
@@ -172,8 +187,8 @@ const notProbed = (parts: readonly Part[], seen: Probed['seen']): Finding[] =>
       : [];
   });
 
-/** Encrypted overlay networks go by ESP, which has no port to ask. */
-const espOf = (links: readonly { from: number; to: number }[]): ReadyLink[] => {
+/** Encrypted overlay networks use ESP, which has no port to probe. */
+const buildEspLinks = (links: readonly { from: number; to: number }[]): ReadyLink[] => {
   const directions = new Map(links.map(({ from, to }) => [`${from} ${to}`, { from, to }]));
   return [...directions.values()].map(
     ({ from, to }): ReadyLink => [
@@ -187,47 +202,52 @@ const espOf = (links: readonly { from: number; to: number }[]): ReadyLink[] => {
   );
 };
 
-/** Probes, and judges what came of it. */
-const examine = async (all: Deps, plan: Input): Promise<Readiness> => {
-  const { parts, left } = partsOf(all, plan);
-  const ends: ProbeEnd[] = parts.map(({ host, place }) => ({
+/** Runs the probes and evaluates the results. */
+const runPreflight = async (deps: Deps, plan: PreflightInput): Promise<Readiness> => {
+  const { participants, unreachableFindings } = listParticipants(deps, plan);
+  const ends: ProbeEnd[] = participants.map(({ host, addresses }) => ({
     hostId: host.id,
     name: host.name,
-    address: place.address,
-    dataPath: place.dataPath,
+    address: addresses.address,
+    dataPath: addresses.dataPath,
     isMember: isMember(host),
-    movedTo: movedTo(host, place.address),
+    movedTo: findNewAddresses(host, addresses.address),
   }));
-  const own = plan.cluster === null ? null : all.dataPathPortOf(plan.cluster);
-  const { links, leftOut } = pairsOf(parts, plan.dataPathPort ?? own ?? defaultDataPathPort);
-  const probed = await all.probePorts(ends, links);
-  const hosts = parts.map((part, index) => readyHost(part, probed.seen[index] ?? null));
+  const clusterPort = plan.cluster === null ? null : deps.dataPathPortOf(plan.cluster);
+  const { links, leftOut } = planProbeLinks(
+    participants,
+    plan.dataPathPort ?? clusterPort ?? defaultDataPathPort,
+  );
+  const probed = await deps.probePorts(ends, links);
+  const hosts = participants.map((participant, index) =>
+    toReadyHost(participant, probed.observations[index] ?? null),
+  );
   const findings: Finding[] = [
-    ...parts.flatMap(({ place }) => place.findings),
-    ...blockedPorts(ends, probed.links),
-    ...takenPorts(ends, probed.links),
-    ...untestedPorts(ends, probed.links),
-    ...notProbed(parts, probed.seen),
-    ...left,
-    ...hostFindings(hosts),
+    ...participants.flatMap(({ addresses }) => addresses.findings),
+    ...checkBlockedPorts(ends, probed.links),
+    ...checkTakenPorts(ends, probed.links),
+    ...checkUntestedPorts(ends, probed.links),
+    ...reportUnprobedHosts(participants, probed.observations),
+    ...unreachableFindings,
+    ...checkHosts(hosts),
     ...(plan.cluster === null
-      ? poolFindings(parts.map(({ host }) => host))
-      : await networkFindings(
-          parts.map(({ host }) => host),
+      ? checkAddressPool(participants.map(({ host }) => host))
+      : await checkNetworkSubnets(
+          participants.map(({ host }) => host),
           plan.cluster,
-          all.networksOf,
+          deps.networksOf,
         )),
-    ...settingFindings(parts.map(({ host }) => host)),
-    ...firewallFindings(parts.map(({ host }) => host)),
-    ...kernelFindings(parts.map(({ host }) => host)),
-    ...hostnameFindings(parts.map(({ host }) => host)),
+    ...checkEngineSettings(participants.map(({ host }) => host)),
+    ...checkFirewallBackends(participants.map(({ host }) => host)),
+    ...checkKernels(participants.map(({ host }) => host)),
+    ...checkHostnames(participants.map(({ host }) => host)),
     ...(leftOut === 0
       ? []
       : [
-          warns(
+          warningFinding(
             null,
             'PAIRS_LEFT_OUT',
-            `${leftOut} of the pairs of ${parts.length} hosts were not tested; with more than 50 hosts, each is tested with the managers and ten others`,
+            `${leftOut} of the pairs of ${participants.length} hosts were not tested; with more than 50 hosts, each is tested with the managers and ten others`,
             'to test every pair, check fewer hosts at a time',
           ),
         ]),
@@ -246,52 +266,52 @@ const examine = async (all: Deps, plan: Input): Promise<Readiness> => {
           detail,
         ],
       ),
-      ...espOf(links),
+      ...buildEspLinks(links),
     ],
     findings: findings.sort((a, b) => Number(b.severity === 'BLOCKS') - Number(a.severity === 'BLOCKS')),
   };
 };
 
-export const preflightAction = (parts: Deps) =>
+export const preflightAction = (deps: Deps) =>
   defineAction({
     name: 'preflight',
     permission: 'host:preflight',
-    input,
+    input: inputSchema,
     namedTargets: ({ hosts }) => hosts.map(({ host }) => ({ kind: 'HOST', name: host })),
     resolve: async (plan, requester) => {
-      const scope = parts.scopeOf(requester);
+      const scope = deps.scopeOf(requester);
       const { cluster } = plan;
       const isKnown =
-        cluster === null || parts.hosts.list().some((host) => getHostClusterId(host) === cluster);
+        cluster === null || deps.hosts.list().some((host) => getHostClusterId(host) === cluster);
       if (!isKnown || (cluster !== null && scope !== null && !scope.includes(cluster)))
         throw new Failure(
           'NOT_FOUND',
           `Skep knows no host of the cluster ${cluster}`,
           hints.listClusters.api,
         );
-      const found = plan.hosts.map(({ host }) => findHost(parts.hosts, host, scope));
+      const found = plan.hosts.map(({ host }) => findHost(deps.hosts, host, scope));
       return {
         clusterId: cluster,
         plan,
         targets: found.map(({ id, name }) => ({ kind: 'HOST', id, name })),
-        // A join at the same time would take the ports away from the probes.
+        // A concurrent join would take the ports that the probes need.
         locks: found.map(({ id }) => `host:${id}`),
       };
     },
-    isReachable: async ({ hosts }) => hosts.every(({ host }) => parts.links.get(host) !== null),
+    isReachable: async ({ hosts }) => hosts.every(({ host }) => deps.links.get(host) !== null),
     validate: async ({ hosts }) => {
-      for (const { host } of hosts) getReachableHost(parts, host);
+      for (const { host } of hosts) getReachableHost(deps, host);
     },
     execute: async (run, plan) => {
-      const began = parts.clock.now();
+      const startedAt = deps.clock.now();
       const readiness = await run.step(
         'probe',
         null,
-        () => examine(parts, plan),
+        () => runPreflight(deps, plan),
         ({ links, findings }) => `${links.length} links, ${findings.length} findings`,
       );
       run.report(readiness);
       await run.forEachTarget(async () => undefined);
-      run.observed(began);
+      run.observed(startedAt);
     },
   });

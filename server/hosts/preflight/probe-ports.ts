@@ -1,4 +1,4 @@
-// Ports between hosts, asked of both ends: one agent answers for a few seconds while the others send.
+// Probes ports between hosts from both ends: one agent listens for a few seconds while the others send.
 
 import { randomBytes } from 'node:crypto';
 import type { CommandBodyOf } from '../../../protocol/commands.ts';
@@ -7,37 +7,40 @@ import { Failure } from '../../platform/failure.ts';
 import type { Commands } from '../agents/commands.ts';
 import type { Hosts } from '../registry.ts';
 
-/** A port of a host that a preflight asks about. */
+/** A port of a host that a preflight probes. */
 type ProbePoint = CommandBodyOf<'AnswerProbes'>['points'][number];
 
 /** One end of a probe. */
 export type ProbeEnd = {
-  /** Null: no host with an agent, so nothing is sent by it; then it is a member. */
+  /** Null for a member without an agent, which sends no probes. */
   hostId: string | null;
   name: string;
-  /** Of 2377 and 7946; null: not known, so nothing is asked of it. */
+  /** The address for ports 2377 and 7946. If it is null, those are not probed. */
   address: string | null;
-  /** Of the data path. */
+  /** The data path address. */
   dataPath: string | null;
-  /** A member whose host does not have `address`, and what it has: changed since it joined, or behind NAT. */
+  /**
+   * The actual addresses of a member that does not have `address`, because it changed after the join or is
+   * behind NAT.
+   */
   movedTo?: string | null;
-  /** It is in a swarm: its engine or kernel may need a port at any moment, so no agent takes one. */
+  /** The host is in a swarm. Its engine or kernel may need a port at any moment, so its agent binds none. */
   isMember: boolean;
 };
 
-/** One direction of one port; ends by their place in the list. */
+/** One port in one direction. `from` and `to` are indexes into the list of ends. */
 export type ProbeLink = {
   from: number;
   to: number;
   port: number;
   protocol: 'tcp' | 'udp';
-  /** VXLAN: at the data path's address. */
+  /** Whether this is VXLAN, which uses the data path address. */
   isData: boolean;
 };
 
 /**
- * CLOSED: refused. FILTERED: no answer in time. UNTESTABLE: nothing can be proven, as of a UDP port that the engine or
- * the kernel holds.
+ * CLOSED: the connection was refused. FILTERED: there was no response in time. UNTESTABLE: nothing can be
+ * proved, for example for a UDP port that the engine or the kernel holds.
  */
 export const probeResults = ['OPEN', 'CLOSED', 'FILTERED', 'UNTESTABLE'] as const;
 export type ProbeResult = (typeof probeResults)[number];
@@ -45,7 +48,7 @@ export type ProbeResult = (typeof probeResults)[number];
 /** Why a probe could not leave its sender. */
 export type SendFailure = 'NO_ROUTE' | 'OWN_FIREWALL';
 
-/** `taken`: somebody holds the port of the target already. */
+/** `taken` means that the target's port is already in use. */
 export type ProbedLink = ProbeLink & {
   result: ProbeResult;
   detail: string | null;
@@ -55,44 +58,55 @@ export type ProbedLink = ProbeLink & {
 
 type PointState = ListeningPoint['state'];
 
-/** What an agent said of its host on the way; a failure: it could not be asked. */
-export type EndSeen =
+/** What an agent reported about its host during the probe, or a Failure if it could not be queried. */
+export type EndObservation =
   | {
       interfaces: InterfaceMtu[];
-      /** By how much its clock is ahead of the server's; null when the way there was too slow to tell. */
+      /**
+       * How far the host's clock is ahead of the server's, or null if the round trip was too slow to measure
+       * it.
+       */
       clockAheadMs: number | null;
     }
   | Failure;
 
-export type Probed = { links: ProbedLink[]; seen: (EndSeen | null)[] };
-/** @throws never: who cannot be asked is told in `seen`, and its links are UNTESTABLE. */
-export type ProbePorts = (ends: readonly ProbeEnd[], links: readonly ProbeLink[]) => Promise<Probed>;
+export type ProbeReport = { links: ProbedLink[]; observations: (EndObservation | null)[] };
+/**
+ * Never throws. An agent that cannot be queried is reported in `observations`, and its links are UNTESTABLE.
+ */
+export type ProbePorts = (ends: readonly ProbeEnd[], links: readonly ProbeLink[]) => Promise<ProbeReport>;
 
-/** An open port answers in a round trip; a lost packet is sent again after 0.3 seconds. */
+/** An open port responds within a round trip, and a lost packet is resent after 0.3 seconds. */
 const probeTimeoutMs = 1_500;
-/** What did not answer is asked once more: an agent on a busy machine is late, and that is no firewall. */
-const secondTimeoutMs = 3_000;
-const answerSeconds = 10;
+/**
+ * Probes without a response are retried once, so that a slow agent on a busy machine is not mistaken for a
+ * firewall.
+ */
+const retryTimeoutMs = 3_000;
+const listenSeconds = 10;
 const listenTimeoutMs = 3_000;
 const sendTimeoutMs = 6_000;
-/** Beyond it the middle of the round trip says too little. */
+/** Above this, the midpoint of the round trip is too imprecise to compare clocks. */
 const slowRoundTripMs = 2_000;
 
-const pointOf = (ends: readonly ProbeEnd[], { to, port, protocol, isData }: ProbeLink): ProbePoint | null => {
+const getTargetPoint = (
+  ends: readonly ProbeEnd[],
+  { to, port, protocol, isData }: ProbeLink,
+): ProbePoint | null => {
   const address = isData ? ends[to]?.dataPath : ends[to]?.address;
   return address ? { address, port, protocol } : null;
 };
-const keyOf = ({ address, port, protocol }: ProbePoint): string => `${address} ${port}/${protocol}`;
+const toPointKey = ({ address, port, protocol }: ProbePoint): string => `${address} ${port}/${protocol}`;
 
-type Said = Pick<ProbedLink, 'result' | 'detail' | 'sendFailure'>;
+type LinkResult = Pick<ProbedLink, 'result' | 'detail' | 'sendFailure'>;
 
-const ownFirewall: Said = {
+const ownFirewall: LinkResult = {
   result: 'FILTERED',
   sendFailure: 'OWN_FIREWALL',
   detail: 'the sender’s own firewall blocks it',
 };
 /** By the error code of the sender's operating system. */
-const sendErrors = new Map<string | null, Said>([
+const sendErrors = new Map<string | null, LinkResult>([
   ['EHOSTUNREACH', { result: 'FILTERED', sendFailure: 'NO_ROUTE', detail: 'no route to the host' }],
   ['ENETUNREACH', { result: 'FILTERED', sendFailure: 'NO_ROUTE', detail: 'no route to the network' }],
   ['EPERM', ownFirewall],
@@ -100,8 +114,8 @@ const sendErrors = new Map<string | null, Said>([
   ['EADDRNOTAVAIL', { result: 'UNTESTABLE', detail: 'the sender does not have this address' }],
 ]);
 
-/** What the target's state and what came back mean together. */
-const judged = (state: PointState, { outcome, detail }: ProbeOutcome): Said => {
+/** Combines the target's state and the probe's outcome into a result. */
+const interpretOutcome = (state: PointState, { outcome, detail }: ProbeOutcome): LinkResult => {
   if (outcome === 'REFUSED')
     return {
       result: 'CLOSED',
@@ -118,7 +132,7 @@ const judged = (state: PointState, { outcome, detail }: ProbeOutcome): Said => {
     : { result: 'OPEN', detail: null };
 };
 
-const whyUntestable = (state: PointState | null, protocol: string): string => {
+const explainUntestable = (state: PointState | null, protocol: string): string => {
   if (state === null) return 'one of the two agents did not answer';
   if (state === 'NOT_LOCAL') return 'the target does not have this address, so its agent cannot listen there';
   return state === 'HELD' && protocol === 'udp'
@@ -127,7 +141,7 @@ const whyUntestable = (state: PointState | null, protocol: string): string => {
 };
 
 export const createProbePorts = ({ commands, hosts }: { commands: Commands; hosts: Hosts }): ProbePorts => {
-  const failureOf = (error: unknown): Failure =>
+  const toFailure = (error: unknown): Failure =>
     error instanceof Failure
       ? error
       : new Failure('ENGINE_BAD_ANSWER', 'the agent sent an unexpected answer');
@@ -137,7 +151,7 @@ export const createProbePorts = ({ commands, hosts }: { commands: Commands; host
     const states = new Map<string, PointState>();
     const listening: string[] = [];
 
-    const open = async (end: ProbeEnd, index: number): Promise<EndSeen | null> => {
+    const startListening = async (end: ProbeEnd, index: number): Promise<EndObservation | null> => {
       if (end.hostId === null) return null;
       const host = hosts.find(end.hostId);
       if (host?.report && !host.report.allow.includes('AnswerProbes'))
@@ -149,101 +163,109 @@ export const createProbePorts = ({ commands, hosts }: { commands: Commands; host
       const points = new Map(
         links
           .filter(({ to }) => to === index && !end.isMember)
-          .flatMap((link) => pointOf(ends, link) ?? [])
-          .map((point) => [keyOf(point), point]),
+          .flatMap((link) => getTargetPoint(ends, link) ?? [])
+          .map((point) => [toPointKey(point), point]),
       );
       try {
-        const asked = performance.now();
-        const askedAt = Date.now();
+        const startedMs = performance.now();
+        const startedAtMs = Date.now();
         listening.push(end.hostId);
-        const answer = await commands.read(
+        const response = await commands.read(
           end.hostId,
-          { kind: 'AnswerProbes', nonce, points: [...points.values()], seconds: answerSeconds },
+          { kind: 'AnswerProbes', nonce, points: [...points.values()], seconds: listenSeconds },
           listenTimeoutMs,
         );
-        const roundTripMs = performance.now() - asked;
-        for (const point of answer.points) states.set(`${index} ${keyOf(point)}`, point.state);
+        const roundTripMs = performance.now() - startedMs;
+        for (const point of response.points) states.set(`${index} ${toPointKey(point)}`, point.state);
         return {
-          interfaces: answer.interfaces,
+          interfaces: response.interfaces,
           clockAheadMs:
-            roundTripMs > slowRoundTripMs ? null : Math.round(answer.clockMs - askedAt - roundTripMs / 2),
+            roundTripMs > slowRoundTripMs
+              ? null
+              : Math.round(response.clockMs - startedAtMs - roundTripMs / 2),
         };
       } catch (error) {
-        return failureOf(error);
+        return toFailure(error);
       }
     };
 
-    const stateOf = (link: ProbeLink, seen: readonly (EndSeen | null)[]): PointState | null => {
-      const point = pointOf(ends, link);
-      const sender = seen[link.from];
+    const getTargetState = (
+      link: ProbeLink,
+      observations: readonly (EndObservation | null)[],
+    ): PointState | null => {
+      const point = getTargetPoint(ends, link);
+      const sender = observations[link.from];
       if (!point || !sender || sender instanceof Failure) return null;
       if (ends[link.to]?.isMember) return 'HELD';
-      return states.get(`${link.to} ${keyOf(point)}`) ?? null;
+      return states.get(`${link.to} ${toPointKey(point)}`) ?? null;
     };
-    const isSent = (state: PointState | null, { protocol }: ProbeLink): state is PointState =>
+    const isProbeable = (state: PointState | null, { protocol }: ProbeLink): state is PointState =>
       state === 'LISTENING' || (state === 'HELD' && protocol === 'tcp');
 
     const send = async (
       index: number,
-      own: readonly ProbeLink[],
-      seen: readonly (EndSeen | null)[],
+      outgoing: readonly ProbeLink[],
+      observations: readonly (EndObservation | null)[],
       timeoutMs: number,
     ): Promise<(ProbeOutcome | null)[]> => {
       const end = ends[index];
-      if (!end?.hostId || own.length === 0) return own.map(() => null);
-      const probes = own.flatMap((link) => {
-        const point = pointOf(ends, link);
+      if (!end?.hostId || outgoing.length === 0) return outgoing.map(() => null);
+      const probes = outgoing.flatMap((link) => {
+        const point = getTargetPoint(ends, link);
         const source = link.isData ? end.dataPath : end.address;
-        return point ? [{ ...point, source, greet: stateOf(link, seen) === 'LISTENING' }] : [];
+        return point ? [{ ...point, source, greet: getTargetState(link, observations) === 'LISTENING' }] : [];
       });
       try {
         const body = { kind: 'SendProbes' as const, nonce, probes, timeoutMs };
         const { outcomes } = await commands.read(end.hostId, body, sendTimeoutMs);
-        return own.map((_, at) => outcomes[at] ?? null);
+        return outgoing.map((_, position) => outcomes[position] ?? null);
       } catch {
-        return own.map(() => null);
+        return outgoing.map(() => null);
       }
     };
 
-    const sendTwice = async (
+    const sendWithRetry = async (
       index: number,
-      own: readonly ProbeLink[],
-      seen: readonly (EndSeen | null)[],
+      outgoing: readonly ProbeLink[],
+      observations: readonly (EndObservation | null)[],
     ): Promise<(ProbeOutcome | null)[]> => {
-      const first = await send(index, own, seen, probeTimeoutMs);
+      const first = await send(index, outgoing, observations, probeTimeoutMs);
       const isLate = (link: ProbeLink): boolean => {
-        const outcome = first[own.indexOf(link)]?.outcome;
-        return outcome === 'SILENT' || (outcome === 'CONNECTED' && stateOf(link, seen) === 'LISTENING');
+        const outcome = first[outgoing.indexOf(link)]?.outcome;
+        return (
+          outcome === 'SILENT' ||
+          (outcome === 'CONNECTED' && getTargetState(link, observations) === 'LISTENING')
+        );
       };
-      const late = own.filter(isLate);
-      const second = await send(index, late, seen, secondTimeoutMs);
-      return own.map((link, at) => second[late.indexOf(link)] ?? first[at] ?? null);
+      const late = outgoing.filter(isLate);
+      const second = await send(index, late, observations, retryTimeoutMs);
+      return outgoing.map((link, position) => second[late.indexOf(link)] ?? first[position] ?? null);
     };
 
     try {
-      const seen = await Promise.all(ends.map(open));
+      const observations = await Promise.all(ends.map(startListening));
       const probed = await Promise.all(
         ends.map(async (_, index) => {
-          const own = links.filter(({ from }) => from === index);
-          const sent = own.filter((link) => isSent(stateOf(link, seen), link));
-          const outcomes = await sendTwice(index, sent, seen);
-          return own.map((link): ProbedLink => {
-            const state = stateOf(link, seen);
+          const outgoing = links.filter(({ from }) => from === index);
+          const sent = outgoing.filter((link) => isProbeable(getTargetState(link, observations), link));
+          const outcomes = await sendWithRetry(index, sent, observations);
+          return outgoing.map((link): ProbedLink => {
+            const state = getTargetState(link, observations);
             const outcome = outcomes[sent.indexOf(link)];
-            const said: Said =
+            const linkResult: LinkResult =
               state !== null && outcome
-                ? judged(state, outcome)
+                ? interpretOutcome(state, outcome)
                 : {
                     result: 'UNTESTABLE',
-                    detail: whyUntestable(sent.includes(link) ? null : state, link.protocol),
+                    detail: explainUntestable(sent.includes(link) ? null : state, link.protocol),
                   };
-            return { ...link, ...said, taken: state === 'HELD' && ends[link.to]?.isMember === false };
+            return { ...link, ...linkResult, taken: state === 'HELD' && ends[link.to]?.isMember === false };
           });
         }),
       );
-      return { links: probed.flat(), seen };
+      return { links: probed.flat(), observations };
     } finally {
-      // An engine may be about to need the ports.
+      // Release the ports, because an engine may be about to need them.
       await Promise.all(
         listening.map((hostId) =>
           commands

@@ -1,4 +1,4 @@
-// What a preflight found: kept with its operation as it stands here.
+// The result of a preflight. It is stored with the operation in this form.
 import type { ProbeResult } from './probe-ports.ts';
 
 /** BLOCKS: a join is refused, or would fail. WARNS: something will not work as it should. */
@@ -10,7 +10,7 @@ export type Finding = {
   message: string;
   /** The same for findings whose messages differ only in the name of their host. */
   groupKey?: string;
-  /** Id of the host that something is to be done on; null: of several, or of one without an agent. */
+  /** The id of the host to fix. Null if the finding concerns several hosts, or one without an agent. */
   hostId: string | null;
   /** What to do. */
   remedy: string | null;
@@ -18,13 +18,16 @@ export type Finding = {
 
 type FindingText = Pick<Finding, 'message' | 'groupKey'>;
 
-/** A message that can be true of several hosts. @param format gets `host NAME`. */
+/**
+ * Builds a message that can apply to several hosts.
+ * @param format receives `host NAME`.
+ */
 export const aboutHost = (name: string, format: (subject: string) => string): FindingText => ({
   message: format(`host ${name}`),
   groupKey: format('host'),
 });
 
-export const blocks = (
+export const blockingFinding = (
   hostId: string | null,
   code: string,
   text: string | FindingText,
@@ -36,13 +39,13 @@ export const blocks = (
   hostId,
   remedy,
 });
-export const warns = (
+export const warningFinding = (
   hostId: string | null,
   code: string,
   text: string | FindingText,
   remedy: string,
 ): Finding => ({
-  ...blocks(hostId, code, text, remedy),
+  ...blockingFinding(hostId, code, text, remedy),
   severity: 'WARNS',
 });
 
@@ -54,11 +57,11 @@ export type ReadyHost = {
   engineVersion: string | null;
   apiVersion: string | null;
   clockAheadMs: number | null;
-  /** Of the interface of the data path. */
+  /** The MTU of the data path interface. */
   mtu: number | null;
 };
 
-/** Ends by their place in `hosts`: there may be ten thousand of these. */
+/** A compact tuple, because there may be ten thousand links. `from` and `to` are indexes into `hosts`. */
 export type ReadyLink = [
   from: number,
   to: number,
@@ -75,6 +78,6 @@ export type Readiness = {
   findings: Finding[];
 };
 
-/** The readiness that an operation keeps, if it is a preflight that came so far. */
-export const readinessOf = (report: unknown): Readiness | null =>
+/** Returns an operation's report if it is the result of a preflight, and null otherwise. */
+export const getReadiness = (report: unknown): Readiness | null =>
   report !== null && typeof report === 'object' && 'preflight' in report ? (report as Readiness) : null;

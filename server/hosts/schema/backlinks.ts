@@ -1,4 +1,4 @@
-// The field that leads from an operation's target to its host.
+// Adds the field that links an operation's target to its host.
 import { builder, guarded } from '../../graphql/builder.ts';
 import { OperationTargetRef } from '../../operations/schema/operation.ts';
 import { isHostInScope } from '../actions.ts';

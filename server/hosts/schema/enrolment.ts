@@ -1,4 +1,4 @@
-// An enrolment.
+// The GraphQL type for enrolments.
 import { builder } from '../../graphql/builder.ts';
 import type { Enrolment } from '../enrolments.ts';
 import { HostRef } from './host.ts';

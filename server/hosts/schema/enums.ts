@@ -1,4 +1,4 @@
-// Enums of hosts.
+// The GraphQL enums for hosts.
 
 import { localStates } from '../../../protocol/report.ts';
 import { builder } from '../../graphql/builder.ts';

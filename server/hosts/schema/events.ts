@@ -1,10 +1,10 @@
-// The live feed of hosts.
+// The subscription to host changes.
 
 import { builder } from '../../graphql/builder.ts';
 import { addChangeSubscription, type ChangeEvent, ChangeEventRef } from '../../operations/schema/events.ts';
 import type { HostScalars } from '../host.ts';
 import { HostStatusEnum } from './enums.ts';
-import { HostFilter, hostMatches } from './filter.ts';
+import { HostFilter, matchesHostFilter } from './filter.ts';
 import { HostRef } from './host.ts';
 
 const HostEvent = builder
@@ -35,5 +35,5 @@ addChangeSubscription('hostChanged', {
   permission: 'host:read',
   description: 'Sends every change of a host.',
   args: (arg) => ({ filter: arg({ type: HostFilter }) }),
-  matches: (host, { filter }) => hostMatches(filter, host),
+  matches: (host, { filter }) => matchesHostFilter(filter, host),
 });

@@ -1,4 +1,4 @@
-// The filter of hosts, as an input and as a rule.
+// The host filter: its GraphQL input type and its predicate.
 import { builder } from '../../graphql/builder.ts';
 import type { HostScalars } from '../host.ts';
 import { HostStatusEnum, LocalStateEnum } from './enums.ts';
@@ -15,7 +15,7 @@ export const HostFilter = builder.inputType('HostFilter', {
 });
 type Filter = typeof HostFilter.$inferInput;
 
-export const hostMatches = (filter: Filter | null | undefined, host: HostScalars): boolean => {
+export const matchesHostFilter = (filter: Filter | null | undefined, host: HostScalars): boolean => {
   if (!filter) return true;
   const text = filter.text?.toLowerCase();
   return (

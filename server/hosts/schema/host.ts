@@ -1,4 +1,4 @@
-// A host and its parts: engine, addresses, swarm, quarantine.
+// The GraphQL types for a host and its engine, addresses, swarm membership and quarantine.
 
 import type { HostReport } from '../../../protocol/report.ts';
 import { builder } from '../../graphql/builder.ts';
@@ -39,7 +39,7 @@ const AddressRef = builder.objectRef<Address>('HostAddress').implement({
   }),
 });
 
-/** The host is kept beside, so that slices on the right can tell what it is a member of. */
+/** The parent value includes the host, so that later slices can add fields that resolve its membership. */
 export const HostSwarmRef = builder
   .objectRef<{ host: Host; swarm: NonNullable<HostReport['swarm']> }>('HostSwarm')
   .implement({
@@ -167,8 +167,8 @@ export const HostConnection = builder.connectionObject({
   }),
 });
 
-/** Null: there is none, or the caller may not see it. */
-export const visibleHost = (id: string | null, { hosts, scopeOf, requester }: Context): Host | null => {
+/** Returns null if the host does not exist or the caller may not see it. */
+export const findVisibleHost = (id: string | null, { hosts, scopeOf, requester }: Context): Host | null => {
   const host = id === null ? null : hosts.find(id);
   return host && isHostInScope(host, scopeOf(requester)) ? host : null;
 };

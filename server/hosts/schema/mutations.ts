@@ -1,4 +1,4 @@
-// Mutations of hosts and enrolments.
+// The mutations for hosts and enrolments.
 import { operationMutation, payloadMutation } from '../../operations/schema/operation-mutation.ts';
 import { extraAgentPermissions } from '../actions.ts';
 import { EnrolmentRef } from './enrolment.ts';
@@ -38,7 +38,8 @@ payloadMutation<{ id: string; secret: string; allow: string[] }>('createEnrolmen
       nullable: true,
       description:
         'Run this line on each host. It installs or updates the agent and enrols the host. It contains the secret.',
-      resolve: ({ secret }, _, { agentInstall }) => secret && agentInstall.line(secret.secret, secret.allow),
+      resolve: ({ secret }, _, { agentInstall }) =>
+        secret && agentInstall.buildCommand(secret.secret, secret.allow),
     }),
   }),
 });

@@ -1,8 +1,8 @@
-// The mutation preflight.
+// The `preflight` mutation.
 
 import { builder } from '../../graphql/builder.ts';
 import { payloadMutation } from '../../operations/schema/operation-mutation.ts';
-import { readinessOf } from '../preflight/readiness.ts';
+import { getReadiness } from '../preflight/readiness.ts';
 import { ReadinessRef } from './readiness.ts';
 
 const PreflightHostInput = builder.inputType('PreflightHostInput', {
@@ -40,7 +40,7 @@ payloadMutation('preflight', {
       type: ReadinessRef,
       nullable: true,
       description: 'Null until the result is there. Then also in Operation.readiness.',
-      resolve: ({ operation }) => readinessOf(operation.report),
+      resolve: ({ operation }) => getReadiness(operation.report),
     }),
   }),
 });

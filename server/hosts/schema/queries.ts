@@ -5,7 +5,7 @@ import { byName } from '../../platform/order.ts';
 import { isHostInScope } from '../actions.ts';
 import { toHostScalars } from '../host.ts';
 import { EnrolmentRef } from './enrolment.ts';
-import { HostFilter, hostMatches } from './filter.ts';
+import { HostFilter, matchesHostFilter } from './filter.ts';
 import { HostConnection, HostRef } from './host.ts';
 import { RejectedAgentRef } from './rejected-agent.ts';
 
@@ -22,7 +22,7 @@ builder.queryFields((t) => ({
       const found = hosts
         .sorted()
         .filter(
-          (host) => isHostInScope(host, scope) && (!filter || hostMatches(filter, toHostScalars(host))),
+          (host) => isHostInScope(host, scope) && (!filter || matchesHostFilter(filter, toHostScalars(host))),
         );
       return { ...pageOfSorted(found, byName, page), eventCursor: events.head() };
     },

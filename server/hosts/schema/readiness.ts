@@ -7,12 +7,12 @@ import { probeResults } from '../preflight/probe-ports.ts';
 import {
   type Finding,
   findingSeverities,
+  getReadiness,
   type Readiness,
   type ReadyHost,
   type ReadyLink,
-  readinessOf,
 } from '../preflight/readiness.ts';
-import { HostRef, visibleHost } from './host.ts';
+import { findVisibleHost, HostRef } from './host.ts';
 
 const ProbeResultEnum = builder.enumType('ProbeResult', {
   description:
@@ -56,7 +56,7 @@ const hostNow = {
   type: HostRef,
   nullable: true,
   description: 'The host as it is now. Null if it was forgotten or you may not see it.',
-  resolve: ({ id }: ReadyHost, _: unknown, context: Context) => visibleHost(id, context),
+  resolve: ({ id }: ReadyHost, _: unknown, context: Context) => findVisibleHost(id, context),
 } as const;
 
 const ReadinessHost = builder.objectRef<ReadyHost & { findings: Finding[] }>('ReadinessHost').implement({
@@ -164,6 +164,6 @@ builder.objectField(OperationRef, 'readiness', (t) =>
     ),
     // The operation of an event is without it.
     resolve: async ({ id, action, report }, _, { operations }) =>
-      readinessOf(report ?? (action === 'preflight' ? (await operations.find(id))?.report : null)),
+      getReadiness(report ?? (action === 'preflight' ? (await operations.find(id))?.report : null)),
   }),
 );

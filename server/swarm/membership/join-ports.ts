@@ -8,9 +8,9 @@ import {
   stripPort,
 } from '../../hosts/addresses.ts';
 import type { Host } from '../../hosts/host.ts';
-import { blockedPorts, takenPorts } from '../../hosts/preflight/blocked-ports.ts';
-import { clockFindings, familyFindings, type Timed } from '../../hosts/preflight/check-hosts.ts';
-import { defaultDataPathPort, linksOf, managerPort } from '../../hosts/preflight/pairs.ts';
+import { checkBlockedPorts, checkTakenPorts } from '../../hosts/preflight/blocked-ports.ts';
+import { type ClockReading, checkAddressFamilies, checkClocks } from '../../hosts/preflight/check-hosts.ts';
+import { buildProbeLinks, defaultDataPathPort, managerPort } from '../../hosts/preflight/pairs.ts';
 import type { ProbeEnd, ProbeLink, ProbePorts } from '../../hosts/preflight/probe-ports.ts';
 import type { Finding } from '../../hosts/preflight/readiness.ts';
 import type { Guard, Warning } from '../../operations/operation.ts';
@@ -121,13 +121,13 @@ export const validateJoinPorts = async ({
   const links = probed.flatMap(({ listenAddr }, index): ProbeLink[] => {
     const hostIndex = managers.length + index;
     return managers.flatMap(({ port }, manager) => [
-      ...linksOf(hostIndex, manager, port, dataPathPort),
-      ...linksOf(manager, hostIndex, asManagers ? parsePort(listenAddr) : null, dataPathPort),
+      ...buildProbeLinks(hostIndex, manager, port, dataPathPort),
+      ...buildProbeLinks(manager, hostIndex, asManagers ? parsePort(listenAddr) : null, dataPathPort),
     ]);
   });
-  const { links: found, seen } = await probePorts(ends, links);
-  const blocked = blockedPorts(ends, found);
-  const unprobedWarnings = seen.flatMap((entry, index): Warning[] =>
+  const { links: found, observations } = await probePorts(ends, links);
+  const blocked = checkBlockedPorts(ends, found);
+  const unprobedWarnings = observations.flatMap((entry, index): Warning[] =>
     entry instanceof Failure
       ? [
           {
@@ -139,8 +139,8 @@ export const validateJoinPorts = async ({
       : [],
   );
   const skippedCount = joining.length - probed.length;
-  const timed = ends.map((end, index): Timed => {
-    const result = seen[index];
+  const timed = ends.map((end, index): ClockReading => {
+    const result = observations[index];
     return {
       id: end.hostId,
       name: end.name,
@@ -149,8 +149,8 @@ export const validateJoinPorts = async ({
   });
   const findings = [
     ...blocked,
-    ...clockFindings(timed.slice(managers.length), timed.slice(0, managers.length)),
-    ...familyFindings(
+    ...checkClocks(timed.slice(managers.length), timed.slice(0, managers.length)),
+    ...checkAddressFamilies(
       ends
         .slice(managers.length)
         .map(({ hostId, name, address, dataPath }) => ({ id: hostId, name, addresses: [address, dataPath] })),
@@ -167,7 +167,7 @@ export const validateJoinPorts = async ({
         message: `the ports of host ${name} were not tested, because it has several addresses; set one with --advertise-addr`,
         target: hostId,
       })),
-      ...takenPorts(ends, found).map(toWarning),
+      ...checkTakenPorts(ends, found).map(toWarning),
       ...unprobedWarnings,
       ...(skippedCount > 0
         ? [

@@ -6,8 +6,8 @@ import { findHost } from '../../hosts/actions.ts';
 import type { AgentConnections } from '../../hosts/agents/agent-connections.ts';
 import { changeHost } from '../../hosts/agents/commands.ts';
 import type { Host } from '../../hosts/host.ts';
-import { type NetworksOf, networkFindings } from '../../hosts/preflight/address-pool.ts';
-import { firewallFindings } from '../../hosts/preflight/check-hosts.ts';
+import { checkNetworkSubnets, type ListClusterNetworks } from '../../hosts/preflight/address-pool.ts';
+import { checkFirewallBackends } from '../../hosts/preflight/check-hosts.ts';
 import type { ProbePorts } from '../../hosts/preflight/probe-ports.ts';
 import {
   type Authorize,
@@ -75,7 +75,7 @@ export type MembershipDeps = ObjectDeps &
   Omit<RoleDeps, 'find'> & {
     links: AgentConnections;
     probePorts: ProbePorts;
-    networksOf: NetworksOf;
+    networksOf: ListClusterNetworks;
     authorize: Authorize;
   };
 
@@ -143,12 +143,14 @@ const validateJoin = async (
     });
     guards.push(...ports.guards);
     warnings.push(...ports.warnings);
-    const networkIssues = await networkFindings(
+    const networkIssues = await checkNetworkSubnets(
       joining.map(({ host }) => host),
       id,
       deps.networksOf,
     );
-    warnings.push(...[...networkIssues, ...firewallFindings(joining.map(({ host }) => host))].map(toWarning));
+    warnings.push(
+      ...[...networkIssues, ...checkFirewallBackends(joining.map(({ host }) => host))].map(toWarning),
+    );
   }
   const before = getCurrentQuorum(nodes);
   const after =

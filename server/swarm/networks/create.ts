@@ -7,7 +7,7 @@ import { networkFields } from '../../../shared/spec-policy/fields.ts';
 import type { Finding } from '../../../shared/spec-policy/finding.ts';
 import { classifyUnknownFields } from '../../../shared/spec-policy/unknown-fields.ts';
 import { getHostClusterId } from '../../hosts/host.ts';
-import { hostsWithin } from '../../hosts/preflight/address-pool.ts';
+import { describeHostsInSubnet } from '../../hosts/preflight/address-pool.ts';
 import type { Hosts } from '../../hosts/registry.ts';
 import { type Authorize, defineAction, type Run } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
@@ -116,7 +116,7 @@ const checkFree = ({ name, subnets, spec }: Plan, networks: readonly Network[]):
 /** The engine takes a subnet that hosts are in, and they lose traffic to each other. */
 const ofHosts = ({ hosts }: Pick<NetworkDeps, 'hosts'>, { cluster, subnets }: Plan): Warning[] =>
   subnets.flatMap(({ subnet }) => {
-    const within = hostsWithin(
+    const within = describeHostsInSubnet(
       hosts.list().filter((host) => getHostClusterId(host) === cluster),
       subnet,
     );

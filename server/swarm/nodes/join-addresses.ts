@@ -3,7 +3,7 @@
 
 import * as z from 'zod';
 import { resultSchemas } from '../../../protocol/results.ts';
-import { hasFault } from '../../hosts/preflight/engine-faults.ts';
+import { hasEngineFault } from '../../hosts/preflight/engine-faults.ts';
 import type { Warning } from '../../operations/operation.ts';
 import type { Database } from '../../platform/database/database.ts';
 import { isReachable } from '../clusters/health/quorum.ts';
@@ -33,7 +33,8 @@ export const createReadJoinAddresses =
     return known;
   };
 
-export const keepsJoinAddress = (engineVersion: string): boolean => hasFault(engineVersion, 'JOIN_ADDRESS');
+export const keepsJoinAddress = (engineVersion: string): boolean =>
+  hasEngineFault(engineVersion, 'JOIN_ADDRESS');
 
 const hostPart = (address: string): string => address.replace(/:\d+$/, '');
 

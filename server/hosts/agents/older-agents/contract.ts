@@ -1,7 +1,8 @@
-// The messages of agents up to 0.1.0 (fb85647), in GraphQL. It is done with: a new command is not added here.
+// The GraphQL schema for agents up to 0.1.0 (fb85647). It is frozen: do not add new commands.
 
-// What they tell is looked at by the shapes of protocol/messages.ts, whoever tells it: here it is of any shape.
-export const contract = `
+// The inputs are untyped scalars here, because the schemas of protocol/messages.ts validate them for all
+// agents.
+export const legacyAgentSchema = `
 scalar AuditHeadInput
 scalar CompleteInput
 scalar EnrolInput

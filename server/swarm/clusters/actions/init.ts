@@ -7,9 +7,9 @@ import { findOnlyAddress, stripPort } from '../../../hosts/addresses.ts';
 import type { AgentConnections } from '../../../hosts/agents/agent-connections.ts';
 import { changeHost } from '../../../hosts/agents/commands.ts';
 import type { Host } from '../../../hosts/host.ts';
-import { poolFindings } from '../../../hosts/preflight/address-pool.ts';
-import { firewallFindings } from '../../../hosts/preflight/check-hosts.ts';
-import { changeSetting, whyIncompatible } from '../../../hosts/preflight/engine-faults.ts';
+import { checkAddressPool } from '../../../hosts/preflight/address-pool.ts';
+import { checkFirewallBackends } from '../../../hosts/preflight/check-hosts.ts';
+import { formatSettingRemedy, getSwarmIncompatibility } from '../../../hosts/preflight/engine-faults.ts';
 import type { Hosts } from '../../../hosts/registry.ts';
 import { defineAction } from '../../../operations/action.ts';
 import { optional } from '../../../operations/input.ts';
@@ -83,12 +83,12 @@ export const requireFreeHost = (deps: { hosts: Hosts; links: AgentConnections },
     );
   if (swarm?.localState !== 'INACTIVE')
     throw new Failure('ALREADY_IN_SWARM', `host ${host.name} is already in a swarm`, leave);
-  const setting = whyIncompatible(host);
+  const setting = getSwarmIncompatibility(host);
   if (setting)
     throw new Failure(
       'ENGINE_UNSUPPORTED',
       `the engine of host ${host.name} does not support swarms: ${setting}`,
-      changeSetting(host),
+      formatSettingRemedy(host),
     );
   return host;
 };
@@ -130,7 +130,7 @@ export const initClusterAction = ({
       return {
         guards: checkAddressIsLocal(host, plan.advertiseAddr),
         warnings: [
-          ...[...poolFindings([host], plan), ...firewallFindings([host])].map(
+          ...[...checkAddressPool([host], plan), ...checkFirewallBackends([host])].map(
             ({ code, message, remedy }) => ({
               code,
               message: `${message}; ${remedy}`,

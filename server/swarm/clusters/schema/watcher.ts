@@ -1,6 +1,6 @@
 // The Watcher type: which host a cluster is read through, and how old the data is.
 import { builder, guarded } from '../../../graphql/builder.ts';
-import { HostRef, visibleHost } from '../../../hosts/schema/host.ts';
+import { findVisibleHost, HostRef } from '../../../hosts/schema/host.ts';
 import type { Cluster } from '../cluster.ts';
 
 export const WatcherRef = builder.objectRef<Cluster>('Watcher').implement({
@@ -10,7 +10,7 @@ export const WatcherRef = builder.objectRef<Cluster>('Watcher').implement({
       type: HostRef,
       nullable: true,
       ...guarded('host:read', 'The host that answered last. Null if none has, or you may not see it.'),
-      resolve: ({ watchedThrough }, _, context) => visibleHost(watchedThrough, context),
+      resolve: ({ watchedThrough }, _, context) => findVisibleHost(watchedThrough, context),
     }),
     observedAt: t.expose('observedAt', {
       type: 'DateTime',

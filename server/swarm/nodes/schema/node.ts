@@ -4,7 +4,7 @@ import { AuditRecordRef, historyOf } from '../../../audit/schema/record.ts';
 import { builder, guarded } from '../../../graphql/builder.ts';
 import { counted, followed } from '../../../graphql/pagination.ts';
 import { ofProjection } from '../../../graphql/projection.ts';
-import { HostRef, visibleHost } from '../../../hosts/schema/host.ts';
+import { findVisibleHost, HostRef } from '../../../hosts/schema/host.ts';
 import { requireCluster } from '../../clusters/find.ts';
 import { ClusterRef } from '../../clusters/schema/cluster.ts';
 import { NodeRoleEnum } from '../../clusters/schema/enums.ts';
@@ -103,7 +103,7 @@ export const NodeRef = builder.objectRef<NodeView>('Node').implement({
       type: HostRef,
       nullable: true,
       ...guarded('host:read', 'The node’s host. Null if it has no agent.'),
-      resolve: ({ id }, _, context) => visibleHost(context.hosts.findByNode(id)?.id ?? null, context),
+      resolve: ({ id }, _, context) => findVisibleHost(context.hosts.findByNode(id)?.id ?? null, context),
     }),
     role: t.expose('role', { type: NodeRoleEnum, description: 'The desired role (Spec.Role).' }),
     observedRole: t.expose('observedRole', {

@@ -2,10 +2,14 @@
 import { describe, expect, it } from 'vitest';
 import type { HostReport } from '../../../../protocol/report.ts';
 import type { Host } from '../../../../server/hosts/host.ts';
-import { blockedPorts } from '../../../../server/hosts/preflight/blocked-ports.ts';
-import { hostFindings, hostnameFindings, placeOf } from '../../../../server/hosts/preflight/check-hosts.ts';
-import { hasFault, isTooOld } from '../../../../server/hosts/preflight/engine-faults.ts';
-import { pairsOf } from '../../../../server/hosts/preflight/pairs.ts';
+import { checkBlockedPorts } from '../../../../server/hosts/preflight/blocked-ports.ts';
+import {
+  checkHostnames,
+  checkHosts,
+  resolveHostAddresses,
+} from '../../../../server/hosts/preflight/check-hosts.ts';
+import { hasEngineFault, isEngineTooOld } from '../../../../server/hosts/preflight/engine-faults.ts';
+import { planProbeLinks } from '../../../../server/hosts/preflight/pairs.ts';
 import type { ProbedLink, ProbeEnd } from '../../../../server/hosts/preflight/probe-ports.ts';
 import type { ReadyHost } from '../../../../server/hosts/preflight/readiness.ts';
 
@@ -39,29 +43,35 @@ describe('addresses', () => {
   const two = hostOf('two', { eth0: '10.0.0.2', eth1: '192.168.7.2' });
 
   it('the only one is taken, also for the data path', () => {
-    expect(placeOf(one, nowhere, [])).toEqual({ address: '10.0.0.1', dataPath: '10.0.0.1', findings: [] });
+    expect(resolveHostAddresses(one, nowhere, [])).toEqual({
+      address: '10.0.0.1',
+      dataPath: '10.0.0.1',
+      findings: [],
+    });
   });
   it('of several the one in a network of the others is probed, and a finding says to name it', () => {
-    const beside = placeOf(two, nowhere, ['192.168.7.9']);
+    const beside = resolveHostAddresses(two, nowhere, ['192.168.7.9']);
     expect([beside.address, codes(beside.findings)]).toEqual(['192.168.7.2', ['WARNS ADDRESS_AMBIGUOUS']]);
-    const none = placeOf(two, nowhere, ['172.31.0.1']);
+    const none = resolveHostAddresses(two, nowhere, ['172.31.0.1']);
     expect([none.address, codes(none.findings)]).toEqual([null, ['WARNS ADDRESS_AMBIGUOUS']]);
     expect(none.findings[0]?.message).toContain('10.0.0.2 (eth0), 192.168.7.2 (eth1)');
   });
   it('an interface stands for its address', () => {
-    const place = placeOf(two, { advertiseAddr: 'eth1:2377', dataPathAddr: 'eth0' }, []);
+    const place = resolveHostAddresses(two, { advertiseAddr: 'eth1:2377', dataPathAddr: 'eth0' }, []);
     expect(place).toEqual({ address: '192.168.7.2', dataPath: '10.0.0.2', findings: [] });
   });
   it.each(['0.0.0.0', '127.0.0.1', '169.254.1.1', '::', 'eth9'])('%s names no host', (wanted) => {
-    const { address, findings } = placeOf(one, { ...nowhere, advertiseAddr: wanted }, []);
+    const { address, findings } = resolveHostAddresses(one, { ...nowhere, advertiseAddr: wanted }, []);
     expect([address, codes(findings)]).toEqual([null, ['BLOCKS ADDRESS_UNUSABLE']]);
   });
   it('one that the host does not have blocks, as the guard of a join does', () => {
-    const { findings } = placeOf(one, { ...nowhere, advertiseAddr: '203.0.113.5' }, []);
+    const { findings } = resolveHostAddresses(one, { ...nowhere, advertiseAddr: '203.0.113.5' }, []);
     expect(codes(findings)).toEqual(['BLOCKS ADDRESS_NOT_LOCAL']);
   });
   it('no address at all blocks', () => {
-    expect(codes(placeOf(hostOf('none', {}), nowhere, []).findings)).toEqual(['BLOCKS ADDRESS_UNUSABLE']);
+    expect(codes(resolveHostAddresses(hostOf('none', {}), nowhere, []).findings)).toEqual([
+      'BLOCKS ADDRESS_UNUSABLE',
+    ]);
   });
 });
 
@@ -79,10 +89,10 @@ describe('hosts', () => {
   });
 
   it('nothing is said of what is well', () => {
-    expect(hostFindings([ready('a'), ready('b', { clockAheadMs: null, mtu: null })])).toEqual([]);
+    expect(checkHosts([ready('a'), ready('b', { clockAheadMs: null, mtu: null })])).toEqual([]);
   });
   it('findings have the same group key if only their host differs', () => {
-    const [a, b, c] = hostFindings([
+    const [a, b, c] = checkHosts([
       ready('a', { mtu: 1_400 }),
       ready('b', { mtu: 1_400 }),
       ready('c', { mtu: 1_300 }),
@@ -91,7 +101,7 @@ describe('hosts', () => {
     expect(a?.groupKey).not.toBe(c?.groupKey);
   });
   it('clocks: beyond a second, with what an hour does', () => {
-    const [late, early] = hostFindings([
+    const [late, early] = checkHosts([
       ready('a', { clockAheadMs: -1_500 }),
       ready('b', { clockAheadMs: 3_700_000 }),
     ]);
@@ -100,22 +110,22 @@ describe('hosts', () => {
     expect(early?.message).toContain('a join fails');
   });
   it('clocks: alone more than an hour off blocks too, and where the server’s is wrong none does', () => {
-    expect(codes(hostFindings([ready('a', { clockAheadMs: -7_199_960 })]))).toEqual([
+    expect(codes(checkHosts([ready('a', { clockAheadMs: -7_199_960 })]))).toEqual([
       'BLOCKS CLOCK_DIFFERENCE',
     ]);
     expect(
-      codes(hostFindings([ready('a', { clockAheadMs: 7_200_000 }), ready('b', { clockAheadMs: 7_200_010 })])),
+      codes(checkHosts([ready('a', { clockAheadMs: 7_200_000 }), ready('b', { clockAheadMs: 7_200_010 })])),
     ).toEqual(['WARNS CLOCK_DIFFERENCE', 'WARNS CLOCK_DIFFERENCE']);
   });
   it('an IPv6 address among IPv4 ones blocks, also of the data path alone', () => {
     const others = ['a', 'b'].map((name, index) => ready(name, { address: `10.0.0.${index + 1}` }));
     for (const place of [{ address: 'fd00::5' }, { address: '10.0.0.5', dataPathAddress: 'fd00::5' }])
-      expect(hostFindings([...others, ready('c', place)])).toMatchObject([
+      expect(checkHosts([...others, ready('c', place)])).toMatchObject([
         { severity: 'BLOCKS', code: 'ADDRESS_FAMILY', hostId: 'host_c' },
       ]);
   });
   it('MTUs: below what VXLAN needs, and where hosts differ', () => {
-    const findings = hostFindings([ready('a'), ready('b', { mtu: 1_400 })]);
+    const findings = checkHosts([ready('a'), ready('b', { mtu: 1_400 })]);
     expect(codes(findings)).toEqual(['WARNS MTU_LOW', 'WARNS MTU_DIFFERS']);
     expect(findings[0]?.remedy).toContain('com.docker.network.driver.mtu=1350');
     expect(findings[1]?.message).toContain('1400 (b); 1500 (a)');
@@ -123,10 +133,10 @@ describe('hosts', () => {
   it('engines: faults with their source, and what is too old', () => {
     expect(
       codes(
-        hostFindings([ready('a', { engineVersion: '20.10.23' }), ready('b', { engineVersion: '19.03.15' })]),
+        checkHosts([ready('a', { engineVersion: '20.10.23' }), ready('b', { engineVersion: '19.03.15' })]),
       ),
     ).toEqual(['WARNS ENGINE_FAULT', 'WARNS ENGINE_FAULT', 'BLOCKS ENGINE_UNSUPPORTED']);
-    for (const { message } of hostFindings([ready('a', { engineVersion: '20.10.23' })]))
+    for (const { message } of checkHosts([ready('a', { engineVersion: '20.10.23' })]))
       expect(message).toMatch(/https:\/\/github\.com\/moby\//);
   });
   it.each([
@@ -137,8 +147,8 @@ describe('hosts', () => {
     ['28.5.1', false],
     ['nonsense', false],
   ])('encrypted overlay networks of %s: %s', (version, has) => {
-    expect(hasFault(version, 'ENCRYPTED_OVERLAY')).toBe(has);
-    expect(isTooOld(version)).toBe(false);
+    expect(hasEngineFault(version, 'ENCRYPTED_OVERLAY')).toBe(has);
+    expect(isEngineTooOld(version)).toBe(false);
   });
   it.each([
     ['20.10.24', true],
@@ -149,11 +159,11 @@ describe('hosts', () => {
     ['27.0.1', false],
     ['nonsense', false],
   ])('join address of %s: %s', (version, has) => {
-    expect(hasFault(version, 'JOIN_ADDRESS')).toBe(has);
+    expect(hasEngineFault(version, 'JOIN_ADDRESS')).toBe(has);
   });
   it('one hostname of two hosts names neither', () => {
     const hosts = [hostOf('a', {}, 'web'), hostOf('b', {}, 'web'), hostOf('c', {})];
-    expect(hostnameFindings(hosts)).toMatchObject([
+    expect(checkHostnames(hosts)).toMatchObject([
       { severity: 'WARNS', code: 'HOSTNAME_TWICE', message: expect.stringContaining('a and b') },
     ]);
   });
@@ -180,7 +190,7 @@ describe('ports', () => {
   });
 
   it('one port that several cannot reach is one finding', () => {
-    expect(blockedPorts(ends, [link(0, 1), link(2, 1), link(1, 0, { result: 'OPEN' })])).toMatchObject([
+    expect(checkBlockedPorts(ends, [link(0, 1), link(2, 1), link(1, 0, { result: 'OPEN' })])).toMatchObject([
       {
         severity: 'BLOCKS',
         code: 'PORT_BLOCKED',
@@ -195,7 +205,7 @@ describe('ports', () => {
       index === 1 ? { ...end, isMember: true, movedTo: '10.0.0.99' } : end,
     );
     expect(
-      blockedPorts(moved, [link(0, 1), link(2, 1, { port: 2_377, protocol: 'tcp' }), link(1, 0)]),
+      checkBlockedPorts(moved, [link(0, 1), link(2, 1, { port: 2_377, protocol: 'tcp' }), link(1, 0)]),
     ).toMatchObject([
       {
         severity: 'BLOCKS',
@@ -219,25 +229,25 @@ describe('ports', () => {
       ),
     );
     const lost = [{ severity: 'BLOCKS', code: 'NO_ROUTE', hostId: 'host_b' }];
-    expect(blockedPorts(ends, links)).toMatchObject(lost);
-    expect(blockedPorts(ends, links)[0]?.message).toBe(
+    expect(checkBlockedPorts(ends, links)).toMatchObject(lost);
+    expect(checkBlockedPorts(ends, links)[0]?.message).toBe(
       'host b (10.0.0.2) is cut off: it reaches none of a, c, and they do not reach it',
     );
     // Of two hosts, too, only one.
     expect(
-      blockedPorts(
+      checkBlockedPorts(
         ends,
         links.filter(({ from, to }) => from + to === 1),
       ),
     ).toMatchObject(lost);
   });
   it('the data path warns', () => {
-    expect(codes(blockedPorts(ends, [link(0, 1, { port: 4_789, isData: true })]))).toEqual([
+    expect(codes(checkBlockedPorts(ends, [link(0, 1, { port: 4_789, isData: true })]))).toEqual([
       'WARNS PORT_BLOCKED',
     ]);
   });
   it('a missing route and the sender’s own firewall are mended elsewhere', () => {
-    const [route, firewall] = blockedPorts(ends, [
+    const [route, firewall] = checkBlockedPorts(ends, [
       link(0, 1, { sendFailure: 'NO_ROUTE', detail: 'no route to the host' }),
       link(2, 1, { sendFailure: 'OWN_FIREWALL', detail: 'the sender’s own firewall blocks it' }),
     ]);
@@ -250,10 +260,10 @@ describe('ports', () => {
 });
 
 describe('pairs', () => {
-  const named = { isNamed: true, managesAt: null };
+  const named = { isNamed: true, managerListenPort: null };
   it('members are not probed with each other, and only managers at 2377', () => {
-    const { links, leftOut } = pairsOf(
-      [named, { isNamed: false, managesAt: 2_377 }, { isNamed: false, managesAt: null }],
+    const { links, leftOut } = planProbeLinks(
+      [named, { isNamed: false, managerListenPort: 2_377 }, { isNamed: false, managerListenPort: null }],
       4_789,
     );
     const told = links.map(({ from, to, port, protocol }) => `${from}${to} ${port}/${protocol}`);
@@ -264,9 +274,9 @@ describe('pairs', () => {
     expect(leftOut).toBe(0);
   });
   it('of many hosts each is paired with the managers and ten others, and the rest is counted', () => {
-    const manager = { isNamed: false, managesAt: 2_377 };
+    const manager = { isNamed: false, managerListenPort: 2_377 };
     const many = [manager, ...Array.from({ length: 99 }, () => named)];
-    const { links, leftOut } = pairsOf(many, 4_789);
+    const { links, leftOut } = planProbeLinks(many, 4_789);
     const pairs = new Set(links.map(({ from, to }) => [from, to].sort().join(' ')));
     expect(pairs.size + leftOut).toBe((100 * 99) / 2);
     for (let host = 1; host < many.length; host += 1) {
