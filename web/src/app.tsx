@@ -3,7 +3,7 @@
 import { lazy, Suspense, useCallback, useEffect, useState } from 'react';
 import { EventCursorDocument, ViewerDocument } from '../generated/documents.ts';
 import { Console } from './console.tsx';
-import { ask, RequestError } from './live/transport.ts';
+import { RequestError, request } from './live/transport.ts';
 import { claimBrowserStorage, clearBrowserStorage } from './session/browser-storage.ts';
 import { takeRefusal } from './session/provider.ts';
 import { type Refusal, signIn, takeTicket } from './session/session.ts';
@@ -29,8 +29,8 @@ export const App = () => {
   const loadViewer = useCallback(async (refusal: Refusal | null = null): Promise<void> => {
     try {
       const [{ viewer }, { eventCursor: after }] = await Promise.all([
-        ask(ViewerDocument, {}),
-        ask(EventCursorDocument, {}),
+        request(ViewerDocument, {}),
+        request(EventCursorDocument, {}),
       ]);
       claimBrowserStorage(viewer.id);
       setState({ status: 'console', viewer, after });

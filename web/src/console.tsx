@@ -7,7 +7,7 @@ import { subscribeToChanges } from './live/changes.ts';
 import { LiveProvider } from './live/live.tsx';
 import { createQueryCache } from './live/reads.ts';
 import { createLiveStore } from './live/store.ts';
-import { ask, createSocket } from './live/transport.ts';
+import { createSocket, request } from './live/transport.ts';
 import { Routes } from './routes.tsx';
 import { type Refusal, signOut } from './session/session.ts';
 import { type Viewer, ViewerProvider } from './session/viewer.tsx';
@@ -44,13 +44,13 @@ export const Console = ({
         onSessionEnd: () => onEnd(sessionEnded),
       });
       currentSocket = socket;
-      const stopFollowing = subscribeToChanges({ store, ask, socket, after });
+      const stopFollowing = subscribeToChanges({ store, ask: request, socket, after });
       return () => {
         stopFollowing();
         void socket.dispose();
       };
     };
-    return { start, shared: { store, reads: createQueryCache(), ask, socket: () => currentSocket } };
+    return { start, shared: { store, reads: createQueryCache(), ask: request, socket: () => currentSocket } };
   }, [after, onEnd]);
   useEffect(start, [start]);
   return (

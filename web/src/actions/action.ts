@@ -3,7 +3,7 @@
 import type { TypedDocument } from '../../../client/document.ts';
 import type { Guard } from '../../generated/documents.ts';
 import type { LiveOperation } from '../live/store.ts';
-import type { Ask } from '../live/transport.ts';
+import type { RequestFn } from '../live/transport.ts';
 
 /** The arguments that every mutation takes. */
 export type ActionArguments = {
@@ -42,7 +42,7 @@ export const isOverridable = ({ state, guards }: LiveOperation): boolean =>
 
 /** Creates an action from a mutation and its input. */
 export const createAction = <Input extends object>(
-  ask: Ask,
+  ask: RequestFn,
   document: ActionMutation<Input>,
   input: Input,
   details: Pick<Action, 'title' | 'subject' | 'meaning' | 'permission' | 'confirm'>,

@@ -1,6 +1,6 @@
 // Builds an action from a mutation name and input that the server suggests.
 import { OperationPartsFragmentDoc } from '../../generated/documents.ts';
-import type { Ask } from '../live/transport.ts';
+import type { RequestFn } from '../live/transport.ts';
 import { type Action, type ActionMutation, createAction } from './action.ts';
 
 /** These mutations return a secret in addition to the operation, so they have their own dialogs. */
@@ -8,7 +8,7 @@ const secretMutationPattern = /^(create(ApiKey|Enrolment|SignInLink|Webhook)|rev
 
 /** @returns null if the mutation has its own dialog or the name is invalid. */
 export const createMutationAction = (
-  ask: Ask,
+  ask: RequestFn,
   { name, input }: { name: string; input: unknown },
   details: Pick<Action, 'title' | 'meaning'>,
 ): Action | null => {

@@ -2,7 +2,7 @@
 import { CancelOperationDocument, type RunningOperationPartsFragment } from '../../generated/documents.ts';
 import { createAction } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
-import { useAsk } from '../live/live.tsx';
+import { useRequest } from '../live/live.tsx';
 import { usePermission } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
@@ -16,7 +16,7 @@ export const StopButton = ({
   const openDialog = useDialog();
   const permissionError = usePermission()('operation:cancel');
   const cancel = createAction(
-    useAsk(),
+    useRequest(),
     CancelOperationDocument,
     { id },
     {

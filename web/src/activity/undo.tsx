@@ -3,7 +3,7 @@ import { useState } from 'react';
 import { UndoOperationDocument } from '../../generated/documents.ts';
 import type { Action } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
-import { useAsk } from '../live/live.tsx';
+import { useRequest } from '../live/live.tsx';
 import { usePermission } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
@@ -47,7 +47,7 @@ const UndoDialog = ({
   description: string;
   onClose: () => void;
 }) => {
-  const ask = useAsk();
+  const ask = useRequest();
   const [plan, setPlan] = useState<{ restored: readonly string[]; notRestored: readonly string[] } | null>(
     null,
   );

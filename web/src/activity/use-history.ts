@@ -42,7 +42,7 @@ export const useAuditLog = (
       if (!page) return setState((previous) => ({ ...previous, errors, isLoading: false }));
       const { hasNextPage, endCursor } = page.pageInfo;
       const records = page.edges.map(({ node }) => node);
-      const next = { records, end: hasNextPage ? endCursor : null, errors, isLoading: false };
+      const next = { records, nextCursor: hasNextPage ? endCursor : null, errors, isLoading: false };
       setState((previous) => merge(previous, next));
     },
     [key],

@@ -2,7 +2,7 @@
 // this runs only on request.
 import { useEffect, useState } from 'react';
 import { VerifyAuditDocument, type VerifyAuditQuery } from '../../generated/documents.ts';
-import { useAsk } from '../live/live.tsx';
+import { useRequest } from '../live/live.tsx';
 import { type ApiError, RequestError } from '../live/transport.ts';
 import { Button } from '../ui/button.tsx';
 import { Dialog } from '../ui/dialog.tsx';
@@ -45,7 +45,7 @@ const VerificationResult = ({
 );
 
 export const VerifyDialog = ({ onClose }: { onClose: () => void }) => {
-  const ask = useAsk();
+  const ask = useRequest();
   const [result, setResult] = useState<Verification | null>(null);
   const [errors, setErrors] = useState<readonly ApiError[]>([]);
   useEffect(() => {

@@ -9,7 +9,7 @@ import {
 import { createAction } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
 import type { ClusterSummary } from '../frame/situation.tsx';
-import { useAsk } from '../live/live.tsx';
+import { useRequest } from '../live/live.tsx';
 import { usePermission } from '../session/viewer.tsx';
 import { useDialog } from '../ui/dialog.tsx';
 import { Choice, TextField } from '../ui/field.tsx';
@@ -21,7 +21,7 @@ type ClusterDialogProps = { cluster: ClusterSummary; onClose: () => void };
 
 export const AdoptDialog = ({ cluster: { id, name }, onClose }: ClusterDialogProps) => {
   const action = createAction(
-    useAsk(),
+    useRequest(),
     AdoptClusterDocument,
     { cluster: id },
     {
@@ -38,7 +38,7 @@ export const AdoptDialog = ({ cluster: { id, name }, onClose }: ClusterDialogPro
 const RenameDialog = ({ cluster: { id, name }, onClose }: ClusterDialogProps) => {
   const [newName, setNewName] = useState(name);
   const action = createAction(
-    useAsk(),
+    useRequest(),
     RenameClusterDocument,
     { cluster: id, name: newName.trim() },
     {
@@ -59,7 +59,7 @@ const RenameDialog = ({ cluster: { id, name }, onClose }: ClusterDialogProps) =>
 const RotateTokenDialog = ({ cluster: { id, name }, onClose }: ClusterDialogProps) => {
   const [role, setRole] = useState<Role>('WORKER');
   const action = createAction(
-    useAsk(),
+    useRequest(),
     RotateJoinTokenDocument,
     { cluster: id, role },
     {

@@ -3,7 +3,7 @@
 import { useState } from 'react';
 import { JoinTokensDocument, RevealJoinTokenDocument } from '../../generated/documents.ts';
 import type { ClusterSummary } from '../frame/situation.tsx';
-import { useAsk, useLiveQuery } from '../live/live.tsx';
+import { useLiveQuery, useRequest } from '../live/live.tsx';
 import { type ApiError, RequestError } from '../live/transport.ts';
 import { Button } from '../ui/button.tsx';
 import { Dialog } from '../ui/dialog.tsx';
@@ -14,7 +14,7 @@ import { Span } from '../ui/time.tsx';
 import { type Role, roleChoices } from './roles.ts';
 
 export const JoinCommandDialog = ({ cluster, onClose }: { cluster: ClusterSummary; onClose: () => void }) => {
-  const ask = useAsk();
+  const ask = useRequest();
   const [role, setRole] = useState<Role>('WORKER');
   const [reason, setReason] = useState('');
   const [command, setCommand] = useState<string | null>(null);

@@ -5,7 +5,7 @@ import { useState } from 'react';
 import { ApplyFleetDocument, PlanFleetDocument } from '../../generated/documents.ts';
 import { createAction } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
-import { useAsk } from '../live/live.tsx';
+import { useRequest } from '../live/live.tsx';
 import { type ApiError, RequestError } from '../live/transport.ts';
 import { usePermission } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
@@ -35,7 +35,7 @@ const ApplyDialog = ({
   onClose: () => void;
 }) => {
   const action = createAction(
-    useAsk(),
+    useRequest(),
     ApplyFleetDocument,
     { document: text },
     {
@@ -61,7 +61,7 @@ const ApplyDialog = ({
 };
 
 export const FleetEditor = ({ text, onChange }: { text: string; onChange: (text: string) => void }) => {
-  const ask = useAsk();
+  const ask = useRequest();
   const openDialog = useDialog();
   const checkPermission = usePermission();
   const [lastPlan, setLastPlan] = useState<{ text: string; plan: FleetPlan | null } | null>(null);

@@ -11,7 +11,7 @@ import { createAction } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
 import { ChangeRow } from '../activity/rows.tsx';
 import { formatActor } from '../activity/sentence.ts';
-import { useAsk, useLiveQuery } from '../live/live.tsx';
+import { useLiveQuery, useRequest } from '../live/live.tsx';
 import { usePermission } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
@@ -37,7 +37,7 @@ const ClusterSection = ({
   const openDialog = useDialog();
   const permissionError = usePermission()('fleet:apply');
   const forget = createAction(
-    useAsk(),
+    useRequest(),
     ForgetFleetDocument,
     { cluster: id },
     {

@@ -1,6 +1,6 @@
 // Finds the actions that match a search such as `drain w-12`, `roll back web` or `shell web`.
 import { SearchNodesDocument, SearchServicesDocument } from '../../generated/documents.ts';
-import type { Ask } from '../live/transport.ts';
+import type { RequestFn } from '../live/transport.ts';
 import { nodeActions } from '../nodes/node-actions.ts';
 import { serviceActions } from '../services/service-actions.ts';
 import type { StateName } from '../ui/state.tsx';
@@ -34,7 +34,7 @@ const parseActionQuery = <Name extends string>(
 };
 
 /** For `drain w-12`, links to the node's page with the action's dialog open. */
-const findNodeActions = async (ask: Ask, text: string): Promise<SearchResult[]> => {
+const findNodeActions = async (ask: RequestFn, text: string): Promise<SearchResult[]> => {
   const actions = parseActionQuery(nodeActions, text);
   const [first] = actions;
   if (!first) return [];
@@ -53,7 +53,7 @@ export const getServiceHref = (cluster: string, name: string): string =>
 
 /** For `scale web`, links to the service's page with the action's dialog open. */
 const findServiceActions = async (
-  ask: Ask,
+  ask: RequestFn,
   { id: cluster }: ClusterSummary,
   text: string,
 ): Promise<SearchResult[]> => {
@@ -72,7 +72,7 @@ const findServiceActions = async (
 
 /** For `shell web`, links to a shell in one of the service's tasks. */
 const findShellActions = async (
-  ask: Ask,
+  ask: RequestFn,
   clusters: readonly ClusterSummary[],
   text: string,
 ): Promise<SearchResult[]> => {
@@ -92,7 +92,7 @@ const findShellActions = async (
 
 /** Returns separate promises, because one query may be refused while the others succeed. */
 export const findActions = (
-  ask: Ask,
+  ask: RequestFn,
   clusters: readonly ClusterSummary[],
   text: string,
 ): Promise<SearchResult[]>[] => [

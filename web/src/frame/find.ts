@@ -7,7 +7,7 @@ import {
   SearchSecretsDocument,
   SearchServicesDocument,
 } from '../../generated/documents.ts';
-import { type Ask, RequestError } from '../live/transport.ts';
+import { RequestError, type RequestFn } from '../live/transport.ts';
 import type { StateName } from '../ui/state.tsx';
 import { findActions, getServiceHref, type SearchResult } from './find-actions.ts';
 import { allPages } from './pages.ts';
@@ -40,7 +40,7 @@ export const getLocalResults = (
 
 /** @param text part of a name, an address, or a label such as `disk=ssd`. */
 export const searchServer = async (
-  ask: Ask,
+  ask: RequestFn,
   clusters: readonly ClusterSummary[],
   text: string,
 ): Promise<SearchResult[]> => {

@@ -1,7 +1,7 @@
 // The search palette (Ctrl+K). It finds pages, clusters, nodes, hosts, services and secrets.
 import { type KeyboardEvent, useEffect, useId, useLayoutEffect, useRef, useState } from 'react';
 import { useLocation } from 'wouter';
-import { useAsk } from '../live/live.tsx';
+import { useRequest } from '../live/live.tsx';
 import { matches } from '../ui/filter.tsx';
 import { Icon } from '../ui/icon.tsx';
 import { Mark } from '../ui/state.tsx';
@@ -19,7 +19,7 @@ const rankByPrefix = ({ name }: SearchResult, text: string): number =>
 
 export const Search = ({ initialText, onClose }: { initialText: string; onClose: () => void }) => {
   const [, navigate] = useLocation();
-  const ask = useAsk();
+  const ask = useRequest();
   const getHref = useClusterHref();
   const { clusters } = useSituation();
   const [text, setText] = useState(initialText);

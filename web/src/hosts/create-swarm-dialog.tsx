@@ -5,7 +5,7 @@ import { useState } from 'react';
 import { InitClusterDocument } from '../../generated/documents.ts';
 import { createAction } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
-import { useAsk } from '../live/live.tsx';
+import { useRequest } from '../live/live.tsx';
 import { Check, TextField } from '../ui/field.tsx';
 import { AddressField } from './address-field.tsx';
 import { createMultiHostSwarmAction, describeHostRoles } from './create-swarm.ts';
@@ -25,7 +25,7 @@ export const CreateSwarmDialog = ({
   onClose: () => void;
 }) => {
   const [host, ...others] = hosts;
-  const ask = useAsk();
+  const ask = useRequest();
   const [name, setName] = useState('');
   const [advertise, setAdvertise] = useState(() => getReachableAddresses(host)[0]?.address ?? '');
   const [listen, setListen] = useState('');

@@ -1,7 +1,7 @@
 // Creates a swarm from several hosts in one step: the first host initializes it, then the others join.
 import { JoinHostsDocument, type NodeRole } from '../../generated/documents.ts';
 import type { Action } from '../actions/action.ts';
-import type { Ask } from '../live/transport.ts';
+import type { RequestFn } from '../live/transport.ts';
 import { list } from '../ui/words.ts';
 import type { HostSummary } from './state.ts';
 
@@ -24,7 +24,7 @@ export const describeHostRoles = (hosts: readonly HostSummary[]): string => {
 
 /** @param initAction creates the swarm on the first host. A host that fails to join can be joined later. */
 export const createMultiHostSwarmAction = (
-  ask: Ask,
+  ask: RequestFn,
   initAction: Action,
   hosts: readonly HostSummary[],
 ): Action => {

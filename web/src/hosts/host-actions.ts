@@ -7,7 +7,7 @@ import {
   RevokeHostDocument,
 } from '../../generated/documents.ts';
 import { type Action, createAction } from '../actions/action.ts';
-import type { Ask } from '../live/transport.ts';
+import type { RequestFn } from '../live/transport.ts';
 import { names, plural } from '../ui/words.ts';
 import type { HostSummary } from './state.ts';
 
@@ -25,7 +25,7 @@ const getConfirmationText = (hosts: readonly HostSummary[]): string | null =>
 export const isOrphaned = (hosts: readonly HostSummary[]): boolean =>
   hosts.every(({ swarm }) => swarm?.membership === 'ORPHANED');
 
-export const leaveSwarmAction = (ask: Ask, hosts: readonly HostSummary[], force: boolean): Action =>
+export const leaveSwarmAction = (ask: RequestFn, hosts: readonly HostSummary[], force: boolean): Action =>
   createAction(
     ask,
     LeaveSwarmDocument,
@@ -41,7 +41,7 @@ export const leaveSwarmAction = (ask: Ask, hosts: readonly HostSummary[], force:
     },
   );
 
-export const renameHostAction = (ask: Ask, { id, name }: HostSummary, newName: string): Action =>
+export const renameHostAction = (ask: RequestFn, { id, name }: HostSummary, newName: string): Action =>
   createAction(
     ask,
     RenameHostDocument,
@@ -56,7 +56,7 @@ export const renameHostAction = (ask: Ask, { id, name }: HostSummary, newName: s
 
 /** @param engine the new engine to bind the host to, or null to keep the current one. */
 export const releaseHostAction = (
-  ask: Ask,
+  ask: RequestFn,
   { id, name, quarantine }: HostSummary,
   engine: string | null,
 ): Action =>
@@ -75,7 +75,7 @@ export const releaseHostAction = (
     },
   );
 
-export const revokeHostAction = (ask: Ask, host: HostSummary): Action =>
+export const revokeHostAction = (ask: RequestFn, host: HostSummary): Action =>
   createAction(
     ask,
     RevokeHostDocument,
@@ -90,7 +90,7 @@ export const revokeHostAction = (ask: Ask, host: HostSummary): Action =>
     },
   );
 
-export const forgetHostAction = (ask: Ask, host: HostSummary): Action =>
+export const forgetHostAction = (ask: RequestFn, host: HostSummary): Action =>
   createAction(
     ask,
     ForgetHostDocument,

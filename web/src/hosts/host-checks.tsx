@@ -2,7 +2,7 @@
 import { useEffect, useRef, useState } from 'react';
 import { CheckHostsDocument, type CheckHostsMutation } from '../../generated/documents.ts';
 import { capitalize } from '../activity/verbs.ts';
-import { useAsk } from '../live/live.tsx';
+import { useRequest } from '../live/live.tsx';
 import { type ApiError, RequestError } from '../live/transport.ts';
 import { usePermission } from '../session/viewer.tsx';
 import { Errors } from '../ui/notice.tsx';
@@ -44,7 +44,7 @@ const FindingLine = ({ finding: { severity, message, remedy, otherHosts } }: { f
 );
 
 export const HostChecks = ({ hosts, cluster }: { hosts: readonly HostSummary[]; cluster: string | null }) => {
-  const ask = useAsk();
+  const ask = useRequest();
   const isAllowed = usePermission()('host:preflight') === null;
   const [readiness, setReadiness] = useState<Readiness | null>(null);
   const [errors, setErrors] = useState<readonly ApiError[]>([]);

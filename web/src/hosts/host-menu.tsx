@@ -3,7 +3,7 @@ import { useState } from 'react';
 import { ActionDialog } from '../actions/action-dialog.tsx';
 import { findActionRefusal } from '../actions/judge.ts';
 import { useSituation } from '../frame/situation.tsx';
-import { useAsk } from '../live/live.tsx';
+import { useRequest } from '../live/live.tsx';
 import { usePermission } from '../session/viewer.tsx';
 import { useDialog } from '../ui/dialog.tsx';
 import { Check, Choice, TextField } from '../ui/field.tsx';
@@ -26,7 +26,7 @@ const LeaveDialog = ({ hosts, onClose }: { hosts: readonly HostSummary[]; onClos
   const permissionError = usePermission()('cluster:force');
   const [force, setForce] = useState(isOrphaned(hosts) && permissionError === null);
   return (
-    <ActionDialog action={leaveSwarmAction(useAsk(), hosts, force)} onClose={onClose}>
+    <ActionDialog action={leaveSwarmAction(useRequest(), hosts, force)} onClose={onClose}>
       {isOrphaned(hosts) && permissionError === null && (
         <Check label="By force" text="No swarm lists this host any more." isOn={force} onChange={setForce} />
       )}
@@ -39,7 +39,7 @@ const RenameDialog = ({ host, onClose }: HostDialogProps) => {
   const newName = name.trim();
   return (
     <ActionDialog
-      action={renameHostAction(useAsk(), host, newName)}
+      action={renameHostAction(useRequest(), host, newName)}
       isComplete={newName !== '' && newName !== host.name}
       onClose={onClose}
     >
@@ -53,7 +53,7 @@ const ReleaseDialog = ({ host, onClose }: HostDialogProps) => {
   const [binding, setBinding] = useState<'known' | 'new'>('known');
   return (
     <ActionDialog
-      action={releaseHostAction(useAsk(), host, binding === 'new' ? engine : null)}
+      action={releaseHostAction(useRequest(), host, binding === 'new' ? engine : null)}
       onClose={onClose}
     >
       {engine && (
@@ -72,7 +72,7 @@ const ReleaseDialog = ({ host, onClose }: HostDialogProps) => {
 };
 
 export const useHostMenu = (hosts: readonly HostSummary[]): (MenuItem | null)[] => {
-  const ask = useAsk();
+  const ask = useRequest();
   const openDialog = useDialog();
   const checkPermission = usePermission();
   const { clusters } = useSituation();

@@ -7,7 +7,7 @@ import { ActionDialog } from '../actions/action-dialog.tsx';
 import { type Role, roleChoices } from '../clusters/roles.ts';
 import { useCluster } from '../frame/cluster.ts';
 import { useSituation } from '../frame/situation.tsx';
-import { useAsk } from '../live/live.tsx';
+import { useRequest } from '../live/live.tsx';
 import { Choice, Field, TextField } from '../ui/field.tsx';
 import { names } from '../ui/words.ts';
 import { AddressField } from './address-field.tsx';
@@ -38,7 +38,7 @@ export const JoinDialog = ({ hosts, onClose }: { hosts: readonly HostSummary[]; 
   const [addresses, setAddresses] = useState<Readonly<Record<string, string>>>({});
   const isSingleHost = hosts.length === 1;
   const action = createAction(
-    useAsk(),
+    useRequest(),
     JoinHostsDocument,
     {
       cluster,

@@ -2,7 +2,7 @@
 // them.
 import { useState } from 'react';
 import { CreateEnrolmentDocument } from '../../generated/documents.ts';
-import { useAsk } from '../live/live.tsx';
+import { useRequest } from '../live/live.tsx';
 import { type ApiError, RequestError } from '../live/transport.ts';
 import { usePermission } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
@@ -19,7 +19,7 @@ const optionalCapabilities = [
 ] as const;
 
 export const InstallCommandForm = ({ onCreate }: { onCreate: (line: InstallCommand) => void }) => {
-  const ask = useAsk();
+  const ask = useRequest();
   const permissionError = usePermission()('host:enrol');
   const [count, setCount] = useState('1');
   const [name, setName] = useState('');

@@ -16,7 +16,7 @@ import {
 } from '../../generated/documents.ts';
 import { type LiveStore, recordChange, type Topic } from './store.ts';
 import { type SubscriptionDocument, subscribeWithCursor } from './subscribe.ts';
-import { type Ask, RequestError } from './transport.ts';
+import { RequestError, type RequestFn } from './transport.ts';
 
 const documents: Readonly<Record<Topic, SubscriptionDocument<object>>> = {
   node: NodeTickDocument,
@@ -46,7 +46,7 @@ export const subscribeToChanges = ({
   after: initialCursor,
 }: {
   store: LiveStore;
-  ask: Ask;
+  ask: RequestFn;
   socket: Socket;
   /** An event cursor from before the pages’ first query. */
   after: string;

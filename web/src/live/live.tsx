@@ -13,12 +13,12 @@ import {
 import type { TypedDocument } from '../../../client/document.ts';
 import type { QueryCache, QueryState } from './reads.ts';
 import { getChangedIdsBetween, type LiveState, type LiveStore, type Topic } from './store.ts';
-import { type ApiError, type ApiResponse, type Ask, tryRequest } from './transport.ts';
+import { type ApiError, type ApiResponse, type RequestFn, tryRequest } from './transport.ts';
 
 type LiveContextValue = {
   store: LiveStore;
   cache: QueryCache;
-  ask: Ask;
+  ask: RequestFn;
   /** Returns null until the console has mounted. */
   socket: () => Socket | null;
 };
@@ -40,7 +40,7 @@ export const useLiveState = <Selected,>(selector: (live: LiveState) => Selected)
   return useSyncExternalStore(store.subscribe, () => selector(store.get()));
 };
 
-export const useAsk = (): Ask => useLiveContext().ask;
+export const useRequest = (): RequestFn => useLiveContext().ask;
 
 /** Returns a getter for the socket, for subscriptions that belong to one page. */
 export const useSocket = (): (() => Socket | null) => useLiveContext().socket;

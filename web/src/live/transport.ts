@@ -70,12 +70,12 @@ export const tryRequest = async <Data, Variables>(
  * Sends a request and returns its data.
  * @throws RequestError if the response has errors or no data.
  */
-export type Ask = <Data, Variables>(
+export type RequestFn = <Data, Variables>(
   document: TypedDocument<Data, Variables>,
   variables: Variables,
 ) => Promise<Data>;
 
-export const ask: Ask = async (document, variables) => {
+export const request: RequestFn = async (document, variables) => {
   const { data, errors } = await tryRequest(document, variables);
   if (errors.length > 0) throw new RequestError(errors);
   if (!data)

@@ -3,7 +3,7 @@ import { Link } from 'wouter';
 import type { Action } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
 import { formatActor } from '../activity/sentence.ts';
-import { useAsk } from '../live/live.tsx';
+import { useRequest } from '../live/live.tsx';
 import { usePermission } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
@@ -42,7 +42,7 @@ const getNodeState = ({ state, phase, isWaiting }: NodeProgress): readonly [Stat
 };
 
 export const RunningMaintenance = ({ operation }: { operation: MaintenanceOperation }) => {
-  const ask = useAsk();
+  const ask = useRequest();
   const openDialog = useDialog();
   const checkPermission = usePermission();
   const permissionError = checkPermission('maintenance:run');

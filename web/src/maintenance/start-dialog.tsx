@@ -11,7 +11,7 @@ import {
 import { createAction } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
 import type { ClusterSummary } from '../frame/situation.tsx';
-import { useAsk, useLiveList, useLiveQuery } from '../live/live.tsx';
+import { useLiveList, useLiveQuery, useRequest } from '../live/live.tsx';
 import { Check, Choice, Field, TextField } from '../ui/field.tsx';
 import { names, plural } from '../ui/words.ts';
 
@@ -88,7 +88,7 @@ export const StartMaintenanceDialog = ({
     NODES: null,
   };
   const action = createAction(
-    useAsk(),
+    useRequest(),
     RollMaintenanceDocument,
     {
       cluster,

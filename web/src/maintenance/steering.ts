@@ -6,13 +6,13 @@ import {
   ResumeMaintenanceDocument,
 } from '../../generated/documents.ts';
 import { type Action, createAction } from '../actions/action.ts';
-import type { Ask } from '../live/transport.ts';
+import type { RequestFn } from '../live/transport.ts';
 import { names } from '../ui/words.ts';
 import type { NodeProgress } from './waiting.ts';
 
 const permission = 'maintenance:run';
 
-export const pauseMaintenanceAction = (ask: Ask, operation: string): Action =>
+export const pauseMaintenanceAction = (ask: RequestFn, operation: string): Action =>
   createAction(
     ask,
     PauseMaintenanceDocument,
@@ -25,7 +25,7 @@ export const pauseMaintenanceAction = (ask: Ask, operation: string): Action =>
     },
   );
 
-export const resumeMaintenanceAction = (ask: Ask, operation: string): Action =>
+export const resumeMaintenanceAction = (ask: RequestFn, operation: string): Action =>
   createAction(
     ask,
     ResumeMaintenanceDocument,
@@ -43,7 +43,7 @@ export const resumeMaintenanceAction = (ask: Ask, operation: string): Action =>
  * since then does not continue.
  */
 export const continueMaintenanceAction = (
-  ask: Ask,
+  ask: RequestFn,
   operation: string,
   nodes: readonly NodeProgress[],
 ): Action =>
@@ -62,7 +62,7 @@ export const continueMaintenanceAction = (
     },
   );
 
-export const cancelMaintenanceAction = (ask: Ask, operation: string): Action =>
+export const cancelMaintenanceAction = (ask: RequestFn, operation: string): Action =>
   createAction(
     ask,
     CancelOperationDocument,

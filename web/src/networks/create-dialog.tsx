@@ -3,7 +3,7 @@ import { useState } from 'react';
 import { CreateNetworkDocument } from '../../generated/documents.ts';
 import { createAction } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
-import { useAsk } from '../live/live.tsx';
+import { useRequest } from '../live/live.tsx';
 import { Check, TextField } from '../ui/field.tsx';
 import { RowsField } from '../ui/rows-field.tsx';
 
@@ -27,7 +27,7 @@ export const CreateNetworkDialog = ({ cluster, onClose }: { cluster: string; onC
       : [{ subnet: subnet.trim(), gateway: gateway.trim() || null, ipRange: ipRange.trim() || null }],
   );
   const action = createAction(
-    useAsk(),
+    useRequest(),
     CreateNetworkDocument,
     { cluster, name: name.trim(), ...enabledOptions, subnets: subnetInputs.length > 0 ? subnetInputs : null },
     {

@@ -2,7 +2,7 @@
 import { type NetworkPartsFragment, RemoveNetworkDocument } from '../../generated/documents.ts';
 import { createAction } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
-import { useAsk } from '../live/live.tsx';
+import { useRequest } from '../live/live.tsx';
 import { usePermission } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
@@ -47,7 +47,7 @@ export const RemoveNetworkButton = ({ network }: { network: NetworkSummary }) =>
   const openDialog = useDialog();
   const disabledReason = usePermission()('network:write') ?? findRemovalBlocker(network);
   const action = createAction(
-    useAsk(),
+    useRequest(),
     RemoveNetworkDocument,
     { cluster: network.cluster.id, network: network.id },
     {

@@ -4,15 +4,15 @@ import { useState } from 'react';
 import { UpdateNodeLabelsDocument } from '../../generated/documents.ts';
 import { createAction } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
-import { useAsk } from '../live/live.tsx';
+import { useRequest } from '../live/live.tsx';
 import { Button } from '../ui/button.tsx';
 import { formatNodeNames } from './node-actions.ts';
-import type { NodeSeen } from './state.ts';
+import type { NodeSummary } from './state.ts';
 
 /** A null `value` means that the nodes have different values, which stay unchanged. */
 type LabelRow = { id: number; key: string; value: string | null; isNew: boolean };
 
-const toLabelRows = (nodes: readonly NodeSeen[]): LabelRow[] => {
+const toLabelRows = (nodes: readonly NodeSummary[]): LabelRow[] => {
   const keys = [...new Set(nodes.flatMap(({ labels }) => labels.map(({ key }) => key)))].sort();
   return keys.map((key, id) => {
     const values = new Set(nodes.map(({ labels }) => labels.find((label) => label.key === key)?.value));
@@ -21,7 +21,7 @@ const toLabelRows = (nodes: readonly NodeSeen[]): LabelRow[] => {
   });
 };
 
-export const LabelsDialog = ({ nodes, onClose }: { nodes: readonly NodeSeen[]; onClose: () => void }) => {
+export const LabelsDialog = ({ nodes, onClose }: { nodes: readonly NodeSummary[]; onClose: () => void }) => {
   const [initialRows] = useState(() => toLabelRows(nodes));
   const [rows, setRows] = useState<LabelRow[]>(() => [
     ...initialRows,
@@ -39,7 +39,7 @@ export const LabelsDialog = ({ nodes, onClose }: { nodes: readonly NodeSeen[]; o
     .map(({ key }) => key)
     .filter((key) => !filledRows.some((row) => row.key.trim() === key));
   const action = createAction(
-    useAsk(),
+    useRequest(),
     UpdateNodeLabelsDocument,
     { nodes: nodes.map(({ id }) => id), cluster: nodes[0]?.cluster.id ?? null, set, remove },
     {

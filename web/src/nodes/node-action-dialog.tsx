@@ -3,12 +3,12 @@
 import { useState } from 'react';
 import { PromotionCandidatesDocument } from '../../generated/documents.ts';
 import { ActionDialog, type SaferAlternative } from '../actions/action-dialog.tsx';
-import { useAsk, useLiveQuery } from '../live/live.tsx';
+import { useLiveQuery, useRequest } from '../live/live.tsx';
 import type { LiveOperation } from '../live/store.ts';
 import { useDialog } from '../ui/dialog.tsx';
 import { Check, TextField } from '../ui/field.tsx';
 import { createNodeAction, type NodeActionName } from './node-actions.ts';
-import type { NodeSeen } from './state.ts';
+import type { NodeSummary } from './state.ts';
 
 const deadlineStorageKey = 'skep-drain-minutes';
 const defaultMinutes = '10';
@@ -20,11 +20,11 @@ export const NodeActionDialog = ({
   onClose,
 }: {
   name: NodeActionName;
-  nodes: readonly NodeSeen[];
+  nodes: readonly NodeSummary[];
   onStart?: () => void;
   onClose: () => void;
 }) => {
-  const ask = useAsk();
+  const ask = useRequest();
   const openDialog = useDialog();
   /** Finds a worker that could replace the demoted manager. */
   const promotionCandidates = useLiveQuery(
@@ -44,7 +44,7 @@ export const NodeActionDialog = ({
     ...(name === 'drain' && nodes.length > 1 && { parallel }),
     ...(hasForce && { force }),
   };
-  const switchTo = (otherAction: NodeActionName, targets: readonly NodeSeen[]) => () =>
+  const switchTo = (otherAction: NodeActionName, targets: readonly NodeSummary[]) => () =>
     openDialog((close) => <NodeActionDialog name={otherAction} nodes={targets} onClose={close} />);
   const getAlternative = ({ guards, impact }: LiveOperation): SaferAlternative | null => {
     const candidate = promotionCandidates.data?.nodes.edges[0]?.node;

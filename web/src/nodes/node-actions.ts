@@ -8,9 +8,9 @@ import {
   SetNodeAvailabilityDocument,
 } from '../../generated/documents.ts';
 import { type Action, createAction } from '../actions/action.ts';
-import type { Ask } from '../live/transport.ts';
+import type { RequestFn } from '../live/transport.ts';
 import { names, plural } from '../ui/words.ts';
-import type { NodeSeen } from './state.ts';
+import type { NodeSummary } from './state.ts';
 
 export type NodeActionName =
   | 'activate'
@@ -46,7 +46,7 @@ export const nodeActions: Readonly<
   },
 };
 
-export const formatNodeNames = (nodes: readonly Pick<NodeSeen, 'hostname'>[]): string =>
+export const formatNodeNames = (nodes: readonly Pick<NodeSummary, 'hostname'>[]): string =>
   names(
     nodes.map(({ hostname }) => hostname),
     'node',
@@ -55,8 +55,8 @@ export const formatNodeNames = (nodes: readonly Pick<NodeSeen, 'hostname'>[]): s
 /**
  * Returns why the action does not apply to these nodes. If null, the server decides whether it is possible.
  */
-export const findNodeActionBlocker = (name: NodeActionName, nodes: readonly NodeSeen[]): string | null => {
-  const everyNode = (predicate: (node: NodeSeen) => boolean): boolean => nodes.every(predicate);
+export const findNodeActionBlocker = (name: NodeActionName, nodes: readonly NodeSummary[]): string | null => {
+  const everyNode = (predicate: (node: NodeSummary) => boolean): boolean => nodes.every(predicate);
   const subject = nodes.length === 1 ? 'It is' : 'They are';
   if (name === 'activate' && everyNode(({ availability }) => availability === 'ACTIVE'))
     return `${subject} active already`;
@@ -106,7 +106,11 @@ const documents = {
 
 export const createNodeAction = (
   name: NodeActionName,
-  { ask, nodes, options = {} }: { ask: Ask; nodes: readonly NodeSeen[]; options?: NodeActionOptions },
+  {
+    ask,
+    nodes,
+    options = {},
+  }: { ask: RequestFn; nodes: readonly NodeSummary[]; options?: NodeActionOptions },
 ): Action => {
   const input = { nodes: nodes.map(({ id }) => id), cluster: nodes[0]?.cluster.id ?? null, ...options };
   const { title, permission, isRisky } = nodeActions[name];

@@ -1,13 +1,13 @@
 // The menu of actions on nodes. When it opens, dry runs determine which actions are possible.
 import { createElement } from 'react';
 import { findActionRefusal } from '../actions/judge.ts';
-import { useAsk } from '../live/live.tsx';
+import { useRequest } from '../live/live.tsx';
 import { usePermission } from '../session/viewer.tsx';
 import { useDialog } from '../ui/dialog.tsx';
 import type { MenuItem } from '../ui/menu.tsx';
 import { NodeActionDialog } from './node-action-dialog.tsx';
 import { createNodeAction, findNodeActionBlocker, type NodeActionName, nodeActions } from './node-actions.ts';
-import type { NodeSeen } from './state.ts';
+import type { NodeSummary } from './state.ts';
 
 const menuOrder: readonly (NodeActionName | null)[] = [
   'activate',
@@ -21,8 +21,8 @@ const menuOrder: readonly (NodeActionName | null)[] = [
   'remove',
 ];
 
-export const useNodeMenu = (nodes: readonly NodeSeen[]): (MenuItem | null)[] => {
-  const ask = useAsk();
+export const useNodeMenu = (nodes: readonly NodeSummary[]): (MenuItem | null)[] => {
+  const ask = useRequest();
   const openDialog = useDialog();
   const checkPermission = usePermission();
   return menuOrder.map((name) => {

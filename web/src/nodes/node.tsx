@@ -23,7 +23,7 @@ import { NodeHistory } from './node-history.tsx';
 import { useNodeMenu } from './node-menu.ts';
 import { NodeTasks } from './node-tasks.tsx';
 import { NodeUsage } from './node-usage.tsx';
-import { labelText, roleText, stateOf } from './state.ts';
+import { describeNodeRole, formatLabel, getNodeState } from './state.ts';
 
 const path = [{ title: 'Nodes', href: '/nodes' }];
 
@@ -55,7 +55,7 @@ export default ({ id }: { id: string }) => {
         </Link>
       </Page>
     );
-  const [stateName, stateText] = stateOf(node);
+  const [stateName, stateText] = getNodeState(node);
   const { host, labels, managerStatus, status, platform, resources } = node;
   const isDown = status.state === 'DOWN';
   const toggleAction = node.availability === 'ACTIVE' ? 'pause' : 'activate';
@@ -76,7 +76,7 @@ export default ({ id }: { id: string }) => {
               for <Span at={node.downSince} />
             </>
           )}
-          . {roleText(node)}, in the swarm for <Span at={node.joinedAt} />.
+          . {describeNodeRole(node)}, in the swarm for <Span at={node.joinedAt} />.
         </>
       }
       actions={
@@ -117,7 +117,7 @@ export default ({ id }: { id: string }) => {
               <div className="tags">
                 {labels.map((label) => (
                   <span key={label.key} className="tag">
-                    {labelText(label)}
+                    {formatLabel(label)}
                   </span>
                 ))}
               </div>
@@ -137,7 +137,7 @@ export default ({ id }: { id: string }) => {
                   managerStatus && (managerStatus.leader ? 'yes, leads' : words(managerStatus.reachability)),
                 Joined: <When at={node.joinedAt} />,
                 Message: status.message || null,
-                'Engine labels': node.engineLabels.map(labelText).join(', ') || null,
+                'Engine labels': node.engineLabels.map(formatLabel).join(', ') || null,
                 Plugins: plugins.join(', ') || null,
                 Id: <code>{node.id}</code>,
               }}

@@ -1,4 +1,5 @@
-// All nodes of a cluster in one dense table. Several can be selected and changed at once.
+// The Nodes page. It lists a cluster's nodes in a dense table, where several can be selected and changed at
+// once.
 import { useMemo, useState } from 'react';
 import { Link } from 'wouter';
 import { NodeListDocument } from '../../generated/documents.ts';
@@ -23,28 +24,28 @@ import { LabelsDialog } from './labels-dialog.tsx';
 import { NodeActionDialog } from './node-action-dialog.tsx';
 import type { NodeActionName } from './node-actions.ts';
 import { useNodeMenu } from './node-menu.ts';
-import { labelText, type NodeWithUsage, roleText, stateOf } from './state.ts';
+import { describeNodeRole, formatLabel, getNodeState, type NodeWithUsage } from './state.ts';
 
-const urgencyOf = (node: NodeWithUsage): number => urgency[stateOf(node)[0]];
+const getUrgencyRank = (node: NodeWithUsage): number => urgency[getNodeState(node)[0]];
 
-/** What needs attention first, then managers, then names. */
-const inOrder = (a: NodeWithUsage, b: NodeWithUsage): number =>
-  urgencyOf(a) - urgencyOf(b) ||
+/** Sorts nodes that need attention first, then managers, then by name. */
+const compareNodes = (a: NodeWithUsage, b: NodeWithUsage): number =>
+  getUrgencyRank(a) - getUrgencyRank(b) ||
   Number(b.observedRole === 'MANAGER') - Number(a.observedRole === 'MANAGER') ||
   compareNames(a.hostname, b.hostname);
 
-const share = (used: number | null | undefined, all: number | null | undefined): number =>
-  used && all ? used / all : -1;
+const toRatio = (used: number | null | undefined, total: number | null | undefined): number =>
+  used && total ? used / total : -1;
 
-/** Letters of labels in a row; its page has all. */
-const maxLetters = 24;
+/** The number of label characters shown per row. The node's page shows all labels. */
+const maxLabelCharacters = 24;
 
-/** The first ones that have room, and at least one. */
-const fitting = (labels: NodeWithUsage['labels']): NodeWithUsage['labels'] => {
-  let letters = 0;
+/** Returns the leading labels that fit in a row, and at least one. */
+const getVisibleLabels = (labels: NodeWithUsage['labels']): NodeWithUsage['labels'] => {
+  let characters = 0;
   const end = labels.findIndex((label) => {
-    letters += labelText(label).length;
-    return letters > maxLetters;
+    characters += formatLabel(label).length;
+    return characters > maxLabelCharacters;
   });
   return end < 0 ? labels : labels.slice(0, Math.max(1, end));
 };
@@ -62,7 +63,7 @@ const columns: readonly Column<NodeWithUsage>[] = [
   {
     title: 'State',
     cell: (node) => {
-      const [is, text] = stateOf(node);
+      const [is, text] = getNodeState(node);
       return (
         <>
           <State is={is}>{text}</State>{' '}
@@ -74,12 +75,12 @@ const columns: readonly Column<NodeWithUsage>[] = [
         </>
       );
     },
-    order: (node) => `${urgencyOf(node)} ${stateOf(node)[1]}`,
+    order: (node) => `${getUrgencyRank(node)} ${getNodeState(node)[1]}`,
   },
   {
     title: 'Role',
-    cell: (node) => <span className="quiet">{roleText(node)}</span>,
-    order: roleText,
+    cell: (node) => <span className="quiet">{describeNodeRole(node)}</span>,
+    order: describeNodeRole,
     from: 'm',
   },
   {
@@ -92,31 +93,31 @@ const columns: readonly Column<NodeWithUsage>[] = [
   {
     title: 'Memory',
     cell: ({ usage }) => <Use of={usage?.memoryUsedBytes} all={usage?.memoryTotalBytes ?? null} />,
-    order: ({ usage }) => share(usage?.memoryUsedBytes, usage?.memoryTotalBytes),
+    order: ({ usage }) => toRatio(usage?.memoryUsedBytes, usage?.memoryTotalBytes),
     isNumber: true,
   },
   {
     title: 'Disk',
     cell: ({ usage }) => <Use of={usage?.diskUsedBytes} all={usage?.diskTotalBytes ?? null} />,
-    order: ({ usage }) => share(usage?.diskUsedBytes, usage?.diskTotalBytes),
+    order: ({ usage }) => toRatio(usage?.diskUsedBytes, usage?.diskTotalBytes),
     isNumber: true,
     from: 'm',
   },
   {
     title: 'Labels',
     cell: ({ labels }) => (
-      <span className="tags" title={labels.map(labelText).join('\n')}>
-        {fitting(labels).map((label) => (
+      <span className="tags" title={labels.map(formatLabel).join('\n')}>
+        {getVisibleLabels(labels).map((label) => (
           <span key={label.key} className="tag">
-            {labelText(label)}
+            {formatLabel(label)}
           </span>
         ))}
-        {fitting(labels).length < labels.length && (
-          <span className="quiet">+{labels.length - fitting(labels).length}</span>
+        {getVisibleLabels(labels).length < labels.length && (
+          <span className="quiet">+{labels.length - getVisibleLabels(labels).length}</span>
         )}
       </span>
     ),
-    order: ({ labels }) => labels.map(labelText).join(' '),
+    order: ({ labels }) => labels.map(formatLabel).join(' '),
     from: 'w',
   },
   {
@@ -134,32 +135,34 @@ const columns: readonly Column<NodeWithUsage>[] = [
 ];
 
 const groups: readonly Group<NodeWithUsage>[] = [
-  { id: 'problems', title: 'Problems', has: (node) => urgencyOf(node) < 2 },
+  { id: 'problems', title: 'Problems', has: (node) => getUrgencyRank(node) < 2 },
   { id: 'managers', title: 'Managers', has: ({ observedRole }) => observedRole === 'MANAGER' },
   { id: 'drained', title: 'Drained', has: ({ availability }) => availability === 'DRAIN' },
   { id: 'paused', title: 'Paused', has: ({ availability }) => availability === 'PAUSE' },
 ];
 
-const textOf = (node: NodeWithUsage): string =>
+const getSearchText = (node: NodeWithUsage): string =>
   [
     node.hostname,
-    stateOf(node)[1],
-    roleText(node),
+    getNodeState(node)[1],
+    describeNodeRole(node),
     node.status.address,
     node.engineVersion,
     node.id,
-    ...node.labels.map(labelText),
+    ...node.labels.map(formatLabel),
   ].join(' ');
 
-/** `3 managers, one can fail.` */
-const managersText = (nodes: readonly NodeWithUsage[]): string => {
+/** Returns text such as `3 managers, one can fail.` */
+const describeManagers = (nodes: readonly NodeWithUsage[]): string => {
   const managers = nodes.filter(({ managerStatus }) => managerStatus);
   if (managers.length === 0) return '';
   const reachable = managers.filter(({ managerStatus }) => managerStatus?.reachability === 'REACHABLE');
-  const spare = reachable.length - Math.floor(managers.length / 2) - 1;
-  const much =
-    spare < 0 ? 'too few answer' : `${spare === 0 ? 'none' : spare === 1 ? 'one' : spare} can fail`;
-  return `${plural(managers.length, 'manager')}, ${much}.`;
+  const faultTolerance = reachable.length - Math.floor(managers.length / 2) - 1;
+  const toleranceText =
+    faultTolerance < 0
+      ? 'too few answer'
+      : `${faultTolerance === 0 ? 'none' : faultTolerance === 1 ? 'one' : faultTolerance} can fail`;
+  return `${plural(managers.length, 'manager')}, ${toleranceText}.`;
 };
 
 export default () => {
@@ -170,18 +173,18 @@ export default () => {
     ({ nodes }) => nodes,
     { topics: ['node'], partialTopic: 'node', pollSeconds: 15, pause: !cluster },
   );
-  const nodes = useMemo(() => [...(items ?? [])].sort(inOrder), [items]);
+  const nodes = useMemo(() => [...(items ?? [])].sort(compareNodes), [items]);
   const { shown, filter } = useFilter({
     items: nodes,
-    textOf,
+    textOf: getSearchText,
     groups,
     placeholder: 'Name, label, address or state',
   });
   const [selected, setSelected] = useState<ReadonlySet<string>>(new Set());
-  const chosen = nodes.filter(({ id }) => selected.has(id));
-  const open = useDialog();
-  const permission = usePermission();
-  const menu = useNodeMenu(chosen);
+  const selectedNodes = nodes.filter(({ id }) => selected.has(id));
+  const openDialog = useDialog();
+  const checkPermission = usePermission();
+  const menu = useNodeMenu(selectedNodes);
   if (!cluster)
     return (
       <Page title="Nodes">
@@ -189,12 +192,12 @@ export default () => {
       </Page>
     );
   const { counts } = cluster;
-  const act = (name: NodeActionName) => () =>
-    open((close) => <NodeActionDialog name={name} nodes={chosen} onClose={close} />);
+  const createActionHandler = (name: NodeActionName) => () =>
+    openDialog((close) => <NodeActionDialog name={name} nodes={selectedNodes} onClose={close} />);
   return (
     <Page
       title="Nodes"
-      text={`${counts.ready} of ${counts.nodes} are up. ${managersText(nodes)}`}
+      text={`${counts.ready} of ${counts.nodes} are up. ${describeManagers(nodes)}`}
       actions={
         <LinkButton href="/hosts/add" icon="plus">
           Add a host
@@ -218,17 +221,21 @@ export default () => {
           />
         </>
       )}
-      <SelectionBar count={chosen.length} onClear={() => setSelected(new Set())}>
-        <Button onClick={act('drain')}>Drain</Button>
-        <Button onClick={act('pause')}>Pause</Button>
-        <Button onClick={() => open((close) => <LabelsDialog nodes={chosen} onClose={close} />)}>
+      <SelectionBar count={selectedNodes.length} onClear={() => setSelected(new Set())}>
+        <Button onClick={createActionHandler('drain')}>Drain</Button>
+        <Button onClick={createActionHandler('pause')}>Pause</Button>
+        <Button onClick={() => openDialog((close) => <LabelsDialog nodes={selectedNodes} onClose={close} />)}>
           Edit labels
         </Button>
         <Button
-          whyNot={permission('maintenance:run')}
+          whyNot={checkPermission('maintenance:run')}
           onClick={() =>
-            open((close) => (
-              <StartMaintenanceDialog cluster={cluster} nodes={chosen.map(({ id }) => id)} onClose={close} />
+            openDialog((close) => (
+              <StartMaintenanceDialog
+                cluster={cluster}
+                nodes={selectedNodes.map(({ id }) => id)}
+                onClose={close}
+              />
             ))
           }
         >

@@ -1,4 +1,4 @@
-// All clusters, the worst first.
+// The overview of all clusters, sorted with the worst first.
 import { Link } from 'wouter';
 import { useClusterHref } from '../frame/cluster.ts';
 import { type ClusterSummary, type ProblemSummary, useSituation } from '../frame/situation.tsx';
@@ -6,24 +6,24 @@ import { Page, Section } from '../ui/page.tsx';
 import { State, type StateName } from '../ui/state.tsx';
 import { type Column, Table } from '../ui/table.tsx';
 import { plural } from '../ui/words.ts';
-import { Problems } from './problems.tsx';
-import { countText, dateText } from './verdict.ts';
+import { ProblemList } from './problems.tsx';
+import { formatCurrentTime, formatProblemCounts } from './verdict.ts';
 
-type Row = ClusterSummary & { problems: readonly ProblemSummary[]; href: string };
+type ClusterRow = ClusterSummary & { problems: readonly ProblemSummary[]; href: string };
 
-const stateOf = ({ problems, watcher }: Row): readonly [StateName, string] => {
+const getClusterState = ({ problems, watcher }: ClusterRow): readonly [StateName, string] => {
   if (watcher.stale) return ['off', 'Not connected'];
   const worst = problems[0]?.severity;
   if (worst === undefined || worst === 'NOTE') return ['ok', 'No problems'];
-  return [worst === 'ERROR' ? 'bad' : 'warn', countText(problems)];
+  return [worst === 'ERROR' ? 'bad' : 'warn', formatProblemCounts(problems)];
 };
 
-const columns: readonly Column<Row>[] = [
+const columns: readonly Column<ClusterRow>[] = [
   { title: 'Cluster', cell: ({ name, href }) => <Link href={href}>{name}</Link>, order: ({ name }) => name },
   {
     title: 'State',
     cell: (row) => {
-      const [is, text] = stateOf(row);
+      const [is, text] = getClusterState(row);
       return <State is={is}>{text}</State>;
     },
   },
@@ -42,35 +42,35 @@ const columns: readonly Column<Row>[] = [
   },
 ];
 
-/** Problems that are shown above the table; the rest is on the clusters’ own pages. */
-const maxShown = 6;
+/** The number of problems shown above the table. The rest are on each cluster's page. */
+const maxProblems = 6;
 
-export const Clusters = () => {
+export const ClustersOverview = () => {
   const { clusters, problems } = useSituation();
-  const hrefOf = useClusterHref();
+  const getHref = useClusterHref();
   const rows = clusters.map((cluster) => ({
     ...cluster,
-    href: hrefOf('/', cluster.id),
+    href: getHref('/', cluster.id),
     problems: problems.filter(({ clusterId }) => clusterId === cluster.id),
   }));
-  const broken = rows.filter((row) => row.problems[0]?.severity === 'ERROR').length;
+  const brokenCount = rows.filter((row) => row.problems[0]?.severity === 'ERROR').length;
   const urgent = problems.filter(({ severity }) => severity !== 'NOTE');
   return (
     <Page
       name="Overview"
       title={
-        broken > 0
-          ? `${broken} of ${plural(clusters.length, 'cluster')} ${broken === 1 ? 'is' : 'are'} broken`
-          : countText(urgent) || 'No problems'
+        brokenCount > 0
+          ? `${brokenCount} of ${plural(clusters.length, 'cluster')} ${brokenCount === 1 ? 'is' : 'are'} broken`
+          : formatProblemCounts(urgent) || 'No problems'
       }
-      text={`${dateText()}. ${urgent.length > 0 ? `Start with ${rows[0]?.name}.` : ''}`}
+      text={`${formatCurrentTime()}. ${urgent.length > 0 ? `Start with ${rows[0]?.name}.` : ''}`}
     >
       {urgent.length > 0 && (
         <section>
           <h2 className="sr">Problems</h2>
-          <Problems
-            problems={urgent.slice(0, maxShown)}
-            clusterOf={({ clusterId }) => clusters.find(({ id }) => id === clusterId)?.name}
+          <ProblemList
+            problems={urgent.slice(0, maxProblems)}
+            getClusterName={({ clusterId }) => clusters.find(({ id }) => id === clusterId)?.name}
           />
         </section>
       )}

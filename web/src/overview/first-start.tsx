@@ -1,4 +1,4 @@
-// Nothing is there yet: the way from hosts to a swarm.
+// The overview when no cluster exists yet. It guides the user from adding a host to creating a swarm.
 import { Link } from 'wouter';
 import { LinkButton } from '../ui/button.tsx';
 import { Page } from '../ui/page.tsx';

@@ -1,4 +1,4 @@
-// One cluster in numbers: nodes, managers, and how full it is.
+// Summarizes a cluster in numbers: nodes, managers and resource usage.
 import '../style/health.css';
 import type { CSSProperties } from 'react';
 import { Link } from 'wouter';
@@ -15,53 +15,57 @@ import { Errors, Loading } from '../ui/notice.tsx';
 import { Section } from '../ui/page.tsx';
 import { stateOfUse } from '../ui/state.tsx';
 import { bytes, plural } from '../ui/words.ts';
-import { Comb, cellsInRow, type NodeCell } from './comb.tsx';
+import { getCellsPerRow, type NodeCell, NodeHoneycomb } from './comb.tsx';
 
 type Usage = NonNullable<NodeCell['usage']>;
-type Measure = {
+type Metric = {
   title: string;
-  of: (usage: Usage, node: NodeCell) => readonly [used: number | null, all: number | null];
-  all: (sum: number) => string;
+  getUsage: (usage: Usage, node: NodeCell) => readonly [used: number | null, all: number | null];
+  formatTotal: (sum: number) => string;
 };
 
-const measures: readonly Measure[] = [
+const metrics: readonly Metric[] = [
   {
     title: 'CPU',
-    of: ({ cpuPercent }, { resources: { cpus } }) => [
+    getUsage: ({ cpuPercent }, { resources: { cpus } }) => [
       cpuPercent === null ? null : (cpuPercent / 100) * cpus,
       cpus,
     ],
-    all: (sum) => plural(Math.round(sum), 'core'),
+    formatTotal: (sum) => plural(Math.round(sum), 'core'),
   },
-  { title: 'Memory', of: (usage) => [usage.memoryUsedBytes, usage.memoryTotalBytes], all: bytes },
-  { title: 'Disk', of: (usage) => [usage.diskUsedBytes, usage.diskTotalBytes], all: bytes },
+  {
+    title: 'Memory',
+    getUsage: (usage) => [usage.memoryUsedBytes, usage.memoryTotalBytes],
+    formatTotal: bytes,
+  },
+  { title: 'Disk', getUsage: (usage) => [usage.diskUsedBytes, usage.diskTotalBytes], formatTotal: bytes },
 ];
 
-/** Of the nodes whose agents report it. */
-const Measured = ({
+/** Aggregates a metric over the nodes whose agents report it. */
+const MetricSummary = ({
   nodes,
-  measure: { title, of, all },
+  metric: { title, getUsage, formatTotal },
 }: {
   nodes: readonly NodeCell[];
-  measure: Measure;
+  metric: Metric;
 }) => {
-  let [usedSum, allSum] = [0, 0];
+  let [usedSum, totalSum] = [0, 0];
   let highest: { node: NodeCell; percent: number } | null = null;
   for (const node of nodes) {
-    const [used, whole] = node.usage ? of(node.usage, node) : [null, null];
-    if (used === null || !whole) continue;
+    const [used, total] = node.usage ? getUsage(node.usage, node) : [null, null];
+    if (used === null || !total) continue;
     usedSum += used;
-    allSum += whole;
-    const percent = Math.round((used / whole) * 100);
+    totalSum += total;
+    const percent = Math.round((used / total) * 100);
     if (!highest || percent > highest.percent) highest = { node, percent };
   }
   if (!highest) return null;
-  const percent = Math.round((usedSum / allSum) * 100);
+  const percent = Math.round((usedSum / totalSum) * 100);
   return (
     <div>
       <h3>{title}</h3>
       <p>
-        {percent}% <small>of {all(allSum)}</small>
+        {percent}% <small>of {formatTotal(totalSum)}</small>
       </p>
       <div className={`bar ${stateOfUse(percent)}`} style={{ '--v': percent } as CSSProperties} />
       <small>
@@ -72,7 +76,7 @@ const Measured = ({
   );
 };
 
-const Managers = ({ cluster, leader }: { cluster: string; leader: NodeCell | undefined }) => {
+const ManagerSummary = ({ cluster, leader }: { cluster: string; leader: NodeCell | undefined }) => {
   const { data } = useLiveQuery(OverviewQuorumDocument, { cluster }, { topics: ['cluster', 'node'] });
   const quorum = data?.cluster?.quorum;
   if (!quorum) return <div />;
@@ -97,7 +101,7 @@ const Managers = ({ cluster, leader }: { cluster: string; leader: NodeCell | und
   );
 };
 
-const useTaskText = (cluster: string): string | null => {
+const useTaskSummary = (cluster: string): string | null => {
   const { items } = useLiveList(OverviewServicesDocument, { cluster }, ({ services }) => services, {
     topics: ['service'],
     partialTopic: 'service',
@@ -106,11 +110,11 @@ const useTaskText = (cluster: string): string | null => {
   return items ? `${runningText(items)}, in ${plural(items.length, 'service')}` : null;
 };
 
-const managersFirst = (a: NodeCell, b: NodeCell): number =>
+const compareManagersFirst = (a: NodeCell, b: NodeCell): number =>
   Number(b.observedRole === 'MANAGER') - Number(a.observedRole === 'MANAGER') ||
   compareNames(a.hostname, b.hostname);
 
-export const Health = ({ cluster: { id, counts } }: { cluster: ClusterSummary }) => {
+export const ClusterHealth = ({ cluster: { id, counts } }: { cluster: ClusterSummary }) => {
   const { items, errors, reload } = useLiveList(
     OverviewNodesDocument,
     { cluster: id },
@@ -121,12 +125,12 @@ export const Health = ({ cluster: { id, counts } }: { cluster: ClusterSummary })
       pollSeconds: 30,
     },
   );
-  const tasks = useTaskText(id);
+  const tasks = useTaskSummary(id);
   if (!items)
     return errors.length > 0 ? <Errors errors={errors} onRetry={reload} /> : <Loading what="nodes" />;
-  const nodes = [...items].sort(managersFirst);
-  const drained = nodes.filter(({ availability }) => availability !== 'ACTIVE').length;
-  const isWide = cellsInRow(nodes.length) > cellsInRow(0);
+  const nodes = [...items].sort(compareManagersFirst);
+  const inactiveCount = nodes.filter(({ availability }) => availability !== 'ACTIVE').length;
+  const isWide = getCellsPerRow(nodes.length) > getCellsPerRow(0);
   return (
     <Section title="Cluster" text={tasks}>
       <div className={`health${isWide ? ' wide' : ''}`}>
@@ -134,13 +138,13 @@ export const Health = ({ cluster: { id, counts } }: { cluster: ClusterSummary })
           <h3>Nodes</h3>
           <p>
             {counts.ready} of {counts.nodes} up{' '}
-            <small>{drained === 0 ? 'all take tasks' : `${drained} drained or paused`}</small>
+            <small>{inactiveCount === 0 ? 'all take tasks' : `${inactiveCount} drained or paused`}</small>
           </p>
-          <Comb nodes={nodes} />
+          <NodeHoneycomb nodes={nodes} />
         </div>
-        <Managers cluster={id} leader={nodes.find(({ managerStatus }) => managerStatus?.leader)} />
-        {measures.map((measure) => (
-          <Measured key={measure.title} nodes={nodes} measure={measure} />
+        <ManagerSummary cluster={id} leader={nodes.find(({ managerStatus }) => managerStatus?.leader)} />
+        {metrics.map((metric) => (
+          <MetricSummary key={metric.title} nodes={nodes} metric={metric} />
         ))}
       </div>
     </Section>

@@ -1,4 +1,4 @@
-// What a page shows of clusters while there is none, or none is known yet.
+// The placeholder that a page shows while there is no cluster or the clusters are still loading.
 import { useSituation } from '../frame/situation.tsx';
 import { LinkButton } from '../ui/button.tsx';
 import { Empty, Errors, Loading } from '../ui/notice.tsx';

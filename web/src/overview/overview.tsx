@@ -1,4 +1,4 @@
-// The first page: is anything broken, why, and what to do now.
+// The Overview page: what is broken, why, and what to do next.
 import { useSearchParams } from 'wouter';
 import { RecentChanges } from '../activity/recent.tsx';
 import { AdoptDialog, ClusterMenu } from '../clusters/cluster-menu.tsx';
@@ -9,26 +9,26 @@ import { useDialog } from '../ui/dialog.tsx';
 import { Errors, Loading, Strip } from '../ui/notice.tsx';
 import { Page, Section } from '../ui/page.tsx';
 import { Span } from '../ui/time.tsx';
-import { Clusters } from './clusters.tsx';
+import { ClustersOverview } from './clusters.tsx';
 import { FirstStart } from './first-start.tsx';
-import { Health } from './health.tsx';
-import { Problems, ProblemsSection } from './problems.tsx';
-import { countText, dateText } from './verdict.ts';
+import { ClusterHealth } from './health.tsx';
+import { ProblemList, ProblemsSection } from './problems.tsx';
+import { formatCurrentTime, formatProblemCounts } from './verdict.ts';
 
-const Cluster = ({ cluster }: { cluster: ClusterSummary }) => {
-  const { problems: all } = useSituation();
+const ClusterOverview = ({ cluster }: { cluster: ClusterSummary }) => {
+  const { problems: allProblems } = useSituation();
   const { id, name, watcher, state } = cluster;
-  const open = useDialog();
-  // Those of the server concern every cluster.
-  const problems = all.filter(({ clusterId }) => clusterId === id || clusterId === null);
+  const openDialog = useDialog();
+  // Problems without a cluster belong to the server and apply to every cluster.
+  const problems = allProblems.filter(({ clusterId }) => clusterId === id || clusterId === null);
   const urgent = problems.filter(({ severity }) => severity !== 'NOTE');
   const advice = problems.filter(({ severity }) => severity === 'NOTE');
-  const count = countText(urgent);
+  const problemSummary = formatProblemCounts(urgent);
   return (
     <Page
-      name={count ? `(${urgent.length}) Overview` : 'Overview'}
-      title={count || 'No problems'}
-      text={`${dateText()}. ${count ? `No other problems in ${name}` : `All is well in ${name}`}.`}
+      name={problemSummary ? `(${urgent.length}) Overview` : 'Overview'}
+      title={problemSummary || 'No problems'}
+      text={`${formatCurrentTime()}. ${problemSummary ? `No other problems in ${name}` : `All is well in ${name}`}.`}
       actions={<ClusterMenu cluster={cluster} />}
     >
       {state === 'DISCOVERED' && (
@@ -37,7 +37,7 @@ const Cluster = ({ cluster }: { cluster: ClusterSummary }) => {
           actions={
             <Button
               look="main"
-              onClick={() => open((close) => <AdoptDialog cluster={cluster} onClose={close} />)}
+              onClick={() => openDialog((close) => <AdoptDialog cluster={cluster} onClose={close} />)}
             >
               Adopt it
             </Button>
@@ -52,11 +52,11 @@ const Cluster = ({ cluster }: { cluster: ClusterSummary }) => {
         </Strip>
       )}
       <ProblemsSection problems={urgent} />
-      <Health cluster={cluster} />
+      <ClusterHealth cluster={cluster} />
       <RecentChanges cluster={id} />
       {advice.length > 0 && (
         <Section title="Advice" text="Not urgent">
-          <Problems problems={advice} />
+          <ProblemList problems={advice} />
         </Section>
       )}
     </Page>
@@ -71,8 +71,8 @@ export default () => {
   if (errors.length > 0 && clusters.length === 0) return <Errors errors={errors} onRetry={reload} />;
   if (cluster === null) return <FirstStart />;
   return clusters.length > 1 && !search.has('cluster') ? (
-    <Clusters />
+    <ClustersOverview />
   ) : (
-    <Cluster key={cluster.id} cluster={cluster} />
+    <ClusterOverview key={cluster.id} cluster={cluster} />
   );
 };

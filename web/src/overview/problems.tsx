@@ -1,50 +1,53 @@
-// What is wrong, the worst first: what, since when, why, and one button for the next step.
+// Lists problems, worst first, each with its duration, its cause and a button for the next step.
 
 import { Link } from 'wouter';
 import { ActionDialog } from '../actions/action-dialog.tsx';
 import { createMutationAction } from '../actions/mutation.ts';
 import { capitalize } from '../activity/verbs.ts';
 import type { ProblemSummary } from '../frame/situation.tsx';
-import { useAsk } from '../live/live.tsx';
+import { useRequest } from '../live/live.tsx';
 import { Button, LinkButton } from '../ui/button.tsx';
 import { Dialog, useDialog } from '../ui/dialog.tsx';
 import { Paste } from '../ui/paste.tsx';
 import { Mark } from '../ui/state.tsx';
 import { Span, whenText } from '../ui/time.tsx';
 
-const marks = { ERROR: 'bad', WARNING: 'warn', NOTE: 'off' } as const;
-const marksInWords = { ERROR: 'Problem', WARNING: 'Warning', NOTE: 'Advice' } as const;
+const severityMarks = { ERROR: 'bad', WARNING: 'warn', NOTE: 'off' } as const;
+const severityLabels = { ERROR: 'Problem', WARNING: 'Warning', NOTE: 'Advice' } as const;
 
-/** The page of what has the problem. */
-export const hrefOfSubject = ({ subject: { kind, id, name }, clusterId }: ProblemSummary): string | null => {
+/** Returns the URL of the object that has the problem. */
+export const getSubjectHref = ({ subject: { kind, id, name }, clusterId }: ProblemSummary): string | null => {
   if (kind === 'NODE') return `/nodes/${id}`;
   if (kind === 'HOST') return `/hosts/${id}`;
   if (kind === 'SERVICE') return `/services/${clusterId}/${encodeURIComponent(name)}`;
   return null;
 };
 
-/** The server writes times in UTC. */
-export const withLocalTimes = (text: string): string =>
+/** Converts the UTC times in a server message to local time. */
+export const localizeTimes = (text: string): string =>
   text.replace(/(\d{4}-\d\d-\d\d) (\d\d:\d\d) UTC/g, (_, day: string, time: string) =>
     whenText(`${day}T${time}Z`),
   );
 
-/** A text of the server as a sentence. Names keep their first letter. */
-const asSentence = (text: string, { subject }: ProblemSummary): string =>
-  `${text.startsWith(subject.name) ? text : capitalize(withLocalTimes(text))}${/[.!?”"]$/.test(text) ? '' : '.'}`;
+/** Formats a server message as a sentence. A leading object name is not capitalized. */
+const toSentence = (text: string, { subject }: ProblemSummary): string =>
+  `${text.startsWith(subject.name) ? text : capitalize(localizeTimes(text))}${/[.!?”"]$/.test(text) ? '' : '.'}`;
 
 const NextStep = ({ problem, isFirst }: { problem: ProblemSummary; isFirst: boolean }) => {
   const { what, nextStep } = problem;
   const { text, command, mutation } = nextStep;
-  const ask = useAsk();
-  const open = useDialog();
+  const ask = useRequest();
+  const openDialog = useDialog();
   const look = isFirst ? 'main' : undefined;
   const action =
-    mutation && createMutationAction(ask, mutation, { title: text, meaning: asSentence(what, problem) });
-  const href = hrefOfSubject(problem);
+    mutation && createMutationAction(ask, mutation, { title: text, meaning: toSentence(what, problem) });
+  const href = getSubjectHref(problem);
   if (action)
     return (
-      <Button look={look} onClick={() => open((close) => <ActionDialog action={action} onClose={close} />)}>
+      <Button
+        look={look}
+        onClick={() => openDialog((close) => <ActionDialog action={action} onClose={close} />)}
+      >
         {text}
       </Button>
     );
@@ -53,10 +56,10 @@ const NextStep = ({ problem, isFirst }: { problem: ProblemSummary; isFirst: bool
       <Button
         look={look}
         onClick={() =>
-          open((close) => (
+          openDialog((close) => (
             <Dialog
-              title={asSentence(what, problem)}
-              text={asSentence(text, problem)}
+              title={toSentence(what, problem)}
+              text={toSentence(text, problem)}
               onClose={close}
               foot={<Button onClick={close}>Close</Button>}
             >
@@ -71,9 +74,9 @@ const NextStep = ({ problem, isFirst }: { problem: ProblemSummary; isFirst: bool
   return href && <LinkButton href={href} look={look}>{`Open ${problem.subject.name}`}</LinkButton>;
 };
 
-const What = ({ problem }: { problem: ProblemSummary }) => {
+const ProblemTitle = ({ problem }: { problem: ProblemSummary }) => {
   const { what, subject } = problem;
-  const href = hrefOfSubject(problem);
+  const href = getSubjectHref(problem);
   if (!href || !what.startsWith(subject.name)) return capitalize(what);
   return (
     <>
@@ -83,31 +86,31 @@ const What = ({ problem }: { problem: ProblemSummary }) => {
   );
 };
 
-export const Problems = ({
+export const ProblemList = ({
   problems,
-  clusterOf,
+  getClusterName,
 }: {
   problems: readonly ProblemSummary[];
-  /** Names the cluster, where there are problems of several. */
-  clusterOf?: (problem: ProblemSummary) => string | undefined;
+  /** Returns the cluster's name. Pass it when the problems span several clusters. */
+  getClusterName?: (problem: ProblemSummary) => string | undefined;
 }) => (
   <ul className="list">
     {problems.map((problem, index) => {
       const { id, severity, since, cause, nextStep } = problem;
       return (
         <li key={id} data-problem={problem.kind}>
-          <Mark is={marks[severity]} label={marksInWords[severity]} />
+          <Mark is={severityMarks[severity]} label={severityLabels[severity]} />
           <div>
             <h3>
-              <What problem={problem} />{' '}
+              <ProblemTitle problem={problem} />{' '}
               <span className="since">
                 for <Span at={since} />
-                {clusterOf && `, in ${clusterOf(problem)}`}
+                {getClusterName && `, in ${getClusterName(problem)}`}
               </span>
             </h3>
             <p>
-              {asSentence(cause, problem)}
-              {!nextStep.mutation && !nextStep.command && ` ${asSentence(nextStep.text, problem)}`}
+              {toSentence(cause, problem)}
+              {!nextStep.mutation && !nextStep.command && ` ${toSentence(nextStep.text, problem)}`}
             </p>
           </div>
           <div className="acts">
@@ -124,6 +127,6 @@ export const ProblemsSection = ({ problems }: { problems: readonly ProblemSummar
   problems.length > 0 && (
     <section>
       <h2 className="sr">Problems</h2>
-      <Problems problems={problems} />
+      <ProblemList problems={problems} />
     </section>
   );

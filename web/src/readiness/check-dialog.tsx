@@ -1,4 +1,4 @@
-// Checking whether hosts can form or join a swarm.
+// The dialog that checks whether hosts can form or join a swarm.
 import '../style/form.css';
 import { useState } from 'react';
 import { CheckableHostsDocument, PreflightDocument, type PreflightRole } from '../../generated/documents.ts';
@@ -6,7 +6,7 @@ import type { Action } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
 import { useSituation } from '../frame/situation.tsx';
 import { DataPathPortField } from '../hosts/data-path-port-field.tsx';
-import { useAsk, useLiveList } from '../live/live.tsx';
+import { useLiveList, useRequest } from '../live/live.tsx';
 import { Check, Choice, Field } from '../ui/field.tsx';
 import { Loading } from '../ui/notice.tsx';
 import { plural } from '../ui/words.ts';
@@ -18,48 +18,52 @@ type Host = {
   swarm: { nodeId: string | null } | null;
 };
 
-/** The most that one check takes. */
+/** The maximum number of hosts in one check. */
 const maxHosts = 200;
 
-const Form = ({ hosts, onClose }: { hosts: readonly Host[]; onClose: () => void }) => {
-  const ask = useAsk();
+const PreflightForm = ({ hosts, onClose }: { hosts: readonly Host[]; onClose: () => void }) => {
+  const ask = useRequest();
   const { clusters } = useSituation();
-  const free = hosts.filter(({ swarm }) => !swarm?.nodeId);
-  // Those in no swarm are the ones that may join one. If there are none, all are checked.
-  const [chosen, setChosen] = useState<readonly string[]>(() =>
-    (free.length > 0 ? free : hosts).slice(0, maxHosts).map(({ id }) => id),
+  const freeHosts = hosts.filter(({ swarm }) => !swarm?.nodeId);
+  // Preselects the hosts that are not in a swarm, because they can join one. If there are none, it preselects
+  // all hosts.
+  const [selectedIds, setSelectedIds] = useState<readonly string[]>(() =>
+    (freeHosts.length > 0 ? freeHosts : hosts).slice(0, maxHosts).map(({ id }) => id),
   );
-  const [cluster, setCluster] = useState(free.length > 0 ? (clusters[0]?.id ?? '') : '');
+  const [cluster, setCluster] = useState(freeHosts.length > 0 ? (clusters[0]?.id ?? '') : '');
   const [role, setRole] = useState<PreflightRole>(cluster ? 'WORKER' : 'MANAGER');
   const [port, setPort] = useState('');
   const [addresses, setAddresses] = useState<Readonly<Record<string, string>>>({});
-  const several = hosts.filter(({ id, addresses: own }) => chosen.includes(id) && own.length > 1);
+  const multiAddressHosts = hosts.filter(
+    ({ id, addresses: hostAddresses }) => selectedIds.includes(id) && hostAddresses.length > 1,
+  );
   const input = {
-    hosts: chosen.map((host) => ({ host, advertiseAddr: addresses[host] || null })),
+    hosts: selectedIds.map((host) => ({ host, advertiseAddr: addresses[host] || null })),
     cluster: cluster || null,
     role,
     dataPathPort: port === '' ? null : Number(port),
   };
   const action: Action = {
     title: 'Check hosts',
-    subject: `(${plural(chosen.length, 'host')})`,
+    subject: `(${plural(selectedIds.length, 'host')})`,
     meaning:
       'Agents test the ports between them in both directions. It takes some seconds and changes nothing.',
     permission: 'host:preflight',
     key: JSON.stringify(input),
-    run: async (asked) =>
-      (await ask(PreflightDocument, { input: { ...input, ...asked } })).preflight.operation,
+    run: async (args) => (await ask(PreflightDocument, { input: { ...input, ...args } })).preflight.operation,
   };
   return (
-    <ActionDialog action={action} isComplete={chosen.length > 0} onClose={onClose}>
+    <ActionDialog action={action} isComplete={selectedIds.length > 0} onClose={onClose}>
       <fieldset className="checks cols">
         <legend>Hosts</legend>
         {hosts.map(({ id, name }) => (
           <Check
             key={id}
             label={name}
-            isOn={chosen.includes(id)}
-            onChange={(isOn) => setChosen(isOn ? [...chosen, id] : chosen.filter((each) => each !== id))}
+            isOn={selectedIds.includes(id)}
+            onChange={(isOn) =>
+              setSelectedIds(isOn ? [...selectedIds, id] : selectedIds.filter((other) => other !== id))
+            }
           />
         ))}
       </fieldset>
@@ -90,14 +94,14 @@ const Form = ({ hosts, onClose }: { hosts: readonly Host[]; onClose: () => void 
             />
           </div>
           <DataPathPortField value={port} onChange={setPort} />
-          {several.map(({ id, name, addresses: own }) => (
+          {multiAddressHosts.map(({ id, name, addresses: hostAddresses }) => (
             <Field key={id} label={`Address of ${name}`}>
               <select
                 value={addresses[id] ?? ''}
                 onChange={({ currentTarget }) => setAddresses({ ...addresses, [id]: currentTarget.value })}
               >
                 <option value="">Found by Skep</option>
-                {[...new Set(own.map(({ address }) => address))].map((address) => (
+                {[...new Set(hostAddresses.map(({ address }) => address))].map((address) => (
                   <option key={address}>{address}</option>
                 ))}
               </select>
@@ -109,7 +113,7 @@ const Form = ({ hosts, onClose }: { hosts: readonly Host[]; onClose: () => void 
   );
 };
 
-export const CheckDialog = ({ onClose }: { onClose: () => void }) => {
+export const PreflightDialog = ({ onClose }: { onClose: () => void }) => {
   const { items } = useLiveList(CheckableHostsDocument, {}, ({ hosts }) => hosts, { topics: [] });
-  return items ? <Form hosts={items} onClose={onClose} /> : <Loading what="hosts" />;
+  return items ? <PreflightForm hosts={items} onClose={onClose} /> : <Loading what="hosts" />;
 };

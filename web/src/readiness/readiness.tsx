@@ -13,7 +13,7 @@ import { Page, Section } from '../ui/page.tsx';
 import { Mark, State } from '../ui/state.tsx';
 import { type Column, Table } from '../ui/table.tsx';
 import { duration, names, words } from '../ui/words.ts';
-import { CheckDialog } from './check-dialog.tsx';
+import { PreflightDialog } from './check-dialog.tsx';
 import { keyOf, type Readiness } from './links.ts';
 import { Matrix } from './matrix.tsx';
 
@@ -136,7 +136,7 @@ export default () => {
       title="Readiness"
       text="Whether hosts can form or join a swarm: ports, clocks, versions."
       actions={
-        <Button whyNot={whyNot} onClick={() => open((close) => <CheckDialog onClose={close} />)}>
+        <Button whyNot={whyNot} onClick={() => open((close) => <PreflightDialog onClose={close} />)}>
           Check hosts
         </Button>
       }

@@ -1,7 +1,7 @@
 // Creating a secret or config, and replacing its value.
 import { useState } from 'react';
 import { ActionDialog } from '../actions/action-dialog.tsx';
-import { useAsk } from '../live/live.tsx';
+import { useRequest } from '../live/live.tsx';
 import { Check, Field, TextField } from '../ui/field.tsx';
 import { RowsField } from '../ui/rows-field.tsx';
 import { bytes } from '../ui/words.ts';
@@ -70,7 +70,7 @@ export const CreateDialog = ({
     name: name.trim(),
     labels: labels.flatMap(({ key, value }) => (key.trim() === '' ? [] : [{ key: key.trim(), value }])),
   };
-  const action = createAny(useAsk(), kind, input, given, () => setGiven(nothing));
+  const action = createAny(useRequest(), kind, input, given, () => setGiven(nothing));
   return (
     <ActionDialog action={action} isComplete={input.name !== '' && fits(kind, given)} onClose={onClose}>
       <TextField
@@ -131,7 +131,7 @@ export const ReplaceDialog = ({
     services: services.length > 0 ? [...services] : null,
     removeOld,
   };
-  const action = replaceAny(useAsk(), kind, of, rotation, given, () => setGiven(nothing));
+  const action = replaceAny(useRequest(), kind, of, rotation, given, () => setGiven(nothing));
   return (
     <ActionDialog action={action} isComplete={fits(kind, given)} onClose={onClose}>
       <ValueField label="New value" kind={kind} given={given} onChange={setGiven} />

@@ -10,7 +10,7 @@ import {
   type SecretPartsFragment,
 } from '../../generated/documents.ts';
 import { type Action, createAction } from '../actions/action.ts';
-import type { Ask } from '../live/transport.ts';
+import type { RequestFn } from '../live/transport.ts';
 import { createValueAction, type Given } from './value-action.ts';
 
 export type Kind = 'secret' | 'config';
@@ -24,7 +24,13 @@ export const kinds = {
   config: { many: 'Configs', permission: 'config:write', mostBytes: 1_023_999 },
 } as const;
 
-export const createAny = (ask: Ask, kind: Kind, input: Fresh, given: Given, onSent: () => void): Action => {
+export const createAny = (
+  ask: RequestFn,
+  kind: Kind,
+  input: Fresh,
+  given: Given,
+  onSent: () => void,
+): Action => {
   const about = {
     title: `Create ${kind}`,
     subject: input.name || 'new',
@@ -37,7 +43,7 @@ export const createAny = (ask: Ask, kind: Kind, input: Fresh, given: Given, onSe
 };
 
 export const replaceAny = (
-  ask: Ask,
+  ask: RequestFn,
   kind: Kind,
   { id, name, cluster }: SecretOrConfig,
   rotation: Rotation,
@@ -70,7 +76,7 @@ export const replaceAny = (
       );
 };
 
-export const removeAny = (ask: Ask, kind: Kind, { id, name, cluster }: SecretOrConfig): Action => {
+export const removeAny = (ask: RequestFn, kind: Kind, { id, name, cluster }: SecretOrConfig): Action => {
   const about = {
     title: 'Remove',
     subject: name,

@@ -4,7 +4,7 @@ import { Link } from 'wouter';
 import { ConfigsDocument, SecretsDocument } from '../../generated/documents.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
 import { useCluster } from '../frame/cluster.ts';
-import { useAsk, useLiveList } from '../live/live.tsx';
+import { useLiveList, useRequest } from '../live/live.tsx';
 import { NoSwarm } from '../overview/no-swarm.tsx';
 import { usePermission } from '../session/viewer.tsx';
 import { compareNames } from '../ui/columns.ts';
@@ -21,7 +21,7 @@ import { type Kind, kinds, removeAny, type SecretOrConfig } from './kinds.ts';
 type Row = SecretOrConfig & { kind: Kind };
 
 const RowMenu = ({ row }: { row: Row }) => {
-  const ask = useAsk();
+  const ask = useRequest();
   const open = useDialog();
   const permission = usePermission();
   const { kind, name, services } = row;

@@ -1,6 +1,6 @@
 // Actions with a value that is kept nowhere. The dry run gets as many zeros instead.
 import type { Action, ActionMutation } from '../actions/action.ts';
-import type { Ask } from '../live/transport.ts';
+import type { RequestFn } from '../live/transport.ts';
 
 /** As the server counts it: in bytes. */
 export const sizeOf = (value: string): number => new TextEncoder().encode(value).length;
@@ -10,7 +10,7 @@ export type Given = { value: string; edits: number };
 
 /** @param onSent the value is not needed any longer */
 export const createValueAction = <Input extends object>(
-  ask: Ask,
+  ask: RequestFn,
   document: ActionMutation<Input & { value: string }>,
   input: Input,
   { value, edits }: Given,

@@ -3,7 +3,7 @@ import { useState } from 'react';
 import { CreateServiceDocument, type CreateServiceInput } from '../../generated/documents.ts';
 import { createAction } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
-import { useAsk } from '../live/live.tsx';
+import { useRequest } from '../live/live.tsx';
 import { Choice, TextField } from '../ui/field.tsx';
 import { Difference } from './difference.tsx';
 import { changesOf, type Draft, emptyDraft } from './draft.ts';
@@ -21,7 +21,7 @@ export const CreateServiceDialog = ({ cluster, onClose }: { cluster: string; onC
   const texts = Object.fromEntries(Object.entries(draft.texts).filter(([at]) => !hidden.includes(at)));
   const { input, changes, errors } = changesOf(emptyDraft, { ...draft, texts });
   const action = createAction(
-    useAsk(),
+    useRequest(),
     CreateServiceDocument,
     { ...input, cluster, name: name.trim(), mode } as CreateServiceInput,
     {

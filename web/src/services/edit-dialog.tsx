@@ -7,7 +7,7 @@ import {
 } from '../../generated/documents.ts';
 import { createAction } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
-import { useAsk, useLiveQuery } from '../live/live.tsx';
+import { useLiveQuery, useRequest } from '../live/live.tsx';
 import { Button } from '../ui/button.tsx';
 import { Dialog } from '../ui/dialog.tsx';
 import { Errors, Loading } from '../ui/notice.tsx';
@@ -36,7 +36,7 @@ const Form = ({
     setForm({ before: now, draft: onTopOf({ before, mine: draft, now }) });
   const { input, changes, errors } = changesOf(before, draft);
   const action = createAction(
-    useAsk(),
+    useRequest(),
     UpdateServiceDocument,
     { ...input, cluster: service.clusterId, service: service.id } as UpdateServiceInput,
     {

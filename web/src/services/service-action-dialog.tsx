@@ -1,7 +1,7 @@
 // The dialog of an action on services. Scaling asks for numbers.
 import { useState } from 'react';
 import { ActionDialog } from '../actions/action-dialog.tsx';
-import { useAsk } from '../live/live.tsx';
+import { useRequest } from '../live/live.tsx';
 import { TextField } from '../ui/field.tsx';
 import { showMessage } from '../ui/message.tsx';
 import { plural } from '../ui/words.ts';
@@ -18,7 +18,7 @@ export const ServiceActionDialog = ({
   services: readonly ServiceSeen[];
   onClose: () => void;
 }) => {
-  const ask = useAsk();
+  const ask = useRequest();
   const [wanted, setWanted] = useState<ReadonlyMap<string, string>>(
     new Map(services.map(({ id, replicas }) => [id, String(replicas ?? 1)])),
   );

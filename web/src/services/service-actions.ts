@@ -8,7 +8,7 @@ import {
 } from '../../generated/documents.ts';
 import { type Action, createAction } from '../actions/action.ts';
 import { combineActions } from '../actions/several.ts';
-import type { Ask } from '../live/transport.ts';
+import type { RequestFn } from '../live/transport.ts';
 import { names, plural } from '../ui/words.ts';
 
 export type ServiceSeen = ServiceSummaryFragment;
@@ -45,7 +45,7 @@ export const serviceAction = (
     ask,
     services,
     replicas = new Map(),
-  }: { ask: Ask; services: readonly ServiceSeen[]; replicas?: ReadonlyMap<string, number> },
+  }: { ask: RequestFn; services: readonly ServiceSeen[]; replicas?: ReadonlyMap<string, number> },
 ): Action => {
   const subject = names(
     services.map((service) => service.name),

@@ -1,7 +1,7 @@
 // The menu of actions on services. What is not possible says why.
 import { createElement } from 'react';
 import { findActionRefusal } from '../actions/judge.ts';
-import { useAsk } from '../live/live.tsx';
+import { useRequest } from '../live/live.tsx';
 import { usePermission } from '../session/viewer.tsx';
 import { useDialog } from '../ui/dialog.tsx';
 import type { MenuItem } from '../ui/menu.tsx';
@@ -16,7 +16,7 @@ import {
 import { SpecDialog } from './spec-dialog.tsx';
 
 export const useServiceMenu = (services: readonly ServiceSeen[]): (MenuItem | null)[] => {
-  const ask = useAsk();
+  const ask = useRequest();
   const open = useDialog();
   const whyNot = usePermission()('service:write');
   const item = (name: ServiceActionName): MenuItem => ({

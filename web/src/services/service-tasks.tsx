@@ -4,7 +4,7 @@ import { Link } from 'wouter';
 import { ServiceTasksDocument, type ServiceTasksQuery } from '../../generated/documents.ts';
 import { capitalize } from '../activity/verbs.ts';
 import { useLiveQuery } from '../live/live.tsx';
-import { withLocalTimes } from '../overview/problems.tsx';
+import { localizeTimes } from '../overview/problems.tsx';
 import { ShellLink } from '../shell/link.tsx';
 import { versionOf } from '../stacks/state.ts';
 import { compareNames } from '../ui/columns.ts';
@@ -49,7 +49,7 @@ const rowsOf = (tasks: readonly Task[], service: string, href: string): Row[] =>
 const hasFailed = (task: Task): boolean => markOf(task) === 'bad';
 
 const whyOf = ({ cause, error, outOfMemory, exitCode, message }: Task): string => {
-  if (cause) return capitalize(withLocalTimes(cause.text));
+  if (cause) return capitalize(localizeTimes(cause.text));
   if (outOfMemory) return 'It ran out of memory';
   return capitalize(error ?? (exitCode ? `It ended with code ${exitCode}` : (message ?? '')));
 };

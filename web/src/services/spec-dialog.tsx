@@ -5,7 +5,7 @@ import { isObject, type Json, parseJson } from '../../../shared/json.ts';
 import { ServiceSpecDocument, UpdateServiceDocument } from '../../generated/documents.ts';
 import { createAction } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
-import { useAsk } from '../live/live.tsx';
+import { useRequest } from '../live/live.tsx';
 import { type ApiError, RequestError } from '../live/transport.ts';
 import { Field } from '../ui/field.tsx';
 import { Errors } from '../ui/notice.tsx';
@@ -40,7 +40,7 @@ const withoutEnv = (docker: unknown): Json => {
 };
 
 export const SpecDialog = ({ service, onClose }: { service: ServiceSeen; onClose: () => void }) => {
-  const ask = useAsk();
+  const ask = useRequest();
   const { clusterId, id, name } = service;
   const [from, setFrom] = useState<Json | null>(null);
   const [text, setText] = useState('');

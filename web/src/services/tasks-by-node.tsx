@@ -3,7 +3,7 @@ import { useMemo } from 'react';
 import { Link } from 'wouter';
 import { NodeListDocument, TasksByNodeDocument, type TasksByNodeQuery } from '../../generated/documents.ts';
 import { useLiveList } from '../live/live.tsx';
-import { stateOf } from '../nodes/state.ts';
+import { getNodeState } from '../nodes/state.ts';
 import { compareNames } from '../ui/columns.ts';
 import { useFilter } from '../ui/filter.tsx';
 import { Errors, Loading } from '../ui/notice.tsx';
@@ -95,7 +95,7 @@ export const TasksByNode = ({ cluster }: { cluster: string }) => {
       id: node.id,
       name: node.hostname,
       href: `/nodes/${node.id}`,
-      state: stateOf(node),
+      state: getNodeState(node),
       tasks: tasks.get(node.id) ?? [],
     }));
     mine.sort((a, b) => compareNames(a.name, b.name));

@@ -9,7 +9,7 @@ import {
 import { createAction } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
 import { OneTimeResultDialog } from '../actions/once-dialog.tsx';
-import { useAsk, useLiveQuery } from '../live/live.tsx';
+import { useLiveQuery, useRequest } from '../live/live.tsx';
 import { usePermission } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
@@ -34,7 +34,7 @@ const lifetimes = [
 ] as const;
 
 const CreateKeyDialog = ({ onClose }: { onClose: () => void }) => {
-  const ask = useAsk();
+  const ask = useRequest();
   const [name, setName] = useState('');
   const [days, setDays] = useState('90');
   const [grant, setGrant] = useState<Grant>(leastGrant);
@@ -89,7 +89,7 @@ const CreateKeyDialog = ({ onClose }: { onClose: () => void }) => {
 const RevokeButton = ({ apiKey: { id, name, lastUsedAt } }: { apiKey: Key }) => {
   const open = useDialog();
   const action = createAction(
-    useAsk(),
+    useRequest(),
     RevokeApiKeyDocument,
     { id },
     {

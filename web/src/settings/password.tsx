@@ -2,7 +2,7 @@
 import { useState } from 'react';
 import { SetPasswordDocument } from '../../generated/documents.ts';
 import { OneTimeResultDialog } from '../actions/once-dialog.tsx';
-import { useAsk } from '../live/live.tsx';
+import { useRequest } from '../live/live.tsx';
 import { TextField } from '../ui/field.tsx';
 
 const shortest = 12;
@@ -23,7 +23,7 @@ export const NewPassword = ({ value, onChange }: { value: string; onChange: (val
 
 /** @param account of somebody else; null: your own, which needs the current password */
 export const PasswordDialog = ({ account, onClose }: { account: string | null; onClose: () => void }) => {
-  const ask = useAsk();
+  const ask = useRequest();
   const [current, setCurrent] = useState('');
   const [password, setPassword] = useState('');
   return (

@@ -13,7 +13,7 @@ import {
 import { createAction } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
 import { OneTimeResultDialog } from '../actions/once-dialog.tsx';
-import { useAsk, useLiveQuery } from '../live/live.tsx';
+import { useLiveQuery, useRequest } from '../live/live.tsx';
 import { usePermission, useViewer } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
 import { type OpenDialog, useDialog } from '../ui/dialog.tsx';
@@ -32,7 +32,7 @@ type Account = AccountsQuery['accounts'][number];
 type Session = SessionsQuery['sessions'][number];
 
 const CreateAccountDialog = ({ onClose }: { onClose: () => void }) => {
-  const ask = useAsk();
+  const ask = useRequest();
   const [name, setName] = useState('');
   const [password, setPassword] = useState('');
   const [grant, setGrant] = useState<Grant>(leastGrant);
@@ -61,7 +61,7 @@ const GrantDialog = ({ account, onClose }: { account: Account; onClose: () => vo
   const [grant, setGrant] = useState<Grant>({ ...account, clusters: account.clusters ?? [] });
   const { clusters, permissions, role } = grantInput(grant);
   const action = createAction(
-    useAsk(),
+    useRequest(),
     UpdateAccountDocument,
     { account: account.id, role, permissions: permissions ?? [], clusters, allClusters: clusters === null },
     {
@@ -79,7 +79,7 @@ const GrantDialog = ({ account, onClose }: { account: Account; onClose: () => vo
 };
 
 const AccountMenu = ({ account }: { account: Account }) => {
-  const ask = useAsk();
+  const ask = useRequest();
   const open = useDialog();
   const isOwn = useViewer().id === account.id;
   const { id, name, disabledAt } = account;
@@ -189,7 +189,7 @@ const nameOf = ({ actor }: Session): string => actor?.name ?? 'Deleted';
 
 const SignOutButton = ({ session, open }: { session: Session; open: OpenDialog }) => {
   const action = createAction(
-    useAsk(),
+    useRequest(),
     RevokeSessionDocument,
     { id: session.id },
     {

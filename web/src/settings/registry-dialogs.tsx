@@ -7,8 +7,8 @@ import { type Action, createAction } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
 import { combineActions } from '../actions/several.ts';
 import { useSituation } from '../frame/situation.tsx';
-import { useAsk } from '../live/live.tsx';
-import { type Ask, RequestError } from '../live/transport.ts';
+import { useRequest } from '../live/live.tsx';
+import { RequestError, type RequestFn } from '../live/transport.ts';
 import { Check, TextField } from '../ui/field.tsx';
 import { showMessage } from '../ui/message.tsx';
 
@@ -27,7 +27,7 @@ type Login = { registry: string; username: string; updateServices: boolean };
 
 /** The password is sent once, when it counts; a dry run does not look at it. */
 const saveAction = (
-  ask: Ask,
+  ask: RequestFn,
   input: Login & { cluster: string },
   { password, edits }: { password: string; edits: number },
   about: Pick<Action, 'title' | 'subject' | 'meaning' | 'permission'>,
@@ -80,7 +80,7 @@ const ClusterFields = ({
 
 /** @param of null: a new one */
 export const SaveDialog = ({ of, onClose }: { of: Registry | null; onClose: () => void }) => {
-  const ask = useAsk();
+  const ask = useRequest();
   const all = useSituation().clusters.map(({ id }) => id);
   const [registry, setRegistry] = useState(of?.id ?? '');
   const [username, setUsername] = useState(of?.usernames[0] ?? '');
@@ -149,7 +149,7 @@ export const SaveDialog = ({ of, onClose }: { of: Registry | null; onClose: () =
 };
 
 export const RemoveDialog = ({ of, onClose }: { of: Registry; onClose: () => void }) => {
-  const ask = useAsk();
+  const ask = useRequest();
   const [clusters, setClusters] = useState(of.clusters);
   const about = {
     title: 'Remove',

@@ -13,7 +13,7 @@ import {
 import { createAction } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
 import { OneTimeResultDialog } from '../actions/once-dialog.tsx';
-import { useAsk, useLiveQuery } from '../live/live.tsx';
+import { useLiveQuery, useRequest } from '../live/live.tsx';
 import { RequestError } from '../live/transport.ts';
 import { usePermission } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
@@ -75,7 +75,7 @@ const Secret = ({ secret }: { secret: string }) => (
 );
 
 const CreateDialog = ({ onClose }: { onClose: () => void }) => {
-  const ask = useAsk();
+  const ask = useRequest();
   const [name, setName] = useState('');
   const [url, setUrl] = useState('');
   const [chosen, setChosen] = useState<readonly AlarmKind[]>(allAlarms);
@@ -111,7 +111,7 @@ const EditDialog = ({ webhook, onClose }: { webhook: Webhook; onClose: () => voi
   const [url, setUrl] = useState(webhook.url ?? '');
   const [chosen, setChosen] = useState<readonly AlarmKind[]>(webhook.alarms);
   const action = createAction(
-    useAsk(),
+    useRequest(),
     UpdateWebhookDocument,
     { id: webhook.id, alarms: [...chosen], ...(url !== webhook.url && { url: url.trim() }) },
     {
@@ -130,7 +130,7 @@ const EditDialog = ({ webhook, onClose }: { webhook: Webhook; onClose: () => voi
 };
 
 const RotateDialog = ({ webhook: { id, name }, onClose }: { webhook: Webhook; onClose: () => void }) => {
-  const ask = useAsk();
+  const ask = useRequest();
   return (
     <OneTimeResultDialog<string>
       title={`Replace the secret of ${name}`}
@@ -149,7 +149,7 @@ const RotateDialog = ({ webhook: { id, name }, onClose }: { webhook: Webhook; on
 };
 
 const WebhookMenu = ({ webhook }: { webhook: Webhook }) => {
-  const ask = useAsk();
+  const ask = useRequest();
   const open = useDialog();
   const whyNot = usePermission()('webhook:write');
   const { id, name, disabledAt } = webhook;

@@ -2,7 +2,7 @@
 import { useState } from 'react';
 import { CreateSignInLinkDocument } from '../../generated/documents.ts';
 import { OneTimeResultDialog } from '../actions/once-dialog.tsx';
-import { useAsk } from '../live/live.tsx';
+import { useRequest } from '../live/live.tsx';
 import { usePermission, useViewer } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
@@ -15,7 +15,7 @@ import { roleNames, useClusterNames } from './grant.tsx';
 import { PasswordDialog } from './password.tsx';
 
 const LinkDialog = ({ onClose }: { onClose: () => void }) => {
-  const ask = useAsk();
+  const ask = useRequest();
   return (
     <OneTimeResultDialog<{ link: string; expiresAt: string }>
       title="Sign in on another device"

@@ -8,7 +8,7 @@ import { useLocation, useSearchParams } from 'wouter';
 import { DeployStackDocument } from '../../generated/documents.ts';
 import { createAction } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
-import { useAsk } from '../live/live.tsx';
+import { useRequest } from '../live/live.tsx';
 import { usePermission } from '../session/viewer.tsx';
 import { Button } from '../ui/button.tsx';
 import { useDialog } from '../ui/dialog.tsx';
@@ -54,7 +54,7 @@ export default ({ cluster }: { cluster: string }) => {
     [plan, errors],
   );
   const action = createAction(
-    useAsk(),
+    useRequest(),
     DeployStackDocument,
     { ...inputOf(cluster, source), prune, rollbackOnFailure },
     {

@@ -4,9 +4,9 @@ import { type Action, createAction } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
 import { findActionRefusal } from '../actions/judge.ts';
 import { ActiveOperationBanner, useActiveOperation } from '../activity/in-progress.tsx';
-import { useAsk } from '../live/live.tsx';
+import { useRequest } from '../live/live.tsx';
 import { Logs } from '../logs/logs.tsx';
-import { Problems } from '../overview/problems.tsx';
+import { ProblemList } from '../overview/problems.tsx';
 import { serviceColumns } from '../services/columns.tsx';
 import { useServices } from '../services/use-services.ts';
 import { LinkButton } from '../ui/button.tsx';
@@ -21,7 +21,7 @@ import { runningText } from './state.ts';
 const path = [{ title: 'Stacks', href: '/stacks' }];
 
 export default ({ cluster, name }: { cluster: string; name: string }) => {
-  const ask = useAsk();
+  const ask = useRequest();
   const open = useDialog();
   const { services = [], errors, loading, reload } = useServices(cluster, name);
   const running = useActiveOperation(
@@ -91,7 +91,7 @@ export default ({ cluster, name }: { cluster: string; name: string }) => {
       {running && <ActiveOperationBanner operation={running} />}
       {mine.length > 0 && (
         <Section title="Problems">
-          <Problems problems={mine} />
+          <ProblemList problems={mine} />
         </Section>
       )}
       <Tabs
