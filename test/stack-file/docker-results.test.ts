@@ -2,7 +2,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { differenceOf } from '../../server/features/stacks/compare.ts';
+import { diffServiceSpec } from '../../server/features/stacks/compare.ts';
 import { classifyWrite } from '../../shared/spec-policy/classify.ts';
 import { networkFields, serviceFields } from '../../shared/spec-policy/fields.ts';
 import { normalizeSpec } from '../../shared/spec-policy/normalize.ts';
@@ -48,7 +48,7 @@ describe('a stack file that docker takes', () => {
     // Deployed again, it would restart no task.
     for (const [index, { name: service, spec }] of stack.services.entries()) {
       const present = { id: '', name: service, stack: name, spec: services[index], runningTasks: 0 };
-      expect(differenceOf(present, spec, (network) => network).changes).toEqual([]);
+      expect(diffServiceSpec(present, spec, (network) => network).changes).toEqual([]);
     }
     expect(stack.networks.map((each) => each.name).sort()).toEqual(
       networks.map(({ Name }: any) => Name).sort(),

@@ -3,10 +3,10 @@ import type { Requester } from '../../audit/actor.ts';
 import { Failure } from '../../platform/failure.ts';
 import { getStackName } from '../../swarm/clusters/object-rules/stack-scope.ts';
 import type { Service } from '../../swarm/services/swarm-service.ts';
-import { mayWrite, type StacksDeps } from '../stacks/checks.ts';
+import { getWritableKinds, type StacksDeps } from '../stacks/checks.ts';
 import { planStack } from '../stacks/make-plan.ts';
-import type { Step as StackStep } from '../stacks/plan.ts';
-import { type ParseStack, readSource } from '../stacks/source.ts';
+import type { StackStep } from '../stacks/plan.ts';
+import { loadStack, type ParseStack } from '../stacks/source.ts';
 import type { StackEntry } from './document.ts';
 import type { Difference } from './fleet-plan.ts';
 import type { StackFiles } from './stack-files.ts';
@@ -68,14 +68,14 @@ export const compareStacks = async (
       if (!exists || !stackFiles || clusterId === null)
         return { entry, input, differences: exists ? [] : [{ ...missing, changeable: true }] };
       // An image tag that now points to another digest does not count as a difference.
-      const stack = await readSource(deps, clusterId, name, { ...stackFiles.source, resolveImage: 'NEVER' });
+      const stack = await loadStack(deps, clusterId, name, { ...stackFiles.source, resolveImage: 'NEVER' });
       const { steps } = await planStack(deps, clusterId, stack, {
         prune,
         // Privileges are validated later, by the deployment.
         mayPrivileged: true,
         mayControlEngine: true,
-        mayWrite: mayWrite(hasPermission),
-        within: null,
+        mayWrite: getWritableKinds(hasPermission),
+        stackScope: null,
       });
       return { entry, input, differences: steps.flatMap((step) => toDifferences(name, step)) };
     }),

@@ -7,7 +7,7 @@ import { clusterNameSchema, joinAddressFields, swarmInitFields } from '../../swa
 import { createNetworkParts } from '../../swarm/networks/create.ts';
 import { labelKey } from '../../swarm/nodes/labels.ts';
 import { createServiceParts, replicasFitMode, replicasMisfit } from '../../swarm/services/create.ts';
-import { stackName } from '../stacks/source.ts';
+import { stackNameSchema } from '../stacks/source.ts';
 
 /** The only supported version of the format. */
 export const documentVersion = 1;
@@ -43,7 +43,7 @@ const nodeSchema = z
 const serviceSchema = z.object(createServiceParts).refine(replicasFitMode, replicasMisfit);
 
 const stackSchema = z.object({
-  name: stackName,
+  name: stackNameSchema,
   files: z
     .array(z.string().min(1).max(4_096))
     .min(1, 'must name a stack file')

@@ -1,12 +1,12 @@
 // Parses the files of the stacks in a fleet document. They are sent with the request and never stored.
 import * as z from 'zod';
 import { Failure } from '../../platform/failure.ts';
-import { type Source, sourceInput, stackName } from '../stacks/source.ts';
+import { type StackSource, stackNameSchema, stackSourceFields } from '../stacks/source.ts';
 
-const stackFilesSchema = z.object({ stack: stackName, ...sourceInput });
+const stackFilesSchema = z.object({ stack: stackNameSchema, ...stackSourceFields });
 
 /** The files by stack name. `input` is the caller's raw input, which is passed on to deployStack. */
-export type StackFiles = ReadonlyMap<string, { input: Record<string, unknown>; source: Source }>;
+export type StackFiles = ReadonlyMap<string, { input: Record<string, unknown>; source: StackSource }>;
 
 /** The files may hold secrets, so they become a single string that the operation does not store. */
 export const stackFilesInputSchema = z

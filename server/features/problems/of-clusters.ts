@@ -21,12 +21,12 @@ const reminderSeverities: Readonly<Record<ReminderCode, Severity>> = {
   EVEN_MANAGERS: 'NOTE',
 };
 
-type BrokenState = { kind: ProblemKind; what: string; graceMs: number };
+type BrokenState = { kind: ProblemKind; description: string; graceMs: number };
 const brokenStates: Readonly<Record<string, BrokenState>> = {
-  SPLIT: { kind: 'CLUSTER_SPLIT', what: 'is split', graceMs: 0 },
-  QUORUM_LOST: { kind: 'QUORUM_LOST', what: 'cannot be changed', graceMs: 0 },
+  SPLIT: { kind: 'CLUSTER_SPLIT', description: 'is split', graceMs: 0 },
+  QUORUM_LOST: { kind: 'QUORUM_LOST', description: 'cannot be changed', graceMs: 0 },
   // An election takes up to 30 seconds; then the state is QUORUM_LOST.
-  UNREACHABLE: { kind: 'CLUSTER_UNREACHABLE', what: 'cannot be read', graceMs: 30_000 },
+  UNREACHABLE: { kind: 'CLUSTER_UNREACHABLE', description: 'cannot be read', graceMs: 30_000 },
 };
 
 const detectStateProblems = (
@@ -59,7 +59,7 @@ const detectStateProblems = (
         topic: 'cluster',
         severity: 'ERROR',
         kind: broken.kind,
-        what: `${name} ${broken.what}`,
+        what: `${name} ${broken.description}`,
         since: split ? new Date(split.since) : (readError?.leaderlessSince ?? readError?.since ?? null),
         // If all machines are off, an election cannot help, so the grace period is shorter.
         graceMs: managerStates.some(({ state }) => state !== 'AGENT_AWAY')

@@ -163,10 +163,10 @@ export const createProblems = async ({
       const firstObserved = firstObservedAt.get(id) ?? now;
       firstObservedAt.set(id, firstObserved);
       // `since` comes from a manager's clock, which may be ahead of the server's.
-      const beganAt = since && since < firstObserved ? since : firstObserved;
-      const dueMs = Math.max(beganAt.getTime(), startedAt.getTime()) + graceMs - now.getTime();
+      const sinceAt = since && since < firstObserved ? since : firstObserved;
+      const dueMs = Math.max(sinceAt.getTime(), startedAt.getTime()) + graceMs - now.getTime();
       if (before && before.kind !== finding.kind && isUnknown(before, now)) found.set(id, before);
-      else if (before || dueMs <= 0) found.set(id, { id, ...finding, since: before?.since ?? beganAt });
+      else if (before || dueMs <= 0) found.set(id, { id, ...finding, since: before?.since ?? sinceAt });
       else nextMs = Math.min(nextMs, dueMs);
     }
     for (const id of firstObservedAt.keys()) if (!observedIds.has(id)) firstObservedAt.delete(id);
@@ -229,13 +229,13 @@ export const createProblems = async ({
   let loop = Promise.resolve();
   const run = async (): Promise<void> => {
     while (!stopping.signal.aborted) {
-      const beganAt = clock.monotonicMs();
+      const startMs = clock.monotonicMs();
       const nextMs = await refresh().catch((error: unknown) => {
         if (!stopping.signal.aborted) log.error({ err: error }, 'problems could not be looked for');
         return maxIntervalMs;
       });
       // A large cluster changes constantly, so refreshing is limited to a tenth of the time.
-      const elapsedMs = clock.monotonicMs() - beganAt;
+      const elapsedMs = clock.monotonicMs() - startMs;
       await clock.delay(Math.max(minIntervalMs, 10 * elapsedMs), stopping.signal);
       await wait(nextMs, stopping.signal);
     }

@@ -1,82 +1,109 @@
-// Goes on with a deployment that an earlier process began. The stack files are gone with it, but its commands are stored:
-// what was sent is waited for, and the rest has to be asked for again.
+// Resumes a deployment that an earlier process started. The stack files are lost, but the commands are
+// stored: this waits for those that were sent, and the rest must be deployed again.
 import { parseResult } from '../../../protocol/results.ts';
 import { type PreviousCommand, toCommandFailure } from '../../hosts/agents/commands.ts';
 import type { Run } from '../../operations/action.ts';
 import type { Target } from '../../operations/operation.ts';
 import { interrupted } from '../../platform/failure.ts';
-import { byName } from './by-name.ts';
-import { awaitTasks, hasFailed, tasksTold } from './carry-out.ts';
+import { indexByName } from './by-name.ts';
+import { awaitTasks, createTaskProgress, hasFailedTarget } from './carry-out.ts';
 import type { StacksDeps } from './checks.ts';
-import { withImageOf } from './compare.ts';
-import type { DeployPlan, Given } from './deployment.ts';
-import { loginFor } from './images.ts';
-import type { Step } from './plan.ts';
-import type { Done } from './restore.ts';
-import { restoreAll } from './restore-all.ts';
+import { withDeployedImage } from './compare.ts';
+import type { DeployInput, DeployPlan } from './deployment.ts';
+import { getRegistryAuth } from './images.ts';
+import type { StackStep } from './plan.ts';
+import type { AppliedChange } from './restore.ts';
+import { rollBackDeployment } from './restore-all.ts';
 
-/** The steps for which nothing is sent. A service that is as the files want it is sent for its credentials, or if it is paused. */
-export const keptOf = (
+/**
+ * Lists the steps for which nothing is sent. An unchanged service is still sent if it has registry
+ * credentials or its update is paused.
+ */
+export const listUnchangedSteps = (
   { registries }: StacksDeps,
   clusterId: string,
-  steps: readonly Step[],
-  { credentials, judged }: Given,
+  steps: readonly StackStep[],
+  { credentials, validated }: DeployInput,
 ): DeployPlan['kept'] => {
-  const [current, desired] = [byName(judged?.present.services ?? []), byName(judged?.stack.services ?? [])];
-  const isSent = (name: string): boolean => {
-    const found = current.get(name) ?? null;
-    const wanted = desired.get(name);
+  const [current, desired] = [
+    indexByName(validated?.current.services ?? []),
+    indexByName(validated?.stack.services ?? []),
+  ];
+  const willBeSent = (name: string): boolean => {
+    const existing = current.get(name) ?? null;
+    const desiredService = desired.get(name);
     return (
-      wanted !== undefined &&
-      (found?.isPaused ||
-        loginFor(registries, clusterId, withImageOf(wanted.spec, found), found, credentials) !== null)
+      desiredService !== undefined &&
+      (existing?.isPaused ||
+        getRegistryAuth(
+          registries,
+          clusterId,
+          withDeployedImage(desiredService.spec, existing),
+          existing,
+          credentials,
+        ) !== null)
     );
   };
   return steps
-    .filter(({ kind, name, does }) => does === 'KEEP' && !(kind === 'SERVICE' && isSent(name)))
+    .filter(({ kind, name, does }) => does === 'KEEP' && !(kind === 'SERVICE' && willBeSent(name)))
     .map(({ kind, name }) => ({ kind, name }));
 };
 
-/** The last command of each target; `send` names them. */
-const lastOf = (sent: readonly PreviousCommand[], { kind: of, name }: Target): PreviousCommand | undefined =>
+/** Finds a target's last command by the step name that `sendDeployCommand` assigns. */
+const findLastCommand = (
+  sent: readonly PreviousCommand[],
+  { kind: targetKind, name }: Target,
+): PreviousCommand | undefined =>
   sent.findLast(
-    ({ kind, step }) => kind.toUpperCase().endsWith(of) && `${step}:`.startsWith(`${kind}:${name}:`),
+    ({ kind, step }) => kind.toUpperCase().endsWith(targetKind) && `${step}:`.startsWith(`${kind}:${name}:`),
   );
 
-const didOf = (kind: string): Done['did'] =>
+const toChangeType = (kind: string): AppliedChange['did'] =>
   kind.startsWith('Create') ? 'CREATE' : kind.startsWith('Remove') ? 'REMOVE' : 'UPDATE';
 
-const idOf = ({ kind, args, result }: PreviousCommand): string => {
+const getObjectId = ({ kind, args, result }: PreviousCommand): string => {
   if (kind === 'CreateNetwork') return parseResult(kind, result).networkId;
   if (kind === 'CreateService' || kind === 'CreateSecret' || kind === 'CreateConfig')
     return parseResult(kind, result).id;
   return String(args.service ?? args.id);
 };
 
-export const goOnAfterRestart = async (deps: StacksDeps, run: Run, plan: DeployPlan): Promise<void> => {
+export const resumeAfterRestart = async (deps: StacksDeps, run: Run, plan: DeployPlan): Promise<void> => {
   const sent = await deps.commands.listPrevious(run);
   plan.done = run.operation.targets.flatMap((target) => {
-    const last = lastOf(sent, target);
-    if (last?.outcome !== 'DONE') return [];
-    target.id = idOf(last);
-    return [{ kind: target.kind as Done['kind'], id: target.id, name: target.name, did: didOf(last.kind) }];
+    const lastCommand = findLastCommand(sent, target);
+    if (lastCommand?.outcome !== 'DONE') return [];
+    target.id = getObjectId(lastCommand);
+    return [
+      {
+        kind: target.kind as AppliedChange['kind'],
+        id: target.id,
+        name: target.name,
+        did: toChangeType(lastCommand.kind),
+      },
+    ];
   });
-  const told = tasksTold(run);
-  const none: ReadonlySet<string> = new Set();
+  const onProgress = createTaskProgress(run);
+  const noTasks: ReadonlySet<string> = new Set();
   await run.forEachTarget(
     async (target) => {
-      const last = lastOf(sent, target);
+      const lastCommand = findLastCommand(sent, target);
       const unchanged =
-        !last && plan.kept.some(({ kind, name }) => kind === target.kind && name === target.name);
-      if (last ? last.failure?.code === 'EXPIRED' : !unchanged)
+        !lastCommand && plan.kept.some(({ kind, name }) => kind === target.kind && name === target.name);
+      if (lastCommand ? lastCommand.failure?.code === 'EXPIRED' : !unchanged)
         throw interrupted(
           `the server restarted before it sent ${target.name}, and does not store stack files`,
         );
-      if (last && last.outcome !== 'DONE') throw toCommandFailure(last);
-      if (target.kind !== 'SERVICE' || last?.kind === 'RemoveService') return;
-      await awaitTasks({ parts: deps, run, plan }, target, { known: none, earlier: none, unchanged }, told);
+      if (lastCommand && lastCommand.outcome !== 'DONE') throw toCommandFailure(lastCommand);
+      if (target.kind !== 'SERVICE' || lastCommand?.kind === 'RemoveService') return;
+      await awaitTasks(
+        { deps, run, plan },
+        target,
+        { known: noTasks, earlier: noTasks, unchanged },
+        onProgress,
+      );
     },
     { parallel: true },
   );
-  if (plan.rollbackOnFailure && hasFailed(run.operation)) await restoreAll(deps, run, plan);
+  if (plan.rollbackOnFailure && hasFailedTarget(run.operation)) await rollBackDeployment(deps, run, plan);
 };

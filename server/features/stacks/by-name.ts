@@ -1,5 +1,6 @@
-// Looking up by name in a list would make a plan quadratic in the size of its stack.
+// Indexes items by name. Searching a list instead would make planning quadratic in the size of the stack.
 
-/** Of two with the same name, the first counts. */
-export const byName = <Item extends { name: string }>(items: readonly Item[]): ReadonlyMap<string, Item> =>
-  new Map(items.toReversed().map((item) => [item.name, item]));
+/** If two items have the same name, the first one wins. */
+export const indexByName = <Item extends { name: string }>(
+  items: readonly Item[],
+): ReadonlyMap<string, Item> => new Map(items.toReversed().map((item) => [item.name, item]));

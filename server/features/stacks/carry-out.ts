@@ -1,4 +1,5 @@
-// The steps of a deployment, each a target of its operation: what is sent to the managers, and the wait for the tasks.
+// Executes a deployment. Each step is a target of the operation: its command is sent to a manager, then its
+// tasks are awaited.
 
 import { isDeepStrictEqual } from 'node:util';
 import type { NamedCommand } from '../../../protocol/commands.ts';
@@ -17,36 +18,36 @@ import { converge } from '../../swarm/services/converge.ts';
 import { rightsIn } from '../../swarm/services/privileged.ts';
 import { standingOf } from '../../swarm/services/standing.ts';
 import { createSum } from '../../swarm/services/sum.ts';
-import { byName } from './by-name.ts';
-import { createClassifier, type StacksDeps, whyDenied } from './checks.ts';
-import { withImageOf } from './compare.ts';
-import type { Context, DeployPlan, Given } from './deployment.ts';
-import { loginFor } from './images.ts';
-import { asNewService } from './new-service.ts';
-import { findOthersChanges, goneMeanwhile } from './others-changes.ts';
-import { atPlace, type Step } from './plan.ts';
-import type { PresentService } from './present.ts';
+import { indexByName } from './by-name.ts';
+import { checkServiceAccess, createClassifier, type StacksDeps } from './checks.ts';
+import { withDeployedImage } from './compare.ts';
+import type { DeployContext, DeployInput, DeployPlan } from './deployment.ts';
+import { getRegistryAuth } from './images.ts';
+import { toCreateSpec } from './new-service.ts';
+import { detectConcurrentChanges, removedDuringDeployment } from './others-changes.ts';
+import { type StackStep, withLocation } from './plan.ts';
+import type { DeployedService } from './present.ts';
 import { type ReferenceKind, withReferenceIds } from './references.ts';
-import { removeOne } from './remove-one.ts';
-import { createNetwork, renewNetworkOf } from './renew-network.ts';
-import { restoreAll } from './restore-all.ts';
-import { send } from './send.ts';
-import { fileKinds, unusedVersions } from './versions.ts';
-import { withoutEnv } from './without-env.ts';
+import { removeStackObject } from './remove-one.ts';
+import { createNetwork, recreateMissingNetwork } from './renew-network.ts';
+import { rollBackDeployment } from './restore-all.ts';
+import { sendDeployCommand } from './send.ts';
+import { fileKinds, findUnusedVersions } from './versions.ts';
+import { splitEnv } from './without-env.ts';
 
-/** The failure with the line of the file that it is about. */
-const withPlace = async (part: Made, work: () => Promise<void>): Promise<void> => {
+/** Runs `work` and prefixes any failure with the object's location in the stack file. */
+const withSourceLocation = async (object: Made, work: () => Promise<void>): Promise<void> => {
   try {
     await work();
   } catch (error) {
     if (!(error instanceof Failure)) throw error;
-    throw new Failure(error.code, atPlace(part.place, error.message), error.hint);
+    throw new Failure(error.code, withLocation(object.place, error.message), error.hint);
   }
 };
 
 /** The id of an object that this deployment created, or that its plan found. */
-const findPlannedId = ({ run, present }: Context, kind: ReferenceKind, name: string): string => {
-  const existing = { NETWORK: present.networks, SECRET: present.secrets, CONFIG: present.configs }[kind];
+const findPlannedId = ({ run, current }: DeployContext, kind: ReferenceKind, name: string): string => {
+  const existing = { NETWORK: current.networks, SECRET: current.secrets, CONFIG: current.configs }[kind];
   const id =
     run.operation.targets.find((target) => target.kind === kind && target.name === name)?.id ??
     existing.find((object) => object.name === name)?.id;
@@ -57,32 +58,32 @@ const findPlannedId = ({ run, present }: Context, kind: ReferenceKind, name: str
 
 /** Sends the service a second time if one of its networks had to be created again, which changes the network's id. */
 const sendService = async <Name extends 'CreateService' | 'ReplaceService'>(
-  context: Context,
+  context: DeployContext,
   target: Target,
   body: NamedCommand<Name> & { readonly spec: Json },
   needs: readonly string[],
 ): Promise<ResultOf<Name>> => {
   const attempt = (suffix: string): Promise<ResultOf<Name>> => {
     const spec = withReferenceIds(body.spec, (kind, name) => findPlannedId(context, kind, name));
-    return send<Name>(context, target, { ...body, spec }, needs, suffix);
+    return sendDeployCommand<Name>(context, target, { ...body, spec }, needs, suffix);
   };
   try {
     return await attempt('');
   } catch (error) {
-    if (!(await renewNetworkOf(context, error))) throw error;
+    if (!(await recreateMissingNetwork(context, error))) throw error;
     return attempt(':again');
   }
 };
 
-const makeNetwork = async (context: Context, target: Target, { name, spec }: Made): Promise<void> => {
+const ensureNetwork = async (context: DeployContext, target: Target, { name, spec }: Made): Promise<void> => {
   if (target.id !== null) return context.run.skip('send', target.id, 'it exists');
   target.id = await createNetwork(context, target, { name, spec });
   context.run.changed(target.id, [{ path: 'name', old: null, new: name }]);
   context.plan.done.push({ kind: 'NETWORK', id: target.id, name, did: 'CREATE' });
 };
 
-const makeFile = async (
-  context: Context,
+const ensureSecretOrConfig = async (
+  context: DeployContext,
   target: Target,
   { name, spec, data, replaces }: MadeFile,
 ): Promise<void> => {
@@ -91,64 +92,70 @@ const makeFile = async (
   const value = Buffer.from(data ?? []).toString('base64');
   if (target.id === null) {
     const body = { kind: `Create${one}` as const, name, value, labels: [], spec };
-    target.id = (await send(context, target, body)).id;
+    target.id = (await sendDeployCommand(context, target, body)).id;
     context.run.changed(target.id, [{ path: 'name', old: replaces ?? null, new: name }]);
     context.plan.done.push({ kind, id: target.id, name, did: 'CREATE' });
     return;
   }
   const { id } = target;
-  const labels = context.present[all].find((kept) => kept.id === id)?.labels ?? {};
+  const labels = context.current[all].find((existing) => existing.id === id)?.labels ?? {};
   if (isDeepStrictEqual(labels, spec.Labels)) return context.run.skip('send', id, 'nothing differs');
-  await send(context, target, { kind: `Update${one}` as const, id, value, spec });
+  await sendDeployCommand(context, target, { kind: `Update${one}` as const, id, value, spec });
   context.plan.done.push({ kind, id, name, did: 'UPDATE' });
 };
 
-type Told = (id: string, done: number, total: number) => void;
+type TaskProgressListener = (id: string, done: number, total: number) => void;
 
 export const awaitTasks = async (
-  { parts, run, plan }: Pick<Context, 'parts' | 'run' | 'plan'>,
+  { deps, run, plan }: Pick<DeployContext, 'deps' | 'run' | 'plan'>,
   target: Target,
   {
     known,
     earlier,
     unchanged,
   }: { known: ReadonlySet<string>; earlier: ReadonlySet<string>; unchanged: boolean },
-  told: Told,
+  onProgress: TaskProgressListener,
 ): Promise<void> => {
   const serviceId = target.id ?? '';
   if (plan.detach) return run.skip('converge', serviceId, 'the caller does not wait for tasks');
   const deadline = computeDeadline(run.clock, run.operation.startedAt, plan.deadlineSeconds);
   const expected = { clusterId: plan.clusterId, serviceId, deadline, known, earlier, unchanged };
-  await run.step('converge', serviceId, (tell) =>
-    converge(parts.services, run, target, expected, tell, (done, total) => told(serviceId, done, total)),
+  await run.step('converge', serviceId, (report) =>
+    converge(deps.services, run, target, expected, report, (done, total) =>
+      onProgress(serviceId, done, total),
+    ),
   );
 };
 
-/** `found`: the service as the cluster has it. `changes`: what the plan says differs. */
-type ServiceWork = {
+/** `found` is the existing service, if any. `changes` are the differences from the plan. */
+type ServiceDeployment = {
   service: Made;
-  found: PresentService | null;
-  changes: Step['changes'];
+  found: DeployedService | null;
+  changes: StackStep['changes'];
   findings: readonly Finding[];
 };
 
 const deployService = async (
-  context: Context,
+  context: DeployContext,
   target: Target,
-  { service, found, changes, findings }: ServiceWork,
-  told: Told,
+  { service, found, changes, findings }: ServiceDeployment,
+  onProgress: TaskProgressListener,
 ): Promise<void> => {
-  const { parts, run, plan } = context;
+  const { deps, run, plan } = context;
   const { clusterId } = plan;
-  const wanted = withImageOf(service.spec, found);
+  const desiredSpec = withDeployedImage(service.spec, found);
   const needs = requiredAllowances(findings);
-  const registryAuth = loginFor(parts.registries, clusterId, wanted, found, context.credentials);
-  const body = { ...withoutEnv(wanted), ...(registryAuth !== null && { registryAuth }), ...rightsIn(plan) };
+  const registryAuth = getRegistryAuth(deps.registries, clusterId, desiredSpec, found, context.credentials);
+  const body = {
+    ...splitEnv(desiredSpec),
+    ...(registryAuth !== null && { registryAuth }),
+    ...rightsIn(plan),
+  };
   if (!found) {
     const { id, warnings } = await sendService(
       context,
       target,
-      { kind: 'CreateService', ...body, spec: asNewService(body.spec) },
+      { kind: 'CreateService', ...body, spec: toCreateSpec(body.spec) },
       needs,
     );
     target.id = id;
@@ -156,14 +163,20 @@ const deployService = async (
     for (const message of warnings) run.warn({ code: 'ENGINE_WARNING', message, target: id });
     run.changed(id, [{ path: 'name', old: null, new: service.name }]);
     plan.done.push({ kind: 'SERVICE', id, name: service.name, did: 'CREATE' });
-    return awaitTasks(context, target, { known: new Set(), earlier: new Set(), unchanged: false }, told);
+    return awaitTasks(
+      context,
+      target,
+      { known: new Set(), earlier: new Set(), unchanged: false },
+      onProgress,
+    );
   }
   target.id = found.id;
-  const before = plan.detach ? null : await parts.services.one(clusterId, found.id);
-  // Credentials are not shown: they may have been renewed. An update that is paused goes on when it is sent again.
+  const before = plan.detach ? null : await deps.services.one(clusterId, found.id);
+  // Credentials cannot be compared and may have been renewed, so the service is sent again. Sending also
+  // resumes a paused update.
   const isResent = changes.length === 0 && (registryAuth !== null || found.isPaused);
   // The plan does not check unchanged services, so one that the caller may not write must not fail the deployment.
-  const denied = isResent ? whyDenied(parts, clusterId, findings, true, plan) : null;
+  const denied = isResent ? checkServiceAccess(deps, clusterId, findings, true, plan) : null;
   if (denied) {
     const message = `${service.name} is unchanged and was not sent again, so it keeps its registry credentials and update state: ${denied.message}`;
     run.warn({ code: 'SERVICES_KEEP_CREDENTIALS', message, target: found.id });
@@ -179,7 +192,7 @@ const deployService = async (
       needs,
     ).catch((error: unknown) => {
       throw error instanceof Failure && error.code === 'SERVICE_NOT_FOUND'
-        ? goneMeanwhile(service.name)
+        ? removedDuringDeployment(service.name)
         : error;
     });
     context.written.set(found.id, sent.version === found.version);
@@ -199,105 +212,117 @@ const deployService = async (
       earlier: new Set(tasks.map(({ id }) => id)),
       unchanged: changes.length === 0 && !found.isPaused,
     },
-    told,
+    onProgress,
   );
 };
 
-export const tasksTold = (run: Run): Told =>
+export const createTaskProgress = (run: Run): TaskProgressListener =>
   createSum((done, total) => run.progress({ done, total, unit: 'tasks' }));
 
-/** What no service needs any more, also to roll back. It is no failure if one stays. */
-const removeOldVersions = async ({ parts, run, plan, present }: Context, given: Given): Promise<void> => {
-  const settled = given.judged?.stack ?? given.stack;
-  if (unusedVersions(given.stack, settled, present, []).length === 0) return;
-  const services = await parts.services.all(plan.clusterId).catch(ignoreFailure);
-  const old = services ? unusedVersions(given.stack, settled, present, services) : [];
-  for (const each of old.filter(({ kind }) => given.mayWrite[kind]))
-    await removeOne(parts, run, plan.clusterId, each).catch((error: unknown) => {
+/**
+ * Removes the secret and config versions that no service needs, even for a rollback. A failed removal is only
+ * a warning.
+ */
+const removeOldVersions = async (
+  { deps, run, plan, current }: DeployContext,
+  input: DeployInput,
+): Promise<void> => {
+  const versionedStack = input.validated?.stack ?? input.stack;
+  if (findUnusedVersions(input.stack, versionedStack, current, []).length === 0) return;
+  const services = await deps.services.all(plan.clusterId).catch(ignoreFailure);
+  const unused = services ? findUnusedVersions(input.stack, versionedStack, current, services) : [];
+  for (const version of unused.filter(({ kind }) => input.mayWrite[kind]))
+    await removeStackObject(deps, run, plan.clusterId, version).catch((error: unknown) => {
       if (!(error instanceof Failure)) throw error;
-      run.warn({ code: 'STILL_USED', message: `${each.name} stays: ${error.message}`, target: each.id });
+      run.warn({
+        code: 'STILL_USED',
+        message: `${version.name} stays: ${error.message}`,
+        target: version.id,
+      });
     });
 };
 
-export const hasFailed = ({ targets }: Operation): boolean =>
+export const hasFailedTarget = ({ targets }: Operation): boolean =>
   targets.some(({ state }) => state === 'FAILED' || state === 'UNKNOWN');
 
-const deploy = async (context: Context, stack: Stack): Promise<void> => {
-  const { run, present } = context;
-  const there = {
-    NETWORK: byName(present.networks),
-    SECRET: byName(present.secrets),
-    CONFIG: byName(present.configs),
+const deploy = async (context: DeployContext, stack: Stack): Promise<void> => {
+  const { run, current: present } = context;
+  const currentByKind = {
+    NETWORK: indexByName(present.networks),
+    SECRET: indexByName(present.secrets),
+    CONFIG: indexByName(present.configs),
   };
-  const wanted = {
-    NETWORK: byName(stack.networks),
-    SECRET: byName(stack.secrets),
-    CONFIG: byName(stack.configs),
+  const desiredByKind = {
+    NETWORK: indexByName(stack.networks),
+    SECRET: indexByName(stack.secrets),
+    CONFIG: indexByName(stack.configs),
   };
   const { targets } = run.operation;
   for (const target of targets) {
-    const kind = target.kind as keyof typeof wanted;
-    const part = wanted[kind]?.get(target.name);
-    if (!part) continue;
-    target.id = there[kind].get(target.name)?.id ?? null;
-    await run.runTarget(target, (one) =>
-      withPlace(part, () =>
-        kind === 'NETWORK' ? makeNetwork(context, one, part) : makeFile(context, one, part as MadeFile),
+    const kind = target.kind as keyof typeof desiredByKind;
+    const object = desiredByKind[kind]?.get(target.name);
+    if (!object) continue;
+    target.id = currentByKind[kind].get(target.name)?.id ?? null;
+    await run.runTarget(target, (current) =>
+      withSourceLocation(object, () =>
+        kind === 'NETWORK'
+          ? ensureNetwork(context, current, object)
+          : ensureSecretOrConfig(context, current, object as MadeFile),
       ),
     );
   }
-  if (hasFailed(run.operation)) return skipPendingTargets(run);
+  if (hasFailedTarget(run.operation)) return skipPendingTargets(run);
   const services = targets.filter(({ kind }) => kind === 'SERVICE');
-  const [desired, current] = [byName(stack.services), byName(present.services)];
-  const steps = byName(context.steps.filter(({ kind }) => kind === 'SERVICE'));
-  const wantedNow = ({ name }: Target): boolean => desired.has(name);
-  // First, as with docker: another service may get their ports.
+  const [desired, current] = [indexByName(stack.services), indexByName(present.services)];
+  const steps = indexByName(context.steps.filter(({ kind }) => kind === 'SERVICE'));
+  const isDesired = ({ name }: Target): boolean => desired.has(name);
+  // Remove services first, as Docker does, because another service may take over their ports.
   await startInSlices(
-    services.filter((target) => !wantedNow(target)),
+    services.filter((target) => !isDesired(target)),
     (target) =>
-      run.runTarget(target, async (one) => {
-        const { id, name } = one;
-        await send(context, one, { kind: 'RemoveService', service: id ?? '' });
+      run.runTarget(target, async (current) => {
+        const { id, name } = current;
+        await sendDeployCommand(context, current, { kind: 'RemoveService', service: id ?? '' });
         context.plan.done.push({ kind: 'SERVICE', id: id ?? '', name, did: 'REMOVE' });
       }),
   );
-  const told = tasksTold(run);
+  const onProgress = createTaskProgress(run);
   const classify = createClassifier(stack, present);
-  await startInSlices(services.filter(wantedNow), (target) =>
+  await startInSlices(services.filter(isDesired), (target) =>
     run.runTarget(target, async (one) => {
       const service = desired.get(one.name);
       if (!service) return;
-      const work = {
+      const deployment = {
         service,
         found: current.get(one.name) ?? null,
         changes: steps.get(one.name)?.changes ?? [],
         findings: classify(service),
       };
-      await withPlace(service, () => deployService(context, one, work, told));
+      await withSourceLocation(service, () => deployService(context, one, deployment, onProgress));
     }),
   );
 };
 
-export const carryOutPlan = async (
-  parts: StacksDeps,
+export const executeDeployment = async (
+  deps: StacksDeps,
   run: Run,
   plan: DeployPlan,
-  given: Given,
+  input: DeployInput,
 ): Promise<void> => {
-  const { credentials, judged } = given;
-  if (!judged) throw new Error('a deployment is carried out that was not judged');
+  const { credentials, validated } = input;
+  if (!validated) throw new Error('a deployment is carried out that was not judged');
   const context = {
-    parts,
+    deps,
     run,
     plan,
-    ...judged,
+    ...validated,
     credentials,
     renewed: new Map(),
     written: new Map(),
   };
-  await deploy(context, judged.stack);
-  await findOthersChanges(context);
-  if (!hasFailed(run.operation)) await removeOldVersions(context, given);
-  else if (plan.rollbackOnFailure) await restoreAll(parts, run, plan, judged.present.services);
-  run.observed(parts.clock.now());
+  await deploy(context, validated.stack);
+  await detectConcurrentChanges(context);
+  if (!hasFailedTarget(run.operation)) await removeOldVersions(context, input);
+  else if (plan.rollbackOnFailure) await rollBackDeployment(deps, run, plan, validated.current.services);
+  run.observed(deps.clock.now());
 };

@@ -1,4 +1,4 @@
-// What stands in the way of a deployment, beyond the file: rights, ports of others, nodes that cannot run it.
+// Deployment checks beyond the stack file itself: permissions, port conflicts and node placement.
 import type { Json } from '../../../shared/json.ts';
 import { classifyWrite } from '../../../shared/spec-policy/classify.ts';
 import { serviceFields } from '../../../shared/spec-policy/fields.ts';
@@ -22,16 +22,22 @@ import { whyNeverReplaced } from '../../swarm/services/replacement.ts';
 import type { Service } from '../../swarm/services/swarm-service.ts';
 import { whyUnacceptable } from '../../swarm/services/unacceptable.ts';
 import type { WhyTask } from '../../swarm/services/why-task.ts';
-import { atPlace, type Step } from './plan.ts';
-import type { Present } from './present.ts';
+import { type StackStep, withLocation } from './plan.ts';
+import type { StackState } from './present.ts';
 
 export type StacksDeps = ServicesDeps & ManagerDeps & { whyTask: WhyTask };
 
-/** As createService is given it, as far as a check looks at it. Networks, secrets and configs may be made with it. */
-const givenOf = (spec: Json): Given =>
+/**
+ * Converts a spec to the input of createService, limited to the fields that the checks need. Networks,
+ * secrets and configs are omitted, because the deployment may create them.
+ */
+const toServiceInput = (spec: Json): Given =>
   ({ ...nothingGiven, ...seenOf(spec, 'image', 'ports', 'endpointMode', 'mounts') }) as Given;
 
-/** The stack with its services as they are checked and sent. @throws Failure INVALID_ARGUMENT */
+/**
+ * Returns the stack with its service specs in the form that is checked and sent.
+ * @throws Failure INVALID_ARGUMENT
+ */
 export const normalizeStack = async (stack: Stack): Promise<Stack> => ({
   ...stack,
   services: await mapInSlices(stack.services, (service) => {
@@ -41,49 +47,52 @@ export const normalizeStack = async (stack: Stack): Promise<Stack> => ({
       if (!(error instanceof InvalidSpecError)) throw error;
       const { message } = error;
       const stackErrors = [{ ...service.place, path: '', message }];
-      throw new Failure('INVALID_ARGUMENT', atPlace(service.place, message), null, { stackErrors });
+      throw new Failure('INVALID_ARGUMENT', withLocation(service.place, message), null, { stackErrors });
     }
   }),
 });
 
 /** Classifies the services of a stack, whose networks may exist already or be created with it. */
-export const createClassifier = (stack: Stack, present: Present): ((service: Made) => Finding[]) => {
+export const createClassifier = (stack: Stack, present: StackState): ((service: Made) => Finding[]) => {
   const created = stack.networks.filter(({ spec }) => spec.Driver === 'host').map(({ name }) => name);
   const hostNetworks = new Set([...hostNetworksIn(present.networks), ...created]);
   return ({ spec }) => classifyWrite(spec, undefined, { hostNetworks });
 };
 
-const rights = {
+const writePermissions = {
   NETWORK: 'network:write',
   SECRET: 'secret:write',
   CONFIG: 'config:write',
   SERVICE: 'service:write',
 } as const;
 
-/** Whose values a person may compare and replace. */
-export const mayWrite = (may: (permission: string) => boolean) => ({
-  SECRET: may(rights.SECRET),
-  CONFIG: may(rights.CONFIG),
+/** Returns whether the user may compare and replace the values of secrets and of configs. */
+export const getWritableKinds = (hasPermission: (permission: string) => boolean) => ({
+  SECRET: hasPermission(writePermissions.SECRET),
+  CONFIG: hasPermission(writePermissions.CONFIG),
 });
 
-/** @returns permissions that a person lacks for these steps. */
-export const lackingFor = (
-  steps: readonly Pick<Step, 'kind' | 'does'>[],
-  may: (permission: string) => boolean,
+/** @returns the permissions that the user lacks for these steps. */
+export const findMissingPermissions = (
+  steps: readonly Pick<StackStep, 'kind' | 'does'>[],
+  hasPermission: (permission: string) => boolean,
 ): string[] =>
-  [...new Set(steps.filter(({ does }) => does !== 'KEEP').map(({ kind }) => rights[kind]))].filter(
-    (permission) => !may(permission),
+  [...new Set(steps.filter(({ does }) => does !== 'KEEP').map(({ kind }) => writePermissions[kind]))].filter(
+    (permission) => !hasPermission(permission),
   );
 
-/** Said before anything is created. What passes, such as a leader that is missing, the commands wait for. */
-const whyNotAllowed = (
+/**
+ * Detects NOT_ALLOWED before anything is created. Transient failures, such as a missing leader, are ignored
+ * because the commands wait for them.
+ */
+const checkAgentAllowances = (
   { managers, clusters }: StacksDeps,
   clusterId: string,
   findings: readonly Finding[],
-  isThere: boolean,
+  exists: boolean,
 ): Failure | null => {
   try {
-    const command = isThere ? 'ReplaceService' : 'CreateService';
+    const command = exists ? 'ReplaceService' : 'CreateService';
     findSuitableManagers(managers, requireCluster(clusters, clusterId), [
       command,
       ...requiredAllowances(findings),
@@ -95,27 +104,31 @@ const whyNotAllowed = (
   }
 };
 
-/** Why the caller or the agents may not write a service with these findings; null if they may. */
-export const whyDenied = (
+/** Returns why the caller or the agents may not write a service with these findings, or null if they may. */
+export const checkServiceAccess = (
   deps: StacksDeps,
   clusterId: string,
   findings: readonly Finding[],
-  isThere: boolean,
-  may: Rights,
-): Failure | null => hostAccessFailure(findings, may) ?? whyNotAllowed(deps, clusterId, findings, isThere);
+  exists: boolean,
+  permissions: Rights,
+): Failure | null =>
+  hostAccessFailure(findings, permissions) ?? checkAgentAllowances(deps, clusterId, findings, exists);
 
-/** Why the managers would refuse the service; null: they take it, as far as is known. */
-export const whyRefused = async (
+/** Returns why the managers would reject the service, or null if no reason is known. */
+export const checkServiceAcceptable = async (
   deps: StacksDeps,
   clusterId: string,
   { name, spec }: Made,
   before: Service | null,
   stacks: readonly string[] | null,
 ): Promise<Failure | null> =>
-  whyUnacceptable(deps, { clusterId, name, given: givenOf(spec), before, stacks });
+  whyUnacceptable(deps, { clusterId, name, given: toServiceInput(spec), before, stacks });
 
-/** Why its new tasks would wait for ever; null: they would not, or it is gone. */
-export const whyStuck = async (
+/**
+ * Returns why the service's new tasks would stay pending forever, or null if they would not or the service no
+ * longer exists.
+ */
+export const checkUpdateCanProgress = async (
   { services, clusters }: StacksDeps,
   clusterId: string,
   { spec }: Made,
@@ -124,45 +137,51 @@ export const whyStuck = async (
   const { updateConfig, ports, constraints } = seenOf(spec, 'updateConfig', 'ports', 'constraints');
   if (updateConfig?.order !== 'start-first' || !ports.some(({ mode }) => mode === 'host')) return null;
   const found = await services.one(clusterId, id);
-  const wanted = { ...nothingGiven, updateConfig, ports, constraints } as Given;
-  const why = found && whyNeverReplaced(requireCluster(clusters, clusterId), found, wanted);
-  return why && new Failure(why.code, why.message, 'write order: stop-first in update_config');
+  const desired = { ...nothingGiven, updateConfig, ports, constraints } as Given;
+  const failure = found && whyNeverReplaced(requireCluster(clusters, clusterId), found, desired);
+  return failure && new Failure(failure.code, failure.message, 'write order: stop-first in update_config');
 };
 
 /** How many tasks of a service end because its new placement excludes their nodes. */
-export const displacedBy = ({ whyTask }: StacksDeps, clusterId: string, { spec }: Made, id: string): number =>
-  whyTask.displaced(clusterId, needsOf(spec.TaskTemplate as Json, []), id);
+export const countDisplacedTasks = (
+  { whyTask }: StacksDeps,
+  clusterId: string,
+  { spec }: Made,
+  id: string,
+): number => whyTask.displaced(clusterId, needsOf(spec.TaskTemplate as Json, []), id);
 
-/** Why not all of its tasks would run. */
-export const whyNotStarting = (
+/** Explains why some of the service's tasks would not start, or returns null. */
+export const explainPendingTasks = (
   { whyTask }: StacksDeps,
   clusterId: string,
   { spec }: Made,
   serviceId: string | null,
-  within: readonly string[] | null,
+  stackScope: readonly string[] | null,
 ): string | null => {
   const { ports, replicas } = seenOf(spec, 'ports', 'replicas');
   const [mode] = Object.keys(Object(spec.Mode));
-  const wanted = mode?.startsWith('Global') ? null : (replicas ?? 1);
+  const desiredTasks = mode?.startsWith('Global') ? null : (replicas ?? 1);
   const placement = whyTask.placement(
     clusterId,
     needsOf(spec.TaskTemplate as Json, ports),
     serviceId,
-    within,
+    stackScope,
   );
   const { nodes, excluded, room } = placement;
-  if (nodes === 0 || excluded.length === 0 || wanted === 0) return null;
-  const fitting = `${nodes - excluded.length} of ${nodes} nodes can run it: ${reasonsOf(placement, true)}`;
-  if (excluded.length === nodes) return `${fitting}. Its tasks wait until a node fits`;
-  return wanted !== null && room < wanted ? `there is room for ${room} of ${wanted} tasks. ${fitting}` : null;
+  if (nodes === 0 || excluded.length === 0 || desiredTasks === 0) return null;
+  const placementSummary = `${nodes - excluded.length} of ${nodes} nodes can run it: ${reasonsOf(placement, true)}`;
+  if (excluded.length === nodes) return `${placementSummary}. Its tasks wait until a node fits`;
+  return desiredTasks !== null && room < desiredTasks
+    ? `there is room for ${room} of ${desiredTasks} tasks. ${placementSummary}`
+    : null;
 };
 
-export const warningsOf = ({ warnings }: Stack): Warning[] =>
+export const toStackFileWarnings = ({ warnings }: Stack): Warning[] =>
   warnings.map(({ file, line, path, message }) => ({
     code: 'STACK_FILE',
     message: `${file}:${line}: ${path}: ${message}`,
     target: null,
   }));
 
-export const forbidden = (permissions: readonly string[]): Failure =>
+export const missingPermissionsFailure = (permissions: readonly string[]): Failure =>
   new Failure('FORBIDDEN', `this stack also needs the permission ${permissions.join(', ')}`, 'ask an admin');

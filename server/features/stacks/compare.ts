@@ -1,15 +1,15 @@
-// How a service differs from what a stack file wants, and what Docker will do to its tasks for it.
+// Compares a service with its spec from a stack file, and determines whether Docker will replace its tasks.
 import { isDeepStrictEqual } from 'node:util';
 import { getAtPath, isObject, type Json } from '../../../shared/json.ts';
 import { redactFields } from '../../../shared/redact.ts';
 import { imageLabel } from '../../../stack-file/converting.ts';
 import { diffValues } from '../../platform/changes.ts';
 import type { Change } from '../../platform/events/event.ts';
-import { asEngineShows } from './engine-defaults.ts';
-import type { PresentService } from './present.ts';
+import { withEngineDefaults } from './engine-defaults.ts';
+import type { DeployedService } from './present.ts';
 
-/** As a map by name, so that each variable is a change of its own. */
-const readable = (spec: Json): Json => {
+/** Flattens a spec. The environment becomes a map by name, so that each variable is a separate change. */
+const flattenSpec = (spec: Json): Json => {
   const { TaskTemplate, ...rest } = spec;
   const { ContainerSpec, ...task } = (isObject(TaskTemplate) ? TaskTemplate : {}) as Json;
   const { Env, Labels, ...container } = (isObject(ContainerSpec) ? ContainerSpec : {}) as Json;
@@ -20,47 +20,50 @@ const readable = (spec: Json): Json => {
   return { ...rest, ...task, ...container, ContainerLabels: Labels, Env: Object.fromEntries(variables) };
 };
 
-/** Where tasks run, and how many, is changed without new ones. */
-const isOfTasks = (before: Json, after: Json): boolean => {
-  const tasks = ({ TaskTemplate, EndpointSpec }: Json): unknown => {
+/** Placement and replica count can change without replacing tasks. */
+const requiresNewTasks = (before: Json, after: Json): boolean => {
+  const pickTaskFields = ({ TaskTemplate, EndpointSpec }: Json): unknown => {
     const { Placement: _, ...rest } = (isObject(TaskTemplate) ? TaskTemplate : {}) as Json;
     return [rest, EndpointSpec];
   };
-  return !isDeepStrictEqual(tasks(before), tasks(after));
+  return !isDeepStrictEqual(pickTaskFields(before), pickTaskFields(after));
 };
 
 /**
- * Where no registry was asked, the image of the running specification stays, with its digest and platforms, as long as the
- * file says the same.
+ * If no registry was queried and the file names the same image, keeps the deployed image with its digest and
+ * platforms.
  */
-export const withImageOf = (wanted: Json, present: PresentService | null): Json => {
-  if (getAtPath(wanted, 'TaskTemplate.Placement.Platforms') != null) return wanted;
-  const wantedImage = String(getAtPath(wanted, 'TaskTemplate.ContainerSpec.Image'));
-  const image = present && getAtPath(present.spec, 'TaskTemplate.ContainerSpec.Image');
-  const Platforms = present && getAtPath(present.spec, 'TaskTemplate.Placement.Platforms');
-  const isSame = wantedImage.includes('@')
-    ? wantedImage === image
-    : present?.spec.Labels?.[imageLabel] === (wanted.Labels as Json)[imageLabel];
-  const task = wanted.TaskTemplate as Json;
-  if (!image || !isSame) return wanted;
+export const withDeployedImage = (desired: Json, current: DeployedService | null): Json => {
+  if (getAtPath(desired, 'TaskTemplate.Placement.Platforms') != null) return desired;
+  const desiredImage = String(getAtPath(desired, 'TaskTemplate.ContainerSpec.Image'));
+  const image = current && getAtPath(current.spec, 'TaskTemplate.ContainerSpec.Image');
+  const Platforms = current && getAtPath(current.spec, 'TaskTemplate.Placement.Platforms');
+  const isSame = desiredImage.includes('@')
+    ? desiredImage === image
+    : current?.spec.Labels?.[imageLabel] === (desired.Labels as Json)[imageLabel];
+  const task = desired.TaskTemplate as Json;
+  if (!image || !isSame) return desired;
   const ContainerSpec = { ...(task.ContainerSpec as Json), Image: image };
   const Placement = { ...Object(task.Placement), ...(Platforms != null && { Platforms }) };
-  return { ...wanted, TaskTemplate: { ...task, ContainerSpec, Placement } };
+  return { ...desired, TaskTemplate: { ...task, ContainerSpec, Placement } };
 };
 
-export type Difference = { changes: Change[]; restartsTasks: boolean };
+export type SpecDiff = { changes: Change[]; restartsTasks: boolean };
 
-/** @param networkName of an id or a name */
-export const differenceOf = (
-  present: { spec: Json },
-  wanted: Json,
+/** @param networkName resolves a network id or name to its name. */
+export const diffServiceSpec = (
+  current: { spec: Json },
+  desired: Json,
   networkName: (target: string) => string,
-): Difference => {
-  const [before, after] = [asEngineShows(present.spec, networkName), asEngineShows(wanted, networkName)];
-  // The paths are shortened, so the redaction is told which part of a spec they start in.
-  const changes = diffValues(readable(before), readable(after)).map((change) => ({
+): SpecDiff => {
+  const [before, after] = [
+    withEngineDefaults(current.spec, networkName),
+    withEngineDefaults(desired, networkName),
+  ];
+  // The paths are flattened, so redaction needs a prefix that names the part of the spec.
+  const changes = diffValues(flattenSpec(before), flattenSpec(after)).map((change) => ({
     ...redactFields({ ...change, path: `ContainerSpec.${change.path}` }),
     path: change.path,
   }));
-  return { changes, restartsTasks: isOfTasks(before, after) };
+  return { changes, restartsTasks: requiresNewTasks(before, after) };
 };

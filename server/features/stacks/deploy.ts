@@ -1,5 +1,5 @@
-// deployStack: docker stack deploy as one operation. Networks, secrets and configs first, then all services side by side.
-// https://docs.docker.com/reference/cli/docker/stack/deploy/
+// The deployStack action: `docker stack deploy` as one operation. It creates networks, secrets and configs
+// first, then deploys all services in parallel. https://docs.docker.com/reference/cli/docker/stack/deploy/
 
 import * as z from 'zod';
 import type { Made, Stack } from '../../../stack-file/stack.ts';
@@ -16,54 +16,67 @@ import type { SwarmState } from '../../swarm/services/state.ts';
 import { isStuck } from '../../swarm/services/stuck.ts';
 import type { Service } from '../../swarm/services/swarm-service.ts';
 import { mixedEngines } from '../../swarm/services/warnings.ts';
-import { goOnAfterRestart, keptOf } from './after-restart.ts';
-import { byName } from './by-name.ts';
-import { carryOutPlan } from './carry-out.ts';
-import { forbidden, lackingFor, mayWrite, type StacksDeps, warningsOf } from './checks.ts';
+import { listUnchangedSteps, resumeAfterRestart } from './after-restart.ts';
+import { indexByName } from './by-name.ts';
+import { executeDeployment } from './carry-out.ts';
+import {
+  findMissingPermissions,
+  getWritableKinds,
+  missingPermissionsFailure,
+  type StacksDeps,
+  toStackFileWarnings,
+} from './checks.ts';
 import { withConcurrencyLimits } from './concurrency.ts';
-import type { DeployPlan, Given } from './deployment.ts';
+import type { DeployInput, DeployPlan } from './deployment.ts';
 import { planStack } from './make-plan.ts';
-import { atPlace, type Step } from './plan.ts';
-import { type ParseStack, readSource, sourceInput, sourceSecrets, stackName } from './source.ts';
+import { type StackStep, withLocation } from './plan.ts';
+import {
+  loadStack,
+  type ParseStack,
+  stackNameSchema,
+  stackSourceFields,
+  stackSourceSecretFields,
+} from './source.ts';
 
-const flag = optional(z.boolean(), false);
-const input = z.object({
+const flagSchema = optional(z.boolean(), false);
+const inputSchema = z.object({
   cluster: z.string().min(1).max(255),
-  stack: stackName,
-  ...sourceInput,
-  prune: flag,
-  detach: flag,
-  rollbackOnFailure: flag,
+  stack: stackNameSchema,
+  ...stackSourceFields,
+  prune: flagSchema,
+  detach: flagSchema,
+  rollbackOnFailure: flagSchema,
   deadlineSeconds: deadlineInput,
 });
-type Input = z.output<typeof input>;
+type Input = z.output<typeof inputSchema>;
 
 type Targets = ResolvedAction<DeployPlan>['targets'];
 /**
- * What the intent names, and what is locked before the cluster is read: with the ids of services as they were seen last. The
- * one read that counts is that of `judge`, which also knows what is new since.
+ * Lists the targets to record and lock before the cluster is read, using the last observed service ids. The
+ * authoritative read happens in `validate`, which also finds newer services.
  */
-const intended = (stack: Stack, known: readonly Service[], prune: boolean): Targets => {
-  const of = (kind: string, made: readonly Made[]) => made.map(({ name }) => ({ kind, id: null, name }));
-  const own = known.filter((service) => getStackName(service) === stack.name);
-  const [current, desired] = [byName(own), byName(stack.services)];
+const listIntendedTargets = (stack: Stack, observedServices: readonly Service[], prune: boolean): Targets => {
+  const toTargets = (kind: string, objects: readonly Made[]) =>
+    objects.map(({ name }) => ({ kind, id: null, name }));
+  const stackServices = observedServices.filter((service) => getStackName(service) === stack.name);
+  const [current, desired] = [indexByName(stackServices), indexByName(stack.services)];
   return [
-    ...of('NETWORK', stack.networks),
-    ...of('SECRET', stack.secrets),
-    ...of('CONFIG', stack.configs),
+    ...toTargets('NETWORK', stack.networks),
+    ...toTargets('SECRET', stack.secrets),
+    ...toTargets('CONFIG', stack.configs),
     ...stack.services.map(({ name }) => {
       const id = current.get(name)?.id ?? null;
       return { kind: 'SERVICE', id, name };
     }),
-    ...own
+    ...stackServices
       .filter((service) => prune && !desired.has(service.name))
       .map(({ id, name }) => ({ kind: 'SERVICE', id, name })),
   ];
 };
 
-/** Those that the file has, and what is removed with `prune`. */
-const targetsOf = (steps: readonly Step[]): Targets => {
-  const isService = ({ kind }: Step): boolean => kind === 'SERVICE';
+/** Returns the objects in the file, plus the services that `prune` removes. */
+const stepsToTargets = (steps: readonly StackStep[]): Targets => {
+  const isService = ({ kind }: StackStep): boolean => kind === 'SERVICE';
   const inFile = steps.filter(({ place }) => place);
   return [
     ...inFile.filter((step) => !isService(step)),
@@ -72,24 +85,27 @@ const targetsOf = (steps: readonly Step[]): Targets => {
   ].map(({ kind, id, name }) => ({ kind, id, name }));
 };
 
-const locksOf = (targets: Targets): string[] =>
+const getServiceLockKeys = (targets: Targets): string[] =>
   targets.flatMap(({ kind, id }) => (kind === 'SERVICE' && id ? [lockOf(id)] : []));
-/** For a service that another deployment has made since, and that is being changed. */
-const serviceWaitMs = 60_000;
+/**
+ * How long to wait for the lock of a service that another deployment has created since and that is being
+ * changed.
+ */
+const serviceLockTimeoutMs = 60_000;
 
-/** Two deployments of a stack, and its removal, run one after the other. */
-export const stackLock = (clusterId: string, stack: string): string => `stack:${clusterId}:${stack}`;
+/** Serializes the deployments and the removal of a stack. */
+export const stackLockKey = (clusterId: string, stack: string): string => `stack:${clusterId}:${stack}`;
 
 export const deployStackAction = (
   deps: { state: Pick<SwarmState, 'services'>; parseStack: ParseStack } & StacksDeps,
 ): Action<Input, DeployPlan> => {
-  /** What was read of the caller's files lives as long as its operation, in memory alone. */
-  const held = new WeakMap<DeployPlan, Given>();
+  /** The caller's parsed files are held only in memory, for the lifetime of the operation. */
+  const inputsByPlan = new WeakMap<DeployPlan, DeployInput>();
   return {
     name: 'deployStack',
     permission: 'service:write',
-    input: input as unknown as z.ZodType<Input>,
-    secrets: sourceSecrets,
+    input: inputSchema as unknown as z.ZodType<Input>,
+    secrets: stackSourceSecretFields,
     namedTargets: ({ stack }) => [{ kind: 'STACK', name: stack }],
     resolve: async (
       { cluster: ref, stack: name, prune, detach, rollbackOnFailure, deadlineSeconds, ...source },
@@ -102,14 +118,15 @@ export const deployStackAction = (
           'leave one of them out',
         );
       const { id: clusterId } = findWritableCluster(deps, ref, requester);
-      const stack = await readSource(deps, clusterId, name, source);
-      const may = (permission: string): boolean => deps.authorize(requester.actor, permission, clusterId);
-      const given: Given = {
+      const stack = await loadStack(deps, clusterId, name, source);
+      const hasPermission = (permission: string): boolean =>
+        deps.authorize(requester.actor, permission, clusterId);
+      const deployInput: DeployInput = {
         stack,
         credentials: source.credentials,
-        may,
-        mayWrite: mayWrite(may),
-        within: deps.holders.stacksOf(requester.actor),
+        hasPermission,
+        mayWrite: getWritableKinds(hasPermission),
+        stackScope: deps.holders.stacksOf(requester.actor),
       };
       const plan = {
         clusterId,
@@ -122,48 +139,60 @@ export const deployStackAction = (
         kept: [],
         done: [],
       };
-      held.set(plan, given);
-      const known = deps.services.isCurrent(clusterId)
+      inputsByPlan.set(plan, deployInput);
+      const observedServices = deps.services.isCurrent(clusterId)
         ? deps.state.services(clusterId)
         : await deps.services.all(clusterId);
-      const targets = intended(stack, known, prune);
-      return { clusterId, plan, targets, locks: [stackLock(clusterId, name), ...locksOf(targets)] };
+      const targets = listIntendedTargets(stack, observedServices, prune);
+      return {
+        clusterId,
+        plan,
+        targets,
+        locks: [stackLockKey(clusterId, name), ...getServiceLockKeys(targets)],
+      };
     },
     interrupts: isStuck(deps),
     isReachable: ({ clusterId }) => canQueryManager(deps, clusterId),
     validate: async (plan, operation) => {
-      const given = held.get(plan);
-      if (!given) throw interrupted('the server restarted before this began, and does not store stack files');
+      const deployInput = inputsByPlan.get(plan);
+      if (!deployInput)
+        throw interrupted('the server restarted before this began, and does not store stack files');
       const cluster = getWritableCluster(deps, plan.clusterId);
-      const { stack, steps, refusal, present } = await planStack(deps, plan.clusterId, given.stack, {
+      const { stack, steps, refusal, current } = await planStack(deps, plan.clusterId, deployInput.stack, {
         ...plan,
-        ...given,
+        ...deployInput,
       });
-      const lacking = lackingFor(steps, given.may);
-      if (lacking.length > 0) throw forbidden(lacking);
-      given.judged = { stack, present, steps };
-      plan.kept = keptOf(deps, plan.clusterId, steps, given);
-      // Another deployment of this stack may have ended since.
-      operation.targets = targetsOf(steps).map((target) => ({ ...target, state: 'PENDING', failure: null }));
+      const missing = findMissingPermissions(steps, deployInput.hasPermission);
+      if (missing.length > 0) throw missingPermissionsFailure(missing);
+      deployInput.validated = { stack, current, steps };
+      plan.kept = listUnchangedSteps(deps, plan.clusterId, steps, deployInput);
+      // Refresh the targets, because another deployment of this stack may have finished in the meantime.
+      operation.targets = stepsToTargets(steps).map((target) => ({
+        ...target,
+        state: 'PENDING',
+        failure: null,
+      }));
       if (refusal) {
         const { code, message, hint } = refusal.failure;
-        throw new Failure(code, atPlace(refusal.step.place, message), hint);
+        throw new Failure(code, withLocation(refusal.step.place, message), hint);
       }
-      const wrong = steps.flatMap(({ place, problems }) =>
-        problems.map((problem) => atPlace(place, problem)),
+      const problemMessages = steps.flatMap(({ place, problems }) =>
+        problems.map((problem) => withLocation(place, problem)),
       );
-      if (wrong.length > 0) throw new Failure('INVALID_ARGUMENT', wrong.join('\n'));
-      const waiting = steps.flatMap(({ name, place, waits }) =>
-        waits ? [{ code: 'NO_NODE_FITS', message: atPlace(place, `${name}: ${waits}`), target: null }] : [],
+      if (problemMessages.length > 0) throw new Failure('INVALID_ARGUMENT', problemMessages.join('\n'));
+      const placementWarnings = steps.flatMap(({ name, place, waits }) =>
+        waits
+          ? [{ code: 'NO_NODE_FITS', message: withLocation(place, `${name}: ${waits}`), target: null }]
+          : [],
       );
-      return { warnings: [...warningsOf(stack), ...waiting, ...mixedEngines(cluster)] };
+      return { warnings: [...toStackFileWarnings(stack), ...placementWarnings, ...mixedEngines(cluster)] };
     },
     execute: async (run, plan) => {
-      const given = held.get(plan);
-      await run.acquireLocks(locksOf(run.operation.targets), serviceWaitMs);
+      const deployInput = inputsByPlan.get(plan);
+      await run.acquireLocks(getServiceLockKeys(run.operation.targets), serviceLockTimeoutMs);
       const limited = withConcurrencyLimits(deps);
-      if (given) await carryOutPlan(limited, run, plan, given);
-      else await goOnAfterRestart(limited, run, plan);
+      if (deployInput) await executeDeployment(limited, run, plan, deployInput);
+      else await resumeAfterRestart(limited, run, plan);
     },
   };
 };

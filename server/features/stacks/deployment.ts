@@ -1,13 +1,13 @@
-// What a deployment knows: its plan, which is stored, and what it holds in memory alone.
+// The state of a deployment: its stored plan, and the data that is held only in memory.
 
 import type { Stack } from '../../../stack-file/stack.ts';
 import type { Run } from '../../operations/action.ts';
 import type { Rights } from '../../swarm/services/privileged.ts';
 import type { StacksDeps } from './checks.ts';
-import type { Taken } from './last-deployment.ts';
-import type { Step } from './plan.ts';
-import type { Present } from './present.ts';
-import type { Comparing } from './versions.ts';
+import type { StackChangeLog } from './last-deployment.ts';
+import type { StackStep } from './plan.ts';
+import type { StackState } from './present.ts';
+import type { ValueComparisonContext } from './versions.ts';
 
 export type DeployPlan = {
   clusterId: string;
@@ -16,33 +16,36 @@ export type DeployPlan = {
   detach: boolean;
   rollbackOnFailure: boolean;
   deadlineSeconds: number;
-  /** What is as the files want it, so that nothing is sent: tells it after a restart from what was not sent yet. */
-  kept: Pick<Step, 'kind' | 'name'>[];
-} & Taken &
+  /**
+   * The objects that already match the files, so that nothing is sent. After a restart, this distinguishes
+   * them from those that were not sent yet.
+   */
+  kept: Pick<StackStep, 'kind' | 'name'>[];
+} & StackChangeLog &
   Rights;
 
-/** What is to be done, and the cluster as it was compared with. */
-type Judged = { stack: Stack; present: Present; steps: readonly Step[] };
+/** The planned steps, and the cluster state that they were compared with. */
+type ValidatedDeployment = { stack: Stack; current: StackState; steps: readonly StackStep[] };
 
-/** What was read of the caller’s files. */
-export type Given = {
+/** The caller's parsed files and permissions. */
+export type DeployInput = {
   stack: Stack;
   credentials: string | null;
-  may: (permission: string) => boolean;
-  mayWrite: Comparing['mayWrite'];
-  within: readonly string[] | null;
-  judged?: Judged;
+  hasPermission: (permission: string) => boolean;
+  mayWrite: ValueComparisonContext['mayWrite'];
+  stackScope: readonly string[] | null;
+  validated?: ValidatedDeployment;
 };
 
 /**
- * What the steps of a deployment share. `renewed`: networks that were made anew, by the id that they had. `written`: the
- * services that were sent, by id, and whether each was still as it was compared.
+ * The state that the steps of a deployment share. `recreatedNetworks` is keyed by the network's old id.
+ * `written` maps the id of each sent service to whether it was still at the version that was compared.
  */
-export type Context = {
-  parts: StacksDeps;
+export type DeployContext = {
+  deps: StacksDeps;
   run: Run;
   plan: DeployPlan;
   credentials: string | null;
-  renewed: Map<string, Promise<void>>;
+  recreatedNetworks: Map<string, Promise<void>>;
   written: Map<string, boolean>;
-} & Judged;
+} & ValidatedDeployment;

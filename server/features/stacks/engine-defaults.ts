@@ -1,5 +1,5 @@
-// A ServiceSpec as an engine shows it: with what it adds where nothing was said, and names in the place of ids.
-// Without that, a service would differ from the specification that made it.
+// Normalizes a ServiceSpec to the form that an engine returns: with its defaults filled in, and with names
+// instead of ids. Otherwise a service would differ from the spec that created it.
 
 import { getAtPath, isObject, type Json } from '../../../shared/json.ts';
 import {
@@ -9,83 +9,83 @@ import {
 } from '../../../shared/service-defaults.ts';
 import { filled } from '../../../stack-file/converting.ts';
 
-const amountsOf: Record<string, Json> = {
+const modeDefaults: Record<string, Json> = {
   Replicated: { Replicas: 1 },
   ReplicatedJob: { MaxConcurrent: 1, TotalCompletions: 1 },
 };
 
-const objectIn = (from: unknown, path: string): Json => {
-  const found = getAtPath(from, path);
+const getObjectAt = (source: unknown, path: string): Json => {
+  const found = getAtPath(source, path);
   return isObject(found) ? found : {};
 };
-export const listIn = (from: unknown, path: string): readonly Json[] => {
-  const found = getAtPath(from, path);
+export const getListAt = (source: unknown, path: string): readonly Json[] => {
+  const found = getAtPath(source, path);
   return Array.isArray(found) ? found : [];
 };
-const without = ({ ...from }: Record<string, unknown>, ...keys: string[]): Json => {
-  for (const key of keys) delete from[key];
-  return from;
+const omit = ({ ...source }: Record<string, unknown>, ...keys: string[]): Json => {
+  for (const key of keys) delete source[key];
+  return source;
 };
 
-/** Empty values say the same as none; only what is there counts. */
-const tidy = (value: unknown): unknown => {
-  if (Array.isArray(value)) return value.map(tidy);
+/** An empty value is equivalent to an absent one. */
+const removeEmptyValues = (value: unknown): unknown => {
+  if (Array.isArray(value)) return value.map(removeEmptyValues);
   if (!isObject(value)) return value;
   return Object.fromEntries(
     Object.entries(value)
-      .map(([key, each]) => [key, tidy(each)] as const)
+      .map(([key, item]) => [key, removeEmptyValues(item)] as const)
       .filter(
-        ([, each]) =>
-          each != null && each !== '' && !(typeof each === 'object' && Object.keys(each).length === 0),
+        ([, item]) =>
+          item != null && item !== '' && !(typeof item === 'object' && Object.keys(item).length === 0),
       ),
   );
 };
 
-const policyOf = (given: Json): Json =>
-  Object.keys(given).length === 0
+const withUpdateDefaults = (policy: Json): Json =>
+  Object.keys(policy).length === 0
     ? defaultUpdateConfig
-    : { ...defaultUpdateConfig, Parallelism: 0, ...filled(given) };
+    : { ...defaultUpdateConfig, Parallelism: 0, ...filled(policy) };
 
-const inOrder = (list: readonly Json[]): Json[] =>
+const sortByJson = (list: readonly Json[]): Json[] =>
   list.toSorted((a, b) => (JSON.stringify(a) < JSON.stringify(b) ? -1 : 1));
 
-/** @param networkName of an id or a name */
-export const asEngineShows = (spec: Json, networkName: (target: string) => string): Json => {
-  const container = objectIn(spec, 'TaskTemplate.ContainerSpec');
-  const [[mode, amounts] = []] = Object.entries(objectIn(spec, 'Mode'));
-  const files = (kind: string): Json[] =>
-    inOrder(listIn(container, `${kind}s`).map((file) => without(file, `${kind}ID`)));
-  return tidy({
+/** @param networkName resolves a network id or name to its name. */
+export const withEngineDefaults = (spec: Json, networkName: (target: string) => string): Json => {
+  const container = getObjectAt(spec, 'TaskTemplate.ContainerSpec');
+  const [[mode, modeSettings] = []] = Object.entries(getObjectAt(spec, 'Mode'));
+  const normalizeFiles = (kind: string): Json[] =>
+    sortByJson(getListAt(container, `${kind}s`).map((file) => omit(file, `${kind}ID`)));
+  return removeEmptyValues({
     ...spec,
     TaskTemplate: {
       Runtime: 'container',
-      ...without(objectIn(spec, 'TaskTemplate'), 'ForceUpdate'),
+      ...omit(getObjectAt(spec, 'TaskTemplate'), 'ForceUpdate'),
       ContainerSpec: {
         StopGracePeriod: defaultStopGracePeriodNs,
         Isolation: 'default',
         ...container,
-        Privileges: tidy(filled(objectIn(container, 'Privileges'))),
+        Privileges: removeEmptyValues(filled(getObjectAt(container, 'Privileges'))),
         // The managers have no such field.
-        Mounts: listIn(container, 'Mounts').map((mount) => without(mount, 'Consistency')),
-        Secrets: files('Secret'),
-        Configs: files('Config'),
+        Mounts: getListAt(container, 'Mounts').map((mount) => omit(mount, 'Consistency')),
+        Secrets: normalizeFiles('Secret'),
+        Configs: normalizeFiles('Config'),
       },
-      RestartPolicy: { ...defaultRestartPolicy, ...objectIn(spec, 'TaskTemplate.RestartPolicy') },
-      Networks: listIn(spec, 'TaskTemplate.Networks').map(({ Target, ...rest }) => ({
+      RestartPolicy: { ...defaultRestartPolicy, ...getObjectAt(spec, 'TaskTemplate.RestartPolicy') },
+      Networks: getListAt(spec, 'TaskTemplate.Networks').map(({ Target, ...rest }) => ({
         ...rest,
         Target: networkName(String(Target)),
       })),
     },
     Mode: mode,
-    ...amountsOf[mode ?? ''],
-    ...(isObject(amounts) && amounts),
-    UpdateConfig: policyOf(objectIn(spec, 'UpdateConfig')),
-    RollbackConfig: policyOf(objectIn(spec, 'RollbackConfig')),
+    ...modeDefaults[mode ?? ''],
+    ...(isObject(modeSettings) && modeSettings),
+    UpdateConfig: withUpdateDefaults(getObjectAt(spec, 'UpdateConfig')),
+    RollbackConfig: withUpdateDefaults(getObjectAt(spec, 'RollbackConfig')),
     EndpointSpec: {
       Mode: 'vip',
-      ...objectIn(spec, 'EndpointSpec'),
-      Ports: inOrder(
-        listIn(spec, 'EndpointSpec.Ports').map((port) => ({
+      ...getObjectAt(spec, 'EndpointSpec'),
+      Ports: sortByJson(
+        getListAt(spec, 'EndpointSpec.Ports').map((port) => ({
           Protocol: 'tcp',
           PublishMode: 'ingress',
           ...port,

@@ -1,4 +1,5 @@
-// Volumes have no stack that could be looked up. For a caller who is limited to stacks, names and users tell whose they are.
+// Volumes have no stack that could be looked up. For a caller who is limited to stacks, ownership is inferred
+// from a volume's name and the services that use it.
 import { hasArbitraryTemplate, hasTemplate } from '../../../shared/spec-policy/templates.ts';
 import type { Made } from '../../../stack-file/stack.ts';
 import { getStackName, isInStacks } from '../../swarm/clusters/object-rules/stack-scope.ts';
@@ -6,7 +7,7 @@ import { seenOf } from '../../swarm/services/options.ts';
 import type { Service } from '../../swarm/services/swarm-service.ts';
 import { createForeignPrefixTest } from './stack-scope.ts';
 
-const sourcesOf = (services: readonly Pick<Service, 'mounts'>[]): string[] =>
+const listVolumeNames = (services: readonly Pick<Service, 'mounts'>[]): string[] =>
   services.flatMap(({ mounts }) =>
     mounts.flatMap(({ type, source }) => (source && !/^(?:bind|tmpfs)$/i.test(type) ? [source] : [])),
   );
@@ -14,16 +15,18 @@ const sourcesOf = (services: readonly Pick<Service, 'mounts'>[]): string[] =>
 /** Returns a function that finds a named volume of a service that is neither new in this stack nor used by it already. */
 export const createVolumeCheck = (
   stack: string,
-  within: readonly string[],
-  known: readonly Service[],
+  stackScope: readonly string[],
+  allServices: readonly Service[],
 ): ((service: Made) => string | undefined) => {
-  const own = new Set(sourcesOf(known.filter((service) => isInStacks([stack], service))));
-  const otherServices = known.filter((service) => !isInStacks(within, service));
-  const otherVolumes = [...new Set(sourcesOf(otherServices))];
+  const stackVolumes = new Set(
+    listVolumeNames(allServices.filter((service) => isInStacks([stack], service))),
+  );
+  const otherServices = allServices.filter((service) => !isInStacks(stackScope, service));
+  const otherVolumes = [...new Set(listVolumeNames(otherServices))];
   const otherPrefixes = [...new Set(otherServices.flatMap((service) => getStackName(service) ?? []))].map(
     (name) => `${name}_`,
   );
-  const hasForeignPrefix = createForeignPrefixTest(within, known);
+  const hasForeignPrefix = createForeignPrefixTest(stackScope, allServices);
 
   const isForeign = (source: string, serviceName: string): boolean => {
     if (hasArbitraryTemplate(source)) return true;
@@ -36,5 +39,7 @@ export const createVolumeCheck = (
       : otherVolumes.includes(name);
   };
   return ({ name, spec }) =>
-    sourcesOf([seenOf(spec, 'mounts')]).find((source) => !own.has(source) && isForeign(source, name));
+    listVolumeNames([seenOf(spec, 'mounts')]).find(
+      (source) => !stackVolumes.has(source) && isForeign(source, name),
+    );
 };

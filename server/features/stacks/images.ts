@@ -1,4 +1,4 @@
-// The images of a stack as their registries have them now: with the digest, so that all nodes run the same one.
+// Resolves a stack's images to their current digests, so that all nodes run the same image.
 // https://github.com/docker/cli/blob/master/cli/command/stack/deploy_composefile.go
 import * as z from 'zod';
 import { getAtPath, isObject, type Json } from '../../../shared/json.ts';
@@ -15,16 +15,16 @@ import {
   withDigest,
 } from '../../swarm/registries/read-image.ts';
 import type { Registries } from '../../swarm/registries/saved.ts';
-import { byName } from './by-name.ts';
-import type { PresentService } from './present.ts';
+import { indexByName } from './by-name.ts';
+import type { DeployedService } from './present.ts';
 
-/** When registries are asked: for every image, for those that the file changed, or never. */
-export const resolveImageInput = optional(z.enum(['ALWAYS', 'CHANGED', 'NEVER'])).transform(
-  (when) => when ?? 'ALWAYS',
+/** When registries are queried: for every image, only for images that the file changed, or never. */
+export const resolveImageSchema = optional(z.enum(['ALWAYS', 'CHANGED', 'NEVER'])).transform(
+  (mode) => mode ?? 'ALWAYS',
 );
-export type ResolveImage = z.output<typeof resolveImageInput>;
+export type ResolveImage = z.output<typeof resolveImageSchema>;
 
-const imageOf = ({ spec }: { spec: Json }): string =>
+const getImage = ({ spec }: { spec: Json }): string =>
   String(getAtPath(spec, 'TaskTemplate.ContainerSpec.Image'));
 
 const withImage = <Service extends Made>(
@@ -47,21 +47,26 @@ const withImage = <Service extends Made>(
   };
 };
 
-/** What an engine gets with a service; null: it has what it needs. @param given credentials of the caller */
-export const loginFor = (
+/**
+ * Returns the registry credentials to send with a service, or null if none need to be sent.
+ * @param credentials the caller's credentials.
+ */
+export const getRegistryAuth = (
   registries: Registries,
   clusterId: string,
-  wanted: Json,
-  found: PresentService | null,
-  given: string | null,
+  desiredSpec: Json,
+  existing: DeployedService | null,
+  credentials: string | null,
 ): string | null =>
   registryAuthFor(registries, clusterId, {
-    after: pulledOf(wanted),
-    before: found && pulledOf(found.spec),
-    given,
+    after: pulledOf(desiredSpec),
+    before: existing && pulledOf(existing.spec),
+    given: credentials,
   });
 
-/** Where a registry does not answer the image stays as it is written, with a warning. */
+/**
+ * Pins images to digests. If a registry does not respond, the image stays as written and a warning is added.
+ */
 export const withDigests = async (
   deps: ManagerDeps & { registries: Registries },
   clusterId: string,
@@ -69,47 +74,50 @@ export const withDigests = async (
   {
     when,
     credentials,
-    present,
-  }: { when: ResolveImage; credentials: string | null; present: readonly PresentService[] },
+    current: present,
+  }: { when: ResolveImage; credentials: string | null; current: readonly DeployedService[] },
 ): Promise<Stack> => {
-  const current = byName(present);
-  const isAsked = (service: Made): boolean => {
+  const current = indexByName(present);
+  const shouldResolve = (service: Made): boolean => {
     if (when === 'NEVER') return false;
     const label = current.get(service.name)?.spec.Labels?.[imageLabel];
     return when === 'ALWAYS' || label !== (service.spec.Labels as Json)[imageLabel];
   };
-  /** Services that already run this digest keep their platforms, so a silent registry costs them nothing. */
+  /**
+   * Services that already run this digest keep their platforms, so an unresponsive registry does not affect
+   * them.
+   */
   const isDeployed = (image: string): boolean =>
     hasDigest(image) &&
     stack.services
-      .filter((service) => imageOf(service) === image)
+      .filter((service) => getImage(service) === image)
       .every(({ name }) => {
         const deployed = current.get(name);
-        return deployed !== undefined && imageOf(deployed) === image;
+        return deployed !== undefined && getImage(deployed) === image;
       });
-  const images = [...new Set(stack.services.filter(isAsked).map(imageOf))];
-  const firstUsers = new Map(stack.services.toReversed().map((service) => [imageOf(service), service]));
+  const images = [...new Set(stack.services.filter(shouldResolve).map(getImage))];
+  const firstUsers = new Map(stack.services.toReversed().map((service) => [getImage(service), service]));
   const warnings = [...stack.warnings];
-  const found = new Map<string, RegistryImage>();
+  const resolved = new Map<string, RegistryImage>();
   await Promise.all(
     images.map(async (image) => {
       const service = firstUsers.get(image) as Made;
       const after = pulledOf(service.spec);
       const auth = registryAuthFor(deps.registries, clusterId, { after, before: null, given: credentials });
-      const answer = await readImage(deps, clusterId, image, auth);
-      if (typeof answer !== 'string') found.set(image, answer);
+      const result = await readImage(deps, clusterId, image, auth);
+      if (typeof result !== 'string') resolved.set(image, result);
       else if (!isDeployed(image))
         warnings.push({
           ...service.place,
           path: `services.${service.key}.image`,
-          message: unresolvedWarning(image, answer),
+          message: unresolvedWarning(image, result),
         });
     }),
   );
   const services = stack.services.map((service) => {
-    const image = found.get(imageOf(service));
-    return image && isAsked(service)
-      ? withImage(service, withDigest(imageOf(service), image), image.platforms)
+    const image = resolved.get(getImage(service));
+    return image && shouldResolve(service)
+      ? withImage(service, withDigest(getImage(service), image), image.platforms)
       : service;
   });
   return { ...stack, services, warnings };

@@ -1,25 +1,28 @@
-// The last deployment of a stack that can be taken back, by the record of its operation.
+// Finds the last deployment of a stack that can be rolled back, from the stored operations.
 import { isOpen } from '../../../shared/operation-states.ts';
 import type { Database } from '../../platform/database/database.ts';
 import { readPastEvents } from '../../platform/events/past-events.ts';
 import { Failure } from '../../platform/failure.ts';
 import { isSetByPeople } from '../../swarm/objects/compare.ts';
-import type { Done } from './restore.ts';
+import type { AppliedChange } from './restore.ts';
 
-/** What plans of `deployStack` and `rollbackStack` have in common. `restored`: a deployment tried to roll itself back. */
-export type Taken = { stack: string; done: Done[]; restored?: boolean };
-export type LastDeployment = { id: string; endedAt: Date; done: Done[] };
+/**
+ * The fields that the plans of `deployStack` and `rollbackStack` share. `restored` is set if a deployment
+ * tried to roll itself back.
+ */
+export type StackChangeLog = { stack: string; done: AppliedChange[]; restored?: boolean };
+export type LastDeployment = { id: string; endedAt: Date; done: AppliedChange[] };
 
-const maxLookedAt = 50;
+const maxScannedOperations = 50;
 const maxEvents = 200;
 
-const withoutEffect: ReadonlySet<string> = new Set(['REFUSED', 'FAILED', 'EXPIRED']);
+const statesWithoutEffect: ReadonlySet<string> = new Set(['REFUSED', 'FAILED', 'EXPIRED']);
 
 /**
  * The ids of the objects that an operation rolled back, may have rolled back, or found without a previous version.
  * Commands are stored before they are sent, so an object without one was not touched.
  */
-const rolledBackIds = async (db: Database, operationId: string): Promise<string[]> => {
+const readRolledBackIds = async (db: Database, operationId: string): Promise<string[]> => {
   const commands = await db.read.command.findMany({
     where: { operationId, OR: [{ step: { startsWith: 'restore:' } }, { step: { startsWith: 'remove:' } }] },
     select: { step: true, state: true, failureJson: true },
@@ -27,7 +30,7 @@ const rolledBackIds = async (db: Database, operationId: string): Promise<string[
   return commands
     .filter(
       ({ state, failureJson }) =>
-        !withoutEffect.has(state) || JSON.parse(failureJson ?? 'null')?.code === 'NO_PREVIOUS_SPEC',
+        !statesWithoutEffect.has(state) || JSON.parse(failureJson ?? 'null')?.code === 'NO_PREVIOUS_SPEC',
     )
     .map(({ step }) => step.split(':')[1] ?? '');
 };
@@ -36,7 +39,7 @@ const rolledBackIds = async (db: Database, operationId: string): Promise<string[
  * `done` leaves out what an earlier rollback restored, because a second rollback would bring the deployment back.
  * @throws Failure NO_PREVIOUS_SPEC; BUSY while the stack is being deployed
  */
-export const lastDeployment = async (
+export const findLastDeployment = async (
   db: Database,
   clusterId: string,
   stack: string,
@@ -49,14 +52,14 @@ export const lastDeployment = async (
       planJson: { contains: `"stack":${JSON.stringify(stack)}` },
     },
     orderBy: { id: 'desc' },
-    take: maxLookedAt,
+    take: maxScannedOperations,
   });
   const rolledBack = new Set<string>();
   for (const { id, action, state, planJson, endedAt } of rows) {
-    const { plan }: { plan: Taken } = JSON.parse(planJson ?? '{"plan":{}}');
+    const { plan }: { plan: StackChangeLog } = JSON.parse(planJson ?? '{"plan":{}}');
     if (plan.stack !== stack) continue;
     if (isOpen(state)) {
-      // What it changes is not known before its end.
+      // The changes of a running deployment are not known until it ends.
       if (action === 'deployStack')
         throw new Failure(
           'BUSY',
@@ -66,9 +69,9 @@ export const lastDeployment = async (
       continue;
     }
     if (action === 'rollbackStack' || plan.restored)
-      for (const each of await rolledBackIds(db, id)) rolledBack.add(each);
+      for (const item of await readRolledBackIds(db, id)) rolledBack.add(item);
     if (action === 'rollbackStack' || plan.done.length === 0) continue;
-    const done = plan.done.filter((each) => !rolledBack.has(each.id));
+    const done = plan.done.filter((item) => !rolledBack.has(item.id));
     if (rolledBack.size > 0 && !done.some(({ kind, did }) => kind === 'SERVICE' && did !== 'REMOVE'))
       throw new Failure(
         'NO_PREVIOUS_SPEC',
@@ -90,22 +93,27 @@ export const lastDeployment = async (
   );
 };
 
-/** Names of services that were changed after it: their previous version is that of the deployment itself. */
-export const changedSince = async (
+/**
+ * Returns the names of the services that were changed after the deployment. Their previous version is the
+ * deployment's own.
+ */
+export const findServicesChangedSince = async (
   { sql }: Database,
-  { id: own, endedAt, done }: LastDeployment,
+  { id: deploymentId, endedAt, done }: LastDeployment,
 ): Promise<string[]> => {
   const updated = done.filter(({ kind, did }) => kind === 'SERVICE' && did === 'UPDATE');
-  const found = await Promise.all(
+  const names = await Promise.all(
     updated.map(async ({ id, name, isChanged = false }) => {
       if (isChanged) return [name];
       const events = await readPastEvents(sql, { topic: 'SERVICE', subjectId: id, first: maxEvents });
       const isChangedSince = events.some(
         ({ at, operationId, changes }) =>
-          at > endedAt && operationId !== own && changes.some((change) => isSetByPeople('SERVICE', change)),
+          at > endedAt &&
+          operationId !== deploymentId &&
+          changes.some((change) => isSetByPeople('SERVICE', change)),
       );
       return isChangedSince ? [name] : [];
     }),
   );
-  return found.flat();
+  return names.flat();
 };

@@ -1,25 +1,26 @@
-// A stack's service as a command creates it: with nothing that the file does not say.
+// Prepares a stack's service spec for creation, so that it contains only what the file declares.
 import { isObject, type Json } from '../../../shared/json.ts';
 
-const policy = { FailureAction: null, Monitor: null, MaxFailureRatio: null, Order: null };
-const restart = { Condition: null, Delay: null, MaxAttempts: null };
+const nullUpdatePolicy = { FailureAction: null, Monitor: null, MaxFailureRatio: null, Order: null };
+const nullRestartPolicy = { Condition: null, Delay: null, MaxAttempts: null };
 
-const over = (nothing: Json, given: unknown): unknown => (isObject(given) ? { ...nothing, ...given } : given);
+const withNulls = (nulls: Json, value: unknown): unknown =>
+  isObject(value) ? { ...nulls, ...value } : value;
 
 /**
- * Agents add docker's defaults of `service create` to a policy with some values. Later deployments replace the whole
- * specification, without them, so all tasks would restart. Null keeps a default out.
+ * Agents add the defaults of `docker service create` to a partial policy. A later deployment replaces the
+ * whole spec without them, which would restart all tasks. An explicit null suppresses a default.
  */
-export const asNewService = (spec: Json): Json => {
+export const toCreateSpec = (spec: Json): Json => {
   const { TaskTemplate, UpdateConfig, RollbackConfig, ...rest } = spec;
   const task = TaskTemplate as Json;
   return {
     ...rest,
     TaskTemplate: {
       ...task,
-      ...(task.RestartPolicy != null && { RestartPolicy: over(restart, task.RestartPolicy) }),
+      ...(task.RestartPolicy != null && { RestartPolicy: withNulls(nullRestartPolicy, task.RestartPolicy) }),
     },
-    ...(UpdateConfig != null && { UpdateConfig: over(policy, UpdateConfig) }),
-    ...(RollbackConfig != null && { RollbackConfig: over(policy, RollbackConfig) }),
+    ...(UpdateConfig != null && { UpdateConfig: withNulls(nullUpdatePolicy, UpdateConfig) }),
+    ...(RollbackConfig != null && { RollbackConfig: withNulls(nullUpdatePolicy, RollbackConfig) }),
   };
 };

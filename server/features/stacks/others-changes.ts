@@ -1,4 +1,5 @@
-// What others did to the services of a stack while it was deployed: a deployment neither hides it nor claims it as its own.
+// Detects changes that others made to a stack's services during a deployment, so that the deployment neither
+// hides nor claims them.
 import { isDeepStrictEqual } from 'node:util';
 import { isObject } from '../../../shared/json.ts';
 import { hiddenValue } from '../../../shared/redact.ts';
@@ -7,72 +8,84 @@ import type { Target } from '../../operations/operation.ts';
 import { Failure, ignoreFailure, toFailureInfo } from '../../platform/failure.ts';
 import { mapInSlices } from '../../platform/time-slices.ts';
 import { shown } from '../../swarm/services/differences.ts';
-import { byName } from './by-name.ts';
-import { differenceOf, withImageOf } from './compare.ts';
-import type { Context } from './deployment.ts';
-import { atPlace, namesOf } from './plan.ts';
-import { type PresentService, readServicesOf } from './present.ts';
+import { indexByName } from './by-name.ts';
+import { diffServiceSpec, withDeployedImage } from './compare.ts';
+import type { DeployContext } from './deployment.ts';
+import { createNetworkNameResolver, withLocation } from './plan.ts';
+import { type DeployedService, readStackServices } from './present.ts';
 
-/** Docker keeps the version that was written over, so only one writer means: that is the one that was compared. */
-const isAlone = (before: PresentService | null, now: PresentService, isWritten: boolean): boolean =>
+/** Docker keeps the overwritten spec. If there was no other writer, it equals the spec that was compared. */
+const isOnlyWriter = (
+  before: DeployedService | null,
+  current: DeployedService,
+  isWritten: boolean,
+): boolean =>
   isWritten
-    ? isDeepStrictEqual(now.previous, before?.spec ?? null)
-    : isDeepStrictEqual(now.spec, before?.spec);
+    ? isDeepStrictEqual(current.previous, before?.spec ?? null)
+    : isDeepStrictEqual(current.spec, before?.spec);
 
-export const goneMeanwhile = (name: string): Failure =>
+export const removedDuringDeployment = (name: string): Failure =>
   new Failure(
     'SERVICE_NOT_FOUND',
     `${name} was removed during this deployment`,
     'to create it, deploy the stack again',
   );
 
-/** One read, and none where nothing was written, or a detached deployment wrote over what it had compared. */
-export const findOthersChanges = async ({
-  parts,
+/**
+ * Needs one read. The read is skipped if nothing was written, or if a detached deployment only overwrote the
+ * versions that it had compared.
+ */
+export const detectConcurrentChanges = async ({
+  deps,
   run,
   plan,
-  present,
+  current,
   stack,
   written,
-}: Context): Promise<void> => {
+}: DeployContext): Promise<void> => {
   if (written.size === 0 || (plan.detach && [...written.values()].every(Boolean))) return;
-  const services = await readServicesOf(parts, plan.clusterId, plan.stack).catch(ignoreFailure);
+  const services = await readStackServices(deps, plan.clusterId, plan.stack).catch(ignoreFailure);
   if (services === null) return;
   const { targets } = run.operation;
-  const made = new Map(targets.map(({ id, name }) => [id, name]));
-  const networkName = namesOf({ ...present, services: [...present.services, ...services] });
-  const changed = (from: unknown, to: unknown): string[] =>
+  const targetNames = new Map(targets.map(({ id, name }) => [id, name]));
+  const networkName = createNetworkNameResolver({ ...current, services: [...current.services, ...services] });
+  const describeChanges = (from: unknown, to: unknown): string[] =>
     isObject(from) && isObject(to)
-      ? differenceOf({ spec: from }, to, (id) => made.get(id) ?? networkName(id)).changes.map(
+      ? diffServiceSpec({ spec: from }, to, (id) => targetNames.get(id) ?? networkName(id)).changes.map(
           ({ path, old, new: next }) =>
             old === hiddenValue || next === hiddenValue ? path : `${path} ${shown(old)} → ${shown(next)}`,
         )
       : [];
-  const byId = (all: readonly PresentService[]) => new Map(all.map((service) => [service.id, service]));
-  const [earlier, current, desired] = [byId(present.services), byId(services), byName(stack.services)];
-  const look = (target: Target, { spec, place }: Made): void => {
-    const now = current.get(target.id ?? '');
-    if (!now) {
-      const { code, message, hint } = goneMeanwhile(target.name);
+  const byId = (all: readonly DeployedService[]) => new Map(all.map((service) => [service.id, service]));
+  const [initial, latest, desired] = [byId(current.services), byId(services), indexByName(stack.services)];
+  const checkTarget = (target: Target, { spec, place }: Made): void => {
+    const deployed = latest.get(target.id ?? '');
+    if (!deployed) {
+      const { code, message, hint } = removedDuringDeployment(target.name);
       target.state = 'FAILED';
-      target.failure = toFailureInfo(new Failure(code, atPlace(place, message), hint));
+      target.failure = toFailureInfo(new Failure(code, withLocation(place, message), hint));
       return;
     }
-    const before = earlier.get(now.id) ?? null;
-    if (isAlone(before, now, written.has(now.id))) return;
-    const wanted = withImageOf(spec, before);
-    const later = changed(wanted, now.spec);
-    const lost = changed(wanted, now.previous).length > 0 ? changed(before?.spec, now.previous) : [];
+    const before = initial.get(deployed.id) ?? null;
+    if (isOnlyWriter(before, deployed, written.has(deployed.id))) return;
+    const desiredSpec = withDeployedImage(spec, before);
+    const laterChanges = describeChanges(desiredSpec, deployed.spec);
+    const overwrittenChanges =
+      describeChanges(desiredSpec, deployed.previous).length > 0
+        ? describeChanges(before?.spec, deployed.previous)
+        : [];
     const warn = (message: string): void =>
       run.warn({ code: 'CHANGED_BY_OTHERS', message: `${target.name} ${message}`, target: target.id });
-    if (later.length > 0) {
-      warn(`was changed during this deployment, and differs from the files now: ${later.join('; ')}`);
+    if (laterChanges.length > 0) {
+      warn(`was changed during this deployment, and differs from the files now: ${laterChanges.join('; ')}`);
       for (const done of plan.done) if (done.id === target.id) done.isChanged = true;
-    } else if (lost.length > 0)
-      warn(`was changed during this deployment, which replaced that change: ${lost.join('; ')}`);
+    } else if (overwrittenChanges.length > 0)
+      warn(
+        `was changed during this deployment, which replaced that change: ${overwrittenChanges.join('; ')}`,
+      );
   };
   await mapInSlices(targets, (target) => {
     const service = target.kind === 'SERVICE' ? desired.get(target.name) : undefined;
-    if (service && target.state === 'SUCCEEDED') look(target, service);
+    if (service && target.state === 'SUCCEEDED') checkTarget(target, service);
   });
 };

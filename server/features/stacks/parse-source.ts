@@ -1,12 +1,12 @@
-// Turns what a caller sent into a stack. This runs in a parser thread.
+// Parses the caller's files into a stack. This runs in a parser thread.
 import { readStack, type Stack } from '../../../stack-file/stack.ts';
 import { StackFileError } from '../../../stack-file/value.ts';
 import { Failure } from '../../platform/failure.ts';
-import type { AttachmentInput, Source, StackFileInput, VariableInput } from './source.ts';
+import type { AttachmentInput, StackFileInput, StackSource, VariableInput } from './source.ts';
 
-export type SourceTexts = Pick<Source, 'files' | 'attachments' | 'variables' | 'folder'>;
+export type SourceTexts = Pick<StackSource, 'files' | 'attachments' | 'variables' | 'folder'>;
 
-/** @throws Failure BAD_USER_INPUT with the lines of everything that is wrong */
+/** @throws Failure BAD_USER_INPUT with the line of every error. */
 export const parseSource = (name: string, source: SourceTexts): Stack => {
   const files: StackFileInput[] = JSON.parse(source.files);
   const attachments: AttachmentInput[] = JSON.parse(source.attachments) ?? [];
@@ -18,18 +18,18 @@ export const parseSource = (name: string, source: SourceTexts): Stack => {
       Buffer.from(content, encoding === 'BASE64' ? 'base64' : 'utf8'),
     ]),
   );
-  const values = new Map(variables.map((each) => [each.name, each.value]));
+  const values = new Map(variables.map((entry) => [entry.name, entry.value]));
   try {
     return readStack(
       name,
-      files.map((each) => ({ name: each.name, text: each.content })),
+      files.map((entry) => ({ name: entry.name, text: entry.content })),
       {
         folder,
         variable: (key) => values.get(key) ?? null,
         read: (path) => {
-          const found = contents.get(path);
-          if (!found) throw new Error('this file was not sent');
-          return found;
+          const content = contents.get(path);
+          if (!content) throw new Error('this file was not sent');
+          return content;
         },
       },
     );

@@ -1,33 +1,34 @@
-// What a deployment would do: each network, secret, config and service of the file, compared with what is there.
+// Computes the steps of a deployment by comparing each network, secret, config and service of the file with
+// the cluster.
 import { isPredefined } from '../../../stack-file/converting.ts';
 import type { Stack } from '../../../stack-file/stack.ts';
 import type { Place } from '../../../stack-file/value.ts';
 import type { Change } from '../../platform/events/event.ts';
 import { mapInSlices } from '../../platform/time-slices.ts';
-import { byName } from './by-name.ts';
-import { differenceOf, withImageOf } from './compare.ts';
-import { listIn } from './engine-defaults.ts';
-import { type Present, type PresentService, stackOf } from './present.ts';
+import { indexByName } from './by-name.ts';
+import { diffServiceSpec, withDeployedImage } from './compare.ts';
+import { getListAt } from './engine-defaults.ts';
+import { type DeployedService, getStackLabel, type StackState } from './present.ts';
 
-export type StepKind = 'NETWORK' | 'SECRET' | 'CONFIG' | 'SERVICE';
-export type Step = {
-  kind: StepKind;
+export type StackStepKind = 'NETWORK' | 'SECRET' | 'CONFIG' | 'SERVICE';
+export type StackStep = {
+  kind: StackStepKind;
   name: string;
-  /** Null: it does not exist yet. */
+  /** Null if the object does not exist yet. */
   id: string | null;
   does: 'CREATE' | 'UPDATE' | 'KEEP' | 'REMOVE';
-  /** Null: it is not in the file. */
+  /** The location in the stack file, or null if the object is not in the file. */
   place: Place | null;
   changes: Change[];
-  /** How many running tasks are replaced or ended. */
+  /** How many running tasks are replaced or stopped. */
   restarts: number;
-  /** Why it would fail. */
+  /** The reasons why the step would fail. */
   problems: string[];
-  /** Why not all of its tasks would start. */
+  /** Why some of the service's tasks would stay pending, or null. */
   waits: string | null;
 };
 
-export const step = (kind: StepKind, name: string, place: Place | null): Step => ({
+export const createStep = (kind: StackStepKind, name: string, place: Place | null): StackStep => ({
   kind,
   name,
   id: null,
@@ -39,33 +40,48 @@ export const step = (kind: StepKind, name: string, place: Place | null): Step =>
   waits: null,
 });
 
-/** Their networks are of one host, unless they are made in ways that a stack file cannot say. */
+/**
+ * These drivers create host-local networks, unless they are configured in ways that a stack file cannot
+ * express.
+ */
 const localDrivers = ['bridge', 'host', 'ipvlan', 'macvlan', 'null'];
 
-const networkSteps = ({ name: stack, networks }: Stack, present: Present): Step[] => {
-  const current = byName(present.networks);
+const planNetworks = ({ name: stack, networks }: Stack, current: StackState): StackStep[] => {
+  const currentByName = indexByName(current.networks);
   return networks.map(({ name, place, spec }) => {
-    const found = current.get(name);
+    const found = currentByName.get(name);
     if (!found) {
       const driver = String(spec.Driver);
-      const isLocal = `services cannot use a network with the driver ${driver}; remove the line driver:, or write overlay`;
-      return { ...step('NETWORK', name, place), problems: localDrivers.includes(driver) ? [isLocal] : [] };
+      const localDriverProblem = `services cannot use a network with the driver ${driver}; remove the line driver:, or write overlay`;
+      return {
+        ...createStep('NETWORK', name, place),
+        problems: localDrivers.includes(driver) ? [localDriverProblem] : [],
+      };
     }
-    // docker leaves one of its own as it is, whatever the file changed.
-    const isOwn = stackOf(found) === stack;
+    // Docker leaves an existing network of the stack unchanged, whatever the file declares.
+    const belongsToStack = getStackLabel(found) === stack;
     const problem = `the network ${name} exists and is not of this stack; set external: true to use it`;
-    return { ...step('NETWORK', name, place), id: found.id, does: 'KEEP', problems: isOwn ? [] : [problem] };
+    return {
+      ...createStep('NETWORK', name, place),
+      id: found.id,
+      does: 'KEEP',
+      problems: belongsToStack ? [] : [problem],
+    };
   });
 };
 
-const fileSteps = (kind: 'SECRET' | 'CONFIG', { secrets, configs }: Stack, present: Present): Step[] => {
-  const [wanted, there] = kind === 'SECRET' ? [secrets, present.secrets] : [configs, present.configs];
-  const current = byName(there);
-  return wanted.map(({ name, place, spec, replaces }) => {
-    const found = current.get(name);
+const planSecretsOrConfigs = (
+  kind: 'SECRET' | 'CONFIG',
+  { secrets, configs }: Stack,
+  current: StackState,
+): StackStep[] => {
+  const [desired, existing] = kind === 'SECRET' ? [secrets, current.secrets] : [configs, current.configs];
+  const currentByName = indexByName(existing);
+  return desired.map(({ name, place, spec, replaces }) => {
+    const found = currentByName.get(name);
     if (!found) {
       const changes = replaces === undefined ? [] : [{ path: 'Name', old: replaces, new: name }];
-      return { ...step(kind, name, place), changes };
+      return { ...createStep(kind, name, place), changes };
     }
     const labels = spec.Labels as Record<string, string>;
     const keys = [...new Set([...Object.keys(labels), ...Object.keys(found.labels)])];
@@ -73,7 +89,7 @@ const fileSteps = (kind: 'SECRET' | 'CONFIG', { secrets, configs }: Stack, prese
       .filter((key) => labels[key] !== found.labels[key])
       .map((key) => ({ path: `Labels.${key}`, old: found.labels[key] ?? null, new: labels[key] ?? null }));
     return {
-      ...step(kind, name, place),
+      ...createStep(kind, name, place),
       id: found.id,
       does: changes.length > 0 ? 'UPDATE' : 'KEEP',
       changes,
@@ -81,74 +97,77 @@ const fileSteps = (kind: 'SECRET' | 'CONFIG', { secrets, configs }: Stack, prese
   });
 };
 
-const modeOf = ({ Mode }: { readonly [key: string]: unknown }): string => Object.keys(Object(Mode))[0] ?? '';
+const getMode = ({ Mode }: { readonly [key: string]: unknown }): string => Object.keys(Object(Mode))[0] ?? '';
 
-export const namesOf = ({ networks, services }: Pick<Present, 'networks' | 'services'>) => {
+export const createNetworkNameResolver = ({
+  networks,
+  services,
+}: Pick<StackState, 'networks' | 'services'>) => {
   const names = new Map(networks.map(({ id, name }) => [id, name]));
-  // The swarm's own host and bridge are in no list: a service has their ids.
+  // The swarm's predefined host and bridge networks are not listed, but services reference them by id.
   for (const { spec, isInHostNetwork } of services)
-    for (const { Target } of listIn(spec, 'TaskTemplate.Networks'))
+    for (const { Target } of getListAt(spec, 'TaskTemplate.Networks'))
       if (!names.has(String(Target)) && !isPredefined(String(Target)))
         names.set(String(Target), isInHostNetwork ? 'host' : 'bridge');
   return (target: string): string => names.get(target) ?? target;
 };
 
-const serviceSteps = ({ services }: Stack, present: Present): Promise<Step[]> => {
-  const current = byName(present.services);
-  const networkName = namesOf(present);
-  return mapInSlices(services, ({ name, place, spec }): Step => {
-    const found = current.get(name);
-    if (!found) return step('SERVICE', name, place);
-    const { changes, restartsTasks } = differenceOf(found, withImageOf(spec, found), networkName);
-    const isOtherMode = modeOf(spec) !== modeOf(found.spec);
+const planServices = ({ services }: Stack, current: StackState): Promise<StackStep[]> => {
+  const currentByName = indexByName(current.services);
+  const networkName = createNetworkNameResolver(current);
+  return mapInSlices(services, ({ name, place, spec }): StackStep => {
+    const found = currentByName.get(name);
+    if (!found) return createStep('SERVICE', name, place);
+    const { changes, restartsTasks } = diffServiceSpec(found, withDeployedImage(spec, found), networkName);
+    const isOtherMode = getMode(spec) !== getMode(found.spec);
     return {
-      ...step('SERVICE', name, place),
+      ...createStep('SERVICE', name, place),
       id: found.id,
       does: changes.length > 0 ? 'UPDATE' : 'KEEP',
       changes,
       restarts: restartsTasks ? found.runningTasks : 0,
       problems: isOtherMode
         ? [
-            `Docker cannot change the mode of ${name} from ${modeOf(found.spec)} to ${modeOf(spec)}; remove the service first`,
+            `Docker cannot change the mode of ${name} from ${getMode(found.spec)} to ${getMode(spec)}; remove the service first`,
           ]
         : [],
     };
   });
 };
 
-/** Services of the stack that the file no longer has. */
-export const leftOver = ({ services }: Stack, present: Present): PresentService[] => {
-  const desired = byName(services);
-  return present.services.filter(({ name }) => !desired.has(name));
+/** Returns the stack's services that are no longer in the file. */
+export const findOrphanedServices = ({ services }: Stack, current: StackState): DeployedService[] => {
+  const desired = indexByName(services);
+  return current.services.filter(({ name }) => !desired.has(name));
 };
 
-const missingExternals = ({ external }: Stack, present: Present): Step[] => {
-  const there = {
-    NETWORK: byName(present.networks),
-    SECRET: byName(present.secrets),
-    CONFIG: byName(present.configs),
+const planMissingExternals = ({ external }: Stack, current: StackState): StackStep[] => {
+  const existing = {
+    NETWORK: indexByName(current.networks),
+    SECRET: indexByName(current.secrets),
+    CONFIG: indexByName(current.configs),
   };
   return external
-    .filter(({ kind, name }) => !there[kind].has(name))
+    .filter(({ kind, name }) => !existing[kind].has(name))
     .map(({ kind, name, place }) => {
-      const one = kind.toLowerCase();
-      // `docker compose` makes networks that only their host has: they are in no list of the cluster.
-      const none = kind === 'NETWORK' ? 'no overlay network of this name' : 'none';
-      const given = kind === 'NETWORK' ? name : `${name} FILE`;
-      const problem = `the ${one} ${name} is external, and the cluster has ${none}; create it first: skep ${one} create ${given}`;
-      return { ...step(kind, name, place), does: 'KEEP', problems: [problem] };
+      const noun = kind.toLowerCase();
+      // `docker compose` creates host-local networks, which the cluster does not list.
+      const missingText = kind === 'NETWORK' ? 'no overlay network of this name' : 'none';
+      const createArgs = kind === 'NETWORK' ? name : `${name} FILE`;
+      const problem = `the ${noun} ${name} is external, and the cluster has ${missingText}; create it first: skep ${noun} create ${createArgs}`;
+      return { ...createStep(kind, name, place), does: 'KEEP', problems: [problem] };
     });
 };
 
-export const planSteps = async (stack: Stack, present: Present, prune: boolean): Promise<Step[]> => [
-  ...missingExternals(stack, present),
-  ...networkSteps(stack, present),
-  ...fileSteps('SECRET', stack, present),
-  ...fileSteps('CONFIG', stack, present),
-  ...(await serviceSteps(stack, present)),
-  ...leftOver(stack, present).map(
-    ({ id, name, runningTasks }): Step => ({
-      ...step('SERVICE', name, null),
+export const planSteps = async (stack: Stack, current: StackState, prune: boolean): Promise<StackStep[]> => [
+  ...planMissingExternals(stack, current),
+  ...planNetworks(stack, current),
+  ...planSecretsOrConfigs('SECRET', stack, current),
+  ...planSecretsOrConfigs('CONFIG', stack, current),
+  ...(await planServices(stack, current)),
+  ...findOrphanedServices(stack, current).map(
+    ({ id, name, runningTasks }): StackStep => ({
+      ...createStep('SERVICE', name, null),
       id,
       does: prune ? 'REMOVE' : 'KEEP',
       restarts: prune ? runningTasks : 0,
@@ -156,6 +175,6 @@ export const planSteps = async (stack: Stack, present: Present, prune: boolean):
   ),
 ];
 
-/** With the line in the file that it is about. */
-export const atPlace = (place: Place | null, message: string): string =>
+/** Prefixes a message with the file and line. */
+export const withLocation = (place: Place | null, message: string): string =>
   place === null ? message : `${place.file}:${place.line}: ${message}`;

@@ -1,4 +1,5 @@
-// What a cluster has of a stack, whoever made it: read live, by docker's label.
+// Reads the current state of a stack, whoever deployed it. Its objects are identified by Docker's namespace
+// label.
 
 import * as z from 'zod';
 import type { Network } from '../../../protocol/results/networks.ts';
@@ -9,7 +10,7 @@ import { type ManagerDeps, queryManager } from '../../swarm/clusters/managers/qu
 import { readNetworks } from '../../swarm/networks/network.ts';
 import { type Kept, readKept } from '../../swarm/secrets/secret-or-config.ts';
 
-const service = z
+const serviceSchema = z
   .looseObject({
     ID: z.string(),
     Version: z.object({ Index: z.number() }),
@@ -31,38 +32,42 @@ const service = z
     isInHostNetwork: Privileged?.includes(hostNetworkDescription) ?? false,
   }));
 
-/** A service as the engine has it, its environment included. */
-export type PresentService = z.output<typeof service>;
-export type Present = {
-  services: PresentService[];
-  /** Of the whole cluster, as the next two. */
+/** A service as the engine stores it, including its environment. */
+export type DeployedService = z.output<typeof serviceSchema>;
+export type StackState = {
+  services: DeployedService[];
+  /** The networks, secrets and configs are those of the whole cluster. */
   networks: Network[];
   secrets: Kept[];
   configs: Kept[];
 };
 
-export const stackOf = ({ labels }: { labels: Readonly<Record<string, string>> }): string | null =>
+export const getStackLabel = ({ labels }: { labels: Readonly<Record<string, string>> }): string | null =>
   labels[namespaceLabel] ?? null;
 
-/** @throws Failure as `askManager` */
-export const readServicesOf = async (
+/** @throws Failure as `queryManager` does. */
+export const readStackServices = async (
   deps: ManagerDeps,
   clusterId: string,
   stack: string,
-): Promise<PresentService[]> => {
+): Promise<DeployedService[]> => {
   const { services } = await queryManager(deps, clusterId, {
     kind: 'ReadServices',
     ofService: null,
     ofStack: stack,
   });
-  // Agents of earlier versions answer with all.
-  return services.map((each) => service.parse(each)).filter((each) => each.stack === stack);
+  // Older agents ignore the filter and return all services.
+  return services.map((item) => serviceSchema.parse(item)).filter((item) => item.stack === stack);
 };
 
-/** @throws Failure as `askManager` */
-export const readPresent = async (deps: ManagerDeps, clusterId: string, stack: string): Promise<Present> => {
+/** @throws Failure as `queryManager` does. */
+export const readStackState = async (
+  deps: ManagerDeps,
+  clusterId: string,
+  stack: string,
+): Promise<StackState> => {
   const [services, { networks }, { kept: secrets }, { kept: configs }] = await Promise.all([
-    readServicesOf(deps, clusterId, stack),
+    readStackServices(deps, clusterId, stack),
     readNetworks(deps, clusterId, true),
     readKept(deps, 'SECRET', clusterId, true),
     readKept(deps, 'CONFIG', clusterId, true),

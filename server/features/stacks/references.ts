@@ -1,17 +1,19 @@
 // The networks, secrets and configs that a service spec references.
 import { getAtPath, type Json } from '../../../shared/json.ts';
 import { isPredefined } from '../../../stack-file/converting.ts';
-import { listIn } from './engine-defaults.ts';
+import { getListAt } from './engine-defaults.ts';
 
 export type ReferenceKind = 'NETWORK' | 'SECRET' | 'CONFIG';
 
 /** The ids that a spec stored by the engine references. Labels and other text do not count. */
-export const referencedIds = (spec: Json): string[] =>
+export const getReferencedIds = (spec: Json): string[] =>
   [
-    // Services created before API 1.25 have their networks beside the task template.
-    ...[...listIn(spec, 'TaskTemplate.Networks'), ...listIn(spec, 'Networks')].map(({ Target }) => Target),
-    ...listIn(spec, 'TaskTemplate.ContainerSpec.Secrets').map(({ SecretID }) => SecretID),
-    ...listIn(spec, 'TaskTemplate.ContainerSpec.Configs').map(({ ConfigID }) => ConfigID),
+    // Services created before API 1.25 have their networks outside the task template.
+    ...[...getListAt(spec, 'TaskTemplate.Networks'), ...getListAt(spec, 'Networks')].map(
+      ({ Target }) => Target,
+    ),
+    ...getListAt(spec, 'TaskTemplate.ContainerSpec.Secrets').map(({ SecretID }) => SecretID),
+    ...getListAt(spec, 'TaskTemplate.ContainerSpec.Configs').map(({ ConfigID }) => ConfigID),
   ].map(String);
 
 /**
@@ -21,15 +23,15 @@ export const referencedIds = (spec: Json): string[] =>
 export const withReferenceIds = (spec: Json, findId: (kind: ReferenceKind, name: string) => string): Json => {
   const task: Json = Object(spec.TaskTemplate);
   const container: Json = Object(getAtPath(task, 'ContainerSpec'));
-  const Networks = listIn(task, 'Networks').map((network) => {
+  const Networks = getListAt(task, 'Networks').map((network) => {
     const name = String(network.Target);
     return isPredefined(name) ? network : { ...network, Target: findId('NETWORK', name) };
   });
-  const Secrets = listIn(container, 'Secrets').map((secret) => ({
+  const Secrets = getListAt(container, 'Secrets').map((secret) => ({
     ...secret,
     SecretID: findId('SECRET', String(secret.SecretName)),
   }));
-  const Configs = listIn(container, 'Configs').map((config) => ({
+  const Configs = getListAt(container, 'Configs').map((config) => ({
     ...config,
     ConfigID: findId('CONFIG', String(config.ConfigName)),
   }));

@@ -1,22 +1,23 @@
-// Makes the networks of a stack. An engine still shows one that was removed while its last tasks end, so a deployment right
-// after `docker stack rm` finds networks that the swarm no longer has: https://github.com/moby/moby/issues/29293
+// Creates the networks of a stack. An engine still lists a removed network while its last tasks stop, so a
+// deployment right after `docker stack rm` finds networks that the swarm no longer has:
+// https://github.com/moby/moby/issues/29293
 import type { Made } from '../../../stack-file/stack.ts';
 import type { Target } from '../../operations/operation.ts';
 import { waitFor } from '../../operations/wait.ts';
 import { Failure, ignoreFailure } from '../../platform/failure.ts';
 import { readNetworks } from '../../swarm/networks/network.ts';
-import type { Context } from './deployment.ts';
-import { send } from './send.ts';
+import type { DeployContext } from './deployment.ts';
+import { sendDeployCommand } from './send.ts';
 
-/** Tasks may take long to end. */
-const endingMs = 120_000;
+/** Tasks can take a long time to stop. */
+const removalTimeoutMs = 120_000;
 
-/** @returns its id. */
+/** @returns the id of the network. */
 export const createNetwork = async (
-  context: Context,
+  context: DeployContext,
   target: Target,
   { name, spec }: Pick<Made, 'name' | 'spec'>,
-  again = '',
+  stepSuffix = '',
 ): Promise<string> => {
   const ignored = {
     attachable: false,
@@ -27,20 +28,22 @@ export const createNetwork = async (
     labels: [],
   };
   const body = { kind: 'CreateNetwork' as const, name, ...ignored, spec };
-  return (await send(context, target, body, [], again)).networkId;
+  return (await sendDeployCommand(context, target, body, [], stepSuffix)).networkId;
 };
 
-const renew = async (context: Context, id: string, network: Made): Promise<void> => {
-  const { parts, run, plan } = context;
-  await run.step('wait', id, async (tell) => {
-    tell(`${network.name} was removed, and its last tasks still end`);
+const recreateNetwork = async (context: DeployContext, id: string, network: Made): Promise<void> => {
+  const { deps, run, plan } = context;
+  await run.step('wait', id, async (report) => {
+    report(`${network.name} was removed, and its last tasks still end`);
     const isGone = async (): Promise<true | null> => {
-      const now = await readNetworks(parts, plan.clusterId, true).catch(ignoreFailure);
-      return now && !now.networks.some((one) => one.id === id) ? true : null;
+      const result = await readNetworks(deps, plan.clusterId, true).catch(ignoreFailure);
+      return result && !result.networks.some((candidate) => candidate.id === id) ? true : null;
     };
-    await waitFor(run, isGone, { timeoutMs: endingMs, intervalMs: 500 });
+    await waitFor(run, isGone, { timeoutMs: removalTimeoutMs, intervalMs: 500 });
   });
-  const target = run.operation.targets.find((each) => each.kind === 'NETWORK' && each.name === network.name);
+  const target = run.operation.targets.find(
+    (candidate) => candidate.kind === 'NETWORK' && candidate.name === network.name,
+  );
   if (!target) return;
   target.id = null;
   target.id = await createNetwork(context, target, network, ':again');
@@ -48,15 +51,19 @@ const renew = async (context: Context, id: string, network: Made): Promise<void>
   plan.done.push({ kind: 'NETWORK', id: target.id, name: network.name, did: 'CREATE' });
 };
 
-/** Once for all services on it. @returns false: the failure is about something else. */
-export const renewNetworkOf = async (context: Context, error: unknown): Promise<boolean> => {
+/**
+ * Recreates the network that the error names, once for all its services.
+ * @returns false if the error is about something else.
+ */
+export const recreateMissingNetwork = async (context: DeployContext, error: unknown): Promise<boolean> => {
   if (!(error instanceof Failure)) return false;
-  // The engine and the agent both refuse a missing network by its id.
-  const { id = '', name } = context.present.networks.find((each) => error.message.includes(each.id)) ?? {};
-  const network = context.stack.networks.find((one) => one.name === name);
+  // Both the engine and the agent name a missing network by its id.
+  const { id = '', name } =
+    context.current.networks.find((candidate) => error.message.includes(candidate.id)) ?? {};
+  const network = context.stack.networks.find((candidate) => candidate.name === name);
   if (!network) return false;
-  const renewing = context.renewed.get(id) ?? renew(context, id, network);
-  context.renewed.set(id, renewing);
-  await renewing;
+  const pending = context.recreatedNetworks.get(id) ?? recreateNetwork(context, id, network);
+  context.recreatedNetworks.set(id, pending);
+  await pending;
   return true;
 };

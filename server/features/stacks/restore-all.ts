@@ -1,10 +1,10 @@
-// --rollback-on-failure: after a service did not start, the stack becomes what it was.
+// Implements --rollback-on-failure: restores the stack's previous state after a service failed to start.
 import type { Run } from '../../operations/action.ts';
 import { Failure } from '../../platform/failure.ts';
 import type { StacksDeps } from './checks.ts';
-import type { Taken } from './last-deployment.ts';
-import type { PresentService } from './present.ts';
-import { type Done, type Restoring, restoreOne } from './restore.ts';
+import type { StackChangeLog } from './last-deployment.ts';
+import type { DeployedService } from './present.ts';
+import { type AppliedChange, type RollbackOptions, revertChange } from './restore.ts';
 
 const changedByOthers = new Failure(
   'CHANGED_SINCE',
@@ -12,25 +12,26 @@ const changedByOthers = new Failure(
 );
 
 /**
- * Services first: the rest is free when their tasks have ended. What cannot be restored is a warning.
- * @param removed services as they were, while the process lives that removed them.
+ * Restores services first, because the other objects are in use until their tasks have ended. Anything that
+ * cannot be restored becomes a warning.
+ * @param removed the services before their removal; available only in the process that removed them.
  */
-export const restoreAll = async (
+export const rollBackDeployment = async (
   deps: StacksDeps,
   run: Run,
-  plan: Restoring & Taken,
-  removed: readonly PresentService[] = [],
+  plan: RollbackOptions & StackChangeLog,
+  removed: readonly DeployedService[] = [],
 ): Promise<void> => {
   const { targets } = run.operation;
   const failed = targets.find(({ state }) => state === 'FAILED' || state === 'UNKNOWN');
-  const restore = async (done: Done): Promise<void> => {
+  const restore = async (done: AppliedChange): Promise<void> => {
     const { kind, id, name } = done;
-    const target = targets.find((each) => each.kind === kind && each.name === name);
+    const target = targets.find((item) => item.kind === kind && item.name === name);
     try {
       if (done.isChanged) throw changedByOthers;
-      // A copy: the waits for it say how it stands, and this one has its outcome.
-      const one = { kind, id, name, state: 'RUNNING' as const, failure: null };
-      await restoreOne(deps, run, plan, done, one, { removed });
+      // Use a copy, because waiting updates the target's state and the real target already has its outcome.
+      const targetCopy = { kind, id, name, state: 'RUNNING' as const, failure: null };
+      await revertChange(deps, run, plan, done, targetCopy, { removed });
     } catch (error) {
       if (!(error instanceof Failure)) throw error;
       run.warn({ code: 'NOT_RESTORED', message: `${name}: ${error.message}`, target: id });
@@ -43,9 +44,9 @@ export const restoreAll = async (
     const message = `is as it was before, because ${failed?.name} failed`;
     target.failure = { code: 'ROLLED_BACK', message, hint: null, retryable: false };
   };
-  const isService = ({ kind }: Done): boolean => kind === 'SERVICE';
+  const isService = ({ kind }: AppliedChange): boolean => kind === 'SERVICE';
   const done = [...plan.done];
   await Promise.all(done.filter(isService).map(restore));
-  for (const each of done.filter((one) => !isService(one)).reverse()) await restore(each);
+  for (const item of done.filter((change) => !isService(change)).reverse()) await restore(item);
   plan.restored = true;
 };

@@ -1,5 +1,5 @@
-// Takes one step of a deployment back. A service gets its previous specification from the engine, which has the values of
-// its environment too; Skep stores none.
+// Reverts one step of a deployment. A service gets its previous spec from the engine, which also has its
+// environment values; Skep stores none.
 import { classifyService } from '../../../shared/spec-policy/classify.ts';
 import { withPlacement } from '../../../shared/spec-policy/placement.ts';
 import { toCommandFailure } from '../../hosts/agents/commands.ts';
@@ -12,66 +12,69 @@ import { pulledOf, registryAuthFor } from '../../swarm/registries/credentials.ts
 import { changeService } from '../../swarm/services/change.ts';
 import { type Rights, rightsIn } from '../../swarm/services/privileged.ts';
 import type { StacksDeps } from './checks.ts';
-import { asNewService } from './new-service.ts';
-import type { Step } from './plan.ts';
-import type { PresentService } from './present.ts';
-import { removeOne } from './remove-one.ts';
-import { withoutEnv } from './without-env.ts';
+import { toCreateSpec } from './new-service.ts';
+import type { StackStep } from './plan.ts';
+import type { DeployedService } from './present.ts';
+import { removeStackObject } from './remove-one.ts';
+import { splitEnv } from './without-env.ts';
 
-/** What a deployment has done. It is stored with its operation. */
-export type Done = Pick<Step, 'kind' | 'name'> & {
+/** A change that a deployment made. It is stored in the operation's plan. */
+export type AppliedChange = Pick<StackStep, 'kind' | 'name'> & {
   id: string;
-  did: Exclude<Step['does'], 'KEEP'>;
-  /** By others, after the deployment wrote it and before it ended: Docker's previous version is the deployment's own. */
+  did: Exclude<StackStep['does'], 'KEEP'>;
+  /**
+   * Someone else changed the service after the deployment wrote it and before it ended, so Docker's previous
+   * version is the deployment's own.
+   */
   isChanged?: boolean;
 };
 
-export type Restoring = { clusterId: string; deadlineSeconds: number } & Rights;
+export type RollbackOptions = { clusterId: string; deadlineSeconds: number } & Rights;
 
-const rollBack = async (
+const rollBackService = async (
   deps: StacksDeps,
   run: Run,
-  { clusterId, deadlineSeconds, ...rights }: Restoring,
+  { clusterId, deadlineSeconds, ...permissions }: RollbackOptions,
   target: Target,
-  told: (done: number, total: number) => void,
+  onProgress: (done: number, total: number) => void,
 ): Promise<void> => {
   const serviceId = target.id ?? '';
-  const passed = (run.clock.now().getTime() - run.operation.startedAt.getTime()) / 1_000;
+  const elapsedSeconds = (run.clock.now().getTime() - run.operation.startedAt.getTime()) / 1_000;
   const change = {
     clusterId,
     serviceId,
-    // As long again as the deployment had.
-    deadlineSeconds: passed + deadlineSeconds,
+    // The rollback gets the same amount of time as the deployment had.
+    deadlineSeconds: elapsedSeconds + deadlineSeconds,
     step: `restore:${serviceId}`,
-    body: { kind: 'RollBackService' as const, service: serviceId, ...rightsIn(rights) },
+    body: { kind: 'RollBackService' as const, service: serviceId, ...rightsIn(permissions) },
     rollingBack: true,
   };
   try {
-    await changeService(deps, run, target, change, told);
+    await changeService(deps, run, target, change, onProgress);
   } catch (error) {
     if (!(error instanceof Failure) || error.code !== 'NO_PREVIOUS_SPEC') throw error;
     const status = (await deps.services.one(clusterId, serviceId))?.service.updateStatus;
-    // Its own `failure_action: rollback` was faster.
+    // The service's own `failure_action: rollback` may have run first.
     if (!status?.state.startsWith('rollback')) throw error;
   }
 };
 
 /**
- * @param removed as they were, while the process lives that removed them.
- * @throws Failure why it cannot be restored, or is not as before.
+ * @param removed the services before their removal; available only in the process that removed them.
+ * @throws Failure if the change cannot be reverted.
  */
-export const restoreOne = async (
+export const revertChange = async (
   deps: StacksDeps,
   run: Run,
-  plan: Restoring,
-  { did, ...done }: Done,
+  plan: RollbackOptions,
+  { did, ...done }: AppliedChange,
   target: Target,
   {
     removed = [],
-    told = () => undefined,
-  }: { removed?: readonly PresentService[]; told?: (done: number, total: number) => void } = {},
+    onProgress = () => undefined,
+  }: { removed?: readonly DeployedService[]; onProgress?: (done: number, total: number) => void } = {},
 ): Promise<void> => {
-  if (did === 'CREATE') return removeOne(deps, run, plan.clusterId, target);
+  if (did === 'CREATE') return removeStackObject(deps, run, plan.clusterId, target);
   if (done.kind !== 'SERVICE')
     throw new Failure(
       'NO_PREVIOUS_SPEC',
@@ -79,7 +82,7 @@ export const restoreOne = async (
         ? `the labels of ${done.name} stay as they are now`
         : `${done.name} was removed, and its value is not stored`,
     );
-  if (did === 'UPDATE') return rollBack(deps, run, plan, target, told);
+  if (did === 'UPDATE') return rollBackService(deps, run, plan, target, onProgress);
   const before = removed.find(({ id }) => id === done.id);
   if (!before)
     throw new Failure(
@@ -96,13 +99,13 @@ export const restoreOne = async (
   });
   const body = {
     kind: 'CreateService' as const,
-    ...withoutEnv(asNewService(withPlacement(before.spec))),
+    ...splitEnv(toCreateSpec(withPlacement(before.spec))),
     ...(registryAuth !== null && { registryAuth }),
     ...rightsIn(plan),
   };
-  await run.step('restore', done.id, async (tell) => {
+  await run.step('restore', done.id, async (report) => {
     const change = { step: `restore:${done.id}`, body, needs };
-    const result = await changeThroughManager(deps, run, plan.clusterId, change, tell);
+    const result = await changeThroughManager(deps, run, plan.clusterId, change, report);
     if (result.outcome === 'UNKNOWN') throw toCommandFailure(result);
   });
 };

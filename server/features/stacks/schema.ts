@@ -1,4 +1,4 @@
-// Stacks in GraphQL.
+// The GraphQL schema for stacks.
 import './schema/inputs.ts';
 import './schema/mutations.ts';
 import './schema/queries.ts';

@@ -1,4 +1,4 @@
-// One step of a deployment sent to a manager, again while a port that it needs is still being given up.
+// Sends one step of a deployment to a manager, retrying while a port that it needs is still being released.
 
 import type { CommandName, NamedCommand } from '../../../protocol/commands.ts';
 import type { ResultOf } from '../../../protocol/results.ts';
@@ -7,51 +7,57 @@ import type { Target } from '../../operations/operation.ts';
 import { waitFor } from '../../operations/wait.ts';
 import { Failure } from '../../platform/failure.ts';
 import { changeThroughManager } from '../../swarm/clusters/managers/change-through-manager.ts';
-import type { Context } from './deployment.ts';
-import type { Present } from './present.ts';
+import type { DeployContext } from './deployment.ts';
+import type { StackState } from './present.ts';
 
-/** `needs`: what the agent has to allow. `again`: tells the command from an earlier one of the same target. */
-type Sent<Name extends CommandName> = [
+/**
+ * `needs` lists what the agent must allow. `stepSuffix` distinguishes the command from an earlier one for the
+ * same target.
+ */
+type SendArgs<Name extends CommandName> = [
   target: Target,
   body: NamedCommand<Name>,
   needs?: readonly string[],
   again?: string,
 ];
 
-/** A port moves from one service of the stack to another: it is free a moment after the first was changed or removed. */
-const isOwnPort = ({ message }: Failure, { services }: Present): boolean => {
-  const [, holder] = /already in use by service '([^']+)'/.exec(message) ?? [];
-  return services.some(({ name }) => name === holder);
+/**
+ * A port that moves between services of the stack is released shortly after the first service is updated or
+ * removed.
+ */
+const isPortConflictWithinStack = ({ message }: Failure, { services }: StackState): boolean => {
+  const [, portOwner] = /already in use by service '([^']+)'/.exec(message) ?? [];
+  return services.some(({ name }) => name === portOwner);
 };
-const portMs = 20_000;
-const portEveryMs = 300;
+const portTimeoutMs = 20_000;
+const portRetryIntervalMs = 300;
 
-export const send = async <Name extends CommandName>(
-  { parts, run, plan, present }: Context,
-  ...[target, body, needs = [], again = '']: Sent<Name>
+export const sendDeployCommand = async <Name extends CommandName>(
+  { deps, run, plan, current }: DeployContext,
+  ...[target, body, needs = [], stepSuffix = '']: SendArgs<Name>
 ): Promise<ResultOf<Name>> => {
-  const step = `${body.kind}:${target.name}${again}`;
-  return run.step('send', target.id, async (tell) => {
-    let taken: Failure | null = null;
-    let tried = 0;
-    const sent = await waitFor(
+  const step = `${body.kind}:${target.name}${stepSuffix}`;
+  return run.step('send', target.id, async (report) => {
+    let portConflict: Failure | null = null;
+    let attempt = 0;
+    const response = await waitFor(
       run,
       async () => {
-        tried += 1;
-        const change = { step: tried === 1 ? step : `${step}:port:${tried}`, body, needs };
+        attempt += 1;
+        const change = { step: attempt === 1 ? step : `${step}:port:${attempt}`, body, needs };
         try {
-          return await changeThroughManager(parts, run, plan.clusterId, change, tell);
+          return await changeThroughManager(deps, run, plan.clusterId, change, report);
         } catch (error) {
-          if (!(error instanceof Failure) || !isOwnPort(error, present)) throw error;
-          tell(error.message);
-          taken = error;
+          if (!(error instanceof Failure) || !isPortConflictWithinStack(error, current)) throw error;
+          report(error.message);
+          portConflict = error;
           return null;
         }
       },
-      { timeoutMs: portMs, intervalMs: portEveryMs },
+      { timeoutMs: portTimeoutMs, intervalMs: portRetryIntervalMs },
     );
-    if (!sent) throw taken;
-    if (sent.outcome !== 'DONE') throw toCommandFailure(sent);
-    return sent.result;
+    if (!response) throw portConflict;
+    if (response.outcome !== 'DONE') throw toCommandFailure(response);
+    return response.result;
   });
 };

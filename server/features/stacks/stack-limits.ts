@@ -1,4 +1,5 @@
-// What a key for stacks may change: services, secrets, configs and networks of these stacks, and its own operations.
+// Enforces what a key that is limited to stacks may change: the services, secrets, configs and networks of
+// those stacks, and its own operations.
 import { isObject } from '../../../shared/json.ts';
 import type { Holders } from '../../access/holders.ts';
 import type { Requester } from '../../audit/actor.ts';
@@ -10,11 +11,11 @@ import { getStackName } from '../../swarm/clusters/object-rules/stack-scope.ts';
 import { readNetworks } from '../../swarm/networks/network.ts';
 import { readKept } from '../../swarm/secrets/secret-or-config.ts';
 import type { ReadServices } from '../../swarm/services/read.ts';
-import { stackOf } from './present.ts';
+import { getStackLabel } from './present.ts';
 
-const ofStack: ReadonlySet<string> = new Set(['deployStack', 'removeStack', 'rollbackStack']);
-const ofOperation: ReadonlySet<string> = new Set(['cancelOperation', 'undoOperation']);
-const ofObjects: ReadonlySet<string> = new Set([
+const stackActions: ReadonlySet<string> = new Set(['deployStack', 'removeStack', 'rollbackStack']);
+const operationActions: ReadonlySet<string> = new Set(['cancelOperation', 'undoOperation']);
+const objectActions: ReadonlySet<string> = new Set([
   'updateService',
   'scaleService',
   'rollbackService',
@@ -27,10 +28,10 @@ const ofObjects: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * What cannot lead out of the stack. Labels could move a service to another one; networks, secrets, configs and mounts could
- * be of another one.
+ * The update fields that cannot reach outside the stack. Labels could move a service to another stack, and
+ * networks, secrets, configs and mounts could belong to one.
  */
-const harmless: ReadonlySet<string> = new Set([
+const safeUpdateFields: ReadonlySet<string> = new Set([
   'cluster',
   'service',
   'deadlineSeconds',
@@ -58,78 +59,79 @@ const harmless: ReadonlySet<string> = new Set([
   'forceUpdate',
 ]);
 
-const isGiven = (value: unknown): boolean => value != null && value !== false;
+const isSet = (value: unknown): boolean => value != null && value !== false;
 
-/** The same in Docker's words, for `spec` and `from`. */
-const harmlessPath =
+/** The same fields as paths in Docker's spec, for `spec` and `from`. */
+const safeSpecPath =
   /^(?:Mode|UpdateConfig|RollbackConfig|TaskTemplate\.(?:Resources|RestartPolicy|Placement|ForceUpdate)|TaskTemplate\.ContainerSpec\.(?:Image|Command|Args|Env|Hostname|User|Dir|StopGracePeriod|StopSignal|TTY|OpenStdin|ReadOnly|Init|Healthcheck))(?:\.|$)/;
 /** These only hold other fields. Any other empty object is a change: `Labels: {}` removes all labels. */
-const containers: ReadonlySet<string> = new Set(['', 'TaskTemplate', 'TaskTemplate.ContainerSpec']);
-const pathsIn = (value: unknown, at: string): string[] =>
-  isObject(value) && containers.has(at)
-    ? Object.entries(value).flatMap(([key, inner]) => pathsIn(inner, at === '' ? key : `${at}.${key}`))
-    : [at];
+const containerPaths: ReadonlySet<string> = new Set(['', 'TaskTemplate', 'TaskTemplate.ContainerSpec']);
+const listPaths = (value: unknown, path: string): string[] =>
+  isObject(value) && containerPaths.has(path)
+    ? Object.entries(value).flatMap(([key, inner]) => listPaths(inner, path === '' ? key : `${path}.${key}`))
+    : [path];
 
-/** What of an update could lead out of the stack; undefined: nothing. */
-const harmfulIn = (given: Record<string, unknown>): string | undefined => {
-  const parts = Object.keys(given).filter((key) => isGiven(given[key]));
-  const other = parts.find((key) => !harmless.has(key) && key !== 'spec' && key !== 'from');
-  const paths = [given.spec, given.from].filter(isGiven).flatMap((spec) => pathsIn(spec, ''));
-  return other ?? paths.find((path) => !harmlessPath.test(path));
+/** Returns the first field of an update that could reach outside the stack, if any. */
+const findUnsafeField = (fields: Record<string, unknown>): string | undefined => {
+  const setFields = Object.keys(fields).filter((key) => isSet(fields[key]));
+  const unsafeField = setFields.find((key) => !safeUpdateFields.has(key) && key !== 'spec' && key !== 'from');
+  const paths = [fields.spec, fields.from].filter(isSet).flatMap((spec) => listPaths(spec, ''));
+  return unsafeField ?? paths.find((path) => !safeSpecPath.test(path));
 };
 
-const beyond = (what: string): Failure =>
-  new Failure('FORBIDDEN', `a key for stacks cannot ${what}`, 'change the stack file and deploy it');
-const unseen = (): Failure => new Failure('NOT_FOUND', 'it is not of these stacks');
+const forbiddenForStackKey = (action: string): Failure =>
+  new Failure('FORBIDDEN', `a key for stacks cannot ${action}`, 'change the stack file and deploy it');
+const notInStacks = (): Failure => new Failure('NOT_FOUND', 'it is not of these stacks');
 
 export const createStackLimits = ({
   holders,
   services,
   operations,
-  ...parts
+  ...managerDeps
 }: ManagerDeps & {
   holders: Pick<Holders, 'stacksOf'>;
   services: Pick<ReadServices, 'all'>;
-  /** Late, for the door is built with its limits. */
+  /** A getter, because the operations are created with these limits. */
   operations: () => Pick<Operations, 'find'>;
 }): ((requester: Requester) => CheckLimits | null) => {
-  /** The stack of each object of a kind, by id. */
-  const stacksIn = async (clusterId: string, kind: string): Promise<Map<string, string | null>> => {
+  /** Returns the stack of each object of a kind, by id. */
+  const readStackNames = async (clusterId: string, kind: string): Promise<Map<string, string | null>> => {
     if (kind === 'SERVICE')
       return new Map((await services.all(clusterId)).map((service) => [service.id, getStackName(service)]));
     const found =
       kind === 'NETWORK'
-        ? (await readNetworks(parts, clusterId, true)).networks
-        : (await readKept(parts, kind === 'SECRET' ? 'SECRET' : 'CONFIG', clusterId, true)).kept;
-    return new Map(found.map((one) => [one.id, stackOf(one)]));
+        ? (await readNetworks(managerDeps, clusterId, true)).networks
+        : (await readKept(managerDeps, kind === 'SECRET' ? 'SECRET' : 'CONFIG', clusterId, true)).kept;
+    return new Map(found.map((object) => [object.id, getStackLabel(object)]));
   };
 
   return ({ actor }) => {
     const stacks = holders.stacksOf(actor);
     if (stacks === null) return null;
-    const isOurs = (name: string | null | undefined): boolean => name != null && stacks.includes(name);
-    const checkInput = async (action: string, given: Record<string, unknown>): Promise<void> => {
-      if (ofStack.has(action)) {
-        if (!isOurs(String(given.stack))) throw unseen();
-      } else if (ofOperation.has(action)) {
-        if ((await operations().find(String(given.id)))?.actor.id !== actor.id) throw unseen();
-      } else if (!ofObjects.has(action)) throw beyond(`run ${action}`);
+    const isInScope = (name: string | null | undefined): boolean => name != null && stacks.includes(name);
+    const checkInput = async (action: string, fields: Record<string, unknown>): Promise<void> => {
+      if (stackActions.has(action)) {
+        if (!isInScope(String(fields.stack))) throw notInStacks();
+      } else if (operationActions.has(action)) {
+        if ((await operations().find(String(fields.id)))?.actor.id !== actor.id) throw notInStacks();
+      } else if (!objectActions.has(action)) throw forbiddenForStackKey(`run ${action}`);
     };
     const checkTargets = async (clusterId: string, targets: readonly Target[]): Promise<void> => {
       const kinds = [...new Set(targets.map(({ kind }) => kind))];
-      const known = new Map(
-        await Promise.all(kinds.map(async (kind) => [kind, await stacksIn(clusterId, kind)] as const)),
+      const stackNamesByKind = new Map(
+        await Promise.all(kinds.map(async (kind) => [kind, await readStackNames(clusterId, kind)] as const)),
       );
-      // What has no id yet is made by the action, as a new version of another target.
-      if (targets.some(({ kind, id }) => id !== null && !isOurs(known.get(kind)?.get(id)))) throw unseen();
+      // A target without an id is created by the action, as a new version of another target.
+      if (targets.some(({ kind, id }) => id !== null && !isInScope(stackNamesByKind.get(kind)?.get(id))))
+        throw notInStacks();
     };
     return async (action, input, operation) => {
-      const given = input as Record<string, unknown>;
-      if (operation === null) return checkInput(action, given);
-      if (!ofObjects.has(action) || operation.clusterId === null) return;
+      const fields = input as Record<string, unknown>;
+      if (operation === null) return checkInput(action, fields);
+      if (!objectActions.has(action) || operation.clusterId === null) return;
       await checkTargets(operation.clusterId, operation.targets);
-      const other = action === 'updateService' ? harmfulIn(given) : undefined;
-      if (other) throw beyond(`change ${other} of a service`);
+      const unsafeField = action === 'updateService' ? findUnsafeField(fields) : undefined;
+      if (unsafeField) throw forbiddenForStackKey(`change ${unsafeField} of a service`);
     };
   };
 };

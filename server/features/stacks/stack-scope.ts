@@ -1,31 +1,34 @@
 // Which networks, secrets and configs a deployment may use when its key is limited to stacks.
 import { getStackName } from '../../swarm/clusters/object-rules/stack-scope.ts';
 import type { Service } from '../../swarm/services/swarm-service.ts';
-import type { Step } from './plan.ts';
-import { type Present, stackOf } from './present.ts';
-import { referencedIds } from './references.ts';
+import type { StackStep } from './plan.ts';
+import { getStackLabel, type StackState } from './present.ts';
+import { getReferencedIds } from './references.ts';
 
 type SwarmObject = { id: string; name: string; labels: Readonly<Record<string, string>> };
 
 const isOwned = (stacks: readonly string[], object: SwarmObject): boolean =>
-  stacks.includes(stackOf(object) ?? '');
+  stacks.includes(getStackLabel(object) ?? '');
 
-const filterObjects = (present: Present, keep: (object: SwarmObject) => boolean): Present => ({
-  services: present.services,
-  networks: present.networks.filter(keep),
-  secrets: present.secrets.filter(keep),
-  configs: present.configs.filter(keep),
+const filterObjects = (state: StackState, keep: (object: SwarmObject) => boolean): StackState => ({
+  services: state.services,
+  networks: state.networks.filter(keep),
+  secrets: state.secrets.filter(keep),
+  configs: state.configs.filter(keep),
 });
 
-/** The objects that the caller may change. @param stacks of the caller, or null for no limit. */
-export const ownedObjects = (present: Present, stacks: readonly string[] | null): Present =>
-  stacks === null ? present : filterObjects(present, (object) => isOwned(stacks, object));
+/**
+ * Returns the objects that the caller may change.
+ * @param stacks the caller's stacks, or null for no limit.
+ */
+export const filterOwnedObjects = (state: StackState, stacks: readonly string[] | null): StackState =>
+  stacks === null ? state : filterObjects(state, (object) => isOwned(stacks, object));
 
 /** The objects that the caller may attach: its own, and those that the services of this stack already use. */
-export const usableObjects = (present: Present, stacks: readonly string[] | null): Present => {
-  if (stacks === null) return present;
-  const used = new Set(present.services.flatMap(({ spec }) => referencedIds(spec)));
-  return filterObjects(present, (object) => isOwned(stacks, object) || used.has(object.id));
+export const filterUsableObjects = (state: StackState, stacks: readonly string[] | null): StackState => {
+  if (stacks === null) return state;
+  const used = new Set(state.services.flatMap(({ spec }) => getReferencedIds(spec)));
+  return filterObjects(state, (object) => isOwned(stacks, object) || used.has(object.id));
 };
 
 /**
@@ -52,22 +55,22 @@ export const createForeignPrefixTest = (
  * An external object has a step only if it is missing, and that step already has its problem.
  */
 export const refuseForeignNames = (
-  steps: readonly Step[],
-  all: Present,
+  steps: readonly StackStep[],
+  state: StackState,
   stacks: readonly string[],
   hasForeignPrefix: (name: string) => boolean,
 ): void => {
   // SwarmKit compares names in lower case.
-  const reserved = (objects: readonly SwarmObject[]): Set<string> =>
+  const getReservedNames = (objects: readonly SwarmObject[]): Set<string> =>
     new Set(
       objects
         .filter((object) => !isOwned(stacks, object))
         .flatMap(({ id, name }) => [id, name.toLowerCase()]),
     );
-  const reservedByKind: Partial<Record<Step['kind'], Set<string>>> = {
-    NETWORK: reserved(all.networks),
-    SECRET: reserved(all.secrets),
-    CONFIG: reserved(all.configs),
+  const reservedByKind: Partial<Record<StackStep['kind'], Set<string>>> = {
+    NETWORK: getReservedNames(state.networks),
+    SECRET: getReservedNames(state.secrets),
+    CONFIG: getReservedNames(state.configs),
   };
   for (const step of steps) {
     const isForeign =

@@ -1,19 +1,21 @@
-// The stacks of a cluster, by docker's label of their services.
+// Groups a cluster's services into stacks by Docker's namespace label.
 import { getStackName } from '../../swarm/clusters/object-rules/stack-scope.ts';
 import type { Service } from '../../swarm/services/swarm-service.ts';
 
-/** As docker sorts them: a2 before a10. */
-const order = new Intl.Collator('en', { numeric: true });
+/** Sorts names as Docker does: a2 before a10. */
+const collator = new Intl.Collator('en', { numeric: true });
 export const byNaturalName = (a: { name: string }, b: { name: string }): number =>
-  order.compare(a.name, b.name);
+  collator.compare(a.name, b.name);
 
-export const stacksOf = <Of extends Pick<Service, 'name' | 'labels'>>(
-  services: readonly Of[],
-): { name: string; services: Of[] }[] => {
-  const found = new Map<string, Of[]>();
+export const groupByStack = <Item extends Pick<Service, 'name' | 'labels'>>(
+  services: readonly Item[],
+): { name: string; services: Item[] }[] => {
+  const servicesByStack = new Map<string, Item[]>();
   for (const service of services.toSorted(byNaturalName)) {
     const name = getStackName(service);
-    if (name !== null) found.set(name, [...(found.get(name) ?? []), service]);
+    if (name !== null) servicesByStack.set(name, [...(servicesByStack.get(name) ?? []), service]);
   }
-  return [...found].map(([name, own]) => ({ name, services: own })).sort(byNaturalName);
+  return [...servicesByStack]
+    .map(([name, stackServices]) => ({ name, services: stackServices }))
+    .sort(byNaturalName);
 };

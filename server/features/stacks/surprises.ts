@@ -1,5 +1,6 @@
-// What docker does without a word where parts of the stack exist: networks and volumes stay as they were made, and a service
-// without a number of replicas gets one: https://github.com/moby/moby/issues/37523, docker/cli issues 1279 and 2235.
+// Warns about what Docker does silently when parts of a stack already exist: networks and volumes keep their
+// original settings, and a service without a replica count is scaled to 1. See
+// https://github.com/moby/moby/issues/37523 and docker/cli issues 1279 and 2235.
 
 import { isDeepStrictEqual } from 'node:util';
 import type { Network } from '../../../protocol/results/networks.ts';
@@ -7,31 +8,31 @@ import { getAtPath, isObject, type Json } from '../../../shared/json.ts';
 import type { Made, Stack } from '../../../stack-file/stack.ts';
 import type { Remark } from '../../../stack-file/value.ts';
 import { mapInSlices } from '../../platform/time-slices.ts';
-import { byName } from './by-name.ts';
-import { type Present, stackOf } from './present.ts';
+import { indexByName } from './by-name.ts';
+import { getStackLabel, type StackState } from './present.ts';
 
-const listIn = (from: unknown, path: string): readonly unknown[] => {
-  const found = getAtPath(from, path);
+const getListAt = (source: unknown, path: string): readonly unknown[] => {
+  const found = getAtPath(source, path);
   return Array.isArray(found) ? found : [];
 };
 
-const otherParts = ({ spec }: Made, found: Network): string[] => {
+const findChangedNetworkFields = ({ spec }: Made, found: Network): string[] => {
   const isEncrypted = isObject(spec.Options) && 'encrypted' in spec.Options;
-  const subnets = listIn(spec, 'IPAM.Config').map((each) => String(getAtPath(each, 'Subnet')));
-  const parts: [name: string, isSame: boolean][] = [
+  const subnets = getListAt(spec, 'IPAM.Config').map((item) => String(getAtPath(item, 'Subnet')));
+  const fields: [name: string, isSame: boolean][] = [
     ['attachable', (spec.Attachable ?? false) === found.attachable],
     ['internal', (spec.Internal ?? false) === found.internal],
     ['driver', found.driver === '' || spec.Driver === found.driver],
     ['encrypted', isEncrypted === found.encrypted],
-    ['subnet', subnets.every((subnet) => found.subnets.some((each) => each.subnet === subnet))],
+    ['subnet', subnets.every((subnet) => found.subnets.some((item) => item.subnet === subnet))],
   ];
-  return parts.filter(([, isSame]) => !isSame).map(([name]) => name);
+  return fields.filter(([, isSame]) => !isSame).map(([name]) => name);
 };
 
-/** By name of the volume, how it would be made. */
-const volumesOf = (spec: Json): Map<string, unknown> =>
+/** Returns the driver settings with which each volume would be created, by volume name. */
+const getVolumeDrivers = (spec: Json): Map<string, unknown> =>
   new Map(
-    listIn(spec, 'TaskTemplate.ContainerSpec.Mounts').flatMap((mount): [string, unknown][] => {
+    getListAt(spec, 'TaskTemplate.ContainerSpec.Mounts').flatMap((mount): [string, unknown][] => {
       const [Type, Source, driver] = [
         getAtPath(mount, 'Type'),
         getAtPath(mount, 'Source'),
@@ -44,31 +45,32 @@ const volumesOf = (spec: Json): Map<string, unknown> =>
     }),
   );
 
-export const surprisesOf = async (stack: Stack, present: Present): Promise<Remark[]> => {
-  const [networks, services] = [byName(present.networks), byName(present.services)];
-  const ofNetworks = stack.networks.flatMap((network) => {
+export const collectDeployWarnings = async (stack: Stack, current: StackState): Promise<Remark[]> => {
+  const [networks, services] = [indexByName(current.networks), indexByName(current.services)];
+  const networkWarnings = stack.networks.flatMap((network) => {
     const found = networks.get(network.name);
-    const parts = found && stackOf(found) === stack.name ? otherParts(network, found) : [];
-    const message = `the network ${network.name} exists, and docker does not change it (${parts.join(', ')}); to get another one, set name:`;
-    return parts.length > 0 ? [{ ...network.place, path: `networks.${network.key}`, message }] : [];
+    const fields =
+      found && getStackLabel(found) === stack.name ? findChangedNetworkFields(network, found) : [];
+    const message = `the network ${network.name} exists, and docker does not change it (${fields.join(', ')}); to get another one, set name:`;
+    return fields.length > 0 ? [{ ...network.place, path: `networks.${network.key}`, message }] : [];
   });
-  const ofReplicas = await mapInSlices(stack.services, ({ key, name, spec, place }) => {
+  const replicaWarnings = await mapInSlices(stack.services, ({ key, name, spec, place }) => {
     const found = services.get(name)?.spec ?? {};
     const replicas = Number(getAtPath(found, 'Mode.Replicated.Replicas') ?? 1);
-    const isUnsaid = isObject(spec.Mode) && isDeepStrictEqual(spec.Mode.Replicated, {});
+    const isUnset = isObject(spec.Mode) && isDeepStrictEqual(spec.Mode.Replicated, {});
     const path = `services.${key}.deploy.replicas`;
     const message = `is not set, so docker scales ${name} from ${replicas} to 1; to keep them, write replicas: ${replicas}`;
-    return isUnsaid && replicas !== 1 ? [{ ...place, path, message }] : [];
+    return isUnset && replicas !== 1 ? [{ ...place, path, message }] : [];
   });
-  const ofVolumes = await mapInSlices(stack.services, ({ key, name, spec, volumesPlace }) => {
-    const before = volumesOf(services.get(name)?.spec ?? {});
-    return [...volumesOf(spec)]
-      .filter(([volume, made]) => before.has(volume) && !isDeepStrictEqual(before.get(volume), made))
+  const volumeWarnings = await mapInSlices(stack.services, ({ key, name, spec, volumesPlace }) => {
+    const before = getVolumeDrivers(services.get(name)?.spec ?? {});
+    return [...getVolumeDrivers(spec)]
+      .filter(([volume, driver]) => before.has(volume) && !isDeepStrictEqual(before.get(volume), driver))
       .map(([volume]) => ({
         ...volumesPlace,
         path: `services.${key}.volumes`,
         message: `nodes that have the volume ${volume} keep it as it was made, with its earlier options; to get another one, set name:`,
       }));
   });
-  return [...ofNetworks, ...ofReplicas.flat(), ...ofVolumes.flat()];
+  return [...networkWarnings, ...replicaWarnings.flat(), ...volumeWarnings.flat()];
 };

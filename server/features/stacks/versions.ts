@@ -1,5 +1,6 @@
-// Docker cannot change the value of a secret or config. Another value is another one, called shop_key-v2, and its services
-// move to it; one with the same value stays, so that no task restarts.
+// Versions secrets and configs, because Docker cannot change their values. A new value becomes a new object,
+// such as shop_key-v2, and the services move to it. An unchanged value keeps its object, so that no task
+// restarts.
 import { getAtPath, isObject, type Json } from '../../../shared/json.ts';
 import type { MadeFile, Stack } from '../../../stack-file/stack.ts';
 import type { Remark } from '../../../stack-file/value.ts';
@@ -12,8 +13,8 @@ import {
   rotationLabel,
 } from '../../swarm/secrets/secret-or-config.ts';
 import type { Service } from '../../swarm/services/swarm-service.ts';
-import { atPlace } from './plan.ts';
-import { type Present, stackOf } from './present.ts';
+import { withLocation } from './plan.ts';
+import { getStackLabel, type StackState } from './present.ts';
 
 export const fileKinds = {
   SECRET: { all: 'secrets', one: 'Secret', compare: 'CompareSecret' },
@@ -21,45 +22,45 @@ export const fileKinds = {
 } as const satisfies Record<KeptKind, object>;
 const kinds = ['SECRET', 'CONFIG'] as const;
 
-export type Comparing = {
-  parts: ManagerDeps;
+export type ValueComparisonContext = {
+  deps: ManagerDeps;
   clusterId: string;
-  /** Who may not write them does not learn whether a value is right. */
+  /** A caller without write permission must not learn whether a value matches. */
   mayWrite: Readonly<Record<KeptKind, boolean>>;
 };
 
-const isVersionOf = (base: string, stack: string, { name, ...kept }: Kept): boolean =>
+const isVersionOf = (base: string, stack: string, { name, ...object }: Kept): boolean =>
   name === base ||
-  (stackOf(kept) === stack &&
-    kept.labels[rotationLabel] !== undefined &&
+  (getStackLabel(object) === stack &&
+    object.labels[rotationLabel] !== undefined &&
     name.startsWith(`${base}-v`) &&
     /^\d{1,9}$/.test(name.slice(base.length + 2)));
 
-const filesOf = (spec: Json, kind: KeptKind): readonly Json[] => {
+const getFileReferences = (spec: Json, kind: KeptKind): readonly Json[] => {
   const found = getAtPath(spec, `TaskTemplate.ContainerSpec.${fileKinds[kind].one}s`);
   return Array.isArray(found) ? found : [];
 };
 
-/** Those in use first: one that fits lets all tasks run on. */
-const candidates = (kind: KeptKind, { name }: MadeFile, stack: string, present: Present): Kept[] => {
+/** Lists the existing versions, with those in use first: if one of them matches, no task restarts. */
+const findVersions = (kind: KeptKind, { name }: MadeFile, stack: string, current: StackState): Kept[] => {
   const used = new Set(
-    present.services.flatMap(({ spec }) =>
-      filesOf(spec, kind).map((file) => file[`${fileKinds[kind].one}ID`]),
+    current.services.flatMap(({ spec }) =>
+      getFileReferences(spec, kind).map((file) => file[`${fileKinds[kind].one}ID`]),
     ),
   );
-  return present[fileKinds[kind].all]
-    .filter((kept) => isVersionOf(name, stack, kept))
+  return current[fileKinds[kind].all]
+    .filter((object) => isVersionOf(name, stack, object))
     .sort((a, b) => Number(used.has(b.id)) - Number(used.has(a.id)) || (a.createdAt < b.createdAt ? 1 : -1));
 };
 
-const isSame = async (
-  { parts, clusterId }: Comparing,
+const hasSameValue = async (
+  { deps, clusterId }: ValueComparisonContext,
   kind: KeptKind,
   { id, name, labels }: Kept,
   data: Uint8Array,
 ): Promise<boolean> =>
   (
-    await queryManager(parts, clusterId, {
+    await queryManager(deps, clusterId, {
       kind: fileKinds[kind].compare,
       id,
       value: Buffer.from(data).toString('base64'),
@@ -67,14 +68,17 @@ const isSame = async (
     })
   ).isSame;
 
-const freeName = ({ name, place }: MadeFile, taken: readonly Kept[]): string => {
-  const isTaken = (wanted: string): boolean => taken.some((kept) => kept.name === wanted);
+const findFreeName = ({ name, place }: MadeFile, taken: readonly Kept[]): string => {
+  const isTaken = (candidate: string): boolean => taken.some((object) => object.name === candidate);
   let free = name;
   for (let next = 2; isTaken(free); next += 1) free = `${name}-v${next}`;
   if (free.length <= longestName) return free;
   throw new Failure(
     'BAD_USER_INPUT',
-    atPlace(place, `${name} has another value now, and ${free} is longer than ${longestName} characters`),
+    withLocation(
+      place,
+      `${name} has another value now, and ${free} is longer than ${longestName} characters`,
+    ),
     'give it a shorter name, with name:',
   );
 };
@@ -90,29 +94,29 @@ const asVersion = (file: MadeFile, name: string, replaces?: string): MadeFile =>
   },
 });
 
-const settle = async (
-  comparing: Comparing,
+const resolveVersion = async (
+  context: ValueComparisonContext,
   kind: KeptKind,
   file: MadeFile,
   stack: string,
-  present: Present,
+  current: StackState,
 ): Promise<MadeFile> => {
-  const [current, ...others] = candidates(kind, file, stack, present);
-  if (!current) return file;
-  if (file.data === null || !comparing.mayWrite[kind]) return asVersion(file, current.name);
-  for (const kept of [current, ...others])
-    if (await isSame(comparing, kind, kept, file.data)) return asVersion(file, kept.name);
-  return asVersion(file, freeName(file, present[fileKinds[kind].all]), current.name);
+  const [preferred, ...others] = findVersions(kind, file, stack, current);
+  if (!preferred) return file;
+  if (file.data === null || !context.mayWrite[kind]) return asVersion(file, preferred.name);
+  for (const object of [preferred, ...others])
+    if (await hasSameValue(context, kind, object, file.data)) return asVersion(file, object.name);
+  return asVersion(file, findFreeName(file, current[fileKinds[kind].all]), preferred.name);
 };
 
-type Names = Record<KeptKind, ReadonlyMap<string, string>>;
+type RenamesByKind = Record<KeptKind, ReadonlyMap<string, string>>;
 
-const renamed = (spec: Json, names: Names): Json => {
+const renameReferences = (spec: Json, names: RenamesByKind): Json => {
   const task = spec.TaskTemplate as Json;
   const container = { ...Object(task.ContainerSpec) };
   for (const kind of kinds) {
     const key = `${fileKinds[kind].one}Name`;
-    const files = filesOf(spec, kind);
+    const files = getFileReferences(spec, kind);
     if (files.length === 0) continue;
     container[`${fileKinds[kind].one}s`] = files.map((file) => ({
       ...file,
@@ -126,35 +130,47 @@ const renamed = (spec: Json, names: Names): Json => {
   return { ...spec, TaskTemplate: { ...task, ContainerSpec: container } };
 };
 
-/** The stack with the names that its secrets and configs have in the cluster. @throws Failure of the reads */
-export const withVersions = async (comparing: Comparing, stack: Stack, present: Present): Promise<Stack> => {
-  const settled = (kind: KeptKind): Promise<MadeFile[]> =>
-    Promise.all(stack[fileKinds[kind].all].map((file) => settle(comparing, kind, file, stack.name, present)));
-  const [secrets, configs] = await Promise.all([settled('SECRET'), settled('CONFIG')]);
-  const namesOf = (before: readonly MadeFile[], after: readonly MadeFile[]): Map<string, string> =>
+/**
+ * Returns the stack with the names that its secrets and configs have in the cluster.
+ * @throws Failure if a read fails.
+ */
+export const withVersions = async (
+  context: ValueComparisonContext,
+  stack: Stack,
+  current: StackState,
+): Promise<Stack> => {
+  const resolveAll = (kind: KeptKind): Promise<MadeFile[]> =>
+    Promise.all(
+      stack[fileKinds[kind].all].map((file) => resolveVersion(context, kind, file, stack.name, current)),
+    );
+  const [secrets, configs] = await Promise.all([resolveAll('SECRET'), resolveAll('CONFIG')]);
+  const getRenames = (before: readonly MadeFile[], after: readonly MadeFile[]): Map<string, string> =>
     new Map(
       before.flatMap(({ name }, index): [string, string][] => {
-        const now = after[index]?.name ?? name;
-        return now === name ? [] : [[name, now]];
+        const newName = after[index]?.name ?? name;
+        return newName === name ? [] : [[name, newName]];
       }),
     );
-  const names = { SECRET: namesOf(stack.secrets, secrets), CONFIG: namesOf(stack.configs, configs) };
+  const names = { SECRET: getRenames(stack.secrets, secrets), CONFIG: getRenames(stack.configs, configs) };
   if (names.SECRET.size + names.CONFIG.size === 0) return { ...stack, secrets, configs };
-  const services = stack.services.map((service) => ({ ...service, spec: renamed(service.spec, names) }));
+  const services = stack.services.map((service) => ({
+    ...service,
+    spec: renameReferences(service.spec, names),
+  }));
   return { ...stack, services, secrets, configs };
 };
 
 /** Warns about each existing secret or config that keeps its value, whatever its file contains now. */
 export const warnOfUncomparedValues = (
   stack: Stack,
-  present: Present,
-  mayWrite: Comparing['mayWrite'],
+  current: StackState,
+  mayWrite: ValueComparisonContext['mayWrite'],
 ): Remark[] =>
   kinds
     .filter((kind) => !mayWrite[kind])
     .flatMap((kind) => {
       const { all } = fileKinds[kind];
-      const existing = new Set(present[all].map(({ name }) => name));
+      const existing = new Set(current[all].map(({ name }) => name));
       return stack[all]
         .filter(({ name, data }) => data !== null && existing.has(name))
         .map(({ key, name, place }) => ({
@@ -164,18 +180,20 @@ export const warnOfUncomparedValues = (
         }));
     });
 
-export type Old = Kept & { kind: KeptKind };
+export type UnusedVersion = Kept & { kind: KeptKind };
 
 /**
- * Versions of the stack's secrets and configs that neither the current nor the previous specification of any service uses.
- * @param given as the file names them; `settled` as `withVersions` does.
+ * Returns the versions of the stack's secrets and configs that no service uses in its current or previous
+ * spec.
+ * @param parsedStack has the names from the file.
+ * @param versionedStack has the names from `withVersions`.
  */
-export const unusedVersions = (
-  given: Stack,
-  settled: Stack,
-  present: Present,
+export const findUnusedVersions = (
+  parsedStack: Stack,
+  versionedStack: Stack,
+  current: StackState,
   services: readonly Pick<Service, 'secrets' | 'configs' | 'previous'>[],
-): Old[] =>
+): UnusedVersion[] =>
   kinds.flatMap((kind) => {
     const { all } = fileKinds[kind];
     const used = new Set(
@@ -183,13 +201,13 @@ export const unusedVersions = (
         .flatMap((service) => [...service[all], ...(service.previous?.[all] ?? [])])
         .map(({ id }) => id),
     );
-    return present[all]
+    return current[all]
       .filter(
-        (kept) =>
-          stackOf(kept) === given.name &&
-          !used.has(kept.id) &&
-          !settled[all].some(({ name }) => name === kept.name) &&
-          given[all].some(({ name }) => isVersionOf(name, given.name, kept)),
+        (object) =>
+          getStackLabel(object) === parsedStack.name &&
+          !used.has(object.id) &&
+          !versionedStack[all].some(({ name }) => name === object.name) &&
+          parsedStack[all].some(({ name }) => isVersionOf(name, parsedStack.name, object)),
       )
-      .map((kept) => ({ ...kept, kind }));
+      .map((object) => ({ ...object, kind }));
   });

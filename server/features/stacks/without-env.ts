@@ -1,7 +1,7 @@
-// A service's specification for a command, which takes the environment apart, for it is secret.
+// Separates the environment from a service's spec, because commands carry it as a secret.
 import type { Json } from '../../../shared/json.ts';
 
-export const withoutEnv = (spec: Json): { spec: Json; env: string[] | null } => {
+export const splitEnv = (spec: Json): { spec: Json; env: string[] | null } => {
   const task = spec.TaskTemplate as Json;
   const { Env, ...ContainerSpec } = task.ContainerSpec as Json;
   const env = Array.isArray(Env) ? (Env as string[]) : null;

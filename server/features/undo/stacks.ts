@@ -2,14 +2,14 @@
 import type { Operation } from '../../operations/operation.ts';
 import type { Database } from '../../platform/database/database.ts';
 import { Failure } from '../../platform/failure.ts';
-import { lastDeployment } from '../stacks/last-deployment.ts';
+import { findLastDeployment } from '../stacks/last-deployment.ts';
 import type { Restoring } from './restore.ts';
 
 export const restoreStack = async (db: Database, { id, clusterId, plan }: Operation): Promise<Restoring> => {
   const { stack } = plan as { stack: string };
   const leave = (why: string): Restoring => ({ restores: [], left: [why], since: [] });
   try {
-    const last = await lastDeployment(db, clusterId ?? '', stack);
+    const last = await findLastDeployment(db, clusterId ?? '', stack);
     if (last.id !== id) return leave(`${stack} was deployed again later`);
     const things = last.done.filter(({ kind, did }) => kind === 'SERVICE' && did === 'UPDATE');
     return {

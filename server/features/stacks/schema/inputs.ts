@@ -1,4 +1,4 @@
-// What a caller sends of a stack.
+// GraphQL input types for the source of a stack.
 import { builder } from '../../../graphql/builder.ts';
 import type { InputFields } from '../../../operations/schema/operation-mutation.ts';
 import { RegistryCredentialsInput } from '../../../swarm/registries/schema/registry-credentials.ts';
@@ -48,7 +48,7 @@ const contentFields = (t: InputFields) => ({
   folder: t.string({ description: 'Absolute folder where relative paths of the files begin. Default /.' }),
 });
 
-/** Of the plan and of the deployment. */
+/** The fields that planStack and deployStack share. */
 export const sourceFields = (t: InputFields) => ({
   cluster: t.id({ required: true }),
   ...contentFields(t),

@@ -1,4 +1,4 @@
-// Mutations of stacks.
+// GraphQL mutations for stacks.
 import { operationMutation } from '../../../operations/schema/operation-mutation.ts';
 import { sourceFields } from './inputs.ts';
 

@@ -5,15 +5,15 @@ import { Failure } from '../../../platform/failure.ts';
 import { listClustersInScope } from '../../../swarm/clusters/find.ts';
 import { isInStacks } from '../../../swarm/clusters/object-rules/stack-scope.ts';
 import { rightsOf } from '../../../swarm/services/privileged.ts';
-import { lackingFor, mayWrite } from '../checks.ts';
+import { findMissingPermissions, getWritableKinds } from '../checks.ts';
 import { planStack } from '../make-plan.ts';
-import { readSource, sourceInput, stackName } from '../source.ts';
-import { stacksOf } from '../stacks.ts';
+import { loadStack, stackNameSchema, stackSourceFields } from '../source.ts';
+import { groupByStack } from '../stacks.ts';
 import { PlanStackInput } from './inputs.ts';
 import { StackRef } from './stack.ts';
 import { StackPlanRef } from './stack-plan.ts';
 
-const source = z.object({ ...sourceInput, stack: stackName });
+const source = z.object({ ...stackSourceFields, stack: stackNameSchema });
 
 builder.queryFields((t) => ({
   stacks: t.field({
@@ -32,7 +32,7 @@ builder.queryFields((t) => ({
       if (!found) return null;
       const all = await services.all(found.id);
       const seen = holders.stacksOf(requester.actor);
-      return stacksOf(
+      return groupByStack(
         all
           .filter((service) => isInStacks(seen, service))
           .map((service) => ({ ...service, clusterId: found.id })),
@@ -53,8 +53,8 @@ builder.queryFields((t) => ({
       const found = listClustersInScope(clusters, scopeOf(requester)).find(
         ({ id }) => id === String(input.cluster),
       );
-      const within = holders.stacksOf(requester.actor);
-      if (!found || within?.includes(input.stack) === false) return null;
+      const stackScope = holders.stacksOf(requester.actor);
+      if (!found || stackScope?.includes(input.stack) === false) return null;
       const given = source.safeParse(input);
       if (!given.success)
         throw new Failure(
@@ -62,16 +62,16 @@ builder.queryFields((t) => ({
           given.error.issues.map(({ path, message }) => `input.${path.join('.')} ${message}`).join(', '),
         );
       const parts = { ...context, authorize: holders.authorize };
-      const stack = await readSource(parts, found.id, given.data.stack, given.data);
+      const stack = await loadStack(parts, found.id, given.data.stack, given.data);
       const may = (permission: string): boolean => holders.authorize(requester.actor, permission, found.id);
       const plan = await planStack(parts, found.id, stack, {
         prune: input.prune ?? false,
-        mayWrite: mayWrite(may),
-        within,
+        mayWrite: getWritableKinds(may),
+        stackScope,
         ...rightsOf(parts, requester, found.id),
       });
       for (const step of plan.steps)
-        for (const permission of lackingFor([step], may))
+        for (const permission of findMissingPermissions([step], may))
           step.problems.push(`${step.name} needs the permission ${permission}; ask an admin`);
       return plan;
     },

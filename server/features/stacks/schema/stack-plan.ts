@@ -4,7 +4,7 @@ import type { Remark } from '../../../../stack-file/value.ts';
 import { ChangeRef } from '../../../audit/schema/record.ts';
 import { builder } from '../../../graphql/builder.ts';
 import type { StackPlan } from '../make-plan.ts';
-import type { Step } from '../plan.ts';
+import type { StackStep } from '../plan.ts';
 
 const StackStepKindEnum = builder.enumType('StackStepKind', {
   description: 'More values may be added.',
@@ -29,7 +29,7 @@ const StackRemarkRef = builder.objectRef<Remark>('StackRemark').implement({
   }),
 });
 
-const StackStepRef = builder.objectRef<Step>('StackStep').implement({
+const StackStepRef = builder.objectRef<StackStep>('StackStep').implement({
   fields: (t) => ({
     kind: t.expose('kind', { type: StackStepKindEnum }),
     name: t.exposeString('name'),
