@@ -44,13 +44,13 @@ export const Console = ({
         onSessionEnd: () => onEnd(sessionEnded),
       });
       currentSocket = socket;
-      const stopFollowing = subscribeToChanges({ store, ask: request, socket, after });
+      const stopFollowing = subscribeToChanges({ store, request, socket, after });
       return () => {
         stopFollowing();
         void socket.dispose();
       };
     };
-    return { start, shared: { store, reads: createQueryCache(), ask: request, socket: () => currentSocket } };
+    return { start, shared: { store, reads: createQueryCache(), request, socket: () => currentSocket } };
   }, [after, onEnd]);
   useEffect(start, [start]);
   return (

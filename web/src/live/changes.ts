@@ -41,12 +41,12 @@ const getChangedId = ({ node, service, hostId }: ChangeEvent): string | null =>
 /** @returns a function that unsubscribes. */
 export const subscribeToChanges = ({
   store,
-  ask,
+  request,
   socket,
   after: initialCursor,
 }: {
   store: LiveStore;
-  ask: RequestFn;
+  request: RequestFn;
   socket: Socket;
   /** An event cursor from before the pages’ first query. */
   after: string;
@@ -73,7 +73,7 @@ export const subscribeToChanges = ({
     for (const unsubscribe of unsubscribes) unsubscribe();
     unsubscribes = [];
     try {
-      const { eventCursor: after } = await ask(EventCursorDocument, {});
+      const { eventCursor: after } = await request(EventCursorDocument, {});
       if (isStopped) return;
       subscribe(after);
       // Data fetched before the new cursor may be stale.

@@ -18,7 +18,7 @@ import { type ApiError, type ApiResponse, type RequestFn, tryRequest } from './t
 type LiveContextValue = {
   store: LiveStore;
   cache: QueryCache;
-  ask: RequestFn;
+  request: RequestFn;
   /** Returns null until the console has mounted. */
   socket: () => Socket | null;
 };
@@ -40,7 +40,7 @@ export const useLiveState = <Selected,>(selector: (live: LiveState) => Selected)
   return useSyncExternalStore(store.subscribe, () => selector(store.get()));
 };
 
-export const useRequest = (): RequestFn => useLiveContext().ask;
+export const useRequest = (): RequestFn => useLiveContext().request;
 
 /** Returns a getter for the socket, for subscriptions that belong to one page. */
 export const useSocket = (): (() => Socket | null) => useLiveContext().socket;

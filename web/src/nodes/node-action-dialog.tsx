@@ -24,7 +24,7 @@ export const NodeActionDialog = ({
   onStart?: () => void;
   onClose: () => void;
 }) => {
-  const ask = useRequest();
+  const request = useRequest();
   const openDialog = useDialog();
   /** Finds a worker that could replace the demoted manager. */
   const promotionCandidates = useLiveQuery(
@@ -66,7 +66,7 @@ export const NodeActionDialog = ({
   };
   return (
     <ActionDialog
-      action={createNodeAction(name, { ask, nodes, options })}
+      action={createNodeAction(name, { request, nodes, options })}
       getAlternative={getAlternative}
       isComplete={isValid}
       onStart={() => {

@@ -107,10 +107,10 @@ const documents = {
 export const createNodeAction = (
   name: NodeActionName,
   {
-    ask,
+    request,
     nodes,
     options = {},
-  }: { ask: RequestFn; nodes: readonly NodeSummary[]; options?: NodeActionOptions },
+  }: { request: RequestFn; nodes: readonly NodeSummary[]; options?: NodeActionOptions },
 ): Action => {
   const input = { nodes: nodes.map(({ id }) => id), cluster: nodes[0]?.cluster.id ?? null, ...options };
   const { title, permission, isRisky } = nodeActions[name];
@@ -125,7 +125,7 @@ export const createNodeAction = (
   };
   if (name === 'activate' || name === 'pause') {
     const availability = name === 'pause' ? 'PAUSE' : 'ACTIVE';
-    return createAction(ask, SetNodeAvailabilityDocument, { ...input, availability } as const, details);
+    return createAction(request, SetNodeAvailabilityDocument, { ...input, availability } as const, details);
   }
-  return createAction(ask, documents[name], input, details);
+  return createAction(request, documents[name], input, details);
 };

@@ -22,7 +22,7 @@ const menuOrder: readonly (NodeActionName | null)[] = [
 ];
 
 export const useNodeMenu = (nodes: readonly NodeSummary[]): (MenuItem | null)[] => {
-  const ask = useRequest();
+  const request = useRequest();
   const openDialog = useDialog();
   const checkPermission = usePermission();
   return menuOrder.map((name) => {
@@ -38,7 +38,7 @@ export const useNodeMenu = (nodes: readonly NodeSummary[]): (MenuItem | null)[] 
       whyNot:
         checkPermission(requiredPermission) ??
         findNodeActionBlocker(name, nodes) ??
-        (() => findActionRefusal(createNodeAction(name, { ask, nodes, options }))),
+        (() => findActionRefusal(createNodeAction(name, { request, nodes, options }))),
       onChoose: () => openDialog((onClose) => createElement(NodeActionDialog, { name, nodes, onClose })),
     };
   });

@@ -18,7 +18,7 @@ export const ServiceActionDialog = ({
   services: readonly ServiceSeen[];
   onClose: () => void;
 }) => {
-  const ask = useRequest();
+  const request = useRequest();
   const [wanted, setWanted] = useState<ReadonlyMap<string, string>>(
     new Map(services.map(({ id, replicas }) => [id, String(replicas ?? 1)])),
   );
@@ -30,7 +30,7 @@ export const ServiceActionDialog = ({
     (replicas.size === services.length && services.some(({ id, replicas: now }) => replicas.get(id) !== now));
   return (
     <ActionDialog
-      action={serviceAction(name, { ask, services, replicas })}
+      action={serviceAction(name, { request, services, replicas })}
       isComplete={isComplete}
       onStart={({ state }) => {
         // Otherwise the message follows the one operation that has not succeeded.

@@ -42,10 +42,10 @@ export const whyNotOf = (name: ServiceActionName, services: readonly ServiceSeen
 export const serviceAction = (
   name: ServiceActionName,
   {
-    ask,
+    request,
     services,
     replicas = new Map(),
-  }: { ask: RequestFn; services: readonly ServiceSeen[]; replicas?: ReadonlyMap<string, number> },
+  }: { request: RequestFn; services: readonly ServiceSeen[]; replicas?: ReadonlyMap<string, number> },
 ): Action => {
   const subject = names(
     services.map((service) => service.name),
@@ -56,7 +56,7 @@ export const serviceAction = (
   const inputs = services.map(({ clusterId, id }) => ({ cluster: clusterId, service: id }));
   if (name === 'scale')
     return createAction(
-      ask,
+      request,
       ScaleServiceDocument,
       {
         cluster: services[0]?.clusterId ?? '',
@@ -70,14 +70,16 @@ export const serviceAction = (
   if (name === 'restart') {
     const all = { ...about, meaning: 'Replaces all tasks, as the update policy says.' };
     return combineActions(
-      inputs.map((input) => createAction(ask, UpdateServiceDocument, { ...input, forceUpdate: true }, all)),
+      inputs.map((input) =>
+        createAction(request, UpdateServiceDocument, { ...input, forceUpdate: true }, all),
+      ),
       all,
     );
   }
   if (name === 'rollBack') {
     const all = { ...about, meaning: 'Brings the version before this one back. Docker keeps only one.' };
     return combineActions(
-      inputs.map((input) => createAction(ask, RollbackServiceDocument, input, all)),
+      inputs.map((input) => createAction(request, RollbackServiceDocument, input, all)),
       all,
     );
   }
@@ -87,7 +89,7 @@ export const serviceAction = (
     confirm: services.length === 1 ? subject : plural(services.length, 'service'),
   };
   return combineActions(
-    inputs.map((input) => createAction(ask, RemoveServiceDocument, input, all)),
+    inputs.map((input) => createAction(request, RemoveServiceDocument, input, all)),
     all,
   );
 };

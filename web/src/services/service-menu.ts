@@ -16,7 +16,7 @@ import {
 import { SpecDialog } from './spec-dialog.tsx';
 
 export const useServiceMenu = (services: readonly ServiceSeen[]): (MenuItem | null)[] => {
-  const ask = useRequest();
+  const request = useRequest();
   const open = useDialog();
   const whyNot = usePermission()('service:write');
   const item = (name: ServiceActionName): MenuItem => ({
@@ -24,7 +24,7 @@ export const useServiceMenu = (services: readonly ServiceSeen[]): (MenuItem | nu
     whyNot:
       whyNot ??
       whyNotOf(name, services) ??
-      (name === 'scale' ? null : () => findActionRefusal(serviceAction(name, { ask, services }))),
+      (name === 'scale' ? null : () => findActionRefusal(serviceAction(name, { request, services }))),
     onChoose: () => open((onClose) => createElement(ServiceActionDialog, { name, services, onClose })),
   });
   const [service] = services;
