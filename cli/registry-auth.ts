@@ -4,7 +4,13 @@ import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
-import { type Login, loginHeader, loginKey, registryName, registryOf } from '../stack-file/registry.ts';
+import {
+  encodeRegistryAuth,
+  getDockerConfigKey,
+  getImageRegistry,
+  normalizeRegistryName,
+  type RegistryLogin,
+} from '../stack-file/registry.ts';
 import { usageError } from './complaint.ts';
 import type { RegistryCredentialsInput } from './generated/documents.ts';
 
@@ -14,11 +20,11 @@ type DockerConfig = {
   credHelpers?: Record<string, string>;
 };
 
-const readHelperLogin = (helper: string, registry: string): Login | null => {
+const readHelperLogin = (helper: string, registry: string): RegistryLogin | null => {
   if (!/^[\w.-]+$/.test(helper)) throw usageError(`'${helper}' is not a credential helper.`);
   const program = `docker-credential-${helper}`;
   const { error, status, stdout, stderr } = spawnSync(program, ['get'], {
-    input: loginKey(registry),
+    input: getDockerConfigKey(registry),
     encoding: 'utf8',
   });
   if (error) throw usageError(`Cannot run ${program} (${(error as NodeJS.ErrnoException).code}).`);
@@ -32,10 +38,10 @@ const readHelperLogin = (helper: string, registry: string): Login | null => {
   return Username === '<token>' ? { identitytoken: Secret } : { username: Username, password: Secret };
 };
 
-const readInlineLogin = ({ auths = {} }: DockerConfig, registry: string): Login | null => {
+const readInlineLogin = ({ auths = {} }: DockerConfig, registry: string): RegistryLogin | null => {
   const key =
-    [loginKey(registry), registry].find((name) => auths[name]) ??
-    Object.keys(auths).find((name) => registryName(name) === registry);
+    [getDockerConfigKey(registry), registry].find((name) => auths[name]) ??
+    Object.keys(auths).find((name) => normalizeRegistryName(name) === registry);
   const { auth, username, password, identitytoken } = auths[key ?? ''] ?? {};
   const text = auth ? Buffer.from(auth, 'base64').toString() : `${username ?? ''}:${password ?? ''}`;
   const colonIndex = text.indexOf(':');
@@ -44,9 +50,9 @@ const readInlineLogin = ({ auths = {} }: DockerConfig, registry: string): Login 
   return login || identitytoken ? { ...login, ...(identitytoken && { identitytoken }) } : null;
 };
 
-const findLogin = (config: DockerConfig, registry: string): Login | null => {
+const findLogin = (config: DockerConfig, registry: string): RegistryLogin | null => {
   const helpers = config.credHelpers ?? {};
-  const helperKey = Object.keys(helpers).find((name) => registryName(name) === registry);
+  const helperKey = Object.keys(helpers).find((name) => normalizeRegistryName(name) === registry);
   const helper = helperKey === undefined ? config.credsStore : helpers[helperKey];
   return helper ? readHelperLogin(helper, registry) : readInlineLogin(config, registry);
 };
@@ -82,9 +88,9 @@ export const readRegistryCredentials = (
   const config = readConfig(path);
   // CI pipelines use this variable instead of a file. As in the Docker CLI, it takes precedence.
   const envConfig = env.DOCKER_AUTH_CONFIG ? parseConfig(env.DOCKER_AUTH_CONFIG, 'DOCKER_AUTH_CONFIG') : {};
-  return [...new Set(images.map(registryOf))].flatMap((registry) => {
+  return [...new Set(images.map(getImageRegistry))].flatMap((registry) => {
     const login = readInlineLogin(envConfig, registry) ?? findLogin(config, registry);
-    if (login) return [{ registry, auth: loginHeader(registry, login) }];
+    if (login) return [{ registry, auth: encodeRegistryAuth(registry, login) }];
     if (registry !== 'docker.io')
       warn(`Warning: No login for ${registry} in ${path}. Log in first: docker login ${registry}`);
     return [];

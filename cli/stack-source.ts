@@ -2,7 +2,7 @@
 // reference.
 import { readFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import { type Loaded, load } from '../stack-file/load.ts';
+import { type LoadedStack, loadStack } from '../stack-file/load.ts';
 import { readStack } from '../stack-file/stack.ts';
 import { StackFileError } from '../stack-file/value.ts';
 import { CliError, usageError } from './complaint.ts';
@@ -66,12 +66,12 @@ export const readStackSource = (
   const { services } = withStackFileErrors(() =>
     readStack(stack, files, {
       folder,
-      variable: (name) => {
+      getVariable: (name) => {
         const value = env[name];
         if (value !== undefined) variables.set(name, value);
         return value ?? null;
       },
-      read: (path) => {
+      readFile: (path) => {
         const bytes = attachments.get(path) ?? readAttachment(path);
         attachments.set(path, bytes);
         return bytes;
@@ -96,11 +96,11 @@ export const loadStackFiles = (
   paths: readonly string[],
   env: NodeJS.ProcessEnv,
   skipInterpolation: boolean,
-): Loaded =>
+): LoadedStack =>
   withStackFileErrors(() =>
-    load(
+    loadStack(
       readStackFiles(paths),
-      { folder: getBaseFolder(paths), variable: (name) => env[name] ?? null, read: readAttachment },
+      { folder: getBaseFolder(paths), getVariable: (name) => env[name] ?? null, readFile: readAttachment },
       skipInterpolation,
     ),
   );

@@ -1,6 +1,6 @@
 // Names the largest files of a request that was rejected as too large. The server cannot do that, because it
 // did not read them.
-import { type FileSize, listLargest } from '../stack-file/limits.ts';
+import { type FileSize, formatLargestFiles } from '../stack-file/limits.ts';
 
 const findFiles = (value: unknown): FileSize[] => {
   if (typeof value !== 'object' || value === null) return [];
@@ -14,6 +14,6 @@ export const withLargestFiles = (error: unknown, variables: object): unknown => 
   // Both the server and a proxy in front of it refuse with this status.
   if (!(error instanceof Error && 'status' in error && error.status === 413)) return error;
   const files = findFiles(variables);
-  if (files.length > 0) error.message += `; the largest files are ${listLargest(files)}`;
+  if (files.length > 0) error.message += `; the largest files are ${formatLargestFiles(files)}`;
   return error;
 };

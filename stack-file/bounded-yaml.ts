@@ -15,7 +15,7 @@ import {
 } from 'yaml';
 import { type Budget, LimitError, maxDepth } from './limits.ts';
 
-const tooDeep = (offset: number): LimitError =>
+const tooDeepError = (offset: number): LimitError =>
   new LimitError(`it is nested too deeply; the limit is ${maxDepth} levels`, offset);
 
 /**
@@ -33,7 +33,7 @@ export const checkWrittenValues = (text: string, maxValues: number): void => {
     if (type !== 'scalar' && type !== 'doc-mode' && type !== 'flow-error-end') offset += lexeme.length;
     if (type === 'flow-seq-start' || type === 'flow-map-start') {
       flowDepth += 1;
-      if (flowDepth > maxDepth) throw tooDeep(offset);
+      if (flowDepth > maxDepth) throw tooDeepError(offset);
     } else if (type === 'flow-seq-end' || type === 'flow-map-end') flowDepth = Math.max(0, flowDepth - 1);
     else if (type === 'flow-error-end') flowDepth = 0;
     else if (type === 'anchor' || type === 'tag') values += 1;
@@ -45,9 +45,10 @@ export const checkWrittenValues = (text: string, maxValues: number): void => {
 };
 
 /**
- * The parser's tokens up to the first that is wrong: a text of closing brackets has one error for each.
- * @param length - parsing stops after the lexeme that goes beyond this many characters
- * @throws LimitError before the composer, which is recursive, can overflow the stack
+ * Yields the parser's tokens up to the first error, because a text of closing brackets would produce one
+ * error for each.
+ * @param length parsing stops after the lexeme that exceeds this many characters
+ * @throws LimitError before the recursive composer can overflow the stack
  */
 function* parseTokens(
   text: string,
@@ -62,7 +63,7 @@ function* parseTokens(
       if (token.type === 'error') return;
     }
     // The parser's stack also holds the document and the current scalar.
-    if (parser.stack.length > maxDepth + 2) throw tooDeep(parser.offset);
+    if (parser.stack.length > maxDepth + 2) throw tooDeepError(parser.offset);
     if (parser.offset > length) break;
   }
   yield* parser.end();
@@ -114,7 +115,7 @@ export const composeDocuments = (
     lastLineStart = offset;
     onNewLine?.(offset);
   };
-  for (const length of prefixLengths.filter((each) => 4 * each <= text.length)) {
+  for (const length of prefixLengths.filter((prefixLength) => 4 * prefixLength <= text.length)) {
     const prefix = compose(parseTokens(text, length, reportLineOnce), options, 1, length);
     if ((prefix[0]?.errors.length ?? 0) > maxErrorsInPrefix) return prefix;
   }
@@ -124,8 +125,9 @@ export const composeDocuments = (
 type Size = { values: number; characters: number; height: number };
 
 /**
- * Charges the budget with what a document will be once its aliases and merges are expanded, without expanding them.
- * @returns the node of each alias whose anchor exists
+ * Charges the budget for the size that a document will have once its aliases and merges are expanded, without
+ * expanding them.
+ * @returns the target node of each alias whose anchor exists
  * @throws LimitError
  */
 export const measureExpansion = (
@@ -137,13 +139,13 @@ export const measureExpansion = (
   const targets = new Map<Alias, Node>();
 
   const charge = (size: Size, depth: number, offset: number): Size => {
-    if (depth + size.height > maxDepth) throw tooDeep(offset);
+    if (depth + size.height > maxDepth) throw tooDeepError(offset);
     budget.spend('values', size.values, offset);
     budget.spend('characters', size.characters, offset);
     return size;
   };
 
-  /** A key adds its characters, but it is not a value of its own. */
+  /** A key adds its characters, but does not count as a value. */
   const measure = (node: unknown, depth: number, isKey = false): Size => {
     if (!isNode(node)) return charge({ values: isKey ? 0 : 1, characters: 0, height: 0 }, depth, 0);
     const offset = node.range?.[0] ?? 0;
@@ -152,8 +154,8 @@ export const measureExpansion = (
       if (!target) return charge({ values: 1, characters: 0, height: 0 }, depth, offset);
       targets.set(node, target);
       const size = anchoredSizes.get(target);
-      // A node that is not measured yet contains this alias, so it never ends.
-      if (!size) throw tooDeep(offset);
+      // If the target is not measured yet, it contains this alias, so the expansion would be infinite.
+      if (!size) throw tooDeepError(offset);
       return charge({ ...size, values: Math.max(1, size.values) }, depth, offset);
     }
     if (node.anchor) anchors.set(node.anchor, node);

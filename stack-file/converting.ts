@@ -1,4 +1,4 @@
-// What the parts of the conversion share: the stack's names, and telling what is wrong with its line.
+// Shared helpers for converting a stack file to Docker specs: scoped names, labels and problem reporting.
 import type { Budget } from './limits.ts';
 import type { Path } from './value.ts';
 
@@ -7,27 +7,27 @@ export type Json = { readonly [key: string]: unknown };
 export const namespaceLabel = 'com.docker.stack.namespace';
 export const imageLabel = 'com.docker.stack.image';
 
-export type Converting = {
+export type ConversionContext = {
   stack: string;
   budget: Budget;
-  tell(path: Path, message: string): void;
+  report(path: Path, message: string): void;
   warn(path: Path, message: string): void;
 };
 
-/** The name of what the file calls `key`: one of its own has no prefix. */
-export const nameOf = (
-  { stack }: Converting,
+/** Returns the Docker name of the object at `key`. An explicit `name` gets no stack prefix. */
+export const toScopedName = (
+  { stack }: ConversionContext,
   key: string,
   { name }: { name?: string | undefined } = {},
 ): string => name || `${stack}_${key}`;
 
-export const withNamespace = ({ stack }: Converting, labels: Record<string, string> = {}): Json => ({
+export const withNamespace = ({ stack }: ConversionContext, labels: Record<string, string> = {}): Json => ({
   ...labels,
   [namespaceLabel]: stack,
 });
 
-/** Without what Go leaves out of JSON as empty; an object stays. */
-export const filled = (values: Json): Json =>
+/** Drops the values that Go's `omitempty` omits from JSON. Objects are retained. */
+export const omitEmpty = (values: Json): Json =>
   Object.fromEntries(
     Object.entries(values).filter(
       ([, value]) =>
@@ -39,10 +39,10 @@ export const filled = (values: Json): Json =>
     ),
   );
 
-/** A map that is empty is left out too. */
-export const filledMap = (values: Json | undefined): Json | undefined =>
+/** Returns undefined for an empty map, which Go also omits. */
+export const omitEmptyMap = (values: Json | undefined): Json | undefined =>
   values && Object.keys(values).length > 0 ? values : undefined;
 
-/** Names that every engine gives a meaning to; no stack has them. */
-export const isPredefined = (network: string): boolean =>
+/** Whether the network name is built into every engine. Such networks never belong to a stack. */
+export const isPredefinedNetwork = (network: string): boolean =>
   /^(host|bridge|none|default|container:.*)$/.test(network);

@@ -1,26 +1,31 @@
-// What a stack file declares beside its services: real names of what is external, and absolute paths.
-import type { StackFile, Stored } from './file-shape.ts';
-import { absolutePath } from './path.ts';
-import type { Reading } from './shape.ts';
+// Normalizes the top-level networks, volumes, secrets and configs: resolves external names and makes paths
+// absolute.
+import type { SecretOrConfig, StackFile } from './file-shape.ts';
+import { toAbsolutePath } from './path.ts';
+import type { ParseContext } from './shape.ts';
 
-/** The old form `external: {name: x}` is the same as `name: x`. */
-export const settleDeclared = (file: StackFile, folder: string, { version, tell, warn }: Reading): void => {
+/** The deprecated form `external: {name: x}` is equivalent to `name: x`. */
+export const normalizeDeclarations = (
+  file: StackFile,
+  folder: string,
+  { version, report, warn }: ParseContext,
+): void => {
   for (const [kind, since] of [
     ['networks', 5],
     ['volumes', 4],
     ['secrets', 5],
     ['configs', 5],
   ] as const)
-    for (const [key, object] of Object.entries<Stored>(file[kind] ?? {})) {
-      const at = [kind, key];
-      if (object.file) object.file = absolutePath(folder, object.file);
+    for (const [key, object] of Object.entries<SecretOrConfig>(file[kind] ?? {})) {
+      const path = [kind, key];
+      if (object.file) object.file = toAbsolutePath(folder, object.file);
       if (!object.external?.external) continue;
       const { name } = object.external;
-      if (name && object.name) tell(at, 'has both name and external.name; use name');
-      if (name && version >= since) warn(at, 'external.name is deprecated; use name');
-      for (const part of ['driver', 'driver_opts', 'labels'] as const)
-        if (kind === 'volumes' && object[part] && Object.keys(object[part]).length > 0)
-          tell([...at, part], 'does not fit an external volume');
+      if (name && object.name) report(path, 'has both name and external.name; use name');
+      if (name && version >= since) warn(path, 'external.name is deprecated; use name');
+      for (const field of ['driver', 'driver_opts', 'labels'] as const)
+        if (kind === 'volumes' && object[field] && Object.keys(object[field]).length > 0)
+          report([...path, field], 'does not fit an external volume');
       object.name ||= name || key;
     }
 };

@@ -1,82 +1,88 @@
-// The shape of a whole stack file: its services, and the networks, volumes, secrets and configs that it declares.
-import { labels, nothing, options, service } from './service-shape.ts';
+// The schema of a stack file: its services, networks, volumes, secrets and configs.
+import { labelsSchema, nullSchema, optionsSchema, serviceSchema } from './service-shape.ts';
 import {
   boolean,
   either,
+  type Infer,
   list,
   mapping,
-  type Of,
   object,
-  type Shape,
+  type Schema,
   since,
   string,
-  turned,
+  transform,
 } from './shape.ts';
 
 export type External = { external: boolean; name?: string | undefined };
-const external: Shape<External> = either(
-  turned(boolean, (value) => ({ external: value })),
-  turned(object({ name: string }), ({ name }) => ({ external: true, name })),
+const externalSchema: Schema<External> = either(
+  transform(boolean, (value) => ({ external: value })),
+  transform(object({ name: string }), ({ name }) => ({ external: true, name })),
 );
 
-const network = object(
+const networkSchema = object(
   {
     name: since(5, string),
     driver: string,
-    driver_opts: options,
+    driver_opts: optionsSchema,
     ipam: object({ driver: string, config: list(object({ subnet: string })) }),
-    external,
+    external: externalSchema,
     internal: boolean,
     attachable: since(2, boolean),
-    labels,
+    labels: labelsSchema,
   },
   { extra: 7 },
 );
-const volume = object(
+const volumeSchema = object(
   {
     name: since(4, string),
     driver: string,
-    driver_opts: options,
-    external,
-    labels,
+    driver_opts: optionsSchema,
+    external: externalSchema,
+    labels: labelsSchema,
     'x-cluster-spec': since(10, { kinds: { mapping: () => undefined } }),
   },
   { extra: 7 },
 );
-/** A secret or a config. */
-const stored = {
+/** The fields that secrets and configs share. */
+const secretOrConfigFields = {
   name: since(5, string),
   file: string,
   external: either(
-    turned(boolean, (value): External => ({ external: value })),
-    turned(object({ name: string }, { extra: 'drop' }), ({ name }): External => ({ external: true, name })),
+    transform(boolean, (value): External => ({ external: value })),
+    transform(
+      object({ name: string }, { extra: 'drop' }),
+      ({ name }): External => ({ external: true, name }),
+    ),
   ),
-  labels,
+  labels: labelsSchema,
   template_driver: since(8, string),
 };
-const secret = object({ ...stored, driver: since(8, string), driver_opts: since(8, options) }, { extra: 7 });
-const config = object(stored, { extra: 7 });
+const secretSchema = object(
+  { ...secretOrConfigFields, driver: since(8, string), driver_opts: since(8, optionsSchema) },
+  { extra: 7 },
+);
+const configSchema = object(secretOrConfigFields, { extra: 7 });
 
-const orNothing = <Result>(shape: Shape<Result>): Shape<Result> =>
+const orEmpty = <Result>(schema: Schema<Result>): Schema<Result> =>
   either(
-    shape,
-    turned(nothing, () => ({}) as Result),
+    schema,
+    transform(nullSchema, () => ({}) as Result),
   );
 
-const names = /^[\w.-]+$/;
-export const file = object(
+const namePattern = /^[\w.-]+$/;
+export const stackFileSchema = object(
   {
     version: string,
-    services: mapping(service, names),
-    networks: mapping(orNothing(network)),
-    volumes: mapping(orNothing(volume), names),
-    secrets: since(1, mapping(secret, names)),
-    configs: since(3, mapping(config, names)),
+    services: mapping(serviceSchema, namePattern),
+    networks: mapping(orEmpty(networkSchema)),
+    volumes: mapping(orEmpty(volumeSchema), namePattern),
+    secrets: since(1, mapping(secretSchema, namePattern)),
+    configs: since(3, mapping(configSchema, namePattern)),
   },
   { extra: 4 },
 );
 
-export type StackFile = Of<typeof file>;
-export type Network = Of<typeof network>;
-export type Volume = Of<typeof volume>;
-export type Stored = Of<typeof secret>;
+export type StackFile = Infer<typeof stackFileSchema>;
+export type Network = Infer<typeof networkSchema>;
+export type Volume = Infer<typeof volumeSchema>;
+export type SecretOrConfig = Infer<typeof secretSchema>;

@@ -1,6 +1,6 @@
-// Values that are written as text: durations, sizes, processors, and commands as a shell would split them.
+// Parses values that are written as strings: durations, sizes, CPU counts and shell commands.
 
-const units = {
+const nanosecondsPerUnit = {
   h: 3_600_000_000_000n,
   m: 60_000_000_000n,
   s: 1_000_000_000n,
@@ -14,7 +14,10 @@ const units = {
 /** No real duration, size or number is longer, and the patterns below backtrack on long runs of digits. */
 const maxNumberLength = 100;
 
-/** Go's time.ParseDuration, in nanoseconds. */
+/**
+ * Go's time.ParseDuration.
+ * @returns nanoseconds
+ */
 export const parseDuration = (text: string): number => {
   const [, sign, rest = ''] = /^([-+]?)(.*)$/s.exec(text) ?? [];
   if (rest === '0') return 0;
@@ -23,29 +26,32 @@ export const parseDuration = (text: string): number => {
     throw new Error(`${JSON.stringify(text)} is not a duration such as 30s or 1m30s`);
   const total = parts.reduce((sum, [, amount = '', unit]) => {
     const [whole = '', fraction = ''] = amount.split('.');
-    const size = units[unit as keyof typeof units];
+    const size = nanosecondsPerUnit[unit as keyof typeof nanosecondsPerUnit];
     return sum + BigInt(whole || 0) * size + (BigInt(fraction || 0) * size) / 10n ** BigInt(fraction.length);
   }, 0n);
   return Number(sign === '-' ? -total : total);
 };
 
-/** As Go prints one: 1m30s. */
-export const durationText = (nanoseconds: number): string => {
+/** Formats a duration as Go does: 1m30s. */
+export const formatDuration = (nanoseconds: number): string => {
   if (nanoseconds === 0) return '0s';
-  if (nanoseconds < 0) return `-${durationText(-nanoseconds)}`;
+  if (nanoseconds < 0) return `-${formatDuration(-nanoseconds)}`;
   for (const [unit, size] of [
     ['ns', 1],
     ['µs', 1e3],
     ['ms', 1e6],
   ] as const)
     if (nanoseconds < (size === 1e6 ? 1e9 : size * 1_000)) return `${nanoseconds / size}${unit}`;
-  const all = BigInt(nanoseconds);
-  const [hours, minutes] = [all / units.h, (all % units.h) / units.m];
-  const seconds = Number(all % units.m) / 1e9;
+  const total = BigInt(nanoseconds);
+  const [hours, minutes] = [
+    total / nanosecondsPerUnit.h,
+    (total % nanosecondsPerUnit.h) / nanosecondsPerUnit.m,
+  ];
+  const seconds = Number(total % nanosecondsPerUnit.m) / 1e9;
   return `${hours > 0n ? `${hours}h` : ''}${hours > 0n || minutes > 0n ? `${minutes}m` : ''}${seconds}s`;
 };
 
-/** In bytes; every unit counts in 1024: https://github.com/docker/go-units/blob/master/size.go */
+/** Returns bytes. All units are powers of 1024: https://github.com/docker/go-units/blob/master/size.go */
 export const parseSize = (text: string): number => {
   const [, amount, unit = ''] =
     /^([+]?(?:\d+\.?\d*|\.\d+)(?:e[-+]?\d+)?) ?(b|[kmgtp](?:i?b)?)?$/i.exec(text.slice(0, maxNumberLength)) ??
@@ -55,37 +61,40 @@ export const parseSize = (text: string): number => {
   return Math.trunc(Number(amount) * 1_024 ** Math.max(0, ' kmgtp'.indexOf(unit.charAt(0).toLowerCase())));
 };
 
-/** `0.5`, `1/4` or `1e-1`, in billionths. */
+/** Parses `0.5`, `1/4` or `1e-1` into billionths of a CPU. */
 export const parseCpus = (text: string): number => {
-  const wrong = new Error(`${JSON.stringify(text)} is not a number of processors such as 0.5`);
+  const invalidError = new Error(`${JSON.stringify(text)} is not a number of processors such as 0.5`);
   const [, sign, whole = '', fraction = '', exponent = '0', divisor = '1'] =
     /^([-+]?)(\d*)(?:\.(\d*))?(?:e([-+]?\d{1,2}))?(?:\/(\d+))?$/i.exec(
       text.length > maxNumberLength ? '' : text,
     ) ?? [];
   if (whole + fraction === '' || BigInt(divisor) === 0n || (divisor !== '1' && /[.e]/i.test(text)))
-    throw wrong;
+    throw invalidError;
   const power = Number(exponent) - fraction.length + 9;
-  const above = BigInt(whole + fraction) * 10n ** BigInt(Math.max(0, power));
-  const below = BigInt(divisor) * 10n ** BigInt(Math.max(0, -power));
-  if (above % below !== 0n)
+  const numerator = BigInt(whole + fraction) * 10n ** BigInt(Math.max(0, power));
+  const denominator = BigInt(divisor) * 10n ** BigInt(Math.max(0, -power));
+  if (numerator % denominator !== 0n)
     throw new Error(`${text} processors are too precise; use at most 9 decimal places`);
-  return Number(above / below) * (sign === '-' ? -1 : 1);
+  return Number(numerator / denominator) * (sign === '-' ? -1 : 1);
 };
 
-/** As google/shlex, which docker uses: no variables, and # begins a comment at the start of a word. */
-export const splitWords = (text: string): string[] => {
+/**
+ * Follows google/shlex, which Docker uses: variables are not expanded, and # at the start of a word starts a
+ * comment.
+ */
+export const splitShellWords = (text: string): string[] => {
   const words: string[] = [];
   let word: string | null = null;
   let quote = '';
-  for (let at = 0; at < text.length; at += 1) {
-    const char = text.charAt(at);
+  for (let index = 0; index < text.length; index += 1) {
+    const char = text.charAt(index);
     if (quote === "'" || (quote === '"' && char !== '\\')) {
       if (char === quote) quote = '';
       else word += char;
     } else if (char === '\\') {
-      at += 1;
-      if (at === text.length) throw new Error('ends with a backslash');
-      word = (word ?? '') + text.charAt(at);
+      index += 1;
+      if (index === text.length) throw new Error('ends with a backslash');
+      word = (word ?? '') + text.charAt(index);
     } else if (char === '"' || char === "'") {
       quote = char;
       word ??= '';
@@ -93,8 +102,8 @@ export const splitWords = (text: string): string[] => {
       if (word !== null) words.push(word);
       word = null;
     } else if (char === '#' && word === null) {
-      const end = text.indexOf('\n', at);
-      at = end === -1 ? text.length : end;
+      const end = text.indexOf('\n', index);
+      index = end === -1 ? text.length : end;
     } else word = (word ?? '') + char;
   }
   if (quote !== '') throw new Error(`has a ${quote} without its end`);

@@ -1,8 +1,9 @@
-// What docker refuses or ignores in a stack file, whatever its value: `docker compose` and `docker run` know it, a swarm does not.
+// Checks for keys that Docker rejects or ignores in a stack file, whatever their value. `docker compose` and
+// `docker run` support them, but a swarm does not.
 // https://github.com/docker/cli/blob/master/cli/compose/types/types.go
-import type { Path, Value } from './value.ts';
+import type { Path, YamlValue } from './value.ts';
 
-const forbidden: Record<string, string> = {
+const forbiddenKeys: Record<string, string> = {
   extends: 'is not supported; write the service out, or use a YAML anchor',
   volume_driver: 'is not supported; name the driver under volumes: at the top',
   volumes_from: 'is not supported; name the volumes in both services',
@@ -13,7 +14,7 @@ const forbidden: Record<string, string> = {
   memswap_limit: 'is not supported; use deploy.resources.limits.memory',
 };
 
-const unsupported = [
+const unsupportedKeys = [
   ...['build', 'cgroupns_mode', 'cgroup_parent', 'devices', 'domainname', 'external_links', 'ipc', 'links'],
   ...[
     'mac_address',
@@ -27,36 +28,40 @@ const unsupported = [
   ],
 ];
 
-/** Docker drops these without a word. */
-const silent = ['depends_on', 'tmpfs', 'oom_score_adj'];
+/** Docker drops these keys without a warning. */
+const silentlyDroppedKeys = ['depends_on', 'tmpfs', 'oom_score_adj'];
 
-const others: Record<string, string> = {
+const deprecatedKeys: Record<string, string> = {
   container_name: 'docker ignores it; tasks have names of their own',
   expose: 'docker ignores it; services of one network reach all ports',
 };
 
-type Tell = (path: Path, message: string) => void;
+type Report = (path: Path, message: string) => void;
 
-/** @param tell of what refuses the file */
-export const checkIgnored = (top: ReadonlyMap<string, Value>, tell: Tell, warn: Tell): void => {
-  const services = top.get('services');
+/** @param report receives the problems that make the file invalid */
+export const checkUnsupportedKeys = (
+  root: ReadonlyMap<string, YamlValue>,
+  report: Report,
+  warn: Report,
+): void => {
+  const services = root.get('services');
   if (!(services instanceof Map)) return;
   for (const [name, service] of services) {
     if (!(service instanceof Map)) continue;
     for (const [key, value] of service) {
-      const at = ['services', name, key];
-      const why = Object.hasOwn(forbidden, key) ? forbidden[key] : undefined;
-      if (why !== undefined) tell(at, why);
+      const path = ['services', name, key];
+      const reason = Object.hasOwn(forbiddenKeys, key) ? forbiddenKeys[key] : undefined;
+      if (reason !== undefined) report(path, reason);
       else if (key === 'restart')
         warn(
-          at,
+          path,
           value === 'no'
             ? 'a swarm restarts tasks all the same; use deploy.restart_policy.condition: none'
             : 'use deploy.restart_policy, which says more',
         );
-      else if (unsupported.includes(key)) warn(at, 'docker ignores it in a swarm');
-      else if (silent.includes(key)) warn(at, 'docker drops it without a word');
-      else if (Object.hasOwn(others, key)) warn(at, others[key] ?? '');
+      else if (unsupportedKeys.includes(key)) warn(path, 'docker ignores it in a swarm');
+      else if (silentlyDroppedKeys.includes(key)) warn(path, 'docker drops it without a word');
+      else if (Object.hasOwn(deprecatedKeys, key)) warn(path, deprecatedKeys[key] ?? '');
     }
   }
 };

@@ -3,11 +3,11 @@
 const mebibyte = 1_048_576;
 
 export const stackLimits = {
-  /** Of one stack file or env file. */
+  /** The limit for one stack file or env file. */
   fileCharacters: mebibyte,
-  /** Of all stack files of a stack. */
+  /** The limit for all files of a stack together. */
   totalFileCharacters: 2 * mebibyte,
-  /** Of one stack file as it is written. The YAML parser needs about 10 µs and 1 kB for each. */
+  /** The limit for one stack file before expansion. The YAML parser needs about 10 µs and 1 kB per value. */
   writtenValues: 200_000,
   /** Values, characters and ports are counted for the whole stack, after expansion. */
   values: 500_000,
@@ -15,23 +15,25 @@ export const stackLimits = {
   ports: 32_768,
   /** Services, networks, secrets and configs together. */
   objects: 5_000,
-  /** Of one object as JSON. Agents accept messages of 2 MiB, and the managers store less than that. */
+  /**
+   * The limit for one object as JSON. Agents accept messages of 2 MiB, and the managers store less than that.
+   */
   specBytes: 2_000_000,
-  /** Of all specifications together. It is above `characters`, because JSON adds keys and quotes. */
+  /** The limit for all specs together. It is above `characters`, because JSON adds keys and quotes. */
   totalSpecBytes: 24 * mebibyte,
-  /** Of all configs, secrets and env files together. */
+  /** The limit for all configs, secrets and env files together. */
   referencedBytes: 16 * mebibyte,
 } as const;
 
 export const fleetLimits = {
-  /** A document that names a thousand hosts has about 60,000. */
+  /** A document that lists a thousand hosts has about 60,000 characters. */
   fileCharacters: 131_072,
   /** Values and characters are counted after expansion. */
   values: 100_000,
   characters: 4 * mebibyte,
 } as const;
 
-/** Of lists and mappings inside each other, also through aliases. */
+/** The maximum nesting of lists and mappings, including through aliases. */
 export const maxDepth = 100;
 
 /** The message names the limit. `offset` is the position in the text, where it is known. */
@@ -48,7 +50,7 @@ export class LimitError extends Error {
 export type Budget<Unit extends string = 'values' | 'characters' | 'ports'> = {
   /** @throws LimitError */
   spend(unit: Unit, amount: number, offset?: number): void;
-  /** The first limit that was exceeded, for callers whose errors are caught on the way. */
+  /** Returns the first limit that was exceeded, in case the thrown error was caught along the way. */
   exceeded(): LimitError | null;
 };
 
@@ -87,18 +89,20 @@ export type FileSize = readonly [name: string, size: number];
 export const totalSize = (files: readonly FileSize[]): number =>
   files.reduce((sum, [, size]) => sum + size, 0);
 
-/** The three largest, such as `a.json (900000 bytes), b.json (1200 bytes)`. */
-export const listLargest = (files: readonly FileSize[], unit = 'bytes'): string =>
+/** Lists the three largest files, such as `a.json (900000 bytes), b.json (1200 bytes)`. */
+export const formatLargestFiles = (files: readonly FileSize[], unit = 'bytes'): string =>
   files
     .toSorted(([, a], [, b]) => b - a)
     .slice(0, 3)
     .map(([name, size]) => `${name} (${size} ${unit})`)
     .join(', ');
 
-/** Why these configs, secrets and env files are too large together, or null if they are not. */
+/**
+ * Returns an error message if these configs, secrets and env files are too large together, otherwise null.
+ */
 export const checkReferencedSize = (files: readonly FileSize[]): string | null => {
   const total = totalSize(files);
   return total > stackLimits.referencedBytes
-    ? `configs, secrets and env files have ${total} bytes together; the limit is ${stackLimits.referencedBytes}. The largest are ${listLargest(files)}. Create some with skep config create, and declare them as external`
+    ? `configs, secrets and env files have ${total} bytes together; the limit is ${stackLimits.referencedBytes}. The largest are ${formatLargestFiles(files)}. Create some with skep config create, and declare them as external`
     : null;
 };

@@ -1,80 +1,90 @@
-// Stack files, one after the other through docker's steps, and then as one.
+// Loads each stack file with the same steps as Docker, then merges them.
 // https://github.com/docker/cli/blob/master/cli/compose/loader/loader.go
-import { settleDeclared } from './declared.ts';
+import { normalizeDeclarations } from './declared.ts';
 import { parseEnvFile } from './env-file.ts';
-import { file as fileShape, type StackFile } from './file-shape.ts';
-import { checkIgnored } from './ignored.ts';
+import { stackFileSchema as fileShape, type StackFile } from './file-shape.ts';
+import { checkUnsupportedKeys } from './ignored.ts';
 import {
   type Budget,
   createStackBudget,
   type FileSize,
+  formatLargestFiles,
   LimitError,
-  listLargest,
   stackLimits,
   totalSize,
 } from './limits.ts';
-import { merge } from './merge.ts';
-import { absolutePath, expandHome } from './path.ts';
-import { createRemarks } from './remarks.ts';
+import { mergeStackFiles } from './merge.ts';
+import { expandHome, toAbsolutePath } from './path.ts';
+import { createDiagnostics } from './remarks.ts';
 import type { Service } from './service-shape.ts';
-import { type Reading, readAs } from './shape.ts';
-import { type Path, type Place, type Remark, StackFileError } from './value.ts';
-import { type Lookup, replaceVariables } from './variables.ts';
+import { type ParseContext, parseWithSchema } from './shape.ts';
+import { type Diagnostic, type Path, type SourceLocation, StackFileError } from './value.ts';
+import { replaceVariables, type VariableLookup } from './variables.ts';
 import { readYaml, type Source, type SourceFile } from './yaml.ts';
 
-/** What a stack file needs of the machine of the person who deploys. */
-export type Surroundings = {
-  /** Where relative paths of all files begin. */
+/** What a stack file needs from the machine of the user who deploys it. */
+export type LoadEnvironment = {
+  /** The base folder for relative paths in all files. */
   folder: string;
-  variable: Lookup;
-  /** By absolute path. @throws Error that says why it cannot be read */
-  read(path: string): Uint8Array;
+  getVariable: VariableLookup;
+  /**
+   * Reads a file by its absolute path.
+   * @throws Error with the reason if it cannot be read
+   */
+  readFile(path: string): Uint8Array;
 };
 
-export type Loaded = {
+export type LoadedStack = {
   file: StackFile;
   version: number;
-  warnings: Remark[];
-  /** With what loading has spent of it. */
+  warnings: Diagnostic[];
+  /** The budget, including what loading has already spent. */
   budget: Budget;
-  /** Of the last file that has it, or has most of the way to it. */
-  placeOf(path: Path): Place;
+  /** Locates a path in the last file that contains it, or else the longest prefix of it. */
+  locate(path: Path): SourceLocation;
 };
 
-const newest = 13;
+const latestMinorVersion = 13;
 
-/** The 8 of "3.8". @throws StackFileError */
-const versionOf = ({ name, value, find }: Source): number => {
+/**
+ * Returns the minor version: 8 for "3.8".
+ * @throws StackFileError
+ */
+const parseMinorVersion = ({ name, value, find }: Source): number => {
   const version = value.get('version') ?? '';
-  if (version === '' || version === '3') return newest;
+  if (version === '' || version === '3') return latestMinorVersion;
   const [, minor] = (typeof version === 'string' && /^3\.(\d+)$/.exec(version)) || [];
-  if (minor !== undefined && String(Number(minor)) === minor && Number(minor) <= newest) return Number(minor);
+  if (minor !== undefined && String(Number(minor)) === minor && Number(minor) <= latestMinorVersion)
+    return Number(minor);
   const message =
     typeof version === 'string'
-      ? `unsupported Compose file version: ${version}; use "3.0" to "3.${newest}", or leave it out`
+      ? `unsupported Compose file version: ${version}; use "3.0" to "3.${latestMinorVersion}", or leave it out`
       : 'must be a string; put it in quotes';
   throw new StackFileError([{ file: name, line: find(['version']).line, path: 'version', message }]);
 };
 
-/** In both an empty value is taken from outside, if it is set there. */
-const withOutside = (
+/**
+ * In both `environment` and env files, an empty value is taken from the user's environment if it is set
+ * there.
+ */
+const fillFromEnvironment = (
   variables: Record<string, string | null>,
-  lookup: Lookup,
+  lookup: VariableLookup,
 ): Record<string, string | null> =>
   Object.fromEntries(Object.entries(variables).map(([key, value]) => [key, value || (lookup(key) ?? value)]));
 
 type ReadEnvFile = (path: string) => ReturnType<typeof parseEnvFile>;
 
 /** Parses each file once, and charges the budget for each service that uses it. */
-const createReadEnvFile = ({ variable, read }: Surroundings, budget: Budget): ReadEnvFile => {
+const createReadEnvFile = ({ getVariable, readFile }: LoadEnvironment, budget: Budget): ReadEnvFile => {
   const cache = new Map<string, ReturnType<ReadEnvFile> | Error>();
   const parse = (path: string): ReturnType<ReadEnvFile> | Error => {
     try {
-      const bytes = read(path);
+      const bytes = readFile(path);
       if (bytes.length > stackLimits.fileCharacters)
         return new Error(`has ${bytes.length} bytes; the limit is ${stackLimits.fileCharacters}`);
       budget.spend('values', bytes.filter((byte) => byte === 0x0a).length);
-      return parseEnvFile(bytes, variable);
+      return parseEnvFile(bytes, getVariable);
     } catch (error) {
       return error as Error;
     }
@@ -83,7 +93,7 @@ const createReadEnvFile = ({ variable, read }: Surroundings, budget: Budget): Re
     const parsed = cache.get(path) ?? parse(path);
     cache.set(path, parsed);
     if (parsed instanceof Error) throw parsed;
-    budget.spend('values', parsed.variables.length + parsed.odd.length);
+    budget.spend('values', parsed.variables.length + parsed.warnings.length);
     for (const [name, value] of parsed.variables) budget.spend('characters', name.length + value.length);
     return parsed;
   };
@@ -91,108 +101,109 @@ const createReadEnvFile = ({ variable, read }: Surroundings, budget: Budget): Re
 
 const resolveEnvironment = (
   service: Service,
-  at: Path,
-  { folder, variable }: Surroundings,
-  { tell, warn }: Reading,
+  servicePath: Path,
+  { folder, getVariable }: LoadEnvironment,
+  { report, warn }: ParseContext,
   readEnvFile: ReadEnvFile,
 ): void => {
-  const ofFiles: [string, string][] = [];
+  const fileVariables: [string, string][] = [];
   for (const [index, name] of (service.env_file ?? []).entries()) {
-    const place = [...at, 'env_file', index];
+    const itemPath = [...servicePath, 'env_file', index];
     try {
-      const { variables, odd } = readEnvFile(absolutePath(folder, name));
-      for (const entry of variables) ofFiles.push(entry);
-      for (const message of odd) warn(place, `${name}: ${message}`);
+      const { variables, warnings } = readEnvFile(toAbsolutePath(folder, name));
+      for (const entry of variables) fileVariables.push(entry);
+      for (const message of warnings) warn(itemPath, `${name}: ${message}`);
     } catch (error) {
-      tell(place, `${name}: ${(error as Error).message}`);
+      report(itemPath, `${name}: ${(error as Error).message}`);
     }
   }
   const environment = {
-    ...withOutside(Object.fromEntries(ofFiles), variable),
-    ...withOutside(service.environment ?? {}, variable),
+    ...fillFromEnvironment(Object.fromEntries(fileVariables), getVariable),
+    ...fillFromEnvironment(service.environment ?? {}, getVariable),
   };
   if (Object.keys(environment).length > 0) service.environment = environment;
 };
 
 const resolvePaths = (
   service: Service,
-  at: Path,
-  { folder, variable }: Surroundings,
-  { tell, warn }: Reading,
+  servicePath: Path,
+  { folder, getVariable }: LoadEnvironment,
+  { report, warn }: ParseContext,
 ): void => {
   for (const [index, volume] of (service.volumes ?? []).entries()) {
     if (volume.type !== 'bind') continue;
-    const place = [...at, 'volumes', index];
+    const itemPath = [...servicePath, 'volumes', index];
     if (!volume.source) {
-      tell(place, 'a bind mount needs a source');
+      report(itemPath, 'a bind mount needs a source');
       continue;
     }
-    const home = variable('HOME');
+    const home = getVariable('HOME');
     if (volume.source.startsWith('~') && home === null)
-      warn(place, 'HOME is not set, so ~ is taken for a folder of this name');
-    volume.source = absolutePath(folder, expandHome(volume.source, home));
+      warn(itemPath, 'HOME is not set, so ~ is taken for a folder of this name');
+    volume.source = toAbsolutePath(folder, expandHome(volume.source, home));
   }
 };
 
-const loadOne = (
+const loadFile = (
   source: Source,
-  surroundings: Surroundings,
+  environment: LoadEnvironment,
   {
     version,
     warnings,
     skipInterpolation,
     budget,
     readEnvFile,
-  }: Pick<Loaded, 'version' | 'warnings' | 'budget'> & {
+  }: Pick<LoadedStack, 'version' | 'warnings' | 'budget'> & {
     skipInterpolation: boolean;
     readEnvFile: ReadEnvFile;
   },
 ): StackFile => {
-  const placeOf = (path: Path): Place => ({ file: source.name, line: source.find(path).line });
-  const { problems, tell, warn } = createRemarks(placeOf, budget, warnings);
-  const reading: Reading = { version, budget, problems, tell, warn };
-  const check = (): void => {
+  const placeOf = (path: Path): SourceLocation => ({ file: source.name, line: source.find(path).line });
+  const { problems, report, warn } = createDiagnostics(placeOf, budget, warnings);
+  const context: ParseContext = { version, budget, problems, report, warn };
+  const throwIfProblems = (): void => {
     if (problems.length > 0) throw new StackFileError(problems);
   };
-  checkIgnored(source.value, reading.tell, reading.warn);
+  checkUnsupportedKeys(source.value, context.report, context.warn);
   if (!skipInterpolation)
-    replaceVariables(source.value, [], surroundings.variable, reading.tell, reading.warn);
-  check();
-  const file = readAs(fileShape, source.value, [], reading);
-  check();
-  settleDeclared(file, surroundings.folder, reading);
+    replaceVariables(source.value, [], environment.getVariable, context.report, context.warn);
+  throwIfProblems();
+  const file = parseWithSchema(fileShape, source.value, [], context);
+  throwIfProblems();
+  normalizeDeclarations(file, environment.folder, context);
   for (const [name, service] of Object.entries(file.services ?? {})) {
     try {
-      resolveEnvironment(service, ['services', name], surroundings, reading, readEnvFile);
-      resolvePaths(service, ['services', name], surroundings, reading);
+      resolveEnvironment(service, ['services', name], environment, context, readEnvFile);
+      resolvePaths(service, ['services', name], environment, context);
     } catch (error) {
       if (!(error instanceof LimitError)) throw error;
-      tell(['services', name], error.message);
+      report(['services', name], error.message);
     }
   }
-  check();
+  throwIfProblems();
   return file;
 };
 
 /** @throws StackFileError */
 const checkFileSizes = (files: readonly SourceFile[]): void => {
   const { fileCharacters, totalFileCharacters } = stackLimits;
-  const refuse = (file: string, message: string): StackFileError =>
+  const createError = (file: string, message: string): StackFileError =>
     new StackFileError([{ file, line: 1, path: '', message }]);
   const sizes = files.map(({ name, text }): FileSize => [name, text.length]);
   for (const [name, size] of sizes)
-    if (size > fileCharacters) throw refuse(name, `has ${size} characters; the limit is ${fileCharacters}`);
+    if (size > fileCharacters)
+      throw createError(name, `has ${size} characters; the limit is ${fileCharacters}`);
   const total = totalSize(sizes);
   if (total > totalFileCharacters)
-    throw refuse(
+    throw createError(
       files[0]?.name ?? '',
-      `the stack files have ${total} characters together; the limit is ${totalFileCharacters}. The largest are ${listLargest(sizes, 'characters')}`,
+      `the stack files have ${total} characters together; the limit is ${totalFileCharacters}. The largest are ${formatLargestFiles(sizes, 'characters')}`,
     );
 };
 
 /** Each use of a variable copies its value. */
 const chargeLookup =
-  (lookup: Lookup, budget: Budget): Lookup =>
+  (lookup: VariableLookup, budget: Budget): VariableLookup =>
   (name) => {
     const value = lookup(name);
     budget.spend('values', 1);
@@ -202,35 +213,37 @@ const chargeLookup =
 
 /**
  * @param skipInterpolation leaves variables as they are written
- * @throws StackFileError with all that is wrong in the first file that is refused
+ * @throws StackFileError with all problems of the first invalid file
  */
-export const load = (
+export const loadStack = (
   files: readonly SourceFile[],
-  surroundings: Surroundings,
+  environment: LoadEnvironment,
   skipInterpolation = false,
-): Loaded => {
-  const warnings: Remark[] = [];
+): LoadedStack => {
+  const warnings: Diagnostic[] = [];
   const budget = createStackBudget();
   checkFileSizes(files);
   const sources = files.map((file) => readYaml(file, budget));
-  const [version = newest, ...others] = sources.map(versionOf);
-  const odd = others.findIndex((each) => each !== version);
-  if (odd !== -1) {
-    const { name, find } = sources[odd + 1] as Source;
-    const message = `is 3.${others[odd]} here, but 3.${version} in ${sources[0]?.name}; without a version it is 3.${newest}`;
+  const [version = latestMinorVersion, ...others] = sources.map(parseMinorVersion);
+  const mismatchIndex = others.findIndex((item) => item !== version);
+  if (mismatchIndex !== -1) {
+    const { name, find } = sources[mismatchIndex + 1] as Source;
+    const message = `is 3.${others[mismatchIndex]} here, but 3.${version} in ${sources[0]?.name}; without a version it is 3.${latestMinorVersion}`;
     throw new StackFileError([{ file: name, line: find(['version']).line, path: 'version', message }]);
   }
-  const placeOf = (path: Path): Place => {
+  const locate = (path: Path): SourceLocation => {
     const found = sources.map(({ name, find }) => ({ file: name, ...find(path) }));
-    const depth = Math.max(...found.map((each) => each.depth));
-    const { file = '', line = 1 } = found.findLast((each) => each.depth === depth) ?? {};
+    const depth = Math.max(...found.map((item) => item.depth));
+    const { file = '', line = 1 } = found.findLast((item) => item.depth === depth) ?? {};
     return { file, line };
   };
-  const { warn } = createRemarks(placeOf, budget, warnings);
-  const charged = { ...surroundings, variable: chargeLookup(surroundings.variable, budget) };
-  const readEnvFile = createReadEnvFile(charged, budget);
+  const { warn } = createDiagnostics(locate, budget, warnings);
+  const chargedEnvironment = { ...environment, getVariable: chargeLookup(environment.getVariable, budget) };
+  const readEnvFile = createReadEnvFile(chargedEnvironment, budget);
   const file = sources
-    .map((source) => loadOne(source, charged, { version, warnings, skipInterpolation, budget, readEnvFile }))
-    .reduce((base, later) => merge(base, later, warn));
-  return { file, version, warnings, budget, placeOf };
+    .map((source) =>
+      loadFile(source, chargedEnvironment, { version, warnings, skipInterpolation, budget, readEnvFile }),
+    )
+    .reduce((base, override) => mergeStackFiles(base, override, warn));
+  return { file, version, warnings, budget, locate };
 };

@@ -1,4 +1,4 @@
-// Several stack files as one, as docker merges them, losses included.
+// Merges stack files as Docker does, including the cases where it loses data.
 // https://github.com/docker/cli/blob/master/cli/compose/loader/merge.go
 import { isObject } from '../shared/json.ts';
 import type { StackFile } from './file-shape.ts';
@@ -6,8 +6,8 @@ import type { Service } from './service-shape.ts';
 import type { Path } from './value.ts';
 
 type Warn = (path: Path, message: string) => void;
-type Parts = Record<string, unknown>;
-type Rule = (before: unknown, after: unknown, at: Path, warn: Warn) => unknown;
+type Fields = Record<string, unknown>;
+type MergeRule = (base: unknown, override: unknown, path: Path, warn: Warn) => unknown;
 
 const isEmpty = (value: unknown): boolean =>
   value == null ||
@@ -16,25 +16,25 @@ const isEmpty = (value: unknown): boolean =>
   value === false ||
   (Array.isArray(value) && value.length === 0);
 
-const later: Rule = (_, after) => after;
-const laterUnlessEmpty: Rule = (before, after) => (isEmpty(after) ? before : after);
-/** By name; each is replaced as a whole. */
-const byName: Rule = (before, after) => ({ ...(before as Parts), ...(after as Parts) });
+const replaceValue: MergeRule = (_, override) => override;
+const replaceUnlessEmpty: MergeRule = (base, override) => (isEmpty(override) ? base : override);
+/** Merges two mappings by key. Each entry is replaced as a whole. */
+const mergeByName: MergeRule = (base, override) => ({ ...(base as Fields), ...(override as Fields) });
 
-/** A list whose entries are the same by one of their fields, which also sorts them. */
-const keyed =
-  (key: string): Rule =>
-  (before, after, at, warn) => {
-    if (isEmpty(before)) return after;
-    const all = [...(before as Parts[]), ...(after as Parts[])];
+/** Merges lists whose entries are identified by one field, and sorts them by it. */
+const mergeByKey =
+  (key: string): MergeRule =>
+  (base, override, path, warn) => {
+    if (isEmpty(base)) return override;
+    const all = [...(base as Fields[]), ...(override as Fields[])];
     const entries = new Map(all.map((entry) => [entry[key] ?? (key === 'published' ? 0 : ''), entry]));
-    const lost = (list: unknown): number =>
-      (list as Parts[]).length - new Set((list as Parts[]).map((entry) => entry[key] ?? 0)).size;
-    if (lost(before) + lost(after) > 0) {
-      const of = key === 'published' ? 'published port; those without one count as the same' : key;
+    const countDuplicates = (list: unknown): number =>
+      (list as Fields[]).length - new Set((list as Fields[]).map((entry) => entry[key] ?? 0)).size;
+    if (countDuplicates(base) + countDuplicates(override) > 0) {
+      const keyLabel = key === 'published' ? 'published port; those without one count as the same' : key;
       warn(
-        at,
-        `docker keeps only one entry for each ${of}, because several files have this service: ${all.length - entries.size} lost`,
+        path,
+        `docker keeps only one entry for each ${keyLabel}, because several files have this service: ${all.length - entries.size} lost`,
       );
     }
     return [...entries]
@@ -42,79 +42,84 @@ const keyed =
       .map(([, entry]) => entry);
   };
 
-const logging: Rule = (before, after, at, warn) => {
-  const [old, own] = [before, after] as Service['logging'][];
-  if (old?.driver && own?.driver && old.driver !== own.driver) return own;
-  const driver = old?.driver || own?.driver;
-  if (!old?.options && own?.options)
-    warn(at, 'docker drops these options, because the earlier file has none');
-  return { ...(driver && { driver }), ...(old?.options && { options: { ...old.options, ...own?.options } }) };
+const mergeLogging: MergeRule = (base, override, path, warn) => {
+  const [previous, next] = [base, override] as Service['logging'][];
+  if (previous?.driver && next?.driver && previous.driver !== next.driver) return next;
+  const driver = previous?.driver || next?.driver;
+  if (!previous?.options && next?.options)
+    warn(path, 'docker drops these options, because the earlier file has none');
+  return {
+    ...(driver && { driver }),
+    ...(previous?.options && { options: { ...previous.options, ...next?.options } }),
+  };
 };
 
-const networks: Rule = (before, after, at, warn) => {
-  const merged = { ...(before as NonNullable<Service['networks']>) };
-  for (const [name, own] of Object.entries(after as NonNullable<Service['networks']>)) {
-    const old = merged[name];
-    if (!old) merged[name] = own;
-    else if (own) {
-      const { aliases: _, ...rest } = old;
-      if (own.driver_opts)
-        warn([...at, name, 'driver_opts'], 'docker drops these, because an earlier file has this network');
+const mergeNetworks: MergeRule = (base, override, path, warn) => {
+  const merged = { ...(base as NonNullable<Service['networks']>) };
+  for (const [name, next] of Object.entries(override as NonNullable<Service['networks']>)) {
+    const previous = merged[name];
+    if (!previous) merged[name] = next;
+    else if (next) {
+      const { aliases: _, ...rest } = previous;
+      if (next.driver_opts)
+        warn([...path, name, 'driver_opts'], 'docker drops these, because an earlier file has this network');
       merged[name] = {
         ...rest,
-        ...(own.aliases && { aliases: own.aliases }),
-        ...(own.ipv4_address && { ipv4_address: own.ipv4_address }),
-        ...(own.ipv6_address && { ipv6_address: own.ipv6_address }),
+        ...(next.aliases && { aliases: next.aliases }),
+        ...(next.ipv4_address && { ipv4_address: next.ipv4_address }),
+        ...(next.ipv6_address && { ipv6_address: next.ipv6_address }),
       };
     }
   }
   return merged;
 };
 
-const environment: Rule = (before, after) =>
-  byName(
-    before,
+const mergeEnvironment: MergeRule = (base, override) =>
+  mergeByName(
+    base,
     Object.fromEntries(
-      Object.entries(after as Parts).filter(([key, value]) => value || !Object.hasOwn(before as Parts, key)),
+      Object.entries(override as Fields).filter(
+        ([key, value]) => value || !Object.hasOwn(base as Fields, key),
+      ),
     ),
     [],
     () => undefined,
   );
 
-/** By name of the property, wherever it is; all others by their kind. */
-const rules: Record<string, Rule> = {
-  command: laterUnlessEmpty,
-  entrypoint: laterUnlessEmpty,
-  environment,
-  labels: byName,
-  logging,
-  max_attempts: later,
-  networks,
-  parallelism: later,
-  ports: keyed('published'),
-  replicas: later,
-  retries: later,
-  configs: keyed('source'),
-  secrets: keyed('source'),
-  sysctls: byName,
-  ulimits: byName,
-  volumes: keyed('target'),
+/** The rules by property name, at any depth. Other properties are merged by their type. */
+const mergeRules: Record<string, MergeRule> = {
+  command: replaceUnlessEmpty,
+  entrypoint: replaceUnlessEmpty,
+  environment: mergeEnvironment,
+  labels: mergeByName,
+  logging: mergeLogging,
+  max_attempts: replaceValue,
+  networks: mergeNetworks,
+  parallelism: replaceValue,
+  ports: mergeByKey('published'),
+  replicas: replaceValue,
+  retries: replaceValue,
+  configs: mergeByKey('source'),
+  secrets: mergeByKey('source'),
+  sysctls: mergeByName,
+  ulimits: mergeByName,
+  volumes: mergeByKey('target'),
 };
 
-const mergeValue: Rule = (before, after, at, warn) => {
-  if (before === undefined) return after;
-  if (Array.isArray(before) && Array.isArray(after)) return [...before, ...after];
-  if (!isObject(before) || !isObject(after)) return laterUnlessEmpty(before, after, at, warn);
-  const merged: Parts = { ...before };
-  for (const [key, value] of Object.entries(after)) {
-    const rule = (Object.hasOwn(rules, key) ? rules[key] : undefined) ?? mergeValue;
-    merged[key] = merged[key] === undefined ? value : rule(merged[key], value, [...at, key], warn);
+const mergeValue: MergeRule = (base, override, path, warn) => {
+  if (base === undefined) return override;
+  if (Array.isArray(base) && Array.isArray(override)) return [...base, ...override];
+  if (!isObject(base) || !isObject(override)) return replaceUnlessEmpty(base, override, path, warn);
+  const merged: Fields = { ...base };
+  for (const [key, value] of Object.entries(override)) {
+    const rule = (Object.hasOwn(mergeRules, key) ? mergeRules[key] : undefined) ?? mergeValue;
+    merged[key] = merged[key] === undefined ? value : rule(merged[key], value, [...path, key], warn);
   }
   return merged;
 };
 
-/** docker goes through these lists also where only the earlier file has them. */
-const withLists = (service: Service): Service => ({
+/** Docker also deduplicates and sorts these lists when only the earlier file has them. */
+const withEmptyLists = (service: Service): Service => ({
   ports: [],
   volumes: [],
   secrets: [],
@@ -122,20 +127,20 @@ const withLists = (service: Service): Service => ({
   ...service,
 });
 
-export const merge = (before: StackFile, after: StackFile, warn: Warn): StackFile => {
-  const services = { ...before.services };
-  for (const [name, service] of Object.entries(after.services ?? {})) {
-    const old = services[name];
-    services[name] = old
-      ? (mergeValue(old, withLists(service), ['services', name], warn) as Service)
+export const mergeStackFiles = (base: StackFile, override: StackFile, warn: Warn): StackFile => {
+  const services = { ...base.services };
+  for (const [name, service] of Object.entries(override.services ?? {})) {
+    const previous = services[name];
+    services[name] = previous
+      ? (mergeValue(previous, withEmptyLists(service), ['services', name], warn) as Service)
       : service;
   }
   return {
-    ...before,
+    ...base,
     services,
-    networks: { ...before.networks, ...after.networks },
-    volumes: { ...before.volumes, ...after.volumes },
-    secrets: { ...before.secrets, ...after.secrets },
-    configs: { ...before.configs, ...after.configs },
+    networks: { ...base.networks, ...override.networks },
+    volumes: { ...base.volumes, ...override.volumes },
+    secrets: { ...base.secrets, ...override.secrets },
+    configs: { ...base.configs, ...override.configs },
   };
 };

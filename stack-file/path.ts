@@ -1,8 +1,8 @@
-// Paths as Go's filepath joins them. Not node:path, for the console runs in a browser.
+// Joins paths like Go's filepath. It avoids node:path because the console runs this code in a browser.
 
 const isAbsolute = (path: string): boolean => /^(?:\/|[a-z]:[\\/]|\\\\[^.\\])/i.test(path);
 
-const clean = (path: string): string => {
+const normalizePath = (path: string): string => {
   const parts: string[] = [];
   for (const part of path.split('/')) {
     if (part === '..') parts.pop();
@@ -11,10 +11,10 @@ const clean = (path: string): string => {
   return `/${parts.join('/')}`;
 };
 
-/** An absolute one stays as it was written. */
-export const absolutePath = (folder: string, path: string): string =>
-  isAbsolute(path) ? path : clean(`${folder}/${path}`);
+/** An absolute path is returned unchanged. */
+export const toAbsolutePath = (folder: string, path: string): string =>
+  isAbsolute(path) ? path : normalizePath(`${folder}/${path}`);
 
-/** As docker does it: also the ~ of ~x. */
+/** Like Docker, this also replaces the ~ in ~x. */
 export const expandHome = (path: string, home: string | null): string =>
   path.startsWith('~') && home !== null ? home + path.slice(1) : path;

@@ -1,10 +1,12 @@
-// Registries as docker knows them: their names, which one an image comes from, and the header with a login.
+// Docker's registry conventions: registry names, the registry of an image, and the auth header.
 // https://github.com/distribution/reference/blob/main/normalize.go
 
 const dockerHub = 'docker.io';
 
-/** One name for each: without scheme, path and letter case. `https://index.docker.io/v1/` is `docker.io`. */
-export const registryName = (text: string): string => {
+/**
+ * Removes the scheme and path, and lowercases the name. `https://index.docker.io/v1/` becomes `docker.io`.
+ */
+export const normalizeRegistryName = (text: string): string => {
   const [host = ''] = text
     .trim()
     .replace(/^[a-z]+:\/\//i, '')
@@ -13,22 +15,22 @@ export const registryName = (text: string): string => {
   return name === 'index.docker.io' ? dockerHub : name;
 };
 
-/** `nginx` and `library/nginx` are of docker.io. */
-export const registryOf = (image: string): string => {
+/** `nginx` and `library/nginx` belong to docker.io. */
+export const getImageRegistry = (image: string): string => {
   const [first = '', ...rest] = image.split('/');
   const isHost = /[.:]/.test(first) || first === 'localhost' || first !== first.toLowerCase();
-  return rest.length > 0 && isHost ? registryName(first) : dockerHub;
+  return rest.length > 0 && isHost ? normalizeRegistryName(first) : dockerHub;
 };
 
-/** What docker calls it in its configuration: Docker Hub has an old name there. */
-export const loginKey = (registry: string): string =>
+/** Returns the registry's key in Docker's config.json, where Docker Hub has a legacy name. */
+export const getDockerConfigKey = (registry: string): string =>
   registry === dockerHub ? 'https://index.docker.io/v1/' : registry;
 
-export type Login = { username?: string; password?: string; identitytoken?: string };
+export type RegistryLogin = { username?: string; password?: string; identitytoken?: string };
 
-/** Docker's header X-Registry-Auth. */
-export const loginHeader = (registry: string, login: Login): string => {
-  const text = JSON.stringify({ ...login, serveraddress: loginKey(registry) });
-  // For URLs, but with its end filled up: without that the engine ignores it.
+/** Returns the value of Docker's X-Registry-Auth header. */
+export const encodeRegistryAuth = (registry: string, login: RegistryLogin): string => {
+  const text = JSON.stringify({ ...login, serveraddress: getDockerConfigKey(registry) });
+  // This is base64url with padding. The engine ignores a header without the padding.
   return Buffer.from(text).toString('base64').replaceAll('+', '-').replaceAll('/', '_');
 };

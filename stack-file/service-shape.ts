@@ -1,119 +1,126 @@
-// The parts of a service in a stack file, and what becomes of each: docker's schemas 3.0 to 3.13 in one.
-// https://github.com/docker/cli/blob/master/cli/compose/schema/data/config_schema_v3.13.json
-import { parseDuration, parseSize, splitWords } from './form.ts';
+// The schema of a service in a stack file. It combines Docker's schemas 3.0 to 3.13 and normalizes each
+// field. https://github.com/docker/cli/blob/master/cli/compose/schema/data/config_schema_v3.13.json
+import { parseDuration, parseSize, splitShellWords } from './form.ts';
 import { type Port, parsePorts } from './port.ts';
-import { scalarText } from './scalar.ts';
+import { formatScalar } from './scalar.ts';
 import {
   boolean,
   either,
-  form,
+  type Infer,
   integer,
   list,
   mapping,
   number,
-  type Of,
   object,
-  plain,
-  type Shape,
+  parsedString,
+  type Schema,
   since,
   string,
-  turned,
+  toPlainValue,
+  transform,
 } from './shape.ts';
-import type { Value } from './value.ts';
-import { type Mounted, parseVolume } from './volume.ts';
+import type { YamlValue } from './value.ts';
+import { parseVolume, type ServiceVolume } from './volume.ts';
 
-const duration = form(parseDuration);
-const size = form(parseSize);
-const one = turned(string, (text) => [text]);
-const texts = list(string, { unique: true });
-const textOrList = either(one, texts);
-const command = either(form(splitWords), list(string));
-export const nothing: Shape<null> = { kinds: { null: () => null } };
+const duration = parsedString(parseDuration);
+const size = parsedString(parseSize);
+const singleString = transform(string, (text) => [text]);
+const uniqueStrings = list(string, { unique: true });
+const stringOrList = either(singleString, uniqueStrings);
+const command = either(parsedString(splitShellWords), list(string));
+export const nullSchema: Schema<null> = { kinds: { null: () => null } };
 
-const scalar: Shape<string> = {
-  kinds: { string: (value) => value, integer: scalarText, number: scalarText, date: scalarText },
+const scalar: Schema<string> = {
+  kinds: { string: (value) => value, integer: formatScalar, number: formatScalar, date: formatScalar },
 };
-/** An item without = has no value; the last of the same name wins. */
-const assignments = <Missing>(missing: Missing): Shape<Record<string, string | Missing>> =>
+/**
+ * Accepts a mapping or a list of `key=value`. An item without = has no value, and the last item with a name
+ * wins.
+ */
+const keyValues = <Missing>(missing: Missing): Schema<Record<string, string | Missing>> =>
   either(
     mapping<string | Missing>(
       either(
         scalar,
-        turned(nothing, () => missing),
+        transform(nullSchema, () => missing),
       ),
     ),
-    turned(texts, (items) =>
+    transform(uniqueStrings, (items) =>
       Object.fromEntries(
         items.map((item) => {
-          const at = item.indexOf('=');
-          return at === -1 ? [item, missing] : [item.slice(0, at), item.slice(at + 1)];
+          const separatorIndex = item.indexOf('=');
+          return separatorIndex === -1
+            ? [item, missing]
+            : [item.slice(0, separatorIndex), item.slice(separatorIndex + 1)];
         }),
       ),
     ),
   );
-export const labels = assignments('');
-const environment = assignments(null);
-export const options = mapping(scalar);
+export const labelsSchema = keyValues('');
+const environment = keyValues(null);
+export const optionsSchema = mapping(scalar);
 
-/** `name:address`. A mapping is sorted, a list keeps its order. */
-const hosts: Shape<string[]> = turned(
+/** Produces `name:address` entries. A mapping is sorted, while a list retains its order. */
+const hosts: Schema<string[]> = transform(
   either(
-    turned(mapping<string | null>(either(scalar, nothing)), (all) =>
-      Object.entries(all)
+    transform(mapping<string | null>(either(scalar, nullSchema)), (entries) =>
+      Object.entries(entries)
         .flatMap(([name, address]) => (address === null ? [] : [`${name}:${address}`]))
         .sort(),
     ),
-    turned(texts, (items) =>
+    transform(uniqueStrings, (items) =>
       items.flatMap((item) => (/[=:]/.test(item) ? [item.replace(item.includes('=') ? '=' : ':', ':')] : [])),
     ),
   ),
-  (all) => all.map((item) => (item.endsWith(']') ? item.replace(/^(.*?):\[(.+)\]$/s, '$1:$2') : item)),
+  (entries) =>
+    entries.map((item) => (item.endsWith(']') ? item.replace(/^(.*?):\[(.+)\]$/s, '$1:$2') : item)),
 );
 
-const ports: Shape<Port[]> = {
+const ports: Schema<Port[]> = {
   kinds: {
-    list: (values, at, reading) => {
-      const short = (value: string | number, place: typeof at): Port[] => {
+    list: (values, path, context) => {
+      const parseShortForm = (value: string | number, itemPath: typeof path): Port[] => {
         try {
-          const { ports: found, address } = parsePorts(String(value));
-          reading.budget.spend('ports', found.length);
+          const { ports: parsed, address } = parsePorts(String(value));
+          context.budget.spend('ports', parsed.length);
           if (address !== null)
-            reading.warn(
-              place,
+            context.warn(
+              itemPath,
               `docker ignores the address ${address}: the port is open on all addresses of every node`,
             );
-          return found;
+          return parsed;
         } catch (error) {
-          reading.tell(place, (error as Error).message);
+          context.report(itemPath, (error as Error).message);
           return [];
         }
       };
-      const long = object({ mode: string, target: integer, published: integer, protocol: string });
-      const item: Shape<Port[]> = {
+      const longForm = object({ mode: string, target: integer, published: integer, protocol: string });
+      const item: Schema<Port[]> = {
         kinds: {
-          string: short,
-          number: short,
-          mapping: (value, place, inner) => {
-            if (inner.version < 2) inner.tell(place, 'the long form needs version "3.2" or later');
-            return [long.kinds.mapping?.(value, place, inner) as Port];
+          string: parseShortForm,
+          number: parseShortForm,
+          mapping: (value, itemPath, itemContext) => {
+            if (itemContext.version < 2)
+              itemContext.report(itemPath, 'the long form needs version "3.2" or later');
+            return [longForm.kinds.mapping?.(value, itemPath, itemContext) as Port];
           },
         },
       };
-      return list(item, { unique: true }).kinds.list?.(values, at, reading).flat() ?? [];
+      return list(item, { unique: true }).kinds.list?.(values, path, context).flat() ?? [];
     },
   },
 };
 
-const volume: Shape<Mounted> = either(
+const volume: Schema<ServiceVolume> = either(
   {
     kinds: {
-      string: (value, at, { tell, warn }) => {
+      string: (value, path, { report, warn }) => {
         try {
-          const { volume: found, odd } = parseVolume(value);
-          for (const message of odd) warn(at, message);
-          return found;
+          const { volume: parsed, warnings } = parseVolume(value);
+          for (const message of warnings) warn(path, message);
+          return parsed;
         } catch (error) {
-          tell(at, (error as Error).message);
+          report(path, (error as Error).message);
           return {};
         }
       },
@@ -134,34 +141,34 @@ const volume: Shape<Mounted> = either(
   ),
 );
 
-const reference = either(
-  turned(string, (source): Reference => ({ source })),
+const fileReference = either(
+  transform(string, (source): FileReference => ({ source })),
   object({ source: string, target: string, uid: string, gid: string, mode: number }, { extra: 'drop' }),
 );
-export type Reference = { source?: string; target?: string; uid?: string; gid?: string; mode?: number };
+export type FileReference = { source?: string; target?: string; uid?: string; gid?: string; mode?: number };
 
 const attachment = either(
   object({
-    aliases: texts,
-    driver_opts: since(13, options),
+    aliases: uniqueStrings,
+    driver_opts: since(13, optionsSchema),
     ipv4_address: string,
     ipv6_address: string,
   }),
-  nothing,
+  nullSchema,
 );
-export type Attachment = Of<typeof attachment>;
+export type NetworkAttachment = Infer<typeof attachment>;
 
-const ulimit: Shape<Ulimit> = either(
-  turned(integer, (single): Ulimit => ({ single })),
+const ulimit: Schema<Ulimit> = either(
+  transform(integer, (single): Ulimit => ({ single })),
   object({ hard: integer, soft: integer }, { required: ['hard', 'soft'] }),
 );
 type Ulimit = { single?: number; hard?: number; soft?: number };
 
-const order = form((text) => {
+const order = parsedString((text) => {
   if (text !== 'start-first' && text !== 'stop-first') throw new Error('must be start-first or stop-first');
   return text;
 });
-const policy = object({
+const updateConfig = object({
   parallelism: integer,
   delay: duration,
   failure_action: string,
@@ -174,9 +181,9 @@ const deploy = object({
   mode: string,
   endpoint_mode: since(2, string),
   replicas: integer,
-  labels,
-  rollback_config: since(7, policy),
-  update_config: policy,
+  labels: labelsSchema,
+  rollback_config: since(7, updateConfig),
+  update_config: updateConfig,
   resources: object({
     limits: object({ cpus: string, memory: size, pids: since(9, integer) }),
     reservations: object({
@@ -196,40 +203,40 @@ const deploy = object({
   }),
 });
 
-export const service = object(
+export const serviceSchema = object(
   {
     build: {
-      kinds: { string: (context) => ({ context }), mapping: (value) => plain(value as Value) },
-    } as Shape<unknown>,
-    cap_add: texts,
-    cap_drop: texts,
+      kinds: { string: (context) => ({ context }), mapping: (value) => toPlainValue(value as YamlValue) },
+    } as Schema<unknown>,
+    cap_add: uniqueStrings,
+    cap_drop: uniqueStrings,
     cgroupns_mode: since(9, string),
     cgroup_parent: string,
     command,
-    configs: since(3, list(reference)),
+    configs: since(3, list(fileReference)),
     container_name: string,
     credential_spec: since(3, object({ config: since(8, string), file: string, registry: string })),
-    depends_on: texts,
+    depends_on: uniqueStrings,
     deploy: either(
       deploy,
-      turned(nothing, (): Of<typeof deploy> => ({})),
+      transform(nullSchema, (): Infer<typeof deploy> => ({})),
     ),
-    devices: texts,
-    dns: textOrList,
-    dns_search: textOrList,
+    devices: uniqueStrings,
+    dns: stringOrList,
+    dns_search: stringOrList,
     domainname: string,
     entrypoint: command,
-    env_file: textOrList,
+    env_file: stringOrList,
     environment,
     expose: list(scalar, { unique: true }),
-    external_links: texts,
+    external_links: uniqueStrings,
     extra_hosts: hosts,
     healthcheck: object({
       disable: boolean,
       interval: duration,
-      retries: turned(number, Math.trunc),
+      retries: transform(number, Math.trunc),
       test: either(
-        turned(string, (text) => ['CMD-SHELL', text]),
+        transform(string, (text) => ['CMD-SHELL', text]),
         list(string),
       ),
       timeout: duration,
@@ -241,46 +248,46 @@ export const service = object(
     init: since(7, boolean),
     ipc: string,
     isolation: since(5, string),
-    labels,
-    links: texts,
+    labels: labelsSchema,
+    links: uniqueStrings,
     logging: object({
       driver: string,
       options: mapping(
         either(
           scalar,
-          turned(nothing, () => ''),
+          transform(nullSchema, () => ''),
         ),
       ),
     }),
     mac_address: string,
     network_mode: string,
     networks: either(
-      turned(
-        texts,
-        (names): Record<string, Attachment> => Object.fromEntries(names.map((name) => [name, null])),
+      transform(
+        uniqueStrings,
+        (names): Record<string, NetworkAttachment> => Object.fromEntries(names.map((name) => [name, null])),
       ),
       mapping(attachment, /^[\w.-]+$/),
     ),
     oom_score_adj: since(
       13,
-      turned(integer, () => undefined),
+      transform(integer, () => undefined),
     ),
     pid: either(
       string,
-      turned(nothing, () => ''),
+      transform(nullSchema, () => ''),
     ),
     ports,
     privileged: boolean,
     read_only: boolean,
     restart: string,
-    secrets: since(1, list(reference)),
-    security_opt: texts,
+    secrets: since(1, list(fileReference)),
+    security_opt: uniqueStrings,
     shm_size: string,
     stdin_open: boolean,
     stop_grace_period: duration,
     stop_signal: string,
-    sysctls: labels,
-    tmpfs: textOrList,
+    sysctls: labelsSchema,
+    tmpfs: stringOrList,
     tty: boolean,
     ulimits: mapping(ulimit),
     user: string,
@@ -291,4 +298,4 @@ export const service = object(
   { extra: 7 },
 );
 
-export type Service = Of<typeof service>;
+export type Service = Infer<typeof serviceSchema>;

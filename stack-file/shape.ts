@@ -1,41 +1,41 @@
-// How parts of a stack file are described: which kinds of value each takes, and what becomes of them. All that is wrong is
-// told, each with its path, in docker's words.
+// Schema combinators for stack files. A schema defines the kinds of value that it accepts and what they
+// become. Every problem is reported with its path, in Docker's wording.
 import type { Budget } from './limits.ts';
-import { adviceOn } from './misplaced.ts';
-import type { Path, Value } from './value.ts';
+import { getUnknownKeyHint } from './misplaced.ts';
+import type { Path, YamlValue } from './value.ts';
 
-export type Reading = {
-  /** The 8 of 3.8. */
+export type ParseContext = {
+  /** The minor version of the file: 8 for 3.8. */
   version: number;
   budget: Budget;
-  /** All that was told. */
+  /** The problems reported so far. */
   problems: readonly unknown[];
-  tell(path: Path, message: string): void;
+  report(path: Path, message: string): void;
   warn(path: Path, message: string): void;
 };
 
-type Kinds = {
+type ValueByKind = {
   null: null;
   boolean: boolean;
   string: string;
   integer: bigint;
   number: number;
   date: { date: string };
-  list: readonly Value[];
-  mapping: ReadonlyMap<string, Value>;
+  list: readonly YamlValue[];
+  mapping: ReadonlyMap<string, YamlValue>;
 };
-type Kind = keyof Kinds;
-type Read<Given, Result> = (value: Given, at: Path, reading: Reading) => Result;
+type Kind = keyof ValueByKind;
+type Parser<Input, Result> = (value: Input, path: Path, context: ParseContext) => Result;
 
-/** What is read of a value, by its kind. After something was told the result is not used. */
-export type Shape<Result> = {
-  kinds: { [Each in Kind]?: Read<Kinds[Each], Result> };
-  /** The first version that has it: the 8 of 3.8. */
+/** A parser for each accepted kind of value. The result is not used once a problem is reported. */
+export type Schema<Result> = {
+  kinds: { [T in Kind]?: Parser<ValueByKind[T], Result> };
+  /** The first minor version that supports the field: 8 for 3.8. */
   since?: number;
 };
-export type Of<Each> = Each extends Shape<infer Result> ? Result : never;
+export type Infer<T> = T extends Schema<infer Result> ? Result : never;
 
-const kindOf = (value: Value): Kind => {
+const getKind = (value: YamlValue): Kind => {
   if (value === null) return 'null';
   if (Array.isArray(value)) return 'list';
   if (value instanceof Map) return 'mapping';
@@ -44,173 +44,187 @@ const kindOf = (value: Value): Kind => {
   return typeof value as 'boolean' | 'string' | 'number';
 };
 
-/** What is most often the cause of a wrong kind. */
-const causeOf = (value: Value, wanted: readonly string[]): string => {
+/** Returns a hint about the most likely cause of a wrong type. */
+const getTypeErrorHint = (value: YamlValue, expected: readonly string[]): string => {
   if (value === null) return ', but it is empty';
-  if (value instanceof Map && value.size === 1 && wanted.includes('string')) {
-    const [[key, inside] = []] = value;
-    return inside === null
+  if (value instanceof Map && value.size === 1 && expected.includes('string')) {
+    const [[key, nested] = []] = value;
+    return nested === null
       ? `; remove the colon after ${key}`
       : `, but the colon after ${key} makes it a mapping; write ${key}=…, or put all of it in quotes`;
   }
   if (Array.isArray(value) || value instanceof Map) return '';
-  if (wanted.includes('string')) return '; put it in quotes';
+  if (expected.includes('string')) return '; put it in quotes';
   if (typeof value !== 'string') return '';
-  if (wanted.includes('list') && /^-\S/.test(value)) return '; write a space after each -';
-  if (wanted.includes('boolean')) return '; write true or false, without quotes';
+  if (expected.includes('list') && /^-\S/.test(value)) return '; write a space after each -';
+  if (expected.includes('boolean')) return '; write true or false, without quotes';
   return /^[\d.]+$/.test(value) ? '; remove the quotes' : '';
 };
 
-export const readAs = <Result>(shape: Shape<Result>, value: Value, at: Path, reading: Reading): Result => {
-  const { kinds } = shape;
-  const kind = kindOf(value);
-  const read = kinds[kind] as Read<Value, Result> | undefined;
-  if (read) return read(value, at, reading);
-  // `replicas: 2.0` is an integer, and an integer is a number.
-  if (kind === 'integer' && kinds.number) return kinds.number(Number(value), at, reading);
+export const parseWithSchema = <Result>(
+  schema: Schema<Result>,
+  value: YamlValue,
+  path: Path,
+  context: ParseContext,
+): Result => {
+  const { kinds } = schema;
+  const kind = getKind(value);
+  const parse = kinds[kind] as Parser<YamlValue, Result> | undefined;
+  if (parse) return parse(value, path, context);
+  // `replicas: 2.0` counts as an integer, and an integer counts as a number.
+  if (kind === 'integer' && kinds.number) return kinds.number(Number(value), path, context);
   if (kind === 'number' && kinds.integer && Number.isInteger(value))
-    return kinds.integer(BigInt(value as number), at, reading);
-  const wanted = Object.keys(kinds).filter((each) => !['null', 'date'].includes(each));
-  reading.tell(
-    at,
-    `must be ${/^i/.test(wanted[0] ?? '') ? 'an' : 'a'} ${wanted.join(' or ')}${causeOf(value, wanted)}`,
+    return kinds.integer(BigInt(value as number), path, context);
+  const expected = Object.keys(kinds).filter((entry) => !['null', 'date'].includes(entry));
+  context.report(
+    path,
+    `must be ${/^i/.test(expected[0] ?? '') ? 'an' : 'a'} ${expected.join(' or ')}${getTypeErrorHint(value, expected)}`,
   );
   return undefined as Result;
 };
 
-/** As JSON has it. */
-export const plain = (value: Value): unknown => {
-  if (value instanceof Map) return Object.fromEntries([...value].map(([key, each]) => [key, plain(each)]));
-  if (Array.isArray(value)) return value.map(plain);
+/** Converts a value to plain JSON data. */
+export const toPlainValue = (value: YamlValue): unknown => {
+  if (value instanceof Map)
+    return Object.fromEntries([...value].map(([key, entry]) => [key, toPlainValue(entry)]));
+  if (Array.isArray(value)) return value.map(toPlainValue);
   if (typeof value === 'bigint') return Number(value);
   return typeof value === 'object' && value !== null ? value.date : value;
 };
 
-export const string: Shape<string> = { kinds: { string: (value) => value } };
-export const boolean: Shape<boolean> = { kinds: { boolean: (value) => value } };
-export const integer: Shape<number> = { kinds: { integer: (value) => Number(value) } };
-export const number: Shape<number> = { kinds: { number: (value) => value } };
-export const since = <Result>(version: number, shape: Shape<Result>): Shape<Result> => ({
-  ...shape,
+export const string: Schema<string> = { kinds: { string: (value) => value } };
+export const boolean: Schema<boolean> = { kinds: { boolean: (value) => value } };
+export const integer: Schema<number> = { kinds: { integer: (value) => Number(value) } };
+export const number: Schema<number> = { kinds: { number: (value) => value } };
+export const since = <Result>(version: number, schema: Schema<Result>): Schema<Result> => ({
+  ...schema,
   since: version,
 });
 
-export const either = <A, B>(a: Shape<A>, b: Shape<B>): Shape<A | B> => ({
+export const either = <A, B>(a: Schema<A>, b: Schema<B>): Schema<A | B> => ({
   kinds: { ...a.kinds, ...b.kinds },
 });
 
-/** A text in a form of its own. @param parse throws an Error that says what is wrong */
-export const form = <Result>(parse: (text: string) => Result): Shape<Result> => ({
+/**
+ * A string with its own syntax.
+ * @param parse throws an Error that describes the problem
+ */
+export const parsedString = <Result>(parse: (text: string) => Result): Schema<Result> => ({
   kinds: {
-    string: (value, at, { tell }) => {
+    string: (value, path, { report }) => {
       try {
         return parse(value);
       } catch (error) {
-        tell(at, (error as Error).message);
+        report(path, (error as Error).message);
         return undefined as Result;
       }
     },
   },
 });
 
-/** What of a shape becomes something else, unless something is wrong in it. */
-export const turned = <From, To>(
-  { kinds }: Shape<From>,
-  turn: (value: From, at: Path, reading: Reading) => To,
-): Shape<To> => {
+/** Transforms the result of a schema, unless parsing reported a problem. */
+export const transform = <From, To>(
+  { kinds }: Schema<From>,
+  convert: (value: From, path: Path, context: ParseContext) => To,
+): Schema<To> => {
   const wrap =
-    (read: Read<never, From>): Read<never, To> =>
-    (value, at, reading) => {
-      const before = reading.problems.length;
-      const found = read(value, at, reading);
-      return reading.problems.length > before ? (undefined as To) : turn(found, at, reading);
+    (parse: Parser<never, From>): Parser<never, To> =>
+    (value, path, context) => {
+      const problemCount = context.problems.length;
+      const parsed = parse(value, path, context);
+      return context.problems.length > problemCount ? (undefined as To) : convert(parsed, path, context);
     };
   return {
     kinds: Object.fromEntries(
-      Object.entries(kinds).map(([kind, read]) => [kind, wrap(read as Read<never, From>)]),
+      Object.entries(kinds).map(([kind, parse]) => [kind, wrap(parse as Parser<never, From>)]),
     ),
   };
 };
 
-const written = (value: Value): string =>
-  JSON.stringify(value, (_, each) =>
-    typeof each === 'bigint' ? Number(each) : each instanceof Map ? [...each].sort() : each,
+const serialize = (value: YamlValue): string =>
+  JSON.stringify(value, (_, entry) =>
+    typeof entry === 'bigint' ? Number(entry) : entry instanceof Map ? [...entry].sort() : entry,
   );
 
-export const list = <Item>(item: Shape<Item>, { unique = false } = {}): Shape<Item[]> => ({
+export const list = <Item>(item: Schema<Item>, { unique = false } = {}): Schema<Item[]> => ({
   kinds: {
-    list: (values, at, reading) => {
-      const known = new Map<string, number>();
+    list: (values, path, context) => {
+      const indexByText = new Map<string, number>();
       return values.map((value, index) => {
         if (unique) {
-          const text = written(value);
-          const earlier = known.get(text);
-          if (earlier !== undefined)
-            reading.tell([...at, index], `is the same as item ${earlier + 1}; items must be unique`);
-          known.set(text, index);
+          const text = serialize(value);
+          const previousIndex = indexByText.get(text);
+          if (previousIndex !== undefined)
+            context.report(
+              [...path, index],
+              `is the same as item ${previousIndex + 1}; items must be unique`,
+            );
+          indexByText.set(text, index);
         }
-        return readAs(item, value, [...at, index], reading);
+        return parseWithSchema(item, value, [...path, index], context);
       });
     },
   },
 });
 
-export const mapping = <Item>(item: Shape<Item>, names?: RegExp): Shape<Record<string, Item>> => ({
+export const mapping = <Item>(item: Schema<Item>, keyPattern?: RegExp): Schema<Record<string, Item>> => ({
   kinds: {
-    mapping: (values, at, reading) =>
+    mapping: (values, path, context) =>
       Object.fromEntries(
         [...values].map(([key, value]) => {
-          if (names && !names.test(key))
-            reading.tell([...at, key], 'is not a valid name; use letters, digits, ., _ and -');
-          return [key, readAs(item, value, [...at, key], reading)];
+          if (keyPattern && !keyPattern.test(key))
+            context.report([...path, key], 'is not a valid name; use letters, digits, ., _ and -');
+          return [key, parseWithSchema(item, value, [...path, key], context)];
         }),
       ),
   },
 });
 
-/** The same but for letter case, - or _, and an s at the end. */
-const meantBy = (key: string, value: Value, known: readonly string[]): string => {
-  const rough = (name: string): string => name.toLowerCase().replace(/[-_]|s$/g, '');
-  const meant = known.find((each) => rough(each) === rough(key));
-  return meant === undefined
-    ? adviceOn(key, value instanceof Map && value.has('image'))
-    : `; did you mean ${meant}?`;
+/**
+ * Suggests a known key that differs only in case, - or _, or a trailing s. Otherwise returns a general hint.
+ */
+const suggestKey = (key: string, value: YamlValue, knownKeys: readonly string[]): string => {
+  const normalize = (name: string): string => name.toLowerCase().replace(/[-_]|s$/g, '');
+  const suggestion = knownKeys.find((entry) => normalize(entry) === normalize(key));
+  return suggestion === undefined
+    ? getUnknownKeyHint(key, value instanceof Map && value.has('image'))
+    : `; did you mean ${suggestion}?`;
 };
 
-type Parts = Record<string, Shape<unknown>>;
-export type Object<Each extends Parts> = { [Key in keyof Each]?: Of<Each[Key]> };
+type FieldSchemas = Record<string, Schema<unknown>>;
+export type Object<T extends FieldSchemas> = { [Key in keyof T]?: Infer<T[Key]> };
 
 /**
- * A mapping of known keys.
- * @param extra the first version in which keys that begin with x- are let be; `drop`: all others are dropped, as docker does
- * in some places.
+ * A mapping with known keys.
+ * @param extra the first minor version that allows keys starting with x-. With `drop`, all unknown keys are
+ * dropped, as Docker does in some places.
  */
-export const object = <Each extends Parts>(
-  parts: Each,
-  { extra = Infinity, required = [] }: { extra?: number | 'drop'; required?: (keyof Each & string)[] } = {},
-): Shape<Object<Each>> => ({
+export const object = <T extends FieldSchemas>(
+  fields: T,
+  { extra = Infinity, required = [] }: { extra?: number | 'drop'; required?: (keyof T & string)[] } = {},
+): Schema<Object<T>> => ({
   kinds: {
-    mapping: (values, at, reading) => {
-      for (const key of required) if (!values.has(key)) reading.tell(at, `${key} is required`);
-      const read: [string, unknown][] = [];
+    mapping: (values, path, context) => {
+      for (const key of required) if (!values.has(key)) context.report(path, `${key} is required`);
+      const entries: [string, unknown][] = [];
       for (const [key, value] of values) {
-        const part = Object.hasOwn(parts, key) ? parts[key] : undefined;
-        if (part && (part.since ?? 0) <= reading.version)
-          read.push([key, readAs(part, value, [...at, key], reading)]);
-        else if (part)
-          reading.tell(
-            [...at, key],
-            `needs version "3.${part.since}" or none at the top; the file says "3.${reading.version}"`,
+        const field = Object.hasOwn(fields, key) ? fields[key] : undefined;
+        if (field && (field.since ?? 0) <= context.version)
+          entries.push([key, parseWithSchema(field, value, [...path, key], context)]);
+        else if (field)
+          context.report(
+            [...path, key],
+            `needs version "3.${field.since}" or none at the top; the file says "3.${context.version}"`,
           );
-        else if (extra === 'drop') reading.warn([...at, key], 'docker drops this unknown property');
-        else if (reading.version < extra || !key.startsWith('x-'))
-          reading.tell(
-            [...at, key],
-            `is unknown here (Additional property is not allowed)${meantBy(key, value, Object.keys(parts))}`,
+        else if (extra === 'drop') context.warn([...path, key], 'docker drops this unknown property');
+        else if (context.version < extra || !key.startsWith('x-'))
+          context.report(
+            [...path, key],
+            `is unknown here (Additional property is not allowed)${suggestKey(key, value, Object.keys(fields))}`,
           );
-        else read.push([key, plain(value)]);
+        else entries.push([key, toPlainValue(value)]);
       }
-      return Object.fromEntries(read) as Object<Each>;
+      return Object.fromEntries(entries) as Object<T>;
     },
   },
 });

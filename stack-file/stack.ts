@@ -1,176 +1,192 @@
-// Stack files as what a swarm is to have: services, networks, secrets and configs in Docker's own words, each with its line.
-// https://github.com/docker/cli/blob/master/cli/command/stack/deploy_composefile.go
+// Converts stack files to the desired services, networks, secrets and configs, as Docker specs with their
+// source lines. https://github.com/docker/cli/blob/master/cli/command/stack/deploy_composefile.go
 import {
-  type Converting,
-  filled,
-  filledMap,
-  isPredefined,
+  type ConversionContext,
+  isPredefinedNetwork,
   type Json,
-  nameOf,
+  omitEmpty,
+  omitEmptyMap,
+  toScopedName,
   withNamespace,
 } from './converting.ts';
-import { checkName, checkPorts, maxBytes } from './engine-rules.ts';
-import type { StackFile, Stored } from './file-shape.ts';
+import { checkName, checkPorts, maxDataBytes } from './engine-rules.ts';
+import type { SecretOrConfig, StackFile } from './file-shape.ts';
 import { checkReferencedSize, LimitError, stackLimits } from './limits.ts';
-import { type Loaded, load, type Surroundings } from './load.ts';
-import { createRemarks, summarizeWarnings } from './remarks.ts';
-import { networksOf, serviceSpec } from './service-spec.ts';
+import { type LoadEnvironment, type LoadedStack, loadStack } from './load.ts';
+import { createDiagnostics, summarizeWarnings } from './remarks.ts';
+import { getNetworkKeys, toServiceSpec } from './service-spec.ts';
 import { createSpecSizeCheck } from './spec-size.ts';
-import { byBytes, type Place, type Remark, StackFileError } from './value.ts';
+import { compareUtf8, type Diagnostic, type SourceLocation, StackFileError } from './value.ts';
 import type { SourceFile } from './yaml.ts';
 
-/** `key`: its name in the file. */
-export type Part = { key: string; name: string; place: Place };
-/** `spec`: a ServiceSpec, the body of a network's creation, or a SecretSpec or ConfigSpec without its data. */
-export type Made = Part & { spec: Json };
-/** `data`: null where a driver has it. `replaces`: the name of the one with the value from before. */
-export type MadeFile = Made & { data: Uint8Array | null; replaces?: string };
-/** What must be there already. */
-export type External = Part & { kind: 'NETWORK' | 'SECRET' | 'CONFIG' };
+/** `key` is the object's key in the file, and `name` is its name in Docker. */
+export type StackObject = { key: string; name: string; place: SourceLocation };
+/** `spec` is a ServiceSpec, a network creation request, or a SecretSpec or ConfigSpec without its data. */
+export type DesiredObject = StackObject & { spec: Json };
+/**
+ * `data` is null if a driver provides it. `replaces` is the name of the object that holds the previous value.
+ */
+export type DesiredSecretOrConfig = DesiredObject & { data: Uint8Array | null; replaces?: string };
+/** An object that must already exist. */
+export type ExternalObject = StackObject & { kind: 'NETWORK' | 'SECRET' | 'CONFIG' };
 
 /** Plain data, so that it can pass between threads. */
 export type Stack = {
   name: string;
-  services: (Made & { /** As it is written. */ image: string; volumesPlace: Place })[];
-  networks: Made[];
-  secrets: MadeFile[];
-  configs: MadeFile[];
-  external: External[];
-  warnings: Remark[];
+  services: (DesiredObject & {
+    /** The image as written in the file. */ image: string;
+    volumesPlace: SourceLocation;
+  })[];
+  networks: DesiredObject[];
+  secrets: DesiredSecretOrConfig[];
+  configs: DesiredSecretOrConfig[];
+  external: ExternalObject[];
+  warnings: Diagnostic[];
 };
 
-type Sorted = <Value>(all: Record<string, Value> | undefined) => [string, Value][];
-const sorted: Sorted = (all = {}) => Object.entries(all).sort(([a], [b]) => byBytes(a, b));
+type SortedEntries = <Value>(items: Record<string, Value> | undefined) => [string, Value][];
+const sortedEntries: SortedEntries = (items = {}) =>
+  Object.entries(items).sort(([a], [b]) => compareUtf8(a, b));
 
-const networksToMake = (file: StackFile, converting: Converting, placeOf: Loaded['placeOf']) => {
-  const used = new Set(Object.values(file.services ?? {}).flatMap(networksOf));
-  const [made, external]: [Made[], External[]] = [[], []];
-  for (const key of [...used].sort(byBytes)) {
+const convertNetworks = (file: StackFile, context: ConversionContext, locate: LoadedStack['locate']) => {
+  const used = new Set(Object.values(file.services ?? {}).flatMap(getNetworkKeys));
+  const [desired, external]: [DesiredObject[], ExternalObject[]] = [[], []];
+  for (const key of [...used].sort(compareUtf8)) {
     const network = file.networks?.[key] ?? {};
-    const part = { key, name: nameOf(converting, key, network), place: placeOf(['networks', key]) };
+    const base = { key, name: toScopedName(context, key, network), place: locate(['networks', key]) };
     if (network.external?.external) {
-      if (!isPredefined(part.name)) external.push({ ...part, kind: 'NETWORK' });
+      if (!isPredefinedNetwork(base.name)) external.push({ ...base, kind: 'NETWORK' });
       continue;
     }
-    checkName(converting, 'network', { key, own: network.name }, ['networks', key]);
+    checkName(context, 'network', { key, explicitName: network.name }, ['networks', key]);
     const { driver, config } = network.ipam ?? {};
-    const Config = config?.map(({ subnet }) => filled({ Subnet: subnet }));
-    const spec = filled({
+    const Config = config?.map(({ subnet }) => omitEmpty({ Subnet: subnet }));
+    const spec = omitEmpty({
       Driver: network.driver || 'overlay',
-      Options: filledMap(network.driver_opts),
+      Options: omitEmptyMap(network.driver_opts),
       Internal: network.internal,
       Attachable: network.attachable,
-      IPAM: driver || config?.length ? filled({ Driver: driver, Config }) : undefined,
-      Labels: withNamespace(converting, network.labels),
+      IPAM: driver || config?.length ? omitEmpty({ Driver: driver, Config }) : undefined,
+      Labels: withNamespace(context, network.labels),
     });
-    made.push({ ...part, spec });
+    desired.push({ ...base, spec });
   }
-  return { made, external };
+  return { desired, external };
 };
 
-const filesToMake = (
+const convertSecretsOrConfigs = (
   file: StackFile,
   kind: 'secrets' | 'configs',
-  converting: Converting,
-  read: Surroundings['read'],
-  placeOf: Loaded['placeOf'],
+  context: ConversionContext,
+  read: LoadEnvironment['readFile'],
+  locate: LoadedStack['locate'],
 ) => {
   const inUse = new Set(
-    Object.values(file.services ?? {}).flatMap(({ [kind]: all = [], credential_spec: { config } = {} }) => [
-      ...all.map(({ source }) => source),
+    Object.values(file.services ?? {}).flatMap(({ [kind]: items = [], credential_spec: { config } = {} }) => [
+      ...items.map(({ source }) => source),
       ...(kind === 'configs' ? [config] : []),
     ]),
   );
-  const [made, external]: [MadeFile[], External[]] = [[], []];
-  for (const [key, object] of sorted<Stored>(file[kind])) {
-    const at = [kind, key];
-    const part = { key, name: nameOf(converting, key, object), place: placeOf(at) };
+  const [desired, external]: [DesiredSecretOrConfig[], ExternalObject[]] = [[], []];
+  for (const [key, object] of sortedEntries<SecretOrConfig>(file[kind])) {
+    const objectPath = [kind, key];
+    const base = { key, name: toScopedName(context, key, object), place: locate(objectPath) };
     if (object.external?.external) {
-      if (inUse.has(key)) external.push({ ...part, kind: kind === 'secrets' ? 'SECRET' : 'CONFIG' });
+      if (inUse.has(key)) external.push({ ...base, kind: kind === 'secrets' ? 'SECRET' : 'CONFIG' });
       continue;
     }
-    checkName(converting, kind === 'secrets' ? 'secret' : 'config', { key, own: object.name }, at);
+    checkName(
+      context,
+      kind === 'secrets' ? 'secret' : 'config',
+      { key, explicitName: object.name },
+      objectPath,
+    );
     const { driver, driver_opts, template_driver, file: path } = object;
     let data: Uint8Array | null = null;
-    if (driver && path) converting.tell(at, 'has both driver and file; use one');
-    else if (!driver && !path) converting.tell(at, 'needs a file, or external: true');
+    if (driver && path) context.report(objectPath, 'has both driver and file; use one');
+    else if (!driver && !path) context.report(objectPath, 'needs a file, or external: true');
     else if (path)
       try {
         data = read(path);
-        if (data.length === 0) converting.tell([...at, 'file'], `${path} is empty, which the engine refuses`);
-        if (data.length > maxBytes[kind])
-          converting.tell(
-            [...at, 'file'],
-            `${path} has ${data.length} bytes; at most ${maxBytes[kind]} are possible`,
+        if (data.length === 0)
+          context.report([...objectPath, 'file'], `${path} is empty, which the engine refuses`);
+        if (data.length > maxDataBytes[kind])
+          context.report(
+            [...objectPath, 'file'],
+            `${path} has ${data.length} bytes; at most ${maxDataBytes[kind]} are possible`,
           );
       } catch (error) {
-        converting.tell([...at, 'file'], `${path}: ${(error as Error).message}`);
+        context.report([...objectPath, 'file'], `${path}: ${(error as Error).message}`);
       }
-    const spec = filled({
-      Name: part.name,
-      Labels: withNamespace(converting, object.labels),
-      Driver: driver ? filled({ Name: driver, Options: filledMap(driver_opts) }) : undefined,
+    const spec = omitEmpty({
+      Name: base.name,
+      Labels: withNamespace(context, object.labels),
+      Driver: driver ? omitEmpty({ Name: driver, Options: omitEmptyMap(driver_opts) }) : undefined,
       Templating: template_driver ? { Name: template_driver } : undefined,
     });
-    made.push({ ...part, spec, data });
+    desired.push({ ...base, spec, data });
   }
-  return { made, external };
+  return { desired, external };
 };
 
-/** @throws StackFileError with everything that is wrong. */
-export const readStack = (name: string, files: readonly SourceFile[], surroundings: Surroundings): Stack => {
+/** @throws StackFileError with all problems */
+export const readStack = (
+  name: string,
+  files: readonly SourceFile[],
+  environment: LoadEnvironment,
+): Stack => {
   const referenced = new Map<string, number>();
-  // A file counts each time that it is read, because each secret or config made of it is sent separately.
-  const read: Surroundings['read'] = (path) => {
-    const bytes = surroundings.read(path);
+  // A file counts each time it is read, because each secret or config created from it is sent separately.
+  const read: LoadEnvironment['readFile'] = (path) => {
+    const bytes = environment.readFile(path);
     referenced.set(path, (referenced.get(path) ?? 0) + bytes.length);
     return bytes;
   };
-  const { file, warnings, budget, placeOf } = load(files, { ...surroundings, read });
-  const { problems, tell, warn, fail } = createRemarks(placeOf, budget, warnings);
-  const objects = [file.services, file.networks, file.secrets, file.configs].flatMap((all) =>
-    Object.keys(all ?? {}),
+  const { file, warnings, budget, locate } = loadStack(files, { ...environment, readFile: read });
+  const { problems, report, warn, fail } = createDiagnostics(locate, budget, warnings);
+  const objectCount = [file.services, file.networks, file.secrets, file.configs].flatMap((items) =>
+    Object.keys(items ?? {}),
   ).length;
-  if (objects > stackLimits.objects)
+  if (objectCount > stackLimits.objects)
     fail(
       [],
-      `the stack has ${objects} services, networks, secrets and configs; the limit is ${stackLimits.objects}`,
+      `the stack has ${objectCount} services, networks, secrets and configs; the limit is ${stackLimits.objects}`,
     );
-  const converting: Converting = { stack: name, budget, tell, warn };
-  const networks = networksToMake(file, converting, placeOf);
-  const secrets = filesToMake(file, 'secrets', converting, read, placeOf);
-  const configs = filesToMake(file, 'configs', converting, read, placeOf);
-  const tooLarge = checkReferencedSize([...referenced]);
-  if (tooLarge !== null) fail([configs.made.length > 0 ? 'configs' : 'secrets'], tooLarge);
+  const context: ConversionContext = { stack: name, budget, report, warn };
+  const networks = convertNetworks(file, context, locate);
+  const secrets = convertSecretsOrConfigs(file, 'secrets', context, read, locate);
+  const configs = convertSecretsOrConfigs(file, 'configs', context, read, locate);
+  const sizeError = checkReferencedSize([...referenced]);
+  if (sizeError !== null) fail([configs.desired.length > 0 ? 'configs' : 'secrets'], sizeError);
   const checkSize = createSpecSizeCheck(fail);
-  for (const { key, spec } of networks.made) checkSize(spec, ['networks', key]);
+  for (const { key, spec } of networks.desired) checkSize(spec, ['networks', key]);
   // A value that is too large for the engine was reported already, with its own limit.
-  for (const [kind, { made }] of [
+  for (const [kind, { desired }] of [
     ['secrets', secrets],
     ['configs', configs],
   ] as const)
-    for (const { key, spec, data } of made)
-      checkSize(spec, [kind, key], Math.min(data?.length ?? 0, maxBytes[kind]));
-  const services = sorted(file.services).map(([key, service]) => {
-    const at = ['services', key];
+    for (const { key, spec, data } of desired)
+      checkSize(spec, [kind, key], Math.min(data?.length ?? 0, maxDataBytes[kind]));
+  const services = sortedEntries(file.services).map(([key, service]) => {
+    const objectPath = ['services', key];
     try {
-      const spec = serviceSpec(converting, key, service, file);
-      checkSize(spec, at);
-      const places = { place: placeOf(at), volumesPlace: placeOf([...at, 'volumes']) };
-      return { key, name: nameOf(converting, key), ...places, image: service.image ?? '', spec };
+      const spec = toServiceSpec(context, key, service, file);
+      checkSize(spec, objectPath);
+      const places = { place: locate(objectPath), volumesPlace: locate([...objectPath, 'volumes']) };
+      return { key, name: toScopedName(context, key), ...places, image: service.image ?? '', spec };
     } catch (error) {
       if (!(error instanceof LimitError)) throw error;
-      return fail(at, error.message);
+      return fail(objectPath, error.message);
     }
   });
-  checkPorts(services, converting);
+  checkPorts(services, context);
   if (problems.length > 0) throw new StackFileError(problems);
   return {
     name,
     services,
-    networks: networks.made,
-    secrets: secrets.made,
-    configs: configs.made,
+    networks: networks.desired,
+    secrets: secrets.desired,
+    configs: configs.desired,
     external: [...networks.external, ...secrets.external, ...configs.external],
     warnings: summarizeWarnings(warnings),
   };

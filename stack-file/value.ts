@@ -1,46 +1,51 @@
-// What a stack file is made of once its YAML is read, and what is said about it.
+// The values of a parsed stack file, and the diagnostics reported about them.
 
-/** Of the YAML as docker sees it: integers are bigint, other numbers are number, and a date is Go's text of it. */
-export type Value =
+/**
+ * A YAML value as Docker sees it: integers are bigint, other numbers are number, and a date is the string
+ * that Go prints for it.
+ */
+export type YamlValue =
   | null
   | boolean
   | string
   | bigint
   | number
   | { readonly date: string }
-  | Value[]
-  | Map<string, Value>;
+  | YamlValue[]
+  | Map<string, YamlValue>;
 export type Path = readonly (string | number)[];
 
-/** Where something stands. The line is 1 for the first one. */
-export type Place = { file: string; line: number };
-/** `path` as docker writes it, such as `services.web.ports.0`. */
-export type Remark = Place & { path: string; message: string };
+/** A position in a file. Lines start at 1. */
+export type SourceLocation = { file: string; line: number };
+/** `path` uses Docker's notation, such as `services.web.ports.0`. */
+export type Diagnostic = SourceLocation & { path: string; message: string };
 
-/** A stack file that is refused, with everything that is wrong in it. */
+/** Thrown for an invalid stack file, with all of its problems. */
 export class StackFileError extends Error {
-  readonly problems: readonly Remark[];
+  readonly problems: readonly Diagnostic[];
 
-  constructor(found: readonly Remark[]) {
-    const problems = found.toSorted((a, b) => byBytes(a.file, b.file) || a.line - b.line);
-    super(problems.map(remarkText).join('\n'));
+  constructor(diagnostics: readonly Diagnostic[]) {
+    const problems = diagnostics.toSorted((a, b) => compareUtf8(a.file, b.file) || a.line - b.line);
+    super(problems.map(formatDiagnostic).join('\n'));
     this.name = 'StackFileError';
     this.problems = problems;
   }
 }
 
-export const remarkText = ({ file, line, path, message }: Remark): string =>
+export const formatDiagnostic = ({ file, line, path, message }: Diagnostic): string =>
   `${file}:${line}: ${path === '' ? '' : `${path}: `}${message}`;
 
-/** What is said of many places once, with the first of them: a file has the same in each of its services. */
-export const withoutRepeats = (remarks: readonly Remark[]): Remark[] => {
-  const groups = new Map<string, Map<number, Remark>>();
-  for (const remark of remarks) {
-    const { file, line, path, message } = remark;
+/**
+ * Merges identical diagnostics into the first one, because a file often has the same issue in every service.
+ */
+export const groupDuplicates = (diagnostics: readonly Diagnostic[]): Diagnostic[] => {
+  const groups = new Map<string, Map<number, Diagnostic>>();
+  for (const diagnostic of diagnostics) {
+    const { file, line, path, message } = diagnostic;
     const kind = path.replace(/[.\d]+$/, '').replace(/^.*\./, '');
     const key = JSON.stringify([file, kind, message]);
-    const group = groups.get(key) ?? new Map<number, Remark>();
-    groups.set(key, group.has(line) ? group : group.set(line, remark));
+    const group = groups.get(key) ?? new Map<number, Diagnostic>();
+    groups.set(key, group.has(line) ? group : group.set(line, diagnostic));
   }
   return [...groups.values()].flatMap((group) => {
     const [first, ...others] = group.values();
@@ -51,10 +56,10 @@ export const withoutRepeats = (remarks: readonly Remark[]): Remark[] => {
   });
 };
 
-export const pathText = (path: Path): string => path.join('.');
+export const formatPath = (path: Path): string => path.join('.');
 
-/** By code points of UTF-8, as Go compares texts. */
-export const byBytes = (a: string, b: string): number => {
+/** Compares strings in UTF-8 byte order, as Go does. */
+export const compareUtf8 = (a: string, b: string): number => {
   if (a === b) return 0;
   const length = Math.min(a.length, b.length);
   let index = 0;

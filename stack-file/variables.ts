@@ -1,53 +1,62 @@
-// ${VARIABLES} in the values of a stack file, with docker's rules and traps:
+// Interpolates ${VARIABLES} in the values of a stack file, with Docker's rules and quirks:
 // https://github.com/docker/cli/blob/master/cli/compose/template/template.go and ../loader/interpolate.go
-import type { Path, Value } from './value.ts';
+import type { Path, YamlValue } from './value.ts';
 
-/** Null: there is none of this name. */
-export type Lookup = (name: string) => string | null;
-type Tell = (path: Path, message: string) => void;
+/** Returns null if the variable is not set. */
+export type VariableLookup = (namePattern: string) => string | null;
+type Report = (path: Path, message: string) => void;
 
-const name = '[_a-z][_a-z0-9]*';
-const reference = `${name}(?::?[-?][^}]*)?`;
-const pattern = new RegExp(`\\$(?:(\\$)|(${reference})|\\{(${reference})\\}|)`, 'gi');
-/** For the text after the last }. There `pattern` would search to the end for each ${, which is quadratic. */
-const patternWithoutBraces = new RegExp(`\\$(?:(\\$)|(${reference})|((?!))|)`, 'gi');
+const namePattern = '[_a-z][_a-z0-9]*';
+const referencePattern = `${namePattern}(?::?[-?][^}]*)?`;
+const pattern = new RegExp(`\\$(?:(\\$)|(${referencePattern})|\\{(${referencePattern})\\}|)`, 'gi');
+/**
+ * Used for the text after the last }, where `pattern` would search to the end for each ${, which is
+ * quadratic.
+ */
+const patternWithoutBraces = new RegExp(`\\$(?:(\\$)|(${referencePattern})|((?!))|)`, 'gi');
 /** A text can have thousands of errors, and each quotes it. */
 const maxQuotedLength = 200;
 
-/** Of all operators the first that is anywhere in the text counts, also one inside the name or the message. */
+/**
+ * The first of these operators that occurs anywhere in the expression applies, even inside the name or the
+ * message.
+ */
 const operators = [':-', '-', ':?', '?'] as const;
 
-const substituted = (text: string, lookup: Lookup, warn: (message: string) => void): string => {
+const interpolate = (text: string, lookup: VariableLookup, warn: (message: string) => void): string => {
   let problem: string | null = null;
-  const replace = (found: string, escaped?: string, plain?: string, braced?: string): string => {
+  const replace = (match: string, escaped?: string, unbraced?: string, braced?: string): string => {
     if (escaped) return escaped;
-    const expression = plain ?? braced;
+    const expression = unbraced ?? braced;
     if (expression === undefined) {
       const quoted = text.length > maxQuotedLength ? `${text.slice(0, maxQuotedLength)}…` : text;
       problem = `invalid $ in ${JSON.stringify(quoted)}; write $$ for a dollar sign`;
       return '';
     }
-    // docker forgets an error when another variable of the same text is fine.
+    // Docker discards an error if a later variable in the same string is valid.
     if (problem !== null) warn(`docker ignores this error, because another variable follows: ${problem}`);
     problem = null;
-    const operator = operators.find((each) => expression.includes(each));
+    const operator = operators.find((item) => expression.includes(item));
     if (operator === undefined) {
       const value = lookup(expression);
       if (value === null) warn(`the variable ${expression} is not set; it becomes empty`);
       return value ?? '';
     }
-    const at = expression.indexOf(operator);
-    const [variable, rest] = [expression.slice(0, at), expression.slice(at + operator.length)];
+    const operatorIndex = expression.indexOf(operator);
+    const [variable, rest] = [
+      expression.slice(0, operatorIndex),
+      expression.slice(operatorIndex + operator.length),
+    ];
     if (!/^\w+$/.test(variable))
       warn(
-        `docker takes the ${operator} in ${found} for an operator, and asks for a variable ${JSON.stringify(variable)}`,
+        `docker takes the ${operator} in ${match} for an operator, and asks for a variable ${JSON.stringify(variable)}`,
       );
-    if (plain !== undefined)
-      warn(`without braces, ${found} is one variable with all that follows; write \${${variable}}`);
-    if (rest.includes('${')) warn(`variables inside others are not replaced: ${found}`);
+    if (unbraced !== undefined)
+      warn(`without braces, ${match} is one variable with all that follows; write \${${variable}}`);
+    if (rest.includes('${')) warn(`variables inside others are not replaced: ${match}`);
     const value = lookup(variable);
-    const isThere = value !== null && (value !== '' || !operator.startsWith(':'));
-    if (isThere) return value;
+    const isSet = value !== null && (value !== '' || !operator.startsWith(':'));
+    if (isSet) return value;
     if (operator.endsWith('-')) return rest;
     problem = `the variable ${variable} is required: ${rest}`;
     return '';
@@ -59,58 +68,64 @@ const substituted = (text: string, lookup: Lookup, warn: (message: string) => vo
   return result;
 };
 
-const integer = (text: string): bigint => {
+const castInteger = (text: string): bigint => {
   if (!/^[-+]?\d+$/.test(text)) throw new Error(`${JSON.stringify(text)} is not an integer`);
   return BigInt(text.replace('+', ''));
 };
-const float = (text: string): number => {
+const castFloat = (text: string): number => {
   if (text.trim() !== text || text === '' || !Number.isFinite(Number(text)))
     throw new Error(`${JSON.stringify(text)} is not a number`);
   return Number(text);
 };
-const boolean = (text: string): boolean => {
+const castBoolean = (text: string): boolean => {
   if (/^(y|yes|true|on)$/i.test(text)) return true;
   if (/^(n|no|false|off)$/i.test(text)) return false;
   throw new Error(`${JSON.stringify(text)} is not a boolean; use true or false`);
 };
 
-/** What a text with a variable becomes, by its path; everywhere else it stays a text. */
-const casts: readonly [RegExp, (text: string) => Value][] = [
+/** The type that an interpolated string is cast to, by path. At all other paths it stays a string. */
+const casts: readonly [RegExp, (text: string) => YamlValue][] = [
   [
     /^services\.\*\.(?:(?:configs|secrets)\.\d+\.mode|healthcheck\.retries|deploy\.(?:replicas|(?:update|rollback)_config\.parallelism|restart_policy\.max_attempts|placement\.max_replicas_per_node)|ports\.\d+\.(?:target|published)|ulimits\.[^.]+(?:\.(?:hard|soft))?|oom_score_adj)$/,
-    integer,
+    castInteger,
   ],
-  [/^services\.\*\.deploy\.(?:update|rollback)_config\.max_failure_ratio$/, float],
+  [/^services\.\*\.deploy\.(?:update|rollback)_config\.max_failure_ratio$/, castFloat],
   [
     /^services\.\*\.(?:healthcheck\.disable|privileged|read_only|stdin_open|tty|volumes\.\d+\.(?:read_only|volume\.nocopy))$/,
-    boolean,
+    castBoolean,
   ],
-  [/^networks\.\*\.(?:external|internal|attachable)$/, boolean],
-  [/^(?:volumes|secrets|configs)\.\*\.external$/, boolean],
+  [/^networks\.\*\.(?:external|internal|attachable)$/, castBoolean],
+  [/^(?:volumes|secrets|configs)\.\*\.external$/, castBoolean],
 ];
 
-/** Replaces them in place, and tells of all that cannot be. */
-export const replaceVariables = (value: Value, path: Path, lookup: Lookup, tell: Tell, warn: Tell): Value => {
+/** Replaces variables in place, and reports each value that cannot be interpolated. */
+export const replaceVariables = (
+  value: YamlValue,
+  path: Path,
+  lookup: VariableLookup,
+  report: Report,
+  warn: Report,
+): YamlValue => {
   if (typeof value === 'string') {
     if (!value.includes('$')) return value;
     try {
-      const replaced = substituted(value, lookup, (message) => warn(path, message));
+      const replaced = interpolate(value, lookup, (message) => warn(path, message));
       if (replaced === value) return value;
-      // A name may have dots of its own, and stands second.
-      const place = path.map((part, index) => (index === 1 ? '*' : part)).join('.');
-      const cast = casts.find(([at]) => at.test(place))?.[1];
+      // The second segment is an object name, which may itself contain dots.
+      const genericPath = path.map((part, index) => (index === 1 ? '*' : part)).join('.');
+      const cast = casts.find(([pathPattern]) => pathPattern.test(genericPath))?.[1];
       return cast ? cast(replaced) : replaced;
     } catch (error) {
-      tell(path, (error as Error).message);
+      report(path, (error as Error).message);
       return value;
     }
   }
   if (Array.isArray(value))
-    value.forEach((each, index) => {
-      value[index] = replaceVariables(each, [...path, index], lookup, tell, warn);
+    value.forEach((item, index) => {
+      value[index] = replaceVariables(item, [...path, index], lookup, report, warn);
     });
   else if (value instanceof Map)
-    for (const [key, each] of value)
-      value.set(key, replaceVariables(each, [...path, key], lookup, tell, warn));
+    for (const [key, item] of value)
+      value.set(key, replaceVariables(item, [...path, key], lookup, report, warn));
   return value;
 };

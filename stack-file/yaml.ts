@@ -14,13 +14,13 @@ import {
 } from 'yaml';
 import { checkWrittenValues, composeDocuments, measureExpansion } from './bounded-yaml.ts';
 import { type Budget, LimitError, stackLimits } from './limits.ts';
-import { plainScalar } from './scalar.ts';
-import { type Path, StackFileError, type Value } from './value.ts';
+import { parsePlainScalar } from './scalar.ts';
+import { type Path, StackFileError, type YamlValue } from './value.ts';
 
 export type SourceFile = { name: string; text: string };
 export type Source = {
   name: string;
-  value: Map<string, Value>;
+  value: Map<string, YamlValue>;
   /** Of the value, or of what is nearest around it; `depth` says how much of the path there is. */
   find(path: Path): { line: number; depth: number };
 };
@@ -63,7 +63,7 @@ export const readYaml = (file: SourceFile, budget: Budget): Source => {
   let aliased = new Map<Alias, Node>();
   const follow = (node: unknown): unknown => (isAlias(node) ? aliased.get(node) : node);
 
-  const scalar = (node: Scalar): Value => {
+  const scalar = (node: Scalar): YamlValue => {
     const text = node.source ?? String(node.value ?? '');
     const tag = node.tag?.replace('tag:yaml.org,2002:', '!!');
     if (tag === '!!binary')
@@ -77,13 +77,13 @@ export const readYaml = (file: SourceFile, budget: Budget): Source => {
     const typed = tag !== undefined && ['!!int', '!!float', '!!bool', '!!null', '!!timestamp'].includes(tag);
     if (!typed && (!isPlain || tag !== undefined)) return text;
     try {
-      return plainScalar(text);
+      return parsePlainScalar(text);
     } catch (error) {
       throw refuse(lineAt(node), (error as Error).message);
     }
   };
 
-  const merged = (into: Map<string, Value>, from: unknown): void => {
+  const merged = (into: Map<string, YamlValue>, from: unknown): void => {
     const target = follow(from);
     if (isSeq(target)) {
       for (const each of target.items) {
@@ -101,8 +101,8 @@ export const readYaml = (file: SourceFile, budget: Budget): Source => {
     }
   };
 
-  const mapping = ({ items }: YAMLMap): Map<string, Value> => {
-    const result = new Map<string, Value>();
+  const mapping = ({ items }: YAMLMap): Map<string, YamlValue> => {
+    const result = new Map<string, YamlValue>();
     const own = new Map<string | number, number>();
     lines.set(result, own);
     const merges: unknown[] = [];
@@ -133,7 +133,7 @@ export const readYaml = (file: SourceFile, budget: Budget): Source => {
     return result;
   };
 
-  const convert = (node: unknown): Value => {
+  const convert = (node: unknown): YamlValue => {
     if (isAlias(node)) {
       const target = aliased.get(node);
       if (target === undefined) throw refuse(lineAt(node), `unknown anchor ${node.source}`);
@@ -161,7 +161,7 @@ export const readYaml = (file: SourceFile, budget: Budget): Source => {
     return open ? { line: lineAt(open), message: 'a quote begins in this line and has no end' } : null;
   };
 
-  let value: Value;
+  let value: YamlValue;
   try {
     const document = compose(file.text, counter);
     const [wrong] = document.errors;
@@ -185,7 +185,7 @@ export const readYaml = (file: SourceFile, budget: Budget): Source => {
     name: file.name,
     value: top,
     find: (path) => {
-      let [line, depth, at]: [number, number, Value | undefined] = [1, 0, top];
+      let [line, depth, at]: [number, number, YamlValue | undefined] = [1, 0, top];
       for (const part of path) {
         const found = typeof at === 'object' && at !== null ? lines.get(at)?.get(part) : undefined;
         if (found === undefined) break;

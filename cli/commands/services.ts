@@ -38,7 +38,7 @@ import { addServiceChanges, addWaitingFlags } from './service-changes.ts';
 import { addServiceTop } from './top.ts';
 
 /** For a job, also shows the completed tasks, as the Docker CLI does. */
-const replicas = (service: ServiceRowFragment): string => {
+const formatReplicas = (service: ServiceRowFragment): string => {
   const { runningTasks, desiredTasks, completedTasks, maxReplicasPerNode } = service;
   const ratio = `${runningTasks ?? '?'}/${desiredTasks ?? '?'}`;
   if (completedTasks !== null)
@@ -51,7 +51,7 @@ export const serviceColumns: Column<ServiceRowFragment>[] = [
   ['ID', ({ id }) => id.slice(0, 12)],
   ['NAME', ({ name }) => name],
   ['MODE', ({ mode }) => mode.toLowerCase().replaceAll('_', ' ')],
-  ['REPLICAS', replicas],
+  ['REPLICAS', formatReplicas],
   // Like the Docker CLI, omits the digest if the image has a tag.
   [
     'IMAGE',
@@ -201,7 +201,7 @@ export const addService = (runtime: CliRuntime, program: Command): void => {
       const { id: cluster } = await resolveCluster(session);
       const input = { cluster, services, deadlineSeconds: options.deadline, detach: options.detach };
       return runAction(session, ScaleServiceDocument, input, options, () =>
-        services.map(({ service: name, replicas }) => `${name} scaled to ${replicas}`),
+        services.map(({ service: name, replicas: formatReplicas }) => `${name} scaled to ${formatReplicas}`),
       );
     },
   );

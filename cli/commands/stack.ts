@@ -245,10 +245,10 @@ export const addStack = (runtime: CliRuntime, program: Command): void => {
         FileOptions & { skipInterpolation?: boolean }
       >();
       const { loadStackFiles } = await import('../stack-source.ts');
-      const { configText } = await import('../../stack-file/config-text.ts');
+      const { formatStackConfig } = await import('../../stack-file/config-text.ts');
       const { formatStackWarnings } = await import('../stack-page.ts');
       const loaded = loadStackFiles(composeFile.flat(), runtime.env, skipInterpolation);
       for (const line of formatStackWarnings(loaded)) process.stderr.write(`${line}\n`);
-      process.stdout.write(configText(loaded));
+      process.stdout.write(formatStackConfig(loaded));
     });
 };

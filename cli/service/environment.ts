@@ -72,11 +72,11 @@ const parseVariable = (text: string): EnvironmentVariableInput => {
 
 /** @param warn called for each line that Docker interprets differently than it appears */
 const readEnvFile = (path: string, warn: (text: string) => void): EnvironmentVariableInput[] => {
-  const { variables, odd } = parseEnvFile(
+  const { variables, warnings } = parseEnvFile(
     readFileSync(path === '-' ? 0 : path),
     (name) => process.env[name] ?? null,
   );
-  for (const text of odd) warn(`${path}: ${text}`);
+  for (const text of warnings) warn(`${path}: ${text}`);
   return variables.map(([name, value]) => ({ name, value }));
 };
 

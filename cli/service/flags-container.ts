@@ -1,6 +1,6 @@
 // The flags for a service's containers: command, user, mounts, secrets, DNS and so on.
 import { isIP } from 'node:net';
-import { splitWords } from '../../stack-file/form.ts';
+import { splitShellWords } from '../../stack-file/form.ts';
 import { asText } from '../values.ts';
 import { capabilityFlags } from './capabilities.ts';
 import { containerSpecPath, getListAtPath, type SpecDraft, setAtPath } from './draft.ts';
@@ -16,7 +16,8 @@ const createCommandFlag = (name: string, path: string, scope: Pick<Flag, 'onlyFo
   value: '<words>',
   repeatable: true,
   help,
-  change: (draft, texts) => setAtPath(draft, path, texts.length > 1 ? texts : splitWords(texts[0] ?? '')),
+  change: (draft, texts) =>
+    setAtPath(draft, path, texts.length > 1 ? texts : splitShellWords(texts[0] ?? '')),
 });
 
 const sortBy =

@@ -1,7 +1,7 @@
 // Formats a service like `docker service inspect --pretty`.
 
 import { getAtPath, isObject, type Json } from '../../shared/json.ts';
-import { durationText } from '../../stack-file/form.ts';
+import { formatDuration } from '../../stack-file/form.ts';
 import { formatGoValue } from '../go-text.ts';
 import { formatBytes, formatTimeAgo } from '../print.ts';
 
@@ -29,9 +29,9 @@ const formatPolicy = (title: string, order: string, config: unknown): Line[] =>
     ? [
         `${title}:`,
         ` Parallelism:   ${config.Parallelism ?? 0}`,
-        row(' Delay', config.Delay, durationText),
+        row(' Delay', config.Delay, formatDuration),
         ` On failure:    ${config.FailureAction ?? ''}`,
-        row(' Monitoring Period', config.Monitor, durationText),
+        row(' Monitoring Period', config.Monitor, formatDuration),
         ` Max failure ratio: ${config.MaxFailureRatio ?? 0}`,
         row(` ${order} order`, config.Order),
       ]
@@ -147,10 +147,10 @@ export const formatPrettyService = (service: Json): string => {
       ]),
     ),
     ...section(' Healthcheck', [
-      row('  Interval', getContainerField('Healthcheck.Interval'), durationText),
+      row('  Interval', getContainerField('Healthcheck.Interval'), formatDuration),
       row('  Retries', getContainerField('Healthcheck.Retries')),
-      row('  StartPeriod', getContainerField('Healthcheck.StartPeriod'), durationText),
-      row('  Timeout', getContainerField('Healthcheck.Timeout'), durationText),
+      row('  StartPeriod', getContainerField('Healthcheck.StartPeriod'), formatDuration),
+      row('  Timeout', getContainerField('Healthcheck.Timeout'), formatDuration),
       ...section(
         '  Tests',
         toList(getContainerField('Healthcheck.Test')).map((text) => `   Test = ${text}`),

@@ -80,8 +80,8 @@ it.each([1, 3_000])('a stored warning has no part of a value that is %i markers 
   const service = { image: 'x', env_file: 'e', volumes: [`/a:/b:${marker}`], environment };
   const { warnings } = readStack('s', [{ name: 'a.yml', text: JSON.stringify({ services: { service } }) }], {
     folder: '/',
-    variable: (name) => (name === 'H' ? 'h' : null),
-    read: () => Buffer.from(`A=1\n${marker}`),
+    getVariable: (name) => (name === 'H' ? 'h' : null),
+    readFile: () => Buffer.from(`A=1\n${marker}`),
   });
   expect(warnings.filter(({ message }) => message.includes('MARK'))).toHaveLength(8);
   expect(

@@ -30,8 +30,8 @@ const read = (name: string) => {
   const text = readFileSync(join(folder, name, 'stack.yml'), 'utf8');
   return readStack(name, [{ name: 'stack.yml', text }], {
     folder: join(folder, name),
-    variable: (key) => variables.get(key) ?? null,
-    read: (path) => readFileSync(path),
+    getVariable: (key) => variables.get(key) ?? null,
+    readFile: (path) => readFileSync(path),
   });
 };
 

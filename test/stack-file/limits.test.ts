@@ -10,8 +10,8 @@ const read = (texts: readonly string[], files: Record<string, string> = {}): Sta
     texts.map((text, index) => ({ name: index === 0 ? 'stack.yml' : `${index}.yml`, text })),
     {
       folder: '/',
-      variable: (name) => (name === 'LONG' ? 'x'.repeat(100_000) : null),
-      read: (path) => Buffer.from(files[path] ?? ''),
+      getVariable: (name) => (name === 'LONG' ? 'x'.repeat(100_000) : null),
+      readFile: (path) => Buffer.from(files[path] ?? ''),
     },
   );
 const lines = (count: number, line: (index: number) => string): string =>

@@ -1,8 +1,8 @@
 // docker's rules for stack files, one small case for each that surprises people. The numbers are those of docker/cli 28.5.
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: variables of stack files look like that.
 import { describe, expect, it } from 'vitest';
-import { configText } from '../../stack-file/config-text.ts';
-import { load } from '../../stack-file/load.ts';
+import { formatStackConfig } from '../../stack-file/config-text.ts';
+import { loadStack } from '../../stack-file/load.ts';
 import { readStack, type Stack } from '../../stack-file/stack.ts';
 
 const outside = new Map([
@@ -28,8 +28,8 @@ const read = (...texts: string[]): Stack =>
     texts.map((text, index) => ({ name: `${index + 1}.yml`, text })),
     {
       folder: '/base',
-      variable: (name) => outside.get(name) ?? null,
-      read: (path) => {
+      getVariable: (name) => outside.get(name) ?? null,
+      readFile: (path) => {
         const text = onDisk[path];
         if (text === undefined) throw new Error('no such file');
         return new TextEncoder().encode(text);
@@ -388,12 +388,12 @@ it('prints one file of several as docker stack config does', () => {
     'services: {a: {image: x, ports: [80], deploy: {resources: {limits: {memory: 50M}}}, environment: {AB: , CD: yes}}}',
     'services: {a: {stop_grace_period: 90s, init: false, deploy: {replicas: 0}, volumes: ["./d:/d"]}}\nx-a: 1',
   ];
-  const loaded = load(
+  const loaded = loadStack(
     files.map((text, index) => ({ name: `${index}.yml`, text })),
-    { folder: '/base', variable: () => null, read: () => new Uint8Array() },
+    { folder: '/base', getVariable: () => null, readFile: () => new Uint8Array() },
   );
   // As docker 28.2.2, but for the order of keys within ports and volumes.
-  expect(configText(loaded)).toBe(`version: "3.13"
+  expect(formatStackConfig(loaded)).toBe(`version: "3.13"
 services:
   a:
     deploy:

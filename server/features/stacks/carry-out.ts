@@ -6,7 +6,7 @@ import type { NamedCommand } from '../../../protocol/commands.ts';
 import type { ResultOf } from '../../../protocol/results.ts';
 import type { Json } from '../../../shared/json.ts';
 import type { Finding } from '../../../shared/spec-policy/finding.ts';
-import type { Made, MadeFile, Stack } from '../../../stack-file/stack.ts';
+import type { DesiredObject, DesiredSecretOrConfig, Stack } from '../../../stack-file/stack.ts';
 import type { Run } from '../../operations/action.ts';
 import type { Operation, Target } from '../../operations/operation.ts';
 import { skipPendingTargets } from '../../operations/skip-rest.ts';
@@ -36,7 +36,7 @@ import { fileKinds, findUnusedVersions } from './versions.ts';
 import { splitEnv } from './without-env.ts';
 
 /** Runs `work` and prefixes any failure with the object's location in the stack file. */
-const withSourceLocation = async (object: Made, work: () => Promise<void>): Promise<void> => {
+const withSourceLocation = async (object: DesiredObject, work: () => Promise<void>): Promise<void> => {
   try {
     await work();
   } catch (error) {
@@ -75,7 +75,11 @@ const sendService = async <Name extends 'CreateService' | 'ReplaceService'>(
   }
 };
 
-const ensureNetwork = async (context: DeployContext, target: Target, { name, spec }: Made): Promise<void> => {
+const ensureNetwork = async (
+  context: DeployContext,
+  target: Target,
+  { name, spec }: DesiredObject,
+): Promise<void> => {
   if (target.id !== null) return context.run.skip('send', target.id, 'it exists');
   target.id = await createNetwork(context, target, { name, spec });
   context.run.changed(target.id, [{ path: 'name', old: null, new: name }]);
@@ -85,7 +89,7 @@ const ensureNetwork = async (context: DeployContext, target: Target, { name, spe
 const ensureSecretOrConfig = async (
   context: DeployContext,
   target: Target,
-  { name, spec, data, replaces }: MadeFile,
+  { name, spec, data, replaces }: DesiredSecretOrConfig,
 ): Promise<void> => {
   const kind = target.kind as 'SECRET' | 'CONFIG';
   const { all, one } = fileKinds[kind];
@@ -129,7 +133,7 @@ export const awaitTasks = async (
 
 /** `found` is the existing service, if any. `changes` are the differences from the plan. */
 type ServiceDeployment = {
-  service: Made;
+  service: DesiredObject;
   found: DeployedService | null;
   changes: StackStep['changes'];
   findings: readonly Finding[];
@@ -267,7 +271,7 @@ const deploy = async (context: DeployContext, stack: Stack): Promise<void> => {
       withSourceLocation(object, () =>
         kind === 'NETWORK'
           ? ensureNetwork(context, current, object)
-          : ensureSecretOrConfig(context, current, object as MadeFile),
+          : ensureSecretOrConfig(context, current, object as DesiredSecretOrConfig),
       ),
     );
   }

@@ -5,7 +5,7 @@ import { serviceFields } from '../../../shared/spec-policy/fields.ts';
 import type { Finding } from '../../../shared/spec-policy/finding.ts';
 import { InvalidSpecError, normalizeSpec } from '../../../shared/spec-policy/normalize.ts';
 import { withPlacement } from '../../../shared/spec-policy/placement.ts';
-import type { Made, Stack } from '../../../stack-file/stack.ts';
+import type { DesiredObject, Stack } from '../../../stack-file/stack.ts';
 import type { Warning } from '../../operations/operation.ts';
 import { Failure } from '../../platform/failure.ts';
 import { mapInSlices } from '../../platform/time-slices.ts';
@@ -53,7 +53,10 @@ export const normalizeStack = async (stack: Stack): Promise<Stack> => ({
 });
 
 /** Classifies the services of a stack, whose networks may exist already or be created with it. */
-export const createClassifier = (stack: Stack, present: StackState): ((service: Made) => Finding[]) => {
+export const createClassifier = (
+  stack: Stack,
+  present: StackState,
+): ((service: DesiredObject) => Finding[]) => {
   const created = stack.networks.filter(({ spec }) => spec.Driver === 'host').map(({ name }) => name);
   const hostNetworks = new Set([...hostNetworksIn(present.networks), ...created]);
   return ({ spec }) => classifyWrite(spec, undefined, { hostNetworks });
@@ -118,7 +121,7 @@ export const checkServiceAccess = (
 export const checkServiceAcceptable = async (
   deps: StacksDeps,
   clusterId: string,
-  { name, spec }: Made,
+  { name, spec }: DesiredObject,
   before: Service | null,
   stacks: readonly string[] | null,
 ): Promise<Failure | null> =>
@@ -131,7 +134,7 @@ export const checkServiceAcceptable = async (
 export const checkUpdateCanProgress = async (
   { services, clusters }: StacksDeps,
   clusterId: string,
-  { spec }: Made,
+  { spec }: DesiredObject,
   id: string,
 ): Promise<Failure | null> => {
   const { updateConfig, ports, constraints } = seenOf(spec, 'updateConfig', 'ports', 'constraints');
@@ -146,7 +149,7 @@ export const checkUpdateCanProgress = async (
 export const countDisplacedTasks = (
   { whyTask }: StacksDeps,
   clusterId: string,
-  { spec }: Made,
+  { spec }: DesiredObject,
   id: string,
 ): number => whyTask.displaced(clusterId, needsOf(spec.TaskTemplate as Json, []), id);
 
@@ -154,7 +157,7 @@ export const countDisplacedTasks = (
 export const explainPendingTasks = (
   { whyTask }: StacksDeps,
   clusterId: string,
-  { spec }: Made,
+  { spec }: DesiredObject,
   serviceId: string | null,
   stackScope: readonly string[] | null,
 ): string | null => {

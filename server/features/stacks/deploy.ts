@@ -2,7 +2,7 @@
 // first, then deploys all services in parallel. https://docs.docker.com/reference/cli/docker/stack/deploy/
 
 import * as z from 'zod';
-import type { Made, Stack } from '../../../stack-file/stack.ts';
+import type { DesiredObject, Stack } from '../../../stack-file/stack.ts';
 import type { Action, ResolvedAction } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import { Failure, interrupted } from '../../platform/failure.ts';
@@ -56,7 +56,7 @@ type Targets = ResolvedAction<DeployPlan>['targets'];
  * authoritative read happens in `validate`, which also finds newer services.
  */
 const listIntendedTargets = (stack: Stack, observedServices: readonly Service[], prune: boolean): Targets => {
-  const toTargets = (kind: string, objects: readonly Made[]) =>
+  const toTargets = (kind: string, objects: readonly DesiredObject[]) =>
     objects.map(({ name }) => ({ kind, id: null, name }));
   const stackServices = observedServices.filter((service) => getStackName(service) === stack.name);
   const [current, desired] = [indexByName(stackServices), indexByName(stack.services)];

@@ -7,7 +7,7 @@ import {
   defaultStopGracePeriodNs,
   defaultUpdateConfig,
 } from '../../../shared/service-defaults.ts';
-import { filled } from '../../../stack-file/converting.ts';
+import { omitEmpty } from '../../../stack-file/converting.ts';
 
 const modeDefaults: Record<string, Json> = {
   Replicated: { Replicas: 1 },
@@ -44,7 +44,7 @@ const removeEmptyValues = (value: unknown): unknown => {
 const withUpdateDefaults = (policy: Json): Json =>
   Object.keys(policy).length === 0
     ? defaultUpdateConfig
-    : { ...defaultUpdateConfig, Parallelism: 0, ...filled(policy) };
+    : { ...defaultUpdateConfig, Parallelism: 0, ...omitEmpty(policy) };
 
 const sortByJson = (list: readonly Json[]): Json[] =>
   list.toSorted((a, b) => (JSON.stringify(a) < JSON.stringify(b) ? -1 : 1));
@@ -64,7 +64,7 @@ export const withEngineDefaults = (spec: Json, networkName: (target: string) => 
         StopGracePeriod: defaultStopGracePeriodNs,
         Isolation: 'default',
         ...container,
-        Privileges: removeEmptyValues(filled(getObjectAt(container, 'Privileges'))),
+        Privileges: removeEmptyValues(omitEmpty(getObjectAt(container, 'Privileges'))),
         // The managers have no such field.
         Mounts: getListAt(container, 'Mounts').map((mount) => omit(mount, 'Consistency')),
         Secrets: normalizeFiles('Secret'),

@@ -1,7 +1,7 @@
 // Volumes have no stack that could be looked up. For a caller who is limited to stacks, ownership is inferred
 // from a volume's name and the services that use it.
 import { hasArbitraryTemplate, hasTemplate } from '../../../shared/spec-policy/templates.ts';
-import type { Made } from '../../../stack-file/stack.ts';
+import type { DesiredObject } from '../../../stack-file/stack.ts';
 import { getStackName, isInStacks } from '../../swarm/clusters/object-rules/stack-scope.ts';
 import { seenOf } from '../../swarm/services/options.ts';
 import type { Service } from '../../swarm/services/swarm-service.ts';
@@ -17,7 +17,7 @@ export const createVolumeCheck = (
   stack: string,
   stackScope: readonly string[],
   allServices: readonly Service[],
-): ((service: Made) => string | undefined) => {
+): ((service: DesiredObject) => string | undefined) => {
   const stackVolumes = new Set(
     listVolumeNames(allServices.filter((service) => isInStacks([stack], service))),
   );

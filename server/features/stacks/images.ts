@@ -3,7 +3,7 @@
 import * as z from 'zod';
 import { getAtPath, isObject, type Json } from '../../../shared/json.ts';
 import { imageLabel } from '../../../stack-file/converting.ts';
-import type { Made, Stack } from '../../../stack-file/stack.ts';
+import type { DesiredObject, Stack } from '../../../stack-file/stack.ts';
 import { optional } from '../../operations/input.ts';
 import type { ManagerDeps } from '../../swarm/clusters/managers/query-manager.ts';
 import { pulledOf, registryAuthFor } from '../../swarm/registries/credentials.ts';
@@ -27,7 +27,7 @@ export type ResolveImage = z.output<typeof resolveImageSchema>;
 const getImage = ({ spec }: { spec: Json }): string =>
   String(getAtPath(spec, 'TaskTemplate.ContainerSpec.Image'));
 
-const withImage = <Service extends Made>(
+const withImage = <Service extends DesiredObject>(
   service: Service,
   Image: string,
   Platforms: readonly object[],
@@ -78,7 +78,7 @@ export const withDigests = async (
   }: { when: ResolveImage; credentials: string | null; current: readonly DeployedService[] },
 ): Promise<Stack> => {
   const current = indexByName(present);
-  const shouldResolve = (service: Made): boolean => {
+  const shouldResolve = (service: DesiredObject): boolean => {
     if (when === 'NEVER') return false;
     const label = current.get(service.name)?.spec.Labels?.[imageLabel];
     return when === 'ALWAYS' || label !== (service.spec.Labels as Json)[imageLabel];
@@ -101,7 +101,7 @@ export const withDigests = async (
   const resolved = new Map<string, RegistryImage>();
   await Promise.all(
     images.map(async (image) => {
-      const service = firstUsers.get(image) as Made;
+      const service = firstUsers.get(image) as DesiredObject;
       const after = pulledOf(service.spec);
       const auth = registryAuthFor(deps.registries, clusterId, { after, before: null, given: credentials });
       const result = await readImage(deps, clusterId, image, auth);

@@ -3,7 +3,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { isObject } from '../../../shared/json.ts';
 import { hiddenValue } from '../../../shared/redact.ts';
-import type { Made } from '../../../stack-file/stack.ts';
+import type { DesiredObject } from '../../../stack-file/stack.ts';
 import type { Target } from '../../operations/operation.ts';
 import { Failure, ignoreFailure, toFailureInfo } from '../../platform/failure.ts';
 import { mapInSlices } from '../../platform/time-slices.ts';
@@ -58,7 +58,7 @@ export const detectConcurrentChanges = async ({
       : [];
   const byId = (all: readonly DeployedService[]) => new Map(all.map((service) => [service.id, service]));
   const [initial, latest, desired] = [byId(current.services), byId(services), indexByName(stack.services)];
-  const checkTarget = (target: Target, { spec, place }: Made): void => {
+  const checkTarget = (target: Target, { spec, place }: DesiredObject): void => {
     const deployed = latest.get(target.id ?? '');
     if (!deployed) {
       const { code, message, hint } = removedDuringDeployment(target.name);

@@ -25,8 +25,8 @@ export const parseSource = (name: string, source: SourceTexts): Stack => {
       files.map((entry) => ({ name: entry.name, text: entry.content })),
       {
         folder,
-        variable: (key) => values.get(key) ?? null,
-        read: (path) => {
+        getVariable: (key) => values.get(key) ?? null,
+        readFile: (path) => {
           const content = contents.get(path);
           if (!content) throw new Error('this file was not sent');
           return content;

@@ -1,8 +1,8 @@
 // Computes the steps of a deployment by comparing each network, secret, config and service of the file with
 // the cluster.
-import { isPredefined } from '../../../stack-file/converting.ts';
+import { isPredefinedNetwork } from '../../../stack-file/converting.ts';
 import type { Stack } from '../../../stack-file/stack.ts';
-import type { Place } from '../../../stack-file/value.ts';
+import type { SourceLocation } from '../../../stack-file/value.ts';
 import type { Change } from '../../platform/events/event.ts';
 import { mapInSlices } from '../../platform/time-slices.ts';
 import { indexByName } from './by-name.ts';
@@ -18,7 +18,7 @@ export type StackStep = {
   id: string | null;
   does: 'CREATE' | 'UPDATE' | 'KEEP' | 'REMOVE';
   /** The location in the stack file, or null if the object is not in the file. */
-  place: Place | null;
+  place: SourceLocation | null;
   changes: Change[];
   /** How many running tasks are replaced or stopped. */
   restarts: number;
@@ -28,7 +28,7 @@ export type StackStep = {
   waits: string | null;
 };
 
-export const createStep = (kind: StackStepKind, name: string, place: Place | null): StackStep => ({
+export const createStep = (kind: StackStepKind, name: string, place: SourceLocation | null): StackStep => ({
   kind,
   name,
   id: null,
@@ -107,7 +107,7 @@ export const createNetworkNameResolver = ({
   // The swarm's predefined host and bridge networks are not listed, but services reference them by id.
   for (const { spec, isInHostNetwork } of services)
     for (const { Target } of getListAt(spec, 'TaskTemplate.Networks'))
-      if (!names.has(String(Target)) && !isPredefined(String(Target)))
+      if (!names.has(String(Target)) && !isPredefinedNetwork(String(Target)))
         names.set(String(Target), isInHostNetwork ? 'host' : 'bridge');
   return (target: string): string => names.get(target) ?? target;
 };
@@ -176,5 +176,5 @@ export const planSteps = async (stack: Stack, current: StackState, prune: boolea
 ];
 
 /** Prefixes a message with the file and line. */
-export const withLocation = (place: Place | null, message: string): string =>
+export const withLocation = (place: SourceLocation | null, message: string): string =>
   place === null ? message : `${place.file}:${place.line}: ${message}`;

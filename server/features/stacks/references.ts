@@ -1,6 +1,6 @@
 // The networks, secrets and configs that a service spec references.
 import { getAtPath, type Json } from '../../../shared/json.ts';
-import { isPredefined } from '../../../stack-file/converting.ts';
+import { isPredefinedNetwork } from '../../../stack-file/converting.ts';
 import { getListAt } from './engine-defaults.ts';
 
 export type ReferenceKind = 'NETWORK' | 'SECRET' | 'CONFIG';
@@ -25,7 +25,7 @@ export const withReferenceIds = (spec: Json, findId: (kind: ReferenceKind, name:
   const container: Json = Object(getAtPath(task, 'ContainerSpec'));
   const Networks = getListAt(task, 'Networks').map((network) => {
     const name = String(network.Target);
-    return isPredefined(name) ? network : { ...network, Target: findId('NETWORK', name) };
+    return isPredefinedNetwork(name) ? network : { ...network, Target: findId('NETWORK', name) };
   });
   const Secrets = getListAt(container, 'Secrets').map((secret) => ({
     ...secret,

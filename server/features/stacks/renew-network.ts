@@ -1,7 +1,7 @@
 // Creates the networks of a stack. An engine still lists a removed network while its last tasks stop, so a
 // deployment right after `docker stack rm` finds networks that the swarm no longer has:
 // https://github.com/moby/moby/issues/29293
-import type { Made } from '../../../stack-file/stack.ts';
+import type { DesiredObject } from '../../../stack-file/stack.ts';
 import type { Target } from '../../operations/operation.ts';
 import { waitFor } from '../../operations/wait.ts';
 import { Failure, ignoreFailure } from '../../platform/failure.ts';
@@ -16,7 +16,7 @@ const removalTimeoutMs = 120_000;
 export const createNetwork = async (
   context: DeployContext,
   target: Target,
-  { name, spec }: Pick<Made, 'name' | 'spec'>,
+  { name, spec }: Pick<DesiredObject, 'name' | 'spec'>,
   stepSuffix = '',
 ): Promise<string> => {
   const ignored = {
@@ -31,7 +31,7 @@ export const createNetwork = async (
   return (await sendDeployCommand(context, target, body, [], stepSuffix)).networkId;
 };
 
-const recreateNetwork = async (context: DeployContext, id: string, network: Made): Promise<void> => {
+const recreateNetwork = async (context: DeployContext, id: string, network: DesiredObject): Promise<void> => {
   const { deps, run, plan } = context;
   await run.step('wait', id, async (report) => {
     report(`${network.name} was removed, and its last tasks still end`);

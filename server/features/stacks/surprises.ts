@@ -5,8 +5,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Network } from '../../../protocol/results/networks.ts';
 import { getAtPath, isObject, type Json } from '../../../shared/json.ts';
-import type { Made, Stack } from '../../../stack-file/stack.ts';
-import type { Remark } from '../../../stack-file/value.ts';
+import type { DesiredObject, Stack } from '../../../stack-file/stack.ts';
+import type { Diagnostic } from '../../../stack-file/value.ts';
 import { mapInSlices } from '../../platform/time-slices.ts';
 import { indexByName } from './by-name.ts';
 import { getStackLabel, type StackState } from './present.ts';
@@ -16,7 +16,7 @@ const getListAt = (source: unknown, path: string): readonly unknown[] => {
   return Array.isArray(found) ? found : [];
 };
 
-const findChangedNetworkFields = ({ spec }: Made, found: Network): string[] => {
+const findChangedNetworkFields = ({ spec }: DesiredObject, found: Network): string[] => {
   const isEncrypted = isObject(spec.Options) && 'encrypted' in spec.Options;
   const subnets = getListAt(spec, 'IPAM.Config').map((item) => String(getAtPath(item, 'Subnet')));
   const fields: [name: string, isSame: boolean][] = [
@@ -45,7 +45,7 @@ const getVolumeDrivers = (spec: Json): Map<string, unknown> =>
     }),
   );
 
-export const collectDeployWarnings = async (stack: Stack, current: StackState): Promise<Remark[]> => {
+export const collectDeployWarnings = async (stack: Stack, current: StackState): Promise<Diagnostic[]> => {
   const [networks, services] = [indexByName(current.networks), indexByName(current.services)];
   const networkWarnings = stack.networks.flatMap((network) => {
     const found = networks.get(network.name);

@@ -2,8 +2,8 @@
 // such as shop_key-v2, and the services move to it. An unchanged value keeps its object, so that no task
 // restarts.
 import { getAtPath, isObject, type Json } from '../../../shared/json.ts';
-import type { MadeFile, Stack } from '../../../stack-file/stack.ts';
-import type { Remark } from '../../../stack-file/value.ts';
+import type { DesiredSecretOrConfig, Stack } from '../../../stack-file/stack.ts';
+import type { Diagnostic } from '../../../stack-file/value.ts';
 import { Failure } from '../../platform/failure.ts';
 import { type ManagerDeps, queryManager } from '../../swarm/clusters/managers/query-manager.ts';
 import {
@@ -42,7 +42,12 @@ const getFileReferences = (spec: Json, kind: KeptKind): readonly Json[] => {
 };
 
 /** Lists the existing versions, with those in use first: if one of them matches, no task restarts. */
-const findVersions = (kind: KeptKind, { name }: MadeFile, stack: string, current: StackState): Kept[] => {
+const findVersions = (
+  kind: KeptKind,
+  { name }: DesiredSecretOrConfig,
+  stack: string,
+  current: StackState,
+): Kept[] => {
   const used = new Set(
     current.services.flatMap(({ spec }) =>
       getFileReferences(spec, kind).map((file) => file[`${fileKinds[kind].one}ID`]),
@@ -68,7 +73,7 @@ const hasSameValue = async (
     })
   ).isSame;
 
-const findFreeName = ({ name, place }: MadeFile, taken: readonly Kept[]): string => {
+const findFreeName = ({ name, place }: DesiredSecretOrConfig, taken: readonly Kept[]): string => {
   const isTaken = (candidate: string): boolean => taken.some((object) => object.name === candidate);
   let free = name;
   for (let next = 2; isTaken(free); next += 1) free = `${name}-v${next}`;
@@ -83,7 +88,7 @@ const findFreeName = ({ name, place }: MadeFile, taken: readonly Kept[]): string
   );
 };
 
-const asVersion = (file: MadeFile, name: string, replaces?: string): MadeFile => ({
+const asVersion = (file: DesiredSecretOrConfig, name: string, replaces?: string): DesiredSecretOrConfig => ({
   ...file,
   name,
   ...(replaces !== undefined && { replaces }),
@@ -97,10 +102,10 @@ const asVersion = (file: MadeFile, name: string, replaces?: string): MadeFile =>
 const resolveVersion = async (
   context: ValueComparisonContext,
   kind: KeptKind,
-  file: MadeFile,
+  file: DesiredSecretOrConfig,
   stack: string,
   current: StackState,
-): Promise<MadeFile> => {
+): Promise<DesiredSecretOrConfig> => {
   const [preferred, ...others] = findVersions(kind, file, stack, current);
   if (!preferred) return file;
   if (file.data === null || !context.mayWrite[kind]) return asVersion(file, preferred.name);
@@ -139,12 +144,15 @@ export const withVersions = async (
   stack: Stack,
   current: StackState,
 ): Promise<Stack> => {
-  const resolveAll = (kind: KeptKind): Promise<MadeFile[]> =>
+  const resolveAll = (kind: KeptKind): Promise<DesiredSecretOrConfig[]> =>
     Promise.all(
       stack[fileKinds[kind].all].map((file) => resolveVersion(context, kind, file, stack.name, current)),
     );
   const [secrets, configs] = await Promise.all([resolveAll('SECRET'), resolveAll('CONFIG')]);
-  const getRenames = (before: readonly MadeFile[], after: readonly MadeFile[]): Map<string, string> =>
+  const getRenames = (
+    before: readonly DesiredSecretOrConfig[],
+    after: readonly DesiredSecretOrConfig[],
+  ): Map<string, string> =>
     new Map(
       before.flatMap(({ name }, index): [string, string][] => {
         const newName = after[index]?.name ?? name;
@@ -165,7 +173,7 @@ export const warnOfUncomparedValues = (
   stack: Stack,
   current: StackState,
   mayWrite: ValueComparisonContext['mayWrite'],
-): Remark[] =>
+): Diagnostic[] =>
   kinds
     .filter((kind) => !mayWrite[kind])
     .flatMap((kind) => {

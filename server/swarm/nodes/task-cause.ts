@@ -2,7 +2,7 @@
 // with its version, with runc and with containerd, so only the end is compared. The texts were seen on engines 20.10 and 28.5.
 
 import { sh } from '../../../shared/shell-word.ts';
-import { registryOf } from '../../../stack-file/registry.ts';
+import { getImageRegistry } from '../../../stack-file/registry.ts';
 import { type NextStep, nextStep } from '../../operations/next-step.ts';
 import { isPullError } from './pull-error.ts';
 import { hasNotEnded, type Task } from './tasks.ts';
@@ -270,7 +270,7 @@ const nextStepAfterPull = (image: string, error: string, about: About): NextStep
   if (/unauthorized|denied|no basic auth|forbidden|toomanyrequests|rate limit/i.test(error))
     return nextStep(
       'Check the image name. If it is right, save a login for its registry',
-      sh`skep registry add --update-services ${registryOf(image)}`,
+      sh`skep registry add --update-services ${getImageRegistry(image)}`,
     );
   if (/not found|manifest unknown|no matching manifest/.test(error))
     return update('Use an image that the registry has for this node', about, '--image IMAGE');

@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import type { CommandName } from '../../../protocol/commands.ts';
 import { getAtPath, isObject, type Json } from '../../../shared/json.ts';
-import { registryName, registryOf } from '../../../stack-file/registry.ts';
+import { getImageRegistry, normalizeRegistryName } from '../../../stack-file/registry.ts';
 import { optional } from '../../operations/input.ts';
 import type { Registries } from './saved.ts';
 
@@ -26,7 +26,7 @@ export const neededFor = (credentials: string | null): CommandName[] =>
 /** Of those that the caller sent, only the ones for the registry of the image. */
 const givenFor = (image: string, credentials: string | null): string | null =>
   ((JSON.parse(credentials ?? 'null') ?? []) as z.output<typeof credential>[]).find(
-    ({ registry }) => registryName(registry) === registryOf(image),
+    ({ registry }) => normalizeRegistryName(registry) === getImageRegistry(image),
   )?.auth ?? null;
 
 /** With the value `false` a service uses no saved credentials. */
@@ -61,6 +61,6 @@ export const registryAuthFor = (
     givenFor(after.image, given) ?? (usesSaved(after) ? registries.authFor(clusterId, after.image) : null);
   if (found !== null || before === null) return found;
   // Docker would send the credentials of the old registry to the new one.
-  const isOther = registryOf(before.image) !== registryOf(after.image);
+  const isOther = getImageRegistry(before.image) !== getImageRegistry(after.image);
   return isOther || (usesSaved(before) && !usesSaved(after)) ? noLogin : null;
 };

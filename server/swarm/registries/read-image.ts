@@ -2,7 +2,7 @@
 
 import type { ResultOf } from '../../../protocol/results.ts';
 import { sh } from '../../../shared/shell-word.ts';
-import { registryOf } from '../../../stack-file/registry.ts';
+import { getImageRegistry } from '../../../stack-file/registry.ts';
 import { Failure } from '../../platform/failure.ts';
 import { type ManagerDeps, queryManager } from '../clusters/managers/query-manager.ts';
 import { noLogin } from './credentials.ts';
@@ -72,6 +72,6 @@ export const readImage = async (
     return await queryManager(deps, clusterId, { kind: 'ReadImage', image, registryAuth });
   } catch (error) {
     if (!(error instanceof Failure)) throw error;
-    return whyNoAnswer(registryOf(image), error, registryAuth !== null && registryAuth !== noLogin);
+    return whyNoAnswer(getImageRegistry(image), error, registryAuth !== null && registryAuth !== noLogin);
   }
 };

@@ -1,6 +1,6 @@
 // Registry credentials that were saved for the services of a cluster: a row each, and in memory, sealed in both.
 import type { RegistryCredentials as Row } from '../../../prisma/generated/client.ts';
-import { loginHeader, registryOf } from '../../../stack-file/registry.ts';
+import { encodeRegistryAuth, getImageRegistry } from '../../../stack-file/registry.ts';
 import type { Platform } from '../../platform/platform.ts';
 import type { Seal } from '../../platform/seal.ts';
 import type { Clusters } from '../clusters/registry.ts';
@@ -65,11 +65,13 @@ export const createRegistries = async ({
     remove,
     /** Docker's header X-Registry-Auth, for the registry of this image and no other. Null: nothing is saved for it. */
     authFor: (clusterId: string, image: string): string | null => {
-      const registry = registryOf(image);
+      const registry = getImageRegistry(image);
       const key = keyOf(clusterId, registry);
       const row = rows.get(key);
       const password = row && seal.decrypt(row.passwordSealed, key);
-      return row && password != null ? loginHeader(registry, { username: row.username, password }) : null;
+      return row && password != null
+        ? encodeRegistryAuth(registry, { username: row.username, password })
+        : null;
     },
   };
 };

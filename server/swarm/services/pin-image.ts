@@ -1,7 +1,7 @@
 // The image of a service as its registry has it now: with the digest of its tag, so that all nodes run the same one.
 // https://github.com/moby/moby/blob/master/client/service_create.go
 import type { Json } from '../../../shared/json.ts';
-import { familiarImage } from '../../../stack-file/container.ts';
+import { toFamiliarImage } from '../../../stack-file/container.ts';
 import type { Warning } from '../../operations/operation.ts';
 import type { ManagerDeps } from '../clusters/managers/query-manager.ts';
 import { type Pulled, registryAuthFor } from '../registries/credentials.ts';
@@ -42,7 +42,7 @@ export const pinImage = async (
     resolveImage: boolean;
   },
 ): Promise<PinnedImage> => {
-  const image = familiarImage(wanted.image);
+  const image = toFamiliarImage(wanted.image);
   // The platforms of a digest never change, so those that the service has are still right.
   const isSameDigest = hasDigest(image) && image === before?.image;
   if (!resolveImage) return { image, ...(!isSameDigest && { platforms: null }), warnings: [] };

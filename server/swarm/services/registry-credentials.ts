@@ -1,6 +1,6 @@
 // saveRegistryCredentials and removeRegistryCredentials: as docker login and logout, for the services of a cluster.
 import * as z from 'zod';
-import { loginKey, registryName, registryOf } from '../../../stack-file/registry.ts';
+import { getDockerConfigKey, getImageRegistry, normalizeRegistryName } from '../../../stack-file/registry.ts';
 import { defineAction, type Run } from '../../operations/action.ts';
 import { optional } from '../../operations/input.ts';
 import type { Target } from '../../operations/operation.ts';
@@ -20,7 +20,7 @@ type RegistryDeps = ServicesDeps & ManagerDeps;
 const registry = z
   .string()
   .max(1_000)
-  .transform(registryName)
+  .transform(normalizeRegistryName)
   .refine(
     (name) => /^(?:[a-z0-9](?:[a-z0-9._-]*[a-z0-9])?|\[[0-9a-f:.]+\])(?::\d{1,5})?$/.test(name),
     'must be a registry such as docker.io or registry.example.org:5000',
@@ -59,7 +59,12 @@ const check = async (
   { clusterId, registry, username }: SavePlan,
   password: string,
 ): Promise<void> => {
-  const body = { kind: 'CheckRegistryLogin', registry: loginKey(registry), username, password } as const;
+  const body = {
+    kind: 'CheckRegistryLogin',
+    registry: getDockerConfigKey(registry),
+    username,
+    password,
+  } as const;
   let accepted = true;
   try {
     ({ accepted } = await queryManager(deps, clusterId, body));
@@ -80,7 +85,7 @@ const check = async (
 const servicesOf = async (deps: RegistryDeps, { clusterId, registry }: Plan): Promise<Service[]> =>
   (await deps.services.all(clusterId)).filter((service) => {
     const pulled = pulledWith({}, service);
-    return registryOf(pulled.image) === registry && usesSaved(pulled);
+    return getImageRegistry(pulled.image) === registry && usesSaved(pulled);
   });
 
 const warnOfOld = async (deps: RegistryDeps, run: Run, plan: Plan, more: string): Promise<void> => {

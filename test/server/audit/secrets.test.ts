@@ -4,7 +4,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { postGraphQL } from '../../../lab/client.ts';
-import { loginHeader } from '../../../stack-file/registry.ts';
+import { encodeRegistryAuth } from '../../../stack-file/registry.ts';
 import { ensureRowsFile } from '../../support/database.ts';
 import { createEngineApi } from '../../support/engine-api.ts';
 import { engines, enginesLabel } from '../../support/engines.ts';
@@ -108,7 +108,7 @@ describe(`secrets (${enginesLabel})`, () => {
       password: secrets['a password for a registry'],
     };
     await perform('saveRegistryCredentials', { cluster, ...login });
-    secrets['the same as engines get it'] = loginHeader('registry.test', {
+    secrets['the same as engines get it'] = encodeRegistryAuth('registry.test', {
       username: 'ci',
       password: login.password,
     });

@@ -1,6 +1,6 @@
 // What a deployment would do.
 
-import type { Remark } from '../../../../stack-file/value.ts';
+import type { Diagnostic } from '../../../../stack-file/value.ts';
 import { ChangeRef } from '../../../audit/schema/record.ts';
 import { builder } from '../../../graphql/builder.ts';
 import type { StackPlan } from '../make-plan.ts';
@@ -19,7 +19,7 @@ const StackStepActionEnum = builder.enumType('StackStepAction', {
   } as const,
 });
 
-const StackRemarkRef = builder.objectRef<Remark>('StackRemark').implement({
+const StackRemarkRef = builder.objectRef<Diagnostic>('StackRemark').implement({
   description: 'What is odd in a stack file.',
   fields: (t) => ({
     file: t.exposeString('file'),
