@@ -42,12 +42,12 @@ export const isOverridable = ({ state, guards }: LiveOperation): boolean =>
 
 /** Creates an action from a mutation and its input. */
 export const createAction = <Input extends object>(
-  ask: RequestFn,
+  request: RequestFn,
   document: ActionMutation<Input>,
   input: Input,
   details: Pick<Action, 'title' | 'subject' | 'meaning' | 'permission' | 'confirm'>,
 ): Action => ({
   ...details,
   key: JSON.stringify(input),
-  run: async (args) => (await ask(document, { input: { ...input, ...args } })).act,
+  run: async (args) => (await request(document, { input: { ...input, ...args } })).act,
 });

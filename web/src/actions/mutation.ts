@@ -8,7 +8,7 @@ const secretMutationPattern = /^(create(ApiKey|Enrolment|SignInLink|Webhook)|rev
 
 /** @returns null if the mutation has its own dialog or the name is invalid. */
 export const createMutationAction = (
-  ask: RequestFn,
+  request: RequestFn,
   { name, input }: { name: string; input: unknown },
   details: Pick<Action, 'title' | 'meaning'>,
 ): Action | null => {
@@ -17,5 +17,5 @@ export const createMutationAction = (
   const source = `mutation($input: ${inputType}!) { act: ${name}(input: $input) { ...OperationParts } } ${OperationPartsFragmentDoc}`;
   const document = source as unknown as ActionMutation<object>;
   // The server checks the permission.
-  return createAction(ask, document, input as object, { ...details, subject: '', permission: null });
+  return createAction(request, document, input as object, { ...details, subject: '', permission: null });
 };

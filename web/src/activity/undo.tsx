@@ -47,7 +47,7 @@ const UndoDialog = ({
   description: string;
   onClose: () => void;
 }) => {
-  const ask = useRequest();
+  const request = useRequest();
   const [plan, setPlan] = useState<{ restored: readonly string[]; notRestored: readonly string[] } | null>(
     null,
   );
@@ -58,7 +58,7 @@ const UndoDialog = ({
     permission: 'operation:undo',
     key: id,
     run: async (args) => {
-      const { undoOperation } = await ask(UndoOperationDocument, { input: { id, ...args } });
+      const { undoOperation } = await request(UndoOperationDocument, { input: { id, ...args } });
       if (args.dryRun) setPlan(undoOperation);
       return undoOperation.operation;
     },

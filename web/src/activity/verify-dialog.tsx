@@ -45,20 +45,20 @@ const VerificationResult = ({
 );
 
 export const VerifyDialog = ({ onClose }: { onClose: () => void }) => {
-  const ask = useRequest();
+  const request = useRequest();
   const [result, setResult] = useState<Verification | null>(null);
   const [errors, setErrors] = useState<readonly ApiError[]>([]);
   useEffect(() => {
     const verify = async (): Promise<void> => {
       try {
-        setResult((await ask(VerifyAuditDocument, {})).verifyAudit);
+        setResult((await request(VerifyAuditDocument, {})).verifyAudit);
       } catch (error) {
         if (!(error instanceof RequestError)) throw error;
         setErrors(error.errors);
       }
     };
     void verify();
-  }, [ask]);
+  }, [request]);
   return (
     <Dialog
       title="Was the history changed?"

@@ -14,7 +14,7 @@ import { Span } from '../ui/time.tsx';
 import { type Role, roleChoices } from './roles.ts';
 
 export const JoinCommandDialog = ({ cluster, onClose }: { cluster: ClusterSummary; onClose: () => void }) => {
-  const ask = useRequest();
+  const request = useRequest();
   const [role, setRole] = useState<Role>('WORKER');
   const [reason, setReason] = useState('');
   const [command, setCommand] = useState<string | null>(null);
@@ -23,7 +23,7 @@ export const JoinCommandDialog = ({ cluster, onClose }: { cluster: ClusterSummar
   const token = data?.cluster?.joinTokens.find((joinToken) => joinToken.role === role);
   const revealCommand = async (): Promise<void> => {
     try {
-      const { revealJoinToken } = await ask(RevealJoinTokenDocument, {
+      const { revealJoinToken } = await request(RevealJoinTokenDocument, {
         input: { cluster: cluster.id, role, reason },
       });
       const { failure } = revealJoinToken.operation;

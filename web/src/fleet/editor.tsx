@@ -61,7 +61,7 @@ const ApplyDialog = ({
 };
 
 export const FleetEditor = ({ text, onChange }: { text: string; onChange: (text: string) => void }) => {
-  const ask = useRequest();
+  const request = useRequest();
   const openDialog = useDialog();
   const checkPermission = usePermission();
   const [lastPlan, setLastPlan] = useState<{ text: string; plan: FleetPlan | null } | null>(null);
@@ -72,7 +72,7 @@ export const FleetEditor = ({ text, onChange }: { text: string; onChange: (text:
     setErrors([]);
     setLastPlan(null);
     try {
-      setLastPlan({ text, plan: (await ask(PlanFleetDocument, { document: text })).planFleet });
+      setLastPlan({ text, plan: (await request(PlanFleetDocument, { document: text })).planFleet });
     } catch (error) {
       if (!(error instanceof RequestError)) throw error;
       setErrors(error.errors);

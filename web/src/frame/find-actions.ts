@@ -34,11 +34,11 @@ const parseActionQuery = <Name extends string>(
 };
 
 /** For `drain w-12`, links to the node's page with the action's dialog open. */
-const findNodeActions = async (ask: RequestFn, text: string): Promise<SearchResult[]> => {
+const findNodeActions = async (request: RequestFn, text: string): Promise<SearchResult[]> => {
   const actions = parseActionQuery(nodeActions, text);
   const [first] = actions;
   if (!first) return [];
-  const { nodes } = await ask(SearchNodesDocument, { text: first.subject });
+  const { nodes } = await request(SearchNodesDocument, { text: first.subject });
   return nodes.edges.flatMap(({ node: { id, hostname } }) =>
     actions.map(({ name, title }) => ({
       kind: 'action',
@@ -53,14 +53,14 @@ export const getServiceHref = (cluster: string, name: string): string =>
 
 /** For `scale web`, links to the service's page with the action's dialog open. */
 const findServiceActions = async (
-  ask: RequestFn,
+  request: RequestFn,
   { id: cluster }: ClusterSummary,
   text: string,
 ): Promise<SearchResult[]> => {
   const actions = parseActionQuery(serviceActions, text);
   const [first] = actions;
   if (!first) return [];
-  const { services } = await ask(SearchServicesDocument, { cluster, name: first.subject });
+  const { services } = await request(SearchServicesDocument, { cluster, name: first.subject });
   return (services?.edges ?? []).flatMap(({ node }) =>
     actions.map(({ name, title }) => ({
       kind: 'action',
@@ -72,14 +72,14 @@ const findServiceActions = async (
 
 /** For `shell web`, links to a shell in one of the service's tasks. */
 const findShellActions = async (
-  ask: RequestFn,
+  request: RequestFn,
   clusters: readonly ClusterSummary[],
   text: string,
 ): Promise<SearchResult[]> => {
   const match = /^(?:open )?(?:a )?shell(?: in)?(?: (.*))?$/i.exec(text);
   if (!match) return [];
   const searches = clusters.map(async ({ id, name: cluster }) => {
-    const { services } = await ask(SearchServicesDocument, { cluster: id, name: match[1] ?? null });
+    const { services } = await request(SearchServicesDocument, { cluster: id, name: match[1] ?? null });
     return (services?.edges ?? []).map(({ node }) => ({
       kind: 'action',
       name: `Open a shell in ${node.name}`,
@@ -92,11 +92,11 @@ const findShellActions = async (
 
 /** Returns separate promises, because one query may be refused while the others succeed. */
 export const findActions = (
-  ask: RequestFn,
+  request: RequestFn,
   clusters: readonly ClusterSummary[],
   text: string,
 ): Promise<SearchResult[]>[] => [
-  findNodeActions(ask, text),
-  ...clusters.map((cluster) => findServiceActions(ask, cluster, text)),
-  findShellActions(ask, clusters, text),
+  findNodeActions(request, text),
+  ...clusters.map((cluster) => findServiceActions(request, cluster, text)),
+  findShellActions(request, clusters, text),
 ];

@@ -40,14 +40,14 @@ export const getLocalResults = (
 
 /** @param text part of a name, an address, or a label such as `disk=ssd`. */
 export const searchServer = async (
-  ask: RequestFn,
+  request: RequestFn,
   clusters: readonly ClusterSummary[],
   text: string,
 ): Promise<SearchResult[]> => {
   const [key = '', value] = text.split('=', 2);
   const isLabelQuery = value !== undefined;
   const nodes = async (variables: { text: string } | { labels: LabelFilter[] }): Promise<SearchResult[]> => {
-    const { nodes } = await ask(SearchNodesDocument, variables);
+    const { nodes } = await request(SearchNodesDocument, variables);
     return nodes.edges.map(({ node: { id, hostname, status, cluster } }) => ({
       kind: 'node',
       name: hostname,
@@ -57,7 +57,7 @@ export const searchServer = async (
     }));
   };
   const searchHosts = async (): Promise<SearchResult[]> =>
-    (await ask(SearchHostsDocument, { text })).hosts.edges.map(({ node: { id, name, status } }) => ({
+    (await request(SearchHostsDocument, { text })).hosts.edges.map(({ node: { id, name, status } }) => ({
       kind: 'host',
       name,
       state: status === 'CONNECTED' ? 'ok' : 'bad',
@@ -65,7 +65,7 @@ export const searchServer = async (
     }));
   /** This also finds stacks, because a service's name starts with the name of its stack. */
   const searchServices = async (cluster: ClusterSummary): Promise<SearchResult[]> => {
-    const { services: page } = await ask(SearchServicesDocument, { cluster: cluster.id, name: text });
+    const { services: page } = await request(SearchServicesDocument, { cluster: cluster.id, name: text });
     const found = (page?.edges ?? []).map(({ node }) => node);
     const note = clusters.length > 1 && { note: cluster.name };
     const stacks = new Set(found.map(({ stack }) => stack).filter((name) => name !== null));
@@ -87,7 +87,7 @@ export const searchServer = async (
     ];
   };
   const searchSecrets = async (cluster: ClusterSummary): Promise<SearchResult[]> =>
-    (await ask(SearchSecretsDocument, { cluster: cluster.id, text })).secrets.edges.map(
+    (await request(SearchSecretsDocument, { cluster: cluster.id, text })).secrets.edges.map(
       ({ node: { name } }) => ({
         kind: 'secret',
         name,
@@ -95,7 +95,7 @@ export const searchServer = async (
       }),
     );
   const searchConfigs = async (cluster: ClusterSummary): Promise<SearchResult[]> =>
-    (await ask(SearchConfigsDocument, { cluster: cluster.id, text })).configs.edges.map(
+    (await request(SearchConfigsDocument, { cluster: cluster.id, text })).configs.edges.map(
       ({ node: { name } }) => ({
         kind: 'config',
         name,
@@ -105,7 +105,7 @@ export const searchServer = async (
   const searches = isLabelQuery
     ? [nodes({ labels: [{ key, value }] })]
     : [
-        ...findActions(ask, clusters, text),
+        ...findActions(request, clusters, text),
         nodes({ text }),
         nodes({ labels: [{ key: text }] }),
         searchHosts(),

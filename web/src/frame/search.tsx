@@ -19,7 +19,7 @@ const rankByPrefix = ({ name }: SearchResult, text: string): number =>
 
 export const Search = ({ initialText, onClose }: { initialText: string; onClose: () => void }) => {
   const [, navigate] = useLocation();
-  const ask = useRequest();
+  const request = useRequest();
   const getHref = useClusterHref();
   const { clusters } = useSituation();
   const [text, setText] = useState(initialText);
@@ -38,7 +38,7 @@ export const Search = ({ initialText, onClose }: { initialText: string; onClose:
     if (query === '' || text === initialText) return setServerResults([]);
     let isStale = false;
     const timer = setTimeout(async () => {
-      const results = await searchServer(ask, clusters, query);
+      const results = await searchServer(request, clusters, query);
       if (!isStale) setServerResults(results);
     }, debounceMs);
     return () => {

@@ -25,7 +25,7 @@ export const CreateSwarmDialog = ({
   onClose: () => void;
 }) => {
   const [host, ...others] = hosts;
-  const ask = useRequest();
+  const request = useRequest();
   const [name, setName] = useState('');
   const [advertise, setAdvertise] = useState(() => getReachableAddresses(host)[0]?.address ?? '');
   const [listen, setListen] = useState('');
@@ -36,7 +36,7 @@ export const CreateSwarmDialog = ({
   const [subnetSize, setSubnetSize] = useState('');
   const addressPools = pools.split(/[\s,]+/).filter(Boolean);
   const initAction = createAction(
-    ask,
+    request,
     InitClusterDocument,
     {
       host: host.id,
@@ -58,7 +58,7 @@ export const CreateSwarmDialog = ({
   );
   return (
     <ActionDialog
-      action={createMultiHostSwarmAction(ask, initAction, hosts)}
+      action={createMultiHostSwarmAction(request, initAction, hosts)}
       onClose={onClose}
       isComplete={advertise.trim() !== ''}
     >

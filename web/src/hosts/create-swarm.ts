@@ -24,7 +24,7 @@ export const describeHostRoles = (hosts: readonly HostSummary[]): string => {
 
 /** @param initAction creates the swarm on the first host. A host that fails to join can be joined later. */
 export const createMultiHostSwarmAction = (
-  ask: RequestFn,
+  request: RequestFn,
   initAction: Action,
   hosts: readonly HostSummary[],
 ): Action => {
@@ -53,7 +53,7 @@ export const createMultiHostSwarmAction = (
       for (const [role, joining] of groups) {
         if (joining.length === 0) continue;
         if (lastOperation.state !== 'SUCCEEDED' || cluster === undefined) break;
-        const { act } = await ask(JoinHostsDocument, {
+        const { act } = await request(JoinHostsDocument, {
           input: {
             cluster,
             role,

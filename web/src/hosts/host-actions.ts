@@ -25,9 +25,9 @@ const getConfirmationText = (hosts: readonly HostSummary[]): string | null =>
 export const isOrphaned = (hosts: readonly HostSummary[]): boolean =>
   hosts.every(({ swarm }) => swarm?.membership === 'ORPHANED');
 
-export const leaveSwarmAction = (ask: RequestFn, hosts: readonly HostSummary[], force: boolean): Action =>
+export const leaveSwarmAction = (request: RequestFn, hosts: readonly HostSummary[], force: boolean): Action =>
   createAction(
-    ask,
+    request,
     LeaveSwarmDocument,
     { hosts: hosts.map(({ id }) => id), force },
     {
@@ -41,9 +41,9 @@ export const leaveSwarmAction = (ask: RequestFn, hosts: readonly HostSummary[], 
     },
   );
 
-export const renameHostAction = (ask: RequestFn, { id, name }: HostSummary, newName: string): Action =>
+export const renameHostAction = (request: RequestFn, { id, name }: HostSummary, newName: string): Action =>
   createAction(
-    ask,
+    request,
     RenameHostDocument,
     { id, name: newName },
     {
@@ -56,12 +56,12 @@ export const renameHostAction = (ask: RequestFn, { id, name }: HostSummary, newN
 
 /** @param engine the new engine to bind the host to, or null to keep the current one. */
 export const releaseHostAction = (
-  ask: RequestFn,
+  request: RequestFn,
   { id, name, quarantine }: HostSummary,
   engine: string | null,
 ): Action =>
   createAction(
-    ask,
+    request,
     ReleaseHostDocument,
     { id, engine },
     {
@@ -75,9 +75,9 @@ export const releaseHostAction = (
     },
   );
 
-export const revokeHostAction = (ask: RequestFn, host: HostSummary): Action =>
+export const revokeHostAction = (request: RequestFn, host: HostSummary): Action =>
   createAction(
-    ask,
+    request,
     RevokeHostDocument,
     { id: host.id },
     {
@@ -90,9 +90,9 @@ export const revokeHostAction = (ask: RequestFn, host: HostSummary): Action =>
     },
   );
 
-export const forgetHostAction = (ask: RequestFn, host: HostSummary): Action =>
+export const forgetHostAction = (request: RequestFn, host: HostSummary): Action =>
   createAction(
-    ask,
+    request,
     ForgetHostDocument,
     { id: host.id },
     {

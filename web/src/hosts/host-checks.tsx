@@ -44,7 +44,7 @@ const FindingLine = ({ finding: { severity, message, remedy, otherHosts } }: { f
 );
 
 export const HostChecks = ({ hosts, cluster }: { hosts: readonly HostSummary[]; cluster: string | null }) => {
-  const ask = useRequest();
+  const request = useRequest();
   const isAllowed = usePermission()('host:preflight') === null;
   const [readiness, setReadiness] = useState<Readiness | null>(null);
   const [errors, setErrors] = useState<readonly ApiError[]>([]);
@@ -62,7 +62,7 @@ export const HostChecks = ({ hosts, cluster }: { hosts: readonly HostSummary[]; 
       const isStale = (): boolean => checkedIds.current !== ids;
       try {
         const input = { cluster, hosts: ids.split(' ').map((host) => ({ host })), reason: 'new hosts' };
-        const { preflight } = await ask(CheckHostsDocument, { input });
+        const { preflight } = await request(CheckHostsDocument, { input });
         if (isStale()) return;
         setReadiness(preflight.readiness);
         setErrors(preflight.operation.failure ? [preflight.operation.failure] : []);
@@ -73,7 +73,7 @@ export const HostChecks = ({ hosts, cluster }: { hosts: readonly HostSummary[]; 
     };
     const timer = setTimeout(runPreflight, debounceMs);
     return () => clearTimeout(timer);
-  }, [ask, cluster, ids, shouldCheck]);
+  }, [request, cluster, ids, shouldCheck]);
   if (!shouldCheck) return null;
   if (errors.length > 0) return <Errors errors={errors} />;
   if (!readiness)

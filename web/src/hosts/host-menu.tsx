@@ -72,7 +72,7 @@ const ReleaseDialog = ({ host, onClose }: HostDialogProps) => {
 };
 
 export const useHostMenu = (hosts: readonly HostSummary[]): (MenuItem | null)[] => {
-  const ask = useRequest();
+  const request = useRequest();
   const openDialog = useDialog();
   const checkPermission = usePermission();
   const { clusters } = useSituation();
@@ -122,7 +122,7 @@ export const useHostMenu = (hosts: readonly HostSummary[]): (MenuItem | null)[] 
         (everyHost(({ swarm }) => swarm?.localState === 'INACTIVE') ? 'In no swarm' : null) ??
         (() =>
           findActionRefusal(
-            leaveSwarmAction(ask, hosts, isOrphaned(hosts) && checkPermission('cluster:force') === null),
+            leaveSwarmAction(request, hosts, isOrphaned(hosts) && checkPermission('cluster:force') === null),
           )),
       onChoose: () => openDialog((close) => <LeaveDialog hosts={hosts} onClose={close} />),
     },
@@ -135,7 +135,7 @@ export const useHostMenu = (hosts: readonly HostSummary[]): (MenuItem | null)[] 
         selectionError ??
         (host.status === 'REVOKED' ? 'Revoked already' : null),
       onChoose: () =>
-        openDialog((close) => <ActionDialog action={revokeHostAction(ask, host)} onClose={close} />),
+        openDialog((close) => <ActionDialog action={revokeHostAction(request, host)} onClose={close} />),
     },
     {
       title: 'Forget',
@@ -143,9 +143,9 @@ export const useHostMenu = (hosts: readonly HostSummary[]): (MenuItem | null)[] 
       whyNot:
         checkPermission('host:update') ??
         selectionError ??
-        (() => findActionRefusal(forgetHostAction(ask, host))),
+        (() => findActionRefusal(forgetHostAction(request, host))),
       onChoose: () =>
-        openDialog((close) => <ActionDialog action={forgetHostAction(ask, host)} onClose={close} />),
+        openDialog((close) => <ActionDialog action={forgetHostAction(request, host)} onClose={close} />),
     },
   ];
 };

@@ -19,7 +19,7 @@ const optionalCapabilities = [
 ] as const;
 
 export const InstallCommandForm = ({ onCreate }: { onCreate: (line: InstallCommand) => void }) => {
-  const ask = useRequest();
+  const request = useRequest();
   const permissionError = usePermission()('host:enrol');
   const [count, setCount] = useState('1');
   const [name, setName] = useState('');
@@ -29,7 +29,7 @@ export const InstallCommandForm = ({ onCreate }: { onCreate: (line: InstallComma
   const create = async (): Promise<void> => {
     setBusy(true);
     try {
-      const { createEnrolment } = await ask(CreateEnrolmentDocument, {
+      const { createEnrolment } = await request(CreateEnrolmentDocument, {
         input: { hosts: Number(count), name: name.trim() || null, allow: [...allow] },
       });
       const { installCommand: text, enrolment, operation } = createEnrolment;

@@ -42,7 +42,7 @@ const getNodeState = ({ state, phase, isWaiting }: NodeProgress): readonly [Stat
 };
 
 export const RunningMaintenance = ({ operation }: { operation: MaintenanceOperation }) => {
-  const ask = useRequest();
+  const request = useRequest();
   const openDialog = useDialog();
   const checkPermission = usePermission();
   const permissionError = checkPermission('maintenance:run');
@@ -78,7 +78,7 @@ export const RunningMaintenance = ({ operation }: { operation: MaintenanceOperat
           <Button
             label={`Continue with ${node.name}`}
             whyNot={permissionError}
-            onClick={createClickHandler(continueMaintenanceAction(ask, id, [node]))}
+            onClick={createClickHandler(continueMaintenanceAction(request, id, [node]))}
           >
             Continue
           </Button>
@@ -95,14 +95,14 @@ export const RunningMaintenance = ({ operation }: { operation: MaintenanceOperat
           <Button
             whyNot={permissionError}
             onClick={createClickHandler(
-              isPaused ? resumeMaintenanceAction(ask, id) : pauseMaintenanceAction(ask, id),
+              isPaused ? resumeMaintenanceAction(request, id) : pauseMaintenanceAction(request, id),
             )}
           >
             {isPaused ? 'Resume' : 'Pause'}
           </Button>
           <Button
             whyNot={checkPermission('operation:cancel')}
-            onClick={createClickHandler(cancelMaintenanceAction(ask, id))}
+            onClick={createClickHandler(cancelMaintenanceAction(request, id))}
           >
             Stop
           </Button>
@@ -110,7 +110,7 @@ export const RunningMaintenance = ({ operation }: { operation: MaintenanceOperat
             <Button
               look="main"
               whyNot={permissionError}
-              onClick={createClickHandler(continueMaintenanceAction(ask, id, waiting))}
+              onClick={createClickHandler(continueMaintenanceAction(request, id, waiting))}
             >
               Continue with {waiting.length}
             </Button>

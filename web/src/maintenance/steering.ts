@@ -12,9 +12,9 @@ import type { NodeProgress } from './waiting.ts';
 
 const permission = 'maintenance:run';
 
-export const pauseMaintenanceAction = (ask: RequestFn, operation: string): Action =>
+export const pauseMaintenanceAction = (request: RequestFn, operation: string): Action =>
   createAction(
-    ask,
+    request,
     PauseMaintenanceDocument,
     { operation },
     {
@@ -25,9 +25,9 @@ export const pauseMaintenanceAction = (ask: RequestFn, operation: string): Actio
     },
   );
 
-export const resumeMaintenanceAction = (ask: RequestFn, operation: string): Action =>
+export const resumeMaintenanceAction = (request: RequestFn, operation: string): Action =>
   createAction(
-    ask,
+    request,
     ResumeMaintenanceDocument,
     { operation },
     {
@@ -43,12 +43,12 @@ export const resumeMaintenanceAction = (ask: RequestFn, operation: string): Acti
  * since then does not continue.
  */
 export const continueMaintenanceAction = (
-  ask: RequestFn,
+  request: RequestFn,
   operation: string,
   nodes: readonly NodeProgress[],
 ): Action =>
   createAction(
-    ask,
+    request,
     ProceedMaintenanceDocument,
     { operation, nodes: nodes.map(({ id }) => id) },
     {
@@ -62,9 +62,9 @@ export const continueMaintenanceAction = (
     },
   );
 
-export const cancelMaintenanceAction = (ask: RequestFn, operation: string): Action =>
+export const cancelMaintenanceAction = (request: RequestFn, operation: string): Action =>
   createAction(
-    ask,
+    request,
     CancelOperationDocument,
     { id: operation },
     {

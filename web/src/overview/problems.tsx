@@ -36,11 +36,11 @@ const toSentence = (text: string, { subject }: ProblemSummary): string =>
 const NextStep = ({ problem, isFirst }: { problem: ProblemSummary; isFirst: boolean }) => {
   const { what, nextStep } = problem;
   const { text, command, mutation } = nextStep;
-  const ask = useRequest();
+  const request = useRequest();
   const openDialog = useDialog();
   const look = isFirst ? 'main' : undefined;
   const action =
-    mutation && createMutationAction(ask, mutation, { title: text, meaning: toSentence(what, problem) });
+    mutation && createMutationAction(request, mutation, { title: text, meaning: toSentence(what, problem) });
   const href = getSubjectHref(problem);
   if (action)
     return (

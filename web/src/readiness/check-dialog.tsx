@@ -22,7 +22,7 @@ type Host = {
 const maxHosts = 200;
 
 const PreflightForm = ({ hosts, onClose }: { hosts: readonly Host[]; onClose: () => void }) => {
-  const ask = useRequest();
+  const request = useRequest();
   const { clusters } = useSituation();
   const freeHosts = hosts.filter(({ swarm }) => !swarm?.nodeId);
   // Preselects the hosts that are not in a swarm, because they can join one. If there are none, it preselects
@@ -50,7 +50,8 @@ const PreflightForm = ({ hosts, onClose }: { hosts: readonly Host[]; onClose: ()
       'Agents test the ports between them in both directions. It takes some seconds and changes nothing.',
     permission: 'host:preflight',
     key: JSON.stringify(input),
-    run: async (args) => (await ask(PreflightDocument, { input: { ...input, ...args } })).preflight.operation,
+    run: async (args) =>
+      (await request(PreflightDocument, { input: { ...input, ...args } })).preflight.operation,
   };
   return (
     <ActionDialog action={action} isComplete={selectedIds.length > 0} onClose={onClose}>

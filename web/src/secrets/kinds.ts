@@ -25,7 +25,7 @@ export const kinds = {
 } as const;
 
 export const createAny = (
-  ask: RequestFn,
+  request: RequestFn,
   kind: Kind,
   input: Fresh,
   given: Given,
@@ -38,12 +38,12 @@ export const createAny = (
     permission: kinds[kind].permission,
   };
   return kind === 'secret'
-    ? createValueAction(ask, CreateSecretDocument, input, given, onSent, about)
-    : createValueAction(ask, CreateConfigDocument, input, given, onSent, about);
+    ? createValueAction(request, CreateSecretDocument, input, given, onSent, about)
+    : createValueAction(request, CreateConfigDocument, input, given, onSent, about);
 };
 
 export const replaceAny = (
-  ask: RequestFn,
+  request: RequestFn,
   kind: Kind,
   { id, name, cluster }: SecretOrConfig,
   rotation: Rotation,
@@ -59,7 +59,7 @@ export const replaceAny = (
   };
   return kind === 'secret'
     ? createValueAction(
-        ask,
+        request,
         RotateSecretDocument,
         { cluster: cluster.id, secret: id, ...rotation },
         given,
@@ -67,7 +67,7 @@ export const replaceAny = (
         about,
       )
     : createValueAction(
-        ask,
+        request,
         RotateConfigDocument,
         { cluster: cluster.id, config: id, ...rotation },
         given,
@@ -76,7 +76,7 @@ export const replaceAny = (
       );
 };
 
-export const removeAny = (ask: RequestFn, kind: Kind, { id, name, cluster }: SecretOrConfig): Action => {
+export const removeAny = (request: RequestFn, kind: Kind, { id, name, cluster }: SecretOrConfig): Action => {
   const about = {
     title: 'Remove',
     subject: name,
@@ -85,6 +85,6 @@ export const removeAny = (ask: RequestFn, kind: Kind, { id, name, cluster }: Sec
     confirm: name,
   };
   return kind === 'secret'
-    ? createAction(ask, RemoveSecretDocument, { cluster: cluster.id, secret: id }, about)
-    : createAction(ask, RemoveConfigDocument, { cluster: cluster.id, config: id }, about);
+    ? createAction(request, RemoveSecretDocument, { cluster: cluster.id, secret: id }, about)
+    : createAction(request, RemoveConfigDocument, { cluster: cluster.id, config: id }, about);
 };

@@ -21,7 +21,7 @@ import { type Kind, kinds, removeAny, type SecretOrConfig } from './kinds.ts';
 type Row = SecretOrConfig & { kind: Kind };
 
 const RowMenu = ({ row }: { row: Row }) => {
-  const ask = useRequest();
+  const request = useRequest();
   const open = useDialog();
   const permission = usePermission();
   const { kind, name, services } = row;
@@ -43,7 +43,7 @@ const RowMenu = ({ row }: { row: Row }) => {
             whyNot ??
             (services.length > 0 ? `In use by ${services.map((service) => service.name).join(', ')}` : null),
           onChoose: () =>
-            open((close) => <ActionDialog action={removeAny(ask, kind, row)} onClose={close} />),
+            open((close) => <ActionDialog action={removeAny(request, kind, row)} onClose={close} />),
         },
       ]}
     />

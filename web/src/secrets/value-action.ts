@@ -10,7 +10,7 @@ export type Given = { value: string; edits: number };
 
 /** @param onSent the value is not needed any longer */
 export const createValueAction = <Input extends object>(
-  ask: RequestFn,
+  request: RequestFn,
   document: ActionMutation<Input & { value: string }>,
   input: Input,
   { value, edits }: Given,
@@ -22,7 +22,7 @@ export const createValueAction = <Input extends object>(
   run: async (asked) => {
     // The dry run checks the size. The value is sent once, when it counts.
     const sent = asked.dryRun ? '0'.repeat(sizeOf(value)) : value;
-    const { act } = await ask(document, { input: { ...input, value: sent, ...asked } });
+    const { act } = await request(document, { input: { ...input, value: sent, ...asked } });
     if (!asked.dryRun) onSent();
     return act;
   },

@@ -40,13 +40,13 @@ const withoutEnv = (docker: unknown): Json => {
 };
 
 export const SpecDialog = ({ service, onClose }: { service: ServiceSeen; onClose: () => void }) => {
-  const ask = useRequest();
+  const request = useRequest();
   const { clusterId, id, name } = service;
   const [from, setFrom] = useState<Json | null>(null);
   const [text, setText] = useState('');
   const [errors, setErrors] = useState<readonly ApiError[]>([]);
   useEffect(() => {
-    ask(ServiceSpecDocument, { cluster: clusterId, id }).then(
+    request(ServiceSpecDocument, { cluster: clusterId, id }).then(
       (answer) => {
         const spec = withoutEnv(answer.service?.docker);
         setFrom(spec);
@@ -57,11 +57,11 @@ export const SpecDialog = ({ service, onClose }: { service: ServiceSeen; onClose
         setErrors(error.errors);
       },
     );
-  }, [ask, clusterId, id]);
+  }, [request, clusterId, id]);
   const spec = parseSpec(text);
   const changes = from && spec ? changesOf(from, spec) : [];
   const action = createAction(
-    ask,
+    request,
     UpdateServiceDocument,
     { cluster: clusterId, service: id, from, spec },
     {

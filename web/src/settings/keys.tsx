@@ -34,7 +34,7 @@ const lifetimes = [
 ] as const;
 
 const CreateKeyDialog = ({ onClose }: { onClose: () => void }) => {
-  const ask = useRequest();
+  const request = useRequest();
   const [name, setName] = useState('');
   const [days, setDays] = useState('90');
   const [grant, setGrant] = useState<Grant>(leastGrant);
@@ -49,7 +49,7 @@ const CreateKeyDialog = ({ onClose }: { onClose: () => void }) => {
         // A minute less than the longest that the server allows.
         const expiresAt = new Date(Date.now() + Number(days) * dayMs - 60_000).toISOString();
         const input = { name: name.trim(), ...grantInput(grant), expiresAt, reason };
-        const { key, operation } = (await ask(CreateApiKeyDocument, { input })).createApiKey;
+        const { key, operation } = (await request(CreateApiKeyDocument, { input })).createApiKey;
         return { shown: key, failure: operation.failure };
       }}
       renderResult={(key) => (

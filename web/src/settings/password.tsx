@@ -23,7 +23,7 @@ export const NewPassword = ({ value, onChange }: { value: string; onChange: (val
 
 /** @param account of somebody else; null: your own, which needs the current password */
 export const PasswordDialog = ({ account, onClose }: { account: string | null; onClose: () => void }) => {
-  const ask = useRequest();
+  const request = useRequest();
   const [current, setCurrent] = useState('');
   const [password, setPassword] = useState('');
   return (
@@ -34,7 +34,7 @@ export const PasswordDialog = ({ account, onClose }: { account: string | null; o
       permission="session:create"
       run={async (reason) => {
         const input = { account, password, currentPassword: current || null, reason };
-        const { state, failure } = (await ask(SetPasswordDocument, { input })).act;
+        const { state, failure } = (await request(SetPasswordDocument, { input })).act;
         return { shown: state === 'SUCCEEDED' ? true : null, failure };
       }}
       renderResult={() => <p>The new password is valid now.</p>}

@@ -32,7 +32,7 @@ type Account = AccountsQuery['accounts'][number];
 type Session = SessionsQuery['sessions'][number];
 
 const CreateAccountDialog = ({ onClose }: { onClose: () => void }) => {
-  const ask = useRequest();
+  const request = useRequest();
   const [name, setName] = useState('');
   const [password, setPassword] = useState('');
   const [grant, setGrant] = useState<Grant>(leastGrant);
@@ -44,7 +44,7 @@ const CreateAccountDialog = ({ onClose }: { onClose: () => void }) => {
       permission="key:admin"
       run={async (reason) => {
         const input = { name: name.trim(), password, ...grantInput(grant), reason };
-        const { state, failure } = (await ask(CreateAccountDocument, { input })).act;
+        const { state, failure } = (await request(CreateAccountDocument, { input })).act;
         return { shown: state === 'SUCCEEDED' ? name : null, failure };
       }}
       renderResult={(who) => <p>{who} can sign in now, with the name and the password that you chose.</p>}
@@ -79,13 +79,13 @@ const GrantDialog = ({ account, onClose }: { account: Account; onClose: () => vo
 };
 
 const AccountMenu = ({ account }: { account: Account }) => {
-  const ask = useRequest();
+  const request = useRequest();
   const open = useDialog();
   const isOwn = useViewer().id === account.id;
   const { id, name, disabledAt } = account;
   const about = { subject: name, permission: 'key:admin' };
   const block = createAction(
-    ask,
+    request,
     UpdateAccountDocument,
     { account: id, disabled: disabledAt === null },
     {
@@ -98,7 +98,7 @@ const AccountMenu = ({ account }: { account: Account }) => {
     },
   );
   const remove = createAction(
-    ask,
+    request,
     DeleteAccountDocument,
     { account: id },
     {

@@ -27,7 +27,7 @@ type Login = { registry: string; username: string; updateServices: boolean };
 
 /** The password is sent once, when it counts; a dry run does not look at it. */
 const saveAction = (
-  ask: RequestFn,
+  request: RequestFn,
   input: Login & { cluster: string },
   { password, edits }: { password: string; edits: number },
   about: Pick<Action, 'title' | 'subject' | 'meaning' | 'permission'>,
@@ -36,7 +36,7 @@ const saveAction = (
   key: JSON.stringify([input, edits]),
   run: async (asked) => {
     const sent = asked.dryRun ? 'unknown' : password;
-    const { act } = await ask(SaveRegistryLoginDocument, {
+    const { act } = await request(SaveRegistryLoginDocument, {
       input: { ...input, password: sent, ...asked, ...(asked.dryRun ? {} : { waitSeconds: 45 }) },
     });
     // The dialog stays open: the registry refuses a wrong password.
@@ -80,7 +80,7 @@ const ClusterFields = ({
 
 /** @param of null: a new one */
 export const SaveDialog = ({ of, onClose }: { of: Registry | null; onClose: () => void }) => {
-  const ask = useRequest();
+  const request = useRequest();
   const all = useSituation().clusters.map(({ id }) => id);
   const [registry, setRegistry] = useState(of?.id ?? '');
   const [username, setUsername] = useState(of?.usernames[0] ?? '');
@@ -95,7 +95,7 @@ export const SaveDialog = ({ of, onClose }: { of: Registry | null; onClose: () =
     permission: 'registry:write',
   };
   const action = combineActions(
-    clusters.map((cluster) => saveAction(ask, { cluster, ...login }, given, about)),
+    clusters.map((cluster) => saveAction(request, { cluster, ...login }, given, about)),
     about,
   );
   return (
@@ -149,7 +149,7 @@ export const SaveDialog = ({ of, onClose }: { of: Registry | null; onClose: () =
 };
 
 export const RemoveDialog = ({ of, onClose }: { of: Registry; onClose: () => void }) => {
-  const ask = useRequest();
+  const request = useRequest();
   const [clusters, setClusters] = useState(of.clusters);
   const about = {
     title: 'Remove',
@@ -159,7 +159,7 @@ export const RemoveDialog = ({ of, onClose }: { of: Registry; onClose: () => voi
   };
   const action = combineActions(
     clusters.map((cluster) =>
-      createAction(ask, RemoveRegistryLoginDocument, { cluster, registry: of.id }, about),
+      createAction(request, RemoveRegistryLoginDocument, { cluster, registry: of.id }, about),
     ),
     about,
   );

@@ -75,7 +75,7 @@ const Secret = ({ secret }: { secret: string }) => (
 );
 
 const CreateDialog = ({ onClose }: { onClose: () => void }) => {
-  const ask = useRequest();
+  const request = useRequest();
   const [name, setName] = useState('');
   const [url, setUrl] = useState('');
   const [chosen, setChosen] = useState<readonly AlarmKind[]>(allAlarms);
@@ -87,7 +87,7 @@ const CreateDialog = ({ onClose }: { onClose: () => void }) => {
       permission="webhook:write"
       run={async (reason) => {
         const input = { name: name.trim(), url: url.trim(), alarms: [...chosen], reason };
-        const { secret, operation } = (await ask(CreateWebhookDocument, { input })).createWebhook;
+        const { secret, operation } = (await request(CreateWebhookDocument, { input })).createWebhook;
         return { shown: secret, failure: operation.failure };
       }}
       renderResult={(secret) => <Secret secret={secret} />}
@@ -130,7 +130,7 @@ const EditDialog = ({ webhook, onClose }: { webhook: Webhook; onClose: () => voi
 };
 
 const RotateDialog = ({ webhook: { id, name }, onClose }: { webhook: Webhook; onClose: () => void }) => {
-  const ask = useRequest();
+  const request = useRequest();
   return (
     <OneTimeResultDialog<string>
       title={`Replace the secret of ${name}`}
@@ -138,7 +138,7 @@ const RotateDialog = ({ webhook: { id, name }, onClose }: { webhook: Webhook; on
       submitLabel="Replace the secret"
       permission="webhook:write"
       run={async (reason) => {
-        const { secret, operation } = (await ask(RotateWebhookSecretDocument, { input: { id, reason } }))
+        const { secret, operation } = (await request(RotateWebhookSecretDocument, { input: { id, reason } }))
           .rotateWebhookSecret;
         return { shown: secret, failure: operation.failure };
       }}
@@ -149,13 +149,13 @@ const RotateDialog = ({ webhook: { id, name }, onClose }: { webhook: Webhook; on
 };
 
 const WebhookMenu = ({ webhook }: { webhook: Webhook }) => {
-  const ask = useRequest();
+  const request = useRequest();
   const open = useDialog();
   const whyNot = usePermission()('webhook:write');
   const { id, name, disabledAt } = webhook;
   const about = { subject: name, permission: 'webhook:write' };
   const toggle = createAction(
-    ask,
+    request,
     UpdateWebhookDocument,
     { id, enabled: disabledAt !== null },
     {
@@ -165,7 +165,7 @@ const WebhookMenu = ({ webhook }: { webhook: Webhook }) => {
     },
   );
   const remove = createAction(
-    ask,
+    request,
     DeleteWebhookDocument,
     { id },
     { ...about, title: 'Delete', meaning: 'Messages that wait for it are not sent.', confirm: name },
@@ -173,7 +173,7 @@ const WebhookMenu = ({ webhook }: { webhook: Webhook }) => {
   const test = async (): Promise<void> => {
     showMessage(`Sending a test message to ${name} …`, null);
     try {
-      const { delivery, operation } = (await ask(TestWebhookDocument, { input: { id } })).testWebhook;
+      const { delivery, operation } = (await request(TestWebhookDocument, { input: { id } })).testWebhook;
       const last = delivery?.attempts.at(-1);
       if (last?.status && last.status < 300) showMessage(`${name} answered after ${last.durationMs} ms.`);
       else

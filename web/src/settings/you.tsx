@@ -15,7 +15,7 @@ import { roleNames, useClusterNames } from './grant.tsx';
 import { PasswordDialog } from './password.tsx';
 
 const LinkDialog = ({ onClose }: { onClose: () => void }) => {
-  const ask = useRequest();
+  const request = useRequest();
   return (
     <OneTimeResultDialog<{ link: string; expiresAt: string }>
       title="Sign in on another device"
@@ -23,8 +23,9 @@ const LinkDialog = ({ onClose }: { onClose: () => void }) => {
       submitLabel="Create the link"
       permission="session:create"
       run={async (reason) => {
-        const { link, expiresAt, operation } = (await ask(CreateSignInLinkDocument, { input: { reason } }))
-          .createSignInLink;
+        const { link, expiresAt, operation } = (
+          await request(CreateSignInLinkDocument, { input: { reason } })
+        ).createSignInLink;
         return { shown: link && expiresAt ? { link, expiresAt } : null, failure: operation.failure };
       }}
       renderResult={({ link, expiresAt }) => (

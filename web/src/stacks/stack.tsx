@@ -21,7 +21,7 @@ import { runningText } from './state.ts';
 const path = [{ title: 'Stacks', href: '/stacks' }];
 
 export default ({ cluster, name }: { cluster: string; name: string }) => {
-  const ask = useRequest();
+  const request = useRequest();
   const open = useDialog();
   const { services = [], errors, loading, reload } = useServices(cluster, name);
   const running = useActiveOperation(
@@ -44,13 +44,13 @@ export default ({ cluster, name }: { cluster: string; name: string }) => {
     );
   const mine = services.flatMap(({ problem }) => problem ?? []);
   const input = { cluster, stack: name };
-  const rollback = createAction(ask, RollbackStackDocument, input, {
+  const rollback = createAction(request, RollbackStackDocument, input, {
     title: 'Roll back',
     subject: name,
     meaning: 'Its services get back the specification from before the last deployment.',
     permission: 'service:write',
   });
-  const remove = createAction(ask, RemoveStackDocument, input, {
+  const remove = createAction(request, RemoveStackDocument, input, {
     title: 'Remove',
     subject: name,
     meaning: 'Removes its services, networks, secrets and configs. Volumes stay.',
