@@ -92,19 +92,19 @@ const ensureSecretOrConfig = async (
   { name, spec, data, replaces }: DesiredSecretOrConfig,
 ): Promise<void> => {
   const kind = target.kind as 'SECRET' | 'CONFIG';
-  const { all, one } = fileKinds[kind];
+  const { listKey, one: runningTarget } = fileKinds[kind];
   const value = Buffer.from(data ?? []).toString('base64');
   if (target.id === null) {
-    const body = { kind: `Create${one}` as const, name, value, labels: [], spec };
+    const body = { kind: `Create${runningTarget}` as const, name, value, labels: [], spec };
     target.id = (await sendDeployCommand(context, target, body)).id;
     context.run.changed(target.id, [{ path: 'name', old: replaces ?? null, new: name }]);
     context.plan.done.push({ kind, id: target.id, name, did: 'CREATE' });
     return;
   }
   const { id } = target;
-  const labels = context.current[all].find((existing) => existing.id === id)?.labels ?? {};
+  const labels = context.current[listKey].find((existing) => existing.id === id)?.labels ?? {};
   if (isDeepStrictEqual(labels, spec.Labels)) return context.run.skip('send', id, 'nothing differs');
-  await sendDeployCommand(context, target, { kind: `Update${one}` as const, id, value, spec });
+  await sendDeployCommand(context, target, { kind: `Update${runningTarget}` as const, id, value, spec });
   context.plan.done.push({ kind, id, name, did: 'UPDATE' });
 };
 
@@ -233,7 +233,7 @@ const removeOldVersions = async (
 ): Promise<void> => {
   const versionedStack = input.validated?.stack ?? input.stack;
   if (findUnusedVersions(input.stack, versionedStack, current, []).length === 0) return;
-  const services = await deps.services.all(plan.clusterId).catch(ignoreFailure);
+  const services = await deps.services.listKey(plan.clusterId).catch(ignoreFailure);
   const unused = services ? findUnusedVersions(input.stack, versionedStack, current, services) : [];
   for (const version of unused.filter(({ kind }) => input.mayWrite[kind]))
     await removeStackObject(deps, run, plan.clusterId, version).catch((error: unknown) => {
@@ -293,16 +293,16 @@ const deploy = async (context: DeployContext, stack: Stack): Promise<void> => {
   const onProgress = createTaskProgress(run);
   const classify = createClassifier(stack, present);
   await startInSlices(services.filter(isDesired), (target) =>
-    run.runTarget(target, async (one) => {
-      const service = desired.get(one.name);
+    run.runTarget(target, async (runningTarget) => {
+      const service = desired.get(runningTarget.name);
       if (!service) return;
       const deployment = {
         service,
-        found: current.get(one.name) ?? null,
-        changes: steps.get(one.name)?.changes ?? [],
+        found: current.get(runningTarget.name) ?? null,
+        changes: steps.get(runningTarget.name)?.changes ?? [],
         findings: classify(service),
       };
-      await withSourceLocation(service, () => deployService(context, one, deployment, onProgress));
+      await withSourceLocation(service, () => deployService(context, runningTarget, deployment, onProgress));
     }),
   );
 };

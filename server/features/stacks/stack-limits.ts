@@ -90,14 +90,16 @@ export const createStackLimits = ({
   ...managerDeps
 }: ManagerDeps & {
   holders: Pick<Holders, 'stacksOf'>;
-  services: Pick<ReadServices, 'all'>;
+  services: Pick<ReadServices, 'listKey'>;
   /** A getter, because the operations are created with these limits. */
   operations: () => Pick<Operations, 'find'>;
 }): ((requester: Requester) => CheckLimits | null) => {
   /** Returns the stack of each object of a kind, by id. */
   const readStackNames = async (clusterId: string, kind: string): Promise<Map<string, string | null>> => {
     if (kind === 'SERVICE')
-      return new Map((await services.all(clusterId)).map((service) => [service.id, getStackName(service)]));
+      return new Map(
+        (await services.listKey(clusterId)).map((service) => [service.id, getStackName(service)]),
+      );
     const found =
       kind === 'NETWORK'
         ? (await readNetworks(managerDeps, clusterId, true)).networks
@@ -119,7 +121,9 @@ export const createStackLimits = ({
     const checkTargets = async (clusterId: string, targets: readonly Target[]): Promise<void> => {
       const kinds = [...new Set(targets.map(({ kind }) => kind))];
       const stackNamesByKind = new Map(
-        await Promise.all(kinds.map(async (kind) => [kind, await readStackNames(clusterId, kind)] as const)),
+        await Promise.listKey(
+          kinds.map(async (kind) => [kind, await readStackNames(clusterId, kind)] as const),
+        ),
       );
       // A target without an id is created by the action, as a new version of another target.
       if (targets.some(({ kind, id }) => id !== null && !isInScope(stackNamesByKind.get(kind)?.get(id))))

@@ -17,8 +17,8 @@ import { withLocation } from './plan.ts';
 import { getStackLabel, type StackState } from './present.ts';
 
 export const fileKinds = {
-  SECRET: { all: 'secrets', one: 'Secret', compare: 'CompareSecret' },
-  CONFIG: { all: 'configs', one: 'Config', compare: 'CompareConfig' },
+  SECRET: { listKey: 'secrets', typeName: 'Secret', compare: 'CompareSecret' },
+  CONFIG: { listKey: 'configs', typeName: 'Config', compare: 'CompareConfig' },
 } as const satisfies Record<KeptKind, object>;
 const kinds = ['SECRET', 'CONFIG'] as const;
 
@@ -37,7 +37,7 @@ const isVersionOf = (base: string, stack: string, { name, ...object }: Kept): bo
     /^\d{1,9}$/.test(name.slice(base.length + 2)));
 
 const getFileReferences = (spec: Json, kind: KeptKind): readonly Json[] => {
-  const found = getAtPath(spec, `TaskTemplate.ContainerSpec.${fileKinds[kind].one}s`);
+  const found = getAtPath(spec, `TaskTemplate.ContainerSpec.${fileKinds[kind].typeName}s`);
   return Array.isArray(found) ? found : [];
 };
 
@@ -50,10 +50,10 @@ const findVersions = (
 ): Kept[] => {
   const used = new Set(
     current.services.flatMap(({ spec }) =>
-      getFileReferences(spec, kind).map((file) => file[`${fileKinds[kind].one}ID`]),
+      getFileReferences(spec, kind).map((file) => file[`${fileKinds[kind].typeName}ID`]),
     ),
   );
-  return current[fileKinds[kind].all]
+  return current[fileKinds[kind].listKey]
     .filter((object) => isVersionOf(name, stack, object))
     .sort((a, b) => Number(used.has(b.id)) - Number(used.has(a.id)) || (a.createdAt < b.createdAt ? 1 : -1));
 };
@@ -111,7 +111,7 @@ const resolveVersion = async (
   if (file.data === null || !context.mayWrite[kind]) return asVersion(file, preferred.name);
   for (const object of [preferred, ...others])
     if (await hasSameValue(context, kind, object, file.data)) return asVersion(file, object.name);
-  return asVersion(file, findFreeName(file, current[fileKinds[kind].all]), preferred.name);
+  return asVersion(file, findFreeName(file, current[fileKinds[kind].listKey]), preferred.name);
 };
 
 type RenamesByKind = Record<KeptKind, ReadonlyMap<string, string>>;
@@ -120,10 +120,10 @@ const renameReferences = (spec: Json, names: RenamesByKind): Json => {
   const task = spec.TaskTemplate as Json;
   const container = { ...Object(task.ContainerSpec) };
   for (const kind of kinds) {
-    const key = `${fileKinds[kind].one}Name`;
+    const key = `${fileKinds[kind].typeName}Name`;
     const files = getFileReferences(spec, kind);
     if (files.length === 0) continue;
-    container[`${fileKinds[kind].one}s`] = files.map((file) => ({
+    container[`${fileKinds[kind].typeName}s`] = files.map((file) => ({
       ...file,
       [key]: names[kind].get(String(file[key])) ?? file[key],
     }));
@@ -145,10 +145,10 @@ export const withVersions = async (
   current: StackState,
 ): Promise<Stack> => {
   const resolveAll = (kind: KeptKind): Promise<DesiredSecretOrConfig[]> =>
-    Promise.all(
-      stack[fileKinds[kind].all].map((file) => resolveVersion(context, kind, file, stack.name, current)),
+    Promise.listKey(
+      stack[fileKinds[kind].listKey].map((file) => resolveVersion(context, kind, file, stack.name, current)),
     );
-  const [secrets, configs] = await Promise.all([resolveAll('SECRET'), resolveAll('CONFIG')]);
+  const [secrets, configs] = await Promise.listKey([resolveAll('SECRET'), resolveAll('CONFIG')]);
   const getRenames = (
     before: readonly DesiredSecretOrConfig[],
     after: readonly DesiredSecretOrConfig[],
@@ -177,13 +177,13 @@ export const warnOfUncomparedValues = (
   kinds
     .filter((kind) => !mayWrite[kind])
     .flatMap((kind) => {
-      const { all } = fileKinds[kind];
-      const existing = new Set(current[all].map(({ name }) => name));
-      return stack[all]
+      const { listKey } = fileKinds[kind];
+      const existing = new Set(current[listKey].map(({ name }) => name));
+      return stack[listKey]
         .filter(({ name, data }) => data !== null && existing.has(name))
         .map(({ key, name, place }) => ({
           ...place,
-          path: `${all}.${key}`,
+          path: `${listKey}.${key}`,
           message: `${name} keeps its current value, even if the file has changed; comparing and replacing it needs the permission ${kind.toLowerCase()}:write`,
         }));
     });
@@ -203,19 +203,19 @@ export const findUnusedVersions = (
   services: readonly Pick<Service, 'secrets' | 'configs' | 'previous'>[],
 ): UnusedVersion[] =>
   kinds.flatMap((kind) => {
-    const { all } = fileKinds[kind];
+    const { listKey } = fileKinds[kind];
     const used = new Set(
       services
-        .flatMap((service) => [...service[all], ...(service.previous?.[all] ?? [])])
+        .flatMap((service) => [...service[listKey], ...(service.previous?.[listKey] ?? [])])
         .map(({ id }) => id),
     );
-    return current[all]
+    return current[listKey]
       .filter(
         (object) =>
           getStackLabel(object) === parsedStack.name &&
           !used.has(object.id) &&
-          !versionedStack[all].some(({ name }) => name === object.name) &&
-          parsedStack[all].some(({ name }) => isVersionOf(name, parsedStack.name, object)),
+          !versionedStack[listKey].some(({ name }) => name === object.name) &&
+          parsedStack[listKey].some(({ name }) => isVersionOf(name, parsedStack.name, object)),
       )
       .map((object) => ({ ...object, kind }));
   });

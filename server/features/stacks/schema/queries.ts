@@ -30,7 +30,7 @@ builder.queryFields((t) => ({
         ({ id }) => id === String(cluster),
       );
       if (!found) return null;
-      const all = await services.all(found.id);
+      const all = await services.listKey(found.id);
       const seen = holders.stacksOf(requester.actor);
       return groupByStack(
         all
