@@ -4,7 +4,7 @@ export type Addresses = {
   readonly count: number;
   current(): URL;
   /** Marks an address as unreachable and moves on to the next one. */
-  failed(address: URL): void;
+  markFailed(address: URL): void;
 };
 
 /** @throws TypeError if an address is invalid */
@@ -24,7 +24,7 @@ export const createAddresses = (urls: string): Addresses => {
   return {
     count: addresses.length,
     current,
-    failed: (address) => {
+    markFailed: (address) => {
       // Another request may already have moved on from this address.
       if (address === current()) index = (index + 1) % addresses.length;
     },

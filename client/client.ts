@@ -1,8 +1,8 @@
 // The Skep client: sends queries and mutations over HTTP, and runs subscriptions over one WebSocket that
 // resumes after every disconnect.
 import { createAddresses } from './addresses.ts';
-import { type TypedDocument, textOf } from './document.ts';
-import { createLine, type Line, type WebSocketClass } from './line.ts';
+import { printDocument, type TypedDocument } from './document.ts';
+import { type Connection, createConnection, type WebSocketClass } from './line.ts';
 import { createPerform } from './perform.ts';
 import { createSend } from './request.ts';
 import { createResend, takeoverResends } from './resend.ts';
@@ -158,16 +158,16 @@ export const createSkepClient = ({
     resends ?? (addresses.count > 1 ? takeoverResends : 2),
     onWait,
   );
-  let line: Promise<Line> | null = null;
+  let line: Promise<Connection> | null = null;
   const subscriptions = createSubscribe({
     mostKept,
     line: () => {
       line ??= loadWebSocket().then((webSocketClass) =>
-        createLine({ addresses, key, webSocket: webSocketClass, pingMs }),
+        createConnection({ addresses, key, webSocket: webSocketClass, pingMs }),
       );
       return line;
     },
-    now: async (signal) => {
+    getCurrentCursor: async (signal) => {
       const { eventCursor } = (await send('{ eventCursor }', undefined, signal)) as { eventCursor: string };
       return eventCursor;
     },
@@ -177,11 +177,11 @@ export const createSkepClient = ({
 
   type Document = TypedDocument<never, never> | string;
   const request = (document: Document, variables?: object, { signal }: RequestOptions = {}) =>
-    send(textOf(document), variables, signal);
+    send(printDocument(document), variables, signal);
   const subscribe = (document: Document, variables: object = {}, options: SubscribeOptions = {}) =>
-    subscriptions.subscribe(textOf(document), { ...variables }, options);
+    subscriptions.subscribe(printDocument(document), { ...variables }, options);
   const perform = (document: Document, variables: object = {}, { signal }: RequestOptions = {}) =>
-    performMutation(textOf(document), { ...variables }, signal);
+    performMutation(printDocument(document), { ...variables }, signal);
   return {
     // The overloads define each document's data and variables. The response is trusted to match them.
     request: request as SkepClient['request'],

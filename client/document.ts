@@ -11,7 +11,7 @@ const isDocumentNode = (document: object): document is DocumentNode =>
   'kind' in document && document.kind === 'Document';
 
 /** Returns the query text to send. */
-export const textOf = (document: TypedDocument<never, never> | string): string => {
+export const printDocument = (document: TypedDocument<never, never> | string): string => {
   if (typeof document === 'string') return document;
   return isDocumentNode(document) ? print(document) : String(document);
 };

@@ -1,30 +1,30 @@
-// What goes wrong on the way to Skep, as two errors: it answered and refused, or no answer came.
+// The client's two errors: the server returned an error, or it did not respond.
 
-/** As it stands in an answer: a sentence, and what the contract says of it. */
+/** A GraphQL error as it appears in a response. */
 export type ApiError = {
   message: string;
   path?: readonly (string | number)[];
   extensions?: Record<string, unknown>;
 };
 
-const textOf = (value: unknown): string | null => (typeof value === 'string' ? value : null);
+const toStringOrNull = (value: unknown): string | null => (typeof value === 'string' ? value : null);
 
-/** Skep answered, and the answer is no. */
+/** The server responded with an error. */
 export class SkepError extends Error {
   override name = 'SkepError';
-  /** Stable, to decide by; all of them: docs/reference.md. New ones may come. */
+  /** A stable code for programs to check. docs/reference.md lists all codes; new ones may be added. */
   readonly code: string;
-  /** What to do about it; null: nothing that the server knows. */
+  /** What to do about the error, or null if the server has no suggestion. */
   readonly hint: string | null;
-  /** The same may succeed a little later without anybody changing anything. */
+  /** Whether the same request may succeed later without any change. */
   readonly retryable: boolean;
-  /** Seconds to wait before the next try; null: it does not say. */
+  /** The seconds to wait before retrying, or null if the server did not specify them. */
   readonly retryAfter: number | null;
-  /** By which the history knows the request; null: the answer does not name it. */
+  /** The id of the request in the audit log, or null if the response has none. */
   readonly requestId: string | null;
-  /** All that the answer complained of; the first one is told by the other fields. */
+  /** All errors of the response. The other fields describe the first one. */
   readonly errors: readonly ApiError[];
-  /** What came beside the errors; null: nothing. */
+  /** The data that was returned with the errors, or null. */
   readonly data: unknown;
   /** The HTTP status of the response; null for errors of a subscription or of the client itself. */
   readonly status: number | null;
@@ -33,21 +33,27 @@ export class SkepError extends Error {
     const [first = { message: 'the server returned neither data nor errors' }] = errors;
     super(first.message);
     const { code, hint, retryable, retryAfter, requestId } = first.extensions ?? {};
-    this.code = textOf(code) ?? 'INTERNAL';
-    this.hint = textOf(hint);
+    this.code = toStringOrNull(code) ?? 'INTERNAL';
+    this.hint = toStringOrNull(hint);
     this.retryable = retryable === true;
     this.retryAfter = typeof retryAfter === 'number' ? retryAfter : null;
-    this.requestId = textOf(requestId);
+    this.requestId = toStringOrNull(requestId);
     this.errors = errors;
     this.data = data;
     this.status = status;
   }
 }
 
-/** No answer of Skep came: whether a mutation was taken is not known. `cause` says what was seen. */
+/**
+ * The server did not respond, so it is unknown whether a mutation was accepted. `cause` holds the underlying
+ * error.
+ */
 export class SkepUnreachable extends Error {
   override name = 'SkepUnreachable';
-  /** The server may come back; false: something else answers at the address, or the line was refused. */
+  /**
+   * Whether the server may come back. False if something else responds at the address, or the connection was
+   * rejected.
+   */
   readonly retryable: boolean;
   /** The HTTP status with which something other than Skep responded, such as a proxy; otherwise null. */
   readonly status: number | null;
@@ -70,9 +76,10 @@ export class SkepUnreachable extends Error {
   }
 }
 
-/** Whether waiting for the server makes sense. */
-export const isAway = (error: unknown): boolean => error instanceof SkepUnreachable && error.retryable;
+/** Whether the server is unreachable and a retry can help. */
+export const isTemporarilyUnreachable = (error: unknown): boolean =>
+  error instanceof SkepUnreachable && error.retryable;
 
-/** Of what the client refuses by itself, before anything is sent. */
-export const badInput = (message: string, hint: string): SkepError =>
+/** Creates the error for input that the client rejects before sending anything. */
+export const badInputError = (message: string, hint: string): SkepError =>
   new SkepError([{ message, extensions: { code: 'BAD_USER_INPUT', hint, retryable: false } }]);

@@ -1,47 +1,51 @@
-// The one socket that all subscriptions share: dialled when there is one to serve, again after each break, and closed after the last.
+// The WebSocket that all subscriptions share. It connects for the first one, reconnects after each
+// disconnect, and closes after the last one.
 
 import { CloseCode, type Client as Socket } from 'graphql-ws/client';
 import type { Addresses } from './addresses.ts';
 import { type ApiError, SkepError, SkepUnreachable } from './errors.ts';
-import { pause, waitMs } from './pause.ts';
+import { getRetryDelayMs, sleep } from './pause.ts';
 import { createReconnectingSocket } from './reconnecting-socket.ts';
 
-/** What `new` makes a socket of: the browser's WebSocket, Node's, or that of the package ws. */
+/** A WebSocket constructor: that of the browser, of Node, or of the ws package. */
 export type WebSocketClass = new (url: string, protocols: string) => object;
 
-export type Result = { data?: object | null; errors?: readonly ApiError[] };
+export type SubscriptionResult = { data?: object | null; errors?: readonly ApiError[] };
 
-/** What a subscription is told, until `end` or `fail`. */
-export type Listener = {
-  next(result: Result): void;
+/** Receives the events of a subscription until `end` or `fail` is called. */
+export type SubscriptionListener = {
+  next(result: SubscriptionResult): void;
   end(): void;
   fail(error: unknown): void;
-  line(up: boolean): void;
+  onConnectionChange(connected: boolean): void;
 };
 
-export type Line = {
-  /** @param variables read anew at each dial. @returns what ends it; nothing is told after that. */
-  subscribe(query: string, variables: object, listener: Listener): () => void;
+export type Connection = {
+  /**
+   * @param variables read again on every reconnect
+   * @returns a function that unsubscribes, after which the listener is no longer called
+   */
+  subscribe(query: string, variables: object, listener: SubscriptionListener): () => void;
   close(): Promise<void>;
 };
 
 const ackTimeoutMs = 10_000;
-type Closed = { code: number; reason: string };
-const isClosed = (cause: unknown): cause is Closed =>
+type CloseDetails = { code: number; reason: string };
+const isCloseEvent = (cause: unknown): cause is CloseDetails =>
   typeof cause === 'object' && cause !== null && 'code' in cause && 'reason' in cause;
 
-/** A defect, a gateway in trouble, or too many callers at once: all of them end. */
-const passing: readonly number[] = [
+/** Close codes for temporary conditions: a server error, a failing gateway, or too many clients at once. */
+const transientCloseCodes: readonly number[] = [
   1011,
   CloseCode.InternalServerError,
   CloseCode.TooManyInitialisationRequests,
 ];
 
-/** Null: worth another try. */
-const decisive = (cause: unknown): unknown => {
+/** Returns the error that ends a subscription, or null if it should be retried. */
+const toFatalError = (cause: unknown): unknown => {
   if (Array.isArray(cause)) return new SkepError(cause);
-  if (!isClosed(cause)) return cause;
-  if (passing.includes(cause.code)) return null;
+  if (!isCloseEvent(cause)) return cause;
+  if (transientCloseCodes.includes(cause.code)) return null;
   if (cause.code === CloseCode.Forbidden)
     return new SkepError([
       {
@@ -54,7 +58,7 @@ const decisive = (cause: unknown): unknown => {
   });
 };
 
-export const createLine = ({
+export const createConnection = ({
   addresses,
   key,
   webSocket,
@@ -63,41 +67,45 @@ export const createLine = ({
   addresses: Addresses;
   key: () => Promise<string>;
   webSocket: WebSocketClass;
-  /** Half as long may the answer take, then the line counts as cut: the socket itself would notice after minutes. */
+  /**
+   * The ping interval. Without a pong within half of it, the connection counts as lost. The socket itself
+   * would take minutes to notice.
+   */
   pingMs: number;
-}): Line => {
-  const listeners = new Set<Listener>();
-  let isUp = false;
-  let open: { onmessage: unknown } | null = null;
-  let noKey: unknown = null;
-  let isOver = false;
+}): Connection => {
+  const listeners = new Set<SubscriptionListener>();
+  let isConnected = false;
+  let openSocket: { onmessage: unknown } | null = null;
+  let keyError: unknown = null;
+  let isClosed = false;
 
-  const tell = (up: boolean): void => {
-    if (isUp === up) return;
-    isUp = up;
-    for (const listener of [...listeners]) listener.line(up);
+  const setConnected = (connected: boolean): void => {
+    if (isConnected === connected) return;
+    isConnected = connected;
+    for (const listener of [...listeners]) listener.onConnectionChange(connected);
   };
 
-  /** Nobody waits for a line that is no longer wanted. */
-  let wanted = new AbortController();
-  const wait = (tries: number): Promise<void> => pause(waitMs(tries), wanted.signal);
-  const giveUp = (): void => {
-    wanted.abort();
-    wanted = new AbortController();
+  /** Aborts pending retry delays once the connection is no longer needed. */
+  let retryAbort = new AbortController();
+  const waitBeforeRetry = (attempt: number): Promise<void> =>
+    sleep(getRetryDelayMs(attempt), retryAbort.signal);
+  const cancelRetries = (): void => {
+    retryAbort.abort();
+    retryAbort = new AbortController();
   };
 
-  let dialled = addresses.current();
+  let connectedUrl = addresses.current();
   const socket: Socket = createReconnectingSocket({
     url: () => {
-      dialled = addresses.current();
-      // http: becomes ws:, and https: wss:.
-      return dialled.href.replace(/^http/i, 'ws');
+      connectedUrl = addresses.current();
+      // http: becomes ws:, and https: becomes wss:.
+      return connectedUrl.href.replace(/^http/i, 'ws');
     },
     webSocketImpl: webSocket,
     pingMs,
     onPongTimeout: () => {
       // Messages that are still buffered in a frozen connection would arrive again on the next one.
-      if (open) open.onmessage = null;
+      if (openSocket) openSocket.onmessage = null;
       socket.terminate();
     },
     connectionAckWaitTimeout: ackTimeoutMs,
@@ -105,52 +113,54 @@ export const createLine = ({
       try {
         return { authorization: `Bearer ${await key()}` };
       } catch (error) {
-        noKey = error;
+        keyError = error;
         throw error;
       }
     },
-    shouldRetry: (cause) => cause !== noKey && !(isClosed(cause) && cause.code === CloseCode.Forbidden),
-    retryWait: wait,
+    shouldRetry: (cause) =>
+      cause !== keyError && !(isCloseEvent(cause) && cause.code === CloseCode.Forbidden),
+    retryWait: waitBeforeRetry,
     on: {
       connected: (connected) => {
-        open = connected as { onmessage: unknown };
-        tell(true);
+        openSocket = connected as { onmessage: unknown };
+        setConnected(true);
       },
       closed: (event) => {
-        if (!isClosed(event) || event.code !== 1000) addresses.failed(dialled);
-        open = null;
-        tell(false);
+        if (!isCloseEvent(event) || event.code !== 1000) addresses.markFailed(connectedUrl);
+        openSocket = null;
+        setConnected(false);
       },
       error: () => {
-        if (!open) for (const listener of [...listeners]) listener.line(false);
+        if (!openSocket) for (const listener of [...listeners]) listener.onConnectionChange(false);
       },
     },
   });
 
   return {
     subscribe: (query, variables, listener) => {
-      let tries = 0;
+      let attempt = 0;
       let stop = (): void => undefined;
       const isListening = (): boolean => listeners.has(listener);
       const end = (): void => {
         listeners.delete(listener);
-        // Not at once: the server's own end may stand in what is read just now, and counts as another one then.
+        // Deferred, because the server's own completion may be in the data that is being read, and would then
+        // count as a second one.
         queueMicrotask(() => stop());
-        if (listeners.size === 0) giveUp();
+        if (listeners.size === 0) cancelRetries();
       };
       const start = (): void => {
         stop = socket.subscribe(
           { query, variables: variables as Record<string, unknown> },
           {
             next: (result) => {
-              tries = 0;
-              if (isListening()) listener.next(result as Result);
+              attempt = 0;
+              if (isListening()) listener.next(result as SubscriptionResult);
             },
             error: (cause) => {
               if (!isListening()) return;
-              const error = decisive(cause);
+              const error = toFatalError(cause);
               if (error === null) {
-                void wait(tries++).then(() => isListening() && start());
+                void waitBeforeRetry(attempt++).then(() => isListening() && start());
                 return;
               }
               end();
@@ -165,14 +175,14 @@ export const createLine = ({
         );
       };
       listeners.add(listener);
-      if (isUp) listener.line(true);
+      if (isConnected) listener.onConnectionChange(true);
       start();
       return end;
     },
     close: async () => {
-      if (isOver) return;
-      isOver = true;
-      giveUp();
+      if (isClosed) return;
+      isClosed = true;
+      cancelRetries();
       await Promise.resolve(socket.dispose()).catch(() => undefined);
     },
   };

@@ -1,14 +1,14 @@
-// How long to wait before another try.
+// Delays between retries.
 
-const shortestMs = 250;
-const longestMs = 10_000;
+const minDelayMs = 250;
+const maxDelayMs = 10_000;
 
-/** Ever longer, and never the same for two: those that a restart cut off do not all come back at once. */
-export const waitMs = (tries: number): number =>
-  Math.min(longestMs, shortestMs * 2 ** Math.min(tries, 10)) * (0.5 + Math.random() / 2);
+/** Exponential backoff with jitter, so that clients do not all reconnect at once after a server restart. */
+export const getRetryDelayMs = (attempt: number): number =>
+  Math.min(maxDelayMs, minDelayMs * 2 ** Math.min(attempt, 10)) * (0.5 + Math.random() / 2);
 
-/** Over after the time, or with the signal. */
-export const pause = (ms: number, signal?: AbortSignal | undefined): Promise<void> =>
+/** Resolves after the delay, or as soon as the signal aborts. */
+export const sleep = (ms: number, signal?: AbortSignal | undefined): Promise<void> =>
   new Promise((resolve) => {
     const done = (): void => {
       clearTimeout(timer);

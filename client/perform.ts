@@ -1,4 +1,4 @@
-// A mutation until its operation is final, however long that takes, and with a refusal as an error.
+// Runs a mutation until its operation is final, however long that takes, and throws unless it succeeded.
 import {
   type ASTNode,
   type FieldNode,
@@ -8,77 +8,89 @@ import {
   print,
   visit,
 } from 'graphql';
-import { type ApiError, badInput, isAway, SkepError, SkepUnreachable } from './errors.ts';
-import { pause, waitMs } from './pause.ts';
+import {
+  type ApiError,
+  badInputError,
+  isTemporarilyUnreachable,
+  SkepError,
+  SkepUnreachable,
+} from './errors.ts';
+import { getRetryDelayMs, sleep } from './pause.ts';
 import type { Send } from './request.ts';
-import { keyOf, type Root, rootOf, under } from './selection.ts';
+import { getField, getResponseKey, parseRootField, type RootField } from './selection.ts';
 import type { Subscribe } from './subscribe.ts';
 
-const hint = 'select id state failure { code message hint retryable } of the operation';
+const selectionHint = 'select id state failure { code message hint retryable } of the operation';
 const finalStates: readonly unknown[] = ['SUCCEEDED', 'FAILED', 'REFUSED', 'CANCELLED', 'UNRESOLVED'];
 
-const endings = `subscription ($after: String) {
+const finishedOperationsSubscription = `subscription ($after: String) {
   operationChanged(after: $after, filter: { open: false }) { cursor operation { id } }
 }`;
 
-/** Where a mutation's answer has its operation: it is that, or has one. */
-const operationIn = ({ field, below }: Root) => {
-  const own = below(field, 'state') ? null : below(field, 'operation');
-  const operation = own ?? field;
-  const keys = (parent: FieldNode, ...names: string[]): string[] =>
+/** Locates the operation in a mutation's response: either the root field itself or its `operation` field. */
+const locateOperation = ({ field, findChild }: RootField) => {
+  const operationField = findChild(field, 'state') ? null : findChild(field, 'operation');
+  const operation = operationField ?? field;
+  const requireKeys = (parent: FieldNode, ...names: string[]): string[] =>
     names.map((name) => {
-      const found = below(parent, name);
-      if (!found) throw badInput(`${field.name.value} does not select ${name} of its operation`, hint);
-      return keyOf(found);
+      const selected = findChild(parent, name);
+      if (!selected)
+        throw badInputError(`${field.name.value} does not select ${name} of its operation`, selectionHint);
+      return getResponseKey(selected);
     });
-  const [id = '', state = '', failure = ''] = keys(operation, 'id', 'state', 'failure');
-  const failed = below(operation, 'failure');
-  const [code = '', message = ''] = failed ? keys(failed, 'code', 'message') : [];
-  const optional = (name: string): string => keyOf((failed && below(failed, name)) ?? operation);
-  const requestId = below(operation, 'requestId');
+  const [id = '', state = '', failure = ''] = requireKeys(operation, 'id', 'state', 'failure');
+  const failureField = findChild(operation, 'failure');
+  const [code = '', message = ''] = failureField ? requireKeys(failureField, 'code', 'message') : [];
+  const getOptionalKey = (name: string): string =>
+    getResponseKey((failureField && findChild(failureField, name)) ?? operation);
+  const requestId = findChild(operation, 'requestId');
   return {
     node: operation,
-    path: own ? [keyOf(field), keyOf(own)] : [keyOf(field)],
-    idOf: (answer: unknown) => under(answer, id),
-    stateOf: (answer: unknown) => under(answer, state),
-    errorOf: (answer: unknown): ApiError => {
-      const why = under(answer, failure);
-      const ended = String(under(answer, state));
+    path: operationField ? [getResponseKey(field), getResponseKey(operationField)] : [getResponseKey(field)],
+    getId: (response: unknown) => getField(response, id),
+    getState: (response: unknown) => getField(response, state),
+    toError: (response: unknown): ApiError => {
+      const failureData = getField(response, failure);
+      const stateName = String(getField(response, state));
       return {
-        message: String(under(why, message) ?? `the operation is ${ended}`),
+        message: String(getField(failureData, message) ?? `the operation is ${stateName}`),
         extensions: {
-          code: under(why, code) ?? ended,
-          hint: under(why, optional('hint')),
-          retryable: under(why, optional('retryable')),
-          requestId: requestId ? under(answer, keyOf(requestId)) : null,
+          code: getField(failureData, code) ?? stateName,
+          hint: getField(failureData, getOptionalKey('hint')),
+          retryable: getField(failureData, getOptionalKey('retryable')),
+          requestId: requestId ? getField(response, getResponseKey(requestId)) : null,
         },
       };
     },
   };
 };
 
-/** The same selection, asked for by id: with the fragments and variables that are in it, and no others. */
-const questionFor = ({ document, operation }: Root, { selectionSet }: FieldNode): string => {
+/**
+ * Builds a query that fetches the same selection by operation id, with only the fragments and variables that
+ * it uses.
+ */
+const buildOperationQuery = ({ document, operation }: RootField, { selectionSet }: FieldNode): string => {
   if (!selectionSet) return '';
   const fragments = new Set<FragmentDefinitionNode>();
   const variables = new Set<string>();
-  const collect = (part: ASTNode): void => {
-    visit(part, {
+  const collect = (node: ASTNode): void => {
+    visit(node, {
       Variable: ({ name }) => void variables.add(name.value),
       FragmentSpread: ({ name }) => {
-        const found = document.definitions.find(
-          (each) => each.kind === Kind.FRAGMENT_DEFINITION && each.name.value === name.value,
+        const fragment = document.definitions.find(
+          (definition) =>
+            definition.kind === Kind.FRAGMENT_DEFINITION && definition.name.value === name.value,
         ) as FragmentDefinitionNode | undefined;
-        if (!found || fragments.has(found)) return;
-        fragments.add(found);
-        collect(found);
+        if (!fragment || fragments.has(fragment)) return;
+        fragments.add(fragment);
+        collect(fragment);
       },
     });
   };
   collect(selectionSet);
   const declared = (operation.variableDefinitions ?? [])
     .filter(({ variable }) => variables.has(variable.name.value))
-    .map((each) => `, ${print(each)}`)
+    .map((definition) => `, ${print(definition)}`)
     .join('');
   return [
     `query ($operationId: ID!${declared}) { operation(id: $operationId) ${print(selectionSet)} }`,
@@ -86,8 +98,8 @@ const questionFor = ({ document, operation }: Root, { selectionSet }: FieldNode)
   ].join('\n');
 };
 
-/** A name for what is asked, by which the server knows it again; a dry run takes none. */
-const named = (variables: Record<string, unknown>): Record<string, unknown> => {
+/** Adds an idempotency key, so that the server recognizes a repeated request. Dry runs do not accept one. */
+const withIdempotencyKey = (variables: Record<string, unknown>): Record<string, unknown> => {
   const { input } = variables;
   if (typeof input !== 'object' || input === null) return variables;
   const { idempotencyKey, dryRun } = input as Record<string, unknown>;
@@ -104,45 +116,47 @@ export type Perform = (
 export const createPerform =
   ({ send, subscribe }: { send: Send; subscribe: Subscribe }): Perform =>
   async (query, variables, signal) => {
-    const root = rootOf(query, OperationTypeNode.MUTATION, hint);
-    const { path, node, idOf, stateOf, errorOf } = operationIn(root);
-    const data = await send(query, named(variables), signal);
-    let operation = path.reduce(under, data);
+    const root = parseRootField(query, OperationTypeNode.MUTATION, selectionHint);
+    const { path, node, getId, getState, toError } = locateOperation(root);
+    const data = await send(query, withIdempotencyKey(variables), signal);
+    let operation = path.reduce(getField, data);
 
-    /** It was taken and goes on: a server that is away is waited for. */
-    const read = async (question: string, given?: object): Promise<unknown> => {
-      for (let tries = 0; ; tries += 1) {
+    /** The operation was accepted and continues, so an unreachable server is retried indefinitely. */
+    const sendWithRetry = async (operationQuery: string, queryVariables?: object): Promise<unknown> => {
+      for (let attempt = 0; ; attempt += 1) {
         try {
-          return await send(question, given, signal);
+          return await send(operationQuery, queryVariables, signal);
         } catch (error) {
-          if (!isAway(error)) throw error;
-          await pause(waitMs(tries), signal);
+          if (!isTemporarilyUnreachable(error)) throw error;
+          await sleep(getRetryDelayMs(attempt), signal);
           signal?.throwIfAborted();
         }
       }
     };
-    const question = questionFor(root, node);
-    const readAgain = async (): Promise<boolean> => {
-      const answer = await read(question, { ...variables, operationId: idOf(operation) });
-      operation = under(answer, 'operation') ?? operation;
-      return finalStates.includes(stateOf(operation));
+    const operationQuery = buildOperationQuery(root, node);
+    const refetch = async (): Promise<boolean> => {
+      const response = await sendWithRetry(operationQuery, { ...variables, operationId: getId(operation) });
+      operation = getField(response, 'operation') ?? operation;
+      return finalStates.includes(getState(operation));
     };
-    if (!finalStates.includes(stateOf(operation))) {
-      // The cursor first: what ends between the two is told.
-      const { eventCursor: after } = (await read('{ eventCursor }')) as { eventCursor: string };
-      if (!(await readAgain()))
-        for await (const event of subscribe(endings, {}, { after, signal })) {
-          const { operation: ended } = under(event, 'operationChanged') as { operation: { id: string } };
-          if (ended.id === idOf(operation) && (await readAgain())) break;
+    if (!finalStates.includes(getState(operation))) {
+      // The cursor is read first, so that an operation that finishes in between still produces an event.
+      const { eventCursor: after } = (await sendWithRetry('{ eventCursor }')) as { eventCursor: string };
+      if (!(await refetch()))
+        for await (const event of subscribe(finishedOperationsSubscription, {}, { after, signal })) {
+          const { operation: finished } = getField(event, 'operationChanged') as {
+            operation: { id: string };
+          };
+          if (finished.id === getId(operation) && (await refetch())) break;
         }
       signal?.throwIfAborted();
-      if (!finalStates.includes(stateOf(operation)))
+      if (!finalStates.includes(getState(operation)))
         throw new SkepUnreachable('the client is closed', { retryable: false });
     }
-    const whole = path.reduceRight((below: unknown, key, index) => {
-      const around = path.slice(0, index).reduce(under, data);
-      return { ...(around as object), [key]: below };
+    const result = path.reduceRight((child: unknown, key, index) => {
+      const parent = path.slice(0, index).reduce(getField, data);
+      return { ...(parent as object), [key]: child };
     }, operation);
-    if (stateOf(operation) !== 'SUCCEEDED') throw new SkepError([errorOf(operation)], whole);
-    return whole;
+    if (getState(operation) !== 'SUCCEEDED') throw new SkepError([toError(operation)], result);
+    return result;
   };

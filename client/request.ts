@@ -1,4 +1,4 @@
-// One question and its answer, over HTTP.
+// Sends one GraphQL request over HTTP.
 import type { Addresses } from './addresses.ts';
 import { type ApiError, SkepError, SkepUnreachable } from './errors.ts';
 
@@ -8,43 +8,43 @@ export type Send = (
   signal: AbortSignal | undefined,
 ) => Promise<unknown>;
 
-type Answer = { data?: unknown; errors?: readonly ApiError[] };
+type GraphQLResponse = { data?: unknown; errors?: readonly ApiError[] };
 
-const isAnswer = (body: unknown): body is Answer =>
+const isGraphQLResponse = (body: unknown): body is GraphQLResponse =>
   typeof body === 'object' && body !== null && ('data' in body || 'errors' in body);
 
 /**
- * The promise's result, or the rejection when it is late or given up. A race beside the signal: Node's fetch loses an
- * answer whose connection breaks at the wrong moment, and then does not hear of the signal either.
+ * Rejects on a timeout or an abort. It races against the signal instead of relying on it, because Node's
+ * fetch can hang and ignore the signal if the connection breaks at the wrong moment.
  */
-const within = async <Result>(
+const withTimeout = async <Result>(
   timeoutMs: number,
-  given: AbortSignal | undefined,
-  work: (signal: AbortSignal) => Promise<Result>,
+  callerSignal: AbortSignal | undefined,
+  run: (signal: AbortSignal) => Promise<Result>,
 ): Promise<Result> => {
-  given?.throwIfAborted();
-  const late = new AbortController();
+  callerSignal?.throwIfAborted();
+  const controller = new AbortController();
   const timer = setTimeout(
-    () => late.abort(new SkepUnreachable(`no answer within ${timeoutMs / 1000} seconds`)),
+    () => controller.abort(new SkepUnreachable(`no answer within ${timeoutMs / 1000} seconds`)),
     timeoutMs,
   );
-  const giveUp = (): void => late.abort(given?.reason);
-  given?.addEventListener('abort', giveUp);
-  const over = new Promise<never>((_, reject) => {
-    late.signal.addEventListener('abort', () => reject(late.signal.reason));
+  const forwardAbort = (): void => controller.abort(callerSignal?.reason);
+  callerSignal?.addEventListener('abort', forwardAbort);
+  const aborted = new Promise<never>((_, reject) => {
+    controller.signal.addEventListener('abort', () => reject(controller.signal.reason));
   });
   try {
-    return await Promise.race([work(late.signal), over]);
+    return await Promise.race([run(controller.signal), aborted]);
   } finally {
     clearTimeout(timer);
-    given?.removeEventListener('abort', giveUp);
+    callerSignal?.removeEventListener('abort', forwardAbort);
   }
 };
 
-/** Codes of a certificate that is not trusted, and of a proxy that opens no tunnel. */
-const refusedBeforeSending = /SELF_SIGNED|^UNABLE_TO_|^(ERR_TLS_)?CERT_|^PIN_MISMATCH$|^PROXY_FAILED$/;
+/** The error codes for an untrusted certificate, and for a proxy that opens no tunnel. */
+const handshakeErrorCodes = /SELF_SIGNED|^UNABLE_TO_|^(ERR_TLS_)?CERT_|^PIN_MISMATCH$|^PROXY_FAILED$/;
 
-/** No connection was made, so nothing was sent. */
+/** Whether the connection was never established, so nothing was sent. */
 const isNotConnected = (error: unknown): boolean => {
   if (!(error instanceof Error)) return false;
   const { code, syscall, cause, errors } = error as Error & {
@@ -54,7 +54,7 @@ const isNotConnected = (error: unknown): boolean => {
   };
   return (
     code === 'UND_ERR_CONNECT_TIMEOUT' ||
-    (typeof code === 'string' && refusedBeforeSending.test(code)) ||
+    (typeof code === 'string' && handshakeErrorCodes.test(code)) ||
     syscall === 'connect' ||
     syscall === 'getaddrinfo' ||
     isNotConnected(cause ?? errors?.[0])
@@ -68,7 +68,7 @@ const describeForeignResponse = (url: URL, status: number): string =>
     ? `the proxy at ${url} cannot reach the Skep server`
     : `${url} is not a Skep server`;
 
-/** @throws SkepError, SkepUnreachable, or the reason of the signal. */
+/** @throws SkepError, SkepUnreachable, or the signal's reason */
 export const createSend =
   ({
     addresses,
@@ -81,12 +81,12 @@ export const createSend =
     fetch: typeof globalThis.fetch;
     timeoutMs: number;
   }): Send =>
-  async (query, variables, given) => {
+  async (query, variables, callerSignal) => {
     const authorization = `Bearer ${await key()}`;
     const body = JSON.stringify({ query, variables });
     const post = async (
       signal: AbortSignal,
-      others: number,
+      remainingAddresses: number,
     ): Promise<{ status: number; text: string; url: URL }> => {
       const url = addresses.current();
       try {
@@ -95,42 +95,43 @@ export const createSend =
           headers: { authorization, 'content-type': 'application/json', accept: 'application/json' },
           body,
           signal,
-          // fetch would send the body, with whatever secret is in it, on to any other place.
+          // Following a redirect would send the body, and any secret in it, to an arbitrary address.
           redirect: 'manual',
         });
         const text = await response.text();
-        if (response.status !== 503 || others === 0) return { status: response.status, text, url };
+        if (response.status !== 503 || remainingAddresses === 0)
+          return { status: response.status, text, url };
       } catch (cause) {
         if (signal.aborted) {
-          // It takes connections and does not answer, as a frozen machine does.
-          if (signal.reason instanceof SkepUnreachable) addresses.failed(url);
+          // The server accepts connections but does not respond, as a frozen machine does.
+          if (signal.reason instanceof SkepUnreachable) addresses.markFailed(url);
           throw signal.reason;
         }
-        if (others === 0 || !isNotConnected(cause)) {
-          addresses.failed(url);
+        if (remainingAddresses === 0 || !isNotConnected(cause)) {
+          addresses.markFailed(url);
           throw new SkepUnreachable(`${url} does not answer`, { cause });
         }
       }
-      addresses.failed(url);
-      return post(signal, others - 1);
+      addresses.markFailed(url);
+      return post(signal, remainingAddresses - 1);
     };
-    const { status, text, url } = await within(timeoutMs, given, (signal) =>
+    const { status, text, url } = await withTimeout(timeoutMs, callerSignal, (signal) =>
       post(signal, addresses.count - 1),
     );
-    let answer: unknown;
+    let result: unknown;
     try {
-      answer = JSON.parse(text);
+      result = JSON.parse(text);
     } catch {
-      answer = null;
+      result = null;
     }
-    if (!isAnswer(answer))
+    if (!isGraphQLResponse(result))
       throw new SkepUnreachable(`${describeForeignResponse(url, status)} (HTTP status ${status})`, {
-        // A gateway says so of a server that is away.
+        // A gateway returns a 5xx status while the server is down.
         retryable: status >= 500,
         status,
         url: url.href,
       });
-    if ((answer.errors?.length ?? 0) > 0 || !answer.data)
-      throw new SkepError(answer.errors ?? [], answer.data ?? null, status);
-    return answer.data;
+    if ((result.errors?.length ?? 0) > 0 || !result.data)
+      throw new SkepError(result.errors ?? [], result.data ?? null, status);
+    return result.data;
   };

@@ -1,4 +1,5 @@
-// What a document selects, read from its text: where in an answer a field stands, whatever aliases and fragments say.
+// Inspects a document's selections to find where a field appears in the response, through aliases and
+// fragments.
 import {
   type DocumentNode,
   type FieldNode,
@@ -8,43 +9,51 @@ import {
   type OperationTypeNode,
   parse,
 } from 'graphql';
-import { badInput } from './errors.ts';
+import { badInputError } from './errors.ts';
 
-export type Root = {
+export type RootField = {
   document: DocumentNode;
   operation: OperationDefinitionNode;
   field: FieldNode;
-  /** Its key in the answer. */
+  /** The field's key in the response. */
   key: string;
-  /** Finds a field below another one. */
-  below(field: FieldNode, name: string): FieldNode | null;
+  /** Finds a subfield by name. */
+  findChild(field: FieldNode, name: string): FieldNode | null;
 };
 
-export const keyOf = (field: FieldNode): string => field.alias?.value ?? field.name.value;
+export const getResponseKey = (field: FieldNode): string => field.alias?.value ?? field.name.value;
 
-const read = (query: string, hint: string): DocumentNode => {
+const parseDocument = (query: string, hint: string): DocumentNode => {
   try {
     return parse(query, { noLocation: true });
   } catch (error) {
-    throw badInput(`the document is not GraphQL: ${error instanceof Error ? error.message : error}`, hint);
+    throw badInputError(
+      `the document is not GraphQL: ${error instanceof Error ? error.message : error}`,
+      hint,
+    );
   }
 };
 
-/** The one root field of a document of this kind. @throws SkepError BAD_USER_INPUT */
-export const rootOf = (query: string, kind: OperationTypeNode, hint: string): Root => {
-  const document = read(query, hint);
-  const operations = document.definitions.filter((each) => each.kind === Kind.OPERATION_DEFINITION);
+/**
+ * Returns the single root field of a document with this operation type.
+ * @throws SkepError BAD_USER_INPUT
+ */
+export const parseRootField = (query: string, kind: OperationTypeNode, hint: string): RootField => {
+  const document = parseDocument(query, hint);
+  const operations = document.definitions.filter(
+    (definition) => definition.kind === Kind.OPERATION_DEFINITION,
+  );
   const [operation] = operations;
   const [field, ...fields] = operation?.selectionSet.selections ?? [];
   if (operation?.operation !== kind || operations.length > 1)
-    throw badInput(`the document must contain exactly one ${kind}`, hint);
+    throw badInputError(`the document must contain exactly one ${kind}`, hint);
   if (field?.kind !== Kind.FIELD || fields.length > 0)
-    throw badInput(`the ${kind} must have exactly one field`, hint);
+    throw badInputError(`the ${kind} must have exactly one field`, hint);
   const fragments = new Map<string, FragmentDefinitionNode>();
-  for (const each of document.definitions)
-    if (each.kind === Kind.FRAGMENT_DEFINITION) fragments.set(each.name.value, each);
+  for (const definition of document.definitions)
+    if (definition.kind === Kind.FRAGMENT_DEFINITION) fragments.set(definition.name.value, definition);
 
-  const below: Root['below'] = ({ selectionSet }, name) => {
+  const below: RootField['findChild'] = ({ selectionSet }, name) => {
     const find = (set: FieldNode['selectionSet']): FieldNode | null => {
       for (const selection of set?.selections ?? []) {
         if (selection.kind === Kind.FIELD) {
@@ -60,10 +69,10 @@ export const rootOf = (query: string, kind: OperationTypeNode, hint: string): Ro
     };
     return find(selectionSet);
   };
-  return { document, operation, field, key: keyOf(field), below };
+  return { document, operation, field, key: getResponseKey(field), findChild: below };
 };
 
-type Answer = Readonly<Record<string, unknown>>;
+type ResponseObject = Readonly<Record<string, unknown>>;
 
-/** What an answer has under a key. */
-export const under = (answer: unknown, key: string): unknown => (answer as Answer | null)?.[key];
+/** Reads a key from a response object that may be null. */
+export const getField = (data: unknown, key: string): unknown => (data as ResponseObject | null)?.[key];

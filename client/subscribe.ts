@@ -1,17 +1,26 @@
-// Subscriptions that go on over every break of the line, from the cursor of the last event that came.
-import { isAway, SkepError, SkepUnreachable } from './errors.ts';
-import type { Line, Result } from './line.ts';
-import { pause, waitMs } from './pause.ts';
-import { resumable } from './resumable.ts';
+// Subscriptions that resume after every disconnect, from the cursor of the last event received.
+import { isTemporarilyUnreachable, SkepError, SkepUnreachable } from './errors.ts';
+import type { Connection, SubscriptionResult } from './line.ts';
+import { getRetryDelayMs, sleep } from './pause.ts';
+import { createCursorReader } from './resumable.ts';
 
 export type SubscribeOptions = {
-  /** Where to begin: a cursor, such as an answer's `eventCursor`. Default: now, which takes operation:read to ask for. */
+  /**
+   * The cursor to start from, such as the `eventCursor` of a response. The default is now, which requires
+   * operation:read.
+   */
   after?: string | undefined;
-  /** Ends it, without an error. */
+  /** Ends the subscription without an error. */
   signal?: AbortSignal | undefined;
-  /** Told each time the line comes or goes. While it is away events are not lost: they come when it is back. */
+  /**
+   * Called whenever the connection goes up or down. No events are lost while it is down: they arrive after it
+   * reconnects.
+   */
   onLine?: ((up: boolean) => void) | undefined;
-  /** Instead of the client’s own `mostKept`, where events are large. */
+  /**
+   * Overrides the client's `mostKept`, the maximum number of buffered events, for subscriptions with large
+   * events.
+   */
   mostKept?: number | undefined;
 };
 
@@ -23,105 +32,109 @@ export type Subscribe = (
 
 export const createSubscribe = ({
   line,
-  now,
-  mostKept: usuallyKept,
+  getCurrentCursor,
+  mostKept: defaultMaxBuffered,
 }: {
-  line: () => Promise<Line>;
-  /** The cursor of now. */
-  now: (signal: AbortSignal) => Promise<string>;
-  /** Events that nobody took yet; with so many the server is not asked for more. */
+  line: () => Promise<Connection>;
+  /** Fetches the current event cursor. */
+  getCurrentCursor: (signal: AbortSignal) => Promise<string>;
+  /** The maximum number of unread events to buffer. At this limit, the subscription pauses. */
   mostKept: number;
 }): { subscribe: Subscribe; close(): void } => {
-  const open = new Set<() => void>();
+  const activeSubscriptions = new Set<() => void>();
   let isClosed = false;
 
-  const subscribe: Subscribe = (query, given, { after, signal, onLine, mostKept = usuallyKept }) => {
-    const cursorOf = resumable(query);
+  const subscribe: Subscribe = (
+    query,
+    initialVariables,
+    { after, signal, onLine, mostKept = defaultMaxBuffered },
+  ) => {
+    const readCursor = createCursorReader(query);
     if (isClosed) throw new SkepUnreachable('the client is closed', { retryable: false });
-    const kept: unknown[] = [];
-    const variables = { ...given, after: after ?? given.after };
-    const ended = new AbortController();
+    const buffer: unknown[] = [];
+    const variables = { ...initialVariables, after: after ?? initialVariables.after };
+    const controller = new AbortController();
     let isPaused = false;
-    let isOver = false;
+    let isFinished = false;
     let failure: { error: unknown } | null = null;
-    let changed = (): void => undefined;
+    let wakeReader = (): void => undefined;
     let stop = (): void => undefined;
-    let wasUp: boolean | null = null;
+    let wasConnected: boolean | null = null;
 
-    const tellLine = (up: boolean): void => {
-      if (wasUp === up) return;
-      wasUp = up;
+    const reportConnection = (up: boolean): void => {
+      if (wasConnected === up) return;
+      wasConnected = up;
       onLine?.(up);
     };
-    const finish = (why: { error: unknown } | null): void => {
-      if (isOver) return;
-      isOver = true;
-      failure = why;
+    const finish = (outcome: { error: unknown } | null): void => {
+      if (isFinished) return;
+      isFinished = true;
+      failure = outcome;
       stop();
-      ended.abort();
-      open.delete(end);
+      controller.abort();
+      activeSubscriptions.delete(end);
       signal?.removeEventListener('abort', end);
-      changed();
+      wakeReader();
     };
     const end = (): void => {
-      kept.length = 0;
+      buffer.length = 0;
       finish(null);
     };
 
-    const take = ({ data, errors }: Result): void => {
-      if (isPaused || isOver) return;
-      // A refused cursor is told as a result without data, whatever is wrong with the document as an error.
+    const onResult = ({ data, errors }: SubscriptionResult): void => {
+      if (isPaused || isFinished) return;
+      // A rejected cursor arrives as a result without data, whereas an invalid document arrives as an error.
       if (errors || !data) {
         finish({ error: new SkepError(errors ?? [], data ?? null) });
         return;
       }
-      variables.after = cursorOf(data);
-      kept.push(data);
-      if (kept.length >= mostKept) {
+      variables.after = readCursor(data);
+      buffer.push(data);
+      if (buffer.length >= mostKept) {
         isPaused = true;
         stop();
       }
-      changed();
+      wakeReader();
     };
 
-    const begin = async (): Promise<void> => {
-      const here = await line();
-      for (let tries = 0; !isOver && typeof variables.after !== 'string'; tries += 1) {
+    const connect = async (): Promise<void> => {
+      const connection = await line();
+      for (let attempt = 0; !isFinished && typeof variables.after !== 'string'; attempt += 1) {
         try {
-          variables.after = await now(ended.signal);
+          variables.after = await getCurrentCursor(controller.signal);
         } catch (error) {
-          if (!isAway(error)) throw error;
-          tellLine(false);
-          await pause(waitMs(tries), ended.signal);
+          if (!isTemporarilyUnreachable(error)) throw error;
+          reportConnection(false);
+          await sleep(getRetryDelayMs(attempt), controller.signal);
         }
       }
-      if (isOver) return;
-      stop = here.subscribe(query, variables, {
-        next: take,
+      if (isFinished) return;
+      stop = connection.subscribe(query, variables, {
+        next: onResult,
         end: () => finish(null),
         fail: (error) => finish({ error }),
-        line: tellLine,
+        onConnectionChange: reportConnection,
       });
     };
-    const start = (): void => void begin().catch((error: unknown) => finish({ error }));
+    const start = (): void => void connect().catch((error: unknown) => finish({ error }));
 
     async function* events(): AsyncGenerator<unknown> {
       for (;;) {
-        if (kept.length > 0) yield kept.shift();
+        if (buffer.length > 0) yield buffer.shift();
         else if (failure) throw failure.error;
-        else if (isOver) return;
+        else if (isFinished) return;
         else if (isPaused) {
           isPaused = false;
           start();
         } else
           await new Promise<void>((resolve) => {
-            changed = resolve;
+            wakeReader = resolve;
           });
       }
     }
     const iterator = events();
 
-    open.add(end);
+    activeSubscriptions.add(end);
     signal?.addEventListener('abort', end);
     if (signal?.aborted) end();
     else start();
@@ -146,7 +159,7 @@ export const createSubscribe = ({
     subscribe,
     close: () => {
       isClosed = true;
-      for (const each of [...open]) each();
+      for (const end of [...activeSubscriptions]) end();
     },
   };
 };

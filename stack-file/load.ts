@@ -20,7 +20,7 @@ import type { Service } from './service-shape.ts';
 import { type ParseContext, parseWithSchema } from './shape.ts';
 import { type Diagnostic, type Path, type SourceLocation, StackFileError } from './value.ts';
 import { replaceVariables, type VariableLookup } from './variables.ts';
-import { readYaml, type Source, type SourceFile } from './yaml.ts';
+import { type ParsedFile, readYaml, type SourceFile } from './yaml.ts';
 
 /** What a stack file needs from the machine of the user who deploys it. */
 export type LoadEnvironment = {
@@ -50,7 +50,7 @@ const latestMinorVersion = 13;
  * Returns the minor version: 8 for "3.8".
  * @throws StackFileError
  */
-const parseMinorVersion = ({ name, value, find }: Source): number => {
+const parseMinorVersion = ({ name, value, find }: ParsedFile): number => {
   const version = value.get('version') ?? '';
   if (version === '' || version === '3') return latestMinorVersion;
   const [, minor] = (typeof version === 'string' && /^3\.(\d+)$/.exec(version)) || [];
@@ -145,7 +145,7 @@ const resolvePaths = (
 };
 
 const loadFile = (
-  source: Source,
+  source: ParsedFile,
   environment: LoadEnvironment,
   {
     version,
@@ -227,7 +227,7 @@ export const loadStack = (
   const [version = latestMinorVersion, ...others] = sources.map(parseMinorVersion);
   const mismatchIndex = others.findIndex((item) => item !== version);
   if (mismatchIndex !== -1) {
-    const { name, find } = sources[mismatchIndex + 1] as Source;
+    const { name, find } = sources[mismatchIndex + 1] as ParsedFile;
     const message = `is 3.${others[mismatchIndex]} here, but 3.${version} in ${sources[0]?.name}; without a version it is 3.${latestMinorVersion}`;
     throw new StackFileError([{ file: name, line: find(['version']).line, path: 'version', message }]);
   }

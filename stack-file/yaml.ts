@@ -1,4 +1,5 @@
-// The text of a stack file as docker reads it: its first document, with merges, aliases and the line of each thing.
+// Parses the YAML of a stack file as Docker does: only its first document, with merges and aliases resolved
+// and the line of each value recorded.
 import {
   type Alias,
   type Document,
@@ -18,16 +19,19 @@ import { parsePlainScalar } from './scalar.ts';
 import { type Path, StackFileError, type YamlValue } from './value.ts';
 
 export type SourceFile = { name: string; text: string };
-export type Source = {
+export type ParsedFile = {
   name: string;
   value: Map<string, YamlValue>;
-  /** Of the value, or of what is nearest around it; `depth` says how much of the path there is. */
+  /**
+   * Returns the line of the value, or of its nearest ancestor. `depth` is the number of path segments that
+   * exist.
+   */
   find(path: Path): { line: number; depth: number };
 };
 
-type Lines = WeakMap<object, Map<string | number, number>>;
+type LineIndex = WeakMap<object, Map<string | number, number>>;
 
-const kinds = {
+const kindLabels = {
   null: 'null',
   boolean: 'a boolean',
   bigint: 'a number',
@@ -35,8 +39,11 @@ const kinds = {
   object: 'a date',
 };
 
-/** What people copy along from web pages, with its line; the parser stumbles over it elsewhere. */
-const copied = (text: string): { line: number; message: string } | null => {
+/**
+ * Finds characters that users paste from web pages by accident. The parser would report the error at another
+ * line.
+ */
+const findPasteArtifact = (text: string): { line: number; message: string } | null => {
   const lines = text.split('\n');
   const space = lines.findIndex((line) => /^[^#"']*(?:^\s*|:|-)\u00a0/.test(line));
   if (space !== -1) return { line: space + 1, message: 'has a no-break space; replace it with a space' };
@@ -47,23 +54,24 @@ const copied = (text: string): { line: number; message: string } | null => {
 const compose = (source: string, counter: LineCounter): Document.Parsed => {
   const text = source.replace(/\r(?!\n)/g, '\n');
   checkWrittenValues(text, stackLimits.writtenValues);
-  // The composer's own look at each pair of keys takes seconds for some thousands of them.
+  // The composer's own duplicate check compares each pair of keys, which takes seconds for a few thousand
+  // keys.
   const options = { schema: 'failsafe', strict: true, uniqueKeys: false, stringKeys: false };
   const [document] = composeDocuments(text, options, { onNewLine: counter.addNewLine });
   return document as Document.Parsed;
 };
 
-/** @throws StackFileError with the line */
-export const readYaml = (file: SourceFile, budget: Budget): Source => {
+/** @throws StackFileError with the line number */
+export const readYaml = (file: SourceFile, budget: Budget): ParsedFile => {
   const counter = new LineCounter();
   const lineAt = (node: unknown): number => counter.linePos((node as Node | null)?.range?.[0] ?? 0).line || 1;
-  const refuse = (line: number, message: string): StackFileError =>
+  const createError = (line: number, message: string): StackFileError =>
     new StackFileError([{ file: file.name, line, path: '', message }]);
-  const lines: Lines = new WeakMap();
-  let aliased = new Map<Alias, Node>();
-  const follow = (node: unknown): unknown => (isAlias(node) ? aliased.get(node) : node);
+  const lines: LineIndex = new WeakMap();
+  let aliasTargets = new Map<Alias, Node>();
+  const resolveAlias = (node: unknown): unknown => (isAlias(node) ? aliasTargets.get(node) : node);
 
-  const scalar = (node: Scalar): YamlValue => {
+  const convertScalar = (node: Scalar): YamlValue => {
     const text = node.source ?? String(node.value ?? '');
     const tag = node.tag?.replace('tag:yaml.org,2002:', '!!');
     if (tag === '!!binary')
@@ -71,127 +79,143 @@ export const readYaml = (file: SourceFile, budget: Budget): Source => {
         const bytes = atob(text.replace(/\s/g, ''));
         return new TextDecoder().decode(Uint8Array.from(bytes, (c) => c.charCodeAt(0)));
       } catch {
-        throw refuse(lineAt(node), '!!binary needs a value in base64');
+        throw createError(lineAt(node), '!!binary needs a value in base64');
       }
     const isPlain = node.type === Scalar.PLAIN || node.type === undefined;
-    const typed = tag !== undefined && ['!!int', '!!float', '!!bool', '!!null', '!!timestamp'].includes(tag);
-    if (!typed && (!isPlain || tag !== undefined)) return text;
+    const hasTypeTag =
+      tag !== undefined && ['!!int', '!!float', '!!bool', '!!null', '!!timestamp'].includes(tag);
+    if (!hasTypeTag && (!isPlain || tag !== undefined)) return text;
     try {
       return parsePlainScalar(text);
     } catch (error) {
-      throw refuse(lineAt(node), (error as Error).message);
+      throw createError(lineAt(node), (error as Error).message);
     }
   };
 
-  const merged = (into: Map<string, YamlValue>, from: unknown): void => {
-    const target = follow(from);
+  const applyMerge = (into: Map<string, YamlValue>, from: unknown): void => {
+    const target = resolveAlias(from);
     if (isSeq(target)) {
-      for (const each of target.items) {
-        if (isSeq(follow(each))) throw refuse(lineAt(each), '<< needs a mapping or a list of mappings');
-        merged(into, each);
+      for (const item of target.items) {
+        if (isSeq(resolveAlias(item)))
+          throw createError(lineAt(item), '<< needs a mapping or a list of mappings');
+        applyMerge(into, item);
       }
       return;
     }
-    if (!isMap(target)) throw refuse(lineAt(from), '<< needs a mapping or a list of mappings');
-    const found = mapping(target);
-    for (const [key, value] of found) {
+    if (!isMap(target)) throw createError(lineAt(from), '<< needs a mapping or a list of mappings');
+    const merged = convertMapping(target);
+    for (const [key, value] of merged) {
       if (into.has(key)) continue;
       into.set(key, value);
-      lines.get(into)?.set(key, lines.get(found)?.get(key) ?? lineAt(from));
+      lines.get(into)?.set(key, lines.get(merged)?.get(key) ?? lineAt(from));
     }
   };
 
-  const mapping = ({ items }: YAMLMap): Map<string, YamlValue> => {
+  const convertMapping = ({ items }: YAMLMap): Map<string, YamlValue> => {
     const result = new Map<string, YamlValue>();
-    const own = new Map<string | number, number>();
-    lines.set(result, own);
+    const keyLines = new Map<string | number, number>();
+    lines.set(result, keyLines);
     const merges: unknown[] = [];
-    for (const { key: written, value } of items) {
-      const key = follow(written);
-      const line = lineAt(written);
+    for (const { key: keyNode, value } of items) {
+      const key = resolveAlias(keyNode);
+      const line = lineAt(keyNode);
       if (isScalar(key) && key.source === '<<' && key.type === Scalar.PLAIN) {
-        if (merges.length > 0) throw refuse(line, 'the key << is there twice');
+        if (merges.length > 0) throw createError(line, 'the key << is there twice');
         merges.push(value);
         continue;
       }
-      const name = isScalar(key) ? scalar(key) : [];
+      const name = isScalar(key) ? convertScalar(key) : [];
       if (typeof name !== 'string') {
-        const kind = kinds[(name === null ? 'null' : typeof name) as keyof typeof kinds];
-        throw refuse(
+        const kind = kindLabels[(name === null ? 'null' : typeof name) as keyof typeof kindLabels];
+        throw createError(
           line,
           Array.isArray(name)
             ? 'a key must be a text'
             : `the key ${String((key as Scalar).source)} is ${kind}; put it in quotes`,
         );
       }
-      const earlier = own.get(name);
-      if (earlier !== undefined) throw refuse(line, `the key ${name} is already in line ${earlier}`);
-      own.set(name, line);
+      const previousLine = keyLines.get(name);
+      if (previousLine !== undefined)
+        throw createError(line, `the key ${name} is already in line ${previousLine}`);
+      keyLines.set(name, line);
       result.set(name, convert(value));
     }
-    for (const from of merges) merged(result, from);
+    for (const from of merges) applyMerge(result, from);
     return result;
   };
 
   const convert = (node: unknown): YamlValue => {
     if (isAlias(node)) {
-      const target = aliased.get(node);
-      if (target === undefined) throw refuse(lineAt(node), `unknown anchor ${node.source}`);
+      const target = aliasTargets.get(node);
+      if (target === undefined) throw createError(lineAt(node), `unknown anchor ${node.source}`);
       return convert(target);
     }
-    if (isMap(node)) return mapping(node as YAMLMap);
+    if (isMap(node)) return convertMapping(node as YAMLMap);
     if (isSeq(node)) {
       const result = node.items.map((item) => convert(item));
       lines.set(result, new Map(node.items.map((item, index) => [index, lineAt(item)])));
       return result;
     }
-    return isScalar(node) ? scalar(node) : null;
+    return isScalar(node) ? convertScalar(node) : null;
   };
 
-  /** The parser tells of it where it missed the other one, which may be at the end of the file. */
-  const openQuote = (document: Document.Parsed): { line: number; message: string } | null => {
-    const [wrong] = document.errors;
-    const found: Scalar[] = [];
+  /**
+   * The parser reports the position where it expected the closing quote, which may be the end of the file.
+   */
+  const findUnclosedQuote = (document: Document.Parsed): { line: number; message: string } | null => {
+    const [firstError] = document.errors;
+    const candidates: Scalar[] = [];
     visit(document, {
       Scalar: (_, node) => {
-        if (/^QUOTE/.test(node.type ?? '') && node.range?.[1] === wrong?.pos[0]) found.push(node);
+        if (/^QUOTE/.test(node.type ?? '') && node.range?.[1] === firstError?.pos[0]) candidates.push(node);
       },
     });
-    const [open] = /^Missing closing/.test(wrong?.message ?? '') ? found : [];
-    return open ? { line: lineAt(open), message: 'a quote begins in this line and has no end' } : null;
+    const [unclosed] = /^Missing closing/.test(firstError?.message ?? '') ? candidates : [];
+    return unclosed
+      ? { line: lineAt(unclosed), message: 'a quote begins in this line and has no end' }
+      : null;
   };
 
   let value: YamlValue;
   try {
     const document = compose(file.text, counter);
-    const [wrong] = document.errors;
-    if (wrong) {
-      const { line, message } = copied(file.text) ??
-        openQuote(document) ?? { line: counter.linePos(wrong.pos[0]).line, message: wrong.message };
-      throw refuse(line, message);
+    const [firstError] = document.errors;
+    if (firstError) {
+      const { line, message } = findPasteArtifact(file.text) ??
+        findUnclosedQuote(document) ?? {
+          line: counter.linePos(firstError.pos[0]).line,
+          message: firstError.message,
+        };
+      throw createError(line, message);
     }
-    aliased = measureExpansion(document.contents, budget);
+    aliasTargets = measureExpansion(document.contents, budget);
     value = convert(document.contents);
   } catch (error) {
-    // The line counter has seen only what was parsed, and some limits are checked before that.
+    // The line counter knows only the text that was parsed, and some limits are checked before parsing.
     if (error instanceof LimitError)
-      throw refuse(file.text.slice(0, error.offset).split(/\r\n?|\n/).length, error.message);
+      throw createError(file.text.slice(0, error.offset).split(/\r\n?|\n/).length, error.message);
     throw error;
   }
-  if (value === null) throw refuse(1, 'the file is empty');
-  if (!(value instanceof Map)) throw refuse(1, 'the top must be a mapping, such as services:');
-  const top = value;
+  if (value === null) throw createError(1, 'the file is empty');
+  if (!(value instanceof Map)) throw createError(1, 'the top must be a mapping, such as services:');
+  const root = value;
   return {
     name: file.name,
-    value: top,
+    value: root,
     find: (path) => {
-      let [line, depth, at]: [number, number, YamlValue | undefined] = [1, 0, top];
-      for (const part of path) {
-        const found = typeof at === 'object' && at !== null ? lines.get(at)?.get(part) : undefined;
+      let [line, depth, current]: [number, number, YamlValue | undefined] = [1, 0, root];
+      for (const segment of path) {
+        const found =
+          typeof current === 'object' && current !== null ? lines.get(current)?.get(segment) : undefined;
         if (found === undefined) break;
         line = found;
         depth += 1;
-        at = at instanceof Map ? at.get(String(part)) : Array.isArray(at) ? at[Number(part)] : undefined;
+        current =
+          current instanceof Map
+            ? current.get(String(segment))
+            : Array.isArray(current)
+              ? current[Number(segment)]
+              : undefined;
       }
       return { line, depth };
     },

@@ -2,7 +2,7 @@
 import { getOperationAST } from 'graphql';
 import { describe, expect, it } from 'vitest';
 import * as documents from '../../client/generated/documents.ts';
-import { resumable } from '../../client/resumable.ts';
+import { createCursorReader } from '../../client/resumable.ts';
 import { createReadDocument } from '../../server/api/document.ts';
 import { costOf, maxCost } from '../../server/api/document-cost.ts';
 import { schema } from '../../server/api/schema.ts';
@@ -39,7 +39,7 @@ describe('the ready documents', () => {
   });
 
   it.each(fieldsOf(schema.getSubscriptionType()))('%s goes on after a break', (name) => {
-    const cursorOf = resumable(texts.get(name) ?? '');
+    const cursorOf = createCursorReader(texts.get(name) ?? '');
     expect(cursorOf({ [name]: { cursor: 'c1' } })).toBe('c1');
   });
 });
