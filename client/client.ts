@@ -158,14 +158,14 @@ export const createSkepClient = ({
     resends ?? (addresses.count > 1 ? takeoverResends : 2),
     onWait,
   );
-  let line: Promise<Connection> | null = null;
+  let connection: Promise<Connection> | null = null;
   const subscriptions = createSubscribe({
     mostKept,
-    line: () => {
-      line ??= loadWebSocket().then((webSocketClass) =>
+    getConnection: () => {
+      connection ??= loadWebSocket().then((webSocketClass) =>
         createConnection({ addresses, key, webSocket: webSocketClass, pingMs }),
       );
-      return line;
+      return connection;
     },
     getCurrentCursor: async (signal) => {
       const { eventCursor } = (await send('{ eventCursor }', undefined, signal)) as { eventCursor: string };
@@ -189,7 +189,7 @@ export const createSkepClient = ({
     subscribe: subscribe as SkepClient['subscribe'],
     close: async () => {
       subscriptions.close();
-      await (await line)?.close();
+      await (await connection)?.close();
     },
   };
 };

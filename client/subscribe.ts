@@ -31,11 +31,11 @@ export type Subscribe = (
 ) => AsyncIterableIterator<unknown>;
 
 export const createSubscribe = ({
-  line,
+  getConnection,
   getCurrentCursor,
   mostKept: defaultMaxBuffered,
 }: {
-  line: () => Promise<Connection>;
+  getConnection: () => Promise<Connection>;
   /** Fetches the current event cursor. */
   getCurrentCursor: (signal: AbortSignal) => Promise<string>;
   /** The maximum number of unread events to buffer. At this limit, the subscription pauses. */
@@ -98,7 +98,7 @@ export const createSubscribe = ({
     };
 
     const connect = async (): Promise<void> => {
-      const connection = await line();
+      const connection = await getConnection();
       for (let attempt = 0; !isFinished && typeof variables.after !== 'string'; attempt += 1) {
         try {
           variables.after = await getCurrentCursor(controller.signal);
