@@ -59,7 +59,7 @@ export const startBenchServer = async (
   await joinWithoutAgents(system, nodes - 1);
   await until(
     async () => {
-      const { nodes: page } = await system.ask('{ nodes { totalCount edges { node { hostname } } } }');
+      const { nodes: page } = await system.graphql('{ nodes { totalCount edges { node { hostname } } } }');
       return (
         page.totalCount === nodes &&
         page.edges.every(({ node }: { node: { hostname: string } }) => node.hostname !== '')
@@ -68,13 +68,13 @@ export const startBenchServer = async (
     `the projection has ${nodes} nodes`,
     90_000,
   );
-  const { server, ask } = system;
+  const { server, graphql } = system;
   return {
     pid: server.pid(),
     url: server.url,
     socketUrl: server.socketUrl,
     adminKey: server.adminKey,
-    request: ask,
+    request: graphql,
     cluster,
     system,
   };

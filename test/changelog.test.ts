@@ -33,7 +33,7 @@ const missingLines = (changes: readonly SchemaChange[]): string[] => {
 };
 
 describe('CHANGELOG.md', () => {
-  it('begins with what is not released, then the last release', () => {
+  it('starts with the unreleased changes, then the last release', () => {
     expect(unreleased).toMatchObject({ version: 'Unreleased', date: '' });
     expect(last?.version).toBe(newestRelease);
     for (const { version, date } of sections.slice(1)) {

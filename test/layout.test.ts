@@ -1,4 +1,4 @@
-// The rules of the layout (docs/architecture.md), read from the imports of the sources.
+// Checks the layout rules of docs/architecture.md against the imports of the sources.
 
 import { existsSync } from 'node:fs';
 import { isBuiltin } from 'node:module';
@@ -147,7 +147,7 @@ const mayUseGraphql = (path: string): boolean =>
 const shown = (found: readonly Import[]): string[] => found.map(({ from, to }) => `${from} imports ${to}`);
 
 describe('the layout', () => {
-  it('is read: the sources import one another', () => {
+  it('finds imports between the source files', () => {
     expect(server.length).toBeGreaterThan(40);
     expect(agent.length).toBeGreaterThan(5);
     expect(shown(imports)).toContain('server/app.ts imports server/wiring/api.ts');
@@ -183,7 +183,7 @@ describe('the layout', () => {
     expect(shown(wrong)).toEqual([]);
   });
 
-  it('has thin schema.ts: each imports every file of its folder schema/ and nothing else', () => {
+  it('keeps each schema.ts thin: it imports every file of its schema/ folder and nothing else', () => {
     const thin = slices.map((slice) => `server/${slice}/schema`);
     const wrong = thin.flatMap((stem) => {
       const folder = server.map(({ path }) => path).filter((path) => path.startsWith(`${stem}/`));
@@ -227,7 +227,7 @@ describe('the layout', () => {
     expect([...reached].map(({ to }) => to)).toContain('shared/json.ts');
   });
 
-  it('keeps the client to itself, and lets the command line know it alone', () => {
+  it('keeps the client self-contained, and lets the CLI import no other program', () => {
     const outside = (own: string, sources: typeof client, allowed: readonly string[]) =>
       sources
         .flatMap((source) => source.imports)
@@ -247,14 +247,14 @@ describe('the layout', () => {
     expect([...new Set(packages)].sort()).toEqual(['graphql', 'graphql-ws/client', 'ws']);
   });
 
-  it('lets the reader of stack files run anywhere: it imports only the YAML library and the JSON helpers', () => {
+  it('keeps the stack file parser portable: it imports only the YAML library and the JSON helpers', () => {
     const others = stackFile
       .flatMap((source) => source.imports)
       .filter(({ to }) => !to.startsWith('stack-file/') && !['yaml', 'shared/json.ts'].includes(to));
     expect(shown(others)).toEqual([]);
   });
 
-  it('takes the time from the clock, but for limits on real work', () => {
+  it('reads the time from the clock, except for timeouts on real work', () => {
     const own = [...server, ...agent].filter(({ readsTime }) => readsTime).map(({ path }) => path);
     expect(own.toSorted()).toEqual(inRealTime.toSorted());
   });
@@ -266,7 +266,7 @@ describe('the layout', () => {
     expect(long).toEqual([]);
   });
 
-  it('has no import in a circle, types included', () => {
+  it('has no circular imports, including type imports', () => {
     const targets = new Map(
       [...server, ...agent, ...protocol, ...stackFile, ...others].map(({ path, imports: own }) => [
         path,

@@ -28,7 +28,7 @@ const pagesOf = async ({
   manager,
   down,
 }: ScreenshotScene): Promise<Record<string, Shown>> => {
-  const { nodes } = await system.ask('{ nodes(first: 1000) { edges { node { id hostname } } } }');
+  const { nodes } = await system.graphql('{ nodes(first: 1000) { edges { node { id hostname } } } }');
   const nodeOf = (name: string): string =>
     `/nodes/${nodes.edges.find(({ node }: { node: { hostname: string } }) => node.hostname === name)?.node.id}`;
   const service = (name: string): string => `/services/${cluster}/${name}`;

@@ -68,7 +68,7 @@ export const consoleFilter: Measure = {
       });
     await until(
       async () => {
-        const { services: connection } = await system.ask(
+        const { services: connection } = await system.graphql(
           'query($cluster: ID!) { services(cluster: $cluster, first: 1) { totalCount } }',
           { cluster },
         );

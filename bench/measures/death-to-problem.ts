@@ -59,8 +59,8 @@ export const deathToProblem: Measure = {
       }, `${name} runs`);
       // Wait until Skep has also observed the running task.
       await until(async () => {
-        const { clusters } = await system.ask('{ clusters { id } }');
-        const { service } = await system.ask(
+        const { clusters } = await system.graphql('{ clusters { id } }');
+        const { service } = await system.graphql(
           'query($cluster: ID!, $id: ID!) { service(cluster: $cluster, id: $id) { runningTasks } }',
           { cluster: clusters[0].id, id: name },
         );

@@ -12,7 +12,9 @@ const maxApplyRounds = 2;
  * hosts are offline.
  */
 const addHosts = async ({ system, cluster }: BenchServer): Promise<void> => {
-  const { nodes } = await system.ask('{ nodes(first: 1000) { edges { node { id hostname host { id } } } } }');
+  const { nodes } = await system.graphql(
+    '{ nodes(first: 1000) { edges { node { id hostname host { id } } } } }',
+  );
   await system.server.stop();
   const database = openSqlite(join(system.dir, 'data/skep.db'));
   const insert = database.prepare(

@@ -73,7 +73,7 @@ const startSwarm = async (context: MeasureContext, count: number, replicas: numb
 };
 
 const readPage = async (system: System, cluster: string, after: string | null) => {
-  const { services } = await system.ask(pageQuery, { cluster, after });
+  const { services } = await system.graphql(pageQuery, { cluster, after });
   return services;
 };
 
@@ -188,7 +188,7 @@ export const services: Measure = {
         Labels,
       });
       await until(async () => {
-        const { service } = await system.ask(
+        const { service } = await system.graphql(
           'query($cluster: ID!, $id: ID!) { service(cluster: $cluster, id: $id) { labels { value } } }',
           { cluster, id: ID },
         );

@@ -30,7 +30,7 @@ const topics = ['nodeChanged', 'hostChanged', 'clusterChanged', 'operationChange
 const maxSockets = 30;
 
 export const createSoakLoad = (system: System): SoakLoad => {
-  const { server, ask } = system;
+  const { server, graphql } = system;
   const counts: LoadCounts = { queries: 0, refusals: 0, subscriptions: 0, changes: 0, reconnects: 0 };
   const errors = new Map<string, number>();
   const stopping = new AbortController();
@@ -58,13 +58,13 @@ export const createSoakLoad = (system: System): SoakLoad => {
   };
 
   const query = async (text: string): Promise<void> => {
-    await ask(text);
+    await graphql(text);
     counts.queries += 1;
   };
   const updateLabel = async (iteration: number): Promise<void> => {
-    const { nodes } = await ask('{ nodes(first: 100) { edges { node { id } } } }');
+    const { nodes } = await graphql('{ nodes(first: 100) { edges { node { id } } } }');
     const id = nodes.edges[iteration % nodes.edges.length]?.node.id;
-    const { updateNodeLabels } = await ask(
+    const { updateNodeLabels } = await graphql(
       `mutation { updateNodeLabels(input: { nodes: ["${id}"], set: [{ key: "soak", value: "${iteration}" }] }) { state failure { code } } }`,
     );
     if (updateNodeLabels.state !== 'SUCCEEDED')
@@ -72,13 +72,15 @@ export const createSoakLoad = (system: System): SoakLoad => {
     counts.changes += 1;
   };
   const drainAndActivate = async (iteration: number): Promise<void> => {
-    const { nodes } = await ask('{ nodes(first: 100, filter: { role: WORKER }) { edges { node { id } } } }');
+    const { nodes } = await graphql(
+      '{ nodes(first: 100, filter: { role: WORKER }) { edges { node { id } } } }',
+    );
     const id = nodes.edges[iteration % nodes.edges.length]?.node.id;
     for (const change of [
       `drainNodes(input: { nodes: ["${id}"] })`,
       `setNodeAvailability(input: { nodes: ["${id}"], availability: ACTIVE })`,
     ]) {
-      await ask(`mutation { ${change} { state } }`);
+      await graphql(`mutation { ${change} { state } }`);
       counts.changes += 1;
     }
   };

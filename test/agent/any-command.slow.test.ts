@@ -1,4 +1,4 @@
-// Every command with random arguments: the agent always answers, and nothing is thrown past it.
+// Sends every command with random arguments: the agent always responds, and no exception escapes.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -167,7 +167,7 @@ const beManager = async (): Promise<void> => {
   nodeId = (await engine.info()).Swarm.NodeID ?? '';
 };
 
-test('whatever a command contains, the agent answers and stays up', async () => {
+test('responds and stays up, whatever a command contains', async () => {
   let sent = 0;
   // One of each type, all at once.
   const all = fc.tuple(

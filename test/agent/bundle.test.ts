@@ -1,4 +1,4 @@
-// The built agent as it comes to a host: one file, alone in a folder, without node_modules.
+// Tests the built agent as it is installed on a host: a single file without node_modules.
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import {
@@ -73,13 +73,13 @@ test.each([
     { SKEP_AGENT_SERVER: 'wss://server/agent', SKEP_AGENT_BINDING: 'perhaps' },
     'SKEP_AGENT_BINDING: Invalid option: expected one of "required"|"none"',
   ],
-])('settings that cannot be used end it, and it says why: %o', async (settings, message) => {
+])('exits with an explanation on invalid settings: %o', async (settings, message) => {
   const [code] = await once(start(settings), 'close');
   expect(output).toBe(`skep-agent: ${message}\n`);
   expect(code).toBe(2);
 });
 
-test('alone in a folder it enrols, attaches, reports, carries out a command and ends in good order', async () => {
+test('enrols, attaches, reports, executes a command and shuts down cleanly as a single file', async () => {
   const child = start({
     SKEP_AGENT_SERVER: server.url,
     SKEP_AGENT_ENROLMENT: `skep_enr_e1.c2VjcmV0.${server.pin}`,
@@ -111,7 +111,7 @@ test('a DEBUG pattern that matches a library does not print engine requests', as
   expect(output).not.toContain(engine.socketPath);
 });
 
-test('it works on when nobody reads its log any more', async () => {
+test('keeps running when its log has no reader', async () => {
   const child = start({
     SKEP_AGENT_SERVER: server.url,
     SKEP_AGENT_ENROLMENT: `skep_enr_e1.c2VjcmV0.${server.pin}`,
@@ -125,7 +125,7 @@ test('it works on when nobody reads its log any more', async () => {
   expect(child.exitCode).toBeNull();
 });
 
-test('a state folder has one agent: a second one tells the server nothing', async () => {
+test('allows one agent per state directory: a second one sends nothing to the server', async () => {
   const settings = {
     SKEP_AGENT_SERVER: server.url,
     SKEP_AGENT_ENROLMENT: `skep_enr_e1.c2VjcmV0.${server.pin}`,
@@ -140,7 +140,7 @@ test('a state folder has one agent: a second one tells the server nothing', asyn
   expect(server.heardOf('attach')).toHaveLength(1);
 });
 
-test('a membership that cannot be read ends it, and the server is not dialled', async () => {
+test('exits without connecting if its membership file is unreadable', async () => {
   mkdirSync(join(folder, 'state'));
   writeFileSync(join(folder, 'state', 'membership.json'), '{}');
   const [code] = await once(start({ SKEP_AGENT_SERVER: server.url }), 'close');
@@ -149,7 +149,7 @@ test('a membership that cannot be read ends it, and the server is not dialled', 
   expect(server.inits).toEqual([]);
 });
 
-test('it stays small', () => {
+test('stays small', () => {
   const text = readFileSync(built, 'utf8');
   // Every host downloads the file and holds it in memory. scripts/build-agent.mjs lists the packages in it.
   expect(text.length).toBeLessThan(750_000);

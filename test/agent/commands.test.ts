@@ -1,4 +1,5 @@
-// Commands on their way through a running agent: once each, in order, on time, allowed, and without their secrets.
+// A running agent executes commands once, in order, before they expire and only if allowed, and does not leak
+// their secrets.
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import type { ServerResponse } from 'node:http';
 import { tmpdir } from 'node:os';
@@ -72,7 +73,7 @@ const updateOf = (key: string) => ({
 const remove = { kind: 'RemoveNode', node: 'n1', force: false };
 const journalText = () => readFileSync(join(folder, 'state', 'journal.jsonl'), 'utf8');
 
-test('an effect is accepted, carried out, answered and confirmed', async () => {
+test('accepts, executes, completes and confirms a mutating command', async () => {
   engine.answers['GET /nodes/n1'] = { body: node };
   engine.answers['POST /nodes/n1/update'] = {};
   await start();
@@ -135,7 +136,7 @@ test('a command sent again is not run again', async () => {
   expect(engine.askedFor('DELETE /nodes/n1')).toHaveLength(1);
 });
 
-test('a result that the server did not take is sent again after a reconnect', async () => {
+test('resends a result that the server did not accept after a reconnect', async () => {
   server.mode.refuseComplete = true;
   engine.answers['GET /nodes/n1'] = { body: node };
   engine.answers['DELETE /nodes/n1'] = {};
@@ -148,7 +149,7 @@ test('a result that the server did not take is sent again after a reconnect', as
   expect(engine.askedFor('DELETE /nodes/n1')).toHaveLength(1);
 });
 
-test('a result that the server did not take is brought again on the same connection', async () => {
+test('retries a result that the server did not accept on the same connection', async () => {
   engine.answers['GET /nodes/n1'] = { body: node };
   engine.answers['DELETE /nodes/n1'] = {};
   await start();
@@ -161,7 +162,7 @@ test('a result that the server did not take is brought again on the same connect
   expect(engine.askedFor('DELETE /nodes/n1')).toHaveLength(1);
 });
 
-test('effects run one at a time in order, reads pass them', async () => {
+test('runs mutating commands one at a time in order, and lets reads overtake them', async () => {
   const waiting: ServerResponse[] = [];
   engine.answers['GET /nodes/n1'] = { body: node };
   engine.answers['DELETE /nodes/n1'] = (_, response) => waiting.push(response);
@@ -179,7 +180,7 @@ test('effects run one at a time in order, reads pass them', async () => {
   expect(journalText()).not.toContain('r1');
 });
 
-test('a command that waited too long is refused, not begun', async () => {
+test('refuses an expired command without starting it', async () => {
   const waiting: ServerResponse[] = [];
   engine.answers['GET /nodes/n1'] = { body: node };
   engine.answers['DELETE /nodes/n1'] = (_, response) => waiting.push(response);
@@ -199,7 +200,7 @@ test('a command that waited too long is refused, not begun', async () => {
   expect(engine.askedFor('POST /nodes/n1/update')).toHaveLength(0);
 });
 
-test('what is not allowed is refused before the engine hears of it', async () => {
+test('refuses a command that is not allowed before calling the engine', async () => {
   await start({ SKEP_AGENT_ALLOW: 'reads' });
   server.send('c1', remove);
   await expect(completionOf('c1')).resolves.toMatchObject({
@@ -212,7 +213,7 @@ test('what is not allowed is refused before the engine hears of it', async () =>
   expect(engine.asked.filter(({ method }) => method !== 'GET')).toEqual([]);
 });
 
-test('arguments that no such command has are refused', async () => {
+test('refuses arguments that are invalid for the command', async () => {
   await start();
   server.send('c1', { kind: 'UpdateNode', node: 'n1', role: 'king', setLabels: [], removeLabels: [] });
   await expect(completionOf('c1')).resolves.toMatchObject({
@@ -285,7 +286,7 @@ test('no secret reaches journal, log or failure', async () => {
   expect(told).not.toContain('c2VjcmV0');
 });
 
-test('a stop lets the running effect end and begins no other', async () => {
+test('finishes the running command on stop and starts no other', async () => {
   const waiting: ServerResponse[] = [];
   engine.answers['GET /nodes/n1'] = { body: node };
   engine.answers['DELETE /nodes/n1'] = (_, response) => waiting.push(response);
@@ -301,7 +302,7 @@ test('a stop lets the running effect end and begins no other', async () => {
   expect(engine.askedFor('POST /nodes/n1/update')).toHaveLength(0);
 });
 
-test('effects on different nodes run beside each other; on one node, and of the host, one after the other', async () => {
+test('runs commands for different nodes in parallel, and those for one node or for the host sequentially', async () => {
   const calls: { what: string; end: () => void }[] = [];
   for (const id of ['n1', 'n2']) {
     engine.answers[`GET /nodes/${id}`] = { body: { ...node, ID: id } };
@@ -345,7 +346,7 @@ test('effects on different nodes run beside each other; on one node, and of the 
   await completionOf('c5');
 });
 
-test('an event brings its node, read after it; once more when it is named again meanwhile', async () => {
+test('reads a node after its event, and again if another event names it meanwhile', async () => {
   const streams: ServerResponse[] = [];
   engine.answers['GET /events'] = (_, response) => {
     response.flushHeaders();
@@ -390,7 +391,7 @@ test('an event brings its node, read after it; once more when it is named again 
   expect(notices().findLast(({ nodes }) => nodes[0] === 'n')).toMatchObject({ seen: [] });
 });
 
-test('the event of an own write is not looked at, and that of another write is', async () => {
+test('ignores the event of its own write, but not that of another write', async () => {
   const streams: ServerResponse[] = [];
   engine.answers['GET /events'] = (_, response) => {
     response.flushHeaders();
@@ -420,7 +421,7 @@ test('the event of an own write is not looked at, and that of another write is',
   expect(engine.askedFor('GET /nodes/n1')).toHaveLength(3);
 });
 
-test('a node that was just read is written over that version; read anew when it is another, or nothing is to do', async () => {
+test('updates a recently read node with that version, and reads it again if the version is stale or nothing would change', async () => {
   let version = 1;
   let labels: object = {};
   const calls: string[] = [];
@@ -464,7 +465,7 @@ test('a node that was just read is written over that version; read anew when it 
   expect(await callsOf('c5', { ...set('c'), role: 'manager' })).toEqual(['read', 'written', 'read']);
 });
 
-test('node events become notices, each stream begins with a gap', async () => {
+test('turns node events into notices, and starts each stream with a gap', async () => {
   const streams: ServerResponse[] = [];
   engine.answers['GET /events'] = (_, response) => {
     response.flushHeaders();

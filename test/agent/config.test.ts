@@ -1,4 +1,4 @@
-// The agent's configuration: what it takes, what it refuses, and that it never repeats the secret one.
+// What the agent's configuration accepts and refuses, and that it never prints the secret setting.
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -30,7 +30,7 @@ test('defaults', () => {
   expect([...read({}).allow].sort()).toEqual(allowedNames.filter((name) => !off.includes(name)).sort());
 });
 
-test('services are changed only where that is named, and what reaches into hosts apart', () => {
+test('allows service changes only explicitly, and host access separately', () => {
   const services = read({ SKEP_AGENT_ALLOW: 'services' });
   expect(services.allow).toContain('UpdateService');
   expect([...services.allow].sort()).toEqual([...(allowGroups.get('services') ?? [])].sort());
@@ -40,7 +40,7 @@ test('services are changed only where that is named, and what reaches into hosts
   expect(read({}).allowsPrivileged).toBe(false);
 });
 
-test('the path of the server can be left out, and a mistyped setting is named', () => {
+test('accepts a server URL without a path, and names a mistyped setting', () => {
   expect(read({ SKEP_AGENT_SERVER: 'wss://server:4000' }).servers).toEqual(read({}).servers);
   const { unknownSettings } = read({ SKEP_AGENT_ALOW: 'reads', SKEP_AGENT_URL: 'wss://server/agent' });
   expect(unknownSettings).toEqual(['SKEP_AGENT_ALOW']);
@@ -51,7 +51,7 @@ test('--help explains each flag', () => {
   for (const flag of Object.keys(flagOptions)) expect(help).toMatch(new RegExp(`^  --${flag} +\\w+`, 'm'));
 });
 
-test('a flag goes before its variable', () => {
+test('a flag takes precedence over its variable', () => {
   const config = read({ SKEP_AGENT_DOCKER_SOCKET: '/a' }, [
     '--docker-socket',
     'unix:///b',
@@ -78,7 +78,7 @@ test('an enrolment is a secret and a pin, from a variable or a file', () => {
   rmSync(folder, { recursive: true });
 });
 
-test('once enrolled, an enrolment is not looked at: its file may be gone', () => {
+test('ignores the enrolment once enrolled, so its file may be gone', () => {
   const folder = mkdtempSync(join(tmpdir(), 'skep-config-'));
   const settings = { SKEP_AGENT_STATE: folder, SKEP_AGENT_ENROLMENT_FILE: join(folder, 'enrolment') };
   expect(() => read(settings)).toThrow('SKEP_AGENT_ENROLMENT_FILE');
@@ -116,7 +116,7 @@ test.each([
 });
 
 test.each(['ws://127.0.0.1:4000/agent', 'ws://localhost:4000/agent', 'ws+unix:/run/skep.sock:/agent'])(
-  '%s needs no leave',
+  '%s needs no opt-in',
   (SKEP_AGENT_SERVER) => {
     expect(read({ SKEP_AGENT_SERVER }).servers).toEqual([{ url: SKEP_AGENT_SERVER, binding: 'none' }]);
   },
@@ -130,7 +130,7 @@ test('several servers, each with its own binding', () => {
   ]);
 });
 
-test('a bad configuration ends the process with 2 and says why', () => {
+test('exits with code 2 and an explanation on an invalid configuration', () => {
   const main = fileURLToPath(new URL('../../agent/main.ts', import.meta.url));
   const { status, stderr } = spawnSync(process.execPath, ['--import', 'tsx', main, '--no-such-flag'], {
     encoding: 'utf8',
@@ -139,7 +139,7 @@ test('a bad configuration ends the process with 2 and says why', () => {
   expect(stderr).toContain('--no-such-flag');
 });
 
-test('a state folder has one agent', async () => {
+test('allows only one agent per state directory', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'skep-lock-'));
   const lock = await lockFolder(folder);
   await expect(lockFolder(folder)).rejects.toThrow('in use by another agent');

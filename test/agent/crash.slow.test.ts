@@ -1,4 +1,4 @@
-// The agent's process killed with -9 in each state of a command: what was begun is never repeated.
+// Kills the agent with SIGKILL in each state of a command: a started command is never repeated.
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
@@ -94,7 +94,7 @@ test('killed while one command runs and one waits: the first is unknown, the sec
   expect(engine.askedFor('POST /nodes/n1/update')).toHaveLength(1);
 });
 
-test('killed in the middle of a call, and the command sent again: it is not begun anew', async () => {
+test('killed during a call: the resent command is not started again', async () => {
   engine.answers['DELETE /nodes/n1'] = () => {};
   const child = start();
   server.send('c1', remove);
@@ -106,7 +106,7 @@ test('killed in the middle of a call, and the command sent again: it is not begu
   expect(engine.askedFor('DELETE /nodes/n1')).toHaveLength(1);
 });
 
-test('killed with a result that the server has not taken: it is sent, nothing is repeated; SIGTERM ends with 0', async () => {
+test('killed with an unconfirmed result: it is sent, nothing is repeated, and SIGTERM exits with 0', async () => {
   engine.answers['DELETE /nodes/n1'] = {};
   server.mode.refuseComplete = true;
   const child = start();

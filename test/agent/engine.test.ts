@@ -1,4 +1,5 @@
-// The engine client against an engine that hangs, breaks off, answers nonsense, or speaks another version.
+// Tests the engine client against an engine that hangs, disconnects, sends invalid responses, or has another
+// API version.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -28,8 +29,8 @@ afterEach(async () => {
   rmSync(folder, { recursive: true });
 });
 
-describe('an engine that does not answer', () => {
-  test('a hanging read failed, a hanging write is unknown', async () => {
+describe('an unresponsive engine', () => {
+  test('a hanging read fails, and a hanging write has an unknown outcome', async () => {
     double.answers['GET /info'] = () => {};
     double.answers['POST /swarm/leave'] = () => {};
     // Long enough that a busy machine has sent the write before it.
@@ -44,7 +45,7 @@ describe('an engine that does not answer', () => {
     });
   });
 
-  test('a manager that waits for a leader before it tells of itself is not taken for dead', async () => {
+  test('a manager that waits for a leader before it returns its info is not considered dead', async () => {
     const readMs = 3_000;
     const patient = createEngine({ socketPath: double.socketPath, deadlines: { ...deadlines, readMs } });
     double.answers['GET /info'] = (_, response) =>
@@ -56,13 +57,13 @@ describe('an engine that does not answer', () => {
     await expect(patient.info()).rejects.toMatchObject({ outcome: 'FAILED', code: 'ENGINE_TIMEOUT' });
   });
 
-  test('one that hangs in the middle of a body is left at the deadline', async () => {
+  test('a response that hangs in the middle of its body is aborted at the deadline', async () => {
     double.answers['GET /info'] = (_, response) => response.write('{"ID":');
     engine = createEngine({ socketPath: double.socketPath, deadlines: shortDeadlines });
     await expect(engine.info()).rejects.toMatchObject({ outcome: 'FAILED', code: 'ENGINE_TIMEOUT' });
   });
 
-  test('one that dies in the middle of a body is noticed at once', async () => {
+  test('an engine that dies in the middle of a body is detected immediately', async () => {
     const slow = createEngine({
       socketPath: double.socketPath,
       deadlines: { ...deadlines, readMs: 600_000, writeMs: 600_000 },
@@ -76,7 +77,7 @@ describe('an engine that does not answer', () => {
     await expect(slow.initSwarm({})).rejects.toMatchObject({ outcome: 'UNKNOWN', code: 'ENGINE_TIMEOUT' });
   });
 
-  test('one that dies before it answers: a write may have happened', async () => {
+  test('a write may have happened if the engine dies before it responds', async () => {
     double.answers['POST /swarm/leave'] = (_, response) => response.destroy();
     await expect(engine.leaveSwarm(false)).rejects.toMatchObject({
       outcome: 'UNKNOWN',
@@ -84,7 +85,7 @@ describe('an engine that does not answer', () => {
     });
   });
 
-  test('without a socket nothing was sent, so a write failed', async () => {
+  test('a write fails if there is no socket, because nothing was sent', async () => {
     const nowhere = createEngine({ socketPath: join(folder, 'nothing.sock'), deadlines });
     await expect(nowhere.leaveSwarm(true)).rejects.toMatchObject({
       outcome: 'FAILED',
@@ -93,8 +94,8 @@ describe('an engine that does not answer', () => {
   });
 });
 
-describe('an engine that answers nonsense', () => {
-  test.each(['not json', '', '{"ID":1}', '[]'])('«%s» is a bad answer', async (text) => {
+describe('an engine with invalid responses', () => {
+  test.each(['not json', '', '{"ID":1}', '[]'])('«%s» is a bad response', async (text) => {
     double.answers['GET /info'] = (_, response) => response.end(text);
     double.answers['POST /swarm/init'] = (_, response) => response.end(text);
     await expect(engine.info()).rejects.toMatchObject({ outcome: 'FAILED', code: 'ENGINE_BAD_ANSWER' });
@@ -104,7 +105,7 @@ describe('an engine that answers nonsense', () => {
     });
   });
 
-  test('a refusal in plain text keeps its words', async () => {
+  test('a plain-text error keeps its message', async () => {
     double.answers['GET /info'] = (_, response) => {
       response.statusCode = 500;
       response.end('broken\n');
@@ -118,13 +119,13 @@ describe('the API version', () => {
     ['1.41', '1.41'],
     ['1.9', '1.9'],
     ['1.99', '1.51'],
-  ])('an engine of %s is spoken to in %s', async (offered, used) => {
+  ])('an engine with version %s is called with %s', async (offered, used) => {
     double.state.apiVersion = offered;
     await engine.info();
     expect(double.askedFor('GET /info')[0]?.version).toBe(used);
   });
 
-  test('an engine replaced by an older one is asked again in its version, once', async () => {
+  test('retries once with the older version after an engine is downgraded', async () => {
     await engine.info();
     double.state.apiVersion = '1.41';
     double.answers['POST /swarm/leave'] = ({ version }, response) => {
@@ -142,7 +143,7 @@ describe('the API version', () => {
     expect(double.askedFor('POST /swarm/leave').map(({ version }) => version)).toEqual(['1.51', '1.41']);
   });
 
-  test('DOCKER_HOST leads nowhere else', async () => {
+  test('ignores DOCKER_HOST', async () => {
     process.env.DOCKER_HOST = 'tcp://192.0.2.1:2375';
     try {
       const own = createEngine({ socketPath: double.socketPath, deadlines });
@@ -153,7 +154,7 @@ describe('the API version', () => {
   });
 });
 
-test('parameters and bodies arrive as given', async () => {
+test('sends parameters and bodies unchanged', async () => {
   double.answers['POST /nodes/n1/update'] = {};
   double.answers['POST /swarm/leave'] = {};
   double.answers['DELETE /nodes/n1'] = {};

@@ -1,4 +1,4 @@
-// What each command does to an engine: the same on simulated engines and, where they can run, on real ones.
+// Tests what each command does to an engine, on simulated engines and, where available, on real ones.
 import { createHash } from 'node:crypto';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -104,7 +104,7 @@ describe.each([
     return body;
   };
 
-  test.skipIf(isSkipped)('init answers the ids of node and cluster', async () => {
+  test.skipIf(isSkipped)('init returns the node and cluster ids', async () => {
     const result = await run(0, initBody(0));
     expect(result).toEqual({ nodeId: expect.any(String), clusterId: expect.any(String) });
     nodeIds = [String(result.nodeId)];
@@ -125,7 +125,7 @@ describe.each([
     await expect(run(1, { kind: 'ReadCluster' })).rejects.toMatchObject({ code: 'NOT_IN_SWARM' });
   });
 
-  test.skipIf(isSkipped)('join answers the new node id, once', async () => {
+  test.skipIf(isSkipped)('join returns the new node id, once', async () => {
     const result = await run(1, await joinBody(1, 'worker'));
     nodeIds[1] = String(result.nodeId);
     await expect(readNode(nodeIds[1])).resolves.toMatchObject({ Spec: { Availability: 'drain' } });
@@ -138,7 +138,7 @@ describe.each([
     await expect(run(2, body)).rejects.toMatchObject({ outcome: 'FAILED', code: 'JOIN_TOKEN_INVALID' });
   });
 
-  test.skipIf(isSkipped)('an update changes what is given and keeps the rest', async () => {
+  test.skipIf(isSkipped)('an update changes the specified fields and keeps the rest', async () => {
     const id = nodeIds[1] ?? '';
     const labels = [
       { key: 'rack', value: 'a' },
@@ -172,7 +172,7 @@ describe.each([
   });
 
   test.skipIf(isSkipped)(
-    'who names the list that it knows is told only of nodes that changed since',
+    'a read that names a known list returns only the nodes that changed since',
     async () => {
       const id = nodeIds[1] ?? '';
       const read = (known?: unknown) =>
@@ -187,7 +187,7 @@ describe.each([
     },
   );
 
-  test.skipIf(isSkipped)('a node is addressed by its whole id only', async () => {
+  test.skipIf(isSkipped)('a node is addressed only by its full id', async () => {
     const id = nodeIds[1] ?? '';
     await expect(update(id.slice(0, -1), { availability: 'active' })).rejects.toMatchObject({
       code: 'NODE_NOT_FOUND',
@@ -196,7 +196,7 @@ describe.each([
     await expect(readNode(id)).resolves.toMatchObject({ ID: id });
   });
 
-  test.skipIf(isSkipped)('the only manager stays one', async () => {
+  test.skipIf(isSkipped)('the only manager cannot be demoted', async () => {
     await expect(update(nodeIds[0] ?? '', { role: 'worker' })).rejects.toMatchObject({
       outcome: 'FAILED',
       code: 'LAST_MANAGER',
@@ -222,7 +222,7 @@ describe.each([
   });
 
   test.skipIf(isSkipped)(
-    'an update of the swarm changes what is given, says what it was, and wipes nothing',
+    'a swarm update changes the specified fields, returns their old values, and clears nothing',
     async () => {
       const before = Object(await run(0, { kind: 'ReadCluster' }));
       expect(before.unlockKeyDigest).toBeNull();
@@ -269,7 +269,7 @@ describe.each([
     await expect(run(0, { kind: 'ReadTasks', node })).resolves.toEqual({ tasks: [] });
   });
 
-  test.skipIf(isSkipped)('what runs is told without what a container is given', async () => {
+  test.skipIf(isSkipped)('lists what is running without the inputs of its containers', async () => {
     const secret = 'hunter2-in-an-environment';
     const body = {
       Name: 'told',
@@ -312,7 +312,7 @@ describe.each([
     });
   });
 
-  test.skipIf(isSkipped)('a leave is of the membership named', async () => {
+  test.skipIf(isSkipped)('a leave applies only to the named membership', async () => {
     const node = nodeIds[1] ?? '';
     await expect(run(1, { kind: 'LeaveSwarm', nodeId: 'another', force: false })).rejects.toMatchObject({
       outcome: 'REFUSED',
@@ -336,7 +336,7 @@ describe.each([
   });
 });
 
-describe('with an engine that is not well', () => {
+describe('with a faulty engine', () => {
   const staleness = {
     kind: 'status',
     status: 500,
@@ -380,7 +380,7 @@ describe('with an engine that is not well', () => {
     };
   }
 
-  test('what is read after the write is told', async () => {
+  test('returns the state read after the write', async () => {
     await using rig = await oneManager();
     const update = (value: string) =>
       rig.carryOut({
@@ -399,7 +399,7 @@ describe('with an engine that is not well', () => {
     await expect(update('1')).resolves.toMatchObject({ result: { changed: false }, seen: { ID: rig.node } });
   });
 
-  test('a stale version is read and applied anew', async () => {
+  test('reads again and reapplies the change after a stale version', async () => {
     await using rig = await oneManager();
     rig.host.fault({ match: 'POST /nodes/*/update', times: 6, ...staleness });
     // The node's version also moves by itself, with its status: that may cost one attempt more.
@@ -419,7 +419,7 @@ describe('with an engine that is not well', () => {
     expect(rig.world.clusters()[0]?.nodes[0]?.labels).toEqual({ a: 'x' });
   });
 
-  test('a rotation that was answered with yes and changed nothing is unknown, not done', async () => {
+  test('a rotation that reported success but changed nothing is unknown, not done', async () => {
     await using rig = await oneManager();
     rig.host.fault({ match: 'POST /swarm/update', kind: 'bad-json', times: 1 });
     await expect(rig.execute({ kind: 'RotateJoinToken', role: 'worker' })).rejects.toMatchObject({
@@ -438,7 +438,7 @@ describe('with an engine that is not well', () => {
     await expect(rotation).rejects.toMatchObject({ outcome: 'UNKNOWN', code: 'ENGINE_BAD_ANSWER' });
   });
 
-  test('a stale swarm is read and changed anew; a CA that was asked for is not asked for twice', async () => {
+  test('a stale swarm is read and updated again, without requesting a CA rotation twice', async () => {
     await using rig = await oneManager();
     const rotate = { kind: 'UpdateSwarm', forceRotate: 1, rotateUnlockKey: false } as const;
     rig.host.fault({ match: 'POST /swarm/update', times: 7, ...staleness });

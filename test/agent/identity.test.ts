@@ -1,4 +1,5 @@
-// An agent's identity is its key bound to its engine: copies of either, and what is left of an agent that is revoked.
+// An agent's identity is its key, bound to its engine. Tests copies of either, and what remains of a revoked
+// agent.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -43,20 +44,20 @@ const enrol = async (engineId: string | null = 'engine-1'): Promise<AgentKey> =>
 
 const hostOf = async ({ host }: AgentKey): Promise<any> =>
   (
-    await server.ask(
+    await server.graphql(
       `{ host(id: "${host}") { name status quarantine { reason message engine } engine { id } } }`,
     )
   ).host;
 
 const quarantines = async (): Promise<any[]> => {
-  const { auditLog } = await server.ask(
+  const { auditLog } = await server.graphql(
     '{ auditLog(filter: { action: "quarantineHost" }, first: 10) { edges { node { phase actor { kind } targets { id } input } } } }',
   );
   return auditLog.edges.map(({ node }: any) => node);
 };
 
 const release = async (key: AgentKey, engine?: string): Promise<any> => {
-  const { releaseHost } = await server.ask(
+  const { releaseHost } = await server.graphql(
     `mutation { releaseHost(input: { id: "${key.host}"${engine ? `, engine: "${engine}"` : ''} }) { state failure { code } } }`,
   );
   return releaseHost;
@@ -85,8 +86,8 @@ const reportOf = (engineId: string): Record<string, unknown> => ({
   swarm: { localState: 'INACTIVE', controlAvailable: false, remoteManagers: [] },
 });
 
-describe('one key twice', () => {
-  test('on the same engine since the same start: the newest connection wins', async () => {
+describe('the same key on two connections', () => {
+  test('with the same engine and boot, the newest connection wins', async () => {
     const key = await enrol();
     const older = await connect(key);
     await older.attach();
@@ -96,7 +97,7 @@ describe('one key twice', () => {
     expect(await hostOf(key)).toMatchObject({ status: 'CONNECTED', quarantine: null });
   });
 
-  test('copies of a running machine, which replace each other again and again, are in quarantine', async () => {
+  test('copies of a running machine that keep replacing each other are quarantined', async () => {
     const key = await enrol();
     await (await connect(key)).attach();
     const attachAgain = async (times: number): Promise<void> => {
@@ -109,7 +110,7 @@ describe('one key twice', () => {
     });
   });
 
-  test('since another start, and the older one does not answer: the newer waits, then takes its place', async () => {
+  test('with another boot and an unresponsive older connection, the newer one waits, then replaces it', async () => {
     const key = await enrol();
     const older = await connect(key);
     await older.attach({ bootId: 'boot-1' });
@@ -126,7 +127,7 @@ describe('one key twice', () => {
     expect(await hostOf(key)).toMatchObject({ status: 'CONNECTED', quarantine: null });
   });
 
-  test('since another start, and the older one answers: both are in quarantine', async () => {
+  test('with another boot and a responsive older connection, both are quarantined', async () => {
     const key = await enrol();
     const older = await connect(key);
     await older.attach({ bootId: 'boot-1' });
@@ -151,7 +152,7 @@ describe('one key twice', () => {
     expect(await hostOf(key)).toMatchObject({ status: 'CONNECTED', quarantine: null });
   });
 
-  test('on another engine: in quarantine, also when the engine is heard of later', async () => {
+  test('with another engine it is quarantined, also if the engine is reported later', async () => {
     const key = await enrol();
     const older = await connect(key);
     await older.attach();
@@ -172,7 +173,7 @@ describe('one key twice', () => {
     expect(await quarantines()).toHaveLength(2);
   });
 
-  test('an engine that was installed anew: its host is released with the new engine', async () => {
+  test('a host whose engine was reinstalled is released with the new engine', async () => {
     const key = await enrol();
     await expect((await connect(key)).attach({ engineId: 'engine-2' })).rejects.toThrow('HOST_QUARANTINED');
     expect(await release(key, 'engine-2')).toMatchObject({ state: 'SUCCEEDED' });
@@ -181,14 +182,14 @@ describe('one key twice', () => {
   });
 });
 
-test('an engine that is another host’s is refused: at enrolment, attached, reported, released', async () => {
+test('an engine that belongs to another host is refused on enrol, attach, report and release', async () => {
   const first = await enrol('engine-1');
   const secret = await server.createEnrolment();
   await expect(enrolFakeAgent(url, createAgentKey(), secret, { engineId: 'engine-1' })).rejects.toThrow(
     'ENGINE_CLAIMED',
   );
   const rejected = async () =>
-    (await server.ask('{ rejectedAgents { hostname engineId message remedy } }')).rejectedAgents;
+    (await server.graphql('{ rejectedAgents { hostname engineId message remedy } }')).rejectedAgents;
   expect(await rejected()).toMatchObject([
     { engineId: 'engine-1', remedy: expect.stringContaining('/var/lib/docker/engine-id') },
   ]);
@@ -210,15 +211,15 @@ test('an engine that is another host’s is refused: at enrolment, attached, rep
   await (await connect(first)).attach({ engineId: 'engine-1' });
 });
 
-test('a reinstalled agent is told to remove its earlier host, unless that is connected', async () => {
+test('a reinstalled agent gets a hint to remove its earlier host, unless that is connected', async () => {
   const earlier = await enrol('engine-1');
-  const listHosts = async () => (await server.ask('{ hosts { edges { node { name } } } }')).hosts.edges;
+  const listHosts = async () => (await server.graphql('{ hosts { edges { node { name } } } }')).hosts.edges;
   const { name } = (await listHosts())[0].node;
   const secret = await server.createEnrolment();
   const reinstall = () => enrolFakeAgent(url, createAgentKey(), secret, { engineId: 'engine-1' });
   const readRemedy = async (): Promise<string> => {
     await expect(reinstall()).rejects.toThrow('ENGINE_CLAIMED');
-    return (await server.ask('{ rejectedAgents { remedy } }')).rejectedAgents[0].remedy;
+    return (await server.graphql('{ rejectedAgents { remedy } }')).rejectedAgents[0].remedy;
   };
   expect(await readRemedy()).toContain(`skep host revoke ${name} && skep host forget ${name}`);
 
@@ -227,18 +228,20 @@ test('a reinstalled agent is told to remove its earlier host, unless that is con
   expect(await readRemedy()).toMatch(/^if this machine is a copy/);
 
   for (const mutation of ['revokeHost', 'forgetHost'])
-    expect(await server.ask(`mutation { ${mutation}(input: { id: "${earlier.host}" }) { state } }`)).toEqual({
+    expect(
+      await server.graphql(`mutation { ${mutation}(input: { id: "${earlier.host}" }) { state } }`),
+    ).toEqual({
       [mutation]: { state: 'SUCCEEDED' },
     });
   await reinstall();
   expect(await listHosts()).toEqual([{ node: { name } }]);
 });
 
-describe('an agent that is revoked', () => {
+describe('a revoked agent', () => {
   const revoke = (key: AgentKey) =>
-    server.ask(`mutation { revokeHost(input: { id: "${key.host}" }) { state } }`);
+    server.graphql(`mutation { revokeHost(input: { id: "${key.host}" }) { state } }`);
 
-  test('is cut off within a second without a word of its own, and does not come back', async () => {
+  test('is disconnected within a second although it sends nothing, and cannot reconnect', async () => {
     const key = await enrol();
     const agent = await connect(key);
     await agent.attach();
@@ -250,13 +253,13 @@ describe('an agent that is revoked', () => {
     await expect((await connect(key)).attach()).rejects.toThrow('UNAUTHENTICATED');
   });
 
-  test('ends the commands that wait for it, also while an operation holds the host', async () => {
+  test('ends its pending commands, even while an operation locks the host', async () => {
     const key = await enrol();
     const agent = await connect(key);
     await agent.attach();
     await agent.request('report', reportOf('engine-1'));
     const commands = agent.listen();
-    const { initCluster } = await server.ask(
+    const { initCluster } = await server.graphql(
       `mutation { initCluster(input: { host: "${key.host}", name: "x", advertiseAddr: "10.0.0.1", waitSeconds: 0 }) { id state } }`,
     );
     expect(initCluster.state).not.toBe('REFUSED');
@@ -265,7 +268,8 @@ describe('an agent that is revoked', () => {
     // It no longer waits for an answer, but looks whether the effect can be observed; without this it would wait a minute.
     await until(
       async () =>
-        (await server.ask(`{ operation(id: "${initCluster.id}") { state } }`)).operation.state === 'UNKNOWN',
+        (await server.graphql(`{ operation(id: "${initCluster.id}") { state } }`)).operation.state ===
+        'UNKNOWN',
       'the command has ended',
       5_000,
     );

@@ -1,4 +1,5 @@
-// One line on a host: it downloads the agent from the server that it pins, enrols the host and starts the agent.
+// The one-line install command downloads the agent from the pinned server, enrols the host and starts the
+// agent.
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import {
@@ -52,7 +53,7 @@ afterAll(async () => {
 });
 
 const add = async (input = ''): Promise<string> => {
-  const { createEnrolment } = await server.ask(
+  const { createEnrolment } = await server.graphql(
     `mutation { createEnrolment(input: { ${input} }) { installCommand } }`,
   );
   return createEnrolment.installCommand;
@@ -87,11 +88,11 @@ const paste = (line: string, host: string): { said(): string; ended: Promise<unk
 };
 
 const hosts = async (): Promise<{ id: string; name: string; status: string }[]> => {
-  const { hosts: page } = await server.ask('{ hosts { edges { node { id name status } } } }');
+  const { hosts: page } = await server.graphql('{ hosts { edges { node { id name status } } } }');
   return page.edges.map(({ node }: { node: { id: string; name: string; status: string } }) => node);
 };
 
-test('the line installs the agent, and pasted again it updates it and keeps its identity', async () => {
+test('installs the agent, and when run again updates it and keeps its identity', async () => {
   const line = await add('name: "first"');
   const first = paste(line, 'first');
   await until(async () => (await hosts())[0]?.status === 'CONNECTED', 'the host is connected', 30_000).catch(
@@ -121,7 +122,7 @@ test('a server with another key is not trusted, and nothing is installed', async
   expect(existsSync(join(folder, 'second'))).toBe(false);
 });
 
-test('the line fails when it does not get the whole script, and leaves the shell open', async () => {
+test('fails on a truncated script, and leaves the shell open', async () => {
   const line = await add();
   const download = paste(/curl [^|]*/.exec(line)?.[0] ?? '', 'download');
   expect(await download.ended).toBe(0);
@@ -148,7 +149,7 @@ test('the line fails when it does not get the whole script, and leaves the shell
   expect(existsSync(join(folder, 'broken'))).toBe(false);
 });
 
-test('a host that needs the Docker CLI is told so before any download', async () => {
+test('reports a missing Docker CLI before any download', async () => {
   const path = join(folder, 'path-without-docker');
   mkdirSync(path);
   for (const name of ['sh', 'curl'])
@@ -159,7 +160,7 @@ test('a host that needs the Docker CLI is told so before any download', async ()
   expect(refused.said()).toMatch(/^skep: The docker command was not found.*Install the Docker CLI.*\n$/);
 });
 
-test('a host of another server stays with it', async () => {
+test('leaves a host that belongs to another server unchanged', async () => {
   mkdirSync(join(folder, 'elsewhere'));
   writeFileSync(
     join(folder, 'elsewhere/membership.json'),
@@ -172,12 +173,12 @@ test('a host of another server stays with it', async () => {
 
 const update = async (input = ''): Promise<Record<string, any>> =>
   (
-    await server.ask(
+    await server.graphql(
       `mutation { updateAgents(input: { ${input} reason: "a new release" }) { state failure { code message } targets { name state failure { message } } } }`,
     )
   ).updateAgents;
 
-test('an agent is updated by the server only where the host allows it, and is back with the new program', async () => {
+test('the server updates an agent only if the host allows it, and the agent reconnects with the new program', async () => {
   const statusOf = async (name: string): Promise<string | undefined> =>
     (await hosts()).find((host) => host.name === name)?.status;
   const first = paste(await add(), 'first');
@@ -212,7 +213,9 @@ test('an agent is updated by the server only where the host allows it, and is ba
   // Nothing to do.
   expect(await update()).toMatchObject({ state: 'SUCCEEDED' });
   expect(supervised.said().match(/agent starts/g)).toHaveLength(2);
-  const { operations } = await server.ask('{ operations(first: 1) { edges { node { action reason } } } }');
+  const { operations } = await server.graphql(
+    '{ operations(first: 1) { edges { node { action reason } } } }',
+  );
   expect(operations.edges[0].node).toEqual({ action: 'updateAgents', reason: 'a new release' });
 });
 
@@ -241,7 +244,7 @@ const replaceSetting = (host: string, name: string, value: string): void => {
   writeFileSync(path, readFileSync(path, 'utf8').replace(new RegExp(`^${name}=.*`, 'm'), `${name}=${value}`));
 };
 
-test('the line sets the addresses of all servers, and keeps those that the operator added', async () => {
+test('sets the addresses of all servers, and keeps those that the operator added', async () => {
   const [own, other] = serverUrls;
   expect(await addHost('addresses')).toContain(`SKEP_AGENT_SERVER=${own},${other}\n`);
   replaceSetting('addresses', 'SKEP_AGENT_SERVER', `"${own?.replace('/agent', '')}, wss://[::1]:1/agent"`);
@@ -252,7 +255,7 @@ test('the line sets the addresses of all servers, and keeps those that the opera
 
 test('a host that lacks the address of a server is a problem until it has it', async () => {
   const failoverProblems = async (): Promise<{ cause: string }[]> =>
-    (await server.ask('{ problems { kind cause } }')).problems.filter(
+    (await server.graphql('{ problems { kind cause } }')).problems.filter(
       ({ kind }: { kind: string }) => kind === 'NO_FAILOVER',
     );
   await addHost('failover');
@@ -273,7 +276,7 @@ test('a host that lacks the address of a server is a problem until it has it', a
   await repaired.ended;
 });
 
-test('allow adds to the rights of a host, and takes comma-separated lists', async () => {
+test('allow adds to the permissions of a host, and accepts comma-separated lists', async () => {
   await addHost('added');
   replaceSetting('added', 'SKEP_AGENT_ALLOW', 'reads,update');
   const { output, settings } = await install(
@@ -285,7 +288,7 @@ test('allow adds to the rights of a host, and takes comma-separated lists', asyn
   await expect(add('allow: ["update,root"]')).rejects.toThrow('use services, services:privileged,');
 });
 
-test('SKEP_ALLOW replaces the rights of a host, and says what it removes', async () => {
+test('SKEP_ALLOW replaces the permissions of a host, and prints what it removes', async () => {
   await addHost('replaced');
   replaceSetting('replaced', 'SKEP_AGENT_ALLOW', 'default,update,exec');
   const { output, settings } = await install(`export SKEP_ALLOW=default; ${await add()}`, 'replaced');
@@ -293,7 +296,7 @@ test('SKEP_ALLOW replaces the rights of a host, and says what it removes', async
   expect(output).toContain('SKEP_ALLOW removes update,exec');
 });
 
-test('the line removes the setting of a CA file that no longer exists', async () => {
+test('removes the setting of a CA file that no longer exists', async () => {
   await addHost('moved');
   appendFileSync(join(folder, 'moved.env'), `SKEP_AGENT_CA_FILE=${join(folder, 'moved/ca.pem')}\n`);
   const { output, settings } = await install(await add(), 'moved');

@@ -1,4 +1,4 @@
-// The journal across crashes: torn ends, damage, compaction, a full disk.
+// Tests the journal across crashes: torn writes, corruption, compaction and a full disk.
 import { appendFileSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -19,7 +19,7 @@ const command = { kind: 'UpdateNode', argsHash: 'h', args: { node: 'n' } };
 const done: Completion = { outcome: 'DONE', result: { changed: true } };
 const day = 24 * 3600 * 1000;
 
-test('what was written is there again', () => {
+test('restores what was written', () => {
   const first = openJournal({ folder });
   first.accepted('a', command);
   first.accepted('b', command);
@@ -53,7 +53,7 @@ test('values of driver options that an earlier version wrote are removed at the 
   expect(readFileSync(path, 'utf8')).toContain('"Options":{"token":"[redacted]"}');
 });
 
-test('at whatever byte the last append was cut, everything before it stands', () => {
+test('keeps all earlier entries, at whichever byte the last append was cut', () => {
   const journal = openJournal({ folder });
   journal.accepted('a', command);
   journal.started('a');
@@ -75,7 +75,7 @@ test('at whatever byte the last append was cut, everything before it stands', ()
   );
 });
 
-test('damage before the last line is not passed over', () => {
+test('does not ignore corruption before the last line', () => {
   const journal = openJournal({ folder });
   journal.accepted('a', command);
   writeFileSync(path, `${readFileSync(path, 'utf8').replace('accepted', 'acc\u0000pted')}`);
@@ -83,7 +83,7 @@ test('damage before the last line is not passed over', () => {
   expect(() => openJournal({ folder })).toThrow('line 1 is damaged');
 });
 
-test('a result goes seven days after it was confirmed, never before', () => {
+test('removes a result seven days after its confirmation, never earlier', () => {
   let time = 0;
   const journal = openJournal({ folder, now: () => time });
   for (const id of ['confirmed', 'unconfirmed']) {
@@ -105,7 +105,7 @@ test('a result goes seven days after it was confirmed, never before', () => {
   expect(later.interrupted()).toEqual(['interrupted']);
 });
 
-test('a long journal is made short while it is in use', () => {
+test('compacts a long journal while it is in use', () => {
   let time = 0;
   const journal = openJournal({ folder, now: () => time });
   const large = { ...command, args: 'x'.repeat(100_000) };
@@ -119,7 +119,7 @@ test('a long journal is made short while it is in use', () => {
   expect(openJournal({ folder, now: () => time }).get('c44')).toBeDefined();
 });
 
-test('of those that the server has confirmed the newest ten thousand are kept, and all that it has not', () => {
+test('retains the newest ten thousand confirmed commands, and all unconfirmed ones', () => {
   const first = openJournal({ folder });
   first.accepted('open', command);
   first.started('open');
@@ -139,7 +139,7 @@ test('of those that the server has confirmed the newest ten thousand are kept, a
   expect(journal.unconfirmed()).toEqual([{ id: 'open', completion: done }]);
 });
 
-test('one that nothing is left out of is not written anew', () => {
+test('does not rewrite a journal that has nothing to drop', () => {
   const first = openJournal({ folder });
   first.accepted('a', command);
   first.close();
@@ -148,7 +148,7 @@ test('one that nothing is left out of is not written anew', () => {
   expect(statSync(path).ino).toBe(before.ino);
 });
 
-test('a closed journal writes into nobody’s file', () => {
+test('a closed journal does not write into another file', () => {
   const journal = openJournal({ folder });
   journal.close();
   expect(() => journal.accepted('a', command)).toThrow('closed');

@@ -1,4 +1,4 @@
-// The link: who is trusted with what, and what happens when a connection breaks.
+// Tests the agent's connection: what each side trusts, and what happens when it breaks.
 import { existsSync, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
 import type { ServerResponse } from 'node:http';
 import { tmpdir } from 'node:os';
@@ -56,7 +56,7 @@ async function start(environment: Record<string, string> = {}, dialled?: Dialled
   return agent;
 }
 
-test('an agent enrols, comes back as its host, attaches, reports and listens', async () => {
+test('an agent enrols, reconnects as its host, attaches, reports and listens', async () => {
   await start();
   await until(() => server.heardOf('report').length > 0 && server.heardOf('commands').length > 0, 'a report');
   expect(server.heardOf('enrol')[0]?.input).toMatchObject({
@@ -76,7 +76,7 @@ test('an agent enrols, comes back as its host, attaches, reports and listens', a
   expect(lines.join('')).not.toContain('c2VjcmV0');
 });
 
-test('what was dialled before is taken up; not under a name that is no longer its own', async () => {
+test('reuses a connection opened earlier, unless its identity has changed since', async () => {
   const early = () => dial({ url: server.url, binding: 'none', version: '0.0.0', host: '' });
   await start({}, early());
   await until(() => server.heardOf('commands').length > 0, 'attached');
@@ -95,7 +95,7 @@ test('what was dialled before is taken up; not under a name that is no longer it
   await until(() => server.connections() === 1, 'the first one is closed');
 });
 
-test('an agent that is stopped while it dials ends, and stays no longer with the server', async () => {
+test('an agent that is stopped while connecting exits and does not stay connected', async () => {
   const first = await start();
   await until(() => server.heardOf('commands').length > 0, 'attached');
   await first.stop(0);
@@ -141,7 +141,7 @@ test('a server with another key than the pinned one never sees the enrolment sec
   expect(existsSync(join(folder, 'state', 'membership.json'))).toBe(false);
 });
 
-test('a server that does not prove its pinned key is told nothing', async () => {
+test('sends nothing to a server that does not prove its pinned key', async () => {
   server.mode.forge = true;
   await start();
   await until(() => server.inits.length > 1, 'a second try');
@@ -159,7 +159,7 @@ test('an enrolled agent refuses another server and ignores a new enrolment', asy
   expect(server.heard).toEqual([]);
 });
 
-test('a broken enrolment keeps the key pair', async () => {
+test('an interrupted enrolment keeps the key pair', async () => {
   server.mode.refuseAttach = true;
   const first = await start();
   await until(() => server.heardOf('enrol').length > 0, 'a try');
@@ -172,7 +172,7 @@ test('a broken enrolment keeps the key pair', async () => {
 });
 
 test.each([undefined, 1000, 1001, 4403])(
-  'after a close (%s) it connects, attaches and reports anew',
+  'after a close (%s) it connects, attaches and reports again',
   async (code) => {
     await start();
     await until(() => server.heardOf('commands').length === 1, 'the first subscription');
@@ -187,7 +187,7 @@ test.each([undefined, 1000, 1001, 4403])(
   },
 );
 
-test('a server that falls silent is left after two heartbeats', async () => {
+test('disconnects from a silent server after two heartbeats', async () => {
   await server.close();
   server = await startStandInServer(join(folder, 'server.sock'), { heartbeatSeconds: 1 });
   await start();
@@ -210,7 +210,7 @@ test('the report is sent only when something changed', async () => {
   });
 });
 
-test('an engine that ended its events was away, also when it answers whenever it is asked', async () => {
+test('treats the end of the event stream as an engine outage, even if every request succeeds', async () => {
   const streams: ServerResponse[] = [];
   engine.answers['GET /events'] = (_, response) => {
     response.flushHeaders();

@@ -1,4 +1,4 @@
-// Secrets and the log: whatever way one is logged, it does not come out.
+// A secret never appears in the log, however it is logged.
 import { expect, test } from 'vitest';
 import { createLog } from '../../agent/log.ts';
 import { redactText } from '../../shared/redact.ts';
@@ -22,7 +22,7 @@ test('no way of logging a secret prints it', () => {
   for (const line of lines) expect(() => JSON.parse(line)).not.toThrow();
 });
 
-test('a secret without a form is taken out as it is, in JSON and in a URL', () => {
+test('redacts a secret without a known format verbatim, in JSON and in a URL', () => {
   const secret = 'a"b/c d';
   const text = `raw ${secret}, json ${JSON.stringify({ secret })}, url ${encodeURIComponent(secret)}`;
   expect(redactText(text, [secret, ''])).toBe('raw [redacted], json {"secret":"[redacted]"}, url [redacted]');

@@ -1,4 +1,4 @@
-// Networks, secrets and configs as an agent carries them out on a simulated engine: what is answered, and never a value.
+// Executes network, secret and config commands on a simulated engine. Results never contain a value.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -31,7 +31,7 @@ afterAll(async () => {
   rmSync(folder, { recursive: true });
 });
 
-test('a network is made, told with its addresses, removed, and removed again', async () => {
+test('a network is created, reported with its addresses, removed, and removed again', async () => {
   const { networkId } = await execute({
     kind: 'CreateNetwork',
     name: 'app',
@@ -69,7 +69,7 @@ test('a network is made, told with its addresses, removed, and removed again', a
 test.each([
   ['CreateSecret', 'ReadSecrets', { kind: 'RemoveSecret', secret: '' }],
   ['CreateConfig', 'ReadConfigs', { kind: 'RemoveConfig', config: '' }],
-] as const)('%s: the value goes to the engine, and no read brings it back', async (create, read, remove) => {
+] as const)('%s: the value is sent to the engine, and no read returns it', async (create, read, remove) => {
   const value = Buffer.from('hush').toString('base64');
   const { id } = await execute({ kind: create, name: 'kept', value, labels: [] });
   const answer = await execute({ kind: read });

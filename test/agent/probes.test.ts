@@ -1,4 +1,4 @@
-// Probes between agents: only who has the nonce answers and is answered, for as long as was asked, and no longer.
+// Probes between agents work only between peers that have the nonce, and only for the requested duration.
 import { createSocket, type Socket as UdpSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
@@ -31,7 +31,7 @@ const send = async (points: readonly ProbePoint[], more: Partial<Probe> & { with
   return (await sendProbes({ nonce: own, probes, timeoutMs })).map(({ outcome }) => outcome);
 };
 
-it('answers by TCP and UDP who has the nonce, on the address that was asked for and on no other', async () => {
+it('responds over TCP and UDP to a peer with the nonce, only on the requested address', async () => {
   const points = bothAt(await reservePort());
   const states = await listener.answer({ nonce, points, seconds: 10 });
   expect(states.map(({ state }) => state)).toEqual(['LISTENING', 'LISTENING']);
@@ -40,7 +40,7 @@ it('answers by TCP and UDP who has the nonce, on the address that was asked for 
   expect(await send(elsewhere)).toEqual(['REFUSED', 'REFUSED']);
 });
 
-it('a stranger is not answered, and does not answer for the agent', async () => {
+it('a peer without the nonce gets no response, and cannot respond in place of the agent', async () => {
   const points = bothAt(await reservePort());
   await listener.answer({ nonce, points, seconds: 10 });
   expect(await send(points, { with: 'another nonce' })).toEqual(['CONNECTED', 'SILENT']);
@@ -68,7 +68,7 @@ it('nothing is amplified, and the nonce itself does not cross the network', () =
   }
 });
 
-it('ends when the time is over, and when it is told to', async () => {
+it('stops listening on timeout and on request', async () => {
   const points = bothAt(await reservePort());
   await listener.answer({ nonce, points, seconds: 0.2 });
   await until(
@@ -81,7 +81,7 @@ it('ends when the time is over, and when it is told to', async () => {
   expect(await send(points)).toEqual(['REFUSED', 'REFUSED']);
 });
 
-it('two preflights ask of one port at once, and the end of one leaves the other', async () => {
+it('two preflights share a port, and ending one does not affect the other', async () => {
   const points = bothAt(await reservePort());
   const second = 'another preflight';
   for (const of of [nonce, second]) {
@@ -93,7 +93,7 @@ it('two preflights ask of one port at once, and the end of one leaves the other'
   expect(await send(points, { with: second })).toEqual(['ANSWERED', 'ANSWERED']);
 });
 
-it('says what holds a port, and which address is not the host’s; a port that is held is connected to and told nothing', async () => {
+it('reports what occupies a port and which address is not the host’s; connects to an occupied port without sending data', async () => {
   const port = await reservePort();
   const heard: Buffer[] = [];
   const server = createServer((socket) => socket.on('data', (bytes) => heard.push(bytes)));
@@ -110,7 +110,7 @@ it('says what holds a port, and which address is not the host’s; a port that i
   expect(heard).toEqual([]);
 });
 
-it('a probe from an address that is not the host’s fails with the system’s word', async () => {
+it('a probe from an address that is not the host’s fails with the system error', async () => {
   const points = bothAt(await reservePort());
   const probes = points.map((point) => ({ ...point, source: '203.0.113.5', greet: true }));
   expect(await sendProbes({ nonce, probes, timeoutMs })).toEqual([
@@ -119,7 +119,7 @@ it('a probe from an address that is not the host’s fails with the system’s w
   ]);
 });
 
-it('a probe to an address without a route fails, and nothing is thrown past it', async () => {
+it('a probe to an unroutable address fails without an uncaught exception', async () => {
   // Link-local without an interface: the kernel knows no way there, and nothing leaves this machine.
   const points = bothAt(await reservePort()).map((point) => ({ ...point, address: 'fe80::1' }));
   const probes = points.map((point) => ({ ...point, source: null, greet: true }));
@@ -129,7 +129,7 @@ it('a probe to an address without a route fails, and nothing is thrown past it',
   ]);
 });
 
-it('what is no IP address or no port is told so', async () => {
+it('reports an invalid IP address or port', async () => {
   // The system would read `127.1` as a loopback address, without asking a DNS server.
   const points = [
     ...bothAt(0),
@@ -141,7 +141,7 @@ it('what is no IP address or no port is told so', async () => {
   expect(states.map(({ state }) => state)).toEqual(points.map(() => 'FAILED'));
 });
 
-it('who connects and talks nonsense is hung up on', async () => {
+it('disconnects a peer that sends garbage', async () => {
   const [point] = bothAt(await reservePort());
   if (!point) throw new Error('no point');
   await listener.answer({ nonce, points: [point], seconds: 10 });
@@ -154,7 +154,7 @@ it('who connects and talks nonsense is hung up on', async () => {
   expect(answered).toEqual([]);
 });
 
-it('a refusal of an engine is believed only when it lasts: one that has just begun listens a moment later', async () => {
+it('reports an engine’s refused connection only if it persists, because a starting engine listens a moment later', async () => {
   const port = await reservePort();
   const [point] = bothAt(port);
   if (!point) throw new Error('no point');

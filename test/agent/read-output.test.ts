@@ -1,10 +1,10 @@
-// The output of a program in a task whose reader is slow.
+// Reads the output of a program in a task when the consumer is slow.
 import { PassThrough } from 'node:stream';
 import { expect, it } from 'vitest';
 import { readOutput } from '../../agent/streams/read-output.ts';
 import { until } from '../support/until.ts';
 
-it('is taken from the engine when the program ends, which would throw it away', async () => {
+it('drains the output when the program exits, because the engine would discard it', async () => {
   const program = new PassThrough();
   let runs = true;
   const output = readOutput(program, async () => runs);

@@ -1,4 +1,4 @@
-// RecoverSwarm at the agent: the engine would begin a healthy swarm anew, so the agent looks first.
+// The engine would reinitialize even a healthy swarm, so the agent checks before it runs RecoverSwarm.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -51,11 +51,11 @@ afterAll(async () => {
   rmSync(folder, { recursive: true });
 });
 
-it('refuses another membership than the one named', async () => {
+it('refuses a membership other than the named one', async () => {
   await expect(run(0, 'another')).rejects.toMatchObject({ outcome: 'REFUSED', code: 'NOT_IN_SWARM' });
 });
 
-it('refuses a host that is no manager', async () => {
+it('refuses a host that is not a manager', async () => {
   const read = await executes[0]?.({ kind: 'ReadJoinToken', role: 'worker' });
   const { token } = Object(read?.result);
   const joined = await executes[1]?.({
@@ -75,7 +75,7 @@ it('refuses an engine that sees a leader', async () => {
   expect(forced()).toHaveLength(1);
 });
 
-it('begins a swarm without a leader anew', async () => {
+it('reinitializes a swarm without a leader', async () => {
   const [first, second] = world.clusters()[0]?.nodes ?? [];
   const update = (role: 'manager') =>
     executes[0]?.({

@@ -1,4 +1,4 @@
-// What of a service reaches into hosts, as the agent judges it: what needs leave, and what nobody gets.
+// The agent's policy for host access by services: what needs an opt-in, and what is never allowed.
 import { mkdtempSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -71,7 +71,7 @@ test('the engine’s socket is mounted where the host and the caller both allow 
   expect(refusal(() => rules.check(socket, none, mayControl))).toMatch(/services:engine.*service:engine/);
 });
 
-test('nor a link to it', () => {
+test('a symlink to it is never mounted either', () => {
   const folder = mkdtempSync(join(tmpdir(), 'skep-rules-'));
   symlinkSync('/run', join(folder, 'link'));
   expect(refusal(() => rules.check(mounting(join(folder, 'link')), none, may))).toContain(
@@ -81,7 +81,7 @@ test('nor a link to it', () => {
 });
 
 test.each(['/srv', '/srv/data', '/opt/other', '/opt/engine2', '/var/log', '/run/other'])(
-  '«%s» is mounted with leave of both',
+  '«%s» is mounted if both allow it',
   (source) => {
     expect(refusal(() => rules.check(mounting(source), none, may))).toBeNull();
     expect(refusal(() => rules.check(mounting(source), none, mayNot))).toContain(
@@ -112,7 +112,7 @@ test.each([
       ],
     }),
   ],
-])('%s needs leave', (_, spec) => {
+])('%s needs an opt-in', (_, spec) => {
   const hosts = new Set(['host', 'abc']);
   expect(rules.describeHostAccess(spec, hosts)).not.toEqual([]);
   expect(refusal(() => plain.check(spec, hosts, may))).toContain('services:privileged');
@@ -137,7 +137,7 @@ test.each([
   expect(refusal(() => plain.check(spec, none, all))).toContain('this agent does not allow');
 });
 
-test('what stays in its container needs none', () => {
+test('settings that stay inside the container need no opt-in', () => {
   const spec = container(
     { Mounts: [{ Type: 'volume', Source: 'data', Target: '/data' }], Privileges: { NoNewPrivileges: true } },
     { Networks: [{ Target: 'net' }] },

@@ -1,4 +1,5 @@
-// TLS between agent and server: whose proof is bound to which connection, and that nobody in between can pass it on.
+// TLS between agent and server: each proof is bound to its connection, so that a man in the middle cannot
+// forward it.
 import { mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -62,7 +63,7 @@ const start = async (environment: Record<string, string>): Promise<void> => {
 };
 
 const hosts = async (): Promise<{ status: string }[]> => {
-  const { hosts: page } = await server.ask('{ hosts { edges { node { id status } } } }');
+  const { hosts: page } = await server.graphql('{ hosts { edges { node { id status } } } }');
   return page.edges.map(({ node }: { node: { status: string } }) => node);
 };
 const isAttached = async (): Promise<boolean> => (await hosts())[0]?.status === 'CONNECTED';
@@ -77,12 +78,12 @@ const relay = async (to = server.app.port): Promise<TlsRelay> => {
   return started;
 };
 
-test('an agent enrols and attaches over TLS with a certificate that nobody has signed', async () => {
+test('an agent enrols and attaches over TLS with a self-signed certificate', async () => {
   await start({ SKEP_AGENT_ENROLMENT: await server.createEnrolment() });
   await until(isAttached, 'the agent is attached');
 });
 
-test('somebody who relays between two TLS connections hears no enrolment secret', async () => {
+test('a relay between two TLS connections never sees the enrolment secret', async () => {
   const secret = await server.createEnrolment();
   const between = await relay();
   await start({ SKEP_AGENT_SERVER: agentUrl(between.port), SKEP_AGENT_ENROLMENT: secret });
@@ -93,7 +94,7 @@ test('somebody who relays between two TLS connections hears no enrolment secret'
   expect(await hosts()).toEqual([]);
 });
 
-test('an enrolled agent is not attached through somebody in between, and is attached without', async () => {
+test('an enrolled agent does not attach through a relay, but attaches directly', async () => {
   await start({ SKEP_AGENT_ENROLMENT: await server.createEnrolment() });
   await until(isAttached, 'the agent is attached');
   await agents.pop()?.stop(0);
@@ -108,7 +109,7 @@ test('an enrolled agent is not attached through somebody in between, and is atta
   await until(isAttached, 'the agent is attached');
 });
 
-test('the server does not take a proof that was given on another TLS connection', async () => {
+test('the server refuses a proof from another TLS connection', async () => {
   const key = await enrolFakeAgent(agentUrl(), createAgentKey(), await server.createEnrolment());
   const between = await relay();
   // An agent that would not look at the server's proof: its own is refused all the same.
@@ -118,7 +119,7 @@ test('the server does not take a proof that was given on another TLS connection'
   await expect(straight.attach()).resolves.toMatchObject({ host: key.host });
 });
 
-test('an agent that asks for no binding is refused where there is TLS and no proxy', async () => {
+test('an agent that requests no binding is refused if there is TLS and no proxy', async () => {
   const key = await enrolFakeAgent(agentUrl(), createAgentKey(), await server.createEnrolment());
   await expect(connectFakeAgent(agentUrl(), key, { binding: 'none' })).rejects.toThrow('closed 4403');
   await expect(connectFakeAgent(agentUrl(), key, { maxVersion: 'TLSv1.2' })).rejects.toThrow('closed 4403');
@@ -139,7 +140,7 @@ test('SKEP_AGENT_CA_FILE makes the agent trust a certificate that is not from a 
   await until(isAttached, 'the agent is attached');
 });
 
-test('behind a proxy that ends the TLS the agent has to be told, and then trusts by certificate', async () => {
+test('behind a TLS-terminating proxy the agent must be configured for it, and then verifies the certificate', async () => {
   await server.app.close();
   const env = { SKEP_TLS: 'self-signed', SKEP_BEHIND_PROXY: 'yes' };
   server = await startSecureApp(folder, env, server.adminKey);
@@ -163,7 +164,7 @@ test('behind a proxy that ends the TLS the agent has to be told, and then trusts
   expect(await hosts()).toEqual([]);
 });
 
-test('an attach that was overheard is worth nothing on another connection', async () => {
+test('a captured attach is useless on another connection', async () => {
   const key = await enrolFakeAgent(agentUrl(), createAgentKey(), await server.createEnrolment());
   const first = await connectFakeAgent(agentUrl(), key);
   let overheard = '';
@@ -177,7 +178,7 @@ test('an attach that was overheard is worth nothing on another connection', asyn
   await expect(second.attach({ signature: overheard })).rejects.toThrow('UNAUTHENTICATED');
 });
 
-test('an agent with another pin tells its enrolment to nobody', async () => {
+test('an agent with another pin does not send its enrolment', async () => {
   const secret = await server.createEnrolment();
   const wrong = `${secret.split('.').slice(0, 2).join('.')}.${'A'.repeat(43)}`;
   await start({ SKEP_AGENT_ENROLMENT: wrong });
@@ -188,11 +189,11 @@ test('an agent with another pin tells its enrolment to nobody', async () => {
   expect(await hosts()).toEqual([]);
 });
 
-test('callers: https with the certificate that the server made, kept for the next start', async () => {
+test('clients: https with the server’s generated certificate, which is reused at the next start', async () => {
   expect(server.app.url).toMatch(/^https:/);
   expect(statSync(join(folder, 'data/tls.pem')).mode & 0o777).toBe(0o600);
-  expect(await server.ask('{ viewer { name } }')).toEqual({ viewer: { name: 'first admin' } });
-  const { createEnrolment } = await server.ask('mutation { createEnrolment(input: {}) { command } }');
+  expect(await server.graphql('{ viewer { name } }')).toEqual({ viewer: { name: 'first admin' } });
+  const { createEnrolment } = await server.graphql('mutation { createEnrolment(input: {}) { command } }');
   expect(createEnrolment.command).toContain(`wss://127.0.0.1:${server.app.port}/agent`);
   const other = await openCertificate({ kind: 'self-signed' }, mkdtempSync(join(folder, 'other-')), [
     '127.0.0.1',
@@ -217,7 +218,7 @@ const ownCertificate = async (): Promise<void> => {
   writeFileSync(join(folder, 'own.key'), made?.key ?? '');
 };
 
-test('callers and agents: a certificate of the operator’s own, read again when told', async () => {
+test('clients and agents: the operator’s own certificate, reloaded on request', async () => {
   await server.app.close();
   await ownCertificate();
   const env = { SKEP_TLS_CERT: join(folder, 'own.crt'), SKEP_TLS_KEY: join(folder, 'own.key') };

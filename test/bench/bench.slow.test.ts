@@ -32,13 +32,13 @@ describe('a row', () => {
     { ours: 20, reference: 20 },
   ];
 
-  it('refuses what is no measurement', () => {
+  it('refuses an invalid measurement', () => {
     expect(() => summarizeSamples(row('ratio', 1), [])).toThrow(RangeError);
     expect(() => summarizeSamples(row('ratio', 1), [{ ours: 1, reference: 0 }])).toThrow(RangeError);
     expect(() => summarizeSamples(row('ours', 1), [{ ours: Number.NaN, reference: 0 }])).toThrow(RangeError);
   });
 
-  it('is held against its goal by ratio, difference or itself', () => {
+  it('is compared with its goal as a ratio, a difference or an absolute value', () => {
     expect(summarizeSamples(row('ratio', 2), samples)).toMatchObject({
       ours: 20,
       reference: 10,
@@ -54,7 +54,7 @@ describe('a row', () => {
     expect(summarizeSamples(row('ours', 19.9), samples).holds).toBe(false);
   });
 
-  it('has its sides take turns', async () => {
+  it('alternates between its sides', async () => {
     const order: string[] = [];
     const side = (name: string) => async () => order.push(name);
     await runAlternating(3, { ours: side('a'), reference: side('b') });
@@ -63,7 +63,7 @@ describe('a row', () => {
 });
 
 describe('npm run bench', () => {
-  it('knows its measures apart', () => {
+  it('has distinct measures', () => {
     const ids = measures.flatMap(({ rows }) => rows.map(({ id }) => id));
     expect(new Set(ids).size).toBe(ids.length);
     expect(ids.filter((id) => !/^[a-z][a-zA-Z0-9]*$/.test(id))).toEqual([]);
@@ -71,7 +71,7 @@ describe('npm run bench', () => {
     expect(lines.length).toBeLessThanOrEqual(15);
   });
 
-  it('refuses a measure that there is not', () => {
+  it('refuses an unknown measure', () => {
     const { status, stdout } = bench('--short', '--only', 'nothing');
     expect({ status, stdout }).toMatchObject({
       status: 1,
@@ -103,7 +103,7 @@ describe('bench/README.md', () => {
     );
   });
 
-  it('shows what bench/results.json has (npm run bench -- --readme writes it anew)', () => {
+  it('matches bench/results.json (npm run bench -- --readme regenerates it)', () => {
     const results = readResults();
     if (results) expect(replaceResultsTable(readme, results)).toBe(readme);
   });

@@ -1,4 +1,4 @@
-// What Docker lacks, and what scripts build on: JSON, names, contexts, completion, help.
+// The CLI features that Docker lacks and that scripts rely on: JSON, names, contexts, completion and help.
 import { spawnSync } from 'node:child_process';
 import { chmodSync, existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -31,14 +31,14 @@ describe('skep, on SIMULATED engines', () => {
   };
 
   const rename = async (name: string): Promise<void> => {
-    const [{ id }] = (await system.ask('{ clusters { id } }')).clusters;
-    await system.ask(
+    const [{ id }] = (await system.graphql('{ clusters { id } }')).clusters;
+    await system.graphql(
       'mutation($id: ID!, $name: String!) { renameCluster(input: { cluster: $id, name: $name }) { state } }',
       { id, name },
     );
   };
 
-  it('every list and every act prints one JSON document', async () => {
+  it('every list and every action prints one JSON document', async () => {
     await type('secret create json -', { input: 'a value' });
     for (const line of [
       'node ls',
@@ -78,7 +78,7 @@ describe('skep, on SIMULATED engines', () => {
     expect(JSON.parse(refused.out)).toMatchObject({ state: 'REFUSED', failure: { code: 'NODE_IS_MANAGER' } });
   });
 
-  it('a drain takes the tasks away; the operation tells its steps', async () => {
+  it('a drain moves the tasks, and the operation shows its steps', async () => {
     expect(await type(`drain ${second} ${third} --deadline 2m --reason 'new disks'`)).toBe(
       `${second}\n${third}\n`,
     );
@@ -90,7 +90,7 @@ describe('skep, on SIMULATED engines', () => {
     await type(`node update --availability active ${second} ${third}`);
   });
 
-  it('the same idempotency key is the same act', async () => {
+  it('the same idempotency key yields the same operation', async () => {
     const line = `node update --label-add once=1 ${second} --idempotency-key one --format json`;
     const ids = [JSON.parse(await type(line)).id, JSON.parse(await type(line)).id];
     expect(ids[0]).toBe(ids[1]);
@@ -99,7 +99,7 @@ describe('skep, on SIMULATED engines', () => {
     expect(other.err).toContain('IDEMPOTENCY_CONFLICT');
   });
 
-  it('watch tells what changes, and goes on from a cursor', async () => {
+  it('watch prints changes, and resumes from a cursor', async () => {
     const seen = skep.start('watch nodes --count 1');
     let told = { out: '', err: '' };
     seen.stdout?.setEncoding('utf8').on('data', (text: string) => {
@@ -126,7 +126,7 @@ describe('skep, on SIMULATED engines', () => {
     });
   });
 
-  it('the history is asked by node, action, actor and time, and followed', async () => {
+  it('the audit log can be filtered by node, action, actor and time, and followed', async () => {
     const records = JSON.parse(
       await type(`audit --node ${second} --action updateNodeLabels --since 1h --format json`),
     );
@@ -156,7 +156,7 @@ describe('skep, on SIMULATED engines', () => {
     for (const line of out.trimEnd().split('\n')) expect(JSON.parse(line).action).toBe('renameHost');
   });
 
-  it('keys: made once, used, revoked', async () => {
+  it('keys are created once, used and revoked', async () => {
     const made = await skep('key create ci --role operator --expires 30d -q');
     expect(made).toMatchObject({ code: 0, err: '' });
     const key = made.out.trim();
@@ -168,7 +168,7 @@ describe('skep, on SIMULATED engines', () => {
     expect(await skep('node ls', { env })).toMatchObject({ code: 5 });
   });
 
-  it('clusters: named by name or id, and said when there are several ways', async () => {
+  it('clusters are selected by name or id, and ambiguity is reported', async () => {
     const [cluster] = JSON.parse(await type('cluster ls --format json'));
     for (const name of ['test', cluster.id, cluster.id.slice(0, 6)])
       expect(JSON.parse(await type(`cluster show ${name} --format json`)).id).toBe(cluster.id);
@@ -186,7 +186,7 @@ describe('skep, on SIMULATED engines', () => {
       file = join(own.env.XDG_CONFIG_HOME ?? '', 'skep/contexts.json');
     });
 
-    it('keep a key from standard input in a file of its owner’s, and never show it', async () => {
+    it('store a key from standard input in an owner-only file, and never show it', async () => {
       const key = system.server.adminKey;
       const server = new URL(system.server.url).origin;
       expect(await own(`context create lab --server ${server}`, { input: `${key}\n` })).toEqual({
@@ -220,7 +220,7 @@ describe('skep, on SIMULATED engines', () => {
       expect(await own('context use lab')).toMatchObject({ code: 0 });
     });
 
-    it('warn of a server to which the key would go in clear', async () => {
+    it('warn if the key would be sent unencrypted', async () => {
       for (const [server, warns] of [
         ['http://skep.example.org', true],
         ['http://127.skep.example.org', true],
@@ -238,7 +238,7 @@ describe('skep, on SIMULATED engines', () => {
       expect(await own('context rm clear')).toMatchObject({ code: 0 });
     });
 
-    it('give their key to no other server', async () => {
+    it('never send their key to another server', async () => {
       for (const [line, env] of [
         [`node ls --server ${system.server.url}`, {}],
         ['node ls', { SKEP_SERVER: system.server.url }],
@@ -257,7 +257,7 @@ describe('skep, on SIMULATED engines', () => {
       expect(err).toContain(`chmod 600 ${file}`);
     });
 
-    it('say which host self is', async () => {
+    it('define which host is self', async () => {
       const self = async (env: NodeJS.ProcessEnv) =>
         JSON.parse((await own('node inspect self', { env })).out)[0].Description.Hostname;
       expect(await self({})).toBe(first);
@@ -269,7 +269,7 @@ describe('skep, on SIMULATED engines', () => {
   });
 
   describe('secrets', () => {
-    it('are in no list of processes: neither among the arguments nor, with a file, in the environment', async () => {
+    it('never appear in the process list: not in the arguments nor, with a file, in the environment', async () => {
       const file = join(system.dir, 'admin.key');
       writeFileSync(file, system.server.adminKey, { mode: 0o600 });
       const own = createCliRunner(system.dir, { SKEP_SERVER: system.server.url, SKEP_KEY_FILE: file });
@@ -285,7 +285,7 @@ describe('skep, on SIMULATED engines', () => {
       await new Promise((resolve) => child.once('close', resolve));
     });
 
-    it('are taken by no flag, and cut out of what is said about one that was typed', async () => {
+    it('are accepted by no flag, and are redacted from the error if one is typed', async () => {
       for (const line of [
         'node ls --key skep_key_12345678_abcdefghijklmnop',
         'node ls --key=skep_key_12345678_abcdefghijklmnop',
@@ -299,7 +299,7 @@ describe('skep, on SIMULATED engines', () => {
       }
     });
 
-    it('of services come from a file, byte by byte, and never back', async () => {
+    it('of services are read from a file byte for byte, and never returned', async () => {
       const file = join(system.dir, 'value');
       writeFileSync(file, 'super secret words');
       const made = await skep(`secret create of-file ${file} --label team=a`);
@@ -310,7 +310,7 @@ describe('skep, on SIMULATED engines', () => {
       expect(await skep('secret create nothing /nosuch')).toMatchObject({ code: 2 });
     });
 
-    it('that are shown once go into a new file of the owner’s', async () => {
+    it('that are shown once are written to a new owner-only file', async () => {
       const { env } = skep;
       const path = join(env.HOME ?? '', 'made.key');
       const made = await skep('key create into-file --output made.key');
@@ -335,7 +335,7 @@ describe('skep, on SIMULATED engines', () => {
     });
   });
 
-  it('completion: the script runs in bash and gives commands, flags and names of nodes', async () => {
+  it('completion: the script runs in bash and completes commands, flags and node names', async () => {
     const bin = join(system.dir, 'skep');
     writeFileSync(bin, `#!/bin/sh\nexec '${process.execPath}' '${skepFile}' "$@"\n`, { mode: 0o755 });
     const { out } = await skep('completion bash');
@@ -368,7 +368,7 @@ __skep_complete 2>/dev/null; printf '%s\\n' "\${COMPREPLY[@]}"`;
     await rename('test');
   });
 
-  it('a name with control characters commands no terminal and makes up no line', async () => {
+  it('a name with control characters cannot control the terminal or forge a line', async () => {
     await rename('\u001b[2J\u009b2J\nmade up\u202e');
     const shown = String.raw`\u001b[2J\u009b2J\u000amade up\u202e`;
     const table = await type('cluster ls');
@@ -382,7 +382,7 @@ __skep_complete 2>/dev/null; printf '%s\\n' "\${COMPREPLY[@]}"`;
     await rename('test');
   });
 
-  it('what could not be written, such as a key to a full disk, is no success', async () => {
+  it('a failed write, such as a key to a full disk, is not reported as success', async () => {
     const ran = spawnSync('bash', ['-c', `'${process.execPath}' '${skepFile}' node ls -q > /dev/full`], {
       encoding: 'utf8',
       env: skep.env,
@@ -391,7 +391,7 @@ __skep_complete 2>/dev/null; printf '%s\\n' "\${COMPREPLY[@]}"`;
     expect(ran.stderr).toContain('Error: OUTPUT_LOST: ');
   });
 
-  it('a table that nobody reads to its end is no error', async () => {
+  it('a closed pipe while printing a table is not an error', async () => {
     const ran = spawnSync(
       'bash',
       ['-c', `'${process.execPath}' '${skepFile}' help | head -1; echo \${PIPESTATUS[0]}`],

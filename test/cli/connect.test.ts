@@ -1,4 +1,5 @@
-// How `skep` reaches a server: a certificate that is not trusted, options before the command, and no key.
+// How `skep` connects to a server: with an untrusted certificate, with options before the command, and
+// without a key.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -6,7 +7,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type InProcessServer, startInProcessServer } from '../support/inside.ts';
 import { type CliRunner, createCliRunner } from '../support/skep.ts';
 
-describe('a server with a certificate of its own', () => {
+describe('a server with a self-signed certificate', () => {
   const dir = mkdtempSync(join(tmpdir(), 'skep-'));
   let server: InProcessServer;
   let skep: CliRunner;
@@ -52,7 +53,7 @@ describe('a server with a certificate of its own', () => {
     await skep('context rm typo');
   });
 
-  it('that listens only on its own machine: the line for a host says so, and an empty list what to do', async () => {
+  it('that listens only locally: the install command warns about it, and an empty list shows what to do', async () => {
     expect((await skep('host add', { env: trusted })).err).toContain('SKEP_HOST=0.0.0.0');
     expect((await skep('host ls', { env: trusted })).err).toBe('Hint: Add a host: skep host add\n');
     expect((await skep('cluster adopt', { env: trusted })).err).toContain('There is no cluster');
@@ -78,7 +79,7 @@ describe('a server with a certificate of its own', () => {
     });
   });
 
-  it('is chosen by options before the command or behind it', async () => {
+  it('is selected by options before or after the command', async () => {
     await skep('context create other --use --server http://127.0.0.1:1', { input: 'none' });
     expect((await skep('key ls', { env: trusted })).code).toBe(6);
     for (const line of ['--context real key ls', '--context=real key ls', 'key ls --context real'])

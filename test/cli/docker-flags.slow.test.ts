@@ -1,4 +1,5 @@
-// Every command and flag of docker for a swarm, typed after `skep`: the engine stores the same, and the same is printed.
+// Runs every swarm command and flag of docker with `skep`: the engine stores the same, and the output is the
+// same.
 import { writeSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { diffValues } from '../../server/platform/changes.ts';

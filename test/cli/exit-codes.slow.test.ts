@@ -1,4 +1,4 @@
-// How `skep` ends, once for each exit code, and what it says then.
+// Tests each exit code of `skep` and its message.
 import { spawn } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
@@ -27,7 +27,7 @@ describe('exit codes, on SIMULATED engines', () => {
     viewer = (await perform('createApiKey', { name: 'looks', role: 'VIEWER' })).payload.key;
     // Something on a node that no drain takes away in time.
     const first = at(system.members, 0).host;
-    const { nodes } = await system.ask('{ nodes { edges { node { id hostname } } } }');
+    const { nodes } = await system.graphql('{ nodes { edges { node { id hostname } } } }');
     const id = nodes.edges.find((edge: any) => edge.node.hostname === worker).node.id;
     await createService(first, {
       name: 'stubborn',
@@ -40,7 +40,7 @@ describe('exit codes, on SIMULATED engines', () => {
   afterAll(() => system?.stop());
 
   const openDrain = async (): Promise<string> => {
-    const { operations } = await system.ask(
+    const { operations } = await system.graphql(
       '{ operations(first: 1, filter: { action: "drainNodes", open: true }) { edges { node { id } } } }',
     );
     return operations.edges[0]?.node.id;
@@ -52,7 +52,7 @@ describe('exit codes, on SIMULATED engines', () => {
     await until(async () => !(await openDrain()), 'no drain is open');
   };
 
-  it('0: done, and a question answered', async () => {
+  it('0: a successful action and a successful query', async () => {
     expect(await skep(`node update --label-add seen ${worker}`)).toMatchObject({
       code: 0,
       out: `${worker}\n`,
@@ -61,7 +61,7 @@ describe('exit codes, on SIMULATED engines', () => {
     expect(await skep('--version')).toMatchObject({ code: 0, out: '0.1.0\n' });
   });
 
-  it('0: a dry run that would be done, which changes nothing', async () => {
+  it('0: a dry run that would succeed, which changes nothing', async () => {
     const { code, out } = await skep(`node promote ${worker} ${other} --dry-run`);
     expect(code).toBe(0);
     expect(out).toContain('Dry run: skep node promote would run. Nothing was changed.');
@@ -69,14 +69,14 @@ describe('exit codes, on SIMULATED engines', () => {
     expect((await skep('node ls --filter role=manager -q')).out.split('\n')).toHaveLength(2);
   });
 
-  it('1: begun and failed', async () => {
+  it('1: started and failed', async () => {
     const { code, err } = await skep(`drain ${worker} --deadline 1s --reason 'in a hurry'`);
     expect(code).toBe(1);
     expect(err).toMatch(/^Error: FAILED DRAIN_DEADLINE: /m);
     expect(err).toMatch(/^Operation: [\da-f-]{36}$/m);
   });
 
-  it('1: not there', async () => {
+  it('1: not found', async () => {
     for (const line of ['node inspect nosuch', 'op show 00000000-0000-7000-8000-000000000000']) {
       const { code, out, err } = await skep(line);
       expect({ line, code, out }).toEqual({ line, code: 1, out: '' });
@@ -84,7 +84,7 @@ describe('exit codes, on SIMULATED engines', () => {
     }
   });
 
-  it('2: a command line that is wrong', async () => {
+  it('2: an invalid command line', async () => {
     for (const line of [
       '',
       'nodes',
@@ -107,7 +107,7 @@ describe('exit codes, on SIMULATED engines', () => {
     }
   });
 
-  it('2: an input that the server does not take', async () => {
+  it('2: an input that the server rejects', async () => {
     expect(await skep(`drain ${worker} --deadline 0`)).toMatchObject({ code: 2 });
   });
 
@@ -119,7 +119,7 @@ describe('exit codes, on SIMULATED engines', () => {
     expect(await skep(`node rm ${manager} --dry-run`)).toMatchObject({ code: 3 });
   });
 
-  it('4: not waited for, and what to do then', async () => {
+  it('4: not waited for, with a hint on what to do next', async () => {
     const { code, err } = await skep(`drain ${worker} --no-wait`);
     expect(code).toBe(4);
     const [, id] = /skep op wait (\S+);/.exec(err) ?? [];
@@ -132,14 +132,14 @@ describe('exit codes, on SIMULATED engines', () => {
     expect(await skep(`op wait ${id}`)).toMatchObject({ code: 1 });
   });
 
-  it('4: the wait ended before the operation did; its progress is told meanwhile', async () => {
+  it('4: the wait ended before the operation did; progress is printed meanwhile', async () => {
     const { code, err } = await skep(`drain ${worker} --wait 3s`);
     expect(code).toBe(4);
     expect(err).toMatch(/^skep drain: 0 of 1 \w+, RUNNING$/m);
     await settle();
   });
 
-  it.skipIf(!existsSync('/usr/bin/script'))('4: on a terminal a bar shows how far it is', async () => {
+  it.skipIf(!existsSync('/usr/bin/script'))('4: a terminal shows a progress bar', async () => {
     const line = `'${process.execPath}' '${skepFile}' drain ${worker} --wait 3s`;
     const child = spawn('/usr/bin/script', ['-qec', line, '/dev/null'], {
       env: { ...skep.env, TERM: 'xterm' },
@@ -153,7 +153,7 @@ describe('exit codes, on SIMULATED engines', () => {
     await settle();
   });
 
-  it('130: Ctrl-C ends the wait and names the operation, which goes on', async () => {
+  it('130: Ctrl-C ends the wait and names the operation, which continues', async () => {
     const child = skep.start(`drain ${worker}`);
     let err = '';
     child.stderr?.setEncoding('utf8').on('data', (text: string) => {
@@ -169,7 +169,7 @@ describe('exit codes, on SIMULATED engines', () => {
     await settle();
   });
 
-  it('1: a restart of the server ends no wait; how the operation ended does', async () => {
+  it('1: the wait survives a server restart and ends with the operation’s outcome', async () => {
     const child = skep.start(`drain ${worker}`);
     let err = '';
     child.stderr?.setEncoding('utf8').on('data', (text: string) => {
@@ -201,7 +201,7 @@ describe('exit codes, on SIMULATED engines', () => {
     expect(forbidden.err).toContain('Error: FORBIDDEN: ');
   });
 
-  it('6: no server, and something that is none', async () => {
+  it('6: no server, or something that is not a Skep server', async () => {
     const nobody = `http://127.0.0.1:${await reservePort()}`;
     const { code, err } = await skep('node ls', { env: { SKEP_SERVER: nobody } });
     expect(code).toBe(6);
@@ -210,7 +210,7 @@ describe('exit codes, on SIMULATED engines', () => {
     expect(await skep('node ls', { env: { SKEP_SERVER: other } })).toMatchObject({ code: 6 });
   });
 
-  it('7: answered, and not as it is to be', async () => {
+  it('7: the query succeeded, but the state is not as desired', async () => {
     const input = `skepFleet: 1\ncluster: test\nnodes:\n  - { host: ${manager}, role: manager, labels: { a: b } }\n`;
     expect(await skep('fleet plan -', { input })).toMatchObject({ code: 7, err: '' });
   });

@@ -1,4 +1,4 @@
-// `skep fleet`: refused, planned, applied, drifted, forgotten.
+// Tests `skep fleet`: refusals, plan, apply, drift and forget.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -21,12 +21,12 @@ describe('skep fleet, on SIMULATED engines', () => {
     return out;
   };
   const labels = async (): Promise<Record<string, string>[]> => {
-    const { nodes } = await system.ask('{ nodes { edges { node { hostname labels { key value } } } } }');
+    const { nodes } = await system.graphql('{ nodes { edges { node { hostname labels { key value } } } } }');
     return nodes.edges.find((edge: any) => edge.node.hostname === second).node.labels;
   };
   const fleet = async (): Promise<Record<string, any> | null> =>
     (
-      await system.ask('query($id: ID!) { cluster(id: $id) { fleet { document drift { path } } } }', {
+      await system.graphql('query($id: ID!) { cluster(id: $id) { fleet { document drift { path } } } }', {
         id: cluster,
       })
     ).cluster.fleet;
@@ -58,7 +58,7 @@ nodes:
   });
   afterAll(() => system?.stop());
 
-  it('2: a file that is not there, and a document that is wrong, with its line', async () => {
+  it('2: a missing file, and an invalid document, with its line', async () => {
     for (const word of ['plan', 'apply']) {
       expect(await skep(`fleet ${word} nosuch.yaml`)).toMatchObject({ code: 2, out: '' });
       const wrong = await skep(`fleet ${word} -`, {
@@ -71,7 +71,7 @@ nodes:
     expect(await skep('fleet plan')).toMatchObject({ code: 2 });
   });
 
-  it('1: a host that is not there, and a cluster that nothing was declared of', async () => {
+  it('1: an unknown host, and a cluster without a declaration', async () => {
     const input = 'skepFleet: 1\ncluster: test\nnodes:\n  - { host: nosuch, role: manager }\n';
     expect(await skep('fleet plan -', { input })).toMatchObject({ code: 1, out: '' });
     for (const line of ['fleet show', 'fleet forget']) {
@@ -97,7 +97,7 @@ nodes:
     expect(await labels()).toEqual([]);
   });
 
-  it('7: a plan with differences, in a table, in JSON and in brief', async () => {
+  it('7: a plan with differences, as a table, as JSON and in quiet mode', async () => {
     const { code, out, err } = await skep(`fleet plan ${file}`);
     expect({ code, err }).toEqual({ code: 7, err: '' });
     expect(out).toMatch(/^KIND +NAME +WHAT +DECLARED +ACTUAL +STEP$/m);
@@ -119,7 +119,7 @@ nodes:
     expect(await labels()).toEqual([]);
   });
 
-  it('takes files as people save them: UTF-16, and the cluster’s name in other letter case', async () => {
+  it('accepts UTF-16 files, and the cluster’s name in another letter case', async () => {
     const text = readFileSync(file, 'utf8');
     const other = join(system.dir, 'other.yaml');
     writeFileSync(other, `\uFEFF${text.replace('cluster: test', 'cluster: TEST')}`, 'utf16le');
@@ -135,7 +135,7 @@ nodes:
     expect(err).toContain(`iconv -f WINDOWS-1252 -t UTF-8 ${other}`);
   });
 
-  it('is applied: a dry run, then the document is so, and a second time does nothing', async () => {
+  it('applies a document after a dry run, and does nothing the second time', async () => {
     expect(await type(`fleet apply ${file} --dry-run`)).toContain('Dry run: skep fleet apply would run');
     expect(await labels()).toEqual([]);
     expect(await type(`fleet apply ${file} --reason 'the new rack'`)).toBe(`set labels of ${second}\n`);
@@ -144,7 +144,7 @@ nodes:
     expect(await type(`fleet plan ${file}`)).toContain('The swarm matches the document.\n');
   });
 
-  it('its declaration is shown, given back, planned anew, and drifts', async () => {
+  it('shows, exports and replans its declaration, and detects drift', async () => {
     const shown = await until(async () => {
       const out = await type('fleet show');
       return out.includes('not since') ? undefined : out;
@@ -162,7 +162,7 @@ nodes:
     ]);
   });
 
-  it('is forgotten; the cluster stays as it is', async () => {
+  it('forgets the declaration and leaves the cluster unchanged', async () => {
     expect(await skep('fleet forget', viewer)).toMatchObject({ code: 5 });
     expect(await type('fleet forget --dry-run')).toContain('Dry run: skep fleet forget');
     expect(await fleet()).not.toBeNull();

@@ -1,4 +1,4 @@
-// The help of every command: its flags are all there, and its examples are command lines that it takes.
+// The help of every command lists all its flags, and its examples are valid command lines.
 import type { Command } from 'commander';
 import { describe, expect, it } from 'vitest';
 import { createProgram } from '../../cli/program.ts';
@@ -35,7 +35,7 @@ const examplesIn = (help: string): string[] =>
   [...(help.split('\nExamples:\n')[1] ?? '').matchAll(/^ {2}skep (.*)$/gm)].map(([, line = '']) => line);
 
 describe('help', () => {
-  it('is there for all commands', () => {
+  it('exists for all commands', () => {
     expect(leaves.length).toBeGreaterThan(85);
   });
 
@@ -64,7 +64,7 @@ describe('help', () => {
     }
   });
 
-  it('acts have all that every act takes', () => {
+  it('actions list all flags that are common to actions', () => {
     const acts = leaves.filter(({ options }) => options.some(({ long }) => long === '--dry-run'));
     expect(acts.length).toBeGreaterThan(48);
     for (const { options } of acts)

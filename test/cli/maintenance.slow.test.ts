@@ -1,4 +1,4 @@
-// `skep maintenance`: refused, begun, let go on, paused, resumed, seen through.
+// Tests `skep maintenance`: refusals, start, continue, pause, resume and completion.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type HookServer, startHookServer } from '../server/features/maintenance/hook-server.ts';
 import { createPerform } from '../support/perform.ts';
@@ -19,11 +19,11 @@ describe('skep maintenance, on SIMULATED engines', () => {
     return out;
   };
   const availability = async (): Promise<Record<string, string>> => {
-    const { nodes } = await system.ask('{ nodes { edges { node { hostname availability } } } }');
+    const { nodes } = await system.graphql('{ nodes { edges { node { hostname availability } } } }');
     return Object.fromEntries(nodes.edges.map(({ node }: any) => [node.hostname, node.availability]));
   };
   const open = async (): Promise<string[]> => {
-    const { operations } = await system.ask(
+    const { operations } = await system.graphql(
       '{ operations(filter: { action: "rollMaintenance", open: true }) { edges { node { id } } } }',
     );
     return operations.edges.map(({ node }: any) => node.id);
@@ -55,7 +55,7 @@ describe('skep maintenance, on SIMULATED engines', () => {
     await hook?.stop();
   });
 
-  it('2: what contradicts itself or says nothing', async () => {
+  it('2: contradictory or missing arguments', async () => {
     for (const line of [
       'roll',
       `roll ${second} --all`,
@@ -72,7 +72,7 @@ describe('skep maintenance, on SIMULATED engines', () => {
     expect(await open()).toEqual([]);
   });
 
-  it('1: there is none, and no such node; 5: a viewer; 3: refused', async () => {
+  it('1: no maintenance, and no such node; 5: a viewer; 3: refused', async () => {
     for (const word of ['show', 'proceed', 'pause', 'resume', 'roll nosuch', 'roll --label no=such'])
       expect({ word, ...(await skep(`maintenance ${word}`)) }).toMatchObject({ word, code: 1, out: '' });
     for (const word of [`roll ${second}`, 'hooks'])
@@ -83,14 +83,14 @@ describe('skep maintenance, on SIMULATED engines', () => {
     expect(new Set(Object.values(await availability()))).toEqual(new Set(['ACTIVE']));
   });
 
-  it('a dry run begins nothing', async () => {
+  it('a dry run starts nothing', async () => {
     expect(await type('maintenance roll --role worker --dry-run')).toContain(
       'Dry run: skep maintenance roll',
     );
     expect(await open()).toEqual([]);
   });
 
-  it('one node after the other, each when it is let go on, and the wait ends with it', async () => {
+  it('processes one node at a time, each when it is released, and the wait ends with the maintenance', async () => {
     const child = skep.start(`maintenance roll --role worker --reason 'kernel update'`);
     let told = '';
     for (const stream of [child.stdout, child.stderr])
@@ -132,7 +132,7 @@ describe('skep maintenance, on SIMULATED engines', () => {
     expect(await skep('maintenance pause')).toMatchObject({ code: 1 });
   });
 
-  it('is paused and resumed; what has ended takes no word', async () => {
+  it('pauses and resumes; a finished maintenance accepts no commands', async () => {
     const id = await begin('--role worker');
     await waiting();
     expect(await type("maintenance pause --reason 'not tonight'")).toBe(`${id}\n`);
@@ -146,7 +146,7 @@ describe('skep maintenance, on SIMULATED engines', () => {
     expect(new Set(Object.values(await availability()))).toEqual(new Set(['ACTIVE']));
   });
 
-  it('a hook lets nodes go on; its address is not told', async () => {
+  it('a hook releases nodes, and its address is not shown', async () => {
     expect(await type('maintenance hooks')).toBe('NAME\nreboot\n');
     expect(await type(`maintenance roll ${second} ${third} --hook reboot --max-unavailable 2`)).toBe(
       `${second}\n${third}\n`,

@@ -1,4 +1,4 @@
-// How people name machines, and that `skep` says which one is meant: names of Skep, other letter case, domains, slips.
+// How `skep` resolves machine names and shows which one is meant: host names, letter case, domains and typos.
 import { readFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { commandByMutation, toCliWording } from '../../cli/own-words.ts';
@@ -41,7 +41,7 @@ describe('names, on SIMULATED engines', () => {
     expect(await skep('host rename BR5 br5')).toMatchObject({ code: 0 });
   });
 
-  it('a dry run says which node the beginning of an id means', async () => {
+  it('a dry run shows which node an id prefix resolves to', async () => {
     const { out } = await skep(`drain ${ids[2]?.slice(0, 6)} --dry-run`);
     expect(out).toContain(`Node: ${name(2)} (${ids[2]})`);
     expect(out).toContain('Dry run: skep drain would run. Nothing was changed.');
@@ -54,7 +54,7 @@ describe('names, on SIMULATED engines', () => {
     );
   });
 
-  it('takes away a label with an empty key, which Docker allows', async () => {
+  it('removes a label with an empty key, which Docker allows', async () => {
     const { host } = member(0);
     await changeNode(host, ids[2] ?? '', () => ({ Labels: { '': 'x', zone: 'b' } }));
     expect(await skep(`node update --label-rm '' ${name(2)}`)).toMatchObject({ code: 0, err: '' });
@@ -89,7 +89,7 @@ describe('names, on SIMULATED engines', () => {
   });
 });
 
-describe('the server’s words', () => {
+describe('the server’s messages', () => {
   const schema = readFileSync(new URL('../../schema.graphql', import.meta.url), 'utf8');
   const mutations = [
     ...(/^type Mutation \{\n(.*?)^\}/ms.exec(schema)?.[1]?.matchAll(/^ {2}(\w+)\(/gm) ?? []),

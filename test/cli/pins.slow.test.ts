@@ -111,7 +111,7 @@ let cursor: string;
 
 beforeAll(async () => {
   system = await startSystem({ engines, hosts: 1 });
-  cursor = (await system.ask('{ eventCursor }')).eventCursor;
+  cursor = (await system.graphql('{ eventCursor }')).eventCursor;
   await system.formSwarm();
   first = createCertificate('first');
   second = createCertificate('second');
@@ -220,7 +220,7 @@ describe('without a pin', () => {
     );
   });
 
-  it('does not judge the contexts file by its mode on Windows', async () => {
+  it('does not check the mode of the contexts file on Windows', async () => {
     const { env } = await createContext(`--server ${system.server.url}`);
     chmodSync(getContextsPath(env), 0o666);
     expect(readContexts(env, 'win32').current).toBe('main');

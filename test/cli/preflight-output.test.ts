@@ -1,4 +1,4 @@
-// What a preflight found, as people read it: what is closed stands out.
+// The preflight output for users, in which closed ports stand out.
 import { expect, it } from 'vitest';
 import type { ReadinessFieldsFragment } from '../../cli/generated/documents.ts';
 import { formatPreflight, listClosedLinks } from '../../cli/preflight-page.ts';
@@ -49,7 +49,7 @@ const readiness: ReadinessFieldsFragment = {
   ],
 };
 
-it('lists the closed ways', () => {
+it('lists the blocked connections', () => {
   expect(listClosedLinks(readiness)).toEqual(['a b 2377/tcp', 'a b 7946/udp']);
 });
 

@@ -1,4 +1,4 @@
-// `skep preflight`: refused, then the matrix, what blocks, and a port that somebody closed.
+// Tests `skep preflight`: refusals, the matrix, blocking findings and a closed port.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../support/at.ts';
 import { engines, enginesLabel } from '../support/engines.ts';
@@ -18,7 +18,7 @@ describe(`skep preflight, on ${enginesLabel}`, () => {
   let [first, second, third] = ['', '', ''];
 
   const asked = async (): Promise<Record<string, any>[]> => {
-    const { operations } = await system.ask(
+    const { operations } = await system.graphql(
       '{ operations(filter: { action: "preflight" }) { edges { node { id reason cluster { id } targets { name } readiness { ready links { result } } } } } }',
     );
     return operations.edges.map(({ node }: any) => node);
@@ -39,7 +39,7 @@ describe(`skep preflight, on ${enginesLabel}`, () => {
   });
   afterAll(() => system?.stop());
 
-  it('is refused where it is mistyped, asks what is not there, or may not', async () => {
+  it('is refused for a typo, an unknown target, or a missing permission', async () => {
     for (const [line, code, says] of [
       ['preflight nosuch', 1, 'NOT_FOUND: There is no host nosuch.'],
       [`preflight ${first} ${first}`, 2, 'names a host twice'],
@@ -67,7 +67,7 @@ describe(`skep preflight, on ${enginesLabel}`, () => {
   // Of simulated hosts no port can be tested, and that is not taken for open.
   const proven = isReal ? 0 : 7;
 
-  it('the matrix of all hosts in no swarm, kept with the operation', async () => {
+  it('prints the matrix of all hosts outside a swarm, which is stored with the operation', async () => {
     const { code, out, err } = await skep("preflight --reason 'three new machines'");
     expect(code, err).toBe(proven);
     const result = isReal ? 'open' : 'untestable';
@@ -85,7 +85,7 @@ describe(`skep preflight, on ${enginesLabel}`, () => {
     expect(kept?.targets.map(({ name }: any) => name).sort()).toEqual([first, second, third].sort());
   });
 
-  it('in JSON, and in brief what is not proven to be open', async () => {
+  it('prints JSON, and in quiet mode only what is not proven to be open', async () => {
     const { out } = await skep(`preflight ${first} ${second} --format json`);
     expect(JSON.parse(out)).toMatchObject({
       readiness: { ready: isReal, hosts: [{ name: first }, { name: second }] },
@@ -104,7 +104,7 @@ describe(`skep preflight, on ${enginesLabel}`, () => {
     expect(await skep(`op wait ${id}`)).toMatchObject({ code: 0 });
   });
 
-  it('7: what blocks is told with what to do', async () => {
+  it('7: prints blocking findings with their remedies', async () => {
     const { code, out } = await skep(`preflight ${first} ${second} --advertise-addr ${first}=203.0.113.5`);
     expect(code).toBe(7);
     expect(out).toMatch(
@@ -133,7 +133,7 @@ describe(`skep preflight, on ${enginesLabel}`, () => {
     },
   );
 
-  it('with a swarm a host that is named is probed with its members', async () => {
+  it('with a swarm, probes a named host against its members', async () => {
     const id = await until(async () => {
       const { code } = await skep(`swarm init --host ${first}`);
       return code === 0 ? (await skep('cluster ls -q')).out.trim() : undefined;

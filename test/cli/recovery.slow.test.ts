@@ -1,4 +1,5 @@
-// `skep cluster advice` and `skep cluster recover`: nothing to do, refused, then a quorum that is lost for good.
+// Tests `skep cluster advice` and `skep cluster recover`: nothing to do, refusals, and a permanently lost
+// quorum.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { clusterIs, readCluster } from '../server/swarm/membership/recovery-steps.ts';
 import { at } from '../support/at.ts';
@@ -14,7 +15,7 @@ describe('skep cluster advice and recover, on SIMULATED engines', () => {
   let [first, second] = ['', ''];
 
   const managers = async (): Promise<number> =>
-    (await readCluster(system.ask, cluster)).quorum.managers as number;
+    (await readCluster(system.graphql, cluster)).quorum.managers as number;
 
   beforeAll(async () => {
     system = await startSystem({ engines: { kind: 'simulated', version: '28.5', speed: 4 } });
@@ -27,7 +28,7 @@ describe('skep cluster advice and recover, on SIMULATED engines', () => {
   });
   afterAll(() => system?.stop());
 
-  it('0: all is well, also in brief and in JSON', async () => {
+  it('0: a healthy cluster, also in quiet mode and as JSON', async () => {
     expect(await skep('cluster advice')).toEqual({
       code: 0,
       out: 'Nothing to do: the quorum is fine.\n',
@@ -40,7 +41,7 @@ describe('skep cluster advice and recover, on SIMULATED engines', () => {
     expect(await skep('cluster advice nosuch')).toMatchObject({ code: 1, out: '' });
   });
 
-  it('2: without the name once more, a reason, or a host', async () => {
+  it('2: a missing name confirmation, reason or host', async () => {
     for (const line of [
       `recover test --host ${first} --reason x`,
       `recover test --host ${first} --confirm test`,
@@ -65,7 +66,7 @@ describe('skep cluster advice and recover, on SIMULATED engines', () => {
 
   it('7: a quorum that is lost, with what to do; 3: its majority could come back', async () => {
     await Promise.all([1, 2].map((member) => at(system.members, member).host.kill9()));
-    await clusterIs(system.ask, cluster, 'QUORUM_LOST', 150_000);
+    await clusterIs(system.graphql, cluster, 'QUORUM_LOST', 150_000);
     const told = await skep('cluster advice');
     expect(told).toMatchObject({ code: 7, err: '' });
     expect(told.out).toContain(second);
@@ -78,7 +79,7 @@ describe('skep cluster advice and recover, on SIMULATED engines', () => {
     expect(await managers()).toBe(3);
   });
 
-  it('0: begun anew with one manager, and the advice names what comes next', async () => {
+  it('0: recovered with one manager, and the advice names the next step', async () => {
     const line = `cluster recover test --confirm test --override majority-recoverable --reason 'two disks died'`;
     const dry = await skep(`${line} --dry-run`, { env: { SKEP_ON: first } });
     expect(dry, dry.err).toMatchObject({ code: 0 });
@@ -86,7 +87,7 @@ describe('skep cluster advice and recover, on SIMULATED engines', () => {
     expect(await managers()).toBe(3);
     const done = await skep(line, { env: { SKEP_ON: first } });
     expect(done, done.err).toMatchObject({ code: 0, out: 'test\n' });
-    expect(await readCluster(system.ask, cluster)).toMatchObject({
+    expect(await readCluster(system.graphql, cluster)).toMatchObject({
       id: cluster,
       state: 'AT_RISK',
       quorum: { managers: 1, reachable: 1 },

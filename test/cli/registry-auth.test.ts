@@ -1,4 +1,5 @@
-// `--with-registry-auth`: the logins of docker's configuration for the registries of the images, as the engine reads them.
+// `--with-registry-auth` sends the logins from docker's configuration for the registries of the images, in
+// the engine's format.
 import { chmodSync, mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -23,7 +24,7 @@ const read = (config: object | string, images: string[], env: NodeJS.ProcessEnv 
   return { logins: Object.fromEntries(logins), warnings };
 };
 
-it('takes the logins of the registries of the images, and of no others', () => {
+it('uses the logins of the images’ registries, and no others', () => {
   const auths = {
     'https://Registry.test:5000/v2/': login('op:pass:word'),
     'other.test': login('a:b'),
@@ -46,7 +47,7 @@ it('takes the logins of the registries of the images, and of no others', () => {
   expect(warnings).toEqual([expect.stringContaining('docker login nologin.test')]);
 });
 
-it('asks the credential helpers that docker would ask', () => {
+it('runs the same credential helpers as docker', () => {
   const folder = mkdtempSync(join(tmpdir(), 'skep-helper-'));
   const script = `#!/bin/sh
 read -r server
@@ -78,7 +79,7 @@ esac
   }
 });
 
-it('takes those of DOCKER_AUTH_CONFIG first, and names a file that it cannot read', () => {
+it('prefers DOCKER_AUTH_CONFIG, and names a file that it cannot read', () => {
   const env = { DOCKER_AUTH_CONFIG: JSON.stringify({ auths: { 'ci.test': login('job:token') } }) };
   const config = { auths: { 'ci.test': login('old:old') } };
   expect(read(config, ['ci.test/a'], env).logins).toMatchObject({ 'ci.test': { username: 'job' } });

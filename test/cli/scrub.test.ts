@@ -1,4 +1,4 @@
-// No secret stands in what the command line says about trouble: the shapes that the server knows, and slips of them.
+// CLI error messages contain no secrets, whether in one of the server's formats or mistyped.
 import { expect, it } from 'vitest';
 import { scrubSecrets } from '../../cli/scrub.ts';
 import { secretPatterns } from '../../shared/secrets.ts';

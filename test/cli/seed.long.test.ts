@@ -1,4 +1,5 @@
-// The document that Skep was asked to implement, typed with `skep` in the place of `docker`: the same words, and the same states.
+// Runs Skep's original requirements document with `skep` in place of `docker`, and expects the same output
+// and states.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createEngineApi, type EngineApi, readSwarmSettings } from '../support/engine-api.ts';
 import { enginesLabel, everyEngine } from '../support/engines.ts';
@@ -53,7 +54,7 @@ describe.each(everyEngine)(`the seed typed with skep on $kind $version (${engine
   });
   afterAll(() => system?.stop());
 
-  it('swarm init begins on the host that has the address', async () => {
+  it('swarm init runs on the host that has the address', async () => {
     const out = await type(`swarm init --advertise-addr ${address}`);
     const { NodeID } = (await manager.get('/info')).Swarm;
     expect(out).toContain(`Swarm initialized: current node (${NodeID}) is now a manager.`);
@@ -61,7 +62,7 @@ describe.each(everyEngine)(`the seed typed with skep on $kind $version (${engine
     expect(out).toContain("'skep swarm join --host HOST --role manager'");
   });
 
-  it('the others join by their agents; a token on the command line is refused and not repeated', async () => {
+  it('the others join through their agents; a token on the command line is refused and not echoed', async () => {
     const token = 'SWMTKN-1-2qlhzljar0kw10ke623lvfy9mi9w3fgqgg8z9croosj9d7nl4n-b6789pdldcal2j5c4bs4uyl06';
     const refused = await skep(`swarm join --token ${token} ${address}:2377`, { env: { SKEP_ON: cloud02 } });
     expect(refused).toMatchObject({ code: 2, out: '' });
@@ -158,7 +159,7 @@ describe.each(everyEngine)(`the seed typed with skep on $kind $version (${engine
     await listed({ [cloud01]: leader, [cloud02]: worker(), [cloud03]: worker() });
   });
 
-  it('swarm leave, and node rm of who has left', async () => {
+  it('swarm leave, and node rm of the node that left', async () => {
     expect(await type(`swarm leave --host ${cloud02}`)).toBe('Node left the swarm.\n');
     await listed({ [cloud01]: leader, [cloud02]: worker('Active', 'Down'), [cloud03]: worker() });
     expect(await type(`node rm ${cloud02}`)).toBe(`${cloud02}\n`);

@@ -1,4 +1,5 @@
-// What people mistype and misread: `skep` says what is so, changes nothing by a word it did not understand, and ends accordingly.
+// Typos and misunderstandings: `skep` reports the facts, changes nothing for an argument that it did not
+// understand, and exits with the matching code.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -38,7 +39,7 @@ describe('mistakes, on SIMULATED engines', () => {
   });
   afterAll(() => system?.stop());
 
-  it('what was so already is not told as done', async () => {
+  it('a no-op is not reported as a change', async () => {
     expect(await one(`node demote ${second}`)).toMatchObject({
       code: 0,
       out: `Node ${second} is already a worker.\n`,
@@ -49,13 +50,13 @@ describe('mistakes, on SIMULATED engines', () => {
     });
   });
 
-  it('without autolock there is no unlock key, which nobody was told before', async () => {
+  it('reports that there is no unlock key without autolock', async () => {
     const { code, out, err } = await one('swarm unlock-key');
     expect({ code, out }).toEqual({ code: 1, out: '' });
     expect(err).toContain('Error: AUTOLOCK_OFF: Autolock is off');
   });
 
-  it('--autolock alone takes no other flag for its value', async () => {
+  it('a bare --autolock does not consume the next flag as its value', async () => {
     await type('swarm update --autolock --cert-expiry 720h');
     const { settings } = JSON.parse(await type('cluster show --format json'));
     expect(settings).toMatchObject({ autolock: true, certificateExpirySeconds: 720 * 3_600 });
@@ -64,7 +65,7 @@ describe('mistakes, on SIMULATED engines', () => {
     expect(JSON.parse(await type('cluster show --format json')).settings.autolock).toBe(false);
   });
 
-  it('a number that is none is refused, and not left out', async () => {
+  it('an invalid number is refused, not ignored', async () => {
     await type('service create --name limited --limit-cpu 0.5 busybox sleep 1d');
     for (const flag of ['--limit-cpu', '--reserve-cpu', '--update-max-failure-ratio'])
       for (const number of ['1,5', '-1']) {
@@ -77,7 +78,7 @@ describe('mistakes, on SIMULATED engines', () => {
     expect(await one('watch nodes --count 0')).toMatchObject({ code: 2 });
   });
 
-  it('a name with a value is refused where docker would change nothing without a word', async () => {
+  it('a name with a value is refused where docker would silently change nothing', async () => {
     for (const [flags, why] of [
       ['--label-rm a=1', '--label-rm: "a=1": give the key alone'],
       ['--env-rm A=1', '--env-rm: "A=1": give the name alone'],
@@ -89,7 +90,7 @@ describe('mistakes, on SIMULATED engines', () => {
     await type('service update --no-healthcheck=false --detach --hostname here limited');
   });
 
-  it('what is refused after something was done does not end as if nothing was changed', async () => {
+  it('a refusal after a partial change does not exit as if nothing had changed', async () => {
     await type('network create left');
     const { code, out, err } = await one('network rm left nosuch');
     expect({ code, out }).toEqual({ code: 1, out: 'left\n' });
@@ -108,13 +109,13 @@ describe('mistakes, on SIMULATED engines', () => {
     });
   });
 
-  it('one idempotency key serves several of the same act, and again', async () => {
+  it('one idempotency key covers several operations of the same action, and can be replayed', async () => {
     for (const name of ['n1', 'n2']) await type(`network create ${name}`);
     for (const _ of ['first', 'again'])
       expect(await type('network rm n1 n2 --idempotency-key both')).toBe('n1\nn2\n');
   });
 
-  it('a node that is not there ends alike in questions and acts', async () => {
+  it('an unknown node has the same exit code in queries and actions', async () => {
     for (const line of [
       'node inspect nosuch',
       'node ps nosuch',
@@ -135,7 +136,7 @@ describe('mistakes, on SIMULATED engines', () => {
     ['FAILED', 'NOT_OBSERVED', 'failed'],
     ['UNRESOLVED', 'INTERRUPTED', 'open'],
     ['SOMETHING_NEW', null, 'open'],
-  ])('%s with %s ends as %s', (state, code, ending) => {
+  ])('%s with %s exits as %s', (state, code, ending) => {
     expect(exitStatusFromOperation({ state, failure: code === null ? null : { code } })).toBe(ending);
   });
 
@@ -153,7 +154,7 @@ describe('mistakes, on SIMULATED engines', () => {
     expect(told).toMatch(/^\w{12} +here\.1 +busybox:latest +/m);
   });
 
-  it('guards are told in the words of this command', async () => {
+  it('guards are reported in the terms of this command', async () => {
     await type(`node promote ${second}`);
     const { err } = await one(`node demote ${second} --dry-run`);
     expect(err).not.toContain('override: [');
@@ -181,7 +182,7 @@ describe('mistakes, on SIMULATED engines', () => {
     }
   });
 
-  it('shows what is there, and then says what is not, as docker does', async () => {
+  it('shows what exists, then reports what does not, as docker does', async () => {
     await type('service create --name there busybox sleep 1d');
     for (const [line, shown] of [
       ['service ps there nosuch nix', 'there.1'],
@@ -195,11 +196,11 @@ describe('mistakes, on SIMULATED engines', () => {
     }
   });
 
-  it('names what does the work of a docker command that Skep does not have', async () => {
+  it('names the replacement for a docker command that Skep lacks', async () => {
     expect(await one('system df')).toMatchObject({ code: 2, err: expect.stringContaining('skep host df') });
   });
 
-  it('shows what the swarm does where a service says nothing', async () => {
+  it('shows the swarm’s defaults for what a service does not specify', async () => {
     const format = '{{.Spec.UpdateConfig.Parallelism}} {{.Spec.TaskTemplate.RestartPolicy.Condition}}';
     await type('service create --name silent busybox sleep 1d');
     expect(await type(`service inspect -f '${format}' silent`)).toBe('1 any\n');
@@ -212,7 +213,7 @@ describe('mistakes, on SIMULATED engines', () => {
     expect(Spec.UpdateConfig.Delay).toBe(5_000);
   });
 
-  it('says what an update cannot remove, because it is not there', async () => {
+  it('reports what an update cannot remove because it does not exist', async () => {
     await type('service create --name open --env A=1 --label a=1 -p 8081:81 busybox sleep 1d');
     const { code, err } = await one(
       'service update --publish-rm 8081 --env-rm B --label-rm b --env-rm A --label-rm a open',
@@ -225,12 +226,12 @@ describe('mistakes, on SIMULATED engines', () => {
     ]);
   });
 
-  it('takes self in a filter of tasks, as docker does', async () => {
+  it('accepts self in a task filter, as docker does', async () => {
     await type(`service create --name self-here --constraint node.hostname==${first} busybox sleep 1d`);
     expect(await type('service ps -q --filter node=self self-here')).not.toBe('');
   });
 
-  it('version tells its own where no server answers', async () => {
+  it('version prints the CLI’s version when no server responds', async () => {
     const SKEP_SERVER = `http://127.0.0.1:${await reservePort()}`;
     const { code, out, err } = await skep('version', { env: { SKEP_SERVER } });
     expect(code).toBe(6);
@@ -238,7 +239,7 @@ describe('mistakes, on SIMULATED engines', () => {
     expect(err).toContain('(http or https)');
   });
 
-  it('a server that does not know what is asked is of another version, which is no bad usage', async () => {
+  it('an unknown field is reported as a version mismatch, not as a usage error', async () => {
     const older = createServer((request, response) => {
       request.resume();
       response.setHeader('content-type', 'application/json');
@@ -284,7 +285,7 @@ describe('mistakes, on SIMULATED engines', () => {
     await skep('context rm slow');
   });
 
-  it('a refused key is explained by where it is from', async () => {
+  it('the error for a refused key names where the key came from', async () => {
     const { err } = await skep('node ls', { env: { SKEP_KEY: 'nonsense' } });
     await skep('context rm real');
     expect(err).toContain('Hint: The key may be wrong');

@@ -1,4 +1,5 @@
-// `skep webhook`: refused, then made, told, sent again, changed, taken away. No address is an argument or printed.
+// Tests `skep webhook`: refusals, create, test, redeliver, update and remove. Its address is never an
+// argument and never printed.
 import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -31,7 +32,7 @@ describe('skep webhook, on SIMULATED engines', () => {
   };
   const webhooks = async (): Promise<Record<string, any>[]> =>
     (
-      await system.ask(
+      await system.graphql(
         '{ webhooks { id name host url alarms clusters disabledReason secretsUntil deliveries { edges { node { id type state } } } } }',
       )
     ).webhooks;
@@ -53,11 +54,11 @@ describe('skep webhook, on SIMULATED engines', () => {
   });
 
   it('knows all kinds of alarms', async () => {
-    const { __type } = await system.ask('{ __type(name: "AlarmKind") { enumValues { name } } }');
+    const { __type } = await system.graphql('{ __type(name: "AlarmKind") { enumValues { name } } }');
     expect([...alarmKinds].sort()).toEqual(__type.enumValues.map(({ name }: any) => name).sort());
   });
 
-  it('2: takes no address as an argument, and repeats none', async () => {
+  it('2: accepts no address as an argument, and does not echo it', async () => {
     const { code, out, err } = await skep(
       `webhook create pager --alarm node-down --url-file ${receiver.url.replaceAll("'", '')}`,
     );
@@ -82,7 +83,7 @@ describe('skep webhook, on SIMULATED engines', () => {
     expect(await webhooks()).toEqual([]);
   });
 
-  it('5: a viewer neither lists nor makes one; 1: there is none', async () => {
+  it('5: a viewer can neither list nor create; 1: not found', async () => {
     expect(await skep('webhook ls', viewer)).toMatchObject({ code: 5, out: '' });
     const line = `webhook create pager --url-file ${address} --alarm node-down`;
     expect(await skep(`${line} --output pager.secret`, viewer)).toMatchObject({ code: 5, out: '' });
@@ -91,7 +92,7 @@ describe('skep webhook, on SIMULATED engines', () => {
       expect({ word, ...(await skep(`webhook ${word} nosuch`)) }).toMatchObject({ word, code: 1, out: '' });
   });
 
-  it('is made, after a dry run, with its secret in a file of the owner’s', async () => {
+  it('is created after a dry run, with its secret in an owner-only file', async () => {
     const line = `webhook create pager --url-file ${address} --alarm node-down,quorum-lost --alarm operation-failed`;
     expect(await type(`${line} --dry-run`)).toContain('Dry run: skep webhook create would run');
     expect(await webhooks()).toEqual([]);
@@ -108,7 +109,7 @@ describe('skep webhook, on SIMULATED engines', () => {
     expect(await skep(line)).toMatchObject({ code: 3, out: '' });
   });
 
-  it('is listed in a table, in JSON and in brief', async () => {
+  it('is listed as a table, as JSON and in quiet mode', async () => {
     const [{ id }] = (await webhooks()) as [Record<string, any>];
     expect(await type('webhook ls')).toMatch(
       new RegExp(
@@ -122,7 +123,7 @@ describe('skep webhook, on SIMULATED engines', () => {
     expect(listed).not.toHaveProperty('url');
   });
 
-  it('a test is posted, signed by the secret; one that is not taken fails', async () => {
+  it('a test delivery is signed with the secret; a rejected one fails', async () => {
     expect(await type('webhook test pager')).toMatch(/^Delivered: 204 after \d+ ms\.\n$/);
     const secret = readFileSync(secretFile(), 'utf8').trim();
     expect(verified(secret, await receiver.of('webhook.test'))).toMatchObject({ type: 'webhook.test' });
@@ -149,7 +150,7 @@ describe('skep webhook, on SIMULATED engines', () => {
     expect(await skep('webhook redeliver nosuch')).toMatchObject({ code: 1 });
   });
 
-  it('its secret is made anew; the old one signs too for as long as was said', async () => {
+  it('its secret is rotated; the old one also signs for the specified time', async () => {
     const before = readFileSync(secretFile(), 'utf8').trim();
     expect(await skep('webhook rotate pager --output pager.secret')).toMatchObject({ code: 2 });
     const { code, out, err } = await skep('webhook rotate pager --overlap 2h');
@@ -171,7 +172,7 @@ describe('skep webhook, on SIMULATED engines', () => {
     expect(verified(last.out.trim(), await receiver.of('webhook.test'))).toBeDefined();
   });
 
-  it('is narrowed down, widened, given another address, disabled and enabled', async () => {
+  it('is narrowed, widened, moved to another address, disabled and enabled', async () => {
     expect(await type('webhook update pager --for-cluster test --name night --alarm token-overdue')).toBe(
       'night\n',
     );
@@ -186,7 +187,7 @@ describe('skep webhook, on SIMULATED engines', () => {
     expect(await webhooks()).toMatchObject([{ url: other, disabledReason: null }]);
   });
 
-  it('completion gives the names', async () => {
+  it('completion lists the names', async () => {
     expect(await type('complete -- webhook test n')).toContain('night');
   });
 

@@ -1,4 +1,4 @@
-// The package in a browser: a page of another origin that the server allows asks, acts and follows.
+// Uses the package in a browser: a page from another, allowed origin queries, mutates and subscribes.
 import { readFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -79,7 +79,7 @@ describe.skipIf(browserSkipReason !== null)('the package in a browser', () => {
   const told = () => page.evaluate('window.told') as Promise<unknown[]>;
   const set = (value: string) => page.evaluate(`window.set(${JSON.stringify(value)})`);
 
-  it('acts, and follows over a line that breaks', async () => {
+  it('mutates, and keeps a subscription across a broken connection', async () => {
     await until(async () => (await told()).length > 0, 'the page follows');
     expect(await set('first')).toBe('SUCCEEDED');
     await until(async () => (await told()).includes('first'), 'the first change is told');

@@ -1,4 +1,5 @@
-// The client's ready documents: one for each root field, and none that the server would refuse for its size or price.
+// The client has a predefined document for each root field, and none exceeds the server's size or cost
+// limits.
 import { getOperationAST } from 'graphql';
 import { describe, expect, it } from 'vitest';
 import * as documents from '../../client/generated/documents.ts';
@@ -13,15 +14,15 @@ const fieldsOf = (type: ReturnType<typeof schema.getQueryType>): string[] =>
 const ready = Object.entries(documents).map(([name, document]) => [name, String(document)] as const);
 const texts = new Map(ready);
 
-describe('the ready documents', () => {
-  it('are one for each root field', () => {
+describe('the predefined documents', () => {
+  it('cover each root field once', () => {
     const fields = [schema.getQueryType(), schema.getMutationType(), schema.getSubscriptionType()].flatMap(
       fieldsOf,
     );
     expect(ready.map(([name]) => name).sort()).toEqual(fields.sort());
   });
 
-  it.each(ready)('%s is what the server takes, with pages of a hundred', (_, text) => {
+  it.each(ready)('%s is accepted by the server, with pages of a hundred', (_, text) => {
     const { document, errors } = read(text);
     expect(errors).toEqual([]);
     const operation = getOperationAST(document);
@@ -29,7 +30,7 @@ describe('the ready documents', () => {
     expect(costOf(schema, document, operation, { first: 100 })).toBeLessThanOrEqual(maxCost);
   });
 
-  it.each(fieldsOf(schema.getMutationType()))('%s tells how its operation ends', (name) => {
+  it.each(fieldsOf(schema.getMutationType()))('%s selects the outcome of its operation', (name) => {
     const text = texts.get(name) ?? '';
     expect(text).toMatch(/\.\.\.OperationParts/);
     expect(text).toMatch(
@@ -38,7 +39,7 @@ describe('the ready documents', () => {
     expect(text).toMatch(/fragment OperationParts on Operation \{.* id .* requestId .* state /);
   });
 
-  it.each(fieldsOf(schema.getSubscriptionType()))('%s goes on after a break', (name) => {
+  it.each(fieldsOf(schema.getSubscriptionType()))('%s can resume after a disconnect', (name) => {
     const cursorOf = createCursorReader(texts.get(name) ?? '');
     expect(cursorOf({ [name]: { cursor: 'c1' } })).toBe('c1');
   });

@@ -1,4 +1,4 @@
-// The client as its package: the built folder, in a plain Node program and under a plain tsc.
+// Tests the built client package in a plain Node program and with plain tsc.
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -64,7 +64,7 @@ describe('the package in a plain Node program', () => {
 
   const label = async (value: string): Promise<void> => {
     const input = { nodes: [system.members[0]?.host.hostname], set: [{ key: 'package', value }] };
-    await system.ask(
+    await system.graphql(
       'mutation ($input: UpdateNodeLabelsInput!) { updateNodeLabels(input: $input) { state } }',
       { input },
     );
@@ -92,7 +92,7 @@ describe('the package in a plain Node program', () => {
   it.each<[string, string[]]>([
     ['the socket of the package ws', isOld ? [] : ['--no-experimental-websocket']],
     ['Node’s own socket', isOld ? ['--experimental-websocket', '--no-warnings'] : []],
-  ])('follows over a line that breaks, with %s, and ends by itself', async (_, flags) => {
+  ])('keeps a subscription across a broken connection, with %s, and exits by itself', async (_, flags) => {
     const { told, ended, complaints } = start(flags);
     await until(() => told.length >= 2 || complaints() !== '', 'the program listens');
     await label('first');
@@ -114,7 +114,7 @@ describe('the package in a plain Node program', () => {
     await label('before the next');
   });
 
-  it('says what is missing where there is no ws', async () => {
+  it('reports that ws is missing', async () => {
     rmSync(join(folder, 'node_modules/ws'), { recursive: true });
     const { ended, complaints } = start(isOld ? [] : ['--no-experimental-websocket']);
     expect(await ended).toBe(1);
@@ -196,17 +196,17 @@ describe('the types of the package', () => {
     return stdout;
   };
 
-  it('know what each document takes and gives', async () => {
+  it('describe the variables and result of each document', async () => {
     expect(await compile(typed)).toBe('');
   });
 
-  it('name what is wrong', async () => {
+  it('report incorrect usage', async () => {
     const wrong = typed.replaceAll('// @ts-expect-error', '//');
     const complaints = (await compile(wrong)).match(/error TS\d+/g) ?? [];
     expect(complaints).toHaveLength(typed.split('@ts-expect-error').length - 1);
   });
 
-  it('stand alone: no type and no module of another package, but ws', () => {
+  it('depend on no type or module of another package, except ws', () => {
     const built = join(root, 'dist/client');
     const files = readdirSync(built, { recursive: true, encoding: 'utf8' });
     expect(files).toEqual(

@@ -1,4 +1,4 @@
-// The client's requests: what is thrown for which answer, and what is sent again.
+// Tests which response makes the client throw which error, and which requests it retries.
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { parse } from 'graphql';
@@ -38,7 +38,7 @@ describe('requests of the client', () => {
     input: { nodes: [node], set: [{ key: 'client', value }], ...more },
   });
 
-  it('throws what the answer complains of, with its code', async () => {
+  it('throws the error of the response, with its code', async () => {
     const error = await rejection(connect({ key: 'none' }).request('{ eventCursor }'));
     expect(error).toBeInstanceOf(SkepError);
     expect(error).toMatchObject({ code: 'UNAUTHENTICATED', retryable: false, requestId: null, data: null });
@@ -53,14 +53,14 @@ describe('requests of the client', () => {
   });
 
   it.each(['', 'localhost:4000', 'skep.example.org', 'ws://localhost:4000', 'http://'])(
-    'refuses the address «%s» at once, where a subscription would dial it for ever',
+    'rejects the address «%s» immediately, which a subscription would retry forever',
     (url) => {
       expect(() => connect({ url })).toThrow(TypeError);
       expect(() => connect({ url })).toThrow(/is not a valid server URL/);
     },
   );
 
-  it('throws SkepUnreachable where nobody answers, and where somebody else does', async () => {
+  it('throws SkepUnreachable if nothing responds, or something other than Skep does', async () => {
     const url = `http://127.0.0.1:${await reservePort()}`;
     const error = await rejection(connect({ url, resends: 0 }).request('{ eventCursor }'));
     expect(error).toBeInstanceOf(SkepUnreachable);
@@ -84,18 +84,21 @@ describe('requests of the client', () => {
     });
   });
 
-  it.each([502, 503, 504])('says that a proxy cannot reach the server when it answers %i', async (status) => {
-    const proxy = createServer((_, response) => void response.writeHead(status).end('<html></html>'));
-    await new Promise<void>((resolve) => proxy.listen(0, '127.0.0.1', resolve));
-    const url = `http://127.0.0.1:${(proxy.address() as AddressInfo).port}/graphql`;
-    const error = await rejection(connect({ url, resends: 0 }).request('{ eventCursor }'));
-    proxy.close();
-    expect(error).toMatchObject({
-      name: 'SkepUnreachable',
-      message: `the proxy at ${url} cannot reach the Skep server (HTTP status ${status})`,
-      retryable: true,
-    });
-  });
+  it.each([502, 503, 504])(
+    'reports that a proxy cannot reach the server when it responds with %i',
+    async (status) => {
+      const proxy = createServer((_, response) => void response.writeHead(status).end('<html></html>'));
+      await new Promise<void>((resolve) => proxy.listen(0, '127.0.0.1', resolve));
+      const url = `http://127.0.0.1:${(proxy.address() as AddressInfo).port}/graphql`;
+      const error = await rejection(connect({ url, resends: 0 }).request('{ eventCursor }'));
+      proxy.close();
+      expect(error).toMatchObject({
+        name: 'SkepUnreachable',
+        message: `the proxy at ${url} cannot reach the Skep server (HTTP status ${status})`,
+        retryable: true,
+      });
+    },
+  );
 
   it('tries several addresses in turn, also for a mutation that may be sent only once', async () => {
     const waiting = createServer((_, response) => void response.writeHead(503).end('not ready'));
@@ -136,7 +139,7 @@ describe('requests of the client', () => {
     second.close();
   });
 
-  it('follows no redirect: what is sent is for the server that was named', async () => {
+  it('follows no redirect, because the request is meant for the configured server', async () => {
     const bodies: string[] = [];
     const other = createServer((request, response) => {
       request.setEncoding('utf8').on('data', (text: string) => bodies.push(text));
@@ -162,7 +165,7 @@ describe('requests of the client', () => {
     });
   });
 
-  it('throws SkepUnreachable when the answer is late, and the signal’s reason when it is given up', async () => {
+  it('throws SkepUnreachable on timeout, and the signal’s reason on abort', async () => {
     const silent = createServer(() => undefined);
     await new Promise<void>((resolve) => silent.listen(0, '127.0.0.1', resolve));
     const url = `http://127.0.0.1:${(silent.address() as AddressInfo).port}`;
@@ -177,7 +180,7 @@ describe('requests of the client', () => {
     silent.close();
   });
 
-  it('asks the function for the key each time', async () => {
+  it('calls the key function for each request', async () => {
     let asked = 0;
     const key = async () => {
       asked += 1;
@@ -189,7 +192,7 @@ describe('requests of the client', () => {
     expect(asked).toBe(2);
   });
 
-  it('takes texts, parsed documents and ready ones', async () => {
+  it('accepts strings, parsed documents and predefined ones', async () => {
     const text = 'query ($ref: NodeRef!) { node(ref: $ref) { hostname } }';
     expect(await client.request(text, { ref: node })).toEqual({ node: { hostname: node } });
     const parsed = parse(text) as unknown as typeof documents.node;
@@ -210,7 +213,7 @@ describe('requests of the client', () => {
     return { answers, lossy: connect({ fetch: lose }) };
   };
 
-  it('sends a query again, and of mutations only those with an idempotency key', async () => {
+  it('retries queries, and mutations only if they have an idempotency key', async () => {
     const queried = lossy();
     expect(await queried.lossy.request('{ eventCursor }')).toMatchObject({
       eventCursor: expect.any(String),
@@ -233,7 +236,7 @@ describe('requests of the client', () => {
     ]);
   });
 
-  it('performs: a refusal is thrown with its code and what the history knows it by', async () => {
+  it('perform: throws a refusal with its code and its reference in the audit log', async () => {
     const input = { nodes: [system.members[0]?.host.hostname ?? ''] };
     const { demoteNodes } = await client.request(documents.demoteNodes, { input });
     expect(demoteNodes.state).toBe('REFUSED');
@@ -250,7 +253,7 @@ describe('requests of the client', () => {
     expect(auditLog.edges[0]?.node.requestId).toBe((error as SkepError).requestId);
   });
 
-  it('performs: refuses a document that does not tell how the operation ends', async () => {
+  it('perform: rejects a document that does not select the operation’s outcome', async () => {
     const document = 'mutation ($input: DemoteNodesInput!) { demoteNodes(input: $input) { id } }';
     expect(await rejection(client.perform(document))).toMatchObject({
       code: 'BAD_USER_INPUT',
@@ -259,7 +262,7 @@ describe('requests of the client', () => {
     expect(await rejection(client.perform('{ eventCursor }'))).toMatchObject({ code: 'BAD_USER_INPUT' });
   });
 
-  it('performs: gives a mutation a name of its own, so that it is sent again and done once', async () => {
+  it('perform: adds an idempotency key, so that a retried mutation runs once', async () => {
     const { answers, lossy: performing } = lossy();
     const { updateNodeLabels } = await performing.perform(documents.updateNodeLabels, labels('3'));
     expect(updateNodeLabels.state).toBe('SUCCEEDED');
@@ -269,7 +272,7 @@ describe('requests of the client', () => {
     expect(operations.edges[1]?.node.action).not.toBe('updateNodeLabels');
   });
 
-  it('performs: waits beyond waitSeconds, with the selection of the document', async () => {
+  it('perform: waits beyond waitSeconds, with the selection of the document', async () => {
     const document = `mutation ($input: SetNodeAvailabilityInput!, $one: Int) {
       drained: setNodeAvailability(input: $input) { ...Ended targets { node { history(first: $one) { phase } } } }
     }
@@ -294,7 +297,7 @@ describe('requests of the client', () => {
     });
   });
 
-  it('performs: waits for a server that is away meanwhile', async () => {
+  it('perform: waits for a server that is temporarily offline', async () => {
     const input = { nodes: [node], availability: 'ACTIVE' as const, waitSeconds: 0 };
     let asked = 0;
     const breaking = connect({
@@ -308,7 +311,7 @@ describe('requests of the client', () => {
     expect(asked).toBeGreaterThan(7);
   });
 
-  it('performs: gives up waiting by its signal and by close(), and the operation goes on', async () => {
+  it('perform: stops waiting on its signal and on close(), while the operation continues', async () => {
     const closing = connect();
     const stop = new AbortController();
     const input = {
@@ -334,7 +337,7 @@ describe('requests of the client', () => {
     await client.request(documents.cancelOperation, { input: { id: open } });
   });
 
-  it('performs: of a payload, its operation', async () => {
+  it('perform: handles the operation inside a payload', async () => {
     const input = { name: 'another' };
     const { createEnrolment } = await client.perform(documents.createEnrolment, { input });
     expect(createEnrolment.operation.state).toBe('SUCCEEDED');

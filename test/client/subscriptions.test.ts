@@ -1,4 +1,4 @@
-// The client's subscriptions: each event once and in order, over every break of the line.
+// The client's subscriptions deliver each event once and in order, across any disconnect.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
 import { createSkepClient, type SkepClient, SkepError } from '../../client/client.ts';
@@ -53,7 +53,7 @@ describe('subscriptions of the client', () => {
       webSocket: CountedSocket,
       ...options,
     });
-  const cursor = async (): Promise<string> => (await system.ask('{ eventCursor }')).eventCursor;
+  const cursor = async (): Promise<string> => (await system.graphql('{ eventCursor }')).eventCursor;
   /** Refused as long as the agent is not back after a restart. */
   const label = async (value: string): Promise<void> => {
     const query = `mutation ($input: UpdateNodeLabelsInput!) {
@@ -61,7 +61,7 @@ describe('subscriptions of the client', () => {
     }`;
     const input = { nodes: [node], set: [{ key: 'count', value }] };
     await until(
-      async () => (await system.ask(query, { input })).updateNodeLabels.state === 'SUCCEEDED',
+      async () => (await system.graphql(query, { input })).updateNodeLabels.state === 'SUCCEEDED',
       `the label ${value} is set`,
     );
   };
@@ -89,7 +89,7 @@ describe('subscriptions of the client', () => {
     expect(() => client.subscribe(document)).toThrow(expect.objectContaining({ code: 'BAD_USER_INPUT' }));
   });
 
-  it('throws what the server refuses: an old cursor, a wrong one, a field that is not there', async () => {
+  it('throws the server’s refusal of an old cursor, an invalid cursor or an unknown field', async () => {
     const other = Buffer.from('another:1').toString('base64url');
     expect(await refusal(client.subscribe(nodeChanged, {}, { after: other }))).toMatchObject({
       name: 'SkepError',
@@ -103,26 +103,26 @@ describe('subscriptions of the client', () => {
     expect(await refusal(client.subscribe(unknown))).toBeInstanceOf(SkepError);
   });
 
-  it('throws UNAUTHENTICATED for a key that is not valid, and for one that ends', async () => {
+  it('throws UNAUTHENTICATED for an invalid key, and for one that becomes invalid', async () => {
     const nobody = connect({ key: `skep_key_${'0'.repeat(8)}_${'A'.repeat(43)}` });
     for (const after of [undefined, await cursor()])
       expect(await refusal(nobody.subscribe(nodeChanged, {}, { after }))).toMatchObject({
         code: 'UNAUTHENTICATED',
       });
-    const { createApiKey } = await system.ask(
+    const { createApiKey } = await system.graphql(
       'mutation { createApiKey(input: { name: "ends", role: VIEWER }) { key apiKey { id } } }',
     );
     const ending = connect({ key: createApiKey.key });
     const lines: boolean[] = [];
     const told = refusal(ending.subscribe(nodeChanged, {}, { onLine: (up) => lines.push(up) }));
     await until(() => lines.includes(true), 'the line is up');
-    await system.ask('mutation ($id: ID!) { revokeApiKey(input: { id: $id }) { state } }', {
+    await system.graphql('mutation ($id: ID!) { revokeApiKey(input: { id: $id }) { state } }', {
       id: createApiKey.apiKey.id,
     });
     expect(await told).toMatchObject({ code: 'UNAUTHENTICATED' });
   });
 
-  it('throws what the function that gives the key throws', async () => {
+  it('rethrows an error of the key function', async () => {
     const failing = connect({ key: () => Promise.reject(new Error('the vault is closed')) });
     for (const after of [undefined, await cursor()])
       expect(await refusal(failing.subscribe(nodeChanged, {}, { after }))).toEqual(
@@ -130,7 +130,7 @@ describe('subscriptions of the client', () => {
       );
   });
 
-  it('goes on after the line was cut, with each event once', async () => {
+  it('resumes after a disconnect, with each event once', async () => {
     const lines: boolean[] = [];
     const events = client.subscribe<NodeChanged>(nodeChanged, {}, { onLine: (up) => lines.push(up) });
     await until(() => lines.includes(true), 'the line is up');
@@ -147,7 +147,7 @@ describe('subscriptions of the client', () => {
     await events.return?.();
   });
 
-  it('misses nothing when the line breaks before the first event', async () => {
+  it('misses nothing when the connection breaks before the first event', async () => {
     const lines: boolean[] = [];
     const events = client.subscribe<NodeChanged>(nodeChanged, {}, { onLine: (up) => lines.push(up) });
     await until(() => lines.includes(true), 'the line is up');
@@ -158,7 +158,7 @@ describe('subscriptions of the client', () => {
     await events.return?.();
   });
 
-  it('leaves a line that is silent, and tells nothing twice of what it held', async () => {
+  it('abandons a silent connection, and does not duplicate the events that it held', async () => {
     const lines: boolean[] = [];
     const pinging = connect({ pingMs: 200 });
     const events = pinging.subscribe<NodeChanged>(nodeChanged, {}, { onLine: (up) => lines.push(up) });
@@ -174,7 +174,7 @@ describe('subscriptions of the client', () => {
     await pinging.close();
   });
 
-  it('begins when the server comes, and goes on after it was killed and after it was stopped', async () => {
+  it('starts when the server comes up, and resumes after it is killed and after it is stopped', async () => {
     relay.cut();
     const lines: boolean[] = [];
     const events = client.subscribe<NodeChanged>(nodeChanged, {}, { onLine: (up) => lines.push(up) });
@@ -192,7 +192,7 @@ describe('subscriptions of the client', () => {
     await events.return?.();
   });
 
-  it('has one socket for many, and closes it after the last', async () => {
+  it('shares one socket between subscriptions, and closes it after the last', async () => {
     dialled.length = 0;
     closed = 0;
     const after = await cursor();
@@ -204,7 +204,7 @@ describe('subscriptions of the client', () => {
     await until(() => closed === 1, 'the socket is closed');
   });
 
-  it('does not ask for more than is taken, and loses none of it', async () => {
+  it('requests no more than is consumed, and loses nothing', async () => {
     const slow = connect({ mostKept: 2 });
     const after = await cursor();
     const events = slow.subscribe<NodeChanged>(nodeChanged, {}, { after });

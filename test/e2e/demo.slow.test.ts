@@ -1,4 +1,4 @@
-// `npm run demo`, as a user runs it: what it says, what it writes, what its commands do, and that nothing is left.
+// Runs `npm run demo` as a user does, and checks its output, its files, its commands and its cleanup.
 import { execFile, spawn } from 'node:child_process';
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -84,7 +84,7 @@ describe(`npm run demo on ${enginesLabel}`, () => {
   /** What the demo that was killed left, for the next test. */
   let killed: Traces;
 
-  it('plays the main scenario and gives a link to the console and commands that work; kill -9 takes its server and agents with it', {
+  it('runs the main scenario and prints a console link and working commands; kill -9 also ends its server and agents', {
     timeout: 300_000,
   }, async () => {
     const demo = start([]);
@@ -172,7 +172,7 @@ describe(`npm run demo on ${enginesLabel}`, () => {
     );
   });
 
-  it('sweeps at its start, writes demo.json, stops before a swarm when --idle, and SIGINT leaves nothing', {
+  it('cleans up at start, writes demo.json, stops before forming a swarm with --idle, and leaves nothing after SIGINT', {
     timeout: 300_000,
   }, async () => {
     const demo = start(['--idle']);
@@ -220,10 +220,10 @@ describe(`npm run demo on ${enginesLabel}`, () => {
   });
 });
 
-describe('npm run demo on simulated engines, which SKEP_ENGINES=simulated asks for', () => {
+describe('npm run demo on simulated engines (SKEP_ENGINES=simulated)', () => {
   const simulated = { SKEP_ENGINES: 'simulated' };
 
-  it('plays with as many hosts as it is told, on another port where 4000 is taken', async () => {
+  it('uses the requested number of hosts, and another port if 4000 is taken', async () => {
     const demo = start(['--hosts', '5'], simulated);
     await demo.ready();
     expect(demo.output()).toContain(
@@ -258,7 +258,7 @@ describe('npm run demo on simulated engines, which SKEP_ENGINES=simulated asks f
     expect(leftOnDisk(traces)).toEqual([]);
   });
 
-  it('ends in good order when told so while it starts', async () => {
+  it('shuts down cleanly on a signal during startup', async () => {
     const demo = start(['--idle'], simulated);
     await until(
       () => demo.output().includes('server and agents: starting'),
@@ -270,7 +270,7 @@ describe('npm run demo on simulated engines, which SKEP_ENGINES=simulated asks f
     expect(existsSync(join(data, 'demo.json'))).toBe(false);
   });
 
-  it('keeps the history when told so', async () => {
+  it('keeps the audit log on request', async () => {
     const first = start(['--idle', '--hosts', '1'], simulated);
     await first.ready();
     const { adminKey } = first.json();

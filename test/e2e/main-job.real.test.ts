@@ -64,42 +64,42 @@ describe(`the main job on ${enginesLabel}`, () => {
   });
 
   it('finishes a change when the server is killed', async () => {
-    const { id } = await startOperation(system.ask, 'updateNodeLabels', {
+    const { id } = await startOperation(system.graphql, 'updateNodeLabels', {
       cluster,
       nodes: ids,
       set: [{ key: 'server', value: 'killed' }],
     });
     await system.server.kill9();
     await system.server.start();
-    expect(await waitForOperation(system.ask, id)).toMatchObject({ state: 'SUCCEEDED', failure: null });
+    expect(await waitForOperation(system.graphql, id)).toMatchObject({ state: 'SUCCEEDED', failure: null });
     for (const node of ids) expect(await labelsOf(node)).toMatchObject({ server: 'killed' });
-    await waitForAgents(system.ask);
+    await waitForAgents(system.graphql);
   });
 
-  it('tells the truth when the manager’s agent is killed', async () => {
+  it('reports the true state when the manager’s agent is killed', async () => {
     const { agent } = at(system.members, 0);
-    const { id } = await startOperation(system.ask, 'updateNodeLabels', {
+    const { id } = await startOperation(system.graphql, 'updateNodeLabels', {
       cluster,
       nodes: ids,
       set: [{ key: 'agent', value: 'killed' }],
     });
     await agent.kill9();
     await agent.start();
-    const { targets } = await waitForOperation(system.ask, id);
+    const { targets } = await waitForOperation(system.graphql, id);
     for (const { id: node, state } of targets)
       if (state === 'SUCCEEDED') expect(await labelsOf(node)).toMatchObject({ agent: 'killed' });
       else if (state === 'FAILED') expect(await labelsOf(node)).not.toHaveProperty('agent');
-    await waitForAgents(system.ask);
+    await waitForAgents(system.graphql);
   });
 
-  it('lets the hosts leave, and the history has each change once', async () => {
+  it('lets the hosts leave, and the audit log has each change once', async () => {
     const hosts = system.members.slice(1).map(({ hostId }) => hostId);
     const left = await perform('leaveSwarm', { hosts, waitSeconds: 120 });
     expect(left).toMatchObject({ state: 'SUCCEEDED', failure: null });
     for (const { host } of system.members.slice(1))
       expect((await createEngineApi(host).get('/info')).Swarm.LocalNodeState).toBe('inactive');
-    expect(await findAuditFaults(system.ask)).toEqual([]);
-    const external = await readExternalChanges(system.ask);
+    expect(await findAuditFaults(system.graphql)).toEqual([]);
+    const external = await readExternalChanges(system.graphql);
     expect(external.filter(({ targets }) => targets[0]?.kind !== 'SERVICE')).toEqual([]);
   });
 });

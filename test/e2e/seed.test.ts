@@ -1,12 +1,12 @@
-// The document that Skep was asked to implement, step by step on real engines: each act through the API, checked with
-// the engine's own word, and found again in the audit log.
+// Runs Skep's original requirements document step by step: each action goes through the API, is verified
+// against the engine, and is found in the audit log.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { LabHost } from '../../lab/host.ts';
 import { createEngineApi, type EngineApi, readSwarmSettings } from '../support/engine-api.ts';
 import { enginesLabel, everyEngine } from '../support/engines.ts';
 import { createPerform } from '../support/perform.ts';
 import { type Member, type System, startSystem } from '../support/system.ts';
-import { createTranscript, readHistory, type Transcript } from '../support/transcript.ts';
+import { createTranscript, readAuditRecords, type Transcript } from '../support/transcript.ts';
 import { until } from '../support/until.ts';
 
 const nodeFields =
@@ -81,7 +81,7 @@ describe.each(everyEngine)(`the seed on $kind $version (${enginesLabel})`, (engi
 
   const name = (member: Member): string => member.host.hostname;
   const listNodes = async (): Promise<Record<string, any>[]> => {
-    const { nodes } = await system.ask(
+    const { nodes } = await system.graphql(
       `query($cluster: [ID!]) { nodes(filter: { clusters: $cluster }) { totalCount edges { node { ${nodeFields} } } } }`,
       { cluster: [cluster] },
     );
@@ -97,7 +97,7 @@ describe.each(everyEngine)(`the seed on $kind $version (${enginesLabel})`, (engi
     return Object.fromEntries(listed.map((node) => [node.hostname, node]));
   };
   const reveal = async (role: 'WORKER' | 'MANAGER') => {
-    const { payload } = await script.act(
+    const { payload } = await script.perform(
       'revealJoinToken',
       { cluster, role },
       { targets: [`${role.toLowerCase()} of seed`] },
@@ -117,7 +117,7 @@ describe.each(everyEngine)(`the seed on $kind $version (${enginesLabel})`, (engi
 
   it('init with an advertise address makes one manager, the leader, at that address', async () => {
     const { address } = cloud01.host;
-    const done = await script.act(
+    const done = await script.perform(
       'initCluster',
       { host: cloud01.hostId, name: 'seed', advertiseAddr: address },
       { targets: [name(cloud01)] },
@@ -134,7 +134,7 @@ describe.each(everyEngine)(`the seed on $kind $version (${enginesLabel})`, (engi
     expect(new Date(done.observedAt).getTime()).toBeGreaterThan(new Date(done.startedAt).getTime());
   });
 
-  it('join-token reveals the engine’s own tokens with their ready-made lines', async () => {
+  it('join-token reveals the engine’s own tokens with their join commands', async () => {
     const { JoinTokens } = await manager.get('/swarm');
     for (const [role, token] of [
       ['WORKER', JoinTokens.Worker],
@@ -149,7 +149,7 @@ describe.each(everyEngine)(`the seed on $kind $version (${enginesLabel})`, (engi
     }
   });
 
-  it('a line that was revealed joins an engine by hand', async () => {
+  it('a revealed command joins an engine manually', async () => {
     expect(await runJoinLine(cloud04.host, lines.WORKER ?? '')).toMatchObject({ status: 200 });
     const { NodeID } = (await createEngineApi(cloud04.host).get('/info')).Swarm;
     const seen = await until(
@@ -160,7 +160,7 @@ describe.each(everyEngine)(`the seed on $kind $version (${enginesLabel})`, (engi
   });
 
   it('hosts join as workers without anyone seeing a token', async () => {
-    const done = await script.act(
+    const done = await script.perform(
       'joinHosts',
       {
         cluster,
@@ -181,7 +181,7 @@ describe.each(everyEngine)(`the seed on $kind $version (${enginesLabel})`, (engi
     expect(nodes[name(cloud02)].Spec.Labels).toEqual({ zone: 'b' });
   });
 
-  it('node ls tells status, availability, manager status and engine version as the engine does', async () => {
+  it('node ls reports status, availability, manager status and engine version as the engine does', async () => {
     const nodes = await until(listAsEngine, 'the list is the engine’s');
     expect(Object.keys(nodes)).toHaveLength(4);
     expect(nodes[name(cloud01)]).toMatchObject({
@@ -194,11 +194,11 @@ describe.each(everyEngine)(`the seed on $kind $version (${enginesLabel})`, (engi
       expect(engineVersion.startsWith(`${engines.version}.`)).toBe(true);
   });
 
-  it('node inspect tells one node in full as the engine does', async () => {
+  it('node inspect reports one node in full as the engine does', async () => {
     for (const member of [cloud01, cloud02])
       await until(async () => {
         const told = await manager.get(`/nodes/${name(member)}`);
-        const { node } = await system.ask(
+        const { node } = await system.graphql(
           `query($ref: NodeRef!) { node(ref: $ref) { ${nodeFields} history { action } tasks { id } } }`,
           { ref: name(member) },
         );
@@ -213,7 +213,7 @@ describe.each(everyEngine)(`the seed on $kind $version (${enginesLabel})`, (engi
         });
         return true;
       }, 'both tell the same version');
-    const { hosts } = await system.ask('{ hosts { edges { node { id engine { version id } } } } }');
+    const { hosts } = await system.graphql('{ hosts { edges { node { id engine { version id } } } } }');
     for (const member of [cloud01, cloud02]) {
       const info = await createEngineApi(member.host).get('/info');
       const { node } = hosts.edges.find((edge: any) => edge.node.id === member.hostId);
@@ -223,7 +223,7 @@ describe.each(everyEngine)(`the seed on $kind $version (${enginesLabel})`, (engi
 
   it('cloud02 is drained, active again, and paused', async () => {
     for (const availability of ['DRAIN', 'ACTIVE', 'PAUSE', 'ACTIVE']) {
-      await script.act(
+      await script.perform(
         'setNodeAvailability',
         { nodes: [name(cloud02)], availability },
         { targets: [name(cloud02)] },
@@ -240,7 +240,7 @@ describe.each(everyEngine)(`the seed on $kind $version (${enginesLabel})`, (engi
 
   it('labels are added as key and key=value, changed and removed, and all others stay', async () => {
     const label = (input: Record<string, unknown>, member: Member) =>
-      script.act('updateNodeLabels', { nodes: [name(member)], ...input }, { targets: [name(member)] });
+      script.perform('updateNodeLabels', { nodes: [name(member)], ...input }, { targets: [name(member)] });
     const labels = async (member: Member) => (await manager.get(`/nodes/${name(member)}`)).Spec.Labels;
     await label({ set: [{ key: 'manager' }, { key: 'manager', value: 'baz' }] }, cloud01);
     expect(await labels(cloud01)).toEqual({ manager: 'baz' });
@@ -263,7 +263,7 @@ describe.each(everyEngine)(`the seed on $kind $version (${enginesLabel})`, (engi
   });
 
   it('cloud02 and cloud03 are promoted in one call and are reachable managers', async () => {
-    const done = await script.act(
+    const done = await script.perform(
       'promoteNodes',
       { nodes: [name(cloud02), name(cloud03)] },
       { targets: [name(cloud02), name(cloud03)] },
@@ -291,17 +291,17 @@ describe.each(everyEngine)(`the seed on $kind $version (${enginesLabel})`, (engi
     });
   });
 
-  it('both are demoted in one call, which needs an override, for the tolerance is lost', async () => {
+  it('both are demoted in one call, which needs an override because fault tolerance is lost', async () => {
     const nodes = [name(cloud02), name(cloud03)];
     const before = await readSwarmSettings(manager);
-    const refused = await script.act(
+    const refused = await script.perform(
       'demoteNodes',
       { nodes },
       { targets: nodes, outcome: 'REFUSED', code: 'NO_FAULT_TOLERANCE' },
     );
     expect(refused.guards).toMatchObject([{ guard: 'NO_FAULT_TOLERANCE' }]);
     expect(await readSwarmSettings(manager)).toEqual(before);
-    const done = await script.act(
+    const done = await script.perform(
       'demoteNodes',
       { nodes, override: ['NO_FAULT_TOLERANCE'] },
       { targets: nodes },
@@ -322,7 +322,7 @@ describe.each(everyEngine)(`the seed on $kind $version (${enginesLabel})`, (engi
       [cloud01, 'NODE_IS_MANAGER'],
       [cloud03, 'NODE_NOT_DOWN'],
     ] as const)
-      await script.act(
+      await script.perform(
         'removeNodes',
         { nodes: [name(member)] },
         { targets: [name(member)], outcome: 'REFUSED', code },
@@ -330,24 +330,24 @@ describe.each(everyEngine)(`the seed on $kind $version (${enginesLabel})`, (engi
     expect(await readSwarmSettings(manager)).toEqual(before);
   });
 
-  it('rm of a node whose engine was let leave by hand waits for Down', async () => {
+  it('rm of a node whose engine left manually waits for Down', async () => {
     const resumeHeartbeatChecks = system.machines.world?.hold('nodeDown');
     const gone = createEngineApi(cloud04.host);
     expect(await gone.post('/swarm/leave')).toMatchObject({ status: 200 });
     await until(async () => {
-      const { host } = await system.ask('query($id: ID!) { host(id: $id) { swarm { localState } } }', {
+      const { host } = await system.graphql('query($id: ID!) { host(id: $id) { swarm { localState } } }', {
         id: cloud04.hostId,
       });
       return host.swarm.localState === 'INACTIVE';
     }, 'the agent has told that its engine left');
     expect((await manager.nodes())[name(cloud04)].Status.State).toBe('ready');
-    const removing = script.act(
+    const removing = script.perform(
       'removeNodes',
       { nodes: [name(cloud04)], waitSeconds: 90 },
       { targets: [name(cloud04)] },
     );
     await until(async () => {
-      const { operations } = await system.ask(
+      const { operations } = await system.graphql(
         '{ operations(first: 1) { edges { node { action steps { name } } } } }',
       );
       const [{ node }] = operations.edges;
@@ -364,8 +364,8 @@ describe.each(everyEngine)(`the seed on $kind $version (${enginesLabel})`, (engi
     expect(await listAsEngine()).not.toHaveProperty(name(cloud04));
   });
 
-  it('leave ends with the host in no swarm and its node Down, then rm takes it out', async () => {
-    const done = await script.act(
+  it('leave ends with the host in no swarm and its node Down, then rm removes it', async () => {
+    const done = await script.perform(
       'leaveSwarm',
       { hosts: [cloud02.hostId], waitSeconds: 120 },
       { targets: [name(cloud02)] },
@@ -374,13 +374,13 @@ describe.each(everyEngine)(`the seed on $kind $version (${enginesLabel})`, (engi
     expect((await createEngineApi(cloud02.host).get('/info')).Swarm.LocalNodeState).toBe('inactive');
     expect((await manager.nodes())[name(cloud02)].Status.State).toBe('down');
     expect((await listAsEngine())[name(cloud02)]).toMatchObject({ status: { state: 'DOWN' } });
-    await script.act('removeNodes', { nodes: [name(cloud02)] }, { targets: [name(cloud02)] });
+    await script.perform('removeNodes', { nodes: [name(cloud02)] }, { targets: [name(cloud02)] });
     expect(await manager.nodes()).not.toHaveProperty(name(cloud02));
   });
 
-  it('a rotated token joins nobody any more, and the other role’s line still does', async () => {
+  it('a rotated token no longer works, and the other role’s command still does', async () => {
     const before = (await manager.get('/swarm')).JoinTokens;
-    await script.act('rotateJoinToken', { cluster, role: 'WORKER' }, { targets: ['worker of seed'] });
+    await script.perform('rotateJoinToken', { cluster, role: 'WORKER' }, { targets: ['worker of seed'] });
     const after = (await manager.get('/swarm')).JoinTokens;
     expect(after.Manager).toBe(before.Manager);
     expect(after.Worker).not.toBe(before.Worker);
@@ -392,14 +392,14 @@ describe.each(everyEngine)(`the seed on $kind $version (${enginesLabel})`, (engi
     expect((await createEngineApi(cloud04.host).get('/info')).Swarm.LocalNodeState).toBe('inactive');
   });
 
-  it('a swarm that Skep did not make is read-only until it is adopted', async () => {
+  it('a swarm that Skep did not create is read-only until it is adopted', async () => {
     const theirs = createEngineApi(cloud04.host);
     const { address } = cloud04.host;
     const init = { ListenAddr: '0.0.0.0:2377', AdvertiseAddr: address };
     expect(await theirs.post('/swarm/init', init)).toMatchObject({ status: 200 });
     const { ID, JoinTokens } = await theirs.get('/swarm');
     const found = await until(async () => {
-      const answer = await system.ask(
+      const answer = await system.graphql(
         'query($id: ID!) { cluster(id: $id) { name state adoptedAt caDigest nodes { edges { node { id hostname } } } } }',
         { id: ID },
       );
@@ -414,28 +414,28 @@ describe.each(everyEngine)(`the seed on $kind $version (${enginesLabel})`, (engi
     const { id } = found.nodes.edges[0].node;
     const label = { nodes: [id], set: [{ key: 'mine' }] };
     const before = await readSwarmSettings(theirs);
-    await script.act('updateNodeLabels', label, {
+    await script.perform('updateNodeLabels', label, {
       targets: [name(cloud04)],
       outcome: 'REFUSED',
       code: 'NOT_ADOPTED',
     });
-    await script.act(
+    await script.perform(
       'adoptCluster',
       { cluster: ID, caDigest: '0'.repeat(64) },
       { targets: [found.name], outcome: 'REFUSED', code: 'CLUSTER_CHANGED' },
     );
     expect(await readSwarmSettings(theirs)).toEqual(before);
-    await script.act(
+    await script.perform(
       'adoptCluster',
       { cluster: ID, caDigest: found.caDigest, name: 'theirs' },
       { targets: [found.name] },
     );
-    await script.act('updateNodeLabels', label, { targets: [name(cloud04)] });
+    await script.perform('updateNodeLabels', label, { targets: [name(cloud04)] });
     expect((await theirs.get(`/nodes/${id}`)).Spec.Labels).toEqual({ mine: '' });
   });
 
   it('the audit names actor, reason, targets and outcome of each step, refusals included', async () => {
-    const history = await readHistory(system.ask);
+    const history = await readAuditRecords(system.graphql);
     const steps = history.filter(({ reason }) => reason?.startsWith('step '));
     const outcomes = steps.filter(({ phase }) => phase === 'OUTCOME');
     expect(
@@ -446,7 +446,7 @@ describe.each(everyEngine)(`the seed on $kind $version (${enginesLabel})`, (engi
         outcome,
         failure: failure && { code: failure.code },
       })),
-    ).toEqual(script.said);
+    ).toEqual(script.entries);
     for (const { actor } of steps) expect(actor).toMatchObject({ kind: 'API_KEY', name: 'first admin' });
     for (const { operationId, seq, action, targets } of outcomes) {
       const phases = steps.filter((record) => record.operationId === operationId);
@@ -455,13 +455,15 @@ describe.each(everyEngine)(`the seed on $kind $version (${enginesLabel})`, (engi
       expect(phases.at(-1)?.seq).toBe(seq);
       expect(phases[0]?.targets).toEqual(targets);
     }
-    const { verifyAudit } = await system.ask('{ verifyAudit { ok checked head { seq } fault { message } } }');
+    const { verifyAudit } = await system.graphql(
+      '{ verifyAudit { ok checked head { seq } fault { message } } }',
+    );
     expect(verifyAudit).toMatchObject({ ok: true, fault: null });
     expect(verifyAudit.checked).toBeGreaterThanOrEqual(history.length);
   });
 
-  it('the audit has as EXTERNAL what was done by hand, and nothing else', async () => {
-    const seen = (await readHistory(system.ask, { phase: ['OBSERVED'] })).filter(
+  it('the audit log records manual changes as EXTERNAL, and nothing else', async () => {
+    const seen = (await readAuditRecords(system.graphql, { phase: ['OBSERVED'] })).filter(
       ({ actor }) => actor.kind === 'EXTERNAL',
     );
     expect(

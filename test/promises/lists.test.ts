@@ -22,7 +22,7 @@ describe(`lists, on ${enginesLabel}`, () => {
       let after: string | null = null;
       do {
         const page: Record<string, any> = (
-          await system.ask(
+          await system.graphql(
             `query($after: String) { ${list}(first: 1, after: $after) { totalCount edges { node { id } } pageInfo { hasNextPage endCursor } } }`,
             { after },
           )
@@ -52,8 +52,10 @@ describe(`lists, on ${enginesLabel}`, () => {
 
   it('a list that cannot be read now says so, of each node and of the cluster, and never shrinks', async () => {
     const read = () =>
-      system.ask('{ nodes { totalCount edges { node { stale } } } clusters { watcher { stale trouble } } }');
-    await waitForAgents(system.ask);
+      system.graphql(
+        '{ nodes { totalCount edges { node { stale } } } clusters { watcher { stale trouble } } }',
+      );
+    await waitForAgents(system.graphql);
     const { agent } = at(system.members, 0);
     await agent.stop();
     const blind = await until(
@@ -67,7 +69,7 @@ describe(`lists, on ${enginesLabel}`, () => {
     expect(blind.nodes).toEqual({ totalCount: 3, edges: Array(3).fill({ node: { stale: true } }) });
     expect(blind.clusters[0].watcher.trouble).not.toBeNull();
     await agent.start();
-    await waitForAgents(system.ask);
+    await waitForAgents(system.graphql);
     expect((await read()).nodes.edges).toEqual(Array(3).fill({ node: { stale: false } }));
   });
 });

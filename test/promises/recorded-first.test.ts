@@ -36,7 +36,7 @@ describe('the record comes first, on SIMULATED engines (which tell what they hea
       .filter(({ method }) => method !== 'GET');
   const label = async (value: string) => ({
     cluster,
-    nodes: [(await system.ask('{ nodes { edges { node { id } } } }')).nodes.edges[0].node.id],
+    nodes: [(await system.graphql('{ nodes { edges { node { id } } } }')).nodes.edges[0].node.id],
     set: [{ key: 'l', value }],
   });
 
@@ -49,9 +49,9 @@ describe('the record comes first, on SIMULATED engines (which tell what they hea
       // It would be refused, which is not recorded either.
       const demoted = { cluster, nodes: input.nodes };
       expect(await perform.error('demoteNodes', demoted)).toMatchObject({ code: 'AUDIT_UNAVAILABLE' });
-      expect((await system.ask('{ nodes { edges { node { labels { key } } } } }')).nodes.edges).toHaveLength(
-        1,
-      );
+      expect(
+        (await system.graphql('{ nodes { edges { node { labels { key } } } } }')).nodes.edges,
+      ).toHaveLength(1);
       expect(written()).toHaveLength(heard);
     } finally {
       await recordAgain();
@@ -62,18 +62,18 @@ describe('the record comes first, on SIMULATED engines (which tell what they hea
 
   it('an intent is on the disk before the engine hears of it, also when the server dies right then', async () => {
     engine().fault({ match: 'POST /nodes/*/update', times: 1, kind: 'hold', when: 'before' });
-    const { id } = await startOperation(system.ask, 'updateNodeLabels', await label('first recorded'));
+    const { id } = await startOperation(system.graphql, 'updateNodeLabels', await label('first recorded'));
     await until(() => engine().faultsLeft() === 0, 'the engine has heard it');
     await system.server.kill9();
     engine().clearFaults();
     const records = 'SELECT "phase" FROM "AuditRecord" WHERE "operationId" = ? ORDER BY "seq"';
     expect(await queryDatabase(system.dir, records, id)).toEqual([{ phase: 'INTENT' }]);
     await system.server.start();
-    expect(await waitForOperation(system.ask, id)).toMatchObject({ state: 'SUCCEEDED' });
+    expect(await waitForOperation(system.graphql, id)).toMatchObject({ state: 'SUCCEEDED' });
   });
 
   it('no intent, no outcome', async () => {
-    expect(await findAuditFaults(system.ask)).toEqual([]);
+    expect(await findAuditFaults(system.graphql)).toEqual([]);
   });
 });
 
@@ -89,12 +89,13 @@ it('no record, no secret: a token is not read while the database takes no record
   try {
     const cluster = await system.formSwarm();
     writeFileSync(failpoints, 'operation.judged=pause');
-    const { revealJoinToken } = await system.ask(
+    const { revealJoinToken } = await system.graphql(
       'mutation($input: RevealJoinTokenInput!) { revealJoinToken(input: $input) { operation { id } } }',
       { input: { cluster, role: 'WORKER', waitSeconds: 0 } },
     );
     const { id } = revealJoinToken.operation;
-    const stateOf = async () => (await system.ask(`{ operation(id: "${id}") { state } }`)).operation.state;
+    const stateOf = async () =>
+      (await system.graphql(`{ operation(id: "${id}") { state } }`)).operation.state;
     await until(async () => (await stateOf()) === 'RUNNING', 'it is judged');
     const recordAgain = await blockAuditWrites(system.dir);
     try {
@@ -104,7 +105,7 @@ it('no record, no secret: a token is not read while the database takes no record
     } finally {
       await recordAgain();
     }
-    expect(await waitForOperation(system.ask, id)).toMatchObject({
+    expect(await waitForOperation(system.graphql, id)).toMatchObject({
       state: 'FAILED',
       failure: { code: 'AUDIT_UNAVAILABLE' },
     });

@@ -141,11 +141,11 @@ export const adoptFakeSwarm = async (
 ): Promise<void> => {
   await until(async () => {
     await respondToReads();
-    return (await server.ask('{ nodes { totalCount } }')).nodes.totalCount === nodeIds.length;
+    return (await server.graphql('{ nodes { totalCount } }')).nodes.totalCount === nodeIds.length;
   }, 'its nodes are known');
   let state: string | null = null;
   void server
-    .ask(`mutation { adoptCluster(input: { cluster: "${clusterId}" }) { state } }`)
+    .graphql(`mutation { adoptCluster(input: { cluster: "${clusterId}" }) { state } }`)
     .then(({ adoptCluster }) => {
       state = adoptCluster.state;
     });

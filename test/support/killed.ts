@@ -41,14 +41,14 @@ export const runKilledAtFailpoint = async (
     env.SKEP_FAILPOINTS = `file:${file}`;
     await system.server.start();
   }
-  await waitForAgents(system.ask);
+  await waitForAgents(system.graphql);
   writeFileSync(file, `${name}=kill@${count}`);
   const perform = createPerform(system.server.url, system.server.adminKey);
   await expect(perform(mutation, { waitSeconds: 60, ...input })).rejects.toThrow('fetch failed');
   rmSync(file);
   await restartKilledServer(system);
-  const { operations } = await system.ask(
+  const { operations } = await system.graphql(
     `{ operations(filter: { action: "${mutation}" }, first: 1) { edges { node { id } } } }`,
   );
-  return waitForOperation(system.ask, at(operations.edges as any[], 0).node.id);
+  return waitForOperation(system.graphql, at(operations.edges as any[], 0).node.id);
 };

@@ -17,7 +17,7 @@ export type SignedInUser = {
    * @returns the data.
    * @throws Error with the error codes.
    */
-  ask(query: string, variables?: object): Promise<Record<string, any>>;
+  graphql(query: string, variables?: object): Promise<Record<string, any>>;
   /**
    * @returns the error codes.
    * @throws Error if the request succeeds.
@@ -35,14 +35,14 @@ export const createUserFromCookie = (server: Server, cookie: string): SignedInUs
       body: JSON.stringify({ query, variables }),
       headers: { cookie, origin: getOrigin(server) },
     });
-  const ask: SignedInUser['ask'] = async (query, variables) => {
+  const ask: SignedInUser['graphql'] = async (query, variables) => {
     const { data, codes, text } = await post(query, variables);
     if (codes.length > 0 || !data) throw new Error(`${codes.join(', ')}: ${text}`);
     return data;
   };
   return {
     cookie,
-    ask,
+    graphql: ask,
     expectRefusal: async (query, variables) => {
       const { codes, text } = await post(query, variables);
       if (codes.length === 0) throw new Error(`it was answered: ${text}`);
@@ -82,7 +82,7 @@ export type OidcFixture = {
   server: ServerProcess;
   provider: RunningProvider;
   /** Sends a request as the first admin. */
-  ask: GraphQLRequester;
+  graphql: GraphQLRequester;
   stop(): Promise<void>;
 };
 
@@ -111,7 +111,7 @@ export const startOidcFixture = async ({
     dir,
     server,
     provider,
-    ask: createRequester(() => server.url, server.adminKey),
+    graphql: createRequester(() => server.url, server.adminKey),
     stop: async () => {
       await server.stop();
       await provider.stop();

@@ -42,17 +42,17 @@ export const waitForOperation = (
  * change where the operation fails. @returns the operation once it is final.
  */
 export const runIntoDeadline = async (
-  { ask, withFrozenClock }: Pick<System, 'ask' | 'withFrozenClock'>,
+  { graphql, withFrozenClock }: Pick<System, 'graphql' | 'withFrozenClock'>,
   mutation: string,
   input: Record<string, unknown>,
   isWaiting: (step: { name: string; detail: string | null }) => boolean | undefined,
 ): Promise<Record<string, any>> => {
   const id = await withFrozenClock(async () => {
-    const { id } = await startOperation(ask, mutation, input);
-    await until(async () => (await readOperation(ask, id)).steps.some(isWaiting), `${mutation} waits`);
+    const { id } = await startOperation(graphql, mutation, input);
+    await until(async () => (await readOperation(graphql, id)).steps.some(isWaiting), `${mutation} waits`);
     return id as string;
   });
-  return waitForOperation(ask, id);
+  return waitForOperation(graphql, id);
 };
 
 /** Waits until every agent is connected and the clusters have been read again. */

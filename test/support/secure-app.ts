@@ -32,7 +32,7 @@ export type SecureApp = {
   adminKey: string;
   /** Reads the current certificate, which clients must trust. */
   certificate(): string;
-  ask(query: string): Promise<Record<string, any>>;
+  graphql(query: string): Promise<Record<string, any>>;
   /** Creates an enrolment and returns its secret. */
   createEnrolment(): Promise<string>;
 };
@@ -65,7 +65,7 @@ export const startSecureApp = async (
     app,
     adminKey,
     certificate,
-    ask,
+    graphql: ask,
     createEnrolment: async () => {
       const { createEnrolment } = await ask('mutation { createEnrolment(input: {}) { secret } }');
       return createEnrolment.secret as string;

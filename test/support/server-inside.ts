@@ -9,7 +9,7 @@ import { until } from './until.ts';
 export type LabServerClient = {
   /** The console's URL for a local browser. */
   url: string;
-  ask: GraphQLRequester;
+  graphql: GraphQLRequester;
   perform: Perform;
   waitUntilReady(): Promise<unknown>;
   /**
@@ -33,7 +33,7 @@ export const connectToLabServer = async (
   const ask = createRequester(() => url, key);
   return {
     url: `https://127.0.0.1:${forward.port}/`,
-    ask,
+    graphql: ask,
     perform: createPerform(url, key),
     waitUntilReady: () => until(async () => (await ask('{ eventCursor }')).eventCursor, 'the server answers'),
     waitForHost: (name) =>

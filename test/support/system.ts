@@ -27,7 +27,7 @@ export type System = {
   /** Runs `action` while simulated engines postpone a transition. Real engines do not postpone it. */
   whileHolding<T>(transition: Transition, action: () => Promise<T>): Promise<T>;
   /** Sends a request as the first admin, who has every permission. */
-  ask: GraphQLRequester;
+  graphql: GraphQLRequester;
   /** Returns a requester for another API key. */
   as(key: string): GraphQLRequester;
   /** Enrols a machine and waits until its agent has reported. */
@@ -160,7 +160,7 @@ export const startSystem = async ({
         release?.();
       }
     },
-    ask,
+    graphql: ask,
     as: (key) => createRequester(() => server.url, key),
     enrol: async (host) => {
       const member = await startMember(host);

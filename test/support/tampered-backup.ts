@@ -1,4 +1,4 @@
-// A backup that somebody took apart and put together again, with sums that fit.
+// Unpacks a backup, modifies it and packs it again with matching checksums.
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
@@ -7,10 +7,11 @@ import { dirname, join } from 'node:path';
 type Manifest = Record<string, any>;
 
 /**
- * @param change of the folder that the backup holds, and of its manifest, whose sums and counts are then made anew.
- * @returns the file that was made beside it.
+ * @param change modifies the unpacked directory and its manifest; the manifest's file list and checksums are
+ * then recomputed.
+ * @returns the path of the new archive, next to the original.
  */
-export const tamperedBackup = (
+export const createTamperedBackup = (
   file: string,
   change: (folder: string, manifest: Manifest) => void,
 ): string => {
@@ -28,8 +29,8 @@ export const tamperedBackup = (
     return { path: name, size: bytes.length, sha256: createHash('sha256').update(bytes).digest('hex') };
   });
   writeFileSync(path, JSON.stringify(manifest));
-  const made = `${folder}.tar.gz`;
-  execFileSync('tar', ['czf', made, '-C', folder, 'manifest.json', ...names]);
+  const archivePath = `${folder}.tar.gz`;
+  execFileSync('tar', ['czf', archivePath, '-C', folder, 'manifest.json', ...names]);
   rmSync(folder, { recursive: true });
-  return made;
+  return archivePath;
 };

@@ -1,17 +1,20 @@
-// A terminal of a test: a program runs in it as in a person's, with a size that can change.
+// Runs the CLI in a resizable pseudo-terminal.
 import { spawn } from 'node:child_process';
 import { type CliRunner, skepFile, splitArgs } from './skep.ts';
 
 export type Terminal = {
   type(text: string): void;
   resize(columns: number, rows: number): void;
-  /** What was shown so far. */
-  shown(): string;
-  ended: Promise<number>;
+  /** Returns the output so far. */
+  output(): string;
+  exitCode: Promise<number>;
 };
 
-/** Node has no terminals to give; Python has. Lines on standard input say what to do. */
-const relay = `
+/**
+ * Node cannot allocate a pseudo-terminal, but Python can. The script reads its commands from standard input,
+ * one JSON line each.
+ */
+const ptyScript = `
 import fcntl, json, os, pty, select, struct, sys, termios
 resize = lambda fd, size: fcntl.ioctl(fd, termios.TIOCSWINSZ, struct.pack('HHHH', size[1], size[0], 0, 0))
 child, terminal = pty.fork()
@@ -30,26 +33,26 @@ while True:
 sys.exit(os.waitstatus_to_exitcode(os.waitpid(child, 0)[1]))
 `;
 
-export const typeInTerminal = (
+export const runInTerminal = (
   skep: CliRunner,
   line: string,
   size: [columns: number, rows: number],
 ): Terminal => {
   const command = [process.execPath, skepFile, ...splitArgs(line)];
-  const child = spawn('python3', ['-c', relay, JSON.stringify(size), ...command], {
+  const child = spawn('python3', ['-c', ptyScript, JSON.stringify(size), ...command], {
     env: { ...skep.env, TERM: 'xterm' },
     stdio: ['pipe', 'pipe', 'inherit'],
   });
-  const say = (told: object): void => void child.stdin.write(`${JSON.stringify(told)}\n`);
-  let shown = '';
+  const send = (message: object): void => void child.stdin.write(`${JSON.stringify(message)}\n`);
+  let output = '';
   child.stdout.setEncoding('utf8').on('data', (text: string) => {
-    shown += text;
+    output += text;
   });
   return {
-    type: (text) => say({ type: text }),
-    resize: (columns, rows) => say({ size: [columns, rows] }),
-    shown: () => shown,
-    ended: new Promise((resolve, reject) => {
+    type: (text) => send({ type: text }),
+    resize: (columns, rows) => send({ size: [columns, rows] }),
+    output: () => output,
+    exitCode: new Promise((resolve, reject) => {
       child.once('error', reject).once('close', (code) => resolve(code ?? -1));
     }),
   };

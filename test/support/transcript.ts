@@ -1,9 +1,9 @@
-// Keeps what a test asked for and how it ended, to be found again in the audit log.
+// Records the operations of a test and their outcomes, for comparison with the audit log.
 import { expect } from 'vitest';
 import type { GraphQLRequester } from '../../lab/client.ts';
 import type { Perform, PerformResult } from './perform.ts';
 
-export type Said = {
+export type TranscriptEntry = {
   action: string;
   reason: string;
   targets: (string | null)[];
@@ -12,9 +12,9 @@ export type Said = {
 };
 
 export type Transcript = {
-  readonly said: readonly Said[];
-  /** Asks, with a reason of its own, and checks how it ended. */
-  act(
+  readonly entries: readonly TranscriptEntry[];
+  /** Runs a mutation with a unique reason, and asserts its outcome. */
+  perform(
     mutation: string,
     input: Record<string, unknown>,
     expected: { targets: (string | null)[]; outcome?: string; code?: string },
@@ -22,16 +22,16 @@ export type Transcript = {
 };
 
 export const createTranscript = (perform: Perform): Transcript => {
-  const said: Said[] = [];
+  const entries: TranscriptEntry[] = [];
   return {
-    said,
-    act: async (mutation, input, { targets, outcome = 'SUCCEEDED', code }) => {
-      const reason = `step ${said.length + 1}`;
+    entries,
+    perform: async (mutation, input, { targets, outcome = 'SUCCEEDED', code }) => {
+      const reason = `step ${entries.length + 1}`;
       const failure = code === undefined ? null : { code };
-      said.push({ action: mutation, reason, targets, outcome, failure });
-      const done = await perform(mutation, { ...input, reason });
-      expect(done, `${mutation} ended otherwise`).toMatchObject({ state: outcome, failure, reason });
-      return done;
+      entries.push({ action: mutation, reason, targets, outcome, failure });
+      const result = await perform(mutation, { ...input, reason });
+      expect(result, `${mutation} ended otherwise`).toMatchObject({ state: outcome, failure, reason });
+      return result;
     },
   };
 };
@@ -39,8 +39,8 @@ export const createTranscript = (perform: Perform): Transcript => {
 const recordFields =
   'seq at phase action outcome actor { kind id name } cluster { id } targets { kind id name } reason failure { code message } durationMs operationId requestId sourceAddress changes { path old new } input hash previousHash';
 
-/** The history that fits, oldest first; at most 10,000 records. */
-export const readHistory = async (
+/** Returns the matching audit records, oldest first; at most 10,000. */
+export const readAuditRecords = async (
   ask: GraphQLRequester,
   filter: Record<string, unknown> = {},
 ): Promise<Record<string, any>[]> => {

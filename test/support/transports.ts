@@ -1,4 +1,4 @@
-// The two ways to subscribe, as one: what holds for graphql-ws must hold for SSE.
+// One interface for both subscription transports, because what holds for graphql-ws must also hold for SSE.
 import { createClient } from 'graphql-ws';
 import WebSocket from 'ws';
 import { type Subscriber, subscribe } from './live.ts';
@@ -14,7 +14,7 @@ export type Listen = (
 
 export type Transport = { transport: 'graphql-ws' | 'SSE'; listen: Listen };
 
-/** Each listener has a connection of its own, closed by its `stop`. */
+/** Each listener has its own connection, which its `stop` closes. */
 export const transports: readonly Transport[] = [
   {
     transport: 'graphql-ws',
@@ -28,7 +28,7 @@ export const transports: readonly Transport[] = [
       const subscriber = subscribe(client, query, variables);
       return {
         ...subscriber,
-        // A closed socket is told as an error.
+        // The client reports a closed socket as an error.
         ended: () => subscriber.errors.length > 0,
         stop: () => {
           subscriber.stop();

@@ -1,4 +1,4 @@
-// Waiting for a condition; tests never sleep.
+// Waits for a condition, so that tests never sleep.
 import { setTimeout as delay } from 'node:timers/promises';
 
 /** The pause starts short and grows with the wait, so that long waits do not keep a server busy. */
@@ -9,12 +9,13 @@ const maxExtensionMs = 60_000;
 
 /**
  * Polls until the result is not null, undefined or false.
- * @param timeoutMs counts only the pauses between checks, so a busy machine gets as many checks as an idle one.
- * @throws Error with `what`, and the last error as its cause, when the timeout is over.
+ * @param timeoutMs counts only the pauses between checks, so a busy machine gets as many checks as an idle
+ * one.
+ * @throws Error with `description`, and the last error as its cause, on timeout.
  */
 export const until = async <T>(
   check: () => Promise<T> | T,
-  what: string,
+  description: string,
   timeoutMs = 30_000,
 ): Promise<NonNullable<T>> => {
   const hardDeadline = performance.now() + timeoutMs + maxExtensionMs;
@@ -28,7 +29,7 @@ export const until = async <T>(
       cause = error;
     }
     if (pausedMs >= timeoutMs || performance.now() > hardDeadline)
-      throw new Error(`not within ${timeoutMs} ms: ${what}`, cause ? { cause } : {});
+      throw new Error(`not within ${timeoutMs} ms: ${description}`, cause ? { cause } : {});
     const pauseMs = nextPauseMs(pausedMs);
     await delay(pauseMs);
     pausedMs += pauseMs;

@@ -1,4 +1,4 @@
-// Everything that a key can read, by documents that are derived from schema.graphql.
+// Reads everything that a key can read, with documents derived from schema.graphql.
 import { readFileSync } from 'node:fs';
 import {
   buildSchema,
@@ -15,32 +15,32 @@ import { subscribeSse } from './sse.ts';
 import { until } from './until.ts';
 
 type Field = GraphQLField<unknown, unknown>;
-type Reader = { url: string; key: string; cluster: string; dir: string };
+type ReadContext = { url: string; key: string; cluster: string; dir: string };
 
 const schema = buildSchema(readFileSync(new URL('../../schema.graphql', import.meta.url), 'utf8'));
 
-const requiredArguments = ({ args }: Field): string[] =>
+const getRequiredArguments = ({ args }: Field): string[] =>
   args
     .filter(({ type, defaultValue }) => isNonNullType(type) && defaultValue === undefined)
     .map(({ name }) => name);
 
 /** Lookups by id are left out: the lists return the same objects. */
-const fieldsOf = (type: unknown): Field[] =>
+const getReadableFields = (type: unknown): Field[] =>
   isObjectType(type)
     ? Object.values(type.getFields()).filter((field) =>
-        requiredArguments(field).every((name) => name === 'cluster'),
+        getRequiredArguments(field).every((name) => name === 'cluster'),
       )
     : [];
 
-const leavesOf = (type: unknown): string[] =>
-  fieldsOf(type)
+const getLeafFieldNames = (type: unknown): string[] =>
+  getReadableFields(type)
     .filter((field) => isLeafType(getNamedType(field.type)))
     .map(({ name }) => name);
 
 const isWrapper = ({ name }: GraphQLObjectType): boolean => /(Connection|Edge)$/.test(name);
 
 /** Every path of up to two fields, and beyond those the shortest path to each field of each type. */
-const pathsToRead = (): Field[][] => {
+const listFieldPaths = (): Field[][] => {
   const visited = new Set<Field>();
   const paths: Field[][] = [];
   const unwrap = (path: Field[]): Field[] => {
@@ -48,11 +48,11 @@ const pathsToRead = (): Field[][] => {
     const inner = isObjectType(type) && isWrapper(type) && (type.getFields().edges ?? type.getFields().node);
     return inner ? unwrap([...path, inner]) : path;
   };
-  let level = fieldsOf(schema.getQueryType()).map((field) => unwrap([field]));
+  let level = getReadableFields(schema.getQueryType()).map((field) => unwrap([field]));
   for (let depth = 1; level.length > 0; depth += 1) {
     paths.push(...level);
     level = level.flatMap((path) =>
-      fieldsOf(getNamedType(path.at(-1)?.type)).flatMap((field) => {
+      getReadableFields(getNamedType(path.at(-1)?.type)).flatMap((field) => {
         if (isLeafType(getNamedType(field.type)) || (depth > 1 && visited.has(field))) return [];
         visited.add(field);
         return [unwrap([...path, field])];
@@ -63,19 +63,19 @@ const pathsToRead = (): Field[][] => {
 };
 
 /** @returns the response to each page of each query, by its document. */
-export const readAllQueries = async ({ url, key, cluster }: Reader): Promise<Map<string, string>> => {
+export const readAllQueries = async ({ url, key, cluster }: ReadContext): Promise<Map<string, string>> => {
   const responses = new Map<string, string>();
-  for (const [root, ...rest] of pathsToRead()) {
+  for (const [root, ...rest] of listFieldPaths()) {
     if (!root) continue;
-    const leaves = leavesOf(getNamedType((rest.at(-1) ?? root).type)).join(' ');
+    const leaves = getLeafFieldNames(getNamedType((rest.at(-1) ?? root).type)).join(' ');
     const selection = rest.reduceRight((inner, { name }) => `${name} { ${inner || '__typename'} }`, leaves);
     const isPaged = rest[0]?.name === 'edges';
-    // Fields that ask an agent cost too much for large pages.
+    // Fields that query an agent cost too much for large pages.
     const pageSize = ['auditLog', 'operations'].includes(root.name) && rest.length < 4 ? 100 : 10;
     let after: string | null = null;
     do {
       const args = [
-        ...requiredArguments(root).map(() => `cluster: "${cluster}"`),
+        ...getRequiredArguments(root).map(() => `cluster: "${cluster}"`),
         ...(isPaged ? [`first: ${pageSize}`, `after: ${JSON.stringify(after)}`] : []),
       ];
       const fields = `${selection}${isPaged ? ' pageInfo { hasNextPage endCursor }' : ''}`;
@@ -92,16 +92,16 @@ export const readAllQueries = async ({ url, key, cluster }: Reader): Promise<Map
   return responses;
 };
 
-/** Without the objects that have a query of their own, beyond the one that the event is about. */
-const eventSelection = (type: unknown, depth: number): string =>
-  fieldsOf(type)
+/** Omits objects that have their own query, except the one that the event is about. */
+const buildEventSelection = (type: unknown, depth: number): string =>
+  getReadableFields(type)
     .flatMap(({ name, type: fieldType }) => {
-      const named = getNamedType(fieldType);
-      if (isLeafType(named)) return [name];
+      const namedType = getNamedType(fieldType);
+      if (isLeafType(namedType)) return [name];
       const hasQuery = /^(Cluster|Host|Node|Service|Network|Operation|AuditRecord|\w+Connection)$/.test(
-        named.name,
+        namedType.name,
       );
-      const inner = depth < 3 && (depth === 0 || !hasQuery) && eventSelection(named, depth + 1);
+      const inner = depth < 3 && (depth === 0 || !hasQuery) && buildEventSelection(namedType, depth + 1);
       return inner ? [`${name} { ${inner} }`] : [];
     })
     .join(' ');
@@ -110,12 +110,12 @@ const topics: Readonly<Record<string, string>> = { auditRecorded: 'AUDIT', drift
 
 /** @returns all stored events after the cursor, by the name of their subscription. */
 export const readAllEvents = async (
-  { url, key, dir }: Reader,
+  { url, key, dir }: ReadContext,
   cursor: string,
 ): Promise<Map<string, string>> => {
   const seq = Number(Buffer.from(cursor, 'base64url').toString().split(':').at(-1));
   const responses = new Map<string, string>();
-  for (const { name, type } of fieldsOf(schema.getSubscriptionType())) {
+  for (const { name, type } of getReadableFields(schema.getSubscriptionType())) {
     // Viewers cannot read logs, and Skep stores none.
     if (name === 'logLines') continue;
     const topic = topics[name] ?? name.replace('Changed', '').toUpperCase();
@@ -125,7 +125,7 @@ export const readAllEvents = async (
       topic,
       seq,
     );
-    const document = `subscription { ${name}(after: "${cursor}") { ${eventSelection(getNamedType(type), 0)} } }`;
+    const document = `subscription { ${name}(after: "${cursor}") { ${buildEventSelection(getNamedType(type), 0)} } }`;
     const stream = subscribeSse(url, key, document);
     await until(() => stream.received.length >= stored.length || stream.ended(), `all events of ${name}`);
     if (stream.received.length < stored.length) throw new Error(`${name}: ${JSON.stringify(stream.errors)}`);

@@ -23,7 +23,7 @@ describe.skipIf(browserSkipReason)(
 
     beforeAll(async () => {
       signed = await startConsoleFixture({ hosts: 2 });
-      const { nodes } = await signed.system.ask('{ nodes { edges { node { id hostname } } } }');
+      const { nodes } = await signed.system.graphql('{ nodes { edges { node { id hostname } } } }');
       node = nodes.edges[1].node;
       await label('a');
     });

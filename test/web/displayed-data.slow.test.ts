@@ -21,7 +21,7 @@ describe.skipIf(browserSkipReason)(
         constraints: ['node.labels.disk==ssd'],
         waitSeconds: 5,
       });
-      const { services } = await system.ask(
+      const { services } = await system.graphql(
         'query($cluster: ID!) { services(cluster: $cluster) { edges { node { id } } } }',
         { cluster },
       );
@@ -52,7 +52,7 @@ describe.skipIf(browserSkipReason)(
 
     it('tasks of a node, and steps of a fleet document, have the names of what they are', async () => {
       const { page, goto, system, perform, cluster } = signed;
-      const { nodes } = await system.ask('{ nodes { edges { node { id hostname } } } }');
+      const { nodes } = await system.graphql('{ nodes { edges { node { id hostname } } } }');
       const [{ id, hostname }, ...others] = nodes.edges.map(({ node }: any) => node);
       const applied = await perform('applyFleet', {
         document: JSON.stringify({

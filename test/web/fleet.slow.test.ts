@@ -34,7 +34,7 @@ describe.skipIf(browserSkipReason)(
 
     it('a document is refused where it is wrong, planned, applied, and drift from it is shown', async () => {
       const { system, cluster, perform, page, goto } = signed;
-      const { nodes } = await system.ask(
+      const { nodes } = await system.graphql(
         '{ nodes(filter: { role: MANAGER }) { edges { node { id hostname } } } }',
       );
       const { id, hostname } = nodes.edges[0].node;

@@ -107,7 +107,7 @@ describe.skipIf(browserSkipReason)(
       await dialog.getByRole('textbox', { name: 'Reason' }).fill('twice');
       await dialog.getByRole('button', { name: 'Pause', exact: true, disabled: false }).dblclick();
       expect(await waitForOutcome(dialog)).toBe('SUCCEEDED');
-      const { operations } = await system.ask('{ operations(first: 10) { edges { node { reason } } } }');
+      const { operations } = await system.graphql('{ operations(first: 10) { edges { node { reason } } } }');
       expect(operations.edges.filter(({ node }: any) => node.reason === 'twice')).toHaveLength(1);
     });
   },

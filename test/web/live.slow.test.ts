@@ -73,7 +73,7 @@ describe.skipIf(browserSkipReason)(
       await label('during', 'c');
       await until(
         async () =>
-          (await system.ask('{ nodes { edges { node { labels { value } } } } }')).nodes.edges.some(
+          (await system.graphql('{ nodes { edges { node { labels { value } } } } }')).nodes.edges.some(
             ({ node }: any) => node.labels.some(({ value }: any) => value === 'c'),
           ),
         'the server saw the last change',
@@ -131,7 +131,7 @@ describe.skipIf(browserSkipReason)(
 
     it('when the server has forgotten what was missed, all is read anew, and goes on', async () => {
       const perform = createPerform(system.server.url, system.server.adminKey);
-      const { nodes, eventCursor } = await system.ask('{ eventCursor nodes { edges { node { id } } } }');
+      const { nodes, eventCursor } = await system.graphql('{ eventCursor nodes { edges { node { id } } } }');
       const node: string = nodes.edges[1].node.id;
       const label = (value: string) =>
         perform('updateNodeLabels', { cluster, nodes: [node], set: [{ key: 'turn', value }] });

@@ -38,9 +38,12 @@ describe.skipIf(browserSkipReason)(
       name: string,
     ): Promise<{ id: string; availability: string; tasks: { state: string }[] }> =>
       (
-        await system.ask('query($ref: NodeRef!) { node(ref: $ref) { id availability tasks { state } } }', {
-          ref: name,
-        })
+        await system.graphql(
+          'query($ref: NodeRef!) { node(ref: $ref) { id availability tasks { state } } }',
+          {
+            ref: name,
+          },
+        )
       ).node;
 
     beforeAll(async () => {
@@ -57,7 +60,7 @@ describe.skipIf(browserSkipReason)(
 
     it('signs in by a link that works once and stays in no history', async () => {
       const { page } = visited;
-      const { createSignInLink } = await system.ask('mutation { createSignInLink(input: {}) { link } }');
+      const { createSignInLink } = await system.graphql('mutation { createSignInLink(input: {}) { link } }');
       const { link } = createSignInLink;
       expect(new URL(link).origin).toBe(new URL(system.server.url).origin);
       await page.goto(link);

@@ -72,7 +72,7 @@ describe.skipIf(browserSkipReason)(
         constraints: ['node.labels.disk==ssd'],
       });
       await perform('preflight', { hosts: ids.slice(0, 2).map((host) => ({ host })) });
-      const { nodes } = await system.ask('{ nodes { edges { node { id hostname } } } }');
+      const { nodes } = await system.graphql('{ nodes { edges { node { id hostname } } } }');
       const { node } = nodes.edges.find(
         (edge: any) => edge.node.hostname === at(system.members, 0).host.hostname,
       );
@@ -83,7 +83,7 @@ describe.skipIf(browserSkipReason)(
         set: [{ key: 'zone', value: 'a' }],
         reason: 'a',
       });
-      const { networks } = await system.ask(
+      const { networks } = await system.graphql(
         'query($cluster: ID) { networks(cluster: $cluster) { edges { node { id name } } } }',
         {
           cluster,

@@ -95,7 +95,7 @@ describe.skipIf(browserSkipReason ?? whyNoRealEngines())(
     });
 
     it('a stack is deployed and rolled back', async () => {
-      const { nodes } = await server.ask('{ nodes { edges { node { id } } } }');
+      const { nodes } = await server.graphql('{ nodes { edges { node { id } } } }');
       const all = nodes.edges.map(({ node }: { node: { id: string } }) => node.id);
       await server.perform('updateNodeLabels', {
         nodes: all,
@@ -121,7 +121,7 @@ describe.skipIf(browserSkipReason ?? whyNoRealEngines())(
     });
 
     it('a service without a running task is fixed from the overview, in at most four clicks', async () => {
-      const { nodes } = await server.ask('{ nodes { edges { node { id } } } }');
+      const { nodes } = await server.graphql('{ nodes { edges { node { id } } } }');
       for (const { name } of hands)
         await server.perform('updateNodeLabels', {
           nodes: nodes.edges.map(({ node }: { node: { id: string } }) => node.id),

@@ -15,7 +15,7 @@ import { type RunningProvider, startProvider } from '../support/oidc-provider.ts
 import { clientSecret, writeOidcSettings } from '../support/oidc-world.ts';
 import { createPerform } from '../support/perform.ts';
 import { type System, startSystem } from '../support/system.ts';
-import { readHistory } from '../support/transcript.ts';
+import { readAuditRecords } from '../support/transcript.ts';
 import { until } from '../support/until.ts';
 
 const rules = `
@@ -133,7 +133,7 @@ describe.skipIf(browserSkipReason)(
           reason: 'a look at the disk',
         }),
       ).toBe('SUCCEEDED');
-      const records = await readHistory(system.ask, { action: 'setNodeAvailability' });
+      const records = await readAuditRecords(system.graphql, { action: 'setNodeAvailability' });
       expect(records.map(({ phase, actor, reason }) => [phase, actor.kind, actor.name, reason])).toEqual([
         ['INTENT', 'PERSON', 'olga', 'a look at the disk'],
         ['OUTCOME', 'PERSON', 'olga', 'a look at the disk'],
@@ -184,7 +184,7 @@ describe.skipIf(browserSkipReason)(
       await confirmAction(dialog, 'Sign out', 'a lost laptop');
       await page.locator('[role=alert][data-code=SESSION_ENDED]').waitFor();
       await until(async () => {
-        const records = await readHistory(system.ask, { action: 'revokeSession' });
+        const records = await readAuditRecords(system.graphql, { action: 'revokeSession' });
         return records.some(({ phase, reason }) => phase === 'OUTCOME' && reason === 'a lost laptop');
       }, 'it is on record');
       await context.close();

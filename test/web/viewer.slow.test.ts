@@ -22,7 +22,7 @@ describe.skipIf(browserSkipReason)(
     beforeAll(async () => {
       system = await startSystem({ engines: { kind: 'simulated', version: '20.10', speed: 4 }, hosts: 2 });
       await system.formSwarm();
-      const { createApiKey } = await system.ask(
+      const { createApiKey } = await system.graphql(
         'mutation { createApiKey(input: { name: "looks", role: VIEWER }) { key apiKey { id } } }',
       );
       keyId = createApiKey.apiKey.id;
@@ -65,9 +65,12 @@ describe.skipIf(browserSkipReason)(
     });
 
     it('is signed out when the key is revoked, and told why', async () => {
-      await system.ask('mutation($id: ID!) { revokeApiKey(input: { id: $id, reason: "gone" }) { state } }', {
-        id: keyId,
-      });
+      await system.graphql(
+        'mutation($id: ID!) { revokeApiKey(input: { id: $id, reason: "gone" }) { state } }',
+        {
+          id: keyId,
+        },
+      );
       await page.locator('[role=alert][data-code=SESSION_ENDED]').waitFor();
       await page.reload();
       await page.getByRole('heading', { name: 'Sign in to Skep' }).waitFor();

@@ -103,26 +103,26 @@ export const createArena = async ({
       const members = system.members.slice(next, next + managers + workers);
       next += members.length;
       const first = at(members, 0);
-      const init = await startOperation(system.ask, 'initCluster', {
+      const init = await startOperation(system.graphql, 'initCluster', {
         host: first.hostId,
         name,
         advertiseAddr: first.host.address,
         waitSeconds: 60,
       });
-      const cluster: string = (await waitForOperation(system.ask, init.id)).clusterId.id;
+      const cluster: string = (await waitForOperation(system.graphql, init.id)).clusterId.id;
       for (const [role, joining] of [
         ['MANAGER', members.slice(1, managers)],
         ['WORKER', members.slice(managers)],
       ] as const) {
         if (joining.length === 0) continue;
         const hosts = joining.map(({ hostId }) => ({ host: hostId }));
-        const { id } = await startOperation(system.ask, 'joinHosts', {
+        const { id } = await startOperation(system.graphql, 'joinHosts', {
           cluster,
           hosts,
           role,
           waitSeconds: 60,
         });
-        const operation = await waitForOperation(system.ask, id);
+        const operation = await waitForOperation(system.graphql, id);
         if (operation.state !== 'SUCCEEDED') throw new Error(`join: ${JSON.stringify(operation)}`);
       }
       // Something to move when a node is drained.

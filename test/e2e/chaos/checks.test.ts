@@ -1,4 +1,5 @@
-// The checks of chaos can fail: a small history that is right, and each way to break it is found.
+// Shows that the chaos checks can fail: a small valid history passes, and each way of corrupting it is
+// detected.
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -118,8 +119,8 @@ const all = async ({
   ].join('\n');
 };
 
-describe('the checks of chaos', () => {
-  it('find nothing in a history that is right', async () => {
+describe('the chaos checks', () => {
+  it('find nothing in a valid history', async () => {
     expect(await all({})).toBe('');
   });
 

@@ -69,7 +69,7 @@ const kinds = (Object.keys(every) as Kind[]).flatMap((kind) =>
 );
 
 const look = async ({ system, clusters }: Arena): Promise<Seen> => {
-  const answer = await system.ask(
+  const answer = await system.graphql(
     '{ nodes(first: 1000) { edges { node { id role cluster { id } status { state } host { id } } } } hosts(first: 1000) { edges { node { id swarm { localState } } } } }',
   );
   return {

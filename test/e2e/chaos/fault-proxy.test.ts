@@ -1,4 +1,4 @@
-// The proxy that breaks the agents' way does what it says, and nothing when nothing is asked of it.
+// The fault proxy injects the requested faults, and none otherwise.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer, type Server } from 'node:http';
 import { tmpdir } from 'node:os';
@@ -53,7 +53,7 @@ const command = (id: number): string => JSON.stringify({ type: 'next', id: Strin
 const push = (text: string): void => server.at(-1)?.send(text);
 
 describe('the fault proxy', () => {
-  it('passes all messages, both ways and in order, and collects what it was told to', async () => {
+  it('forwards all messages in both directions and in order, and collects the matches of its pattern', async () => {
     const agent = await dial();
     const sent = Array.from({ length: 50 }, (_, id) => command(id));
     for (const text of sent) {
@@ -70,7 +70,7 @@ describe('the fault proxy', () => {
   it.each([
     ['cut', 1001],
     ['reset', 1006],
-  ] as const)('%s ends a connection with %i, and the next is taken', async (how, code) => {
+  ] as const)('%s ends a connection with %i, and the next is accepted', async (how, code) => {
     const agent = await dial();
     const closed = new Promise((resolve) => agent.once('close', resolve));
     proxy[how]();
@@ -85,7 +85,7 @@ describe('the fault proxy', () => {
     await dial();
   });
 
-  it('freezes a connection without an end, and lets go of what was sent meanwhile', async () => {
+  it('freezes a connection without closing it, and later delivers what was sent meanwhile', async () => {
     const agent = await dial();
     proxy.freeze(true);
     agent.send('up');
@@ -102,7 +102,7 @@ describe('the fault proxy', () => {
     await until(() => atServer.length === 1 && atAgent.length === 1 && ponged, 'all goes on');
   });
 
-  it('delays and slows', async () => {
+  it('delays messages and limits bandwidth', async () => {
     await dial();
     let from = performance.now();
     proxy.delayBy(150);
@@ -128,7 +128,7 @@ describe('the fault proxy', () => {
     ],
     ['replay', (sent) => expect(atAgent.length).toBeGreaterThan(sent.length)],
     ['corrupt', () => expect(atAgent.filter((text) => text.endsWith('}'))).toEqual([])],
-  ])('plays %s', async (fault, expectIt) => {
+  ])('injects %s', async (fault, expectIt) => {
     const agent = await dial();
     proxy.disturb(fault, 1);
     const sent = Array.from({ length: 6 }, (_, id) => command(id));
@@ -143,7 +143,7 @@ describe('the fault proxy', () => {
     agent.terminate();
   });
 
-  it('never plays a report again or out of order: no network does that to TLS', async () => {
+  it('never replays or reorders a report, which no network can do under TLS', async () => {
     const agent = await dial();
     proxy.disturb('replay', 1);
     proxy.disturb('duplicate', 1);

@@ -1,4 +1,4 @@
-// The short lane of chaos, the other half: every kind of fault, one after the other.
+// The second half of the short chaos run: every kind of fault, one after the other.
 import { describe, expect, it } from 'vitest';
 import { postgresLacks } from '../../support/database.ts';
 import { createRandom } from '../../support/random.ts';
@@ -6,9 +6,9 @@ import { playFaults } from './run.ts';
 import { engines, say, sum } from './short.ts';
 
 describe.skipIf(postgresLacks('a file to read all rows of'))(
-  'chaos, on SIMULATED engines (which have faults by name, and tell what really happened)',
+  'chaos, on SIMULATED engines (which have named faults and record what really happened)',
   () => {
-    it('plays one fault after the other, by chance, and finds no violation', {
+    it('injects random faults one after the other, and finds no violation', {
       timeout: 600_000,
     }, async () => {
       const random = createRandom();

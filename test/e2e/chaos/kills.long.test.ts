@@ -1,4 +1,4 @@
-// The short lane of chaos, one half: kills at failpoints and at random.
+// The first half of the short chaos run: kills at failpoints and at random.
 import { describe, expect, it } from 'vitest';
 import { postgresLacks } from '../../support/database.ts';
 import { createRandom } from '../../support/random.ts';
@@ -6,7 +6,7 @@ import { playKills } from './run.ts';
 import { engines, say, sum } from './short.ts';
 
 describe.skipIf(postgresLacks('a file to read all rows of'))(
-  'chaos, on SIMULATED engines (which have faults by name, and tell what really happened)',
+  'chaos, on SIMULATED engines (which have named faults and record what really happened)',
   () => {
     it('kills the server and agents in the middle of mutations: nothing lost, nothing twice, no phantom success', {
       timeout: 600_000,

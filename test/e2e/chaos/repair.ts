@@ -8,18 +8,18 @@ const leastManagers = 3;
 export const mend = async ({ system, clusters, note }: Arena): Promise<void> => {
   const act = async (mutation: string, input: Record<string, unknown>): Promise<void> => {
     try {
-      const { id } = await startOperation(system.ask, mutation, {
+      const { id } = await startOperation(system.graphql, mutation, {
         reason: 'mend',
         waitSeconds: 60,
         ...input,
       });
-      const { state, failure } = await waitForOperation(system.ask, id);
+      const { state, failure } = await waitForOperation(system.graphql, id);
       note('mend', { mutation, input, state, failure });
     } catch (error) {
       note('mend', { mutation, input, error: String(error) });
     }
   };
-  const { nodes, hosts } = await system.ask(
+  const { nodes, hosts } = await system.graphql(
     '{ nodes(first: 1000) { edges { node { id role availability cluster { id } status { state } } } } hosts(first: 1000) { edges { node { id swarm { localState } } } } }',
   );
   const all: Record<string, any>[] = nodes.edges.map(({ node }: Record<string, any>) => node);

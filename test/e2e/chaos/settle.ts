@@ -22,7 +22,7 @@ export const comeToRest = async ({ system, clusters }: Arena): Promise<string[]>
   const faults: string[] = [];
   const healed = performance.now();
   const connected = async (): Promise<boolean> => {
-    const { hosts, clusters: seen } = await system.ask(
+    const { hosts, clusters: seen } = await system.graphql(
       '{ hosts(first: 1000) { edges { node { name status } } } clusters { id state watcher { stale } } }',
     );
     return (
@@ -37,7 +37,7 @@ export const comeToRest = async ({ system, clusters }: Arena): Promise<string[]>
   );
   const open = async (): Promise<string[]> =>
     (
-      await system.ask(
+      await system.graphql(
         '{ operations(filter: { open: true }, first: 100) { edges { node { id action state } } } }',
       )
     ).operations.edges.map(({ node }: Record<string, any>) => `${node.action} ${node.id} ${node.state}`);
@@ -78,7 +78,7 @@ export const checkAll = async ({
     stored,
     faults: [
       ...stored.faults.map((fault) => `the database: ${fault}`),
-      ...(await checkAudit(arena.system.ask, stored)),
+      ...(await checkAudit(arena.system.graphql, stored)),
       ...checkAnswers(clients.calls, stored),
       ...checkEnds(stored),
       ...isTrue,

@@ -23,7 +23,7 @@ const seqOf = (cursor: string): number =>
 
 export const createSubscribers = async (arena: Arena): Promise<Subscribers> => {
   const { system, note } = arena;
-  const first: string = (await system.ask('{ eventCursor }')).eventCursor;
+  const first: string = (await system.graphql('{ eventCursor }')).eventCursor;
   let running = true;
   const heard = new Map<string, number[]>();
 

@@ -29,8 +29,8 @@ describe('docs/api.md, on SIMULATED engines', () => {
   });
 
   it('a label is set, and the subscription shows it', async () => {
-    const { eventCursor } = await system.ask('{ eventCursor }');
-    const { updateNodeLabels } = await system.ask(snippet('docs/api.md', 'Label'), {
+    const { eventCursor } = await system.graphql('{ eventCursor }');
+    const { updateNodeLabels } = await system.graphql(snippet('docs/api.md', 'Label'), {
       node: at(system.members, 0).host.hostname,
     });
     expect(updateNodeLabels).toMatchObject({ state: 'SUCCEEDED', failure: null });

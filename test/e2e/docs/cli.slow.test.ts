@@ -1,4 +1,4 @@
-// The boxes of docs/cli.md and docs/monitoring.md are run from the first to the last, as a reader pastes them.
+// Runs the code blocks of docs/cli.md and docs/monitoring.md in order, as a reader pastes them.
 import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -70,7 +70,7 @@ describe(`commands of the manual, on ${enginesLabel}`, () => {
       code.replaceAll('172.19.6.222', at(system.members, 0).host.address),
     );
 
-  it('has boxes, and each is looked at', () => {
+  it('has code blocks, and each is covered', () => {
     expect(boxes.length).toBeGreaterThan(7);
     for (const [word] of proofs) expect(boxes.filter(([, code]) => code.includes(word))).not.toEqual([]);
   });

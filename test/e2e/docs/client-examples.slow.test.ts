@@ -66,7 +66,7 @@ describe('the examples of docs/api.md', () => {
     await system?.stop();
   });
 
-  it.each(examples)('$name: asks, changes, is refused, and hears of its change', async (example) => {
+  it.each(examples)('$name: queries, mutates, is refused, and receives its change', async (example) => {
     const node = system.members[0]?.host.hostname ?? '';
     const [program = '', ...args] = example.command(folder);
     const env = { ...process.env, SKEP_URL: system.server.url, SKEP_KEY: system.server.adminKey };
@@ -95,7 +95,7 @@ describe('the examples of docs/api.md', () => {
     expect(told).not.toContain(system.server.adminKey);
   });
 
-  it('typed-client.mts: fits the types of the package', async () => {
+  it('typed-client.mts: type-checks against the package', async () => {
     const compilerOptions = {
       strict: true,
       noEmit: true,
@@ -115,7 +115,7 @@ describe('the examples of docs/api.md', () => {
     expect(stdout).toBe('');
   });
 
-  it('typed-client.mts: is shown as it is', () => {
+  it('typed-client.mts: is shown verbatim', () => {
     expect(read('docs/api.md')).toContain(`\`\`\`ts\n${read('docs/examples/typed-client.mts')}\`\`\``);
   });
 });

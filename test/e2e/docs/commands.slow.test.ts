@@ -1,5 +1,5 @@
-// Commands that pages show and no other test types: each is taken from its page and typed as it stands, but for the names
-// of the reader's machines and for the length of what would run for hours.
+// Runs the documented commands that no other test covers. Each is taken verbatim from its page, except for
+// machine names and for durations that would take hours.
 import { type ChildProcess, spawn } from 'node:child_process';
 import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -95,7 +95,7 @@ describe(`commands of the pages, on ${enginesLabel}`, () => {
     expect(told).toContain('Nothing was changed');
   });
 
-  it('docs/cli.md: the command line out of a checkout', async () => {
+  it('docs/cli.md: the CLI from a checkout', async () => {
     const [box = ''] = readShellBlocks('docs/cli.md', '## Install');
     // The build itself would take its files away from the tests beside this one.
     expect(box).toContain('npm run build\n');
@@ -106,7 +106,7 @@ describe(`commands of the pages, on ${enginesLabel}`, () => {
     );
   });
 
-  it('docs/api.md: the client in a project of one’s own', async () => {
+  it('docs/api.md: the client in a separate project', async () => {
     const [box = ''] = readShellBlocks('docs/api.md', '## TypeScript client');
     expect(box).toContain('npm run build\n');
     mkdirSync(join(folder, 'my-project'));
@@ -116,11 +116,12 @@ describe(`commands of the pages, on ${enginesLabel}`, () => {
     expect(await typed(`cd skep\n${box.replace('npm run build\n', '')}\n${check}`)).toContain('function');
   });
 
-  it('docs/operating.md: the history is taken elsewhere and verified', async () => {
+  it('docs/operating.md: the audit log is exported and verified', async () => {
     const [box = ''] = readShellBlocks('docs/operating.md', '## History');
     const data = join(system.dir, 'data');
-    const newest = async () => (await system.ask('{ verifyAudit { head { seq } } }')).verifyAudit.head.seq;
-    const { sealAudit } = await system.ask(
+    const newest = async () =>
+      (await system.graphql('{ verifyAudit { head { seq } } }')).verifyAudit.head.seq;
+    const { sealAudit } = await system.graphql(
       'mutation($before: DateTime!) { sealAudit(input: { before: $before, reason: "an example" }) { state } }',
       { before: system.now().toISOString() },
     );

@@ -33,7 +33,7 @@ describe('docs/fleet.md, on SIMULATED engines', () => {
     const { code, output } = await reader.paste(example);
     expect(code, output).toBe(0);
     expect(output).toContain('exit code 7');
-    const { clusters, nodes } = await system.ask(
+    const { clusters, nodes } = await system.graphql(
       '{ clusters { id name } nodes { edges { node { role labels { key value } } } } }',
     );
     expect(clusters).toMatchObject([{ name: 'production' }]);
@@ -46,8 +46,8 @@ describe('docs/fleet.md, on SIMULATED engines', () => {
     expect(again.code, again.output).toBe(0);
   });
 
-  it('tells what somebody changes without Skep, and its end', async () => {
-    const { clusters } = await system.ask('{ clusters { id } }');
+  it('reports drift from an external change, and its end', async () => {
+    const { clusters } = await system.graphql('{ clusters { id } }');
     drift = at(transports, 0).listen(system, snippet('docs/fleet.md', 'Drift'), { cluster: clusters[0].id });
     const { hostname } = at(system.members, 1).host;
     const manager = at(system.members, 0).host;

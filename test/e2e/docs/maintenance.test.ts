@@ -11,7 +11,7 @@ describe('docs/maintenance.md, on SIMULATED engines', () => {
   let reader: ManualShell;
 
   const drained = async (): Promise<number> => {
-    const { nodes } = await system.ask('{ nodes { edges { node { availability } } } }');
+    const { nodes } = await system.graphql('{ nodes { edges { node { availability } } } }');
     return nodes.edges.filter(({ node }: any) => node.availability === 'DRAIN').length;
   };
 
@@ -22,7 +22,7 @@ describe('docs/maintenance.md, on SIMULATED engines', () => {
   });
   afterAll(() => system?.stop());
 
-  it('takes one node after the other, each until somebody says that it is done', async () => {
+  it('processes one node at a time, each until it is marked as done', async () => {
     const [roll = '', proceed = ''] = readShellBlocks('docs/maintenance.md', '# Rolling maintenance');
     let hasEnded = false;
     const rolled = reader.paste(roll).finally(() => {

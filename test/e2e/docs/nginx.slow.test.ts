@@ -112,14 +112,14 @@ describe.skipIf(skipReason !== null)(`behind nginx${skipReason === null ? '' : `
     expect(JSON.parse(await text(response))).toEqual({ data: { viewer: { role: 'ADMIN' } } });
   });
 
-  it('the line for a host has the address of the proxy', async () => {
+  it('the install command has the address of the proxy', async () => {
     expect((await skep('host add')).out).toContain(`(curl -fsS ${origin}/agent/install ||`);
   });
 
   it('a change goes through an agent, and arrives over a WebSocket and as a server-sent event', async () => {
     await startAgentAt(origin);
     await until(async () => (await skep('host ls')).out.includes('Connected'), 'the agent is connected');
-    const { eventCursor } = await system.ask('{ eventCursor }');
+    const { eventCursor } = await system.graphql('{ eventCursor }');
     const query = 'subscription { nodeChanged { node { labels { value } } } }';
     const stream = await post('/graphql', { query }, { ...asAdmin(), accept: 'text/event-stream' });
     const lines: string[] = [];

@@ -1,4 +1,4 @@
-// The commands of docs/operating.md for upgrade, way back, backup, restore and moving, typed one after the other.
+// Runs the commands of docs/operating.md for upgrade, rollback, backup, restore and moving, in order.
 import { spawn } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -105,7 +105,7 @@ const generationNow = (): string =>
 const isWhole = async (): Promise<void> =>
   expect((await ask('{ verifyAudit { ok } }')).verifyAudit).toEqual({ ok: true });
 
-it('upgrade, and going back', async () => {
+it('upgrade and rollback', async () => {
   unpackRelease(newestRelease, data());
   const { version } = JSON.parse(readFileSync(join(checkout, 'package.json'), 'utf8'));
   const old = program;
@@ -120,7 +120,7 @@ it('upgrade, and going back', async () => {
   await isWhole();
 });
 
-it('a lost key or a damaged database: says what to do', async () => {
+it('explains what to do about a lost key or a corrupt database', async () => {
   unpackRelease(newestRelease, data());
   await types('rm /var/lib/skep/server-key.pem', 'systemctl start skep-server', 'systemctl stop skep-server');
   expect(readFileSync(join(dir, 'log'), 'utf8')).toContain('put the old file back from a backup');

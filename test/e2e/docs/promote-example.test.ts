@@ -30,7 +30,7 @@ describe(`the script (${enginesLabel})`, () => {
   });
   afterAll(() => system?.stop());
 
-  it('promotes a node by a key of its own, and tells who did and why', async () => {
+  it('promotes a node with its own key, and prints who did it and why', async () => {
     const made = await createPerform(system.server.url, system.server.adminKey)('createApiKey', {
       name: 'the deployer',
       role: 'OPERATOR',

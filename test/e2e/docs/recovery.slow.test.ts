@@ -1,4 +1,4 @@
-// docs/swarm.md: a cluster that lost its majority goes on with one manager. On SIMULATED engines.
+// docs/swarm.md: a cluster that lost its majority continues with one manager. On SIMULATED engines.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { clusterIs } from '../../server/swarm/membership/recovery-steps.ts';
 import { at } from '../../support/at.ts';
@@ -19,7 +19,7 @@ describe('recovery as documented, on SIMULATED engines', () => {
   });
   afterAll(() => system?.stop());
 
-  it('is refused until a majority is gone for good', async () => {
+  it('is refused until a majority is permanently lost', async () => {
     const [box = ''] = readShellBlocks('docs/swarm.md', '## Recover a cluster without a majority');
     const [advice = '', recover = ''] = box.replaceAll('production', 'test').split('\n');
     const refused = async (code: string) => {
@@ -32,7 +32,7 @@ describe('recovery as documented, on SIMULATED engines', () => {
 
     const lost = [at(system.members, 1), at(system.members, 2)];
     await Promise.all(lost.map(({ host }) => host.powerOff()));
-    await clusterIs(system.ask, cluster, 'QUORUM_LOST', 120_000);
+    await clusterIs(system.graphql, cluster, 'QUORUM_LOST', 120_000);
     expect((await reader.paste(advice)).code).toBe(7);
     // Two agents say that their engines only need to be started.
     await refused('MAJORITY-RECOVERABLE');
@@ -40,13 +40,13 @@ describe('recovery as documented, on SIMULATED engines', () => {
     // The machines themselves are gone.
     await Promise.all(lost.map(({ agent }) => agent.stop()));
     await until(async () => {
-      const { hosts } = await system.ask('{ hosts { edges { node { status } } } }');
+      const { hosts } = await system.graphql('{ hosts { edges { node { status } } } }');
       const away = hosts.edges.filter(({ node }: any) => node.status !== 'CONNECTED');
       return away.length === lost.length;
     }, 'their agents are away');
     const done = await reader.paste(recover);
     expect(done.code, done.output).toBe(0);
-    const seen = await clusterIs(system.ask, cluster, 'AT_RISK');
+    const seen = await clusterIs(system.graphql, cluster, 'AT_RISK');
     expect(seen).toMatchObject({ id: cluster, quorum: { managers: 1, reachable: 1 } });
     const next = await reader.paste(advice);
     expect(next.code).toBe(7);

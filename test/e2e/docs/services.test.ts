@@ -33,8 +33,8 @@ describe('docs/services.md, on SIMULATED engines', () => {
     expect(code, output).toBe(0);
   });
 
-  it('leaves the service as the examples say, and tells each change', async () => {
-    const { service } = await system.ask(
+  it('leaves the service as the examples describe, and reports each change', async () => {
+    const { service } = await system.graphql(
       'query($cluster: ID!) { service(id: "web", cluster: $cluster) { image replicas runningTasks history(first: 5) { action reason } } }',
       { cluster },
     );
@@ -46,12 +46,12 @@ describe('docs/services.md, on SIMULATED engines', () => {
   });
 
   it('creates a service through the API', async () => {
-    const { createService } = await system.ask(snippet('docs/services.md', 'Create'), { cluster });
+    const { createService } = await system.graphql(snippet('docs/services.md', 'Create'), { cluster });
     expect(createService).toMatchObject({ ...succeeded, progress: { done: 3, total: 3, unit: 'tasks' } });
   });
 
   it('shows the names of a network’s services', async () => {
-    const { networks } = await system.ask(snippet('docs/services.md', 'Discovery'), { cluster });
+    const { networks } = await system.graphql(snippet('docs/services.md', 'Discovery'), { cluster });
     const { services } = networks.edges.find(({ node }: any) => node.name === 'backend').node;
     const names = services[0].discovery.map(({ name, kind }: any) => [name, kind]);
     expect(names).toEqual(
@@ -63,12 +63,12 @@ describe('docs/services.md, on SIMULATED engines', () => {
   });
 
   it('moves services to the new version of a secret', async () => {
-    const { rotateSecret } = await system.ask(snippet('docs/services.md', 'Rotate'), {
+    const { rotateSecret } = await system.graphql(snippet('docs/services.md', 'Rotate'), {
       cluster,
       value: 'battery staple',
     });
     expect(rotateSecret).toMatchObject(succeeded);
-    const { secrets } = await system.ask(
+    const { secrets } = await system.graphql(
       'query($cluster: ID!) { secrets(cluster: $cluster) { edges { node { name services { name } } } } }',
       { cluster },
     );

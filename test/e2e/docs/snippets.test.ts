@@ -1,4 +1,4 @@
-// The documents are true: snippets run or validate, lists equal the code, links and paths lead somewhere.
+// Checks the documentation: snippets run or validate, lists match the code, and links and paths resolve.
 import { spawnSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
@@ -31,7 +31,7 @@ const source = ['server', 'agent', 'cli', 'lab', 'demo'].flatMap((folder) => fil
 
 describe('snippets', () => {
   // bash, js, python, ts and graphql are run, yaml is a fleet document; json is what its page's test receives; sh is typed by the test that takes it by its heading, ini is for another machine; nginx is run by nginx.slow.test.ts; text is a drawing.
-  it('are in a language that something is done with', () => {
+  it('are in a language that is checked', () => {
     expect([...new Set(snippets.map(({ language }) => language))].sort()).toEqual(
       expect.arrayContaining(['bash', 'graphql']),
     );
@@ -46,7 +46,7 @@ describe('snippets', () => {
   });
 
   const schema = buildSchema(schemaText);
-  it.each(inLanguage('graphql'))('%s fits the contract', (_, { text }) => {
+  it.each(inLanguage('graphql'))('%s is valid against the schema', (_, { text }) => {
     expect(validate(schema, parse(text))).toEqual([]);
   });
 
@@ -120,7 +120,7 @@ describe(`queries and dry runs, on ${enginesLabel}`, () => {
 
   /** What a page leaves open: the cluster, its last host, the newest operation. */
   const variables = async (): Promise<Record<string, string>> => {
-    const { clusters, operations } = await system.ask(
+    const { clusters, operations } = await system.graphql(
       '{ clusters { id } operations(first: 1) { edges { node { id } } } }',
     );
     const last = system.members.at(-1);
@@ -132,14 +132,14 @@ describe(`queries and dry runs, on ${enginesLabel}`, () => {
     };
   };
 
-  it.each(runnable)('%s is answered', async (_, { text }) => {
+  it.each(runnable)('%s succeeds', async (_, { text }) => {
     const [definition] = parse(text).definitions;
     const names =
       definition?.kind === Kind.OPERATION_DEFINITION
         ? (definition.variableDefinitions ?? []).map(({ variable }) => variable.name.value)
         : [];
     const known = await variables();
-    const answer = await system.ask(text, Object.fromEntries(names.map((name) => [name, known[name]])));
+    const answer = await system.graphql(text, Object.fromEntries(names.map((name) => [name, known[name]])));
     // What a page names by an id of its own is not there.
     if (!/\(id: "/.test(text)) for (const value of Object.values(answer)) expect(value).not.toBeNull();
   });
@@ -170,7 +170,7 @@ describe('what documents point to', () => {
       .replaceAll(/[^\p{L}\p{N} _-]/gu, '')
       .replaceAll(' ', '-');
 
-  it.each(documents)('%s: links lead somewhere', (path) => {
+  it.each(documents)('%s: links resolve', (path) => {
     for (const [, target = ''] of read(path).matchAll(/\]\(([^)\s]+)\)/g)) {
       if (/^https?:/.test(target)) continue;
       const [file = '', anchor] = target.split('#');

@@ -1,4 +1,5 @@
-// docs/swarm.md, on SIMULATED engines: a swarm is adopted, then another one is made and changed, as the page says.
+// docs/swarm.md, on SIMULATED engines: a swarm is adopted, then another one is created and changed, as the
+// page describes.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../support/at.ts';
 import { readShellBlocks } from '../../support/boxes.ts';
@@ -19,7 +20,7 @@ describe('docs/swarm.md, on SIMULATED engines', () => {
     return output;
   };
   const roles = async (): Promise<string[]> => {
-    const { nodes } = await system.ask('{ nodes { edges { node { role } } } }');
+    const { nodes } = await system.graphql('{ nodes { edges { node { role } } } }');
     return nodes.edges.map(({ node }: any) => node.role).sort();
   };
 
@@ -29,14 +30,17 @@ describe('docs/swarm.md, on SIMULATED engines', () => {
   });
   afterAll(() => system?.stop());
 
-  it('adopts a swarm that was made without Skep', async () => {
+  it('adopts a swarm that was created without Skep', async () => {
     const { host } = at(system.members, 0);
     const init = { ListenAddr: '0.0.0.0:2377', AdvertiseAddr: host.address };
     expect(await createEngineApi(host).post('/swarm/init', init)).toMatchObject({ status: 200 });
-    await until(async () => (await system.ask('{ clusters { id } }')).clusters.length === 1, 'it is found');
+    await until(
+      async () => (await system.graphql('{ clusters { id } }')).clusters.length === 1,
+      'it is found',
+    );
     const [adopt] = readShellBlocks('docs/swarm.md', '## Adopt an existing swarm');
     expect(await paste(adopt)).toContain('Root CA');
-    expect((await system.ask('{ clusters { name state } }')).clusters).toMatchObject([
+    expect((await system.graphql('{ clusters { name state } }')).clusters).toMatchObject([
       { name: 'production', state: 'AT_RISK' },
     ]);
     await paste('skep cluster dissolve production --confirm production && skep cluster forget production');
@@ -48,12 +52,12 @@ describe('docs/swarm.md, on SIMULATED engines', () => {
     await paste(preflight, 7);
   });
 
-  it('makes a cluster of three managers', async () => {
+  it('creates a cluster of three managers', async () => {
     await paste(create?.[1]);
     expect(await roles()).toEqual(['MANAGER', 'MANAGER', 'MANAGER']);
   });
 
-  it('says what a demotion would cost, and changes nothing', async () => {
+  it('shows the impact of a demotion, and changes nothing', async () => {
     const [demote] = readShellBlocks('docs/swarm.md', '## Managers');
     expect(await paste(demote, 3)).toContain('no-fault-tolerance');
     expect(await roles()).toEqual(['MANAGER', 'MANAGER', 'MANAGER']);
@@ -65,7 +69,9 @@ describe('docs/swarm.md, on SIMULATED engines', () => {
 
   it('leaves one manager and one worker, with autolock on', async () => {
     expect(await roles()).toEqual(['MANAGER', 'WORKER']);
-    const { clusters } = await system.ask('{ clusters { settings { autolock certificateExpirySeconds } } }');
+    const { clusters } = await system.graphql(
+      '{ clusters { settings { autolock certificateExpirySeconds } } }',
+    );
     expect(clusters).toEqual([{ settings: { autolock: true, certificateExpirySeconds: 2_592_000 } }]);
   });
 });

@@ -1,5 +1,5 @@
-// The commands of docs/operating.md for two servers, typed on two machines, from one self-signed server on SQLite with
-// hosts that were added by the line; then the active server is killed.
+// Runs the commands of docs/operating.md for two servers on two machines. It starts from one self-signed
+// server on SQLite, with hosts added by the install command, and then kills the active server.
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -41,7 +41,7 @@ const functions = (dir: string): string => `
 /** Both machines use one port, as in the instructions. */
 const addresses = { first: '127.0.0.2', second: '127.0.0.3' };
 
-it('two servers are set up, the first is killed, and skep goes on', async () => {
+it('two servers are set up, the first is killed, and skep keeps working', async () => {
   const dir = mkdtempSync(join(tmpdir(), 'skep-'));
   const port = await reservePort();
   const localise = (text: string): string =>

@@ -48,7 +48,7 @@ describe.skipIf(getSystemdSkipReason() !== null)('one line a host, on real engin
       { encoding: 'utf8', env: skepEnv, stdio: ['ignore', 'pipe', 'pipe'] },
     ).trim();
   const agentOf = async (name: string): Promise<{ id: string; status: string; agentVersion: string }> => {
-    const { hosts: page } = await server.ask(
+    const { hosts: page } = await server.graphql(
       '{ hosts { edges { node { id name status agentVersion engine { id } } } } }',
     );
     return page.edges.find(({ node }: any) => node.name === name)?.node;
@@ -159,12 +159,12 @@ END
     // Again, for the same host.
     await pasteOnHost(host(1), line);
     await isConnected('plain');
-    expect((await server.ask('{ hosts { totalCount } }')).hosts.totalCount).toBe(2);
+    expect((await server.graphql('{ hosts { totalCount } }')).hosts.totalCount).toBe(2);
   });
 
   it('both tell how full their hosts are, and the one in a container tells of tasks too', async () => {
     const usageOf = async (name: string): Promise<Record<string, number | null>> => {
-      const { hosts: page } = await server.ask(
+      const { hosts: page } = await server.graphql(
         '{ hosts { edges { node { name usage { cpuPercent memoryUsedBytes receivedBytesPerSecond diskUsedBytes } } } } }',
       );
       return page.edges.find(({ node }: any) => node.name === name)?.node.usage ?? {};
@@ -184,7 +184,7 @@ END
     );
     await until(
       async () => {
-        const { nodes } = await server.ask(
+        const { nodes } = await server.graphql(
           '{ nodes { edges { node { tasks { usage { memoryUsedBytes } } } } } }',
         );
         return nodes.edges[0]?.node.tasks?.[0]?.usage?.memoryUsedBytes > 0;

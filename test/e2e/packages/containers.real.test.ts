@@ -52,7 +52,7 @@ describe.skipIf(whyNoRealEngines() !== null)('the boxes about containers, on a r
     return server;
   };
   const enrolled = async (): Promise<string[]> =>
-    (await called().ask('{ enrolments { hostName } }')).enrolments.map(
+    (await called().graphql('{ enrolments { hostName } }')).enrolments.map(
       ({ hostName }: { hostName: string }) => hostName,
     );
 
@@ -90,8 +90,8 @@ describe.skipIf(whyNoRealEngines() !== null)('the boxes about containers, on a r
     await type(restore);
     await called().waitUntilReady();
     expect(await enrolled()).toEqual(['kept']);
-    expect((await called().ask('{ verifyAudit { ok } }')).verifyAudit).toEqual({ ok: true });
-    expect(await readAudit(called().ask, { action: 'restored' })).toHaveLength(1);
+    expect((await called().graphql('{ verifyAudit { ok } }')).verifyAudit).toEqual({ ok: true });
+    expect(await readAudit(called().graphql, { action: 'restored' })).toHaveLength(1);
   });
 
   it('starts an agent that reports its engine', async () => {
@@ -104,8 +104,8 @@ describe.skipIf(whyNoRealEngines() !== null)('the boxes about containers, on a r
     // A machine that has none yet.
     await docker(host, 'rm', '--force', 'skep', 'skep-agent');
     await docker(host, 'volume', 'rm', '--force', 'skep', 'skep-agent');
-    const { ask } = await call(findFirstAdminKey(await type(startService)));
-    expect(await ask('{ enrolments { id } }')).toEqual({ enrolments: [] });
+    const { graphql } = await call(findFirstAdminKey(await type(startService)));
+    expect(await graphql('{ enrolments { id } }')).toEqual({ enrolments: [] });
     expect(await docker(host, 'ps', '--format', '{{.Status}}')).toMatch(/^Up [^\n]* \(healthy\)\n$/);
   });
 });

@@ -40,7 +40,7 @@ describe.skipIf(getSystemdSkipReason() !== null)('the host line with systemd and
 
   /** @returns what a new line printed, and its exit code. */
   const pasteLine = async (settings = ''): Promise<string> => {
-    const { createEnrolment } = await server.ask(
+    const { createEnrolment } = await server.graphql(
       'mutation { createEnrolment(input: {}) { installCommand } }',
     );
     return machine.type(
@@ -49,7 +49,7 @@ describe.skipIf(getSystemdSkipReason() !== null)('the host line with systemd and
     );
   };
   const listHosts = async (): Promise<{ id: string; status: string }[]> =>
-    (await server.ask('{ hosts { edges { node { id status engine { version } } } } }')).hosts.edges.map(
+    (await server.graphql('{ hosts { edges { node { id status engine { version } } } } }')).hosts.edges.map(
       ({ node }: { node: unknown }) => node,
     );
 
@@ -115,7 +115,7 @@ describe.skipIf(getSystemdSkipReason() !== null)('the host line with systemd and
 
   it('fails on a host that was revoked', async () => {
     const [host] = await listHosts();
-    await server.ask(`mutation { revokeHost(input: { id: "${host?.id}" }) { state } }`);
+    await server.graphql(`mutation { revokeHost(input: { id: "${host?.id}" }) { state } }`);
     expect(await pasteLine()).toMatch(/Not connected: the host is unknown or revoked.*\nexit 1\n$/);
   });
 });

@@ -113,7 +113,7 @@ describe('server and agents that npm installed, on SIMULATED engines', () => {
 
   it('form a swarm, and the console is served', async () => {
     await system.formSwarm();
-    const { nodes, verifyAudit } = await system.ask(
+    const { nodes, verifyAudit } = await system.graphql(
       '{ nodes { edges { node { hostname status { state } } } } verifyAudit { ok } }',
     );
     expect(nodes.edges.map(({ node }: { node: { hostname: string } }) => node.hostname).sort()).toEqual(

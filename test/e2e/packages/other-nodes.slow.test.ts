@@ -39,7 +39,7 @@ describe('what was built', () => {
     const folder = mkdtempSync(join(system.dir, `alone-${version}-`));
     copyFileSync(join(dist, 'agent.cjs'), join(folder, 'agent.cjs'));
     const host = await system.machines.addHost();
-    const { createEnrolment } = await system.ask(
+    const { createEnrolment } = await system.graphql(
       'mutation($name: String) { createEnrolment(input: { name: $name }) { secret } }',
       { name: host.hostname },
     );
@@ -58,7 +58,7 @@ describe('what was built', () => {
       }),
     );
     await until(async () => {
-      const { hosts } = await system.ask('{ hosts { edges { node { name engine { id } } } } }');
+      const { hosts } = await system.graphql('{ hosts { edges { node { name engine { id } } } } }');
       return hosts.edges.some(
         ({ node: { name, engine } }: { node: { name: string; engine: unknown } }) =>
           name === host.hostname && engine !== null,

@@ -26,7 +26,7 @@ it('an agent enrols with the TLS binding, and downloads its update', async () =>
   mkdirSync(join(folder, 'state/bin'), { recursive: true, mode: 0o700 });
   copyFileSync(builtAgent, program);
   appendFileSync(program, '\n// An earlier version.\n');
-  const { createEnrolment } = await server.ask('mutation { createEnrolment(input: {}) { secret } }');
+  const { createEnrolment } = await server.graphql('mutation { createEnrolment(input: {}) { secret } }');
   const env = {
     ...proxy.env,
     SKEP_AGENT_SERVER: `wss://127.0.0.1:${port}/agent`,
@@ -46,10 +46,10 @@ it('an agent enrols with the TLS binding, and downloads its update', async () =>
   });
 
   await until(async () => {
-    const { hosts } = await server.ask('{ hosts { edges { node { engine { id } } } } }');
+    const { hosts } = await server.graphql('{ hosts { edges { node { engine { id } } } } }');
     return hosts.edges[0]?.node.engine;
   }, 'the agent has reported');
-  const { updateAgents } = await server.ask(
+  const { updateAgents } = await server.graphql(
     'mutation { updateAgents(input: {}) { state failure { message } } }',
   );
   expect(updateAgents).toEqual({ state: 'SUCCEEDED', failure: null });
@@ -76,5 +76,5 @@ it('a user signs in at an OpenID provider', async () => {
 
   proxy.route(Number(new URL(world.provider.issuer).port));
   const user = await signInAsUser(world.server, 'admin');
-  expect(await user.ask('{ viewer { name } }')).toEqual({ viewer: { name: 'admin' } });
+  expect(await user.graphql('{ viewer { name } }')).toEqual({ viewer: { name: 'admin' } });
 });

@@ -96,7 +96,7 @@ describe.skipIf(whyNoRealEngines() !== null)('Skep on its own swarm, on real eng
     await runScriptOn(host(manager), create.replace('10.0.0.1', host(home).address));
     const key = findFirstAdminKey(await docker(host(home), 'logs', await serverContainer()));
     server = await connectToLabServer(lab, host(home), key);
-    ({ ask, perform } = server);
+    ({ graphql: ask, perform } = server);
     await server.waitUntilReady();
     for (const index of [home, manager, third]) await startAgent(index);
   }, 300_000);

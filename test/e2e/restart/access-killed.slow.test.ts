@@ -41,14 +41,14 @@ describe('a server that is killed after a change of its own data', () => {
       state: 'FAILED',
       failure: { code: 'INTERRUPTED', message: expect.stringContaining('before it could return') },
     });
-    const { apiKeys } = await system.ask('{ apiKeys { name revokedAt } }');
+    const { apiKeys } = await system.graphql('{ apiKeys { name revokedAt } }');
     for (const { name, revokedAt } of apiKeys) if (name === 'lost') expect(revokedAt).not.toBeNull();
   });
 
   it('createWebhook and updateWebhook: the history has the old and the new address', async () => {
     const webhook = { name: 'pager', url: 'http://127.0.0.1:9/', alarms: ['NODE_DOWN'] };
     const changesOf = async ({ id }: Record<string, any>) =>
-      (await readAudit(system.ask, { operation: id, phase: ['OUTCOME'] }))[0]?.changes;
+      (await readAudit(system.graphql, { operation: id, phase: ['OUTCOME'] }))[0]?.changes;
     const made = await killed('createWebhook', webhook);
     const { id } = made.targets[0];
     expect(await changesOf(made)).toEqual([{ path: `${id}.host`, old: null, new: '127.0.0.1:9' }]);
@@ -59,6 +59,6 @@ describe('a server that is killed after a change of its own data', () => {
   });
 
   it('leaves a history without a fault', async () => {
-    expect(await findAuditFaults(system.ask)).toEqual([]);
+    expect(await findAuditFaults(system.graphql)).toEqual([]);
   });
 });

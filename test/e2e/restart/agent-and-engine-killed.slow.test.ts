@@ -29,7 +29,7 @@ describe(`agents and engines that are killed, on ${enginesLabel}`, () => {
 
   const begun = async (value: string): Promise<string> =>
     (
-      await startOperation(system.ask, 'updateNodeLabels', {
+      await startOperation(system.graphql, 'updateNodeLabels', {
         cluster,
         nodes: ids,
         set: [{ key: 'l', value }],
@@ -38,8 +38,8 @@ describe(`agents and engines that are killed, on ${enginesLabel}`, () => {
 
   /** The operation's end, held against what the manager's engine shows. */
   const expectTruth = async (id: string, value: string, afterMs: number): Promise<void> => {
-    const operation = await waitForOperation(system.ask, id);
-    await waitForAgents(system.ask);
+    const operation = await waitForOperation(system.graphql, id);
+    await waitForAgents(system.graphql);
     const nodes = await listNodes(at(system.members, 0).host);
     for (const target of operation.targets) {
       const shown = nodes.find(({ ID }) => ID === target.id)?.Spec.Labels?.l;
@@ -60,7 +60,7 @@ describe(`agents and engines that are killed, on ${enginesLabel}`, () => {
     timeout: 240_000,
   }, async () => {
     const { agent } = at(system.members, 0);
-    const known = (await system.ask('{ hosts { edges { node { id name } } } }')).hosts;
+    const known = (await system.graphql('{ hosts { edges { node { id name } } } }')).hosts;
     for (const round of Array(5).keys()) {
       const value = `agent ${round}`;
       const id = await begun(value);
@@ -71,7 +71,7 @@ describe(`agents and engines that are killed, on ${enginesLabel}`, () => {
       await agent.start();
       await expectTruth(id, value, afterMs);
     }
-    expect((await system.ask('{ hosts { edges { node { id name } } } }')).hosts).toEqual(known);
+    expect((await system.graphql('{ hosts { edges { node { id name } } } }')).hosts).toEqual(known);
   });
 
   it('tells the truth when the manager’s engine is killed', { timeout: 300_000 }, async () => {
@@ -92,10 +92,10 @@ describe(`agents and engines that are killed, on ${enginesLabel}`, () => {
       'subscription($after: String) { nodeChanged(after: $after) { cursor node { id } changes { path old new } } }';
     // What is judged while an engine is still told to be away is refused, and nothing comes of it.
     await until(async () => {
-      const { hosts } = await system.ask('{ hosts { edges { node { engine { id } } } } }');
+      const { hosts } = await system.graphql('{ hosts { edges { node { engine { id } } } } }');
       return hosts.edges.every(({ node }: Record<string, any>) => node.engine !== null);
     }, 'all engines answer their agents');
-    const start: string = (await system.ask('{ eventCursor }')).eventCursor;
+    const start: string = (await system.graphql('{ eventCursor }')).eventCursor;
     const heard: Record<string, any>[] = [];
     for (const round of Array(3).keys()) {
       const subscriber = at(transports, round % 2).listen(system, query, {
@@ -107,8 +107,8 @@ describe(`agents and engines that are killed, on ${enginesLabel}`, () => {
       heard.push(...subscriber.received);
       subscriber.stop();
       await system.server.start();
-      expect(await waitForOperation(system.ask, id)).toMatchObject({ state: 'SUCCEEDED', failure: null });
-      await waitForAgents(system.ask);
+      expect(await waitForOperation(system.graphql, id)).toMatchObject({ state: 'SUCCEEDED', failure: null });
+      await waitForAgents(system.graphql);
     }
     const isLast = ({ changes, node }: Record<string, any>): boolean =>
       changes.some(
@@ -134,7 +134,7 @@ describe(`agents and engines that are killed, on ${enginesLabel}`, () => {
 
   it('leaves a history without a fault', async () => {
     expect(findCommandsStartedTwice(system.members)).toEqual([]);
-    expect(await readExternalChanges(system.ask)).toEqual([]);
-    expect(await findAuditFaults(system.ask)).toEqual([]);
+    expect(await readExternalChanges(system.graphql)).toEqual([]);
+    expect(await findAuditFaults(system.graphql)).toEqual([]);
   });
 });

@@ -45,7 +45,7 @@ describe(`a server that is killed after a change, on ${enginesLabel}`, () => {
     });
     expect(state).toBe('SUCCEEDED');
     const changed = [{ path: `${more ? node : service}.${path}`, old, new: now }];
-    expect(await readAudit(system.ask, { operation: id, phase: ['OUTCOME'] })).toMatchObject([
+    expect(await readAudit(system.graphql, { operation: id, phase: ['OUTCOME'] })).toMatchObject([
       { changes: changed },
     ]);
     const perform = createPerform(system.server.url, system.server.adminKey);

@@ -24,7 +24,7 @@ describe('enrolment, on SIMULATED engines', () => {
   });
 
   const hostsNamed = async (name: string): Promise<{ id: string; status: string }[]> => {
-    const { hosts } = await system.ask(
+    const { hosts } = await system.graphql(
       '{ hosts(first: 1000) { edges { node { id name hostname status } } } }',
     );
     return hosts.edges
@@ -47,7 +47,7 @@ describe('enrolment, on SIMULATED engines', () => {
       await system.server.start();
       delete env.SKEP_FAILPOINTS;
     }
-    const { createEnrolment } = await system.ask(
+    const { createEnrolment } = await system.graphql(
       'mutation($name: String) { createEnrolment(input: { name: $name }) { secret } }',
       { name: host.hostname },
     );
@@ -73,11 +73,11 @@ describe('enrolment, on SIMULATED engines', () => {
       40_000,
     );
     expect(found).toHaveLength(1);
-    const records = await readAudit(system.ask, { action: 'enrolHost' });
+    const records = await readAudit(system.graphql, { action: 'enrolHost' });
     expect(records.filter(({ targets }) => targets.some(({ id }) => id === found[0]?.id))).toHaveLength(1);
   });
 
   it('leaves a history without a fault', async () => {
-    expect(await findAuditFaults(system.ask)).toEqual([]);
+    expect(await findAuditFaults(system.graphql)).toEqual([]);
   });
 });

@@ -41,7 +41,7 @@ describe('answers that are lost, on SIMULATED engines (which lose them when told
     (await listNodes(at(system.members, 0).host)).find(({ ID }) => ID === node)?.Spec.Labels?.l;
   const label = async (value: string, node = id): Promise<string> =>
     (
-      await startOperation(system.ask, 'updateNodeLabels', {
+      await startOperation(system.graphql, 'updateNodeLabels', {
         cluster,
         nodes: [node],
         set: [{ key: 'l', value }],
@@ -53,23 +53,25 @@ describe('answers that are lost, on SIMULATED engines (which lose them when told
 
   it('says SUCCEEDED when the change is seen though its answer was lost', async () => {
     fault({ kind: 'die', when: 'after' });
-    expect(await waitForOperation(system.ask, await label('taken'))).toMatchObject({ state: 'SUCCEEDED' });
+    expect(await waitForOperation(system.graphql, await label('taken'))).toMatchObject({
+      state: 'SUCCEEDED',
+    });
     expect(await labelOf()).toBe('taken');
   });
 
   it('resolves by observation what an agent did before it was killed', async () => {
     const { agent } = at(system.members, 0);
-    const known = (await system.ask('{ hosts { edges { node { id name } } } }')).hosts;
+    const known = (await system.graphql('{ hosts { edges { node { id name } } } }')).hosts;
     fault({ kind: 'hang', when: 'after' });
     const operation = await label('unheard');
     await until(async () => (await labelOf()) === 'unheard', 'the engine has taken the change');
-    expect(await readOperation(system.ask, operation)).toMatchObject({ endedAt: null });
+    expect(await readOperation(system.graphql, operation)).toMatchObject({ endedAt: null });
     await agent.kill9();
     await agent.start();
-    expect(await waitForOperation(system.ask, operation)).toMatchObject({ state: 'SUCCEEDED' });
+    expect(await waitForOperation(system.graphql, operation)).toMatchObject({ state: 'SUCCEEDED' });
     expect(ofLabel('unheard')).toMatchObject([{ outcome: 'UNKNOWN' }]);
-    await waitForAgents(system.ask);
-    expect((await system.ask('{ hosts { edges { node { id name } } } }')).hosts).toEqual(known);
+    await waitForAgents(system.graphql);
+    expect((await system.graphql('{ hosts { edges { node { id name } } } }')).hosts).toEqual(known);
   });
 
   it('never says SUCCEEDED, nor tries again, when nothing was taken and nobody knows', async () => {
@@ -87,7 +89,7 @@ describe('answers that are lost, on SIMULATED engines (which lose them when told
     await agent.kill9();
     await agent.start();
     for (const operation of [lost, killed])
-      expect(await waitForOperation(system.ask, operation)).toMatchObject({
+      expect(await waitForOperation(system.graphql, operation)).toMatchObject({
         state: 'UNRESOLVED',
         failure: { code: 'OUTCOME_UNKNOWN' },
       });
@@ -102,7 +104,7 @@ describe('answers that are lost, on SIMULATED engines (which lose them when told
     await system.server.kill9();
     engine().clearFaults();
     await system.server.start();
-    expect(await waitForOperation(system.ask, operation)).toMatchObject({ state: 'SUCCEEDED' });
+    expect(await waitForOperation(system.graphql, operation)).toMatchObject({ state: 'SUCCEEDED' });
     expect(ofLabel('slow')).toMatchObject([{ outcome: 'DONE', result: { changed: true } }]);
   });
 
@@ -121,7 +123,7 @@ describe('answers that are lost, on SIMULATED engines (which lose them when told
         // A write waits two seconds for the lock, and a few stand before the one that keeps what the agent saw.
         await delay(9_000);
         db.exec('ROLLBACK');
-        expect(await waitForOperation(system.ask, operation)).toMatchObject({ state: 'SUCCEEDED' });
+        expect(await waitForOperation(system.graphql, operation)).toMatchObject({ state: 'SUCCEEDED' });
       } finally {
         db.close();
       }
@@ -129,7 +131,7 @@ describe('answers that are lost, on SIMULATED engines (which lose them when told
   );
 
   it('leaves a history without a fault', async () => {
-    expect(await readExternalChanges(system.ask)).toEqual([]);
-    expect(await findAuditFaults(system.ask)).toEqual([]);
+    expect(await readExternalChanges(system.graphql)).toEqual([]);
+    expect(await findAuditFaults(system.graphql)).toEqual([]);
   });
 });

@@ -52,7 +52,7 @@ describe(`five clients at once, on ${enginesLabel}`, () => {
             ['updateNodeLabels', { remove: ['l'] }],
           ] as const);
     const override = number === 0 || random.below(2) === 0 ? ['NO_FAULT_TOLERANCE'] : [];
-    const { id } = await startOperation(system.ask, mutation, {
+    const { id } = await startOperation(system.graphql, mutation, {
       cluster,
       nodes,
       override,
@@ -60,7 +60,7 @@ describe(`five clients at once, on ${enginesLabel}`, () => {
       waitSeconds: 20,
       ...own,
     });
-    const { state, failure } = await waitForOperation(system.ask, id);
+    const { state, failure } = await waitForOperation(system.graphql, id);
     const what = `${mutation} ${failure?.code ?? state}`;
     tally.set(what, (tally.get(what) ?? 0) + 1);
     if (state === 'SUCCEEDED') return;
@@ -121,12 +121,12 @@ describe(`five clients at once, on ${enginesLabel}`, () => {
     }, 'one leader, whomever is asked');
     expect(view.filter(({ Spec }) => Spec.Role === 'manager').length).toBeGreaterThan(0);
     expect(view.filter(({ Spec }) => Spec.Availability === 'active').length).toBeGreaterThan(0);
-    const { operations } = await system.ask(
+    const { operations } = await system.graphql(
       '{ operations(filter: { open: true }) { edges { node { id } } } }',
     );
     expect(operations.edges).toEqual([]);
     expect(findCommandsStartedTwice(system.members)).toEqual([]);
-    expect(await readExternalChanges(system.ask)).toEqual([]);
-    expect(await findAuditFaults(system.ask)).toEqual([]);
+    expect(await readExternalChanges(system.graphql)).toEqual([]);
+    expect(await findAuditFaults(system.graphql)).toEqual([]);
   });
 });

@@ -67,6 +67,6 @@ describe(`a server that is killed while it makes something, on ${enginesLabel}`,
 
   it('leaves a history without a fault', async () => {
     expect(findCommandsStartedTwice(system.members)).toEqual([]);
-    expect(await findAuditFaults(system.ask)).toEqual([]);
+    expect(await findAuditFaults(system.graphql)).toEqual([]);
   });
 });

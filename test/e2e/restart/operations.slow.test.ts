@@ -43,22 +43,22 @@ describe(`operations, on ${enginesLabel}`, () => {
       waitSeconds: 60,
     };
     const answers = await Promise.all(
-      [0, 1, 2].map(() => startOperation(system.ask, 'updateNodeLabels', input)),
+      [0, 1, 2].map(() => startOperation(system.graphql, 'updateNodeLabels', input)),
     );
     expect(new Set(answers.map(({ id }) => id)).size).toBe(1);
     await system.server.kill9();
     await system.server.start();
-    const again = await startOperation(system.ask, 'updateNodeLabels', input);
+    const again = await startOperation(system.graphql, 'updateNodeLabels', input);
     expect(again).toMatchObject({ id: at(answers, 0).id, state: 'SUCCEEDED' });
     await expect(
-      startOperation(system.ask, 'updateNodeLabels', { ...input, set: [{ key: 'once', value: 'no' }] }),
+      startOperation(system.graphql, 'updateNodeLabels', { ...input, set: [{ key: 'once', value: 'no' }] }),
     ).rejects.toThrow('IDEMPOTENCY_CONFLICT');
-    await waitForAgents(system.ask);
+    await waitForAgents(system.graphql);
     const writes = listJournaledCommands(system.members).filter(
       ({ args }) => args?.setLabels?.[0]?.key === 'once',
     );
     expect(writes).toHaveLength(workers.length);
-    expect(await readAudit(system.ask, { operation: again.id })).toMatchObject([
+    expect(await readAudit(system.graphql, { operation: again.id })).toMatchObject([
       { phase: 'INTENT' },
       { phase: 'OUTCOME' },
     ]);
@@ -66,12 +66,12 @@ describe(`operations, on ${enginesLabel}`, () => {
 
   it('are the same for an idempotency key that is asked again while it runs on after a kill', async () => {
     const input = { cluster, nodes: [at(workers, 0)], idempotencyKey: 'key 2', reason: 'test' };
-    const { id } = await startOperation(system.ask, 'promoteNodes', input);
+    const { id } = await startOperation(system.graphql, 'promoteNodes', input);
     await system.server.kill9();
     await system.server.start();
-    const again = await startOperation(system.ask, 'promoteNodes', { ...input, waitSeconds: 90 });
+    const again = await startOperation(system.graphql, 'promoteNodes', { ...input, waitSeconds: 90 });
     expect(again).toMatchObject({ id, state: 'SUCCEEDED' });
-    const back = await startOperation(system.ask, 'demoteNodes', {
+    const back = await startOperation(system.graphql, 'demoteNodes', {
       cluster,
       nodes: [at(workers, 0)],
       waitSeconds: 90,
@@ -80,51 +80,51 @@ describe(`operations, on ${enginesLabel}`, () => {
   });
 
   it('can be cancelled: what runs is finished, what is not begun is left, what is queued never begins', async () => {
-    await waitForAgents(system.ask);
+    await waitForAgents(system.graphql);
     // A frozen engine takes no new role, so the first promotion goes on for as long as the test wants.
     const frozen = await memberOf(at(workers, 0));
     const running = await system.whileHolding('nodeDown', async () => {
       await frozen.host.pause();
-      const running = await startOperation(system.ask, 'promoteNodes', {
+      const running = await startOperation(system.graphql, 'promoteNodes', {
         cluster,
         nodes: workers,
         reason: 'test',
       });
       await until(
-        async () => (await readOperation(system.ask, running.id)).targets[0].state === 'RUNNING',
+        async () => (await readOperation(system.graphql, running.id)).targets[0].state === 'RUNNING',
         'the first target is begun',
       );
       return running;
     });
-    const queued = await startOperation(system.ask, 'demoteNodes', {
+    const queued = await startOperation(system.graphql, 'demoteNodes', {
       cluster,
       nodes: workers,
       reason: 'test',
       waitSeconds: 0.1,
     });
     // Its own patience is over sooner than a cancellation can come.
-    expect(await waitForOperation(system.ask, queued.id)).toMatchObject({
+    expect(await waitForOperation(system.graphql, queued.id)).toMatchObject({
       state: 'REFUSED',
       failure: { code: 'BUSY' },
     });
-    const patient = system.ask(
+    const patient = system.graphql(
       'mutation($input: DemoteNodesInput!) { demoteNodes(input: $input) { id state } }',
       { input: { cluster, nodes: workers, reason: 'patient', waitSeconds: 120 } },
     );
     const waiting = await until(async () => {
-      const { operations } = await system.ask(
+      const { operations } = await system.graphql(
         '{ operations(filter: { state: [QUEUED], action: "demoteNodes" }) { edges { node { id } } } }',
       );
       return operations.edges[0]?.node.id as string | undefined;
     }, 'the patient one is queued');
-    const cancel = (id: string) => startOperation(system.ask, 'cancelOperation', { id, waitSeconds: 30 });
+    const cancel = (id: string) => startOperation(system.graphql, 'cancelOperation', { id, waitSeconds: 30 });
     expect(await cancel(waiting)).toMatchObject({ state: 'SUCCEEDED' });
-    expect(await waitForOperation(system.ask, waiting)).toMatchObject({ state: 'CANCELLED' });
+    expect(await waitForOperation(system.graphql, waiting)).toMatchObject({ state: 'CANCELLED' });
     expect((await patient).demoteNodes).toMatchObject({ id: waiting, state: 'CANCELLED' });
     expect(await cancel(running.id)).toMatchObject({ state: 'SUCCEEDED' });
-    expect(await readOperation(system.ask, running.id)).toMatchObject({ state: 'CANCELLING' });
+    expect(await readOperation(system.graphql, running.id)).toMatchObject({ state: 'CANCELLING' });
     await frozen.host.resume();
-    const end = await waitForOperation(system.ask, running.id);
+    const end = await waitForOperation(system.graphql, running.id);
     expect({ state: end.state, targets: end.targets.map(({ state }: { state: string }) => state) }).toEqual({
       state: 'CANCELLED',
       targets: ['SUCCEEDED', 'SKIPPED'],
@@ -134,18 +134,18 @@ describe(`operations, on ${enginesLabel}`, () => {
       state: 'REFUSED',
       failure: { code: 'NOT_CANCELLABLE' },
     });
-    await startOperation(system.ask, 'demoteNodes', { cluster, nodes: workers, waitSeconds: 90 });
+    await startOperation(system.graphql, 'demoteNodes', { cluster, nodes: workers, waitSeconds: 90 });
   });
 
   it('are ended by the next start when the server is asked to stop under load', async () => {
-    await waitForAgents(system.ask);
+    await waitForAgents(system.graphql);
     const answers: Record<string, any>[] = [];
     const broken: unknown[] = [];
     const clients = Array.from({ length: 6 }, async (_, client) => {
       for (let round = 0; ; round += 1) {
         try {
           answers.push(
-            await startOperation(system.ask, 'updateNodeLabels', {
+            await startOperation(system.graphql, 'updateNodeLabels', {
               cluster,
               nodes: workers,
               set: [{ key: `load${client}`, value: String(round) }],
@@ -165,19 +165,19 @@ describe(`operations, on ${enginesLabel}`, () => {
     await Promise.all(clients);
     expect(broken).toHaveLength(6);
     await system.server.start();
-    const open = await system.ask(
+    const open = await system.graphql(
       '{ operations(filter: { open: true }, first: 100) { edges { node { id } } } }',
     );
     for (const { node } of open.operations.edges)
-      expect(await waitForOperation(system.ask, node.id)).toMatchObject({ state: 'SUCCEEDED' });
+      expect(await waitForOperation(system.graphql, node.id)).toMatchObject({ state: 'SUCCEEDED' });
     for (const { id } of answers)
-      expect(await waitForOperation(system.ask, id)).toMatchObject({ state: 'SUCCEEDED' });
+      expect(await waitForOperation(system.graphql, id)).toMatchObject({ state: 'SUCCEEDED' });
     expect(stopMs).toBeLessThan(10_000);
   });
 
   it('leave a history without a fault', async () => {
     expect(findCommandsStartedTwice(system.members)).toEqual([]);
-    expect(await readExternalChanges(system.ask)).toEqual([]);
-    expect(await findAuditFaults(system.ask)).toEqual([]);
+    expect(await readExternalChanges(system.graphql)).toEqual([]);
+    expect(await findAuditFaults(system.graphql)).toEqual([]);
   });
 });

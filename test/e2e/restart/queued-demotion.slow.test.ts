@@ -24,25 +24,27 @@ it('a queued demotion of the manager that is the last one by its turn is refused
   const [stays, goes] = system.members.map(({ host }) => host.hostname);
   const engine = at(system.machines.world?.engines() ?? [], 1);
   engine.putOffDemotions(60_000);
-  const { id: first } = await startOperation(system.ask, 'demoteNodes', {
+  const { id: first } = await startOperation(system.graphql, 'demoteNodes', {
     cluster,
     nodes: [goes],
     ...override,
   });
   await until(
     async () =>
-      (await readOperation(system.ask, first)).steps.some(({ name }: { name: string }) => name === 'observe'),
+      (await readOperation(system.graphql, first)).steps.some(
+        ({ name }: { name: string }) => name === 'observe',
+      ),
     'the first is being carried out',
   );
   // Its connection is cut by the kill.
-  const patient = startOperation(system.ask, 'demoteNodes', {
+  const patient = startOperation(system.graphql, 'demoteNodes', {
     cluster,
     nodes: [stays],
     ...override,
     waitSeconds: 120,
   }).catch(() => null);
   const second = await until(async () => {
-    const { operations } = await system.ask(
+    const { operations } = await system.graphql(
       '{ operations(filter: { state: [QUEUED], action: "demoteNodes" }) { edges { node { id } } } }',
     );
     return operations.edges[0]?.node.id as string | undefined;
@@ -51,11 +53,11 @@ it('a queued demotion of the manager that is the last one by its turn is refused
   await patient;
   await system.server.start();
   engine.putOffDemotions(0);
-  expect(await waitForOperation(system.ask, first, 60_000)).toMatchObject({
+  expect(await waitForOperation(system.graphql, first, 60_000)).toMatchObject({
     state: 'SUCCEEDED',
     failure: null,
   });
-  expect(await waitForOperation(system.ask, second, 20_000)).toMatchObject({
+  expect(await waitForOperation(system.graphql, second, 20_000)).toMatchObject({
     state: 'REFUSED',
     failure: { code: 'LAST_MANAGER' },
   });

@@ -37,18 +37,18 @@ it('a change that was under way goes on when a drain that came after it has ende
   await system.server.kill9();
   env.SKEP_FAILPOINTS = 'operation.lockTaken=sleep(2000)@1; command.beforeResult=kill@1';
   await system.server.start();
-  await waitForAgents(system.ask);
+  await waitForAgents(system.graphql);
   const killed = system.server.whenEnded();
-  const { id } = await startOperation(system.ask, 'updateNodeLabels', {
+  const { id } = await startOperation(system.graphql, 'updateNodeLabels', {
     cluster,
     nodes,
     set: [{ key: 'zone', value: 'a' }],
   });
   const drain = { cluster, nodes: [last], waitSeconds: 120 };
   // Its connection is cut by the kill.
-  await startOperation(system.ask, 'drainNodes', drain).catch(() => null);
+  await startOperation(system.graphql, 'drainNodes', drain).catch(() => null);
   await killed;
   delete env.SKEP_FAILPOINTS;
   await system.server.start();
-  expect(await waitForOperation(system.ask, id)).toMatchObject({ state: 'SUCCEEDED', failure: null });
+  expect(await waitForOperation(system.graphql, id)).toMatchObject({ state: 'SUCCEEDED', failure: null });
 });

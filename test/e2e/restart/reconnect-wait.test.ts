@@ -16,7 +16,7 @@ beforeAll(async () => {
   perform = createPerform(system.server.url, system.server.adminKey);
   [manager, newcomer] = system.members as [Member, Member];
   const { state, cluster: created } = (
-    await system.ask(
+    await system.graphql(
       'mutation($input: InitClusterInput!) { initCluster(input: $input) { state cluster { id } } }',
       {
         input: { host: manager.hostId, name: 'test', advertiseAddr: manager.host.address },
@@ -39,7 +39,7 @@ it('wait for the agents that they need, and others do not wait', async () => {
     nodes: [manager.host.hostname],
     set: [{ key: 'a', value: 'b' }],
   });
-  const listed = system.ask('query($cluster: ID!) { services(cluster: $cluster) { totalCount } }', {
+  const listed = system.graphql('query($cluster: ID!) { services(cluster: $cluster) { totalCount } }', {
     cluster,
   });
   const joined = perform('joinHosts', {

@@ -18,12 +18,12 @@ const startWithoutQuorum = async (): Promise<{ system: System; cluster: string }
   const system = await startSystem({ processes: 'all', engines, hosts: 2 });
   const cluster = await system.formSwarm({ managers: 2 });
   await at(system.members, 1).host.kill9();
-  await clusterIs(system.ask, cluster, 'QUORUM_LOST');
+  await clusterIs(system.graphql, cluster, 'QUORUM_LOST');
   return { system, cluster };
 };
 
 const recover = (system: System, cluster: string) =>
-  startOperation(system.ask, 'recoverCluster', {
+  startOperation(system.graphql, 'recoverCluster', {
     cluster,
     host: at(system.members, 0).hostId,
     confirm: 'test',
@@ -32,12 +32,12 @@ const recover = (system: System, cluster: string) =>
   });
 
 const expectRecoveredOnce = async (system: System, cluster: string): Promise<void> => {
-  const seen = await readCluster(system.ask, cluster);
+  const seen = await readCluster(system.graphql, cluster);
   expect(seen.quorum).toMatchObject({ managers: 1, reachable: 1 });
   expect(listJournaledCommands(system.members).filter(({ kind }) => kind === 'RecoverSwarm')).toHaveLength(1);
   expect(findCommandsStartedTwice(system.members)).toEqual([]);
-  expect(await readExternalChanges(system.ask)).toEqual([]);
-  expect(await findAuditFaults(system.ask)).toEqual([]);
+  expect(await readExternalChanges(system.graphql)).toEqual([]);
+  expect(await findAuditFaults(system.graphql)).toEqual([]);
 };
 
 describe.concurrent(`recoverCluster, killed (${enginesLabel})`, () => {
@@ -56,7 +56,7 @@ describe.concurrent(`recoverCluster, killed (${enginesLabel})`, () => {
       );
       await system.server.kill9();
       await system.server.start();
-      const done = await waitForOperation(system.ask, id);
+      const done = await waitForOperation(system.graphql, id);
       expect(done).toMatchObject({ state: 'SUCCEEDED', failure: null });
       expect(done.observedAt).not.toBeNull();
       await expectRecoveredOnce(system, cluster);
@@ -73,13 +73,13 @@ describe.concurrent(`recoverCluster, killed (${enginesLabel})`, () => {
     try {
       const cluster = await system.formSwarm({ managers: 2 });
       await at(system.members, 1).host.kill9();
-      await clusterIs(system.ask, cluster, 'QUORUM_LOST', 120_000);
+      await clusterIs(system.graphql, cluster, 'QUORUM_LOST', 120_000);
       const { agent } = at(system.members, 0);
       await agent.stop();
       agentEnv.SKEP_AGENT_FAILPOINTS = 'command.executed=kill@1';
       await agent.start();
       delete agentEnv.SKEP_AGENT_FAILPOINTS;
-      await clusterIs(system.ask, cluster, 'QUORUM_LOST', 120_000);
+      await clusterIs(system.graphql, cluster, 'QUORUM_LOST', 120_000);
       const { id } = await recover(system, cluster);
       await until(
         () =>
@@ -90,7 +90,7 @@ describe.concurrent(`recoverCluster, killed (${enginesLabel})`, () => {
       );
       await agent.whenEnded();
       await agent.start();
-      const done = await waitForOperation(system.ask, id);
+      const done = await waitForOperation(system.graphql, id);
       expect(done).toMatchObject({ state: 'SUCCEEDED', failure: null });
       const [told] = listJournaledCommands(system.members).filter(({ kind }) => kind === 'RecoverSwarm');
       expect(told?.outcome).toBe('UNKNOWN');

@@ -48,14 +48,14 @@ describe.skipIf(postgresLacks('a file to copy and to put back'))(
       if (beside !== undefined) copyFileSync(beside, data('generation.json'));
     };
     const generation = async (): Promise<string> => {
-      const { eventCursor } = await system.ask('{ eventCursor }');
+      const { eventCursor } = await system.graphql('{ eventCursor }');
       return Buffer.from(eventCursor, 'base64url').toString().split(':')[0] ?? '';
     };
     const label = async (key: string, value: string): Promise<Record<string, any>> =>
       waitForOperation(
-        system.ask,
+        system.graphql,
         (
-          await startOperation(system.ask, 'updateNodeLabels', {
+          await startOperation(system.graphql, 'updateNodeLabels', {
             cluster,
             nodes: [worker],
             set: [{ key, value }],
@@ -69,7 +69,7 @@ describe.skipIf(postgresLacks('a file to copy and to put back'))(
       const now = await generation();
       await until(
         async () => {
-          const { hosts } = await system.ask(
+          const { hosts } = await system.graphql(
             '{ hosts { edges { node { auditWitness { newest { generation seq } } } } } verifyAudit { head { seq } } }',
           );
           return hosts.edges.every(({ node }: any) => node.auditWitness?.newest?.generation === now);
@@ -104,7 +104,7 @@ describe.skipIf(postgresLacks('a file to copy and to put back'))(
       // Open in the backup: its manager's agent does not answer while the copy is made.
       const [manager] = system.members;
       process.kill(manager?.agent.pid() ?? 0, 'SIGSTOP');
-      const open = await startOperation(system.ask, 'updateNodeLabels', {
+      const open = await startOperation(system.graphql, 'updateNodeLabels', {
         cluster,
         nodes: [worker],
         set: [{ key: 'once', value: 'yes' }],
@@ -114,10 +114,10 @@ describe.skipIf(postgresLacks('a file to copy and to put back'))(
       process.kill(manager?.agent.pid() ?? 0, 'SIGCONT');
 
       // The time that will be lost.
-      expect(await waitForOperation(system.ask, open.id)).toMatchObject({ state: 'SUCCEEDED' });
+      expect(await waitForOperation(system.graphql, open.id)).toMatchObject({ state: 'SUCCEEDED' });
       expect(await label('lost', 'yes')).toMatchObject({ state: 'SUCCEEDED' });
       expect(await label('once', 'undone')).toMatchObject({ state: 'SUCCEEDED' });
-      const { eventCursor: lostCursor } = await system.ask('{ eventCursor }');
+      const { eventCursor: lostCursor } = await system.graphql('{ eventCursor }');
       await witnessed();
       const before = listJournaledCommands(system.members).length;
       await system.server.kill9();
@@ -127,21 +127,21 @@ describe.skipIf(postgresLacks('a file to copy and to put back'))(
       second = await generation();
       expect(second).not.toBe(first);
       await cursorIsRefused(lostCursor);
-      expect(await readOperation(system.ask, open.id)).toMatchObject({
+      expect(await readOperation(system.graphql, open.id)).toMatchObject({
         state: 'UNRESOLVED',
         failure: { code: 'RESTORED' },
         targets: [{ state: 'UNKNOWN' }],
       });
-      await waitForAgents(system.ask);
-      expect(await readAudit(system.ask, { action: 'restored' })).toMatchObject([
+      await waitForAgents(system.graphql);
+      expect(await readAudit(system.graphql, { action: 'restored' })).toMatchObject([
         { phase: 'OBSERVED', actor: { kind: 'SYSTEM' }, input: { previous: first, generation: second } },
       ]);
-      expect(await readAudit(system.ask, { operation: open.id })).toMatchObject([
+      expect(await readAudit(system.graphql, { operation: open.id })).toMatchObject([
         { phase: 'INTENT' },
         { phase: 'OUTCOME', outcome: 'UNRESOLVED' },
       ]);
       const lost = await until(async () => {
-        const records = await readAudit(system.ask, { action: 'commandsOfLostTime' });
+        const records = await readAudit(system.graphql, { action: 'commandsOfLostTime' });
         return records.length > 0 ? records : null;
       }, 'the agent has told what was carried out');
       const told = lost.flatMap(({ input }) => input.commands);
@@ -161,7 +161,7 @@ describe.skipIf(postgresLacks('a file to copy and to put back'))(
       expect(findCommandsStartedTwice(system.members)).toEqual([]);
       // And a command of the new generation is carried out: it is no replay.
       expect(await label('new', 'yes')).toMatchObject({ state: 'SUCCEEDED' });
-      expect((await system.ask('{ verifyAudit { ok } }')).verifyAudit).toEqual({ ok: true });
+      expect((await system.graphql('{ verifyAudit { ok } }')).verifyAudit).toEqual({ ok: true });
     });
 
     it('is not begun by an ordinary start', async () => {
@@ -171,11 +171,11 @@ describe.skipIf(postgresLacks('a file to copy and to put back'))(
       await system.server.kill9();
       await system.server.start();
       expect(await generation()).toBe(second);
-      expect(await readAudit(system.ask, { action: 'restored' })).toHaveLength(1);
+      expect(await readAudit(system.graphql, { action: 'restored' })).toHaveLength(1);
     });
 
     it('with an old copy of the whole folder, agents of the later generation refuse to go back, until told', async () => {
-      await waitForAgents(system.ask);
+      await waitForAgents(system.graphql);
       await witnessed();
       const later = await backUp();
       await system.server.kill9();
@@ -183,14 +183,14 @@ describe.skipIf(postgresLacks('a file to copy and to put back'))(
       await system.server.start();
       expect(await generation()).toBe(first);
       const records = await until(async () => {
-        const found = await readAudit(system.ask, { action: 'otherServer' });
+        const found = await readAudit(system.graphql, { action: 'otherServer' });
         return found.length > 0 ? found : null;
       }, 'the other server is on record');
       expect(records).toMatchObject([{ phase: 'OBSERVED', input: { generation: second } }]);
-      const { hosts } = await system.ask('{ hosts { edges { node { status } } } }');
+      const { hosts } = await system.graphql('{ hosts { edges { node { status } } } }');
       expect(hosts.edges.map(({ node }: any) => node.status)).not.toContain('CONNECTED');
       const problems = await until(async () => {
-        const { problems: listed } = await system.ask('{ problems { kind cause nextStep { text } } }');
+        const { problems: listed } = await system.graphql('{ problems { kind cause nextStep { text } } }');
         return listed.some(({ kind }: any) => kind === 'HOST_REJECTED') && listed;
       }, 'the rejected agents are listed');
       expect(problems).toContainEqual({
@@ -202,7 +202,7 @@ describe.skipIf(postgresLacks('a file to copy and to put back'))(
       await system.server.kill9();
       restore(later.database, later.beside);
       await system.server.start();
-      await waitForAgents(system.ask);
+      await waitForAgents(system.graphql);
       expect(await generation()).toBe(second);
       // Or the old copy is to go on for it.
       await system.server.kill9();
@@ -211,7 +211,7 @@ describe.skipIf(postgresLacks('a file to copy and to put back'))(
       await system.server.start();
       const third = await generation();
       expect([first, second]).not.toContain(third);
-      await waitForAgents(system.ask);
+      await waitForAgents(system.graphql);
       expect(await label('third', 'yes')).toMatchObject({ state: 'SUCCEEDED' });
       // Said once, it says nothing more.
       await system.server.stop();
@@ -220,14 +220,14 @@ describe.skipIf(postgresLacks('a file to copy and to put back'))(
     });
 
     it('is found out by the agents when the whole folder was copied back', async () => {
-      await waitForAgents(system.ask);
+      await waitForAgents(system.graphql);
       await witnessed();
       const before = await generation();
       const whole = await backUp();
       expect(await label('fourth', 'yes')).toMatchObject({ state: 'SUCCEEDED' });
-      const { verifyAudit } = await system.ask('{ verifyAudit { head { seq } } }');
+      const { verifyAudit } = await system.graphql('{ verifyAudit { head { seq } } }');
       await until(async () => {
-        const { hosts } = await system.ask(
+        const { hosts } = await system.graphql(
           '{ hosts { edges { node { auditWitness { newest { seq } } } } } }',
         );
         return hosts.edges.some(({ node }: any) => node.auditWitness?.newest?.seq >= verifyAudit.head.seq);
@@ -236,8 +236,8 @@ describe.skipIf(postgresLacks('a file to copy and to put back'))(
       restore(whole.database, whole.beside);
       await system.server.start();
       await until(async () => (await generation()) !== before, 'the server has begun anew', 60_000);
-      await waitForAgents(system.ask);
-      const [record] = (await readAudit(system.ask, { action: 'restored' })).slice(-1);
+      await waitForAgents(system.graphql);
+      const [record] = (await readAudit(system.graphql, { action: 'restored' })).slice(-1);
       expect(record?.input.why).toContain('has seen record');
       expect(findCommandsStartedTwice(system.members)).toEqual([]);
       expect(await label('fifth', 'yes')).toMatchObject({ state: 'SUCCEEDED' });
@@ -251,7 +251,7 @@ describe.skipIf(postgresLacks('a file to copy and to put back'))(
       expect(await generation()).not.toBe(before);
       expect(existsSync(data('generation.json'))).toBe(true);
       expect(JSON.parse(readFileSync(data('generation.json'), 'utf8')).generation).toBe(await generation());
-      await waitForAgents(system.ask);
+      await waitForAgents(system.graphql);
     });
   },
 );

@@ -37,7 +37,7 @@ describe(`a server that is killed, on ${enginesLabel}`, () => {
     input: Record<string, unknown>,
     afterMs: number,
   ): Promise<Record<string, any>> => {
-    const { id } = await startOperation(system.ask, mutation, {
+    const { id } = await startOperation(system.graphql, mutation, {
       override: mutation === 'updateNodeLabels' ? [] : ['NO_FAULT_TOLERANCE', 'LAST_ACTIVE_NODE'],
       reason: 'test',
       ...input,
@@ -46,8 +46,8 @@ describe(`a server that is killed, on ${enginesLabel}`, () => {
     await delay(afterMs);
     await system.server.kill9();
     await system.server.start();
-    const operation = await waitForOperation(system.ask, id);
-    await waitForAgents(system.ask);
+    const operation = await waitForOperation(system.graphql, id);
+    await waitForAgents(system.graphql);
     return { afterMs, ...operation };
   };
 
@@ -106,7 +106,7 @@ describe(`a server that is killed, on ${enginesLabel}`, () => {
         ({ Spec }) => Spec.Labels?.joined === 'yes' && Spec.Availability === 'active',
       );
       expect(now).toMatchObject({ Description: { Hostname: host.hostname }, Status: { State: 'ready' } });
-      await startOperation(system.ask, 'updateNodeLabels', {
+      await startOperation(system.graphql, 'updateNodeLabels', {
         cluster,
         nodes: [now?.ID],
         remove: ['joined'],
@@ -117,7 +117,7 @@ describe(`a server that is killed, on ${enginesLabel}`, () => {
 
   it('leaves a history without a fault: no command begun twice, nothing EXTERNAL, one outcome each', async () => {
     expect(findCommandsStartedTwice(system.members)).toEqual([]);
-    expect(await readExternalChanges(system.ask)).toEqual([]);
-    expect(await findAuditFaults(system.ask)).toEqual([]);
+    expect(await readExternalChanges(system.graphql)).toEqual([]);
+    expect(await findAuditFaults(system.graphql)).toEqual([]);
   });
 });

@@ -102,20 +102,20 @@ describe(`a server that is killed while it changes services, on ${enginesLabel}`
     });
 
     it('killed while a change that fails converges: it is told that the managers took it back', async () => {
-      await waitForAgents(system.ask);
-      const { id: operation } = await startOperation(system.ask, 'updateService', {
+      await waitForAgents(system.graphql);
+      const { id: operation } = await startOperation(system.graphql, 'updateService', {
         cluster,
         service: 'web',
         image: 'nosuch:9',
       });
       await until(
         async () =>
-          (await readOperation(system.ask, operation)).steps.some(({ name }: any) => name === 'converge'),
+          (await readOperation(system.graphql, operation)).steps.some(({ name }: any) => name === 'converge'),
         'it converges',
       );
       await system.server.kill9();
       await system.server.start();
-      const end = await waitForOperation(system.ask, operation);
+      const end = await waitForOperation(system.graphql, operation);
       expect(end).toMatchObject({ state: 'FAILED', failure: { code: 'ROLLED_BACK' } });
       expect((await container('web')).Image).toBe('bb:1');
     });
@@ -211,13 +211,13 @@ describe(`a server that is killed while it changes services, on ${enginesLabel}`
     await make('queued');
     const service = { cluster, service: 'queued' };
     const constraints = ['node.labels.disk == none'];
-    const stuck = await startOperation(system.ask, 'updateService', {
+    const stuck = await startOperation(system.graphql, 'updateService', {
       ...service,
       constraints,
       deadlineSeconds: 3_000,
     });
     await until(async () => {
-      const { steps } = await readOperation(system.ask, stuck.id);
+      const { steps } = await readOperation(system.graphql, stuck.id);
       return steps.some(({ detail }: any) => detail?.includes('no suitable node'));
     }, 'no node fits');
     const lost = perform('updateService', { ...service, constraints: [], waitSeconds: 100 }).catch(
@@ -225,22 +225,22 @@ describe(`a server that is killed while it changes services, on ${enginesLabel}`
     );
     const query = '{ operations(filter: { open: true }) { edges { node { id state } } } }';
     const { id } = await until(async () => {
-      const { operations } = await system.ask(query);
+      const { operations } = await system.graphql(query);
       return operations.edges.map(({ node }: any) => node).find(({ state }: any) => state === 'QUEUED');
     }, 'the next one is queued');
     await system.server.kill9();
     await lost;
     await system.server.start();
-    expect(await waitForOperation(system.ask, id)).toMatchObject({ state: 'SUCCEEDED' });
-    const { state, steps } = await waitForOperation(system.ask, stuck.id);
+    expect(await waitForOperation(system.graphql, id)).toMatchObject({ state: 'SUCCEEDED' });
+    const { state, steps } = await waitForOperation(system.graphql, stuck.id);
     expect(state).toBe('CANCELLED');
     expect(steps.filter((step: any) => step.endedAt === null)).toEqual([]);
   });
 
   it('leaves a history without a fault, and no value on a disk', async () => {
-    await waitForAgents(system.ask);
+    await waitForAgents(system.graphql);
     expect(findCommandsStartedTwice(system.members)).toEqual([]);
-    expect(await findAuditFaults(system.ask)).toEqual([]);
+    expect(await findAuditFaults(system.graphql)).toEqual([]);
     const ours = readdirSync(system.dir, { recursive: true, encoding: 'utf8' })
       .map((name) => join(system.dir, name))
       .filter((path) => /(?:\.db(?:-wal)?|\.jsonl|\.log)$/.test(path) && statSync(path).isFile());

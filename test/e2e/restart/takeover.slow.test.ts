@@ -122,8 +122,8 @@ describe('a second server', () => {
     const url = [last, waiting].map(({ port }) => `http://127.0.0.1:${port}`).join(',');
     client = createSkepClient({ url, key: active.adminKey, timeoutMs: 20_000, pingMs: 2_000 });
     const [node] = await listNodes(system.machines.hosts[0] as never);
-    const { eventCursor } = await system.ask('{ eventCursor }');
-    firstSeen = (await readAudit(system.ask)).length + 1;
+    const { eventCursor } = await system.graphql('{ eventCursor }');
+    firstSeen = (await readAudit(system.graphql)).length + 1;
     working.push(...[1, 2, 3].map(addKeys), setLabels(cluster, node?.ID ?? ''));
     void follow(eventCursor).catch((error: unknown) => seen.push(Number.NaN, String(error) as never));
   }, 240_000);

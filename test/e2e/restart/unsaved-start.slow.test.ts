@@ -21,7 +21,7 @@ describe('an operation whose beginning was not saved, on SIMULATED engines', () 
   const restart = async (): Promise<void> => {
     await system.server.kill9();
     await system.server.start();
-    await waitForAgents(system.ask);
+    await waitForAgents(system.graphql);
   };
 
   beforeAll(async () => {
@@ -38,13 +38,13 @@ describe('an operation whose beginning was not saved, on SIMULATED engines', () 
   it('it is gone on with, and its command is not sent anew', async () => {
     env.SKEP_FAILPOINTS = 'operation.beforeSave=sleep(600000)';
     await restart();
-    const { id } = await startOperation(system.ask, 'updateCluster', { cluster, taskHistoryLimit: 7 });
+    const { id } = await startOperation(system.graphql, 'updateCluster', { cluster, taskHistoryLimit: 7 });
     const done = () =>
       listJournaledCommands(system.members).filter((effect) => effect.kind === 'UpdateSwarm');
     await until(() => done().at(-1)?.outcome === 'DONE', 'the agent has carried it out');
     delete env.SKEP_FAILPOINTS;
     await restart();
-    expect(await waitForOperation(system.ask, id)).toMatchObject({ state: 'SUCCEEDED', failure: null });
+    expect(await waitForOperation(system.graphql, id)).toMatchObject({ state: 'SUCCEEDED', failure: null });
     expect(done()).toHaveLength(1);
     expect(readLog(system.server.logPath)).not.toContain('unexpectedly');
   });
@@ -70,22 +70,22 @@ describe('an operation whose beginning was not saved, on SIMULATED engines', () 
     env.SKEP_FAILPOINTS = 'command.afterSend=kill';
     await restart();
     await expect(
-      startOperation(system.ask, 'drainNodes', { cluster, nodes: [node], waitSeconds: 60 }),
+      startOperation(system.graphql, 'drainNodes', { cluster, nodes: [node], waitSeconds: 60 }),
     ).rejects.toThrow();
     delete env.SKEP_FAILPOINTS;
     await restartKilledServer(system);
     await until(async () => (await availability()) === 'drain', 'it is being drained');
-    const { operations } = await system.ask(
+    const { operations } = await system.graphql(
       '{ operations(filter: { action: "drainNodes" }, first: 1) { edges { node { id } } } }',
     );
     const { id } = operations.edges[0].node;
     await createPerform(system.server.url, system.server.adminKey)('cancelOperation', { id });
-    expect(await waitForOperation(system.ask, id)).toMatchObject({ state: 'CANCELLED' });
+    expect(await waitForOperation(system.graphql, id)).toMatchObject({ state: 'CANCELLED' });
     expect(await availability()).toBe('pause');
   });
 
   it('leaves a history without a fault', async () => {
     expect(findCommandsStartedTwice(system.members)).toEqual([]);
-    expect(await findAuditFaults(system.ask)).toEqual([]);
+    expect(await findAuditFaults(system.graphql)).toEqual([]);
   });
 });

@@ -160,7 +160,7 @@ describe.each(releases)('agents and skep of %s with today’s server', (name) =>
     const { host, hostId, agent } = at(system.members, 0);
     const isNow = (status: string) =>
       until(async () => {
-        const { host: seen } = await system.ask('query($id: ID!) { host(id: $id) { status } }', {
+        const { host: seen } = await system.graphql('query($id: ID!) { host(id: $id) { status } }', {
           id: hostId,
         });
         return seen.status === status;

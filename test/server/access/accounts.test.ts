@@ -11,7 +11,7 @@ import { type InProcessServer, startInProcessServer } from '../../support/inside
 import { createPerform, type Perform } from '../../support/perform.ts';
 import { runServerCommand } from '../../support/server-command.ts';
 import { createCliRunner } from '../../support/skep.ts';
-import { readHistory } from '../../support/transcript.ts';
+import { readAuditRecords } from '../../support/transcript.ts';
 
 const dir = mkdtempSync(join(tmpdir(), 'skep-'));
 /** Read anew at each start. */
@@ -60,7 +60,7 @@ describe('an account', () => {
     const cookie = await signIn(server, { name: 'ALICE', password: first });
     const { viewer } = (await asPerson(cookie)(who)).data;
     expect(viewer).toEqual({ kind: 'PERSON', name: 'alice', role: 'OPERATOR', hasPassword: true });
-    const [record] = (await readHistory(ask, { action: 'signIn' })).slice(-1);
+    const [record] = (await readAuditRecords(ask, { action: 'signIn' })).slice(-1);
     expect(record).toMatchObject({ actor: { kind: 'PERSON', name: 'alice' }, input: { with: 'PASSWORD' } });
   });
 
@@ -178,7 +178,7 @@ describe('an account', () => {
     expect(await admin('updateAccount', { account: 'bob', role: 'VIEWER' })).toMatchObject({
       state: 'SUCCEEDED',
     });
-    const records = await readHistory(ask, { action: 'setPassword' });
+    const records = await readAuditRecords(ask, { action: 'setPassword' });
     expect(records.at(-1)).toMatchObject({ actor: { kind: 'SYSTEM' }, targets: [{ name: 'bob' }] });
     expect(await runServerCommand(['reset-password', 'nobody', '--data', data])).toMatchObject({
       code: 2,

@@ -98,7 +98,7 @@ describe(`what a key for one cluster sees (${enginesLabel})`, () => {
     return done.clusterId.id;
   };
   const nodeIn = async (cluster: string): Promise<string> => {
-    const { nodes } = await system.ask(
+    const { nodes } = await system.graphql(
       'query($c: [ID!]) { nodes(filter: { clusters: $c }) { edges { node { id } } } }',
       { c: [cluster] },
     );
@@ -108,7 +108,7 @@ describe(`what a key for one cluster sees (${enginesLabel})`, () => {
   beforeAll(async () => {
     system = await startSystem({ engines, hosts: 4 });
     perform = createPerform(system.server.url, system.server.adminKey);
-    ({ eventCursor: cursor } = await system.ask('{ eventCursor }'));
+    ({ eventCursor: cursor } = await system.graphql('{ eventCursor }'));
     const [first, second, third, free] = system.members;
     if (!first || !second || !third || !free) throw new Error('four hosts are needed');
     mine = await form(first, 'of-mine');
@@ -149,7 +149,7 @@ describe(`what a key for one cluster sees (${enginesLabel})`, () => {
     const tested = await perform('testWebhook', { id: theirWebhook });
     theirDelivery = tested.payload.delivery.id;
     await signIn(system.server, { key: key.payload.key });
-    theirSession = (await system.ask('{ sessions { id } }')).sessions[0].id;
+    theirSession = (await system.graphql('{ sessions { id } }')).sessions[0].id;
     const account = await perform('createAccount', {
       name: 'their-account',
       password: 'a long password',
@@ -254,7 +254,7 @@ describe(`what a key for one cluster sees (${enginesLabel})`, () => {
       '{ nodes { totalCount pageInfo { hasNextPage } } hosts { totalCount pageInfo { hasNextPage } } }',
     );
     expect([nodes, hosts].map(({ totalCount }) => totalCount)).toEqual([2, 2]);
-    const theirPage = await system.ask(
+    const theirPage = await system.graphql(
       'query($c: [ID!]) { nodes(filter: { clusters: $c }) { edges { cursor } } hosts(first: 1) { edges { cursor } } operations(last: 100) { edges { cursor } } auditLog(last: 100) { edges { cursor } } }',
       { c: [theirs] },
     );

@@ -7,7 +7,7 @@ import { engines, enginesLabel } from '../../support/engines.ts';
 import { createPerform, type Perform, type PerformResult } from '../../support/perform.ts';
 import { subscribeSse } from '../../support/sse.ts';
 import { type Member, type System, startSystem } from '../../support/system.ts';
-import { readHistory } from '../../support/transcript.ts';
+import { readAuditRecords } from '../../support/transcript.ts';
 import { until } from '../../support/until.ts';
 import { overHttp, overWebSocket } from './call.ts';
 
@@ -30,7 +30,7 @@ describe(`keys and scopes (${enginesLabel})`, () => {
   beforeAll(async () => {
     system = await startSystem({ engines, hosts: 2, syncClocks: false });
     perform = createPerform(system.server.url, system.server.adminKey);
-    ({ eventCursor: cursor } = await system.ask('{ eventCursor }'));
+    ({ eventCursor: cursor } = await system.graphql('{ eventCursor }'));
     const [first, second] = system.members;
     if (!first || !second) throw new Error('two hosts are needed');
     const form = async (member: Member, name: string) => {
@@ -39,7 +39,7 @@ describe(`keys and scopes (${enginesLabel})`, () => {
         name,
         advertiseAddr: member.host.address,
       });
-      const answer = await system.ask(
+      const answer = await system.graphql(
         'query($id: ID!) { cluster(id: $id) { nodes { edges { node { id } } } } }',
         {
           id: clusterId.id,
@@ -68,13 +68,13 @@ describe(`keys and scopes (${enginesLabel})`, () => {
         failure: { code: 'FORBIDDEN' },
         payload: { key: null },
       });
-      const records = await readHistory(system.ask, { operation: done.id });
+      const records = await readAuditRecords(system.graphql, { operation: done.id });
       expect(records.map(({ phase, outcome }) => [phase, outcome])).toEqual([
         ['INTENT', null],
         ['OUTCOME', 'REFUSED'],
       ]);
     };
-    const countKeys = async () => (await system.ask('{ apiKeys { id } }')).apiKeys.length;
+    const countKeys = async () => (await system.graphql('{ apiKeys { id } }')).apiKeys.length;
 
     it('gives no permission that its maker does not hold', async () => {
       const admin = await create({ name: 'an admin', role: 'ADMIN' });
@@ -190,7 +190,7 @@ describe(`keys and scopes (${enginesLabel})`, () => {
       expect(closed).toMatchObject({ code: 4403 });
       await until(() => stream.ended(), 'the stream has ended');
       await refuses(key);
-      const { apiKeys } = await system.ask('{ apiKeys { id name revokedAt } }');
+      const { apiKeys } = await system.graphql('{ apiKeys { id name revokedAt } }');
       expect(apiKeys.find(({ id }: any) => id === apiKey.id).revokedAt).not.toBeNull();
       // Twice is as good as once.
       expect(await perform('revokeApiKey', { id: apiKey.id })).toMatchObject({ state: 'SUCCEEDED' });
@@ -229,18 +229,18 @@ describe(`keys and scopes (${enginesLabel})`, () => {
       );
       expect(operations.edges.length).toBeGreaterThan(0);
       for (const { node } of operations.edges) expect(node.cluster).toEqual({ id: mine.cluster });
-      const all = await system.ask('{ operations(first: 100) { edges { node { id cluster { id } } } } }');
+      const all = await system.graphql('{ operations(first: 100) { edges { node { id cluster { id } } } } }');
       const others = all.operations.edges.filter(({ node }: any) => node.cluster?.id !== mine.cluster);
       expect(others.length).toBeGreaterThan(0);
       for (const { node } of others) {
         const { operation } = await scoped('query($id: ID!) { operation(id: $id) { id } }', { id: node.id });
         expect(operation).toBeNull();
       }
-      const records = await readHistory(scoped);
+      const records = await readAuditRecords(scoped);
       expect(records.length).toBeGreaterThan(0);
       for (const { cluster } of records) expect(cluster).toEqual({ id: mine.cluster });
-      expect(await readHistory(scoped, { cluster: theirs.cluster })).toEqual([]);
-      expect(await readHistory(scoped, { target: theirs.node })).toEqual([]);
+      expect(await readAuditRecords(scoped, { cluster: theirs.cluster })).toEqual([]);
+      expect(await readAuditRecords(scoped, { target: theirs.node })).toEqual([]);
     });
 
     it('hears of that cluster, and of no other', async () => {
@@ -270,7 +270,7 @@ describe(`keys and scopes (${enginesLabel})`, () => {
       await operations?.next(({ operation }) => operation.cluster.id === mine.cluster, 'my operation');
       // All of its records are of after the cursor: once they have been heard, so has what was before them.
       await until(async () => {
-        const expected = await readHistory(system.ask, { cluster: mine.cluster });
+        const expected = await readAuditRecords(system.graphql, { cluster: mine.cluster });
         return records?.received.length === expected.length;
       }, 'all my records');
       const text = JSON.stringify(heard.map(({ received }) => received));

@@ -7,7 +7,7 @@ import { readAuditHead } from '../../support/history.ts';
 import { createObjectsWithEvents } from '../../support/objects.ts';
 import { createPerform } from '../../support/perform.ts';
 import { type System, startSystem } from '../../support/system.ts';
-import { readHistory } from '../../support/transcript.ts';
+import { readAuditRecords } from '../../support/transcript.ts';
 import { until } from '../../support/until.ts';
 import { type Answered, type Call, overHttp, overWebSocket } from './call.ts';
 import { callers, matrix } from './matrix.ts';
@@ -56,7 +56,7 @@ describe(`rights (${enginesLabel})`, () => {
       syncClocks: false,
       env: { SKEP_WRONG_KEYS_PER_MINUTE: '1000000' },
     });
-    ({ eventCursor: after } = await system.ask('{ eventCursor }'));
+    ({ eventCursor: after } = await system.graphql('{ eventCursor }'));
     // So that each subscription has an event after the cursor.
     const cluster = await system.formSwarm();
     const perform = createPerform(system.server.url, system.server.adminKey);
@@ -74,7 +74,7 @@ describe(`rights (${enginesLabel})`, () => {
       document: `{skepFleet: 1, cluster: ${cluster}, nodes: [{match: {name: '*'}, role: manager}]}`,
     });
     expect(declared).toMatchObject({ state: 'SUCCEEDED' });
-    begun = await readAuditHead(system.ask);
+    begun = await readAuditHead(system.graphql);
   });
   afterAll(() => system?.stop());
 
@@ -104,7 +104,7 @@ describe(`rights (${enginesLabel})`, () => {
         .map(({ field }) => `${caller}: ${field}`),
     );
     const denied = await until(async () => {
-      const records = await readHistory(system.ask, { phase: ['DENIED'] });
+      const records = await readAuditRecords(system.graphql, { phase: ['DENIED'] });
       return records.length >= 2 * expected.length ? records : null;
     }, 'all that was refused is on record');
     const told = denied.map(({ actor, action }) => `${actor.name}: ${action}`);
@@ -119,7 +119,7 @@ describe(`rights (${enginesLabel})`, () => {
         requestId: expect.any(String),
         sourceAddress: expect.stringContaining('127.0.0.1'),
       });
-    const recorded = await readHistory(system.ask, { phase: ['INTENT'] });
+    const recorded = await readAuditRecords(system.graphql, { phase: ['INTENT'] });
     const fields = recorded.filter(({ seq }) => seq > begun).map(({ action }) => action);
     expect(
       fields.filter((action) => !['createEnrolment', 'initCluster', 'createApiKey'].includes(action)),

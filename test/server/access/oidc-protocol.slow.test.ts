@@ -16,7 +16,7 @@ import {
 import { type Forgery, type ForgingProvider, startForgingProvider } from '../../support/oidc-forger.ts';
 import { startProvider } from '../../support/oidc-provider.ts';
 import { clientSecret, signInAsUser, startOidcFixture, writeOidcSettings } from '../../support/oidc-world.ts';
-import { readHistory } from '../../support/transcript.ts';
+import { readAuditRecords } from '../../support/transcript.ts';
 import { until } from '../../support/until.ts';
 
 const rules = '- { group: ops, role: OPERATOR, clusters: ["*"] }\n';
@@ -110,7 +110,7 @@ describe('a provider that answers what it should not', () => {
     forger.set({ claims: { aud: 'another' } });
     await signInWithOidc(server, 'somebody');
     const denied = await until(async () => {
-      const found = await readHistory(ask, { phase: ['DENIED'], action: 'signIn' });
+      const found = await readAuditRecords(ask, { phase: ['DENIED'], action: 'signIn' });
       return found.length > 0 ? found : null;
     }, 'it is on record');
     expect(denied[0]).toMatchObject({ actor: { kind: 'ANONYMOUS' }, failure: { code: 'SIGN_IN_INVALID' } });
@@ -165,7 +165,7 @@ describe('a provider that answers what it should not', () => {
       userinfo: { groups: 'ops', email: 'a@b.example' },
     });
     const person = await signInAsUser(server, 'somebody');
-    expect((await person.ask('{ viewer { name role } }')).viewer).toEqual({
+    expect((await person.graphql('{ viewer { name role } }')).viewer).toEqual({
       name: 'a@b.example',
       role: 'OPERATOR',
     });
@@ -366,7 +366,7 @@ it('a provider that is down when the server starts: it starts all the same, and 
     );
     await provider.start();
     const person = await signInAsUser(server, 'olga');
-    expect((await person.ask('{ viewer { name } }')).viewer.name).toBe('olga');
+    expect((await person.graphql('{ viewer { name } }')).viewer.name).toBe('olga');
     // And down again between the two ends of a sign-in.
     const browser = createHeadlessBrowser();
     const back = await authenticateAtProvider(browser, server, 'olga');
@@ -390,7 +390,10 @@ it('a public client has no secret, and PKCE alone', async () => {
   const server = await startServer({ dir, port, env });
   try {
     const person = await signInAsUser(server, 'olga');
-    expect((await person.ask('{ viewer { kind name } }')).viewer).toEqual({ kind: 'PERSON', name: 'olga' });
+    expect((await person.graphql('{ viewer { kind name } }')).viewer).toEqual({
+      kind: 'PERSON',
+      name: 'olga',
+    });
   } finally {
     await server.stop();
     await provider.stop();

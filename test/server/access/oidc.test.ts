@@ -14,7 +14,7 @@ import {
   startOidcFixture,
 } from '../../support/oidc-world.ts';
 import { createPerform, type Perform } from '../../support/perform.ts';
-import { readHistory } from '../../support/transcript.ts';
+import { readAuditRecords } from '../../support/transcript.ts';
 import { until } from '../../support/until.ts';
 import { openSocket, type RawSocket } from '../api/raw.ts';
 
@@ -64,7 +64,8 @@ const enter = async (login: string): Promise<SignedInUser> => {
   secrets.push(person.cookie.split('=')[1] ?? '');
   return person;
 };
-const idOf = async ({ ask }: SignedInUser): Promise<string> => (await ask('{ viewer { id } }')).viewer.id;
+const idOf = async ({ graphql }: SignedInUser): Promise<string> =>
+  (await graphql('{ viewer { id } }')).viewer.id;
 const connected = async ({ cookie }: SignedInUser): Promise<RawSocket> => {
   const socket = openSocket(world.server, { headers: { cookie }, origin: own });
   sockets.push(socket);
@@ -83,7 +84,7 @@ describe('not let in', () => {
       cookie: null,
       code: 'NO_GROUP_FITS',
     });
-    const denied = await readHistory(world.ask, { phase: ['DENIED'], action: 'signIn' });
+    const denied = await readAuditRecords(world.graphql, { phase: ['DENIED'], action: 'signIn' });
     expect(denied.at(-1)).toMatchObject({
       actor: { kind: 'PERSON', id: expect.stringMatching(/^person_/), name },
       failure: { code: 'NO_GROUP_FITS' },
@@ -126,7 +127,7 @@ describe('a person', () => {
     ]);
     const olga = createUserFromCookie(world.server, cookie ?? '');
     // It ends with the session, 12 hours after the sign-in.
-    const { sessions } = await olga.ask('{ sessions { isCurrent expiresAt } }');
+    const { sessions } = await olga.graphql('{ sessions { isCurrent expiresAt } }');
     const expiresAt = Date.parse(sessions.find(({ isCurrent }: any) => isCurrent).expiresAt);
     const maxAge = Number(/Max-Age=(\d+)/.exec(at(setCookies, 0))?.[1]);
     for (const [least, value, most] of [
@@ -136,24 +137,24 @@ describe('a person', () => {
       expect(value).toBeGreaterThanOrEqual(least);
       expect(value).toBeLessThanOrEqual(most);
     }
-    const { viewer } = await olga.ask(who);
+    const { viewer } = await olga.graphql(who);
     expect(viewer).toMatchObject({ kind: 'PERSON', name: 'olga', role: 'OPERATOR', clusters: null });
     expect(viewer.permissions).toContain('node:promote');
     expect(viewer.permissions).not.toContain('key:admin');
     expect(await idOf(await enter('olga'))).toBe(viewer.id);
     // Somebody else with the same name.
     const oleg = await enter('oleg');
-    expect((await oleg.ask(who)).viewer.name).toBe('olga');
+    expect((await oleg.graphql(who)).viewer.name).toBe('olga');
     expect(await idOf(oleg)).not.toBe(viewer.id);
   });
 
   it('of two groups has the rights of the first entry, and no sum of both', async () => {
-    const { viewer } = await (await enter('both')).ask(who);
+    const { viewer } = await (await enter('both')).graphql(who);
     expect(viewer).toMatchObject({ name: 'Both of them', role: 'OPERATOR', clusters: null });
   });
 
   it('has the permissions beyond the role that the entry gives', async () => {
-    const { viewer } = await (await enter('anna')).ask(who);
+    const { viewer } = await (await enter('anna')).graphql(who);
     expect(viewer.permissions).toContain('secret:reveal');
     expect(viewer.permissions).not.toContain('cluster:force');
   });
@@ -161,7 +162,7 @@ describe('a person', () => {
   it('signs in and out on record, as whom the provider knows it', async () => {
     const rita = await enter('rita');
     const id = await idOf(rita);
-    const [begun] = await readHistory(world.ask, { actor: id, action: 'signIn' });
+    const [begun] = await readAuditRecords(world.graphql, { actor: id, action: 'signIn' });
     expect(begun).toMatchObject({
       phase: 'OBSERVED',
       actor: { kind: 'PERSON', id, name: 'rita@example.org' },
@@ -177,7 +178,7 @@ describe('a person', () => {
     await signOut(world.server, rita.cookie);
     expect(await rita.expectRefusal(who)).toEqual(['UNAUTHENTICATED']);
     expect(
-      (await readHistory(world.ask, { actor: id })).map(({ action, actor }) => [action, actor.kind]),
+      (await readAuditRecords(world.graphql, { actor: id })).map(({ action, actor }) => [action, actor.kind]),
     ).toEqual([
       ['signIn', 'PERSON'],
       ['signOut', 'PERSON'],
@@ -190,7 +191,7 @@ describe('a person', () => {
     expect(await olga.expectRefusal('{ apiKeys { id } }')).toEqual(['FORBIDDEN']);
     await expect(olga.perform('createApiKey', { name: 'x', role: 'VIEWER' })).rejects.toThrow('FORBIDDEN');
     const denied = await until(async () => {
-      const found = await readHistory(world.ask, { actor: id, phase: ['DENIED'] });
+      const found = await readAuditRecords(world.graphql, { actor: id, phase: ['DENIED'] });
       return found.length >= 2 ? found : null;
     }, 'both are on record');
     expect(denied.map(({ action }) => action).sort()).toEqual(['apiKeys', 'createApiKey']);
@@ -208,7 +209,7 @@ describe('a person', () => {
       reason: 'nightly',
     });
     secrets.push(made.payload.key);
-    const records = await readHistory(world.ask, { operation: made.id });
+    const records = await readAuditRecords(world.graphql, { operation: made.id });
     expect(records.map(({ phase, actor }) => [phase, actor.kind, actor.id])).toEqual([
       ['INTENT', 'PERSON', id],
       ['OUTCOME', 'PERSON', id],
@@ -221,9 +222,9 @@ describe('a person', () => {
 
   it('for a cluster sees no more than a key for it would', async () => {
     const kim = await enter('kim');
-    expect((await kim.ask(who)).viewer.clusters).toEqual(['somewhere']);
+    expect((await kim.graphql(who)).viewer.clusters).toEqual(['somewhere']);
     const inside = await perform('createApiKey', { name: 'inside', role: 'VIEWER', clusters: ['somewhere'] });
-    const { apiKeys, sessions } = await kim.ask('{ apiKeys { name } sessions { actor { name } } }');
+    const { apiKeys, sessions } = await kim.graphql('{ apiKeys { name } sessions { actor { name } } }');
     expect(apiKeys).toEqual([{ name: 'inside' }]);
     expect(new Set(sessions.map(({ actor }: any) => actor.name))).toEqual(new Set(['kim']));
     await expect(kim.perform('createEnrolment', {})).resolves.toMatchObject({ state: 'REFUSED' });
@@ -252,7 +253,7 @@ describe('a person', () => {
     const [one, other] = [await enter('moves'), await enter('moves')];
     const id = await idOf(one);
     const ask = (person: SignedInUser) =>
-      person.ask('mutation { createSignInLink(input: { dryRun: true }) { operation { state } } }').then(
+      person.graphql('mutation { createSignInLink(input: { dryRun: true }) { operation { state } } }').then(
         () => 'answered',
         (error: unknown) => String(error),
       );
@@ -261,7 +262,7 @@ describe('a person', () => {
     expect(told.filter((each) => each === 'answered').length).toBe(40);
     expect(told.at(-1)).toContain('RATE_LIMITED');
     const denied = await until(async () => {
-      const found = await readHistory(world.ask, { actor: id, phase: ['DENIED'] });
+      const found = await readAuditRecords(world.graphql, { actor: id, phase: ['DENIED'] });
       return found.length > 0 ? found : null;
     }, 'it is on record');
     expect(denied[0]).toMatchObject({ actor: { kind: 'PERSON' }, failure: { code: 'RATE_LIMITED' } });
@@ -277,8 +278,8 @@ describe('a person', () => {
       await signIn(world.server, { ticket: made.payload.ticket }),
     );
     secrets.push(made.payload.ticket, linked.cookie.split('=')[1] ?? '');
-    expect((await linked.ask(who)).viewer).toEqual((await olga.ask(who)).viewer);
-    const { sessions } = await linked.ask('{ sessions { expiresAt isCurrent } }');
+    expect((await linked.graphql(who)).viewer).toEqual((await olga.graphql(who)).viewer);
+    const { sessions } = await linked.graphql('{ sessions { expiresAt isCurrent } }');
     const current = sessions.find(({ isCurrent }: any) => isCurrent);
     const latest = sessions.filter(({ isCurrent }: any) => !isCurrent).map(({ expiresAt }: any) => expiresAt);
     expect(latest).toContain(current.expiresAt);
@@ -327,8 +328,11 @@ describe('a person', () => {
 
 describe('a session of a person', () => {
   const sessionsOf = async (person: SignedInUser): Promise<any[]> =>
-    (await person.ask('{ sessions { id actor { kind id name } role isCurrent sourceAddress expiresAt } }'))
-      .sessions;
+    (
+      await person.graphql(
+        '{ sessions { id actor { kind id name } role isCurrent sourceAddress expiresAt } }',
+      )
+    ).sessions;
 
   it('is listed to its owner, and to who administers keys', async () => {
     const [olga, other] = [await enter('olga'), await enter('olga')];
@@ -342,7 +346,7 @@ describe('a session of a person', () => {
     expect((await sessionsOf(other)).find(({ isCurrent }) => isCurrent).id).not.toBe(
       listed.find(({ isCurrent }) => isCurrent).id,
     );
-    const all = (await world.ask('{ sessions { actor { id } } }')).sessions;
+    const all = (await world.graphql('{ sessions { actor { id } } }')).sessions;
     expect(all.map(({ actor }: any) => actor.id)).toContain(id);
   });
 
@@ -355,7 +359,7 @@ describe('a session of a person', () => {
         failure: { code: 'NOT_FOUND' },
         targets: [{ kind: 'SESSION', id: null, name: id }],
       });
-    expect((await anna.ask(who)).viewer.name).toBe('anna');
+    expect((await anna.graphql(who)).viewer.name).toBe('anna');
   });
 
   it('that is revoked ends at once, with what is open over it, and no other of its person', async () => {
@@ -374,9 +378,9 @@ describe('a session of a person', () => {
     expect(await requestSession(world.server, { body: { ticket: payload.ticket } })).toMatchObject({
       status: 401,
     });
-    expect((await staying.ask(who)).viewer.name).toBe('olga');
+    expect((await staying.graphql(who)).viewer.name).toBe('olga');
     expect(await staying.perform('revokeSession', { id })).toMatchObject({ failure: { code: 'NOT_FOUND' } });
-    const records = await readHistory(world.ask, { operation: ended.id });
+    const records = await readAuditRecords(world.graphql, { operation: ended.id });
     expect(records.map(({ phase, reason }) => [phase, reason])).toEqual([
       ['INTENT', 'a lost laptop'],
       ['OUTCOME', 'a lost laptop'],
@@ -389,7 +393,7 @@ describe('a session of a person', () => {
     const kim = await enter('kim');
     const link = await kim.perform('createSignInLink', {});
     secrets.push(link.payload.ticket);
-    const kims = (await world.ask('{ sessions { id actor { name } } }')).sessions.filter(
+    const kims = (await world.graphql('{ sessions { id actor { name } } }')).sessions.filter(
       ({ actor }: any) => actor.name === 'kim',
     );
     for (const { id } of kims) await perform('revokeSession', { id });
@@ -398,7 +402,7 @@ describe('a session of a person', () => {
     expect(await requestSession(world.server, { body: { ticket: link.payload.ticket } })).toMatchObject({
       status: 401,
     });
-    expect((await (await enter('kim')).ask(who)).viewer.name).toBe('kim');
+    expect((await (await enter('kim')).graphql(who)).viewer.name).toBe('kim');
   });
 
   it('ends when its person comes back with other rights, which count from then on', async () => {
@@ -408,9 +412,9 @@ describe('a session of a person', () => {
     const socket = await connected(before);
     accounts.set('moves', { groups: ['readers'] });
     // What the group was at the sign-in, it is until the session ends.
-    expect((await before.ask(who)).viewer.role).toBe('OPERATOR');
+    expect((await before.graphql(who)).viewer.role).toBe('OPERATOR');
     const after = await enter('moves');
-    expect((await after.ask(who)).viewer).toMatchObject({
+    expect((await after.graphql(who)).viewer).toMatchObject({
       role: 'VIEWER',
       clusters: ['somewhere', 'elsewhere'],
     });
@@ -432,7 +436,7 @@ describe('a session of a person', () => {
     });
     expect(await before.expectRefusal(who)).toEqual(['UNAUTHENTICATED']);
     expect(await socket.closed).toMatchObject({ code: 4403 });
-    const ended = await readHistory(world.ask, { actor: id, action: 'signOut' });
+    const ended = await readAuditRecords(world.graphql, { actor: id, action: 'signOut' });
     expect(ended).toMatchObject([{ phase: 'OBSERVED', actor: { id } }]);
   });
 
@@ -440,10 +444,10 @@ describe('a session of a person', () => {
     const olga = await enter('olga');
     const browser = createHeadlessBrowser();
     const begun = await browser.request(`${own}/session/oidc`);
-    const { viewer } = await olga.ask(who);
+    const { viewer } = await olga.graphql(who);
     await world.server.kill9();
     await world.server.start();
-    expect((await olga.ask(who)).viewer).toEqual(viewer);
+    expect((await olga.graphql(who)).viewer).toEqual(viewer);
     // One that was under way is over.
     const state = new URL(begun.location ?? '').searchParams.get('state');
     const back = await browser.request(`${own}/session/callback?code=x&state=${state}`);
@@ -456,7 +460,7 @@ it('no secret of all this is in the database, the log or the history', async () 
   const files = readdirSync(world.dir, { withFileTypes: true, recursive: true })
     .filter((entry) => entry.isFile() && entry.name !== 'client-secret')
     .map((entry) => readFileSync(join(entry.parentPath, entry.name), 'latin1'));
-  const text = [...files, JSON.stringify(await readHistory(world.ask))].join('\n');
+  const text = [...files, JSON.stringify(await readAuditRecords(world.graphql))].join('\n');
   expect(text).toContain('signIn');
   expect(secrets.filter((secret) => text.includes(secret))).toEqual([]);
   // Nor what came from the provider: tokens are JWT, and begin so.

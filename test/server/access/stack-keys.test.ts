@@ -327,7 +327,7 @@ describe('a key for one stack', () => {
   });
 
   it('ends with its key', async () => {
-    const { apiKeys } = await system.ask('{ apiKeys { id name stacks } }');
+    const { apiKeys } = await system.graphql('{ apiKeys { id name stacks } }');
     const own = apiKeys.find(({ name }: any) => name === 'pipeline');
     expect(own.stacks).toEqual(['shop']);
     await admin('revokeApiKey', { id: own.id });

@@ -65,7 +65,7 @@ describe(`the lane before yoga (${enginesLabel})`, () => {
     });
     expect(joined.state).toBe('SUCCEEDED');
     nodes = await until(async () => {
-      const { nodes: page } = await system.ask('{ nodes { edges { node { id cluster { id } } } } }');
+      const { nodes: page } = await system.graphql('{ nodes { edges { node { id cluster { id } } } } }');
       return page.edges.length === 3 && page.edges.map(({ node }: any) => node);
     }, 'three nodes are seen');
     viewers = [
@@ -187,7 +187,7 @@ describe(`the lane before yoga (${enginesLabel})`, () => {
           }
           const { id, cluster } = at(nodes, step.node);
           const set = [{ key: 'shown', value: step.value }];
-          await changeLabels(system.ask, { cluster: cluster.id, nodes: [id], set });
+          await changeLabels(system.graphql, { cluster: cluster.id, nodes: [id], set });
           // At once, and not only some time later.
           const { text } = await byLane(at(viewers, 0), at(heldQueries, 0));
           const { edges } = JSON.parse(text).data.nodes;

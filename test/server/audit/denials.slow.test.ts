@@ -11,7 +11,7 @@ import { engines } from '../../support/engines.ts';
 import { connect, subscribe } from '../../support/live.ts';
 import { createPerform } from '../../support/perform.ts';
 import { type System, startSystem } from '../../support/system.ts';
-import { readHistory } from '../../support/transcript.ts';
+import { readAuditRecords } from '../../support/transcript.ts';
 import { until } from '../../support/until.ts';
 import { temporaryDatabase } from '../platform/temporary-database.ts';
 
@@ -20,7 +20,7 @@ const total = (records: readonly Record<string, any>[]): number =>
 
 describe('a server without hosts', () => {
   let system: System;
-  const denials = () => readHistory(system.ask, { phase: ['DENIED'] });
+  const denials = () => readAuditRecords(system.graphql, { phase: ['DENIED'] });
 
   beforeAll(async () => {
     system = await startSystem({ engines, hosts: 0 });

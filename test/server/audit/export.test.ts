@@ -7,7 +7,7 @@ import { engines, enginesLabel } from '../../support/engines.ts';
 import { verifyOffline } from '../../support/offline.ts';
 import { createPerform, type Perform } from '../../support/perform.ts';
 import { type System, startSystem } from '../../support/system.ts';
-import { readHistory } from '../../support/transcript.ts';
+import { readAuditRecords } from '../../support/transcript.ts';
 import { until } from '../../support/until.ts';
 
 describe(`an export (${enginesLabel})`, () => {
@@ -51,9 +51,9 @@ describe(`an export (${enginesLabel})`, () => {
     for (const query of ['?format=xml', '?from=yesterday', '?what=ever'])
       expect(await refused(get(query)), query).toEqual({ status: 400, code: 'BAD_USER_INPUT' });
     expect((await get('', system.server.adminKey, { method: 'POST' })).status).toBe(405);
-    const [denied] = await readHistory(system.ask, { action: 'exportAudit' });
+    const [denied] = await readAuditRecords(system.graphql, { action: 'exportAudit' });
     expect(denied).toMatchObject({ phase: 'DENIED', actor: { name: 'operator' } });
-    expect(await readHistory(system.ask, { phase: ['AUDIT_EXPORT'] })).toEqual([]);
+    expect(await readAuditRecords(system.graphql, { phase: ['AUDIT_EXPORT'] })).toEqual([]);
   });
 
   it('is not taken for valid when its file is empty', async () => {
@@ -65,7 +65,7 @@ describe(`an export (${enginesLabel})`, () => {
     const text = await (await get()).text();
     const lines = linesOf(text);
     const records = lines.filter(({ kind }) => kind === 'record');
-    const history = await readHistory(system.ask);
+    const history = await readAuditRecords(system.graphql);
     expect(records.map(({ seq, hash }) => ({ seq, hash }))).toEqual(
       history.map(({ seq, hash }) => ({ seq, hash })),
     );
@@ -82,7 +82,7 @@ describe(`an export (${enginesLabel})`, () => {
     const heads = (): number => (existsSync(kept) ? readFileSync(kept, 'utf8').split('\n').length - 1 : 0);
     // A head follows an outcome; what comes within two seconds has one.
     for (let count = heads(); count < 3; count = heads()) {
-      await system.ask('mutation { createEnrolment(input: {}) { operation { state } } }');
+      await system.graphql('mutation { createEnrolment(input: {}) { operation { state } } }');
       await until(() => heads() > count, 'the agent keeps one head more');
     }
     const text = await (await get()).text();

@@ -5,7 +5,7 @@ import { withDatabase } from '../../support/database.ts';
 import { engines, enginesLabel } from '../../support/engines.ts';
 import { createPerform, type Perform } from '../../support/perform.ts';
 import { type System, startSystem } from '../../support/system.ts';
-import { readHistory } from '../../support/transcript.ts';
+import { readAuditRecords } from '../../support/transcript.ts';
 
 describe(`the history (${enginesLabel})`, () => {
   let system: System;
@@ -17,13 +17,13 @@ describe(`the history (${enginesLabel})`, () => {
     system = await startSystem({ engines, hosts: 1 });
     perform = createPerform(system.server.url, system.server.adminKey);
     cluster = await system.formSwarm();
-    const { nodes } = await system.ask('{ nodes { edges { node { id hostname } } } }');
+    const { nodes } = await system.graphql('{ nodes { edges { node { id hostname } } } }');
     node = nodes.edges[0].node;
   });
   afterAll(() => system?.stop());
 
   it('begins with the first start, and enrolment names the host', async () => {
-    const records = await readHistory(system.ask);
+    const records = await readAuditRecords(system.graphql);
     expect(records.map(({ action, phase }) => `${action} ${phase}`).slice(0, 4)).toEqual([
       'firstStart OBSERVED',
       'createEnrolment INTENT',
@@ -46,7 +46,7 @@ describe(`the history (${enginesLabel})`, () => {
       });
     await set('a');
     const { id, startedAt, endedAt } = await set('b');
-    const [intent, outcome] = await readHistory(system.ask, { operation: id });
+    const [intent, outcome] = await readAuditRecords(system.graphql, { operation: id });
     expect(intent).toMatchObject({
       phase: 'INTENT',
       outcome: null,
@@ -77,7 +77,7 @@ describe(`the history (${enginesLabel})`, () => {
       ['revokeApiKey', { id: 'nosuch' }, 'API_KEY', 'nosuch'],
     ] as const) {
       const { id } = await perform(mutation, input);
-      for (const record of await readHistory(system.ask, { operation: id }))
+      for (const record of await readAuditRecords(system.graphql, { operation: id }))
         expect(record.targets, `${mutation} ${record.phase}`).toEqual([{ kind, id: null, name }]);
     }
   });
@@ -89,9 +89,9 @@ describe(`the history (${enginesLabel})`, () => {
     const done = await theirs('updateNodeLabels', { nodes: [node.id], set: [{ key: 'who' }] });
     await theirs('setNodeAvailability', { nodes: [node.id], availability: 'DRAIN' });
     const after = new Date(system.now().getTime() + 1).toISOString();
-    const all = await readHistory(system.ask);
+    const all = await readAuditRecords(system.graphql);
     const same = async (filter: Record<string, unknown>, fits: (record: Record<string, any>) => boolean) => {
-      const found = await readHistory(system.ask, filter);
+      const found = await readAuditRecords(system.graphql, filter);
       expect(found.length, JSON.stringify(filter)).toBeGreaterThan(0);
       expect(found.map(({ seq }) => seq)).toEqual(all.filter(fits).map(({ seq }) => seq));
     };
@@ -108,8 +108,8 @@ describe(`the history (${enginesLabel})`, () => {
       { actor, outcome: 'REFUSED', phase: ['OUTCOME'] },
       (record) => record.actor.id === actor && record.outcome === 'REFUSED',
     );
-    expect(await readHistory(system.ask, { actor: 'nosuch' })).toEqual([]);
-    const { node: found } = await system.ask(
+    expect(await readAuditRecords(system.graphql, { actor: 'nosuch' })).toEqual([]);
+    const { node: found } = await system.graphql(
       'query($ref: NodeRef!) { node(ref: $ref) { history(first: 1) { action outcome failure { code } } } }',
       {
         ref: node.id,
@@ -122,7 +122,7 @@ describe(`the history (${enginesLabel})`, () => {
 
   it('a record and its neighbours are reached by its number, as the console does', async () => {
     const asked = (seq: number) =>
-      system.ask(
+      system.graphql(
         `query ($next: Int!) {
           older: auditLog(first: 2, filter: { toSeq: $next }) { edges { node { seq } } }
           newer: auditLog(last: 1, filter: { fromSeq: $next }) { edges { node { seq } } }
@@ -130,7 +130,7 @@ describe(`the history (${enginesLabel})`, () => {
         { next: seq + 1 },
       );
     const seqs = ({ edges }: any) => edges.map(({ node: record }: any) => record.seq);
-    const all = (await readHistory(system.ask)).map(({ seq }) => seq);
+    const all = (await readAuditRecords(system.graphql)).map(({ seq }) => seq);
     const beyond = await asked((all.at(-1) ?? 0) + 10);
     expect(seqs(beyond.older)).toEqual(all.slice(-2).reverse());
     expect(seqs(beyond.newer)).toEqual([]);
@@ -142,10 +142,10 @@ describe(`the history (${enginesLabel})`, () => {
   });
 
   it('is paged forwards and backwards without a gap', async () => {
-    const all = (await readHistory(system.ask)).map(({ seq }) => seq).reverse();
+    const all = (await readAuditRecords(system.graphql)).map(({ seq }) => seq).reverse();
     const page = async (args: string) =>
       (
-        await system.ask(
+        await system.graphql(
           `{ auditLog(${args}) { edges { node { seq } cursor } pageInfo { startCursor endCursor hasNextPage hasPreviousPage } } }`,
         )
       ).auditLog;
@@ -168,9 +168,11 @@ describe(`the history (${enginesLabel})`, () => {
     expect(await perform('updateNodeLabels', { nodes: [node.id], remove: ['none'], reason })).toMatchObject({
       state: 'SUCCEEDED',
     });
-    expect((await readHistory(system.ask)).at(-1)).toMatchObject({ reason: 'cut \ufffd and \ufffd' });
-    expect((await system.ask('{ operation(id: "\\u0000") { id } }')).operation).toBeNull();
-    expect((await system.ask('{ verifyAudit { ok fault { message } } }')).verifyAudit).toEqual({
+    expect((await readAuditRecords(system.graphql)).at(-1)).toMatchObject({
+      reason: 'cut \ufffd and \ufffd',
+    });
+    expect((await system.graphql('{ operation(id: "\\u0000") { id } }')).operation).toBeNull();
+    expect((await system.graphql('{ verifyAudit { ok fault { message } } }')).verifyAudit).toEqual({
       ok: true,
       fault: null,
     });
@@ -178,7 +180,7 @@ describe(`the history (${enginesLabel})`, () => {
 
   it('an edit of it shows, even by somebody who took the triggers away for it', async () => {
     const verify = async () =>
-      (await system.ask('{ verifyAudit { ok checked head { seq } fault { seq message } } }')).verifyAudit;
+      (await system.graphql('{ verifyAudit { ok checked head { seq } fault { seq message } } }')).verifyAudit;
     const edit = async (sql: string, ...values: SqliteValue[]) => {
       await system.server.stop();
       await withDatabase(system.dir, (query) => query(sql, ...values), { protect: false });
@@ -187,7 +189,7 @@ describe(`the history (${enginesLabel})`, () => {
     const set = 'UPDATE "AuditRecord" SET "reason" = ? WHERE "seq" = ?';
     expect(await verify()).toMatchObject({ ok: true, fault: null });
     const { seq, reason } =
-      (await readHistory(system.ask)).find((record) => record.reason === 'to zone b') ?? {};
+      (await readAuditRecords(system.graphql)).find((record) => record.reason === 'to zone b') ?? {};
     await edit(set, 'somebody else asked', seq);
     expect(await verify()).toMatchObject({ ok: false, fault: { seq } });
     await edit(set, reason, seq);

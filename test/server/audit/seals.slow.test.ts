@@ -8,7 +8,7 @@ import { engines, enginesLabel } from '../../support/engines.ts';
 import { verifyOffline } from '../../support/offline.ts';
 import { createPerform, type Perform } from '../../support/perform.ts';
 import { type System, startSystem } from '../../support/system.ts';
-import { readHistory } from '../../support/transcript.ts';
+import { readAuditRecords } from '../../support/transcript.ts';
 import { until } from '../../support/until.ts';
 
 describe(`sealed segments (${enginesLabel})`, () => {
@@ -42,7 +42,7 @@ describe(`sealed segments (${enginesLabel})`, () => {
   };
   const verifyAudit = async () =>
     (
-      await system.ask(
+      await system.graphql(
         '{ verifyAudit { ok checked fault { seq message } witnesses { contradiction { seq } } } }',
       )
     ).verifyAudit;
@@ -59,12 +59,12 @@ describe(`sealed segments (${enginesLabel})`, () => {
 
   it('what is older goes into a file that verifies, with what is left and alone', async () => {
     await rename('one');
-    const before = await readHistory(system.ask);
+    const before = await readAuditRecords(system.graphql);
     const done = await perform('sealAudit', {
       before: new Date(system.now().getTime() + 1_000).toISOString(),
     });
     expect(done).toMatchObject({ state: 'SUCCEEDED' });
-    const after = await readHistory(system.ask);
+    const after = await readAuditRecords(system.graphql);
     // The newest record of then stays.
     expect(after[0]?.seq).toBe(before.at(-1)?.seq);
     expect(after.map(({ action }) => action)).toContain('auditSealed');
@@ -108,23 +108,24 @@ describe(`sealed segments (${enginesLabel})`, () => {
       env.SKEP_FAILPOINTS = `${failpoint}=kill`;
       await system.server.start();
       delete env.SKEP_FAILPOINTS;
-      const seq = (await readHistory(system.ask)).at(-1)?.seq;
+      const seq = (await readAuditRecords(system.graphql)).at(-1)?.seq;
       const lost = perform('sealAudit', {
         before: new Date(system.now().getTime() + 1_000).toISOString(),
       });
       await expect(lost).rejects.toThrow();
       await system.server.whenEnded();
       await system.server.start();
-      const [intent] = await readHistory(system.ask, { action: 'sealAudit', phase: ['INTENT'] }).then((all) =>
-        all.slice(-1),
-      );
+      const [intent] = await readAuditRecords(system.graphql, {
+        action: 'sealAudit',
+        phase: ['INTENT'],
+      }).then((all) => all.slice(-1));
       await until(async () => {
-        const { operation } = await system.ask('query($id: ID!) { operation(id: $id) { state } }', {
+        const { operation } = await system.graphql('query($id: ID!) { operation(id: $id) { state } }', {
           id: intent?.operationId,
         });
         return operation.state === 'SUCCEEDED';
       }, 'the operation goes on and ends');
-      expect((await readHistory(system.ask))[0]?.seq).toBe(seq);
+      expect((await readAuditRecords(system.graphql))[0]?.seq).toBe(seq);
       expect(await verifyAudit()).toMatchObject({ ok: true });
       expect(await verifyAll()).toEqual({ code: 0, from: 1, faults: [] });
     },

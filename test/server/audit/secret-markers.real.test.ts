@@ -33,7 +33,7 @@ describe.skipIf(engines.kind !== 'real' || whyNoRealEngines())('errors of a real
     });
     cluster = await system.formSwarm();
     await at(system.members, 0).host.importImage?.();
-    ({ eventCursor: cursor } = await system.ask('{ eventCursor }'));
+    ({ eventCursor: cursor } = await system.graphql('{ eventCursor }'));
   });
   afterAll(() => system?.stop());
 

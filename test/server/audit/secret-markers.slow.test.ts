@@ -142,7 +142,7 @@ describe(`sensitive values (${enginesLabel}, seed ${random.seed})`, () => {
     cluster = await system.formSwarm();
     perform = createPerform(system.server.url, system.server.adminKey);
     api = createEngineApi(at(system.members, 0).host);
-    ({ eventCursor: cursor } = await system.ask('{ eventCursor }'));
+    ({ eventCursor: cursor } = await system.graphql('{ eventCursor }'));
     await succeed('createNetwork', { name: 'backend' });
     await perform('createWebhook', { name: 'pager', url: webhook.url, alarms: ['OPERATION_FAILED'] });
   });
@@ -261,7 +261,9 @@ describe(`sensitive values (${enginesLabel}, seed ${random.seed})`, () => {
     const before = await specOf('shop_web');
     expect(markersIn(before)).toEqual(expect.arrayContaining(markersIn(first.variables)));
     expect(JSON.stringify(deployed.warnings)).toMatch(/environment.UNSET: the variable MARK\w+ is not set/);
-    const { operation } = await system.ask(`{ operation(id: "${deployed.id}") { warnings { message } } }`);
+    const { operation } = await system.graphql(
+      `{ operation(id: "${deployed.id}") { warnings { message } } }`,
+    );
     expect(operation.warnings).toContainEqual({
       message: 'stack.yml:10: services.web.environment.UNSET: a variable is not set; it becomes empty',
     });
@@ -311,7 +313,7 @@ describe(`sensitive values (${enginesLabel}, seed ${random.seed})`, () => {
       stacks: [invalid],
     });
     expect(failure.message).toContain(marker);
-    const { operation } = await system.ask(`{ operation(id: "${id}") { failure { message } } }`);
+    const { operation } = await system.graphql(`{ operation(id: "${id}") { failure { message } } }`);
     expect(operation.failure.message).toContain('stack.yml:19: services.other.environment.PW: is not valid');
   });
 
@@ -338,7 +340,10 @@ describe(`sensitive values (${enginesLabel}, seed ${random.seed})`, () => {
     };
     expect(await api.post(`/swarm/update?version=${Version.Index}`, Spec)).toMatchObject({ status: 200 });
     for (const action of ['serviceAdded', 'networkAdded', 'swarmChanged'])
-      await until(async () => (await readAudit(system.ask, { action })).length > 0, `${action} is recorded`);
+      await until(
+        async () => (await readAudit(system.graphql, { action })).length > 0,
+        `${action} is recorded`,
+      );
   });
 
   it('still tell two requests with the same idempotency key apart', async () => {

@@ -11,7 +11,7 @@ import { engines, enginesLabel } from '../../support/engines.ts';
 import { createPerform, type Perform } from '../../support/perform.ts';
 import { subscribeSse } from '../../support/sse.ts';
 import { type System, startSystem } from '../../support/system.ts';
-import { readHistory } from '../../support/transcript.ts';
+import { readAuditRecords } from '../../support/transcript.ts';
 import { until } from '../../support/until.ts';
 
 /** Whatever looks like a secret of ours or Docker's, found or not in `secrets`. */
@@ -49,7 +49,7 @@ describe(`secrets (${enginesLabel})`, () => {
   beforeAll(async () => {
     system = await startSystem({ engines, hosts: 3 });
     perform = createPerform(system.server.url, system.server.adminKey);
-    ({ eventCursor: cursor } = await system.ask('{ eventCursor }'));
+    ({ eventCursor: cursor } = await system.graphql('{ eventCursor }'));
     secrets['the admin key'] = system.server.adminKey;
   });
   afterAll(() => system?.stop());
@@ -141,13 +141,13 @@ describe(`secrets (${enginesLabel})`, () => {
       headers: { authorization: `Bearer ${system.server.adminKey}` },
     });
     expect(found(JSON.stringify(everSaid))).toEqual([]);
-    const [intent] = await readHistory(system.ask, { operation: done.id });
+    const [intent] = await readAuditRecords(system.graphql, { operation: done.id });
     expect(intent?.reason).toMatch(/^it was SWMTKN-1-\[redacted\]$/);
   });
 
   it('the API tells none again: not in the history, operations, hosts, clusters or events', async () => {
-    const history = await readHistory(system.ask);
-    const answer = await system.ask(
+    const history = await readAuditRecords(system.graphql);
+    const answer = await system.graphql(
       `{ operations(first: 100) { edges { node { id action reason failure { message hint } steps { name detail } targets { id name failure { message } } warnings { message } auditRecords { input reason } } } }
          hosts { edges { node { id name engineFailure swarm { error } engine { labels } } } }
          clusters { id name spec joinTokens { role fingerprint rotatedAt revealedAt } watcher { trouble } }

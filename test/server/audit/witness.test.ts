@@ -8,7 +8,7 @@ import { engines, enginesLabel } from '../../support/engines.ts';
 import { createPerform, type Perform } from '../../support/perform.ts';
 import { type System, startSystem } from '../../support/system.ts';
 import { rebuildHashChain, resignHeads } from '../../support/tamper.ts';
-import { readHistory } from '../../support/transcript.ts';
+import { readAuditRecords } from '../../support/transcript.ts';
 import { until } from '../../support/until.ts';
 
 const headFields = 'server generation seq hash at signature';
@@ -27,10 +27,10 @@ describe(`agents as witnesses (${enginesLabel})`, () => {
   afterAll(() => system?.stop());
 
   const rename = (name: string) => perform('renameHost', { id: system.members[0]?.hostId, name });
-  const verifyAudit = async () => (await system.ask(verification)).verifyAudit;
+  const verifyAudit = async () => (await system.graphql(verification)).verifyAudit;
   const witnesses = async () =>
     (
-      await system.ask(
+      await system.graphql(
         `{ hosts { edges { node { id auditWitness { newest { ${headFields} } contradiction { held { seq } hash } } } } } }`,
       )
     ).hosts.edges.map(({ node }: any) => node.auditWitness);
@@ -58,9 +58,9 @@ describe(`agents as witnesses (${enginesLabel})`, () => {
 
   it('an outcome’s head is signed, and every agent keeps it', async () => {
     const { id } = await rename('first');
-    const [, outcome] = await readHistory(system.ask, { operation: id });
+    const [, outcome] = await readAuditRecords(system.graphql, { operation: id });
     await keptFrom(outcome?.seq);
-    const { auditHead } = await system.ask(`{ auditHead { ${headFields} } }`);
+    const { auditHead } = await system.graphql(`{ auditHead { ${headFields} } }`);
     const text = ['skep-audit-head-v1', auditHead.server, auditHead.generation, auditHead.seq];
     expect(
       verify(
@@ -85,7 +85,7 @@ describe(`agents as witnesses (${enginesLabel})`, () => {
     await system.members[0]?.agent.kill9();
     await system.members[0]?.agent.start();
     const { id } = await rename('second');
-    const [, outcome] = await readHistory(system.ask, { operation: id });
+    const [, outcome] = await readAuditRecords(system.graphql, { operation: id });
     await keptFrom(outcome?.seq);
     expect(await verifyAudit()).toMatchObject({ ok: true, witnesses: [{ branched: 0 }, { branched: 0 }] });
     expect((await witnesses()).map(({ contradiction }: any) => contradiction)).toEqual([null, null]);
@@ -93,7 +93,7 @@ describe(`agents as witnesses (${enginesLabel})`, () => {
 
   it('a tail that was cut off, with its heads, shows by what they keep', async () => {
     const before = await verifyAudit();
-    const { seq, hash } = (await readHistory(system.ask)).at(-1) ?? {};
+    const { seq, hash } = (await readAuditRecords(system.graphql)).at(-1) ?? {};
     await keptFrom(seq);
     cutAt = seq - 1;
     let rows: any[] = [];
@@ -109,14 +109,14 @@ describe(`agents as witnesses (${enginesLabel})`, () => {
       ok: false,
       fault: { message: expect.stringContaining('the head saved by the agent') },
     });
-    const found = await readHistory(system.ask, { action: 'auditContradicted' });
+    const found = await readAuditRecords(system.graphql, { action: 'auditContradicted' });
     expect(found.length).toBeGreaterThan(0);
     expect(found[0]).toMatchObject({ phase: 'OBSERVED', actor: { kind: 'AGENT' } });
   });
 
   it('a history that was chained and signed anew with the server’s key shows by what they keep', async () => {
-    const { seq } = (await readHistory(system.ask, { action: 'renameHost' }))[0] ?? {};
-    const { server } = (await system.ask('{ auditHead { server } }')).auditHead;
+    const { seq } = (await readAuditRecords(system.graphql, { action: 'renameHost' }))[0] ?? {};
+    const { server } = (await system.graphql('{ auditHead { server } }')).auditHead;
     await edit(async (query) => {
       await query('UPDATE "AuditRecord" SET "actorName" = ? WHERE "seq" = ?', 'somebody else', seq);
       await rebuildHashChain(query);

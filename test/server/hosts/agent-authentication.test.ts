@@ -24,7 +24,8 @@ afterEach(async () => {
   rmSync(folder, { recursive: true });
 });
 
-const count = async (): Promise<number> => (await server.ask('{ hosts { totalCount } }')).hosts.totalCount;
+const count = async (): Promise<number> =>
+  (await server.graphql('{ hosts { totalCount } }')).hosts.totalCount;
 const enrol = (secret: string, engineId: string | null = null) =>
   enrolFakeAgent(url, createAgentKey(), secret, { engineId });
 
@@ -41,7 +42,7 @@ test('a key that is a host’s, or was one’s before it was revoked, is not enr
   });
   const secret = await server.createEnrolment();
   await expect(enrolFakeAgent(url, key, secret, { engineId: null })).rejects.toThrow('KEY_KNOWN');
-  await server.ask(`mutation { revokeHost(input: { id: "${key.host}" }) { state } }`);
+  await server.graphql(`mutation { revokeHost(input: { id: "${key.host}" }) { state } }`);
   await expect(enrolFakeAgent(url, key, secret, { engineId: 'engine-1' })).rejects.toThrow('KEY_KNOWN');
   // Its engine is free, with a new key.
   await enrolFakeAgent(url, createAgentKey(), secret, { engineId: 'engine-1' });
@@ -88,7 +89,7 @@ test('wrong secrets are limited by where they come from, and are on record witho
   for (let n = 0; n < 22; n += 1) await enrol(wrong).catch((error: Error) => void codes.push(error.message));
   expect(codes.slice(0, 20)).toEqual(Array.from({ length: 20 }, () => 'NOT_FOUND'));
   expect(codes.slice(20)).toEqual(['RATE_LIMITED', 'RATE_LIMITED']);
-  const { auditLog } = await server.ask(
+  const { auditLog } = await server.graphql(
     '{ auditLog(filter: { action: "enrolHost" }, first: 10) { edges { node { phase failure { code } input } } } }',
   );
   const records = auditLog.edges.map(({ node }: any) => node);
@@ -99,7 +100,9 @@ test('wrong secrets are limited by where they come from, and are on record witho
 });
 
 test('the command of an enrolment does not have the secret, and asks for it', async () => {
-  const { createEnrolment } = await server.ask('mutation { createEnrolment(input: {}) { secret command } }');
+  const { createEnrolment } = await server.graphql(
+    'mutation { createEnrolment(input: {}) { secret command } }',
+  );
   const { secret, command } = createEnrolment;
   expect(command).not.toContain(secret.split('.')[1]);
   // A secret that is none: the agent has read it where the command says, and ends.
@@ -110,14 +113,14 @@ test('the command of an enrolment does not have the secret, and asks for it', as
 });
 
 test('a secret for two hosts is good for two, each once, and an agent that asks again is the same host', async () => {
-  const { createEnrolment } = await server.ask(
+  const { createEnrolment } = await server.graphql(
     'mutation { createEnrolment(input: { hosts: 2, minutes: 60 }) { secret enrolment { createdAt expiresAt } } }',
   );
   const { secret, enrolment } = createEnrolment;
   expect(Date.parse(enrolment.expiresAt) - Date.parse(enrolment.createdAt)).toBe(3_600_000);
   const key = createAgentKey();
   const first = await enrolFakeAgent(url, key, secret);
-  const left = async () => (await server.ask('{ enrolments { hostsLeft usedAt } }')).enrolments[0];
+  const left = async () => (await server.graphql('{ enrolments { hostsLeft usedAt } }')).enrolments[0];
   expect(await left()).toEqual({ hostsLeft: 1, usedAt: null });
   expect((await enrolFakeAgent(url, key, secret)).host).toBe(first.host);
   await enrol(secret);

@@ -35,7 +35,7 @@ beforeAll(async () => {
     }),
   });
   const cluster = await system.formSwarm();
-  const { nodes } = await system.ask('{ nodes { edges { node { id hostname } } } }');
+  const { nodes } = await system.graphql('{ nodes { edges { node { id hostname } } } }');
   const hosts = system.members.map(({ hostId }) => hostId);
   const names = { network: 'net', secret: 'secret', config: 'config', service: 'web' };
   Object.assign(there, {
@@ -179,7 +179,7 @@ it('whatever a mutation is given, it ends with a result or an expected refusal',
       .split('\n')
       .filter((line) => /"level":"(error|fatal)"/.test(line)),
   ).toEqual([]);
-  expect((await system.ask('{ verifyAudit { ok fault { seq message } } }')).verifyAudit).toEqual({
+  expect((await system.graphql('{ verifyAudit { ok fault { seq message } } }')).verifyAudit).toEqual({
     ok: true,
     fault: null,
   });

@@ -67,7 +67,7 @@ describe('bad input', () => {
   let system: System;
   let perform: Perform;
   const onRecord = async () => {
-    const { verifyAudit, operations } = await system.ask(
+    const { verifyAudit, operations } = await system.graphql(
       '{ verifyAudit { ok head { seq hash } } operations(first: 1) { edges { node { id } } } }',
     );
     return { verifyAudit, operations };

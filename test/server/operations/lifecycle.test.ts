@@ -6,7 +6,7 @@ import { createEngineApi, type EngineApi, readSwarmSettings } from '../../suppor
 import { enginesInRealTime, enginesLabel } from '../../support/engines.ts';
 import { buildMutationDocument, createPerform, type Perform } from '../../support/perform.ts';
 import { type Member, operationFields, type System, startSystem } from '../../support/system.ts';
-import { readHistory } from '../../support/transcript.ts';
+import { readAuditRecords } from '../../support/transcript.ts';
 import { until } from '../../support/until.ts';
 
 describe(`the one door for change (${enginesLabel})`, () => {
@@ -21,7 +21,7 @@ describe(`the one door for change (${enginesLabel})`, () => {
 
   const name = ({ host }: Member): string => host.hostname;
   const operationOf = async (id: string): Promise<Record<string, any>> =>
-    (await system.ask(`query($id: ID!) { operation(id: $id) { ${operationFields} } }`, { id })).operation;
+    (await system.graphql(`query($id: ID!) { operation(id: $id) { ${operationFields} } }`, { id })).operation;
   const ended = (id: string) =>
     until(
       async () => {
@@ -33,7 +33,7 @@ describe(`the one door for change (${enginesLabel})`, () => {
     );
   /** As the server sees it: what it judges by. An agent tells of its engine a second after that answers again. */
   const isWhole = async (): Promise<boolean> => {
-    const { hosts, clusters } = await system.ask(
+    const { hosts, clusters } = await system.graphql(
       '{ hosts { edges { node { swarm { localState } } } } clusters { state watcher { stale } } }',
     );
     return (
@@ -42,7 +42,7 @@ describe(`the one door for change (${enginesLabel})`, () => {
     );
   };
   const phasesOf = async (id: string) =>
-    (await readHistory(system.ask, { operation: id })).map(({ phase }) => phase);
+    (await readAuditRecords(system.graphql, { operation: id })).map(({ phase }) => phase);
 
   beforeAll(async () => {
     system = await startSystem({ engines: enginesInRealTime, hosts: 4 });
@@ -57,7 +57,7 @@ describe(`the one door for change (${enginesLabel})`, () => {
 
   it('a dry run gives the verdict, does nothing and is not on record', async () => {
     const before = await readSwarmSettings(api);
-    const { verifyAudit } = await system.ask('{ verifyAudit { head { seq } } }');
+    const { verifyAudit } = await system.graphql('{ verifyAudit { head { seq } } }');
     const dry = await perform('promoteNodes', { nodes: [name(second), name(third)], dryRun: true });
     expect(dry).toMatchObject({
       state: 'SUCCEEDED',
@@ -69,9 +69,9 @@ describe(`the one door for change (${enginesLabel})`, () => {
       [name(third), 'PENDING'],
     ]);
     expect(await readSwarmSettings(api)).toEqual(before);
-    expect(await readHistory(system.ask, { operation: dry.id })).toEqual([]);
+    expect(await readAuditRecords(system.graphql, { operation: dry.id })).toEqual([]);
     expect(await operationOf(dry.id)).toBeNull();
-    const after = await system.ask('{ verifyAudit { head { seq } } }');
+    const after = await system.graphql('{ verifyAudit { head { seq } } }');
     expect(after.verifyAudit).toEqual(verifyAudit);
   });
 
@@ -92,10 +92,10 @@ describe(`the one door for change (${enginesLabel})`, () => {
     });
 
     it('with another input is a conflict, and nothing is on record', async () => {
-      const before = await readHistory(system.ask);
+      const before = await readAuditRecords(system.graphql);
       const error = await perform.error('updateNodeLabels', { nodes: [name(third)], ...input });
       expect(error.code).toBe('IDEMPOTENCY_CONFLICT');
-      expect(await readHistory(system.ask)).toEqual(before);
+      expect(await readAuditRecords(system.graphql)).toEqual(before);
     });
 
     it('is one’s own, and of one mutation', async () => {
@@ -138,7 +138,7 @@ describe(`the one door for change (${enginesLabel})`, () => {
     const queued = perform('demoteNodes', { nodes: [name(third)], reason: 'in the queue', waitSeconds: 60 });
     const waiting = await until(
       async () =>
-        (await readHistory(system.ask, { action: 'demoteNodes' })).find(
+        (await readAuditRecords(system.graphql, { action: 'demoteNodes' })).find(
           ({ reason }) => reason === 'in the queue',
         ),
       'the second is on record',
@@ -180,7 +180,7 @@ describe(`the one door for change (${enginesLabel})`, () => {
     const nodes = await api.nodes();
     expect(nodes[name(third)].ManagerStatus.Reachability).toBe('reachable');
     expect(nodes[name(fourth)].Spec.Role).toBe('worker');
-    const [, outcome] = await readHistory(system.ask, { operation: open.id });
+    const [, outcome] = await readAuditRecords(system.graphql, { operation: open.id });
     expect(outcome).toMatchObject({ phase: 'OUTCOME', outcome: 'CANCELLED' });
   });
 
@@ -194,7 +194,7 @@ describe(`the one door for change (${enginesLabel})`, () => {
     const waiting = perform('setNodeAvailability', { ...input, reason: 'it waits', waitSeconds: 60 });
     const { operationId } = await until(
       async () =>
-        (await readHistory(system.ask, { action: 'setNodeAvailability' })).find(
+        (await readAuditRecords(system.graphql, { action: 'setNodeAvailability' })).find(
           ({ reason }) => reason === 'it waits',
         ),
       'the second is on record',
@@ -229,7 +229,7 @@ describe(`the one door for change (${enginesLabel})`, () => {
       });
       const { operationId } = await until(
         async () =>
-          (await readHistory(system.ask, { action: 'promoteNodes' })).find(
+          (await readAuditRecords(system.graphql, { action: 'promoteNodes' })).find(
             ({ reason }) => reason === 'nobody listens',
           ),
         'the intent is on record',
@@ -243,7 +243,7 @@ describe(`the one door for change (${enginesLabel})`, () => {
   });
 
   it('each operation has one intent and one outcome, and the chain of records holds', async () => {
-    const records = await readHistory(system.ask);
+    const records = await readAuditRecords(system.graphql);
     const ids = new Set(records.map(({ operationId }) => operationId).filter((id) => id !== null));
     for (const id of ids) {
       const own = records.filter(({ operationId }) => operationId === id).map(({ phase }) => phase);
@@ -253,7 +253,7 @@ describe(`the one door for change (${enginesLabel})`, () => {
     records.forEach(({ previousHash }, index) => {
       if (index > 0) expect(previousHash).toBe(records[index - 1]?.hash);
     });
-    const { verifyAudit } = await system.ask('{ verifyAudit { ok checked } }');
+    const { verifyAudit } = await system.graphql('{ verifyAudit { ok checked } }');
     expect(verifyAudit).toEqual({ ok: true, checked: records.length });
   });
 });

@@ -105,7 +105,7 @@ describe('failpoints, on SIMULATED engines', () => {
       try {
         const cluster = await system.formSwarm();
         const nodes = (await listNodes(at(system.members, 0).host)).map(({ ID }) => ID);
-        await startOperation(system.ask, 'updateNodeLabels', {
+        await startOperation(system.graphql, 'updateNodeLabels', {
           cluster,
           nodes,
           set: [{ key: 'l', value: '1' }],
@@ -124,7 +124,7 @@ describe('failpoints, on SIMULATED engines', () => {
         await perform('sealAudit', { before: system.now().toISOString() });
         await system.server.stop();
         await system.server.start();
-        await waitForAgents(system.ask);
+        await waitForAgents(system.graphql);
         const notReached = (names: readonly string[], paths: readonly string[]): string[] => {
           const lines = paths.map(readLog).join('\n');
           return names.filter((name) => !lines.includes(`"failpoint":"${name}"`));

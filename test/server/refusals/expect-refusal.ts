@@ -3,7 +3,7 @@ import { expect } from 'vitest';
 import { type EngineApi, readSwarmSettings } from '../../support/engine-api.ts';
 import type { Perform, PerformResult } from '../../support/perform.ts';
 import type { System } from '../../support/system.ts';
-import { readHistory } from '../../support/transcript.ts';
+import { readAuditRecords } from '../../support/transcript.ts';
 
 /** All that refused calls could have changed on engines; null for what does not answer. */
 export const lookAtAll = (engines: readonly EngineApi[]): Promise<unknown> =>
@@ -37,7 +37,7 @@ const verdictOf = ({ state, failure, guards, warnings, impact, targets, override
  * @returns the refused operation.
  */
 export const expectRefusal = async (
-  { ask }: Pick<System, 'ask'>,
+  { graphql }: Pick<System, 'graphql'>,
   perform: Perform,
   managers: readonly EngineApi[],
   { mutation, code, input }: { mutation: string; code: string; input: Record<string, unknown> },
@@ -55,7 +55,7 @@ export const expectRefusal = async (
   for (const secret of Object.values(done.payload)) expect(secret).toBeNull();
   expect(verdictOf(dry)).toEqual(verdictOf(done));
 
-  const records = await readHistory(ask, { operation: done.id });
+  const records = await readAuditRecords(graphql, { operation: done.id });
   expect(records.map(({ phase }) => phase)).toEqual(['INTENT', 'OUTCOME']);
   const targets = done.targets.map(({ kind, id, name }: any) => ({ kind, id, name }));
   for (const record of records)
@@ -72,8 +72,8 @@ export const expectRefusal = async (
   const { message } = done.failure;
   expect(records[1]).toMatchObject({ outcome: 'REFUSED', failure: { code, message }, changes: [] });
 
-  expect(await readHistory(ask, { operation: dry.id })).toEqual([]);
-  const { operation } = await ask('query($id: ID!) { operation(id: $id) { id } }', { id: dry.id });
+  expect(await readAuditRecords(graphql, { operation: dry.id })).toEqual([]);
+  const { operation } = await graphql('query($id: ID!) { operation(id: $id) { id } }', { id: dry.id });
   expect(operation).toBeNull();
   return done;
 };

@@ -55,7 +55,7 @@ describe(`quorum (${enginesLabel})`, () => {
     await dead.host.kill9();
     await until(async () => {
       const nodes = await leader.nodes();
-      const { nodes: seen } = await system.ask(
+      const { nodes: seen } = await system.graphql(
         '{ nodes(filter: { reachability: [UNREACHABLE] }) { totalCount } }',
       );
       return nodes[dead.host.hostname].ManagerStatus.Reachability === 'unreachable' && seen.totalCount === 1;
@@ -102,7 +102,7 @@ describe(`quorum (${enginesLabel})`, () => {
       await Promise.all([second, third].map(({ host }) => host.kill9()));
       return until(
         async () => {
-          const answer = await system.ask(
+          const answer = await system.graphql(
             'query($id: ID!) { cluster(id: $id) { state watcher { stale } } }',
             {
               id: cluster,

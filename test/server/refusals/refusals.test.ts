@@ -23,7 +23,7 @@ describe(`refusals (${enginesLabel})`, () => {
   const hostIs = (member: Member, what: string, fits: (host: any) => boolean) =>
     until(
       async () => {
-        const { host } = await system.ask(
+        const { host } = await system.graphql(
           'query($id: ID!) { host(id: $id) { status engine { id } swarm { localState nodeId } } }',
           { id: member.hostId },
         );
@@ -76,7 +76,7 @@ describe(`refusals (${enginesLabel})`, () => {
     const back = (await createEngineApi(returned.host).get('/info')).Swarm.NodeID;
     const other = (await theirs.get('/swarm')).ID;
     const found = await until(async () => {
-      const { clusters } = await system.ask(
+      const { clusters } = await system.graphql(
         '{ clusters { id name nodes { edges { node { id host { id } } } } } }',
       );
       const seen = clusters.flatMap(({ nodes }: any) => nodes.edges.map(({ node }: any) => node));
@@ -137,7 +137,7 @@ describe(`refusals (${enginesLabel})`, () => {
     const { failure } = await perform('promoteNodes', { nodes: [world.ambiguous], cluster: world.cluster });
     expect(failure.message).toContain(world.nodes.gone);
     expect(failure.message).toContain(world.nodes.returned);
-    const answer = system.ask(
+    const answer = system.graphql(
       'query($ref: NodeRef!, $cluster: ID) { node(ref: $ref, cluster: $cluster) { id } }',
       {
         ref: world.ambiguous,
@@ -178,7 +178,7 @@ describe(`refusals (${enginesLabel})`, () => {
     await words('revealJoinToken', (cluster) => ({ cluster, role: 'WORKER' }), world.cluster);
     await words('renameCluster', (cluster) => ({ cluster, name: 'mine' }), world.cluster);
     await words('cancelOperation', (id) => ({ id }), world.endedOperation);
-    const { apiKeys } = await system.ask('{ apiKeys { id name } }');
+    const { apiKeys } = await system.graphql('{ apiKeys { id name } }');
     await words('revokeApiKey', (id) => ({ id }), apiKeys.find(({ name }: any) => name === 'first admin').id);
   });
 

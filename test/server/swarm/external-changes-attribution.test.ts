@@ -22,7 +22,7 @@ it('a change that follows another at once is still Skep’s own', async () => {
   const perform = createPerform(system.server.url, system.server.adminKey);
   const service = { cluster, image: 'bb:1', command: gracefulCommand, endpointMode: 'DNSRR' };
   await perform('createService', { ...service, name: 'busy' });
-  const head = await readAuditHead(system.ask);
+  const head = await readAuditHead(system.graphql);
   const changes = Array.from({ length: 20 }, (_, index) => ({ key: 'n', value: `${index}` }));
   const ended = await Promise.all(
     changes.map((label) =>
@@ -30,5 +30,5 @@ it('a change that follows another at once is still Skep’s own', async () => {
     ),
   );
   expect(ended.map(({ state }) => state)).toEqual(changes.map(() => 'SUCCEEDED'));
-  expect(await readExternalChanges(system.ask, head)).toEqual([]);
+  expect(await readExternalChanges(system.graphql, head)).toEqual([]);
 });

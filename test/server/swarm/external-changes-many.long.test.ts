@@ -74,7 +74,7 @@ describe(`${run.ours} changes by Skep and ${run.theirs} without it, on ${engines
       labels: { mutation: 'updateNodeLabels', input: labels },
     }[kind];
     const name = `${asked.mutation[0]?.toUpperCase()}${asked.mutation.slice(1)}`;
-    const data = await system.ask(
+    const data = await system.graphql(
       `mutation($input: ${name}Input!) { ${asked.mutation}(input: $input) { state failure { code message } } }`,
       {
         input: {
@@ -111,10 +111,10 @@ describe(`${run.ours} changes by Skep and ${run.theirs} without it, on ${engines
     pause(false);
     await agreed();
     expect(
-      (await readExternalChanges(system.ask)).map(({ targets, changes }) => ({ targets, changes })),
+      (await readExternalChanges(system.graphql)).map(({ targets, changes }) => ({ targets, changes })),
     ).toEqual([]);
     expect(toggles).toBeGreaterThan(10);
-    expect(await findAuditFaults(system.ask)).toEqual([]);
+    expect(await findAuditFaults(system.graphql)).toEqual([]);
   });
 
   /** What Skep shows is what the engine has. */
@@ -124,7 +124,7 @@ describe(`${run.ours} changes by Skep and ${run.theirs} without it, on ${engines
         const truth = new Map(
           (await listNodes(at(system.members, 0).host)).map((node) => [node.ID, node.Spec]),
         );
-        const { nodes } = await system.ask(
+        const { nodes } = await system.graphql(
           '{ nodes { edges { node { id role availability labels { key value } } } } }',
         );
         return nodes.edges.every(({ node }: Record<string, any>) => {
@@ -146,7 +146,7 @@ describe(`${run.ours} changes by Skep and ${run.theirs} without it, on ${engines
     );
 
   it('writes each change of somebody else, among ours, and none of ours', async () => {
-    const head = await readAuditHead(system.ask);
+    const head = await readAuditHead(system.graphql);
     const { host } = at(system.members, 0);
     let paused = false;
     await Promise.all([
@@ -157,7 +157,7 @@ describe(`${run.ours} changes by Skep and ${run.theirs} without it, on ${engines
         paused = random.below(3) === 0;
         pause(paused);
         const key = `k${random.below(5)}`;
-        await system.ask(
+        await system.graphql(
           'mutation($input: UpdateNodeLabelsInput!) { updateNodeLabels(input: $input) { state } }',
           {
             input: {
@@ -174,7 +174,7 @@ describe(`${run.ours} changes by Skep and ${run.theirs} without it, on ${engines
     await agreed();
     const records = await until(
       async () => {
-        const found = await readExternalChanges(system.ask, head);
+        const found = await readExternalChanges(system.graphql, head);
         return found.flatMap(({ changes }) => changes).length >= run.theirs ? found : null;
       },
       'all changes of somebody else are on record',

@@ -37,21 +37,21 @@ describe(`changes made ${isReal ? 'by the docker CLI' : 'by the engine API'}, on
     const [one, two] = system.members;
     if (!one || !two) throw new Error('no hosts');
     manager = one.host;
-    const { initCluster } = await system.ask(
+    const { initCluster } = await system.graphql(
       'mutation($input: InitClusterInput!) { initCluster(input: $input) { state cluster { id } } }',
       { input: { host: one.hostId, name: 'test', advertiseAddr: manager.address } },
     );
     cluster = initCluster.cluster.id;
-    const { joinHosts } = await system.ask(
+    const { joinHosts } = await system.graphql(
       'mutation($input: JoinHostsInput!) { joinHosts(input: $input) { state } }',
       { input: { cluster, hosts: [{ host: two.hostId }] } },
     );
     expect([initCluster.state, joinHosts.state]).toEqual(['SUCCEEDED', 'SUCCEEDED']);
-    const { node } = await system.ask('query($ref: NodeRef!) { node(ref: $ref) { id } }', {
+    const { node } = await system.graphql('query($ref: NodeRef!) { node(ref: $ref) { id } }', {
       ref: two.host.hostname,
     });
     worker = node.id;
-    const { eventCursor } = await system.ask('{ eventCursor }');
+    const { eventCursor } = await system.graphql('{ eventCursor }');
     events = at(transports, 0).listen(
       system,
       'subscription($after: String) { nodeChanged(after: $after) { cursor kind node { id hostname } changes { path old new } operation { id } } }',
@@ -71,12 +71,12 @@ describe(`changes made ${isReal ? 'by the docker CLI' : 'by the engine API'}, on
 
   /** The one record that the act leaves. */
   const externalOf = async (act: () => Promise<void>): Promise<AuditRecord> => {
-    const head = await readAuditHead(system.ask);
+    const head = await readAuditHead(system.graphql);
     const from = system.now().getTime();
     await act();
     const to = system.now().getTime();
     const [record] = await until(async () => {
-      const found = await readExternalChanges(system.ask, head);
+      const found = await readExternalChanges(system.graphql, head);
       return found.length > 0 ? found : null;
     }, 'the change is on record as EXTERNAL');
     if (!record) throw new Error('no record');
@@ -152,7 +152,7 @@ describe(`changes made ${isReal ? 'by the docker CLI' : 'by the engine API'}, on
 
   it('has a demotion on record', async () => {
     await until(async () => {
-      const { node } = await system.ask(
+      const { node } = await system.graphql(
         'query($ref: NodeRef!) { node(ref: $ref) { managerStatus { reachability } } }',
         {
           ref: worker,
@@ -167,7 +167,7 @@ describe(`changes made ${isReal ? 'by the docker CLI' : 'by the engine API'}, on
   });
 
   it('has a join by hand and a removal on record, each once', async () => {
-    const { revealJoinToken } = await system.ask(
+    const { revealJoinToken } = await system.graphql(
       'mutation($input: RevealJoinTokenInput!) { revealJoinToken(input: $input) { token operation { state } } }',
       { input: { cluster, role: 'WORKER', reason: 'to join by hand' } },
     );
@@ -231,10 +231,10 @@ describe(`changes made ${isReal ? 'by the docker CLI' : 'by the engine API'}, on
   });
 
   it('has nothing of it when Skep does the same', async () => {
-    const head = await readAuditHead(system.ask);
+    const head = await readAuditHead(system.graphql);
     const act = async (mutation: string, input: object): Promise<void> => {
       const name = `${mutation[0]?.toUpperCase()}${mutation.slice(1)}`;
-      const data = await system.ask(
+      const data = await system.graphql(
         `mutation($input: ${name}Input!) { ${mutation}(input: $input) { state failure { code message } } }`,
         { input: { cluster, waitSeconds: 120, reason: 'test', ...input } },
       );
@@ -243,7 +243,7 @@ describe(`changes made ${isReal ? 'by the docker CLI' : 'by the engine API'}, on
     const nodes = [worker];
     await act('setNodeAvailability', { nodes, availability: 'PAUSE' });
     await act('setNodeAvailability', { nodes, availability: 'ACTIVE' });
-    await changeLabels(system.ask, {
+    await changeLabels(system.graphql, {
       cluster,
       nodes,
       set: [
@@ -251,7 +251,7 @@ describe(`changes made ${isReal ? 'by the docker CLI' : 'by the engine API'}, on
         { key: 'flag', value: '' },
       ],
     });
-    await changeLabels(system.ask, {
+    await changeLabels(system.graphql, {
       cluster,
       nodes,
       set: [{ key: 'dotted.key', value: 'z' }],
@@ -263,7 +263,7 @@ describe(`changes made ${isReal ? 'by the docker CLI' : 'by the engine API'}, on
     await act('joinHosts', {
       hosts: [{ host: at(system.members, 2).hostId, labels: [{ key: 'a', value: 'b' }] }],
     });
-    const { node } = await system.ask('query($ref: NodeRef!) { node(ref: $ref) { id } }', {
+    const { node } = await system.graphql('query($ref: NodeRef!) { node(ref: $ref) { id } }', {
       ref: at(system.members, 2).host.hostname,
     });
     await act('removeNodes', { nodes: [node.id], force: true });
@@ -272,13 +272,13 @@ describe(`changes made ${isReal ? 'by the docker CLI' : 'by the engine API'}, on
       changeNode(manager, worker, (spec) => ({ Labels: { ...spec.Labels, mark: 'x' } })),
     );
     expect(
-      (await readExternalChanges(system.ask, head)).map(({ action, changes }) => [action, changes]),
+      (await readExternalChanges(system.graphql, head)).map(({ action, changes }) => [action, changes]),
     ).toEqual([['nodeChanged', [{ path: 'labels.mark', old: null, new: 'x' }]]]);
-    expect(await findAuditFaults(system.ask)).toEqual([]);
+    expect(await findAuditFaults(system.graphql)).toEqual([]);
   });
 
   it('has on record what was done while the server was stopped', async () => {
-    const head = await readAuditHead(system.ask);
+    const head = await readAuditHead(system.graphql);
     await system.server.stop();
     const stopped = system.now().getTime();
     await by(['node', 'update', '--label-add', 'night=yes', worker], () =>
@@ -287,12 +287,12 @@ describe(`changes made ${isReal ? 'by the docker CLI' : 'by the engine API'}, on
     const changed = system.now().getTime();
     await system.server.start();
     const [record] = await until(async () => {
-      const found = await readExternalChanges(system.ask, head);
+      const found = await readExternalChanges(system.graphql, head);
       return found.length > 0 ? found : null;
     }, 'the change is on record');
     expect(record?.changes).toEqual([{ path: 'labels.night', old: null, new: 'yes' }]);
     expect(new Date(record?.input.observedBetween.from).getTime()).toBeLessThanOrEqual(stopped);
     expect(new Date(record?.input.observedBetween.to).getTime()).toBeGreaterThanOrEqual(changed);
-    expect(await findAuditFaults(system.ask)).toEqual([]);
+    expect(await findAuditFaults(system.graphql)).toEqual([]);
   });
 });

@@ -50,7 +50,7 @@ describe(`event cursors, on ${enginesLabel}`, () => {
   afterAll(() => system?.stop());
 
   const query = async (): Promise<{ cursor: string; state: Map<string, Labels> }> => {
-    const { nodes } = await system.ask(
+    const { nodes } = await system.graphql(
       '{ nodes { eventCursor edges { node { id labels { key value } } } } }',
     );
     return {
@@ -65,15 +65,15 @@ describe(`event cursors, on ${enginesLabel}`, () => {
     await runConcurrently(4, count, async (number) => {
       const nodes = random.below(3) === 0 ? ids : [random.pick(ids)];
       const key = random.pick(keys);
-      if (random.below(4) === 0) await changeLabels(system.ask, { cluster, nodes, remove: [key] });
-      else await changeLabels(system.ask, { cluster, nodes, set: [{ key, value: `v${number}` }] });
+      if (random.below(4) === 0) await changeLabels(system.graphql, { cluster, nodes, remove: [key] });
+      else await changeLabels(system.graphql, { cluster, nodes, set: [{ key, value: `v${number}` }] });
     });
   };
 
   /** An event that ends what was written, and that no filter of time can hide. */
   const finish = async (value: string): Promise<void> => {
     const [id = ''] = (await query()).state.keys();
-    await changeLabels(system.ask, { cluster, nodes: [id], set: [{ key: 'finish', value }] });
+    await changeLabels(system.graphql, { cluster, nodes: [id], set: [{ key: 'finish', value }] });
   };
   const isFinish =
     (value: string) =>

@@ -27,7 +27,7 @@ describe(`engines that break, on ${enginesLabel}`, () => {
   afterAll(() => system?.stop());
 
   it('are told when the leader’s engine is killed and when it is back', async () => {
-    const { eventCursor: after } = await system.ask('{ eventCursor }');
+    const { eventCursor: after } = await system.graphql('{ eventCursor }');
     const [ws, sse] = transports;
     if (!ws || !sse) throw new Error('no transports');
     const nodes = ws.listen(system, documents.nodeChanged, { after });
@@ -58,7 +58,7 @@ describe(`engines that break, on ${enginesLabel}`, () => {
       90_000,
     );
     await hosts.next(({ hostId }) => hostId === leading.hostId, 'its host’s engine is gone');
-    expect((await system.ask('{ clusters { state } }')).clusters).toEqual([{ state: 'AT_RISK' }]);
+    expect((await system.graphql('{ clusters { state } }')).clusters).toEqual([{ state: 'AT_RISK' }]);
     const mark = nodes.received.length;
     await leading.host.start();
     await until(
@@ -76,7 +76,7 @@ describe(`engines that break, on ${enginesLabel}`, () => {
     );
     await clusters.next(({ state, cursor }) => state === 'HEALTHY' && cursor !== told.cursor, 'all is well');
     // Nobody did it: a machine broke.
-    expect(await readExternalChanges(system.ask)).toEqual([]);
+    expect(await readExternalChanges(system.graphql)).toEqual([]);
     for (const subscriber of [nodes, clusters, hosts]) {
       expect(subscriber.errors).toEqual([]);
       const cursors = subscriber.received.map(({ cursor }) => cursor);

@@ -13,7 +13,7 @@ describe(`past events of a node (${enginesLabel})`, () => {
 
   const events = async (first = 20) =>
     (
-      await system.ask(
+      await system.graphql(
         'query($ref: NodeRef!, $first: Int) { node(ref: $ref) { events(first: $first) { cursor at kind changes { path old new } operation { action } node { id status { state } } } } }',
         { ref: worker, first },
       )
@@ -22,7 +22,7 @@ describe(`past events of a node (${enginesLabel})`, () => {
   beforeAll(async () => {
     system = await startSystem({ engines, hosts: 2 });
     cluster = await system.formSwarm();
-    const { nodes } = await system.ask('{ nodes(filter: { role: WORKER }) { edges { node { id } } } }');
+    const { nodes } = await system.graphql('{ nodes(filter: { role: WORKER }) { edges { node { id } } } }');
     worker = nodes.edges[0].node.id;
   });
   afterAll(() => system?.stop());

@@ -27,7 +27,7 @@ describe.each(transports)(`subscriptions over $transport, on ${enginesLabel}`, (
   beforeAll(async () => {
     system = await startSystem({ engines, hosts: 2 });
     cluster = await system.formSwarm();
-    const { nodes } = await system.ask('{ nodes { edges { node { id hostname } } } }');
+    const { nodes } = await system.graphql('{ nodes { edges { node { id hostname } } } }');
     ids = system.members.map(
       ({ host }) =>
         nodes.edges.find(({ node }: { node: { hostname: string } }) => node.hostname === host.hostname).node
@@ -36,9 +36,9 @@ describe.each(transports)(`subscriptions over $transport, on ${enginesLabel}`, (
   });
   afterAll(() => system?.stop());
 
-  const now = async (): Promise<string> => (await system.ask('{ eventCursor }')).eventCursor;
+  const now = async (): Promise<string> => (await system.graphql('{ eventCursor }')).eventCursor;
   const label = async (node: number, set: object[], remove: string[] = []): Promise<string> => {
-    const { updateNodeLabels } = await system.ask(
+    const { updateNodeLabels } = await system.graphql(
       'mutation($input: UpdateNodeLabelsInput!) { updateNodeLabels(input: $input) { id state failure { message } } }',
       { input: { cluster, nodes: [at(ids, node)], set, remove } },
     );
@@ -77,15 +77,18 @@ describe.each(transports)(`subscriptions over $transport, on ${enginesLabel}`, (
     const after = await now();
     const hosts = listen(system, document('hostChanged', 'HostFilter'), { after });
     const clusters = listen(system, document('clusterChanged', 'ClusterFilter'), { after });
-    await system.ask('mutation($input: RenameHostInput!) { renameHost(input: $input) { state } }', {
+    await system.graphql('mutation($input: RenameHostInput!) { renameHost(input: $input) { state } }', {
       input: { id: at(system.members, 1).hostId, name: `renamed-${transport}` },
     });
-    await system.ask('mutation($input: RenameClusterInput!) { renameCluster(input: $input) { state } }', {
+    await system.graphql('mutation($input: RenameClusterInput!) { renameCluster(input: $input) { state } }', {
       input: { cluster, name: `renamed-${transport}` },
     });
-    await system.ask('mutation($input: RotateJoinTokenInput!) { rotateJoinToken(input: $input) { state } }', {
-      input: { cluster, role: 'WORKER' },
-    });
+    await system.graphql(
+      'mutation($input: RotateJoinTokenInput!) { rotateJoinToken(input: $input) { state } }',
+      {
+        input: { cluster, role: 'WORKER' },
+      },
+    );
     expect(
       await hosts.next(({ name }) => name === `renamed-${transport}`, 'the host’s new name'),
     ).toMatchObject({
@@ -139,7 +142,7 @@ describe.each(transports)(`subscriptions over $transport, on ${enginesLabel}`, (
 
   it('checks the permission on subscribe, and ends the stream of a key that is revoked', async () => {
     const createKey = async (input: object): Promise<{ id: string; key: string }> => {
-      const { createApiKey } = await system.ask(
+      const { createApiKey } = await system.graphql(
         'mutation($input: CreateApiKeyInput!) { createApiKey(input: $input) { key apiKey { id } } }',
         { input },
       );
@@ -157,7 +160,7 @@ describe.each(transports)(`subscriptions over $transport, on ${enginesLabel}`, (
     await label(1, [{ key: 'seen', value: transport }]);
     await told.next(() => true, 'what a viewer sees');
     expect(untold.received).toEqual([]);
-    await system.ask('mutation($input: RevokeApiKeyInput!) { revokeApiKey(input: $input) { state } }', {
+    await system.graphql('mutation($input: RevokeApiKeyInput!) { revokeApiKey(input: $input) { state } }', {
       input: { id: viewer.id },
     });
     await label(1, [{ key: 'seen', value: 'no more' }]);

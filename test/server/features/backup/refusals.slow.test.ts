@@ -25,7 +25,7 @@ import { dropTriggers, postgresLacks } from '../../../support/database.ts';
 import { readAuditHead } from '../../../support/history.ts';
 import { repetitions } from '../../../support/repetitions.ts';
 import { runServerCommand } from '../../../support/server-command.ts';
-import { tamperedBackup } from '../../../support/tampered-backup.ts';
+import { createTamperedBackup } from '../../../support/tampered-backup.ts';
 import { until } from '../../../support/until.ts';
 
 const nobody = 65_534;
@@ -264,7 +264,7 @@ describeFile('what is no good backup', () => {
     });
   });
 
-  it.each<[what: string, because: string, change: Parameters<typeof tamperedBackup>[1]]>([
+  it.each<[what: string, because: string, change: Parameters<typeof createTamperedBackup>[1]]>([
     [
       'a record that was changed',
       'record 2: its content was changed',
@@ -351,7 +351,7 @@ describeFile('what is no good backup', () => {
       },
     ],
   ])('has %s', async (_, because, change) => {
-    await isRefused(tamperedBackup(good, change), because);
+    await isRefused(createTamperedBackup(good, change), because);
   });
 });
 

@@ -37,9 +37,9 @@ describe.skipIf(postgresLacks('the file that a backup copies'))(
 
     const label = async (key: string): Promise<Record<string, any>> =>
       waitForOperation(
-        system.ask,
+        system.graphql,
         (
-          await startOperation(system.ask, 'updateNodeLabels', {
+          await startOperation(system.graphql, 'updateNodeLabels', {
             cluster,
             nodes: [worker],
             set: [{ key, value: 'yes' }],
@@ -48,13 +48,13 @@ describe.skipIf(postgresLacks('the file that a backup copies'))(
       );
     const labels = async (): Promise<Record<string, string>> =>
       (await listNodes(at(system.members, 0).host)).find(({ ID }) => ID === worker)?.Spec.Labels ?? {};
-    const cursor = async (): Promise<string> => (await system.ask('{ eventCursor }')).eventCursor;
+    const cursor = async (): Promise<string> => (await system.graphql('{ eventCursor }')).eventCursor;
     const generationOf = (text: string): string =>
       Buffer.from(text, 'base64url').toString().split(':')[0] ?? '';
 
     it('brings back a server that was at work', async () => {
       await label('kept');
-      const { sealAudit } = await system.ask(
+      const { sealAudit } = await system.graphql(
         'mutation($before: DateTime!) { sealAudit(input: { before: $before, reason: "test", waitSeconds: 60 }) { state } }',
         { before: system.now().toISOString() },
       );
@@ -62,7 +62,7 @@ describe.skipIf(postgresLacks('the file that a backup copies'))(
       // Open in the backup: the agent of its manager does not answer while the copy is made.
       const { agent } = at(system.members, 0);
       process.kill(agent.pid(), 'SIGSTOP');
-      const open = await startOperation(system.ask, 'updateNodeLabels', {
+      const open = await startOperation(system.graphql, 'updateNodeLabels', {
         cluster,
         nodes: [worker],
         set: [{ key: 'once', value: 'yes' }],
@@ -72,7 +72,7 @@ describe.skipIf(postgresLacks('the file that a backup copies'))(
       const load = Promise.all(
         Array.from({ length: 4 }, async () => {
           while (!isDone) {
-            await system.ask('mutation { createEnrolment(input: {}) { secret } }');
+            await system.graphql('mutation { createEnrolment(input: {}) { secret } }');
             changes += 1;
           }
         }),
@@ -91,7 +91,7 @@ describe.skipIf(postgresLacks('the file that a backup copies'))(
       const [, seq, hash] = /up to record (\d+), (\w{64})$/m.exec(made.text) ?? [];
       expect(made.text).toMatch(/files .*sealed\/audit-.*server-key\.pem, skep\.db/);
 
-      expect(await waitForOperation(system.ask, open.id)).toMatchObject({ state: 'SUCCEEDED' });
+      expect(await waitForOperation(system.graphql, open.id)).toMatchObject({ state: 'SUCCEEDED' });
       expect(await label('lost')).toMatchObject({ state: 'SUCCEEDED' });
       const lostCursor = await cursor();
       const before = listJournaledCommands(system.members).length;
@@ -104,23 +104,23 @@ describe.skipIf(postgresLacks('the file that a backup copies'))(
       await system.server.start();
 
       expect(generationOf(await cursor())).not.toBe(generationOf(lostCursor));
-      const { verifyAudit } = await system.ask('{ verifyAudit { ok fault { seq message } } }');
+      const { verifyAudit } = await system.graphql('{ verifyAudit { ok fault { seq message } } }');
       expect(verifyAudit).toEqual({ ok: true, fault: null });
-      const { auditLog } = await system.ask(
+      const { auditLog } = await system.graphql(
         'query($filter: AuditFilter) { auditLog(filter: $filter) { edges { node { hash } } } }',
         { filter: { fromSeq: Number(seq), toSeq: Number(seq) + 1 } },
       );
       expect(auditLog.edges).toEqual([{ node: { hash } }]);
-      const [began] = await readAudit(system.ask, { action: 'restored' });
+      const [began] = await readAudit(system.graphql, { action: 'restored' });
       expect(began?.seq).toBeGreaterThan(Number(seq));
       expect(began?.input.why).toContain('restored from the backup of');
-      expect(await readOperation(system.ask, open.id)).toMatchObject({
+      expect(await readOperation(system.graphql, open.id)).toMatchObject({
         state: 'UNRESOLVED',
         failure: { code: 'RESTORED' },
       });
-      await waitForAgents(system.ask);
+      await waitForAgents(system.graphql);
       const told = await until(async () => {
-        const records = await readAudit(system.ask, { action: 'commandsOfLostTime' });
+        const records = await readAudit(system.graphql, { action: 'commandsOfLostTime' });
         return records.length > 0 ? records : null;
       }, 'the agent has told what was carried out');
       expect(JSON.stringify(told)).toContain('"lost"');
@@ -133,7 +133,7 @@ describe.skipIf(postgresLacks('the file that a backup copies'))(
     it('brings the same back over what came of it, and agents follow', async () => {
       const second = generationOf(await cursor());
       await until(async () => {
-        const { hosts } = await system.ask(
+        const { hosts } = await system.graphql(
           '{ hosts { edges { node { auditWitness { newest { generation } } } } } }',
         );
         return hosts.edges.every(({ node }: any) => node.auditWitness?.newest?.generation === second);
@@ -147,10 +147,10 @@ describe.skipIf(postgresLacks('the file that a backup copies'))(
       expect(again).toMatchObject({ code: 0, text: expect.stringContaining('The previous files are in') });
       await system.server.start();
       expect(generationOf(await cursor())).not.toBe(second);
-      await waitForAgents(system.ask);
+      await waitForAgents(system.graphql);
       expect(await label('third')).toMatchObject({ state: 'SUCCEEDED' });
-      expect(await readAudit(system.ask, { action: 'otherServer' })).toEqual([]);
-      expect((await system.ask('{ verifyAudit { ok } }')).verifyAudit).toEqual({ ok: true });
+      expect(await readAudit(system.graphql, { action: 'otherServer' })).toEqual([]);
+      expect((await system.graphql('{ verifyAudit { ok } }')).verifyAudit).toEqual({ ok: true });
 
       // And what was made of the second generation is taken back, newer though it is.
       await system.server.stop();
@@ -158,7 +158,7 @@ describe.skipIf(postgresLacks('the file that a backup copies'))(
         code: 0,
       });
       await system.server.start();
-      await waitForAgents(system.ask);
+      await waitForAgents(system.graphql);
       expect(await label('fourth')).toMatchObject({ state: 'SUCCEEDED' });
       expect(findCommandsStartedTwice(system.members)).toEqual([]);
     });

@@ -50,14 +50,14 @@ describe(`applyFleet, on ${enginesLabel}`, { timeout: 240_000 }, () => {
   const apply = (change: object = {}, more: object = {}) =>
     perform('applyFleet', { document: document(change), waitSeconds: 120, ...more });
   const childrenOf = async (id: string): Promise<Record<string, any>[]> => {
-    const { operation } = await system.ask(
+    const { operation } = await system.graphql(
       'query($id: ID!) { operation(id: $id) { children { id action state reason } } }',
       { id },
     );
     return operation.children;
   };
   const declared = async (): Promise<Record<string, any>> => {
-    const { cluster: found } = await system.ask(
+    const { cluster: found } = await system.graphql(
       `query($id: ID!) { cluster(id: $id) { fleet { appliedAt operation { id } actor { name } document driftSince failure { code } drift { ${difference} } } } }`,
       { id: cluster },
     );
@@ -274,7 +274,7 @@ describe(`applyFleet, on ${enginesLabel}`, { timeout: 240_000 }, () => {
     await system.server.start();
     const { operation } = await until(
       async () => {
-        const found = await system.ask(
+        const found = await system.graphql(
           'query($id: ID!) { operation(id: $id) { state failure { code message } targets { name state failure { code message } } } }',
           { id },
         );
@@ -287,7 +287,7 @@ describe(`applyFleet, on ${enginesLabel}`, { timeout: 240_000 }, () => {
     expect((await childrenOf(id)).map(({ action, state }) => `${action} ${state}`)).toEqual(
       services.map(() => 'createService SUCCEEDED'),
     );
-    const made = (await readAudit(system.ask, { action: 'createService' })).filter(
+    const made = (await readAudit(system.graphql, { action: 'createService' })).filter(
       ({ phase, targets }) => phase === 'INTENT' && services.some(({ name }) => name === targets[0]?.name),
     );
     expect(made.map(({ targets }) => targets[0]?.name)).toEqual(['one', 'two', 'three']);

@@ -74,7 +74,7 @@ describe(`planFleet, on ${enginesLabel}`, () => {
     ],
   });
   const plan = async (document: object): Promise<Record<string, any>> => {
-    const { planFleet } = await system.ask(
+    const { planFleet } = await system.graphql(
       `query($document: String!) { planFleet(document: $document) { ${fields} } }`,
       { document: JSON.stringify(document) },
     );
@@ -274,7 +274,7 @@ describe(`planFleet, on ${enginesLabel}`, () => {
   });
 
   it('finds the cluster by its id, too, and is null for an id that is unknown', async () => {
-    const { planFleet } = await system.ask(
+    const { planFleet } = await system.graphql(
       '{ planFleet(document: "{skepFleet: 1, cluster: aaaaaaaaaaaaaaaaaaaaaaaaa, nodes: [{match: {name: \'*\'}, role: manager}]}") { inSync } }',
     );
     expect(planFleet).toBeNull();

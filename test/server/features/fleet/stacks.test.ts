@@ -39,7 +39,7 @@ describe('stacks of a fleet document', () => {
   const plan = async (replicas: number): Promise<any> => {
     const query =
       'query($document: String!, $stacks: [FleetStackInput!]) { planFleet(document: $document, stacks: $stacks) { inSync differences { kind name path declared actual } steps { mutation name } undeclared { name } } }';
-    return (await system.ask(query, { document, stacks: stacks(replicas) })).planFleet;
+    return (await system.graphql(query, { document, stacks: stacks(replicas) })).planFleet;
   };
 
   it('are deployed, and their files are not stored', async () => {
@@ -78,7 +78,7 @@ describe('stacks of a fleet document', () => {
     expect(await perform('removeStack', { cluster, stack: 'shop' })).toMatchObject({ state: 'SUCCEEDED' });
     const drift = async () =>
       (
-        await system.ask('query($id: ID!) { cluster(id: $id) { fleet { drift { kind name path } } } }', {
+        await system.graphql('query($id: ID!) { cluster(id: $id) { fleet { drift { kind name path } } } }', {
           id: cluster,
         })
       ).cluster.fleet.drift;

@@ -8,7 +8,7 @@ import { createPerform } from '../../../support/perform.ts';
 import { createService } from '../../../support/services.ts';
 import { type CliRunner, createCliRunner } from '../../../support/skep.ts';
 import type { System } from '../../../support/system.ts';
-import { typeInTerminal } from '../../../support/terminal.ts';
+import { runInTerminal } from '../../../support/terminal.ts';
 import { until } from '../../../support/until.ts';
 
 /** Longer than a connection may be silent. */
@@ -47,7 +47,7 @@ export const execStories = (of: { system: () => System; skep: () => CliRunner })
     expect(await skep('exec --privileged many.1 id')).toMatchObject({ code: 2 });
     const { auditLog } = await of
       .system()
-      .ask(
+      .graphql(
         '{ auditLog(first: 1, filter: { phase: [ACCESS], action: "runInTask" }) { edges { node { input targets { name } } } } }',
       );
     expect(auditLog.edges[0].node).toMatchObject({ input: { program: 'sh' }, targets: [{ name: 'many.1' }] });
@@ -77,24 +77,24 @@ export const execStories = (of: { system: () => System; skep: () => CliRunner })
   });
 
   it('a shell has the size of the terminal, follows it, and gets every key at once', async () => {
-    const terminal = typeInTerminal(skep, 'exec -it many.1 sh', [101, 33]);
-    const shows = (text: RegExp, what: string) => until(() => text.test(terminal.shown()), what);
+    const terminal = runInTerminal(skep, 'exec -it many.1 sh', [101, 33]);
+    const shows = (text: RegExp, what: string) => until(() => text.test(terminal.output()), what);
     await shows(/[#$] /, 'a prompt');
     terminal.type('stty size; echo o""ne\n');
     await shows(/33 101\r\none\r/, 'the size at the start');
     terminal.resize(120, 40);
     await until(() => {
       terminal.type('stty size\n');
-      return terminal.shown().includes('40 120\r');
+      return terminal.output().includes('40 120\r');
     }, 'the new size');
     terminal.type('echo la""st\n');
     await shows(/last\r[\s\S]*[#$] /, 'the shell is ready');
-    const before = terminal.shown().length;
+    const before = terminal.output().length;
     // Docker would keep this key back: it begins what leaves a container.
     terminal.type('\u0010');
-    await until(() => terminal.shown().slice(before).includes('echo la""st'), 'the previous command');
+    await until(() => terminal.output().slice(before).includes('echo la""st'), 'the previous command');
     terminal.type('\u0015exit 6\n');
-    expect(await terminal.ended).toBe(6);
+    expect(await terminal.exitCode).toBe(6);
   });
 
   it('is refused in privileged tasks without that permission, and in Skep itself for everyone', async () => {

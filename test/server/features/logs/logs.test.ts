@@ -45,7 +45,7 @@ describe(`logs, on ${enginesLabel}`, () => {
 
   const page = async (args: string, service = 'talk'): Promise<any> =>
     (
-      await system.ask(
+      await system.graphql(
         `query($cluster: ID!) { logs(cluster: $cluster, service: "${service}", ${args}) { before lines { ${lineFields} } notices { code message } } }`,
         { cluster },
       )
@@ -204,7 +204,7 @@ describe(`logs, on ${enginesLabel}`, () => {
   });
 
   it('add one entry to the history for each reading', async () => {
-    const { auditLog } = await system.ask(
+    const { auditLog } = await system.graphql(
       '{ auditLog(first: 50, filter: { phase: [ACCESS] }) { edges { node { action targets { kind name } } } } }',
     );
     expect(auditLog.edges.at(-1).node).toEqual({

@@ -82,7 +82,7 @@ describe.each(everyEngine)(
     };
     /** Ids of the nodes that wait for a go-ahead. */
     const waiting = async (id: string): Promise<string[]> => {
-      const { operation } = await system.ask(
+      const { operation } = await system.graphql(
         'query($id: ID!) { operation(id: $id) { maintenance { nodes { id phase wentOn } } } }',
         { id },
       );
@@ -124,7 +124,7 @@ describe.each(everyEngine)(
         120_000,
       );
       const watch = watchCluster(system.members);
-      const { id, state, failure } = await startOperation(system.ask, 'rollMaintenance', {
+      const { id, state, failure } = await startOperation(system.graphql, 'rollMaintenance', {
         cluster,
         selector: { all: true },
         maxUnavailable: 2,
@@ -150,12 +150,12 @@ describe.each(everyEngine)(
             await system.server.start();
           }
           await startStuckOnes();
-          return (await readOperation(system.ask, id)).endedAt !== null;
+          return (await readOperation(system.graphql, id)).endedAt !== null;
         },
         'the maintenance ends',
         400_000,
       ).catch(async (error: Error) => {
-        const { operation } = await system.ask(
+        const { operation } = await system.graphql(
           'query($id: ID!) { operation(id: $id) { targets { name state } steps { name target startedAt endedAt detail } maintenance { nodes { id phase wentOn } } } }',
           { id },
         );
@@ -163,7 +163,7 @@ describe.each(everyEngine)(
       });
       await Promise.all(works);
       await watch.stop();
-      const end = await waitForOperation(system.ask, id);
+      const end = await waitForOperation(system.graphql, id);
       expect(end.failure).toBeNull();
       expect(end).toMatchObject({ state: 'SUCCEEDED', progress: { done: 5, total: 5 } });
       expect(begun.size).toBe(5);
@@ -172,7 +172,7 @@ describe.each(everyEngine)(
     const allIsWell = async (): Promise<void> => {
       const nodes = await listNodes(at(system.members, 0).host);
       expect(nodes.map(({ Spec }) => Spec.Availability)).toEqual(Array(5).fill('active'));
-      expect(await readExternalChanges(system.ask)).toEqual([]);
+      expect(await readExternalChanges(system.graphql)).toEqual([]);
     };
 
     it('let go on by an operator: keeps quorum and never has more than two away', {
@@ -183,7 +183,7 @@ describe.each(everyEngine)(
         // The server may be dying just now.
         const said = await until(
           () =>
-            startOperation(system.ask, 'proceedMaintenance', {
+            startOperation(system.graphql, 'proceedMaintenance', {
               operation: id,
               nodes: [node],
               waitSeconds: 30,

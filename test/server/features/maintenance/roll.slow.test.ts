@@ -42,12 +42,12 @@ describe('rollMaintenance, on SIMULATED engines', () => {
   };
   const allActive = ['active', 'active', 'active', 'active', 'active'];
   const roll = (input: Record<string, unknown>) =>
-    startOperation(system.ask, 'rollMaintenance', { cluster, ...input });
+    startOperation(system.graphql, 'rollMaintenance', { cluster, ...input });
   const stateOf = (operation: Record<string, any>, id: string): string =>
     operation.targets.find((target: any) => target.id === id).state;
   /** Ids of the nodes that wait for a go-ahead. */
   const waiting = async (id: string): Promise<string[]> => {
-    const { operation } = await system.ask(
+    const { operation } = await system.graphql(
       'query($id: ID!) { operation(id: $id) { maintenance { nodes { id phase wentOn } } } }',
       { id },
     );
@@ -63,7 +63,7 @@ describe('rollMaintenance, on SIMULATED engines', () => {
   const told = (id: string, what: RegExp) =>
     until(
       async () =>
-        (await readOperation(system.ask, id)).steps.some(
+        (await readOperation(system.graphql, id)).steps.some(
           ({ detail, endedAt }: any) => endedAt === null && what.test(detail ?? ''),
         ),
       `a step says ${what}`,
@@ -71,11 +71,11 @@ describe('rollMaintenance, on SIMULATED engines', () => {
     );
   /** Does not wait for locks; answered when it has ended. */
   const impatient = async (mutation: string, input: Record<string, unknown>) => {
-    const { id } = await startOperation(system.ask, mutation, { ...input, waitSeconds: 0.2 });
-    return waitForOperation(system.ask, id);
+    const { id } = await startOperation(system.graphql, mutation, { ...input, waitSeconds: 0.2 });
+    return waitForOperation(system.graphql, id);
   };
   const steer = (mutation: string, operation: string, more: Record<string, unknown> = {}) =>
-    startOperation(system.ask, mutation, { operation, waitSeconds: 30, ...more });
+    startOperation(system.graphql, mutation, { operation, waitSeconds: 30, ...more });
 
   beforeAll(async () => {
     hook = await startHookServer();
@@ -99,12 +99,12 @@ describe('rollMaintenance, on SIMULATED engines', () => {
   });
   afterEach(async () => {
     // What a failed test left open would stand in the way of the next.
-    const open = await system.ask(
+    const open = await system.graphql(
       '{ operations(filter: { open: true, action: "rollMaintenance" }) { edges { node { id } } } }',
     );
     for (const { node } of open.operations.edges) {
-      await startOperation(system.ask, 'cancelOperation', { id: node.id });
-      await waitForOperation(system.ask, node.id);
+      await startOperation(system.graphql, 'cancelOperation', { id: node.id });
+      await waitForOperation(system.graphql, node.id);
     }
     await removeServices(manager);
     await perform('setNodeAvailability', { cluster, nodes: ids, availability: 'ACTIVE' });
@@ -145,7 +145,7 @@ describe('rollMaintenance, on SIMULATED engines', () => {
       state: 'SUCCEEDED',
     });
     expect(await availabilities()).toEqual(allActive);
-    expect((await system.ask('{ maintenanceHooks }')).maintenanceHooks).toEqual(['reboot']);
+    expect((await system.graphql('{ maintenanceHooks }')).maintenanceHooks).toEqual(['reboot']);
   });
 
   it('is guarded: the last active node, and beside another drain', async () => {
@@ -159,7 +159,7 @@ describe('rollMaintenance, on SIMULATED engines', () => {
     await createService(manager, { name: 'web', command: ignoreSigtermCommand, template: only });
     await until(async () => (await listRunningTasks(manager, at(ids, 3))).length === 1, 'it runs there');
     const drain = await system.whileHolding('taskShutdown', async () => {
-      const drain = await startOperation(system.ask, 'drainNodes', { cluster, nodes: [at(ids, 3)] });
+      const drain = await startOperation(system.graphql, 'drainNodes', { cluster, nodes: [at(ids, 3)] });
       await until(async () => (await availabilities())[3] === 'drain', 'it is being drained');
       expect(await perform('rollMaintenance', { cluster, nodes: [at(ids, 4)] })).toMatchObject({
         state: 'REFUSED',
@@ -167,14 +167,14 @@ describe('rollMaintenance, on SIMULATED engines', () => {
       });
       return drain;
     });
-    await waitForOperation(system.ask, drain.id);
+    await waitForOperation(system.graphql, drain.id);
   });
 
   it('is guarded on the host of the server itself', async () => {
     env.SKEP_OWN_HOST = at(system.members, 3).hostId;
     await system.server.stop();
     await system.server.start();
-    await waitForAgents(system.ask);
+    await waitForAgents(system.graphql);
     perform = createPerform(system.server.url, system.server.adminKey);
     expect(await perform('rollMaintenance', { cluster, selector: { role: 'WORKER' } })).toMatchObject({
       state: 'REFUSED',
@@ -183,7 +183,7 @@ describe('rollMaintenance, on SIMULATED engines', () => {
     env.SKEP_OWN_HOST = 'none';
     await system.server.stop();
     await system.server.start();
-    await waitForAgents(system.ask);
+    await waitForAgents(system.graphql);
     perform = createPerform(system.server.url, system.server.adminKey);
   });
 
@@ -207,16 +207,16 @@ describe('rollMaintenance, on SIMULATED engines', () => {
     }
     expect(order.slice(0, 2).sort()).toEqual([at(ids, 3), at(ids, 4)].sort());
     expect(order.at(-1)).toBe(at(ids, 0));
-    const done = await waitForOperation(system.ask, id);
+    const done = await waitForOperation(system.graphql, id);
     expect(done).toMatchObject({ state: 'SUCCEEDED', progress: { done: 5, total: 5, unit: 'nodes' } });
     expect(await availabilities()).toEqual(allActive);
     expect(done.steps.find(({ name }: any) => name === 'go-ahead').detail).toBe(
       'first admin gave the go-ahead',
     );
     // The service was made and removed by this test, without Skep.
-    const external = await readExternalChanges(system.ask);
+    const external = await readExternalChanges(system.graphql);
     expect(external.filter(({ targets }) => targets[0]?.kind !== 'SERVICE')).toEqual([]);
-    expect((await readAudit(system.ask, { operation: id })).map(({ phase }: any) => phase)).toEqual([
+    expect((await readAudit(system.graphql, { operation: id })).map(({ phase }: any) => phase)).toEqual([
       'INTENT',
       'OUTCOME',
     ]);
@@ -236,7 +236,7 @@ describe('rollMaintenance, on SIMULATED engines', () => {
       failure: { code: 'NOT_FOUND' },
     });
     await steer('cancelOperation', id, { operation: undefined, id });
-    await waitForOperation(system.ask, id);
+    await waitForOperation(system.graphql, id);
     for (const mutation of ['proceedMaintenance', 'pauseMaintenance', 'resumeMaintenance'])
       expect(await steer(mutation, id)).toMatchObject({
         state: 'REFUSED',
@@ -256,7 +256,7 @@ describe('rollMaintenance, on SIMULATED engines', () => {
       failure: { code: 'BUSY' },
     });
     await steer('proceedMaintenance', id);
-    expect(await waitForOperation(system.ask, id)).toMatchObject({ state: 'SUCCEEDED' });
+    expect(await waitForOperation(system.graphql, id)).toMatchObject({ state: 'SUCCEEDED' });
     expect(await perform('setNodeAvailability', node)).toMatchObject({ state: 'SUCCEEDED' });
   });
 
@@ -268,14 +268,14 @@ describe('rollMaintenance, on SIMULATED engines', () => {
     await steer('proceedMaintenance', id);
     await told(id, /^paused by first admin/);
     await until(
-      async () => stateOf(await readOperation(system.ask, id), String(first)) === 'SUCCEEDED',
+      async () => stateOf(await readOperation(system.graphql, id), String(first)) === 'SUCCEEDED',
       'done',
     );
     expect(await availabilities()).toEqual(allActive);
     await steer('resumeMaintenance', id);
     await until(async () => (await waiting(id)).length === 1, 'the other waits');
     await steer('proceedMaintenance', id);
-    expect(await waitForOperation(system.ask, id)).toMatchObject({ state: 'SUCCEEDED' });
+    expect(await waitForOperation(system.graphql, id)).toMatchObject({ state: 'SUCCEEDED' });
   });
 
   it('cancelled: nodes in work get their availability back, the others are left', async () => {
@@ -283,7 +283,7 @@ describe('rollMaintenance, on SIMULATED engines', () => {
     const { id } = await roll({ nodes: ids.slice(2), maxUnavailable: 2, ...meant });
     await waits(id, ids.slice(3));
     await steer('cancelOperation', id, { operation: undefined, id });
-    const end = await waitForOperation(system.ask, id);
+    const end = await waitForOperation(system.graphql, id);
     expect(end.state).toBe('CANCELLED');
     expect(end.targets.map(({ state }: any) => state)).toEqual(['SKIPPED', 'SKIPPED', 'SKIPPED']);
     expect(await availabilities()).toEqual(['active', 'active', 'active', 'pause', 'active']);
@@ -293,7 +293,7 @@ describe('rollMaintenance, on SIMULATED engines', () => {
     const { id } = await roll({ nodes: ids.slice(3), maxUnavailable: 2, ...meant });
     // Two active managers are left for the tasks; LAST_ACTIVE_NODE is below.
     await waits(id, ids.slice(3));
-    const { operation } = await system.ask(
+    const { operation } = await system.graphql(
       'query($id: ID!) { operation(id: $id) { steps { name target startedAt endedAt } } }',
       { id },
     );
@@ -304,7 +304,7 @@ describe('rollMaintenance, on SIMULATED engines', () => {
     );
     expect(Date.parse(drains[1].startedAt)).toBeGreaterThanOrEqual(Date.parse(seen.endedAt));
     await perform('cancelOperation', { id });
-    expect(await waitForOperation(system.ask, id)).toMatchObject({ state: 'CANCELLED' });
+    expect(await waitForOperation(system.graphql, id)).toMatchObject({ state: 'CANCELLED' });
   });
 
   it('a node that somebody else drained counts: it waits for it', async () => {
@@ -316,7 +316,7 @@ describe('rollMaintenance, on SIMULATED engines', () => {
     await perform('setNodeAvailability', { cluster, nodes: [at(ids, 4)], availability: 'ACTIVE' });
     await waits(id, [at(ids, 3)]);
     await steer('proceedMaintenance', id);
-    const end = await waitForOperation(system.ask, id);
+    const end = await waitForOperation(system.graphql, id);
     expect(end).toMatchObject({
       state: 'SUCCEEDED',
       warnings: expect.arrayContaining([expect.objectContaining({ code: 'ALREADY_UNAVAILABLE' })]),
@@ -331,7 +331,7 @@ describe('rollMaintenance, on SIMULATED engines', () => {
     await perform('setNodeAvailability', { cluster, nodes: [at(ids, 0)], availability: 'ACTIVE' });
     await waits(id, ids.slice(3));
     await steer('proceedMaintenance', id);
-    expect(await waitForOperation(system.ask, id)).toMatchObject({ state: 'SUCCEEDED' });
+    expect(await waitForOperation(system.graphql, id)).toMatchObject({ state: 'SUCCEEDED' });
   });
 
   it('stops at the first failure: the node stays in drain, the others in work are finished, no other begins', async () => {
@@ -351,13 +351,13 @@ describe('rollMaintenance, on SIMULATED engines', () => {
         return open;
       });
       await until(
-        async () => stateOf(await readOperation(system.ask, id), at(ids, 3)) === 'FAILED',
+        async () => stateOf(await readOperation(system.graphql, id), at(ids, 3)) === 'FAILED',
         'it failed',
       );
       return id;
     });
     await steer('proceedMaintenance', id);
-    const end = await waitForOperation(system.ask, id);
+    const end = await waitForOperation(system.graphql, id);
     expect(end).toMatchObject({ state: 'FAILED', failure: { code: 'PARTIAL' } });
     expect(
       Object.fromEntries(end.targets.map((one: any) => [one.id, `${one.state} ${one.failure?.code ?? ''}`])),
@@ -394,7 +394,7 @@ describe('rollMaintenance, on SIMULATED engines', () => {
         env.SKEP_MAINTENANCE_HOOK_SECONDS = '2';
         await system.server.stop();
         await system.server.start();
-        await waitForAgents(system.ask);
+        await waitForAgents(system.graphql);
       }
       hook.answer(answer);
       const failed = await perform('rollMaintenance', {
@@ -407,7 +407,7 @@ describe('rollMaintenance, on SIMULATED engines', () => {
       expect(failed.failure.message).toContain(why);
       expect((await availabilities())[3]).toBe('drain');
       await perform('setNodeAvailability', { cluster, nodes: [at(ids, 3)], availability: 'ACTIVE' });
-      const told = JSON.stringify([failed, await readAudit(system.ask, { operation: failed.id })]);
+      const told = JSON.stringify([failed, await readAudit(system.graphql, { operation: failed.id })]);
       expect(told).not.toContain('not-for-records');
       expect(told).not.toContain('127.0.0.1');
     }
@@ -423,7 +423,7 @@ describe('rollMaintenance, on SIMULATED engines', () => {
     engine.fault({ match: 'GET /_ping', kind: 'delay', delayMs: 7_000 });
     const failure = async () => {
       const query = 'query($id: ID!) { host(id: $id) { engineFailure } }';
-      return (await system.ask(query, { id: hostId })).host.engineFailure;
+      return (await system.graphql(query, { id: hostId })).host.engineFailure;
     };
     await until(
       async () => (await failure()) !== null,
@@ -437,7 +437,7 @@ describe('rollMaintenance, on SIMULATED engines', () => {
     await told(id, /does not answer/);
     expect((await availabilities())[3]).toBe('drain');
     await host.start();
-    const end = await waitForOperation(system.ask, id);
+    const end = await waitForOperation(system.graphql, id);
     expect(end).toMatchObject({ state: 'SUCCEEDED' });
     const { endedAt } = end.steps.find((step: any) => step.name === 'go-ahead');
     expect(Date.parse(endedAt)).toBeGreaterThanOrEqual(stoppedMs);
@@ -450,7 +450,7 @@ describe('rollMaintenance, on SIMULATED engines', () => {
     const { host } = at(system.members, 3);
     await host.stop();
     await steer('proceedMaintenance', id);
-    const end = await waitForOperation(system.ask, id);
+    const end = await waitForOperation(system.graphql, id);
     expect(end).toMatchObject({ state: 'FAILED', failure: { code: 'NOT_BACK' } });
     expect(end.failure.message).toMatch(/does not answer/);
     await host.start();
@@ -472,7 +472,7 @@ describe('rollMaintenance, on SIMULATED engines', () => {
     const again = async (way: 'kill9' | 'stop' = 'kill9') => {
       await system.server[way]();
       await system.server.start();
-      await waitForAgents(system.ask);
+      await waitForAgents(system.graphql);
     };
     await waits(id, ids.slice(3));
     await again();
@@ -484,7 +484,7 @@ describe('rollMaintenance, on SIMULATED engines', () => {
     await steer('proceedMaintenance', id, { nodes: [at(ids, 3)] });
     await again('stop');
     await until(
-      async () => stateOf(await readOperation(system.ask, id), at(ids, 3)) === 'SUCCEEDED',
+      async () => stateOf(await readOperation(system.graphql, id), at(ids, 3)) === 'SUCCEEDED',
       'the first is done',
     );
     await told(id, /^paused by/);
@@ -498,9 +498,9 @@ describe('rollMaintenance, on SIMULATED engines', () => {
       await steer('proceedMaintenance', id);
       await until(async () => (await waiting(id)).length === 0, 'it goes on');
     }
-    const end = await waitForOperation(system.ask, id);
+    const end = await waitForOperation(system.graphql, id);
     expect(end).toMatchObject({ state: 'SUCCEEDED', progress: { done: 4, total: 4 } });
     expect(await availabilities()).toEqual(['active', 'active', 'active', 'pause', 'active']);
-    expect(await findAuditFaults(system.ask)).toEqual([]);
+    expect(await findAuditFaults(system.graphql)).toEqual([]);
   });
 });

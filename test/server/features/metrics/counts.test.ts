@@ -7,7 +7,7 @@ import { type ScrapeResult, scrape } from '../../../support/metrics.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { subscribeSse } from '../../../support/sse.ts';
 import { type System, startSystem } from '../../../support/system.ts';
-import { readHistory } from '../../../support/transcript.ts';
+import { readAuditRecords } from '../../../support/transcript.ts';
 import { until } from '../../../support/until.ts';
 
 const secretValue = Buffer.from('canary-value-1').toString('base64');
@@ -153,8 +153,8 @@ describe(`counts (${enginesLabel})`, () => {
   it('the history: records by phase, its head, and its last verification', async () => {
     const before = await get();
     expect(before.filter('skep_audit_verification_ok')).toEqual([]);
-    await system.ask('{ verifyAudit { ok } }');
-    const history = await readHistory(system.ask);
+    await system.graphql('{ verifyAudit { ok } }');
+    const history = await readAuditRecords(system.graphql);
     const told = await get();
     expect(told.value('skep_audit_verification_ok')).toBe(1);
     expect(told.value('skep_audit_verification_timestamp_seconds')).toBeGreaterThan(Date.now() / 1_000 - 60);

@@ -8,7 +8,7 @@ import { engines, enginesLabel } from '../../../support/engines.ts';
 import { scrape } from '../../../support/metrics.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { type System, startSystem } from '../../../support/system.ts';
-import { readHistory } from '../../../support/transcript.ts';
+import { readAuditRecords } from '../../../support/transcript.ts';
 import { until } from '../../../support/until.ts';
 
 describe(`metrics (${enginesLabel})`, () => {
@@ -50,7 +50,7 @@ describe(`metrics (${enginesLabel})`, () => {
       status: 403,
       code: 'FORBIDDEN',
     });
-    const [denied] = await readHistory(system.ask, { action: 'readMetrics' });
+    const [denied] = await readAuditRecords(system.graphql, { action: 'readMetrics' });
     expect(denied).toMatchObject({ phase: 'DENIED', actor: { name: 'none' } });
   });
 
@@ -64,7 +64,7 @@ describe(`metrics (${enginesLabel})`, () => {
   it('tells of nodes, hosts and the cluster what the API tells', async () => {
     const told = await as('all');
     expect(told.contentType).toBe('text/plain; version=0.0.4; charset=utf-8');
-    const { nodes, hosts } = await system.ask(
+    const { nodes, hosts } = await system.graphql(
       '{ nodes { edges { node { id hostname role availability status { state } managerStatus { leader } host { id } engineVersion } } } hosts { edges { node { id name agentVersion status } } } }',
     );
     expect(nodes.edges).toHaveLength(3);

@@ -59,7 +59,7 @@ describe.runIf(whyNoRealEngines() === null)('failures, on a real engine', () => 
       await createService(host, { template: once, endpoint: { Mode: 'dnsrr' }, ...given, name });
     const found: Record<string, string> = {};
     const isTold = async (): Promise<boolean> => {
-      const { services } = await system.ask(
+      const { services } = await system.graphql(
         'query($cluster: ID!) { services(cluster: $cluster) { edges { node { name tasks { cause { text nextStep { text } } } } } } }',
         { cluster },
       );

@@ -26,7 +26,7 @@ afterAll(async () => {
 });
 
 const listed = async (): Promise<string[]> => {
-  const { problems } = await system.ask('{ problems { kind severity } }');
+  const { problems } = await system.graphql('{ problems { kind severity } }');
   return problems
     .filter(({ severity }: { severity: string }) => severity !== 'NOTE')
     .map(({ kind }: { kind: string }) => kind);

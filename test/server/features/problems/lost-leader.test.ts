@@ -14,7 +14,7 @@ afterAll(() => system?.stop());
 it('names the missing managers before the state is QUORUM_LOST', async () => {
   await Promise.all(system.members.slice(0, 2).map(({ host }) => host.kill9()));
   const problem = await until(async () => {
-    const { problems } = await system.ask('{ problems { kind severity what cause } }');
+    const { problems } = await system.graphql('{ problems { kind severity what cause } }');
     return problems.find(({ severity }: { severity: string }) => severity === 'ERROR');
   }, 'the cluster is listed');
   expect(problem).toMatchObject({

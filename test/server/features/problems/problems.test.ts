@@ -34,7 +34,7 @@ describe(`what is wrong in a cluster (${enginesLabel})`, () => {
     ...more,
   });
   const causesOf = async (name: string): Promise<any[]> => {
-    const { service: found } = await system.ask(
+    const { service: found } = await system.graphql(
       'query($cluster: ID!, $id: ID!) { service(cluster: $cluster, id: $id) { tasks { state cause { text nextStep { text command mutation { name input } } excludedNodes { hostname refusals { rule text } } } } } }',
       { cluster, id: name },
     );
@@ -78,7 +78,7 @@ describe(`what is wrong in a cluster (${enginesLabel})`, () => {
     'id kind severity what summary since cause subject { kind name } nextStep { text command mutation { name input } }';
   const problems = async (): Promise<any[]> =>
     (
-      await system.ask(`query($cluster: ID) { problems(cluster: $cluster) { ${problemFields} } }`, {
+      await system.graphql(`query($cluster: ID) { problems(cluster: $cluster) { ${problemFields} } }`, {
         cluster,
       })
     ).problems;
@@ -93,12 +93,12 @@ describe(`what is wrong in a cluster (${enginesLabel})`, () => {
   const isOver = (id: RegExp) =>
     until(async () => !(await problems()).some((each) => id.test(each.id)), `${id} is over`);
   const isHealthy = async (): Promise<boolean> =>
-    (await system.ask('query($cluster: ID!) { cluster(id: $cluster) { isHealthy } }', { cluster })).cluster
-      .isHealthy;
+    (await system.graphql('query($cluster: ID!) { cluster(id: $cluster) { isHealthy } }', { cluster }))
+      .cluster.isHealthy;
 
   it('lists services whose tasks fail or wait, with the cause and the next step, until they run', async () => {
     await until(isHealthy, 'all is well');
-    const { eventCursor } = await system.ask('{ eventCursor }');
+    const { eventCursor } = await system.graphql('{ eventCursor }');
     await perform('createService', service('crashing', { command: ['sh', '-c', 'exit 1'], waitSeconds: 0 }));
     const crash = await problem(/^service:/, { kind: 'CRASH_LOOP' });
     expect(crash).toMatchObject({

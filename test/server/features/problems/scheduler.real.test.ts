@@ -115,7 +115,7 @@ describe.runIf(whyNoRealEngines() === null)('placement, on real engines', () => 
     const explained = async (): Promise<any[]> => {
       const found: any[] = [];
       for (let after: string | null = null, isMore = true; isMore; ) {
-        const { services }: any = await system.ask(query, { cluster, after });
+        const { services }: any = await system.graphql(query, { cluster, after });
         found.push(...services.edges.flatMap(({ node }: any) => node.tasks));
         after = services.pageInfo.endCursor;
         isMore = services.pageInfo.hasNextPage;

@@ -151,7 +151,7 @@ describe('a large stack', () => {
   it('is refused by the server when it expands beyond a limit', async () => {
     const [stack, fleet] = [at(oversizedStackFiles, 0), at(oversizedFleetDocuments, 0)];
     const files = [{ name: 'stack.yml', content: stack.text }];
-    await expect(system.ask(planStack, { input: { cluster, stack: 'a', files } })).rejects.toThrow(
+    await expect(system.graphql(planStack, { input: { cluster, stack: 'a', files } })).rejects.toThrow(
       stack.message,
     );
     expect((await perform.error('applyFleet', { document: fleet.text })).message).toMatch(fleet.message);

@@ -56,7 +56,7 @@ const start = async (env: Record<string, string>): Promise<void> => {
 
 /** Sets a label; the agent answers the write with `more` beside the result. */
 const setLabel = async (more: object): Promise<void> => {
-  const answer = server.ask(
+  const answer = server.graphql(
     `mutation { updateNodeLabels(input: { cluster: "${clusterId}", nodes: ["node1"], set: [{ key: "value", value: "1" }] }) { state } }`,
   );
   const effect = await until(async () => {

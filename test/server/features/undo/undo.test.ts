@@ -27,7 +27,7 @@ describe(`undo (${enginesLabel})`, () => {
     perform = createPerform(system.server.url, system.server.adminKey);
     skep = createAdminCli(system);
     cluster = await system.formSwarm({ managers: 3 });
-    const { nodes: page } = await system.ask('{ nodes { edges { node { id hostname } } } }');
+    const { nodes: page } = await system.graphql('{ nodes { edges { node { id hostname } } } }');
     nodes = system.members.map(
       ({ host }) =>
         page.edges.find(({ node }: { node: { hostname: string } }) => node.hostname === host.hostname).node
@@ -58,16 +58,16 @@ describe(`undo (${enginesLabel})`, () => {
     expect(done).toMatchObject({ code: 0, out: expect.stringContaining(`${name(2)} loses the label new`) });
     for (const index of [1, 2]) expect(await labels(index)).toEqual({ disk: 'ssd', 'com.example.zone': 'a' });
 
-    const { operations } = await system.ask(
+    const { operations } = await system.graphql(
       '{ operations(filter: { action: "undoOperation" }) { edges { node { id } } } }',
     );
     const again = await undo(operations.edges[0].node.id);
     expect(again).toMatchObject({ state: 'SUCCEEDED' });
-    const { operation } = await system.ask(
+    const { operation } = await system.graphql(
       'query($id: ID!) { operation(id: $id) { steps { childOperationId } } }',
       { id: again.id },
     );
-    const child = await system.ask('query($id: ID!) { operation(id: $id) { action } }', {
+    const child = await system.graphql('query($id: ID!) { operation(id: $id) { action } }', {
       id: operation.steps[0].childOperationId,
     });
     expect(child.operation.action).toBe('updateNodeLabels');

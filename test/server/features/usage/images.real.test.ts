@@ -72,7 +72,7 @@ describe(`pulled images on ${enginesLabel}${missing === null ? '' : ` (${missing
     );
 
     const query = 'query($id: ID!) { host(id: $id) { disk { images { bytes reclaimableBytes } } } }';
-    const { images } = (await system.ask(query, { id: hostId })).host.disk;
+    const { images } = (await system.graphql(query, { id: hostId })).host.disk;
     expect(images.reclaimableBytes).toBeLessThan(images.bytes / 2);
 
     const skep = createAdminCli(system);

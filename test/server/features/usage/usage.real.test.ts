@@ -32,7 +32,7 @@ describe.skipIf(engines.kind !== 'real')(`usage on ${enginesLabel}`, () => {
       template: { Resources: { Limits: { MemoryBytes: 256 * 1024 ** 2 } } },
     });
     const ask = () =>
-      system.ask(
+      system.graphql(
         `query($host: ID!, $cluster: ID!, $id: ID!) {
           host(id: $host) { usage { cpuPercent memoryUsedBytes memoryTotalBytes diskUsedBytes diskTotalBytes receivedBytesPerSecond } }
           service(cluster: $cluster, id: $id) { usage { cpuPercent memoryUsedBytes memoryLimitBytes } }

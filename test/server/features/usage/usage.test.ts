@@ -34,7 +34,7 @@ describe('usage on simulated engines', () => {
   });
 
   const usageOf = async (index: number): Promise<Record<string, number | null> | null> => {
-    const { host } = await system.ask(`query($id: ID!) { host(id: $id) { usage { ${hostFields} } } }`, {
+    const { host } = await system.graphql(`query($id: ID!) { host(id: $id) { usage { ${hostFields} } } }`, {
       id: system.members[index]?.hostId,
     });
     return host.usage;
@@ -73,7 +73,7 @@ describe('usage on simulated engines', () => {
       const all = await listTasks(manager);
       return all.filter(({ Status }) => Status.State === 'running').length === 3 ? all : undefined;
     }, 'three tasks run');
-    const { nodes } = await system.ask('{ nodes { edges { node { id host { id } } } } }');
+    const { nodes } = await system.graphql('{ nodes { edges { node { id host { id } } } } }');
     const rootOf = (nodeId: string | undefined): HostRoot | undefined => {
       const found = nodes.edges.find(({ node }: { node: { id: string } }) => node.id === nodeId);
       return roots[system.members.findIndex(({ hostId }) => hostId === found?.node.host.id)];
@@ -85,7 +85,7 @@ describe('usage on simulated engines', () => {
     const usage = 'usage { cpuPercent memoryUsedBytes memoryLimitBytes }';
     const seen = await until(async () => {
       for (const { ID, NodeID } of tasks) rootOf(NodeID)?.pass(10, { tasks: { [containerOf(ID)]: 150 } });
-      const { service: web } = await system.ask(
+      const { service: web } = await system.graphql(
         `query($cluster: ID!, $id: ID!) { service(cluster: $cluster, id: $id) { ${usage.replace('{', '{ tasks')} tasks { id ${usage} } usageHistory { memoryUsedBytes } } }`,
         { cluster, id: service },
       );
@@ -116,7 +116,7 @@ describe('usage on simulated engines', () => {
   it('lists tasks that docker pause froze as a problem: the managers say that they run', async () => {
     for (const root of roots) root.freeze();
     const paused = await until(async () => {
-      const { problems } = await system.ask('{ problems { kind what nextStep { command } } }');
+      const { problems } = await system.graphql('{ problems { kind what nextStep { command } } }');
       const found = problems.filter(({ kind }: { kind: string }) => kind === 'TASK_PAUSED');
       return found.length === 2 ? found : undefined;
     }, 'both are listed');
@@ -149,7 +149,7 @@ describe('usage on simulated engines', () => {
     const listed = await until(async () => {
       // Agents report more often while someone looks.
       await usageOf(1);
-      const { problems } = await system.ask('{ problems { kind cause subject { id } } }');
+      const { problems } = await system.graphql('{ problems { kind cause subject { id } } }');
       const found = problems.filter(({ kind }: { kind: string }) => kind === 'DISK_UNREADABLE');
       return found.length > 0 ? found : undefined;
     }, 'it is listed');

@@ -43,8 +43,8 @@ describe('alarms, on SIMULATED engines', () => {
     receiver = await startReceiver();
     ofCluster = await startReceiver();
     cluster = await system.formSwarm({ managers: 3 });
-    await clusterIs(system.ask, cluster, 'HEALTHY');
-    const { __type } = await system.ask('{ __type(name: "AlarmKind") { enumValues { name } } }');
+    await clusterIs(system.graphql, cluster, 'HEALTHY');
+    const { __type } = await system.graphql('{ __type(name: "AlarmKind") { enumValues { name } } }');
     const alarms = __type.enumValues.map(({ name }: { name: string }) => name);
     const made = await perform('createWebhook', { name: 'all', url: receiver.url, alarms });
     secret = made.payload.secret;
@@ -142,7 +142,7 @@ describe('alarms, on SIMULATED engines', () => {
       '2020-01-31T00:00:00.000+00:00',
     );
     await system.server.start();
-    await waitForAgents(system.ask);
+    await waitForAgents(system.graphql);
     const overdue = await receiver.of('token.overdue');
     expect(overdue.body.data).toMatchObject({
       alarm: { kind: 'TOKEN_OVERDUE', since: '2020-07-31T00:00:00.000Z' },
@@ -200,7 +200,7 @@ describe('alarms, on SIMULATED engines', () => {
     await Promise.all([host(1).start(), host(2).start()]);
     areOne(lost, await receiver.of('quorum.recovered'));
     areOne(risk, await receiver.of('quorum.safe'));
-    await clusterIs(system.ask, cluster, 'HEALTHY');
+    await clusterIs(system.graphql, cluster, 'HEALTHY');
   });
 
   it('two swarms with one id, until one is left', async () => {
@@ -221,7 +221,7 @@ describe('alarms, on SIMULATED engines', () => {
   });
 
   it('a webhook that is narrowed down tells its log of before to nobody who sees less', async () => {
-    const { webhooks } = await system.ask('{ webhooks { id name } }');
+    const { webhooks } = await system.graphql('{ webhooks { id name } }');
     const { id } = webhooks.find(({ name }: any) => name === 'all');
     const tomorrow = new Date(Date.now() + 86_400_000).toISOString().replace('Z', '+00:00');
     for (const of of [cluster, 'elsewhere', null])
@@ -242,7 +242,7 @@ describe('alarms, on SIMULATED engines', () => {
       'query($id: ID!) { webhook(id: $id) { deliveries(first: 100) { edges { node { id type } } } } }';
     const typesOf = (answer: any): string[] =>
       answer.webhook.deliveries.edges.map(({ node }: any) => node.type);
-    const all = await system.ask(read, { id });
+    const all = await system.graphql(read, { id });
     const seen = typesOf(await system.as(made.payload.key)(read, { id }));
     expect(typesOf(all)).toContain('audit.available');
     expect(seen).toContain('node.down');

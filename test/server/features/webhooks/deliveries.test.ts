@@ -6,7 +6,7 @@ import { engines, enginesLabel } from '../../../support/engines.ts';
 import { waitForAgents } from '../../../support/operations.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { type System, startSystem } from '../../../support/system.ts';
-import { readHistory } from '../../../support/transcript.ts';
+import { readAuditRecords } from '../../../support/transcript.ts';
 import { until } from '../../../support/until.ts';
 import { type Receiver, secretOfAddress, startReceiver, verified } from './receiver.ts';
 
@@ -50,7 +50,7 @@ describe(`deliveries (${enginesLabel})`, () => {
   const deliveryFields =
     'id type state body nextAttemptAt endedAt attempts { status error durationMs } webhook { name }';
   const deliveries = async (of = id, state: string[] | null = null): Promise<Record<string, any>[]> => {
-    const { webhook } = await system.ask(
+    const { webhook } = await system.graphql(
       `query($id: ID!, $state: [WebhookDeliveryState!]) { webhook(id: $id) { deliveries(state: $state) { edges { node { ${deliveryFields} } } } } }`,
       { id: of, state },
     );
@@ -58,7 +58,7 @@ describe(`deliveries (${enginesLabel})`, () => {
   };
   const webhook = async () =>
     (
-      await system.ask(
+      await system.graphql(
         'query($id: ID!) { webhook(id: $id) { disabledAt disabledReason failingSince secretsUntil host } }',
         {
           id,
@@ -87,7 +87,7 @@ describe(`deliveries (${enginesLabel})`, () => {
       return delivery;
     } finally {
       await agent.start();
-      await waitForAgents(system.ask);
+      await waitForAgents(system.graphql);
       await until(
         () => witness.received.slice(witnessed).some(({ body }) => body.type === 'agent.back'),
         'the end of the alarm is delivered',
@@ -108,7 +108,7 @@ describe(`deliveries (${enginesLabel})`, () => {
     const got = at(came(tested.payload.delivery.id), 0);
     expect(verified(secret, got)).toMatchObject({ type: 'webhook.test', data: { version: 1, alarm: null } });
     expect(got.text).toBe(tested.payload.delivery.body);
-    const history = JSON.stringify(await readHistory(system.ask));
+    const history = JSON.stringify(await readAuditRecords(system.graphql));
     expect(history).toContain('createWebhook');
     expect(history).toContain(`127.0.0.1:${receiver.port}`);
     expect(history).not.toContain(secretOfAddress);
@@ -176,11 +176,11 @@ describe(`deliveries (${enginesLabel})`, () => {
     );
     // By state, and page by page.
     expect((await deliveries(id, ['PENDING'])).map((each) => each.id)).toEqual([]);
-    const { webhook: page } = await system.ask(
+    const { webhook: page } = await system.graphql(
       'query($id: ID!) { webhook(id: $id) { deliveries(first: 1) { edges { node { id } } pageInfo { hasNextPage endCursor } } } }',
       { id },
     );
-    const { webhook: next } = await system.ask(
+    const { webhook: next } = await system.graphql(
       'query($id: ID!, $after: String) { webhook(id: $id) { deliveries(first: 1, after: $after) { edges { node { id } } } } }',
       { id, after: page.deliveries.pageInfo.endCursor },
     );
@@ -214,7 +214,7 @@ describe(`deliveries (${enginesLabel})`, () => {
     await seen;
     await receiver.open();
     await perform('deleteWebhook', { id: fast.payload.webhook.id });
-    expect((await system.ask('{ webhooks { name } }')).webhooks).toEqual([
+    expect((await system.graphql('{ webhooks { name } }')).webhooks).toEqual([
       { name: 'pager' },
       { name: 'witness' },
     ]);
@@ -225,7 +225,9 @@ describe(`deliveries (${enginesLabel})`, () => {
     const gone = await alarm('FAILED');
     expect(gone.attempts.map(({ status }: any) => status)).toEqual([410]);
     expect(await webhook()).toMatchObject({ disabledReason: 'GONE', disabledAt: expect.any(String) });
-    const [record] = (await readHistory(system.ask)).filter(({ action }) => action === 'webhookDisabled');
+    const [record] = (await readAuditRecords(system.graphql)).filter(
+      ({ action }) => action === 'webhookDisabled',
+    );
     expect(record).toMatchObject({
       phase: 'OBSERVED',
       actor: { kind: 'SYSTEM' },
@@ -258,7 +260,9 @@ describe(`deliveries (${enginesLabel})`, () => {
     receiver.answer(503);
     await alarm('FAILED');
     expect(await webhook()).toMatchObject({ disabledReason: 'FAILING' });
-    const records = (await readHistory(system.ask)).filter(({ action }) => action === 'webhookDisabled');
+    const records = (await readAuditRecords(system.graphql)).filter(
+      ({ action }) => action === 'webhookDisabled',
+    );
     expect(records.map(({ input }) => input.reason)).toEqual(expect.arrayContaining(['GONE', 'FAILING']));
     await perform('updateWebhook', { id, enabled: true, url: other.url });
     expect(await webhook()).toMatchObject({ disabledAt: null, host: `127.0.0.1:${other.port}` });
@@ -279,7 +283,7 @@ describe(`deliveries (${enginesLabel})`, () => {
 
   it('the hundred and first is refused', async () => {
     const make = (name: string) => perform('createWebhook', { name, url: other.url, alarms: ['NODE_DOWN'] });
-    const { webhooks } = await system.ask('{ webhooks { id } }');
+    const { webhooks } = await system.graphql('{ webhooks { id } }');
     for (let count = webhooks.length; count < 100; count += 1) await make(`filler ${count}`);
     expect(await make('one too many')).toMatchObject({ state: 'REFUSED', failure: { code: 'TOO_MANY' } });
   });

@@ -163,7 +163,7 @@ describe('receivers, on no engines', () => {
       await system.server.stop();
       rmSync(join(system.dir, 'data', 'server-key.pem'));
       await system.server.start();
-      const { webhooks } = await system.ask('{ webhooks { id name url host } }');
+      const { webhooks } = await system.graphql('{ webhooks { id name url host } }');
       const tls = webhooks.find(({ name }: any) => name === 'tls');
       expect(tls).toMatchObject({ url: null, host: expect.stringContaining('127.0.0.2:') });
       expect(await perform('testWebhook', { id: tls.id })).toMatchObject({
@@ -182,7 +182,7 @@ describe('receivers, on no engines', () => {
   it('the message has the fields that the page shows, in their order', async () => {
     const message =
       readSnippets('docs/monitoring.md').find(({ language }) => language === 'json')?.text ?? '';
-    const { webhooks } = await system.ask('{ webhooks { deliveries { edges { node { body } } } } }');
+    const { webhooks } = await system.graphql('{ webhooks { deliveries { edges { node { body } } } } }');
     const { body } = webhooks.flatMap(({ deliveries }: any) => deliveries.edges)[0].node;
     const [shown, real] = [JSON.parse(message), JSON.parse(body)];
     expect(Object.keys(shown)).toEqual(Object.keys(real));

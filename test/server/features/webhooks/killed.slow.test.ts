@@ -46,7 +46,7 @@ describe('servers killed with an alarm under way, on SIMULATED engines', () => {
     await system.server.stop();
     env.SKEP_FAILPOINTS = `${place}=kill@1`;
     await system.server.start();
-    await waitForAgents(system.ask);
+    await waitForAgents(system.graphql);
     const killed = system.server.whenEnded();
     await host.kill9();
     expect(await killed).toMatchObject({ signal: 'SIGKILL' });
@@ -63,13 +63,13 @@ describe('servers killed with an alarm under way, on SIMULATED engines', () => {
     expect(up.body.data.alarm).toEqual(down.body.data.alarm);
     for (const each of news()) verified(secret, each);
     expect([...new Set(news().map(({ id }) => id))]).toEqual([down.id, up.id]);
-    const { webhooks } = await system.ask(
+    const { webhooks } = await system.graphql(
       '{ webhooks { deliveries(first: 2) { edges { node { id state } } } } }',
     );
     await until(
       async () =>
-        (await system.ask('{ webhooks { deliveries(first: 2) { edges { node { state } } } } }')).webhooks[0]
-          .deliveries.edges[0].node.state === 'SUCCEEDED',
+        (await system.graphql('{ webhooks { deliveries(first: 2) { edges { node { state } } } } }'))
+          .webhooks[0].deliveries.edges[0].node.state === 'SUCCEEDED',
       'both are on record',
     );
     expect(webhooks[0].deliveries.edges.map(({ node }: any) => node.id)).toEqual([up.id, down.id]);

@@ -88,7 +88,7 @@ describe('what is kept of deliveries, on no engines', () => {
       async () => (await count(`"id" LIKE 'f-broken-%' AND "tries" = 2`)) === broken.length,
       'each was tried, and that is written',
     );
-    const { webhook } = await system.ask(
+    const { webhook } = await system.graphql(
       'query($id: ID!) { webhook(id: $id) { deliveries(first: 100, state: [PENDING]) { edges { node { id attempts { error } } } } } }',
       { id },
     );

@@ -63,7 +63,7 @@ describe(`webhooks (${enginesLabel})`, () => {
       state: 'REFUSED',
       failure: { code: 'NOT_FOUND' },
     });
-    const { webhooks } = await system.ask('{ webhooks { id } }');
+    const { webhooks } = await system.graphql('{ webhooks { id } }');
     expect(webhooks).toEqual([]);
   });
 
@@ -116,7 +116,7 @@ describe(`webhooks (${enginesLabel})`, () => {
 
   it('a key for some clusters learns of the others that a name is taken, and nothing else', async () => {
     const { payload } = await perform('createApiKey', { name: 'some', role: 'ADMIN', clusters: [cluster] });
-    const [pager] = (await system.ask('{ webhooks { id name } }')).webhooks;
+    const [pager] = (await system.graphql('{ webhooks { id name } }')).webhooks;
     const asScoped = createPerform(system.server.url, payload.key);
     const url = 'https://receiver.example';
     const taken = await asScoped('createWebhook', input({ url, clusters: [cluster] }));

@@ -69,7 +69,7 @@ describe(`preflight (${enginesLabel})`, () => {
     expect(payload.readiness).toMatchObject({ ready: isReal });
     expect(payload.readiness.hosts.map(({ name: of }: { name: string }) => of)).toEqual([name(a), name(b)]);
     for (const host of payload.readiness.hosts) expect(Math.abs(host.clockAheadMs)).toBeLessThan(1_000);
-    const { operation } = await system.ask(
+    const { operation } = await system.graphql(
       `query($id: ID!) { operation(id: $id) { readiness { ${readinessFields} } } }`,
       { id },
     );

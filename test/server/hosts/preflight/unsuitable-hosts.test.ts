@@ -23,7 +23,7 @@ const join = (index: number, more: Record<string, unknown> = {}) => {
   });
 };
 const swarmOf = async (index: number): Promise<Record<string, any>> => {
-  const { host } = await system.ask('query($id: ID!) { host(id: $id) { swarm { localState error } } }', {
+  const { host } = await system.graphql('query($id: ID!) { host(id: $id) { swarm { localState error } } }', {
     id: member(index).hostId,
   });
   return host.swarm ?? {};
@@ -195,6 +195,8 @@ it('an engine with nftables gets a warning, and decides itself whether it takes 
   expect(await perform('initCluster', { host: hostId, name: 'second' })).toMatchObject({
     state: 'SUCCEEDED',
   });
-  const { host } = await system.ask('query($id: ID!) { host(id: $id) { swarm { error } } }', { id: hostId });
+  const { host } = await system.graphql('query($id: ID!) { host(id: $id) { swarm { error } } }', {
+    id: hostId,
+  });
   expect(host.swarm.error).toBeNull();
 });

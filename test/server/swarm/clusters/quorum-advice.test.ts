@@ -17,7 +17,7 @@ const adviceWith = async (...words: string[]): Promise<string> => {
   let last = '';
   return until(
     async () => {
-      const answer = await system.ask('query($id: ID!) { cluster(id: $id) { quorum { advice } } }', {
+      const answer = await system.graphql('query($id: ID!) { cluster(id: $id) { quorum { advice } } }', {
         id: cluster,
       });
       last = answer.cluster.quorum.advice ?? '';
@@ -34,7 +34,7 @@ const nodeId = async ({ host }: Member): Promise<string> =>
 const isWell = () =>
   until(
     async () =>
-      (await system.ask('query($id: ID!) { cluster(id: $id) { quorum { advice } } }', { id: cluster }))
+      (await system.graphql('query($id: ID!) { cluster(id: $id) { quorum { advice } } }', { id: cluster }))
         .cluster.quorum.advice === null,
     'all is well',
     60_000,

@@ -11,7 +11,7 @@ import {
 } from '../../../support/operations.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { type Member, type System, startSystem } from '../../../support/system.ts';
-import { readHistory } from '../../../support/transcript.ts';
+import { readAuditRecords } from '../../../support/transcript.ts';
 import { until } from '../../../support/until.ts';
 
 describe(`rotating the root CA (${enginesLabel})`, () => {
@@ -23,18 +23,18 @@ describe(`rotating the root CA (${enginesLabel})`, () => {
 
   const clusterIs = async () =>
     (
-      await system.ask(
+      await system.graphql(
         '{ clusters { caDigest rootRotationInProgress joinTokens { role fingerprint rotatedAt } watcher { stale } } }',
       )
     ).clusters[0];
   const progressOf = async (id: string) =>
-    (await system.ask('query($id: ID!) { operation(id: $id) { progress { done total unit } } }', { id }))
+    (await system.graphql('query($id: ID!) { operation(id: $id) { progress { done total unit } } }', { id }))
       .operation.progress;
   const workerIs = (state: string) =>
     until(
       async () => {
         const nodes = await api.nodes();
-        const seen = await system.ask('{ nodes { edges { node { hostname status { state } } } } }');
+        const seen = await system.graphql('{ nodes { edges { node { hostname status { state } } } } }');
         const mine = seen.nodes.edges.find(({ node }: any) => node.hostname === worker.host.hostname);
         return (
           nodes[worker.host.hostname].Status.State === state && mine.node.status.state === state.toUpperCase()
@@ -83,7 +83,7 @@ describe(`rotating the root CA (${enginesLabel})`, () => {
       expect(Date.parse(rotatedAt)).toBeGreaterThan(Date.parse(done.startedAt));
     }
     await isNotChanged();
-    const [, outcome] = await readHistory(system.ask, { operation: done.id });
+    const [, outcome] = await readAuditRecords(system.graphql, { operation: done.id });
     expect(outcome?.changes).toEqual([
       { path: `${cluster}.caDigest`, old: before.caDigest, new: after.caDigest },
     ]);
@@ -98,9 +98,9 @@ describe(`rotating the root CA (${enginesLabel})`, () => {
     expect((await clusterIs()).rootRotationInProgress).toBe(false);
 
     const begun = await system.withFrozenClock(async () => {
-      const begun = await startOperation(system.ask, 'rotateCA', { cluster, deadlineSeconds: 1 });
+      const begun = await startOperation(system.graphql, 'rotateCA', { cluster, deadlineSeconds: 1 });
       const waiting = await until(async () => {
-        const operation = await readOperation(system.ask, begun.id);
+        const operation = await readOperation(system.graphql, begun.id);
         const step = operation.steps.find(({ name }: any) => name === 'await certificates');
         return step?.detail?.includes(worker.host.hostname) && operation;
       }, 'it says what it waits for');
@@ -108,7 +108,7 @@ describe(`rotating the root CA (${enginesLabel})`, () => {
       expect((await progressOf(begun.id)).total).toBe(2);
       return begun;
     });
-    const done = await waitForOperation(system.ask, begun.id);
+    const done = await waitForOperation(system.graphql, begun.id);
     expect(done).toMatchObject({ state: 'FAILED', failure: { code: 'CA_ROTATION_BLOCKED' } });
     expect(done.failure.message).toContain(worker.host.hostname);
     expect(done.warnings).toMatchObject([{ code: 'JOIN_TOKENS_CHANGE' }, blocked]);
@@ -118,13 +118,13 @@ describe(`rotating the root CA (${enginesLabel})`, () => {
 
   it('asked for again it begins no second rotation, waits for the first, and can be left', async () => {
     const { Spec } = await api.get('/swarm');
-    const begun = await startOperation(system.ask, 'rotateCA', { cluster, deadlineSeconds: 600 });
+    const begun = await startOperation(system.graphql, 'rotateCA', { cluster, deadlineSeconds: 600 });
     await until(
-      async () => (await readOperation(system.ask, begun.id)).steps.some(({ detail }: any) => detail),
+      async () => (await readOperation(system.graphql, begun.id)).steps.some(({ detail }: any) => detail),
       'it waits',
     );
     await perform('cancelOperation', { id: begun.id });
-    const done = await waitForOperation(system.ask, begun.id);
+    const done = await waitForOperation(system.graphql, begun.id);
     expect(done.state).toBe('CANCELLED');
     expect(done.warnings.map(({ code }: any) => code)).toEqual(
       expect.arrayContaining(['CA_ROTATION_RUNNING', 'CA_ROTATION_GOES_ON']),
@@ -145,7 +145,7 @@ describe(`rotating the root CA (${enginesLabel})`, () => {
     );
     expect(after.rootRotationInProgress).toBe(false);
     await isNotChanged();
-    const records = await readHistory(system.ask, { phase: ['OBSERVED'] });
+    const records = await readAuditRecords(system.graphql, { phase: ['OBSERVED'] });
     expect(records.at(-1)).toMatchObject({ action: 'caRotated', actor: { kind: 'SYSTEM' } });
     expect(
       records
@@ -160,15 +160,15 @@ describe(`rotating the root CA (${enginesLabel})`, () => {
     await worker.host.kill9();
     await workerIs('down');
     const { Spec, TLSInfo } = await api.get('/swarm');
-    const begun = await startOperation(system.ask, 'rotateCA', { cluster });
+    const begun = await startOperation(system.graphql, 'rotateCA', { cluster });
     await until(async () => (await api.get('/swarm')).RootRotationInProgress, 'the rotation is begun');
     await system.server.kill9();
     // It ends while nobody looks: the new root is there before the server is.
     await worker.host.start();
     await until(async () => !(await api.get('/swarm')).RootRotationInProgress, 'it ends', 60_000);
     await system.server.start();
-    await waitForAgents(system.ask);
-    const done = await waitForOperation(system.ask, begun.id);
+    await waitForAgents(system.graphql);
+    const done = await waitForOperation(system.graphql, begun.id);
     expect(done).toMatchObject({ state: 'SUCCEEDED', failure: null });
     const swarm = await api.get('/swarm');
     expect(swarm.Spec.CAConfig.ForceRotate).toBe(Spec.CAConfig.ForceRotate + 1);
@@ -178,7 +178,7 @@ describe(`rotating the root CA (${enginesLabel})`, () => {
 
   it('a rotation by somebody else is EXTERNAL, and the cluster is not the pinned one any more', async () => {
     await workerIs('ready');
-    const seen = await readHistory(system.ask, { phase: ['OBSERVED'] });
+    const seen = await readAuditRecords(system.graphql, { phase: ['OBSERVED'] });
     expect(seen.filter(({ actor }) => actor.kind === 'EXTERNAL')).toEqual([]);
     const { caDigest } = await clusterIs();
     const { Spec, Version } = await api.get('/swarm');
@@ -187,7 +187,7 @@ describe(`rotating the root CA (${enginesLabel})`, () => {
     await until(async () => (await clusterIs()).caDigest !== caDigest, 'another root is seen', 60_000);
     const refused = await perform('rotateCA', { cluster });
     expect(refused).toMatchObject({ state: 'REFUSED', failure: { code: 'CLUSTER_CHANGED' } });
-    const records = await readHistory(system.ask, { phase: ['OBSERVED'] });
+    const records = await readAuditRecords(system.graphql, { phase: ['OBSERVED'] });
     const changed = records.flatMap(({ actor, changes }) =>
       actor.kind === 'EXTERNAL' ? changes.map(({ path }: any) => path) : [],
     );

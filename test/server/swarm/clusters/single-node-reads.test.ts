@@ -34,7 +34,7 @@ afterEach(async () => {
 });
 
 const valuesShown = async (): Promise<Record<string, number>> => {
-  const { nodes } = await server.ask('{ nodes { edges { node { id labels { key value } } } } }');
+  const { nodes } = await server.graphql('{ nodes { edges { node { id labels { key value } } } } }');
   return Object.fromEntries(
     nodes.edges.map(({ node }: { node: { id: string; labels: { value: string }[] } }) => [
       node.id,
@@ -150,7 +150,7 @@ test('who is no manager that the cluster lists is not believed', async () => {
   }, 5);
   try {
     await until(async () => Object.keys(await valuesShown()).length === nodeIds.length, 'the first list');
-    const { adoptCluster } = await server.ask(
+    const { adoptCluster } = await server.graphql(
       `mutation { adoptCluster(input: { cluster: "${clusterId}" }) { state failure { message } } }`,
     );
     expect(adoptCluster).toMatchObject({ state: 'SUCCEEDED' });

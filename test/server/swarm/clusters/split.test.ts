@@ -51,7 +51,7 @@ describe(`a split cluster (${enginesLabel})`, () => {
     system = await startSystem({ processes: 'server', engines, hosts: 3 });
     perform = createPerform(system.server.url, system.server.adminKey);
     cluster = await system.formSwarm({ managers: 3 });
-    await clusterIs(system.ask, cluster, 'HEALTHY');
+    await clusterIs(system.graphql, cluster, 'HEALTHY');
   });
   afterAll(() => system?.stop());
 
@@ -68,13 +68,13 @@ describe(`a split cluster (${enginesLabel})`, () => {
       'it has no leader',
       60_000,
     );
-    expect((await readCluster(system.ask, cluster)).state).not.toBe('SPLIT');
+    expect((await readCluster(system.graphql, cluster)).state).not.toBe('SPLIT');
   });
 
   it('is told when the one that was cut off is begun anew by hand', async () => {
     const forced = await api(0).post('/swarm/init', { ListenAddr: '0.0.0.0:2377', ForceNewCluster: true });
     expect(forced.status).toBe(200);
-    const split = await clusterIs(system.ask, cluster, 'SPLIT');
+    const split = await clusterIs(system.graphql, cluster, 'SPLIT');
     for (const member of [0, 1, 2]) expect(split.quorum.advice).toContain(name(member));
     expect(split.quorum.advice).toMatch(/Keep the two apart until all its hosts have left/);
   });
@@ -99,9 +99,9 @@ describe(`a split cluster (${enginesLabel})`, () => {
   it('stays so after a restart of the server', async () => {
     await system.server.kill9();
     await system.server.start();
-    expect((await readCluster(system.ask, cluster)).state).toBe('SPLIT');
+    expect((await readCluster(system.graphql, cluster)).state).toBe('SPLIT');
     await until(async () => {
-      const { hosts } = await system.ask('{ hosts { edges { node { status } } } }');
+      const { hosts } = await system.graphql('{ hosts { edges { node { status } } } }');
       return hosts.edges.every(({ node }: any) => node.status === 'CONNECTED');
     }, 'the agents are back');
   });
@@ -114,7 +114,7 @@ describe(`a split cluster (${enginesLabel})`, () => {
       state: 'SUCCEEDED',
     });
     await at(system.members, 0).host.heal();
-    const one = await clusterIs(system.ask, cluster, 'AT_RISK');
+    const one = await clusterIs(system.graphql, cluster, 'AT_RISK');
     expect(one.quorum).toMatchObject({ managers: 3, reachable: 2 });
     const nodes = [(await api(1).nodes())[name(0)].ID];
     await until(

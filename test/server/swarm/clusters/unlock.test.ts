@@ -10,7 +10,7 @@ import { engines, enginesLabel } from '../../../support/engines.ts';
 import { startOperation, waitForAgents, waitForOperation } from '../../../support/operations.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { type Member, type System, startSystem } from '../../../support/system.ts';
-import { readHistory } from '../../../support/transcript.ts';
+import { readAuditRecords } from '../../../support/transcript.ts';
 import { until } from '../../../support/until.ts';
 
 const wrong = `SWMKEY-1-${'A'.repeat(43)}`;
@@ -31,13 +31,13 @@ describe(`unlocking managers (${enginesLabel})`, () => {
   const stateOf = async (n: number) => (await api(n).get('/info')).Swarm;
   const hostOf = async (n: number) =>
     (
-      await system.ask('query($id: ID!) { host(id: $id) { swarm { localState nodeId } } }', {
+      await system.graphql('query($id: ID!) { host(id: $id) { swarm { localState nodeId } } }', {
         id: member(n).hostId,
       })
     ).host;
   const clusterIs = async () =>
     (
-      await system.ask(
+      await system.graphql(
         'query($id: ID!) { cluster(id: $id) { state watcher { trouble stale } quorum { advice reachable } } }',
         { id: cluster },
       )
@@ -88,7 +88,7 @@ describe(`unlocking managers (${enginesLabel})`, () => {
   afterAll(() => system?.stop());
 
   it('what is no unlock key is bad input, is not told again, and is not on record', async () => {
-    const before = await readHistory(system.ask);
+    const before = await readAuditRecords(system.graphql);
     const error = await perform.error('unlockHosts', { hosts: [member(1).hostId], unlockKey: 'opensesame' });
     expect(error.code).toBe('BAD_USER_INPUT');
     expect(error.message).not.toContain('opensesame');
@@ -96,7 +96,7 @@ describe(`unlocking managers (${enginesLabel})`, () => {
     expect(other.state).toBe('SUCCEEDED');
     const two = await perform.error('unlockHosts', { hosts: [member(1).hostId, member(3).hostId] });
     expect(two.code).toBe('BAD_USER_INPUT');
-    expect(await readHistory(system.ask)).toHaveLength(before.length + 2);
+    expect(await readAuditRecords(system.graphql)).toHaveLength(before.length + 2);
   });
 
   it('a locked manager shows as such, and nothing that needs its engine is begun', async () => {
@@ -122,7 +122,7 @@ describe(`unlocking managers (${enginesLabel})`, () => {
     });
     expect(done.steps.map(({ target }: any) => target)).toEqual([member(1).hostId, member(1).hostId]);
     expect(await stateOf(1)).toMatchObject({ LocalNodeState: 'active', NodeID });
-    const phases = (await readHistory(system.ask, { operation: done.id })).map(({ phase }) => phase);
+    const phases = (await readAuditRecords(system.graphql, { operation: done.id })).map(({ phase }) => phase);
     expect(phases).toEqual(['INTENT', 'SECRET_READ', 'OUTCOME']);
   });
 
@@ -150,7 +150,7 @@ describe(`unlocking managers (${enginesLabel})`, () => {
     const done = await unlock(given);
     expect(done).toMatchObject({ state: 'SUCCEEDED', failure: null });
     expect(await unlock(given)).toMatchObject({ id: done.id });
-    const [intent, ...others] = await readHistory(system.ask, { operation: done.id });
+    const [intent, ...others] = await readAuditRecords(system.graphql, { operation: done.id });
     expect(intent?.input).toMatchObject({ hosts: [member(2).hostId], unlockKey: '[redacted]' });
     expect(others.map(({ phase }) => phase)).toEqual(['OUTCOME']);
     await reachable(3);
@@ -204,15 +204,15 @@ describe(`unlocking managers (${enginesLabel})`, () => {
     const sent = (): number =>
       listJournaledCommands([member(1)]).filter(({ kind }) => kind === 'UnlockSwarm').length;
     const before = sent();
-    const operation = await startOperation(system.ask, 'unlockHosts', {
+    const operation = await startOperation(system.graphql, 'unlockHosts', {
       hosts: [member(1).hostId],
       unlockKey: UnlockKey,
     });
     await until(() => sent() > before, 'the agent has it');
     await system.server.kill9();
     await system.server.start();
-    await waitForAgents(system.ask);
-    const done = await waitForOperation(system.ask, operation.id);
+    await waitForAgents(system.graphql);
+    const done = await waitForOperation(system.graphql, operation.id);
     expect(['SUCCEEDED', 'FAILED']).toContain(done.state);
     if (done.state === 'FAILED') expect(done.failure.code).toBe('INTERRUPTED');
     else expect((await stateOf(1)).LocalNodeState).toBe('active');
@@ -220,8 +220,8 @@ describe(`unlocking managers (${enginesLabel})`, () => {
 
   it('no given key is in any file that the server or an agent keeps or writes, nor is it told again', async () => {
     const told = JSON.stringify([
-      await readHistory(system.ask),
-      await system.ask(
+      await readAuditRecords(system.graphql),
+      await system.graphql(
         '{ operations(first: 100) { edges { node { failure { message hint } steps { name detail } warnings { message } } } } }',
       ),
     ]);
@@ -238,7 +238,7 @@ describe(`unlocking managers (${enginesLabel})`, () => {
   });
 
   it('the audit has nothing EXTERNAL', async () => {
-    const seen = await readHistory(system.ask, { phase: ['OBSERVED'] });
+    const seen = await readAuditRecords(system.graphql, { phase: ['OBSERVED'] });
     expect(seen.filter(({ actor }) => actor.kind === 'EXTERNAL')).toEqual([]);
   });
 });

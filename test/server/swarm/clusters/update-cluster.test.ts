@@ -5,7 +5,7 @@ import { engines, enginesLabel } from '../../../support/engines.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { subscribeSse } from '../../../support/sse.ts';
 import { type System, startSystem } from '../../../support/system.ts';
-import { readHistory } from '../../../support/transcript.ts';
+import { readAuditRecords } from '../../../support/transcript.ts';
 import { until } from '../../../support/until.ts';
 
 describe(`the spec of a swarm (${enginesLabel})`, () => {
@@ -17,7 +17,7 @@ describe(`the spec of a swarm (${enginesLabel})`, () => {
   const specOf = async () => (await api.get('/swarm')).Spec;
   const clusterIs = async () =>
     (
-      await system.ask(
+      await system.graphql(
         '{ clusters { settings { autolock certificateExpirySeconds heartbeatPeriodSeconds taskHistoryLimit snapshotInterval keepOldSnapshots } unlockKey { fingerprint rotatedAt revealedAt seenAt } reminders { code hint since due } } }',
       )
     ).clusters[0];
@@ -33,7 +33,7 @@ describe(`the spec of a swarm (${enginesLabel})`, () => {
   afterAll(() => system?.stop());
 
   it('what Docker takes from nobody is bad input, says why, and is not on record', async () => {
-    const before = [await readHistory(system.ask), await specOf()];
+    const before = [await readAuditRecords(system.graphql), await specOf()];
     for (const [input, words] of [
       [{}, 'has no setting to change'],
       [{ certificateExpirySeconds: 3_599 }, 'certificateExpirySeconds: must be at least 3600'],
@@ -45,7 +45,7 @@ describe(`the spec of a swarm (${enginesLabel})`, () => {
       const error = await perform.error('updateCluster', { cluster, ...input });
       expect(error).toMatchObject({ code: 'BAD_USER_INPUT', message: expect.stringContaining(words) });
     }
-    expect([await readHistory(system.ask), await specOf()]).toEqual(before);
+    expect([await readAuditRecords(system.graphql), await specOf()]).toEqual(before);
   });
 
   it('changes what is given, in Docker’s units, and leaves the rest as it is', async () => {
@@ -77,7 +77,7 @@ describe(`the spec of a swarm (${enginesLabel})`, () => {
       snapshotInterval: 10_000,
       keepOldSnapshots: 0,
     });
-    const [intent, outcome] = await readHistory(system.ask, { operation: done.id });
+    const [intent, outcome] = await readAuditRecords(system.graphql, { operation: done.id });
     expect(intent).toMatchObject({ phase: 'INTENT', reason: 'house rules' });
     expect(outcome).toMatchObject({ phase: 'OUTCOME', outcome: 'SUCCEEDED' });
     expect([...(outcome?.changes ?? [])].sort((a: any, b: any) => (a.path < b.path ? -1 : 1))).toEqual([
@@ -92,7 +92,7 @@ describe(`the spec of a swarm (${enginesLabel})`, () => {
     const done = await perform('updateCluster', { cluster, taskHistoryLimit: 3 });
     expect(done.state).toBe('SUCCEEDED');
     expect((await api.get('/swarm')).Version).toEqual(Version);
-    const [, outcome] = await readHistory(system.ask, { operation: done.id });
+    const [, outcome] = await readAuditRecords(system.graphql, { operation: done.id });
     expect(outcome?.changes).toEqual([]);
   });
 
@@ -142,11 +142,9 @@ describe(`the spec of a swarm (${enginesLabel})`, () => {
     const told = await perform('revealUnlockKey', { cluster, reason: 'for the safe' });
     const { UnlockKey } = await api.get('/swarm/unlockkey');
     expect(told.payload.unlockKey).toBe(UnlockKey);
-    expect((await readHistory(system.ask, { operation: told.id })).map(({ phase }) => phase)).toEqual([
-      'INTENT',
-      'SECRET_READ',
-      'OUTCOME',
-    ]);
+    expect(
+      (await readAuditRecords(system.graphql, { operation: told.id })).map(({ phase }) => phase),
+    ).toEqual(['INTENT', 'SECRET_READ', 'OUTCOME']);
     const revealed = (await clusterIs()).unlockKey;
     expect(revealed).toMatchObject({ fingerprint: first.fingerprint, revealedAt: expect.any(String) });
 
@@ -167,7 +165,7 @@ describe(`the spec of a swarm (${enginesLabel})`, () => {
 
   it('a key that somebody else rotates is told as an event, and as EXTERNAL by its digest', async () => {
     const { fingerprint } = (await clusterIs()).unlockKey;
-    const { eventCursor } = await system.ask('{ eventCursor }');
+    const { eventCursor } = await system.graphql('{ eventCursor }');
     const heard = subscribeSse(
       system.server.url,
       system.server.adminKey,
@@ -185,7 +183,7 @@ describe(`the spec of a swarm (${enginesLabel})`, () => {
     heard.stop();
     const change = event.changes.find(({ path }: any) => path === 'unlockKey');
     expect(change).toMatchObject({ old: fingerprint, new: (await clusterIs()).unlockKey.fingerprint });
-    const records = await readHistory(system.ask, { phase: ['OBSERVED'] });
+    const records = await readAuditRecords(system.graphql, { phase: ['OBSERVED'] });
     const { UnlockKey } = await api.get('/swarm/unlockkey');
     expect(records.at(-1)).toMatchObject({
       action: 'swarmChanged',
@@ -196,7 +194,7 @@ describe(`the spec of a swarm (${enginesLabel})`, () => {
   });
 
   it('what Skep did is nobody else’s: EXTERNAL is what was done by hand alone', async () => {
-    const seen = await readHistory(system.ask, { phase: ['OBSERVED'] });
+    const seen = await readAuditRecords(system.graphql, { phase: ['OBSERVED'] });
     const changed = seen.flatMap(({ actor, changes }) =>
       actor.kind === 'EXTERNAL' ? changes.map(({ path }: any) => path) : [],
     );

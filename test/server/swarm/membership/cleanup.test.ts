@@ -17,7 +17,7 @@ describe('clean-up, on SIMULATED engines', () => {
   const idOf = async ({ host }: Member): Promise<string> =>
     (await createEngineApi(host).get('/info')).Swarm.NodeID;
   const cleanup = async (downForSeconds = 3_600): Promise<Record<string, any>[]> => {
-    const answer = await system.ask(
+    const answer = await system.graphql(
       'query($id: ID!, $seconds: Int) { cluster(id: $id) { cleanup(downForSeconds: $seconds) { kind since advice mutation node { id downSince } host { id } } } }',
       { id: cluster, seconds: downForSeconds },
     );
@@ -26,9 +26,12 @@ describe('clean-up, on SIMULATED engines', () => {
   const isDown = (id: string) =>
     until(
       async () => {
-        const { node } = await system.ask('query($id: NodeRef!) { node(ref: $id) { status { state } } }', {
-          id,
-        });
+        const { node } = await system.graphql(
+          'query($id: NodeRef!) { node(ref: $id) { status { state } } }',
+          {
+            id,
+          },
+        );
         return node?.status.state === 'DOWN';
       },
       `${id} is Down`,

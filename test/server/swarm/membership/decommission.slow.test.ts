@@ -174,14 +174,14 @@ describe('decommissionNodes, on SIMULATED engines', () => {
     // It comes back with a membership that nobody lists.
     await member(4).host.start();
     await until(async () => {
-      const { host } = await system.ask('query($id: ID!) { host(id: $id) { swarm { membership } } }', {
+      const { host } = await system.graphql('query($id: ID!) { host(id: $id) { swarm { membership } } }', {
         id: member(4).hostId,
       });
       return host.swarm?.membership === 'ORPHANED';
     }, 'its host is orphaned');
     await createEngineApi(member(4).host).post('/swarm/leave?force=1');
     await until(async () => {
-      const { host } = await system.ask('query($id: ID!) { host(id: $id) { swarm { membership } } }', {
+      const { host } = await system.graphql('query($id: ID!) { host(id: $id) { swarm { membership } } }', {
         id: member(4).hostId,
       });
       return host.swarm?.membership !== 'ORPHANED';
@@ -242,41 +242,45 @@ describe('decommissionNodes, on SIMULATED engines', () => {
     await member(3).agent.start();
     await createEngineApi(member(3).host).post('/swarm/leave?force=1');
     await until(async () => (await localState(member(3))) === 'inactive', 'it has left');
-    await waitForAgents(system.ask);
+    await waitForAgents(system.graphql);
   });
 
   it('goes on after the server was killed in any of its steps', async () => {
     for (const step of ['drain', 'demote', 'leave', 'await down', 'remove']) {
       await until(
         async () => {
-          const { host } = await system.ask('query($id: ID!) { host(id: $id) { swarm { localState } } }', {
-            id: member(4).hostId,
-          });
+          const { host } = await system.graphql(
+            'query($id: ID!) { host(id: $id) { swarm { localState } } }',
+            {
+              id: member(4).hostId,
+            },
+          );
           return host.swarm?.localState === 'INACTIVE';
         },
         'the host is free',
         30_000,
       );
       const id = await join(member(4), 'MANAGER');
-      const { id: operation } = await startOperation(system.ask, 'decommissionNodes', {
+      const { id: operation } = await startOperation(system.graphql, 'decommissionNodes', {
         cluster,
         nodes: [id],
       });
       await until(
-        async () => (await readOperation(system.ask, operation)).steps.some(({ name }: any) => name === step),
+        async () =>
+          (await readOperation(system.graphql, operation)).steps.some(({ name }: any) => name === step),
         `${step} is begun`,
         60_000,
       );
       await system.server.kill9();
       await system.server.start();
-      const done = await waitForOperation(system.ask, operation);
+      const done = await waitForOperation(system.graphql, operation);
       expect({ step, state: done.state, failure: done.failure }).toEqual({
         step,
         state: 'SUCCEEDED',
         failure: null,
       });
       expect(await listed(id)).toBe(false);
-      await waitForAgents(system.ask);
+      await waitForAgents(system.graphql);
     }
     expect(findCommandsStartedTwice(system.members)).toEqual([]);
   });
@@ -290,17 +294,19 @@ describe('decommissionNodes, on SIMULATED engines', () => {
     });
     await until(async () => (await listRunningTasks(manager, id)).length === 1, 'a task runs there');
     const done = await system.whileHolding('taskShutdown', async () => {
-      const { id: operation } = await startOperation(system.ask, 'decommissionNodes', {
+      const { id: operation } = await startOperation(system.graphql, 'decommissionNodes', {
         cluster,
         nodes: [id],
       });
       await until(
         async () =>
-          (await readOperation(system.ask, operation)).steps.some(({ name }: any) => name === 'await empty'),
+          (await readOperation(system.graphql, operation)).steps.some(
+            ({ name }: any) => name === 'await empty',
+          ),
         'it waits for its tasks',
       );
       await perform('cancelOperation', { id: operation });
-      return waitForOperation(system.ask, operation);
+      return waitForOperation(system.graphql, operation);
     });
     expect(done).toMatchObject({
       state: 'CANCELLED',
@@ -362,19 +368,21 @@ describe('decommissionNodes, on SIMULATED engines', () => {
   it('cancelled later it stops before its next step, and says how the node stands', async () => {
     const id = await idOf(member(4));
     const operation = await system.whileHolding('nodeDown', async () => {
-      const { id: operation } = await startOperation(system.ask, 'decommissionNodes', {
+      const { id: operation } = await startOperation(system.graphql, 'decommissionNodes', {
         cluster,
         nodes: [id],
       });
       await until(
         async () =>
-          (await readOperation(system.ask, operation)).steps.some(({ name }: any) => name === 'await down'),
+          (await readOperation(system.graphql, operation)).steps.some(
+            ({ name }: any) => name === 'await down',
+          ),
         'it has left',
       );
       await perform('cancelOperation', { id: operation });
       return operation;
     });
-    const done = await waitForOperation(system.ask, operation);
+    const done = await waitForOperation(system.graphql, operation);
     expect(done).toMatchObject({ state: 'CANCELLED' });
     expect(done.targets[0].failure.message).toContain('still listed');
     expect((await listNodes(manager)).find(({ ID }) => ID === id)?.Status.State).toBe('down');
@@ -386,8 +394,8 @@ describe('decommissionNodes, on SIMULATED engines', () => {
 
   it('leaves a history without a fault', async () => {
     // The service was made and removed by this test, without Skep.
-    const external = await readExternalChanges(system.ask);
+    const external = await readExternalChanges(system.graphql);
     expect(external.filter(({ targets }) => targets[0]?.kind !== 'SERVICE')).toEqual([]);
-    expect(await findAuditFaults(system.ask)).toEqual([]);
+    expect(await findAuditFaults(system.graphql)).toEqual([]);
   });
 });

@@ -33,7 +33,7 @@ describe(`dissolveCluster (${enginesLabel})`, () => {
     system = await startSystem({ processes: 'server', engines, hosts: 5 });
     perform = createPerform(system.server.url, system.server.adminKey);
     cluster = await system.formSwarm({ managers: 3 });
-    await clusterIs(system.ask, cluster, 'HEALTHY');
+    await clusterIs(system.graphql, cluster, 'HEALTHY');
   });
   afterAll(() => system?.stop());
 
@@ -49,7 +49,7 @@ describe(`dissolveCluster (${enginesLabel})`, () => {
   it('is refused while a member would not be told, and names it', async () => {
     await at(system.members, 4).agent.stop();
     await until(async () => {
-      const { host: seen } = await system.ask('query($id: ID!) { host(id: $id) { status } }', {
+      const { host: seen } = await system.graphql('query($id: ID!) { host(id: $id) { status } }', {
         id: host(4),
       });
       return seen.status === 'DISCONNECTED';
@@ -61,15 +61,15 @@ describe(`dissolveCluster (${enginesLabel})`, () => {
   });
 
   it('lets the workers leave first and the managers by force, also when the server is killed meanwhile', async () => {
-    const { id } = await startOperation(system.ask, 'dissolveCluster', { cluster, ...input });
+    const { id } = await startOperation(system.graphql, 'dissolveCluster', { cluster, ...input });
     await until(
       async () =>
-        (await readOperation(system.ask, id)).targets.some(({ state }: any) => state === 'SUCCEEDED'),
+        (await readOperation(system.graphql, id)).targets.some(({ state }: any) => state === 'SUCCEEDED'),
       'the first host has left',
     );
     await system.server.kill9();
     await system.server.start();
-    const done = await waitForOperation(system.ask, id);
+    const done = await waitForOperation(system.graphql, id);
     expect(done).toMatchObject({ state: 'SUCCEEDED', failure: null });
     expect(done.observedAt).not.toBeNull();
     expect(done.targets.map((target: any) => target.name)[0]).toBe(name(3));
@@ -79,20 +79,20 @@ describe(`dissolveCluster (${enginesLabel})`, () => {
     expect(leaves.map(({ args }) => args.force).sort()).toEqual([false, true, true, true]);
     expect(findCommandsStartedTwice(system.members)).toEqual([]);
 
-    const seen = await readCluster(system.ask, cluster);
+    const seen = await readCluster(system.graphql, cluster);
     expect(seen).toMatchObject({ state: 'DISSOLVED', nodes: { edges: [] } });
     expect(await perform('dissolveCluster', { cluster, ...input })).toMatchObject({
       state: 'REFUSED',
       failure: { code: 'NOT_FOUND' },
     });
-    expect(await readExternalChanges(system.ask)).toEqual([]);
-    expect(await findAuditFaults(system.ask)).toEqual([]);
+    expect(await readExternalChanges(system.graphql)).toEqual([]);
+    expect(await findAuditFaults(system.graphql)).toEqual([]);
   });
 
   it('leaves what had no agent ORPHANED, to leave by force', async () => {
     await at(system.members, 4).agent.start();
     await until(async () => {
-      const { host: seen } = await system.ask(
+      const { host: seen } = await system.graphql(
         'query($id: ID!) { host(id: $id) { status swarm { membership } } }',
         { id: host(4) },
       );

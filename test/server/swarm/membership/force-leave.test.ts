@@ -20,7 +20,7 @@ describe(`leaving by force (${enginesLabel})`, () => {
   const refused = (code: string, input: Record<string, unknown>) =>
     expectRefusal(system, perform, [api(0)], { mutation: 'leaveSwarm', code, input });
   const membershipOf = async (member: number): Promise<Record<string, any>> => {
-    const { host: seen } = await system.ask(
+    const { host: seen } = await system.graphql(
       'query($id: ID!) { host(id: $id) { swarm { localState membership } } }',
       { id: host(member) },
     );
@@ -31,7 +31,7 @@ describe(`leaving by force (${enginesLabel})`, () => {
     system = await startSystem({ engines, hosts: 3 });
     perform = createPerform(system.server.url, system.server.adminKey);
     cluster = await system.formSwarm({ managers: 3 });
-    await clusterIs(system.ask, cluster, 'HEALTHY');
+    await clusterIs(system.graphql, cluster, 'HEALTHY');
   });
   afterAll(() => system?.stop());
 
@@ -77,12 +77,12 @@ describe(`leaving by force (${enginesLabel})`, () => {
     // The server allows 30 seconds for an election, and they must not run out before the request arrives.
     await system.withFrozenClock(async () => {
       await at(system.members, 1).host.kill9();
-      await clusterIs(system.ask, cluster, 'NO_LEADER', 120_000);
+      await clusterIs(system.graphql, cluster, 'NO_LEADER', 120_000);
       await refused('NO_LEADER', { hosts: [host(0)], force: true });
     });
-    await clusterIs(system.ask, cluster, 'QUORUM_LOST', 120_000);
+    await clusterIs(system.graphql, cluster, 'QUORUM_LOST', 120_000);
     await refused('LAST_MANAGER', { hosts: [host(0)], force: true });
     await at(system.members, 1).host.start();
-    await clusterIs(system.ask, cluster, 'AT_RISK', 120_000);
+    await clusterIs(system.graphql, cluster, 'AT_RISK', 120_000);
   });
 });

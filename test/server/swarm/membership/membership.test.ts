@@ -6,7 +6,7 @@ import { engines, enginesLabel } from '../../../support/engines.ts';
 import { waitForOperation } from '../../../support/operations.ts';
 import { createPerform, type Perform, type PerformResult } from '../../../support/perform.ts';
 import { type Member, type System, startSystem } from '../../../support/system.ts';
-import { readHistory } from '../../../support/transcript.ts';
+import { readAuditRecords } from '../../../support/transcript.ts';
 import { until } from '../../../support/until.ts';
 
 describe(`membership (${enginesLabel})`, () => {
@@ -69,7 +69,7 @@ describe(`membership (${enginesLabel})`, () => {
     expect(done.targets[1].failure.message).toContain('listen address must be an IP address');
     expect((await swarmOf(third)).LocalNodeState).toBe('inactive');
     expect(Object.keys(await api.nodes()).sort()).toEqual([name(first), name(second)]);
-    const [, outcome] = await readHistory(system.ask, { operation: done.id });
+    const [, outcome] = await readAuditRecords(system.graphql, { operation: done.id });
     expect(outcome).toMatchObject({ outcome: 'FAILED', failure: { code: 'PARTIAL' } });
   });
 
@@ -182,7 +182,7 @@ describe(`membership (${enginesLabel})`, () => {
     const late = perform('leaveSwarm', { ...leave, reason: 'waits', waitSeconds: 110 });
     const isOnRecord = (action: string, why: string) =>
       until(
-        async () => (await readHistory(system.ask, { action })).some(({ reason }) => reason === why),
+        async () => (await readAuditRecords(system.graphql, { action })).some(({ reason }) => reason === why),
         `${action} is on record`,
       );
     await isOnRecord('leaveSwarm', 'waits');
@@ -196,7 +196,7 @@ describe(`membership (${enginesLabel})`, () => {
     expect(refused).toMatchObject({ state: 'REFUSED', failure: { code: 'NOT_IN_SWARM' }, steps: [] });
     expect(refused.failure.message).toContain(`node ${NodeID}`);
     expect(refused.failure.message).toContain(`node ${old}`);
-    expect(await waitForOperation(system.ask, open.id)).toMatchObject({ state: 'SUCCEEDED' });
+    expect(await waitForOperation(system.graphql, open.id)).toMatchObject({ state: 'SUCCEEDED' });
     expect(await perform('removeNodes', { cluster, nodes: [old] })).toMatchObject({ state: 'SUCCEEDED' });
   });
 
@@ -204,7 +204,7 @@ describe(`membership (${enginesLabel})`, () => {
     const other = await perform('initCluster', { host: fourth.hostId, name: 'other' });
     const { ID } = Object.values(await createEngineApi(fourth.host).nodes())[0];
     const mine = (await api.nodes())[name(second)].ID;
-    const before = await readHistory(system.ask);
+    const before = await readAuditRecords(system.graphql);
     expect(other.state).toBe('SUCCEEDED');
     for (const [mutation, input] of [
       ['updateNodeLabels', { nodes: [mine, ID], set: [{ key: 'k' }] }],
@@ -212,11 +212,11 @@ describe(`membership (${enginesLabel})`, () => {
       ['leaveSwarm', { hosts: [second.hostId, fourth.hostId] }],
     ] as const)
       expect((await perform.error(mutation, input)).code).toBe('BAD_USER_INPUT');
-    expect(await readHistory(system.ask)).toEqual(before);
+    expect(await readAuditRecords(system.graphql)).toEqual(before);
   });
 
   it('what Skep did is nobody else’s: the audit has nothing EXTERNAL', async () => {
-    const seen = await readHistory(system.ask, { phase: ['OBSERVED'] });
+    const seen = await readAuditRecords(system.graphql, { phase: ['OBSERVED'] });
     expect(seen.filter(({ actor }) => actor.kind === 'EXTERNAL')).toEqual([]);
   });
 });

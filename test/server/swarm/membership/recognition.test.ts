@@ -19,7 +19,7 @@ describe(`recognition (${enginesLabel})`, () => {
     heard.received
       .filter(({ changes }) => changes.some(({ path }: { path: string }) => path === 'state'))
       .map(({ state }) => state);
-  const isIn = (state: string, withinMs?: number) => clusterIs(system.ask, cluster, state, withinMs);
+  const isIn = (state: string, withinMs?: number) => clusterIs(system.graphql, cluster, state, withinMs);
 
   beforeAll(async () => {
     system = await startSystem({ engines, hosts: 3 });
@@ -69,7 +69,7 @@ describe(`recognition (${enginesLabel})`, () => {
   it('advises recoverCluster only when too few can be brought back', async () => {
     await Promise.all([1, 2].map((member) => at(system.members, member).agent.stop()));
     await until(async () => {
-      const { quorum } = await readCluster(system.ask, cluster);
+      const { quorum } = await readCluster(system.graphql, cluster);
       return (
         quorum.advice.includes(`check ${name(1)}, ${name(2)}`) &&
         quorum.advice.includes(`recoverCluster on ${name(0)}`)
@@ -90,7 +90,7 @@ describe(`recognition (${enginesLabel})`, () => {
     await isIn('UNREACHABLE');
     // The last of their connections may end a moment later.
     const advice = await until(async () => {
-      const { quorum } = await readCluster(system.ask, cluster);
+      const { quorum } = await readCluster(system.graphql, cluster);
       return quorum.advice.includes('0 of 3 managers are up (none)') ? (quorum.advice as string) : null;
     }, 'no manager is up');
     expect(advice).toContain('no connected agent');

@@ -103,13 +103,13 @@ describe(`recoverCluster (${enginesLabel})`, () => {
           failure.message.includes(`${name(1)}, ${name(2)} cannot be reached`)
         );
       }, 'a change is refused with the names of who is away');
-      await clusterIs(system.ask, cluster, 'NO_LEADER');
+      await clusterIs(system.graphql, cluster, 'NO_LEADER');
       await refused('NO_LEADER');
     });
   });
 
   it('is refused on a worker, on another name, and while a majority can be brought back', async () => {
-    await clusterIs(system.ask, cluster, 'QUORUM_LOST', 120_000);
+    await clusterIs(system.graphql, cluster, 'QUORUM_LOST', 120_000);
     await refused('NOT_MANAGER', { host: host(3) });
     await refused('NOT_CONFIRMED', { confirm: 'TEST' });
     const guarded = await refused('MAJORITY_RECOVERABLE');
@@ -122,7 +122,7 @@ describe(`recoverCluster (${enginesLabel})`, () => {
   it('is refused while autolock is on: the host would lose the swarm', async () => {
     await at(locked, 1).agent.stop();
     await at(locked, 1).host.kill9();
-    const { quorum } = await clusterIs(system.ask, lockedCluster, 'QUORUM_LOST', 120_000);
+    const { quorum } = await clusterIs(system.graphql, lockedCluster, 'QUORUM_LOST', 120_000);
     const { failure } = await refused('AUTOLOCK_ON', {
       cluster: lockedCluster,
       host: at(locked, 0).hostId,
@@ -165,7 +165,7 @@ describe(`recoverCluster (${enginesLabel})`, () => {
       1,
     );
 
-    const seen = await readCluster(system.ask, cluster);
+    const seen = await readCluster(system.graphql, cluster);
     expect(seen).toMatchObject({ id: cluster, state: 'AT_RISK', watcher: { stale: false } });
     expect(seen.quorum).toMatchObject({ managers: 1, reachable: 1, tolerates: 0 });
     for (const member of [1, 2]) expect(seen.quorum.advice).toContain(name(member));
@@ -178,21 +178,21 @@ describe(`recoverCluster (${enginesLabel})`, () => {
         status: { state: 'UNKNOWN' },
       });
     expect(heard.received.at(-1)).toMatchObject({ state: 'AT_RISK' });
-    expect(await readExternalChanges(system.ask)).toEqual([]);
+    expect(await readExternalChanges(system.graphql)).toEqual([]);
   });
 
   it('takes the old hosts back, on the port of before, by the steps that its advice names', {
     timeout: 300_000,
   }, async () => {
     const managers = async () => {
-      const { nodes } = await readCluster(system.ask, cluster);
+      const { nodes } = await readCluster(system.graphql, cluster);
       return nodes.edges.map(({ node }: any) => node).filter(({ role }: any) => role === 'MANAGER');
     };
     for (const member of [1, 2]) {
       const [old] = (await managers()).filter(({ hostname }: any) => hostname === name(member));
       await at(system.members, member).host.start();
       await until(async () => {
-        const { quorum } = await readCluster(system.ask, cluster);
+        const { quorum } = await readCluster(system.graphql, cluster);
         return quorum.advice.includes(`${name(member)} is back; run: skep swarm leave --force`);
       }, 'the advice names the next step of the one that is back');
       expect(
@@ -202,7 +202,7 @@ describe(`recoverCluster (${enginesLabel})`, () => {
         failure: null,
       });
       expect((await api(member).get('/info')).Swarm.LocalNodeState).toBe('inactive');
-      expect((await readCluster(system.ask, cluster)).quorum.advice).toContain(
+      expect((await readCluster(system.graphql, cluster)).quorum.advice).toContain(
         `${name(member)} has left the swarm; run: skep node rm ${old.id}`,
       );
       expect(await perform('removeNodes', { cluster, nodes: [old.id], waitSeconds: 120 })).toMatchObject({
@@ -216,12 +216,12 @@ describe(`recoverCluster (${enginesLabel})`, () => {
       });
       expect(joined).toMatchObject({ state: 'SUCCEEDED', impact: { managersAfter: member + 1 } });
     }
-    const healthy = await clusterIs(system.ask, cluster, 'HEALTHY');
+    const healthy = await clusterIs(system.graphql, cluster, 'HEALTHY');
     expect(healthy.quorum).toMatchObject({ managers: 3, reachable: 3, tolerates: 1, advice: null });
-    expect(await readExternalChanges(system.ask)).toEqual([]);
+    expect(await readExternalChanges(system.graphql)).toEqual([]);
     expect(listJournaledCommands(system.members).filter(({ kind }) => kind === 'RecoverSwarm')).toHaveLength(
       1,
     );
-    expect(await findAuditFaults(system.ask)).toEqual([]);
+    expect(await findAuditFaults(system.graphql)).toEqual([]);
   });
 });

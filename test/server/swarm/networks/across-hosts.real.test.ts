@@ -72,7 +72,7 @@ describe.skipIf(!isReal)(`over an overlay (${enginesLabel})`, () => {
   };
   const networkNamed = async (name: string): Promise<any> =>
     (
-      await system.ask(
+      await system.graphql(
         'query($text: String) { networks(filter: { text: $text }) { edges { node { id encrypted services { name virtualIp discovery { name kind missingOn { hostname } } } } } } }',
         { text: name },
       )
@@ -127,7 +127,7 @@ describe.skipIf(!isReal)(`over an overlay (${enginesLabel})`, () => {
   });
 
   it('each host says what its kernel has and lacks', async () => {
-    const { hosts } = await system.ask(
+    const { hosts } = await system.graphql(
       '{ hosts { edges { node { kernel { virtualIps encryption overlay lacks } } } } }',
     );
     const state = (has: boolean) => (has ? 'AVAILABLE' : 'MISSING');

@@ -6,7 +6,7 @@ import { engines, enginesLabel } from '../../../support/engines.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { createService } from '../../../support/services.ts';
 import { type System, startSystem } from '../../../support/system.ts';
-import { readHistory } from '../../../support/transcript.ts';
+import { readAuditRecords } from '../../../support/transcript.ts';
 
 const networkFields =
   'id name driver scope attachable encrypted ingress internal ipv6 subnets { subnet gateway ipRange } labels { key value } cluster { id } services { id name virtualIp discovery { name kind } }';
@@ -21,7 +21,7 @@ describe(`networks (${enginesLabel})`, () => {
     api.get(`/networks?filters=${encodeURIComponent('{"scope":["swarm"]}')}`);
   const listed = async (filter: object = {}): Promise<any[]> =>
     (
-      await system.ask(
+      await system.graphql(
         `query($cluster: ID, $filter: NetworkFilter) { networks(cluster: $cluster, filter: $filter) { totalCount edges { node { ${networkFields} } } } }`,
         { cluster, filter },
       )
@@ -39,7 +39,7 @@ describe(`networks (${enginesLabel})`, () => {
 
   it('what is no network is bad input, says why, and is not on record', async () => {
     const stands = async () => [
-      await readHistory(system.ask, { action: 'createNetwork' }),
+      await readAuditRecords(system.graphql, { action: 'createNetwork' }),
       await swarmNetworks(),
     ];
     const before = await stands();
@@ -121,9 +121,11 @@ describe(`networks (${enginesLabel})`, () => {
         services: [],
       },
     ]);
-    const { network } = await system.ask('query($id: ID!) { network(id: $id) { name } }', { id: target.id });
+    const { network } = await system.graphql('query($id: ID!) { network(id: $id) { name } }', {
+      id: target.id,
+    });
     expect(network).toEqual({ name: 'app' });
-    const [intent, outcome] = await readHistory(system.ask, { operation: done.id });
+    const [intent, outcome] = await readAuditRecords(system.graphql, { operation: done.id });
     expect(intent).toMatchObject({ phase: 'INTENT', action: 'createNetwork', reason: 'for the shop' });
     expect(outcome).toMatchObject({ phase: 'OUTCOME', outcome: 'SUCCEEDED' });
     expect(outcome?.changes).toContainEqual({ path: `${target.id}.network.name`, old: null, new: 'app' });
@@ -171,7 +173,7 @@ describe(`networks (${enginesLabel})`, () => {
     'an encrypted one is made with a warning where it is not known what kernels can',
     async () => {
       // A simulated engine says that it runs on another kernel than its agent.
-      const { hosts } = await system.ask('{ hosts { edges { node { kernel { encryption } } } } }');
+      const { hosts } = await system.graphql('{ hosts { edges { node { kernel { encryption } } } } }');
       expect(hosts.edges.map(({ node }: any) => node.kernel)).toEqual([null]);
       const done = await perform('createNetwork', { cluster, name: 'sealed', encrypted: true });
       expect(done).toMatchObject({ state: 'SUCCEEDED', warnings: [{ code: 'KERNEL_ESP_UNKNOWN' }] });

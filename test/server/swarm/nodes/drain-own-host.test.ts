@@ -24,7 +24,7 @@ describe('the server’s own host, on SIMULATED engines', () => {
     env.SKEP_OWN_HOST = ownHost;
     await system.server.stop();
     await system.server.start();
-    await waitForAgents(system.ask);
+    await waitForAgents(system.graphql);
   };
 
   beforeAll(async () => {

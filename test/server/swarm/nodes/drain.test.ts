@@ -98,14 +98,14 @@ describe('drainNodes, on SIMULATED engines', () => {
     await createService(manager, { name: 'web', replicas: 3 });
     await settled(at(ids, 1), 1);
     const open = await system.whileHolding('taskShutdown', async () => {
-      const open = await startOperation(system.ask, 'drainNodes', { cluster, nodes: [at(ids, 1)] });
+      const open = await startOperation(system.graphql, 'drainNodes', { cluster, nodes: [at(ids, 1)] });
       await until(
         async () => (await availabilities())[at(ids, 1)] === 'drain' && (await notEndedOn(at(ids, 1))).length,
         'it is in drain and its task still runs',
       );
       // The engine has it in drain a moment before the operation has looked how far it is.
       const running = await until(async () => {
-        const operation = await readOperation(system.ask, open.id);
+        const operation = await readOperation(system.graphql, open.id);
         return operation.progress && operation;
       }, 'it tells how far it is');
       expect(running).toMatchObject({
@@ -115,7 +115,7 @@ describe('drainNodes, on SIMULATED engines', () => {
       });
       return open;
     });
-    const done = await waitForOperation(system.ask, open.id);
+    const done = await waitForOperation(system.graphql, open.id);
     expect(await notEndedOn(at(ids, 1))).toEqual([]);
     expect(done).toMatchObject({
       state: 'SUCCEEDED',
@@ -151,20 +151,20 @@ describe('drainNodes, on SIMULATED engines', () => {
     );
     await perform('setNodeAvailability', { cluster, nodes: ids.slice(1), availability: 'ACTIVE' });
     const { id } = await system.whileHolding('taskShutdown', async () => {
-      const open = await startOperation(system.ask, 'drainNodes', {
+      const open = await startOperation(system.graphql, 'drainNodes', {
         cluster,
         nodes: ids.slice(1, 3),
         parallel: true,
       });
       await until(async () => {
-        const { steps } = await readOperation(system.ask, open.id);
+        const { steps } = await readOperation(system.graphql, open.id);
         return (
           steps.filter(({ name, state }: any) => name === 'await empty' && state === 'RUNNING').length === 2
         );
       }, 'it waits for both nodes at once');
       return open;
     });
-    expect(await waitForOperation(system.ask, id)).toMatchObject({ state: 'SUCCEEDED' });
+    expect(await waitForOperation(system.graphql, id)).toMatchObject({ state: 'SUCCEEDED' });
   });
 
   it('says what is so already, and a node that was empty is done', async () => {
@@ -200,10 +200,10 @@ describe('drainNodes, on SIMULATED engines', () => {
     await settled(at(ids, 2), 1);
     await perform('setNodeAvailability', { cluster, nodes: [at(ids, 2)], availability: 'PAUSE' });
     const done = await system.whileHolding('taskShutdown', async () => {
-      const { id } = await startOperation(system.ask, 'drainNodes', { cluster, nodes: ids.slice(1) });
+      const { id } = await startOperation(system.graphql, 'drainNodes', { cluster, nodes: ids.slice(1) });
       await until(async () => (await availabilities())[at(ids, 2)] === 'drain', 'the second is in work');
       await perform('cancelOperation', { id });
-      return waitForOperation(system.ask, id);
+      return waitForOperation(system.graphql, id);
     });
     expect(done).toMatchObject({ state: 'CANCELLED', failure: null });
     expect(done.targets).toMatchObject([
@@ -222,14 +222,14 @@ describe('drainNodes, on SIMULATED engines', () => {
     await createService(manager, { name: 'web', template: onlyOn(at(ids, 1)) });
     await settled(at(ids, 1), 1);
     const id = await system.whileHolding('taskShutdown', async () => {
-      const { id } = await startOperation(system.ask, 'drainNodes', { cluster, nodes: ids.slice(1, 3) });
+      const { id } = await startOperation(system.graphql, 'drainNodes', { cluster, nodes: ids.slice(1, 3) });
       await until(async () => (await availabilities())[at(ids, 1)] === 'drain', 'the first is in work');
       // By hand, so that no rule of Skep's stands in the way.
       for (const other of [at(ids, 0), at(ids, 3)])
         await changeNode(manager, other, () => ({ Availability: 'pause' }));
       return id;
     });
-    const done = await waitForOperation(system.ask, id);
+    const done = await waitForOperation(system.graphql, id);
     expect(done).toMatchObject({ state: 'FAILED', failure: { code: 'PARTIAL' } });
     expect(done.targets).toMatchObject([
       { state: 'SUCCEEDED' },
@@ -242,13 +242,13 @@ describe('drainNodes, on SIMULATED engines', () => {
     await createService(manager, { name: 'web', template: onlyOn(at(ids, 1)) });
     await settled(at(ids, 1), 1);
     await system.whileHolding('taskShutdown', async () => {
-      const { id } = await startOperation(system.ask, 'drainNodes', { cluster, nodes: [at(ids, 1)] });
+      const { id } = await startOperation(system.graphql, 'drainNodes', { cluster, nodes: [at(ids, 1)] });
       await until(
-        async () => (await readOperation(system.ask, id)).steps.at(-1)?.name === 'await empty',
+        async () => (await readOperation(system.graphql, id)).steps.at(-1)?.name === 'await empty',
         'it is waited for',
       );
       await changeNode(manager, at(ids, 1), () => ({ Availability: 'active' }));
-      expect(await waitForOperation(system.ask, id)).toMatchObject({
+      expect(await waitForOperation(system.graphql, id)).toMatchObject({
         state: 'FAILED',
         failure: { code: 'NOT_OBSERVED' },
       });
@@ -259,7 +259,7 @@ describe('drainNodes, on SIMULATED engines', () => {
     await createService(manager, { name: 'web', template: onlyOn(at(ids, 1)) });
     await settled(at(ids, 1), 1);
     const open = await system.whileHolding('taskShutdown', async () => {
-      const open = await startOperation(system.ask, 'drainNodes', { cluster, nodes: [at(ids, 1)] });
+      const open = await startOperation(system.graphql, 'drainNodes', { cluster, nodes: [at(ids, 1)] });
       for (const [mutation, more] of [
         ['drainNodes', {}],
         ['setNodeAvailability', { availability: 'DRAIN' }],
@@ -291,7 +291,7 @@ describe('drainNodes, on SIMULATED engines', () => {
       expect(meant).toMatchObject({ state: 'SUCCEEDED', overrides: ['CONCURRENT_DRAIN'] });
       return open;
     });
-    expect(await waitForOperation(system.ask, open.id)).toMatchObject({ state: 'SUCCEEDED' });
+    expect(await waitForOperation(system.graphql, open.id)).toMatchObject({ state: 'SUCCEEDED' });
   });
 
   it('of several drains that come at once, one is carried out', async () => {
@@ -302,13 +302,18 @@ describe('drainNodes, on SIMULATED engines', () => {
       const begun = await Promise.all(
         ids
           .slice(1)
-          .map((id) => startOperation(system.ask, 'drainNodes', { cluster, nodes: [id], reason: 'at once' })),
+          .map((id) =>
+            startOperation(system.graphql, 'drainNodes', { cluster, nodes: [id], reason: 'at once' }),
+          ),
       );
       for (const { id } of begun)
-        await until(async () => (await readOperation(system.ask, id)).state !== 'QUEUED', 'it is validated');
+        await until(
+          async () => (await readOperation(system.graphql, id)).state !== 'QUEUED',
+          'it is validated',
+        );
       return begun;
     });
-    const all = await Promise.all(open.map(({ id }) => waitForOperation(system.ask, id)));
+    const all = await Promise.all(open.map(({ id }) => waitForOperation(system.graphql, id)));
     expect(all.map(({ state }) => state).sort()).toEqual(['REFUSED', 'REFUSED', 'SUCCEEDED']);
     expect(Object.values(await availabilities()).filter((now) => now === 'drain')).toHaveLength(1);
   });
@@ -317,13 +322,13 @@ describe('drainNodes, on SIMULATED engines', () => {
     await createService(manager, { name: 'web', template: onlyOn(at(ids, 1)) });
     await settled(at(ids, 1), 1);
     const drained = await system.whileHolding('taskShutdown', async () => {
-      const drained = await startOperation(system.ask, 'drainNodes', { cluster, nodes: [at(ids, 1)] });
+      const drained = await startOperation(system.graphql, 'drainNodes', { cluster, nodes: [at(ids, 1)] });
       await until(async () => (await availabilities())[at(ids, 1)] === 'drain', 'it is in drain');
       await system.server.kill9();
       await system.server.start();
       return drained;
     });
-    const done = await waitForOperation(system.ask, drained.id);
+    const done = await waitForOperation(system.graphql, drained.id);
     expect(done).toMatchObject({ state: 'SUCCEEDED' });
     expect(await notEndedOn(at(ids, 1))).toEqual([]);
     // One that never stops.
@@ -336,7 +341,7 @@ describe('drainNodes, on SIMULATED engines', () => {
     });
     await settled(at(ids, 2), 1);
     const late = await system.withFrozenClock(async () => {
-      const late = await startOperation(system.ask, 'drainNodes', {
+      const late = await startOperation(system.graphql, 'drainNodes', {
         cluster,
         nodes: [at(ids, 2)],
         deadlineSeconds: 6,
@@ -350,7 +355,7 @@ describe('drainNodes, on SIMULATED engines', () => {
       'the deadline has passed',
     );
     await system.server.start();
-    const { state, failure, steps } = await waitForOperation(system.ask, late.id);
+    const { state, failure, steps } = await waitForOperation(system.graphql, late.id);
     expect({ state, code: failure.code }).toEqual({ state: 'FAILED', code: 'DRAIN_DEADLINE' });
     // Not six seconds more from the restart on: one look.
     const { name, startedAt, endedAt } = steps.at(-1);
@@ -363,7 +368,7 @@ describe('drainNodes, on SIMULATED engines', () => {
     await settled(at(ids, 1), 1);
     await system.whileHolding('taskShutdown', async () => {
       // No write is taken, so that the restoring is still to come when the server is killed.
-      const { id } = await startOperation(system.ask, 'drainNodes', { cluster, nodes: [at(ids, 1)] });
+      const { id } = await startOperation(system.graphql, 'drainNodes', { cluster, nodes: [at(ids, 1)] });
       await until(async () => (await availabilities())[at(ids, 1)] === 'drain', 'it is in drain');
       const engine = at(system.machines.world?.engines() ?? [], 0);
       engine.fault({
@@ -374,7 +379,7 @@ describe('drainNodes, on SIMULATED engines', () => {
       await perform('cancelOperation', { id });
       await until(
         async () =>
-          (await readOperation(system.ask, id)).steps.some(
+          (await readOperation(system.graphql, id)).steps.some(
             ({ name }: any) => name === 'restore availability',
           ),
         'it is being restored',
@@ -382,7 +387,7 @@ describe('drainNodes, on SIMULATED engines', () => {
       await system.server.kill9();
       engine.clearFaults();
       await system.server.start();
-      expect(await waitForOperation(system.ask, id)).toMatchObject({ state: 'CANCELLED' });
+      expect(await waitForOperation(system.graphql, id)).toMatchObject({ state: 'CANCELLED' });
       expect(await availabilities()).toMatchObject({ [at(ids, 1)]: 'active' });
     });
   });

@@ -28,16 +28,16 @@ afterAll(() => system?.stop());
 
 it('a drain says that its node is down, and a second one that another change runs first', async () => {
   const [manager, { host }] = [at(system.members, 0).host, at(system.members, 1)];
-  const { nodes } = await system.ask('{ nodes { edges { node { id hostname } } } }');
+  const { nodes } = await system.graphql('{ nodes { edges { node { id hostname } } } }');
   const { node } = nodes.edges.find(({ node }: any) => node.hostname === host.hostname);
   const template = { Placement: { Constraints: [`node.id == ${node.id}`] } };
   await createService(manager, { name: 'web', template });
   await until(async () => (await listRunningTasks(manager, node.id)).length === 1, 'its task runs');
   await host.powerOff();
-  const { id } = await startOperation(system.ask, 'drainNodes', { cluster, nodes: [node.id] });
+  const { id } = await startOperation(system.graphql, 'drainNodes', { cluster, nodes: [node.id] });
   const reason = `${host.hostname} is down; its tasks can end only when it is back`;
   await until(
-    async () => (await readOperation(system.ask, id)).steps.some(({ detail }: any) => detail === reason),
+    async () => (await readOperation(system.graphql, id)).steps.some(({ detail }: any) => detail === reason),
     'it says why',
   );
   const second = createAdminCli(system).start(`drain ${host.hostname}`);
@@ -60,6 +60,8 @@ it('a drain says that its node is down, and a second one that another change run
 it('a leave waits as long as the managers need to see the node Down', async () => {
   const settings = { cluster, heartbeatPeriodSeconds: 150 };
   expect(await perform('updateCluster', settings)).toMatchObject({ state: 'SUCCEEDED' });
-  const { id } = await startOperation(system.ask, 'leaveSwarm', { hosts: [at(system.members, 1).hostId] });
-  expect(await waitForOperation(system.ask, id)).toMatchObject({ state: 'SUCCEEDED', failure: null });
+  const { id } = await startOperation(system.graphql, 'leaveSwarm', {
+    hosts: [at(system.members, 1).hostId],
+  });
+  expect(await waitForOperation(system.graphql, id)).toMatchObject({ state: 'SUCCEEDED', failure: null });
 });

@@ -16,13 +16,13 @@ describe('a promotion without the manager that its host joined by, on SIMULATED 
     index: number,
     ...override: string[]
   ): Promise<Record<string, any>> => {
-    const { id } = await startOperation(system.ask, mutation, {
+    const { id } = await startOperation(system.graphql, mutation, {
       cluster,
       nodes: [hostname(index)],
       override: ['NO_FAULT_TOLERANCE', ...override],
       reason: 'the join address',
     });
-    return waitForOperation(system.ask, id);
+    return waitForOperation(system.graphql, id);
   };
 
   beforeAll(async () => {
@@ -49,7 +49,7 @@ describe('a promotion without the manager that its host joined by, on SIMULATED 
   });
 
   it('is promoted after the one that it waits for, when both are asked for at once', async () => {
-    const dry = await startOperation(system.ask, 'promoteNodes', {
+    const dry = await startOperation(system.graphql, 'promoteNodes', {
       cluster,
       nodes: [hostname(1), hostname(0)],
       dryRun: true,

@@ -51,7 +51,7 @@ afterEach(async () => {
 const fields = 'id state observedAt steps { name state }';
 /** The label that each write of the hand-made swarm counts up. */
 const setValue = (value: number) =>
-  server.ask(
+  server.graphql(
     `mutation { updateNodeLabels(input: { cluster: "${clusterId}", nodes: ["node1"], set: [{ key: "value", value: "${value}" }] }) { ${fields} } }`,
   );
 const written = { changed: true, version: 10, attempts: 1 };
@@ -64,9 +64,9 @@ test('a success rests on it, without another read, and the node is shown as it w
   const { updateNodeLabels: operation } = await asked;
   expect(operation).toMatchObject({ state: 'SUCCEEDED', observedAt: expect.any(String) });
   expect(commands()).toEqual([]);
-  const { nodes } = await server.ask('{ nodes { edges { node { id labels { value } } } } }');
+  const { nodes } = await server.graphql('{ nodes { edges { node { id labels { value } } } } }');
   expect(nodes.edges).toContainEqual({ node: { id: 'node1', labels: [{ value: '1' }] } });
-  const { auditLog } = await server.ask(
+  const { auditLog } = await server.graphql(
     '{ auditLog(first: 2) { edges { node { phase outcome changes { path old new } actor { kind } } } } }',
   );
   // Ours, and on record with its outcome: nothing is told as somebody else's.
@@ -96,7 +96,7 @@ test.each([
   );
   await completeCommand(agent, read.id, swarm.list());
   const again = await until(() => commands().find(({ kind }) => kind === 'ReadCluster'), 'and another');
-  const { operations } = await server.ask('{ operations(first: 1) { edges { node { state } } } }');
+  const { operations } = await server.graphql('{ operations(first: 1) { edges { node { state } } } }');
   expect(operations.edges[0].node.state).toBe('RUNNING');
   swarm.write('node1');
   await completeCommand(agent, again.id, swarm.list());

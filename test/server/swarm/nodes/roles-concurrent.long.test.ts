@@ -40,12 +40,12 @@ describe(`five clients at once, leaves and joins too, on ${enginesLabel}`, () =>
   /** How often which mutation ended how: a run in which chance asked for no leave proves little. */
   const tally = new Map<string, number>();
   const change = async (mutation: string, input: Record<string, unknown>): Promise<string> => {
-    const { id } = await startOperation(system.ask, mutation, {
+    const { id } = await startOperation(system.graphql, mutation, {
       reason: 'chance',
       waitSeconds: 90,
       ...input,
     });
-    const { state, failure, targets, steps } = await waitForOperation(system.ask, id, 240_000);
+    const { state, failure, targets, steps } = await waitForOperation(system.graphql, id, 240_000);
     const code: string =
       state === 'SUCCEEDED' ? state : (targets.find((one: any) => one.failure)?.failure.code ?? failure.code);
     tally.set(`${mutation} ${code}`, (tally.get(`${mutation} ${code}`) ?? 0) + 1);
@@ -63,7 +63,7 @@ describe(`five clients at once, leaves and joins too, on ${enginesLabel}`, () =>
   };
 
   const nodes = async (): Promise<{ id: string; state: string; host: string | null }[]> => {
-    const answer = await system.ask(
+    const answer = await system.graphql(
       'query($id: ID!) { cluster(id: $id) { nodes(first: 1000) { edges { node { id status { state } host { id } } } } } }',
       { id: cluster },
     );
@@ -75,7 +75,7 @@ describe(`five clients at once, leaves and joins too, on ${enginesLabel}`, () =>
   };
 
   const localState = async ({ hostId }: Member): Promise<string> =>
-    (await system.ask('query($id: ID!) { host(id: $id) { swarm { localState } } }', { id: hostId })).host
+    (await system.graphql('query($id: ID!) { host(id: $id) { swarm { localState } } }', { id: hostId })).host
       .swarm.localState;
 
   const overrides = (): string[] => (random.below(2) === 0 ? ['NO_FAULT_TOLERANCE', 'CONCURRENT_DRAIN'] : []);
@@ -134,8 +134,11 @@ describe(`five clients at once, leaves and joins too, on ${enginesLabel}`, () =>
     system = await startSystem({ engines, hosts: 3 });
     cluster = await system.formSwarm({ managers: 3 });
     // So that a node that left is Down after 2 seconds, not 15.
-    const { id } = await startOperation(system.ask, 'updateCluster', { cluster, heartbeatPeriodSeconds: 1 });
-    expect(await waitForOperation(system.ask, id)).toMatchObject({ state: 'SUCCEEDED' });
+    const { id } = await startOperation(system.graphql, 'updateCluster', {
+      cluster,
+      heartbeatPeriodSeconds: 1,
+    });
+    expect(await waitForOperation(system.graphql, id)).toMatchObject({ state: 'SUCCEEDED' });
   });
   afterAll(() => system?.stop());
 
@@ -191,12 +194,12 @@ describe(`five clients at once, leaves and joins too, on ${enginesLabel}`, () =>
       'an active node is Ready',
       60_000,
     );
-    const { operations } = await system.ask(
+    const { operations } = await system.graphql(
       '{ operations(filter: { open: true }) { edges { node { id } } } }',
     );
     expect(operations.edges).toEqual([]);
     expect(findCommandsStartedTwice(system.members)).toEqual([]);
-    expect(await readExternalChanges(system.ask)).toEqual([]);
-    expect(await findAuditFaults(system.ask)).toEqual([]);
+    expect(await readExternalChanges(system.graphql)).toEqual([]);
+    expect(await findAuditFaults(system.graphql)).toEqual([]);
   });
 });

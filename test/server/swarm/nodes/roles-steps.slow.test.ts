@@ -34,7 +34,7 @@ describe('steps of role changes, on SIMULATED engines', () => {
     reason: 'a test',
   };
   const demote = (indexes: number[], more: Record<string, unknown> = {}) =>
-    startOperation(system.ask, 'demoteNodes', { cluster, nodes: indexes.map(name), ...more });
+    startOperation(system.graphql, 'demoteNodes', { cluster, nodes: indexes.map(name), ...more });
   const promote = (index: number) =>
     perform('promoteNodes', { cluster, nodes: [name(index)], ...override, waitSeconds: 120 });
   const step = ({ steps }: Record<string, any>, wanted: string): Step =>
@@ -43,7 +43,9 @@ describe('steps of role changes, on SIMULATED engines', () => {
   const told = (id: string, wanted: string, words: string) =>
     until(
       async () => {
-        const found = (await readOperation(system.ask, id)).steps.find((one: Step) => one.name === wanted);
+        const found = (await readOperation(system.graphql, id)).steps.find(
+          (one: Step) => one.name === wanted,
+        );
         return found?.detail?.includes(words) ? (found as Step) : null;
       },
       `${wanted} says «${words}»`,
@@ -54,8 +56,11 @@ describe('steps of role changes, on SIMULATED engines', () => {
   const reachability = async (through: number, index: number) =>
     (await nodeOf(through, index))?.ManagerStatus?.Reachability;
   const watcher = async (): Promise<string> =>
-    (await system.ask('query($id: ID!) { cluster(id: $id) { watcher { host { name } } } }', { id: cluster }))
-      .cluster.watcher.host.name;
+    (
+      await system.graphql('query($id: ID!) { cluster(id: $id) { watcher { host { name } } } }', {
+        id: cluster,
+      })
+    ).cluster.watcher.host.name;
   const demotions = (index: number) =>
     readJournal(member(index)).filter(
       ({ state, kind, args }) => state === 'accepted' && kind === 'UpdateNode' && args?.role === 'worker',
@@ -87,7 +92,7 @@ describe('steps of role changes, on SIMULATED engines', () => {
       await until(async () => (await reachability(0, 4)) === 'unreachable', 'the leader has noticed');
       return id;
     });
-    const done = await waitForOperation(system.ask, id);
+    const done = await waitForOperation(system.graphql, id);
     expect(done).toMatchObject({
       state: 'FAILED',
       failure: { code: 'PARTIAL' },
@@ -103,20 +108,20 @@ describe('steps of role changes, on SIMULATED engines', () => {
     await until(async () => (await reachability(0, 4)) === 'reachable', 'it is back');
     expect(await promote(first)).toMatchObject({ state: 'SUCCEEDED' });
     const id = await system.whileHolding('nodeDown', async () => {
-      const { id } = await startOperation(system.ask, 'leaveSwarm', {
+      const { id } = await startOperation(system.graphql, 'leaveSwarm', {
         hosts: [member(first).hostId, member(second).hostId],
         waitSeconds: 0,
       });
       await until(
         async () =>
-          (await readOperation(system.ask, id)).steps.some((one: Step) => one.name === 'await down'),
+          (await readOperation(system.graphql, id)).steps.some((one: Step) => one.name === 'await down'),
         'the first has left',
       );
       const byHand = await nodeOf(0, 4);
       await changeNode(member(0).host, byHand?.ID ?? '', () => ({ Role: 'worker' }));
       return id;
     });
-    const done = await waitForOperation(system.ask, id);
+    const done = await waitForOperation(system.graphql, id);
     expect(done.targets).toMatchObject([
       { state: 'SUCCEEDED' },
       { state: 'FAILED', failure: { code: 'NO_FAULT_TOLERANCE' } },
@@ -129,7 +134,7 @@ describe('steps of role changes, on SIMULATED engines', () => {
     await until(async () => (await watcher()) === name(0), 'the leader is read');
     const earlier = [0, second, 3].map((index) => demotions(index).length);
     const { id } = await demote([0], override);
-    const done = await waitForOperation(system.ask, id);
+    const done = await waitForOperation(system.graphql, id);
     expect(done).toMatchObject({ state: 'SUCCEEDED' });
     expect(done.warnings.map(({ code }: { code: string }) => code)).toContain('LEADER_MOVES');
     expect(done.steps.map((one: Step) => one.name)).toEqual([
@@ -145,7 +150,7 @@ describe('steps of role changes, on SIMULATED engines', () => {
     expect(demotions(second).length + demotions(3).length).toBe(at(earlier, 1) + at(earlier, 2) + 1);
     expect(await promote(0)).toMatchObject({ state: 'SUCCEEDED' });
     for (const index of [second, 3])
-      expect(await waitForOperation(system.ask, (await demote([index], override)).id)).toMatchObject({
+      expect(await waitForOperation(system.graphql, (await demote([index], override)).id)).toMatchObject({
         state: 'SUCCEEDED',
       });
     await until(async () => (await watcher()) === name(0), 'it is read again');
@@ -155,7 +160,7 @@ describe('steps of role changes, on SIMULATED engines', () => {
     expect(await promote(second)).toMatchObject({ state: 'SUCCEEDED' });
     await member(second).agent.kill9();
     await until(async () => {
-      const { host } = await system.ask('query($id: ID!) { host(id: $id) { status } }', {
+      const { host } = await system.graphql('query($id: ID!) { host(id: $id) { status } }', {
         id: member(second).hostId,
       });
       return host.status === 'DISCONNECTED';
@@ -182,7 +187,7 @@ describe('steps of role changes, on SIMULATED engines', () => {
     simulated(3).putOffDemotions(3_600_000);
     const { id } = await demote([3], override);
     expect((await told(id, 'observe', 'Docker delays the demotion')).state).toBe('RUNNING');
-    const done = await waitForOperation(system.ask, id);
+    const done = await waitForOperation(system.graphql, id);
     expect(done).toMatchObject({ state: 'FAILED', failure: { code: 'DEMOTION_PUT_OFF' } });
     // While it hangs it counts as gone, too: without it and that one none but 0 would be left, and without both of them nobody.
     const all = await perform('demoteNodes', { nodes: [name(0), name(second)], cluster, ...override });
@@ -209,7 +214,10 @@ describe('the first write with two managers, on SIMULATED engines at the pace of
     const names = system.members.map(({ host }) => host.hostname);
     const perform = createPerform(system.server.url, system.server.adminKey);
     const { promotion, slow } = await system.whileHolding('secondManagerSettling', async () => {
-      const promotion = await startOperation(system.ask, 'promoteNodes', { cluster, nodes: [at(names, 1)] });
+      const promotion = await startOperation(system.graphql, 'promoteNodes', {
+        cluster,
+        nodes: [at(names, 1)],
+      });
       // One of the writes meets the half second in which the raft group of two begins.
       const slow = await until(async () => {
         const done = await perform('updateNodeLabels', {
@@ -230,11 +238,11 @@ describe('the first write with two managers, on SIMULATED engines at the pace of
     expect(seconds).toBeLessThanOrEqual(
       Math.ceil((Date.parse(slow.endedAt) - Date.parse(slow.startedAt)) / 1_000),
     );
-    expect(await waitForOperation(system.ask, promotion.id)).toMatchObject({ state: 'SUCCEEDED' });
+    expect(await waitForOperation(system.graphql, promotion.id)).toMatchObject({ state: 'SUCCEEDED' });
   });
 
   it('a node that its host has left is not counted as active until it is Down', async () => {
-    const { clusters } = await system.ask('{ clusters { id } }');
+    const { clusters } = await system.graphql('{ clusters { id } }');
     const cluster = clusters[0].id;
     const perform = createPerform(system.server.url, system.server.adminKey);
     const drain = (index: number) =>
@@ -248,7 +256,7 @@ describe('the first write with two managers, on SIMULATED engines at the pace of
       const gone = at(system.members, 2);
       expect((await createEngineApi(gone.host).post('/swarm/leave')).status).toBe(200);
       await until(async () => {
-        const { host } = await system.ask('query($id: ID!) { host(id: $id) { swarm { localState } } }', {
+        const { host } = await system.graphql('query($id: ID!) { host(id: $id) { swarm { localState } } }', {
           id: gone.hostId,
         });
         return host.swarm.localState === 'INACTIVE';

@@ -41,12 +41,12 @@ describe('a storm on five managers, on SIMULATED engines', () => {
   };
 
   const change = async (mutation: string, input: Record<string, unknown>): Promise<void> => {
-    const { id } = await startOperation(system.ask, mutation, {
+    const { id } = await startOperation(system.graphql, mutation, {
       reason: 'chance',
       waitSeconds: 60,
       ...input,
     });
-    const { state, failure, targets, steps } = await waitForOperation(system.ask, id, 300_000);
+    const { state, failure, targets, steps } = await waitForOperation(system.graphql, id, 300_000);
     const code: string =
       state === 'SUCCEEDED'
         ? state
@@ -57,7 +57,7 @@ describe('a storm on five managers, on SIMULATED engines', () => {
   };
 
   const act = async (): Promise<void> => {
-    const { hosts } = await system.ask(
+    const { hosts } = await system.graphql(
       '{ hosts(first: 10) { edges { node { id swarm { localState nodeId } } } } }',
     );
     const all: { id: string; swarm: { localState: string; nodeId: string | null } | null }[] =
@@ -134,12 +134,12 @@ describe('a storm on five managers, on SIMULATED engines', () => {
       'all are back',
       60_000,
     );
-    const { operations } = await system.ask(
+    const { operations } = await system.graphql(
       '{ operations(filter: { open: true }) { edges { node { id } } } }',
     );
     expect(operations.edges).toEqual([]);
     expect(findCommandsStartedTwice(system.members)).toEqual([]);
-    expect(await readExternalChanges(system.ask)).toEqual([]);
-    expect(await findAuditFaults(system.ask)).toEqual([]);
+    expect(await readExternalChanges(system.graphql)).toEqual([]);
+    expect(await findAuditFaults(system.graphql)).toEqual([]);
   });
 });

@@ -72,7 +72,7 @@ describe(`objects of a swarm, on ${enginesLabel}`, () => {
     }
   };
   const external = async (head: number) =>
-    (await readExternalChanges(system.ask, head)).map(({ action, targets, changes }) => ({
+    (await readExternalChanges(system.graphql, head)).map(({ action, targets, changes }) => ({
       action,
       name: targets[0]?.name,
       changes,
@@ -81,7 +81,7 @@ describe(`objects of a swarm, on ${enginesLabel}`, () => {
     event.kind === kind && (event.service?.name ?? event.name) === name;
   const settled = async (name: string): Promise<void> => {
     await until(async () => {
-      const { service } = await system.ask(
+      const { service } = await system.graphql(
         'query($id: ID!, $cluster: ID!) { service(id: $id, cluster: $cluster) { runningTasks desiredTasks } }',
         { id: name, cluster },
       );
@@ -90,7 +90,7 @@ describe(`objects of a swarm, on ${enginesLabel}`, () => {
   };
 
   it('are told and on record when somebody makes, scales and removes a service without Skep', async () => {
-    const head = await readAuditHead(system.ask);
+    const head = await readAuditHead(system.graphql);
     const id = await createService(manager, { name: 'byhand', container: { Env: ['TOKEN=open-sesame'] } });
     const added = await services.next(heard('ADDED', 'byhand'), 'it was made');
     expect(added).toMatchObject({
@@ -129,11 +129,11 @@ describe(`objects of a swarm, on ${enginesLabel}`, () => {
       { action: 'serviceRemoved', name: 'byhand', changes: [] },
     ]);
     expect(JSON.stringify(services.received)).not.toContain('sesame');
-    expect(JSON.stringify(await readAudit(system.ask))).not.toContain('sesame');
+    expect(JSON.stringify(await readAudit(system.graphql))).not.toContain('sesame');
   });
 
   it('are nobody else’s when Skep makes, changes, scales, rolls back and removes a service', async () => {
-    const head = await readAuditHead(system.ask);
+    const head = await readAuditHead(system.graphql);
     const made = await perform('createService', {
       cluster,
       name: 'ours',
@@ -172,7 +172,7 @@ describe(`objects of a swarm, on ${enginesLabel}`, () => {
     await createService(manager, { name: 'both' });
     await services.next(heard('ADDED', 'both'), 'it was made');
     await settled('both');
-    const head = await readAuditHead(system.ask);
+    const head = await readAuditHead(system.graphql);
     const [done] = await Promise.all([
       perform('scaleService', { cluster, services: [{ service: 'both', replicas: 2 }] }),
       change('both', (spec) => {
@@ -201,7 +201,7 @@ describe(`objects of a swarm, on ${enginesLabel}`, () => {
       updateConfig: { failureAction: 'ROLLBACK', monitorSeconds: 1 },
       rollbackConfig: { monitorSeconds: 0.5 },
     });
-    const head = await readAuditHead(system.ask);
+    const head = await readAuditHead(system.graphql);
     const failed = await perform('updateService', { cluster, service: 'fragile', image: 'nosuch:9' });
     expect(failed.failure?.code).toBe('ROLLED_BACK');
     await services.next(
@@ -214,7 +214,7 @@ describe(`objects of a swarm, on ${enginesLabel}`, () => {
   });
 
   it('are networks, secrets and configs too', async () => {
-    const head = await readAuditHead(system.ask);
+    const head = await readAuditHead(system.graphql);
     const data = Buffer.from('open-sesame').toString('base64');
     const [network, secret, config] = others;
     await callDocker(manager, 'POST', '/networks/create', { Name: 'net', Driver: 'overlay' });
@@ -240,7 +240,7 @@ describe(`objects of a swarm, on ${enginesLabel}`, () => {
       'configRemoved con',
     ]);
 
-    const later = await readAuditHead(system.ask);
+    const later = await readAuditHead(system.graphql);
     const ours: [string, Record<string, unknown>, Subscriber | undefined, string][] = [
       ['createNetwork', { name: 'mine' }, network, 'ADDED'],
       ['removeNetwork', { network: 'mine' }, network, 'REMOVED'],
@@ -263,7 +263,7 @@ describe(`objects of a swarm, on ${enginesLabel}`, () => {
     await createService(manager, { name: 'kept' });
     await services.next(heard('ADDED', 'kept'), 'it was made');
     await settled('kept');
-    const head = await readAuditHead(system.ask);
+    const head = await readAuditHead(system.graphql);
     await system.server.kill9();
     await change('kept', (spec) => {
       spec.Labels = { by: 'hand' };
@@ -277,7 +277,7 @@ describe(`objects of a swarm, on ${enginesLabel}`, () => {
         changes: [{ path: 'labels', old: [], new: [{ key: 'by', value: 'hand' }] }],
       },
     ]);
-    const { service } = await system.ask(
+    const { service } = await system.graphql(
       'query($cluster: ID!) { service(id: "kept", cluster: $cluster) { history { action actor { kind } } } }',
       { cluster },
     );

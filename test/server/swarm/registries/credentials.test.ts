@@ -50,7 +50,8 @@ describe('registry credentials', () => {
       ...more,
     });
   const saved = async () =>
-    (await system.ask('{ registryCredentials { cluster { id } registry username } }')).registryCredentials;
+    (await system.graphql('{ registryCredentials { cluster { id } registry username } }'))
+      .registryCredentials;
 
   it('are refused when the registry refuses them, and nothing is saved', async () => {
     expect(await save({ password: 'wrong' })).toMatchObject({

@@ -41,7 +41,7 @@ describe(`rotation, on ${enginesLabel}`, () => {
     return createPerform(system.server.url, payload.key);
   };
   const listed = async ({ all }: Kind, text: string): Promise<any[]> => {
-    const answer = await system.ask(
+    const answer = await system.graphql(
       `query($cluster: ID, $text: String) { ${all}(cluster: $cluster, text: $text) { edges { node { id name rotationOf labels { key value } services { name files } } } } }`,
       { cluster, text },
     );

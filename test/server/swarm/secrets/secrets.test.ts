@@ -9,7 +9,7 @@ import { engines, enginesLabel } from '../../../support/engines.ts';
 import { createPerform, type Perform } from '../../../support/perform.ts';
 import { createService, removeServices } from '../../../support/services.ts';
 import { type Member, type System, startSystem } from '../../../support/system.ts';
-import { readHistory } from '../../../support/transcript.ts';
+import { readAuditRecords } from '../../../support/transcript.ts';
 import { until } from '../../../support/until.ts';
 
 const kinds = [
@@ -37,7 +37,7 @@ describe(`secrets and configs (${enginesLabel})`, () => {
   const said: unknown[] = [];
 
   const listed = async ({ all }: Kind, text = ''): Promise<any[]> => {
-    const answer = await system.ask(
+    const answer = await system.graphql(
       `query($cluster: ID, $text: String) { ${all}(cluster: $cluster, text: $text) { totalCount edges { node { id name version createdAt updatedAt labels { key value } cluster { id } services { id name files } } } } }`,
       { cluster, text },
     );
@@ -67,7 +67,7 @@ describe(`secrets and configs (${enginesLabel})`, () => {
     it('that no swarm takes is bad input, says why without its value, and is not on record', async () => {
       // Of this action alone: what was removed by hand before may be found just now.
       const stands = async () => [
-        await readHistory(system.ask, { action: create }),
+        await readAuditRecords(system.graphql, { action: create }),
         await api.get(`/${kind.all}`),
       ];
       const before = await stands();
@@ -116,7 +116,7 @@ describe(`secrets and configs (${enginesLabel})`, () => {
           services: [],
         },
       ]);
-      const [intent, outcome] = await readHistory(system.ask, { operation: done.id });
+      const [intent, outcome] = await readAuditRecords(system.graphql, { operation: done.id });
       said.push(intent, outcome);
       expect(intent).toMatchObject({ phase: 'INTENT', input: { name: 'password', value: '[redacted]' } });
       expect(outcome).toMatchObject({ phase: 'OUTCOME', outcome: 'SUCCEEDED' });
@@ -203,9 +203,9 @@ describe(`secrets and configs (${enginesLabel})`, () => {
   });
 
   it('no answer, record, file of the server or journal of an agent has a value, as text or in base64', async () => {
-    said.push(await readHistory(system.ask));
+    said.push(await readAuditRecords(system.graphql));
     said.push(
-      await system.ask(
+      await system.graphql(
         '{ operations(first: 100) { edges { node { id action failure { message hint } steps { name detail } warnings { message } auditRecords { input } } } } }',
       ),
     );

@@ -61,7 +61,7 @@ describe('images with a digest, on simulated engines', () => {
 
     const { detach: _, ...planInput } = input;
     for (const more of [{ credentials }, { resolveImage: 'CHANGED' }, { resolveImage: 'NEVER' }, {}]) {
-      const { planStack } = await system.ask(
+      const { planStack } = await system.graphql(
         'query($input: PlanStackInput!) { planStack(input: $input) { steps { changes { path } } } }',
         { input: { ...planInput, ...more } },
       );

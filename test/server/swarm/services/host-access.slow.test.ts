@@ -122,9 +122,12 @@ describe.each(['this version', '8663e03'])('host access with an agent of %s', (v
   });
 
   it('refuses a fleet document before it creates the networks of its services', async () => {
-    const { cluster: found } = await system.ask('query($cluster: ID!) { cluster(id: $cluster) { name } }', {
-      cluster,
-    });
+    const { cluster: found } = await system.graphql(
+      'query($cluster: ID!) { cluster(id: $cluster) { name } }',
+      {
+        cluster,
+      },
+    );
     const document = JSON.stringify({
       skepFleet: 1,
       cluster: found.name,
@@ -165,7 +168,7 @@ describe.each(['this version', '8663e03'])('host access with an agent of %s', (v
     const id = await createExternal('proc', {
       Mounts: [{ Type: 'volume', Source: 'v', Target: '/x', VolumeOptions }],
     });
-    const { service } = await system.ask(
+    const { service } = await system.graphql(
       'query($id: ID!, $cluster: ID!) { service(id: $id, cluster: $cluster) { privileged } }',
       { id, cluster },
     );

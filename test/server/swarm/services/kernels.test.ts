@@ -25,7 +25,7 @@ describe(`services and what kernels lack (${enginesLabel})`, () => {
     system = await startSystem({ engines, hosts: 1 });
     perform = createPerform(system.server.url, system.server.adminKey);
     cluster = await system.formSwarm();
-    const { hosts } = await system.ask('{ hosts { edges { node { kernel { virtualIps } } } } }');
+    const { hosts } = await system.graphql('{ hosts { edges { node { kernel { virtualIps } } } } }');
     lacks = hosts.edges[0].node.kernel?.virtualIps === 'MISSING';
   });
   afterAll(() => system?.stop());
@@ -45,7 +45,7 @@ describe(`services and what kernels lack (${enginesLabel})`, () => {
 
   it('a preflight says so of the host', async () => {
     const { operation } = await system
-      .ask(
+      .graphql(
         `mutation($host: ID!) { preflight(input: { hosts: [{ host: $host }] }) { operation { state readiness { findings { code severity message } } } } }`,
         { host: system.members[0]?.hostId },
       )

@@ -42,7 +42,7 @@ describe.each(['20.10', 'newest'] as const)(`services in a swarm led by %s, on $
     endpointMode: 'DNSRR',
   });
   const listed = (): Promise<any> =>
-    system.ask('query($cluster: ID!) { services(cluster: $cluster) { edges { node { name } } } }', {
+    system.graphql('query($cluster: ID!) { services(cluster: $cluster) { edges { node { name } } } }', {
       cluster,
     });
 
@@ -85,7 +85,9 @@ describe.each(['20.10', 'newest'] as const)(`services in a swarm led by %s, on $
   it.runIf(leads === '20.10')('only a newer manager is connected: nothing is read or written', async () => {
     await old.agent.stop();
     await until(async () => {
-      const { host } = await system.ask('query($id: ID!) { host(id: $id) { status } }', { id: old.hostId });
+      const { host } = await system.graphql('query($id: ID!) { host(id: $id) { status } }', {
+        id: old.hostId,
+      });
       return host.status === 'DISCONNECTED';
     }, 'the agent is gone');
     await expect(listed()).rejects.toThrow('NO_SUITABLE_MANAGER');

@@ -48,9 +48,9 @@ describe(`services that do not converge, on ${enginesLabel}`, () => {
 
   /** Begins, waits until `wanted` steps wait for convergence, cancels, and waits for the end. */
   const cancelled = async (mutation: string, input: object, wanted = 1): Promise<any> => {
-    const { id } = await startOperation(system.ask, mutation, { cluster, ...input });
+    const { id } = await startOperation(system.graphql, mutation, { cluster, ...input });
     await until(async () => {
-      const { steps } = await readOperation(system.ask, id);
+      const { steps } = await readOperation(system.graphql, id);
       const waiting = steps.filter(
         ({ name, state, detail }: any) =>
           ['converge', 'observe'].includes(name) && state === 'RUNNING' && detail !== null,
@@ -58,7 +58,7 @@ describe(`services that do not converge, on ${enginesLabel}`, () => {
       return waiting.length === wanted;
     }, 'it is waited for');
     expect(await perform('cancelOperation', { id })).toMatchObject({ state: 'SUCCEEDED' });
-    return waitForOperation(system.ask, id);
+    return waitForOperation(system.graphql, id);
   };
   const left = (name: string) => ({
     kind: 'SERVICE',
@@ -85,15 +85,15 @@ describe(`services that do not converge, on ${enginesLabel}`, () => {
     ['deployStack', stackOf('node.labels.disk == none'), stackOf('node.labels.disk != none')],
   ])('%s does not wait for one before it whose tasks cannot run', async (mutation, wrong, right) => {
     if (mutation === 'updateService') await perform('createService', service('stuck'));
-    const { id } = await startOperation(system.ask, mutation, { cluster, ...wrong });
+    const { id } = await startOperation(system.graphql, mutation, { cluster, ...wrong });
     await until(async () => {
-      const { steps } = await readOperation(system.ask, id);
+      const { steps } = await readOperation(system.graphql, id);
       return steps.some(({ detail }: any) => detail?.includes('no suitable node'));
     }, 'it says that no node fits');
     const mended = await perform(mutation, { cluster, waitSeconds: 100, ...right });
     expect(mended).toMatchObject({ state: 'SUCCEEDED' });
     const message = expect.stringContaining(`replaced by operation ${mended.id}`);
-    const { state, targets } = await waitForOperation(system.ask, id);
+    const { state, targets } = await waitForOperation(system.graphql, id);
     expect(state).toBe('CANCELLED');
     expect(targets).toContainEqual(expect.objectContaining({ failure: { code: 'CANCELLED', message } }));
   });
@@ -105,13 +105,13 @@ describe(`services that do not converge, on ${enginesLabel}`, () => {
     const filter = { open: true, action: 'updateService' };
     const query = 'query($filter: OperationFilter) { operations(filter: $filter) { edges { node { id } } } }';
     const id = await until(
-      async () => (await system.ask(query, { filter })).operations.edges[0]?.node.id,
+      async () => (await system.graphql(query, { filter })).operations.edges[0]?.node.id,
       'the first has begun',
     );
     const input = { cluster, service: 'kept', waitSeconds: 100 };
     const refused = await perform('updateService', { ...input, networks: ['nosuch'] });
     expect(refused).toMatchObject({ state: 'REFUSED', failure: { code: 'INVALID_ARGUMENT' } });
-    expect(await readOperation(system.ask, id)).toMatchObject({ state: 'RUNNING' });
+    expect(await readOperation(system.graphql, id)).toMatchObject({ state: 'RUNNING' });
     const next = await perform('updateService', { ...input, constraints: [] });
     expect(next).toMatchObject({ state: 'SUCCEEDED' });
     const why = `replaced by operation ${next.id}`;
@@ -123,9 +123,9 @@ describe(`services that do not converge, on ${enginesLabel}`, () => {
     const updateConfig = { failureAction: 'CONTINUE', monitorSeconds: 1_000 };
     await perform('createService', service('slow'));
     const input = { cluster, service: 'slow', args: ['x'], updateConfig };
-    const { id } = await startOperation(system.ask, 'updateService', input);
+    const { id } = await startOperation(system.graphql, 'updateService', input);
     const converges = async (wanted: RegExp): Promise<boolean> =>
-      (await readOperation(system.ask, id)).steps.some(
+      (await readOperation(system.graphql, id)).steps.some(
         ({ name, detail }: any) => name === 'converge' && wanted.test(detail ?? ''),
       );
     await until(() => converges(/^1 of 1/), 'its new task runs');
@@ -141,14 +141,14 @@ describe(`services that do not converge, on ${enginesLabel}`, () => {
   it('skep names the change that it waits for', async () => {
     const updateConfig = { monitorSeconds: 1_000 };
     await perform('createService', service('watched'));
-    const { id } = await startOperation(system.ask, 'updateService', {
+    const { id } = await startOperation(system.graphql, 'updateService', {
       cluster,
       service: 'watched',
       args: ['x'],
       updateConfig,
     });
     await until(async () => {
-      const { steps } = await readOperation(system.ask, id);
+      const { steps } = await readOperation(system.graphql, id);
       return steps.some(({ name, detail }: any) => name === 'converge' && detail?.startsWith('1 of 1'));
     }, 'its new task is being watched');
     const typing = createAdminCli(system).start('service update --label-add a=b watched');
@@ -170,7 +170,7 @@ describe(`services that do not converge, on ${enginesLabel}`, () => {
     for (const name of ['made', 'changed'])
       expect((await specOf(name)).Mode).toEqual({ Replicated: { Replicas: 3 } });
     const [intent, outcome] = await system
-      .ask('query($id: ID!) { operation(id: $id) { auditRecords { phase outcome } } }', { id: end.id })
+      .graphql('query($id: ID!) { operation(id: $id) { auditRecords { phase outcome } } }', { id: end.id })
       .then(({ operation }) =>
         operation.auditRecords.toSorted((a: any, b: any) => (a.phase < b.phase ? -1 : 1)),
       );

@@ -86,7 +86,7 @@ describe(`services that reach into hosts, on ${enginesLabel}`, () => {
   it('who may gets it, and it is shown; who may not cannot give it another image', async () => {
     const made = await privileged('createService', { cluster, name: 'reaches', ...base, ...bind('/srv') });
     expect(made).toMatchObject({ state: 'SUCCEEDED' });
-    const { service } = await system.ask(
+    const { service } = await system.graphql(
       'query($cluster: ID!) { service(id: "reaches", cluster: $cluster) { privileged mounts { type source target readOnly } } }',
       { cluster },
     );
@@ -127,7 +127,7 @@ describe(`services that reach into hosts, on ${enginesLabel}`, () => {
     });
     expect(made).toMatchObject({ state: 'SUCCEEDED' });
     const query = 'query($cluster: ID!) { service(id: "secret", cluster: $cluster) { env { name value } } }';
-    expect((await system.ask(query, { cluster })).service.env).toEqual([{ name: 'PASS', value }]);
+    expect((await system.graphql(query, { cluster })).service.env).toEqual([{ name: 'PASS', value }]);
     expect((await system.as(viewer)(query, { cluster })).service.env).toEqual([
       { name: 'PASS', value: null },
     ]);
@@ -139,11 +139,11 @@ describe(`services that reach into hosts, on ${enginesLabel}`, () => {
       constraints: ['node.role == worker'],
       env: [{ name: 'PASS', value }],
     };
-    const { id } = await startOperation(system.ask, 'createService', { ...stuck, deadlineSeconds: 20 });
+    const { id } = await startOperation(system.graphql, 'createService', { ...stuck, deadlineSeconds: 20 });
     await system.server.kill9();
     await system.server.start();
-    await waitForAgents(system.ask);
-    const failure = (await waitForOperation(system.ask, id)).failure.code;
+    await waitForAgents(system.graphql);
+    const failure = (await waitForOperation(system.graphql, id)).failure.code;
     expect(['NOT_CONVERGED', 'INTERRUPTED']).toContain(failure);
     const ours = readdirSync(system.dir, { recursive: true, encoding: 'utf8' })
       .map((name) => join(system.dir, name))

@@ -61,10 +61,10 @@ describe('services that cannot run, on SIMULATED engines', () => {
   });
   /** What its steps say while it is waited for; then it is cancelled. */
   const told = async (input: Record<string, unknown>, text: string): Promise<void> => {
-    const { id } = await startOperation(system.ask, 'createService', { ...input, waitSeconds: 0 });
+    const { id } = await startOperation(system.graphql, 'createService', { ...input, waitSeconds: 0 });
     await until(async () => {
       const query = 'query($id: ID!) { operation(id: $id) { state steps { detail waitReason } } }';
-      const { steps, state } = (await system.ask(query, { id })).operation;
+      const { steps, state } = (await system.graphql(query, { id })).operation;
       expect(state).toBe('RUNNING');
       return steps.some(
         ({ detail, waitReason }: any) => detail?.includes(text) && detail.endsWith(`: ${waitReason}`),
@@ -75,16 +75,16 @@ describe('services that cannot run, on SIMULATED engines', () => {
 
   it('an image that cannot be pulled is told at once, and not waited for until the deadline', async () => {
     const { id } = await startOperation(
-      system.ask,
+      system.graphql,
       'createService',
       service('pulled', { image: 'nosuch:1', replicas: 2, waitSeconds: 0 }),
     );
     await until(async () => {
-      const { steps } = await readOperation(system.ask, id);
+      const { steps } = await readOperation(system.graphql, id);
       return steps.some(({ detail }: any) => detail?.includes('No such image: nosuch:1 (2 tasks)'));
     }, 'it says so');
     const failed = await until(async () => {
-      const operation = await readOperation(system.ask, id);
+      const operation = await readOperation(system.graphql, id);
       return operation.state === 'FAILED' ? operation : null;
     }, 'it is given up');
     expect(failed.failure).toMatchObject({
@@ -130,7 +130,7 @@ describe('services that cannot run, on SIMULATED engines', () => {
     expect(failure.message).toContain(
       'non-zero exit (137): killed for lack of memory: it exceeded its memory limit of 50 MB',
     );
-    const { services } = await system.ask(
+    const { services } = await system.graphql(
       'query($cluster: ID!) { services(cluster: $cluster) { edges { node { name tasks { error } } } } }',
       { cluster },
     );

@@ -68,7 +68,7 @@ describe(`what services name, on ${enginesLabel}`, () => {
       configs: [{ ref: 'motd', fileName: '/etc/motd', mode: 0o400 }],
     };
     expect(await make('near', 0, files)).toMatchObject({ state: 'SUCCEEDED' });
-    const { service } = await system.ask(
+    const { service } = await system.graphql(
       'query($cluster: ID!) { service(id: "near", cluster: $cluster) { networks secrets { name fileName mode } configs { name fileName mode } } }',
       { cluster },
     );
@@ -76,7 +76,7 @@ describe(`what services name, on ${enginesLabel}`, () => {
       secrets: [{ name: 'password', fileName: 'password' }],
       configs: [{ name: 'motd', fileName: '/etc/motd', mode: 0o400 }],
     });
-    const { secrets } = await system.ask(
+    const { secrets } = await system.graphql(
       'query($cluster: ID!) { secrets(cluster: $cluster) { edges { node { name services { name } } } } }',
       { cluster },
     );
@@ -90,7 +90,7 @@ describe(`what services name, on ${enginesLabel}`, () => {
 
   it('two on two hosts find each other by name over the network', async () => {
     expect(await make('far', 1)).toMatchObject({ state: 'SUCCEEDED' });
-    const { networks } = await system.ask(
+    const { networks } = await system.graphql(
       '{ networks(filter: { text: "shop" }) { edges { node { services { name discovery { name } } } } } }',
     );
     expect(networks.edges[0].node.services).toEqual([

@@ -26,7 +26,7 @@ describe(`services, on ${enginesLabel}`, () => {
   afterAll(() => system?.stop());
 
   const read = async (id: string): Promise<Record<string, any> | null> => {
-    const { service } = await system.ask(
+    const { service } = await system.graphql(
       `query($id: ID!, $cluster: ID!) { service(id: $id, cluster: $cluster) { ${fields} } }`,
       { id, cluster },
     );
@@ -78,7 +78,7 @@ describe(`services, on ${enginesLabel}`, () => {
     const { Spec } = await createEngineApi(at(system.members, 0).host).get('/services/web');
     expect(Spec.TaskTemplate.ContainerSpec).toMatchObject({ Image: 'bb:1', Env: ['TOKEN=open-sesame'] });
     expect((await running('web')).toSorted()).toEqual((await nodeIds()).toSorted());
-    const { services } = await system.ask(
+    const { services } = await system.graphql(
       `query($cluster: ID!) { services(cluster: $cluster, filter: { label: { key: "team" } }) { totalCount edges { node { name } } } }`,
       { cluster },
     );
@@ -249,7 +249,7 @@ describe(`services, on ${enginesLabel}`, () => {
     };
     const before = await commands();
     const ask = () =>
-      system.ask(
+      system.graphql(
         'query($cluster: ID!) { services(cluster: $cluster) { stale edges { node { id name tasks { serviceId } } } } }',
         { cluster },
       );
@@ -276,7 +276,7 @@ describe(`services, on ${enginesLabel}`, () => {
       expect(await perform('removeService', { cluster, service })).toMatchObject({ state: 'SUCCEEDED' });
     expect(await read('web')).toBeNull();
     expect(await createEngineApi(at(system.members, 0).host).get('/services')).toEqual([]);
-    const { auditLog } = await system.ask(
+    const { auditLog } = await system.graphql(
       '{ auditLog(first: 100) { edges { node { action phase input changes { path new } } } } }',
     );
     expect(JSON.stringify(auditLog)).toContain('TOKEN');

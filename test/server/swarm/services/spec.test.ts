@@ -205,7 +205,7 @@ describe('the specification of a service, on SIMULATED engines 29.0', () => {
     const watched = { ...args, args: ['x'], updateConfig: { monitorSeconds: 10_000 } };
     const updating = await perform('updateService', { ...watched, waitSeconds: 0 });
     await until(async () => {
-      const { state, steps } = await readOperation(system.ask, updating.id);
+      const { state, steps } = await readOperation(system.graphql, updating.id);
       return state === 'RUNNING' && steps.some(({ name }: any) => name === 'converge');
     }, 'the update is being watched');
     const { id } = await perform('scaleService', {
@@ -213,12 +213,12 @@ describe('the specification of a service, on SIMULATED engines 29.0', () => {
       services: [{ service: 'held', replicas: 2 }],
       waitSeconds: 1,
     });
-    const scaled = await waitForOperation(system.ask, id);
+    const scaled = await waitForOperation(system.graphql, id);
     expect(scaled).toMatchObject({ state: 'REFUSED', failure: { code: 'BUSY' } });
     expect(scaled.failure.message).toContain('updateService of held');
     expect(scaled.failure.hint).toContain(`skep op cancel ${updating.id}`);
     expect(await perform('rollbackService', args)).toMatchObject({ state: 'SUCCEEDED' });
-    const { operation } = await system.ask('query($id: ID!) { operation(id: $id) { state } }', {
+    const { operation } = await system.graphql('query($id: ID!) { operation(id: $id) { state } }', {
       id: updating.id,
     });
     expect(operation).toEqual({ state: 'CANCELLED' });

@@ -23,7 +23,7 @@ describe(`the known state of services and tasks, on ${enginesLabel}`, () => {
   afterAll(() => system?.stop());
 
   const read = async (name: string, more = ''): Promise<any> => {
-    const { services } = await system.ask(
+    const { services } = await system.graphql(
       `query($cluster: ID!, $name: String) { services(cluster: $cluster, filter: { name: $name }${more}) { stale observedAt edges { node { id name replicas labels { key } runningTasks stale tasks { state exitCode outOfMemory error } } } } }`,
       { cluster, name },
     );
@@ -48,7 +48,7 @@ describe(`the known state of services and tasks, on ${enginesLabel}`, () => {
       (await read('dies')).one.tasks.some(({ exitCode }: SeenTask) => exitCode === 137);
     await until(isTold, 'the exit code is known', 1_000);
     const { id } = await runs('dies');
-    const { services } = await system.ask(
+    const { services } = await system.graphql(
       'query($cluster: ID!, $ids: [ID!]) { services(cluster: $cluster, filter: { ids: $ids }) { edges { node { name } } } }',
       { cluster, ids: [id, 'of-none'] },
     );
