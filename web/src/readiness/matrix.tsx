@@ -1,16 +1,25 @@
-// From which host the ports of which other one are open: a mark for each pair, and its ports when it is chosen.
+// A matrix of port connectivity between hosts. It has a mark for each pair, and lists the ports of the
+// selected pair.
 import '../style/matrix.css';
 import { useMemo, useState } from 'react';
 import { Mark, State } from '../ui/state.tsx';
 import { type Column, Table } from '../ui/table.tsx';
 import { words } from '../ui/words.ts';
-import { keyOf, pairsOf, portOf, type Readiness, type ReadinessLink, stateOf, worstOf } from './links.ts';
+import {
+  formatLinkPort,
+  getHostKey,
+  getLinkState,
+  getWorstLinkState,
+  groupLinksByPair,
+  type Readiness,
+  type ReadinessLink,
+} from './links.ts';
 
-type Row = ReadinessLink & { id: string };
+type LinkRow = ReadinessLink & { id: string };
 
-const columns: readonly Column<Row>[] = [
-  { title: 'Port', cell: portOf },
-  { title: 'Result', cell: (link) => <State is={stateOf(link)}>{words(link.result)}</State> },
+const columns: readonly Column<LinkRow>[] = [
+  { title: 'Port', cell: formatLinkPort },
+  { title: 'Result', cell: (link) => <State is={getLinkState(link)}>{words(link.result)}</State> },
   {
     title: 'Needed',
     cell: ({ needed }) => (needed ? 'by every swarm' : 'by encrypted networks'),
@@ -19,26 +28,26 @@ const columns: readonly Column<Row>[] = [
   { title: 'Reason', cell: ({ detail }) => <span className="quiet">{detail}</span>, from: 'm' },
 ];
 
-const texts = { ok: 'open', bad: 'blocked', off: 'not fully tested' } as const;
+const stateLabels = { ok: 'open', bad: 'blocked', off: 'not fully tested' } as const;
 
-export const Matrix = ({ readiness: { hosts, links } }: { readiness: Readiness }) => {
-  const pairs = useMemo(() => pairsOf(links), [links]);
-  const [chosen, setChosen] = useState<string | null>(null);
+export const ConnectivityMatrix = ({ readiness: { hosts, links } }: { readiness: Readiness }) => {
+  const pairs = useMemo(() => groupLinksByPair(links), [links]);
+  const [selectedPair, setSelectedPair] = useState<string | null>(null);
   if (links.length === 0)
     return (
       <p className="quiet">No ports were checked. Choose at least two hosts, or one host and a cluster.</p>
     );
-  const shown = chosen === null ? undefined : pairs.get(chosen);
+  const selectedLinks = selectedPair === null ? undefined : pairs.get(selectedPair);
   return (
     <>
-      {/* biome-ignore lint/a11y/noNoninteractiveTabindex: it scrolls by keyboard */}
+      {/* biome-ignore lint/a11y/noNoninteractiveTabindex: the matrix is scrolled with the keyboard */}
       <div className="matrix" tabIndex={0}>
         <table aria-label="Connections between hosts">
           <thead>
             <tr>
               <th scope="col">From</th>
               {hosts.map((to) => (
-                <th key={keyOf(to)} scope="col">
+                <th key={getHostKey(to)} scope="col">
                   <span>{to.name}</span>
                 </th>
               ))}
@@ -46,23 +55,23 @@ export const Matrix = ({ readiness: { hosts, links } }: { readiness: Readiness }
           </thead>
           <tbody>
             {hosts.map((from) => (
-              <tr key={keyOf(from)}>
+              <tr key={getHostKey(from)}>
                 <th scope="row">{from.name}</th>
                 {hosts.map((to) => {
-                  const key = `${keyOf(from)} ${keyOf(to)}`;
-                  const found = pairs.get(key);
-                  const is = found && worstOf(found);
+                  const key = `${getHostKey(from)} ${getHostKey(to)}`;
+                  const pairLinks = pairs.get(key);
+                  const state = pairLinks && getWorstLinkState(pairLinks);
                   return (
-                    <td key={keyOf(to)}>
-                      {is && (
+                    <td key={getHostKey(to)}>
+                      {state && (
                         <button
                           type="button"
-                          aria-pressed={chosen === key}
-                          aria-label={`From ${from.name} to ${to.name}: ${texts[is]}`}
-                          title={`From ${from.name} to ${to.name}: ${texts[is]}`}
-                          onClick={() => setChosen(chosen === key ? null : key)}
+                          aria-pressed={selectedPair === key}
+                          aria-label={`From ${from.name} to ${to.name}: ${stateLabels[state]}`}
+                          title={`From ${from.name} to ${to.name}: ${stateLabels[state]}`}
+                          onClick={() => setSelectedPair(selectedPair === key ? null : key)}
                         >
-                          <Mark is={is} />
+                          <Mark is={state} />
                         </button>
                       )}
                     </td>
@@ -73,14 +82,14 @@ export const Matrix = ({ readiness: { hosts, links } }: { readiness: Readiness }
           </tbody>
         </table>
       </div>
-      {shown?.[0] && (
+      {selectedLinks?.[0] && (
         <div className="after" aria-live="polite">
           <h3>
-            From {shown[0].from.name} to {shown[0].to.name}
+            From {selectedLinks[0].from.name} to {selectedLinks[0].to.name}
           </h3>
           <Table
             label="Ports"
-            items={shown.map((link) => ({ ...link, id: portOf(link) }))}
+            items={selectedLinks.map((link) => ({ ...link, id: formatLinkPort(link) }))}
             columns={columns}
             isDense={false}
           />

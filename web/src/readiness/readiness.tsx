@@ -1,4 +1,5 @@
-// Whether hosts can form or join a swarm: the newest check, or the one in the address.
+// The Readiness page: whether hosts can form or join a swarm. It shows the check named in the URL, or else
+// the latest one.
 import { Link, useSearchParams } from 'wouter';
 import { isFinal } from '../../../shared/operation-states.ts';
 import { OperationReadinessDocument, PreflightsDocument } from '../../generated/documents.ts';
@@ -14,10 +15,10 @@ import { Mark, State } from '../ui/state.tsx';
 import { type Column, Table } from '../ui/table.tsx';
 import { duration, names, words } from '../ui/words.ts';
 import { PreflightDialog } from './check-dialog.tsx';
-import { keyOf, type Readiness } from './links.ts';
-import { Matrix } from './matrix.tsx';
+import { getHostKey, type Readiness } from './links.ts';
+import { ConnectivityMatrix } from './matrix.tsx';
 
-const clockText = (aheadMs: number | null): string => {
+const formatClockSkew = (aheadMs: number | null): string => {
   if (aheadMs === null) return 'Not known';
   return aheadMs === 0 ? 'Right' : `${duration(Math.abs(aheadMs))} ${aheadMs > 0 ? 'ahead' : 'behind'}`;
 };
@@ -34,7 +35,7 @@ const columns: readonly Column<HostRow>[] = [
   { title: 'Engine', cell: ({ engineVersion }) => engineVersion ?? 'Not known', from: 'm' },
   {
     title: 'Clock',
-    cell: ({ clockAheadMs }) => clockText(clockAheadMs),
+    cell: ({ clockAheadMs }) => formatClockSkew(clockAheadMs),
     order: ({ clockAheadMs }) => Math.abs(clockAheadMs ?? 0),
     from: 'm',
   },
@@ -64,7 +65,7 @@ const Findings = ({ findings }: { findings: Readiness['findings'] }) => (
   </ul>
 );
 
-const Checked = ({ id }: { id: string }) => {
+const PreflightResult = ({ id }: { id: string }) => {
   const { data, errors, loading, reload } = useLiveQuery(
     OperationReadinessDocument,
     { id },
@@ -106,12 +107,12 @@ const Checked = ({ id }: { id: string }) => {
         </Section>
       )}
       <Section title="Connections">
-        <Matrix key={id} readiness={readiness} />
+        <ConnectivityMatrix key={id} readiness={readiness} />
       </Section>
       <Section title="Hosts">
         <Table
           label="Hosts"
-          items={hosts.map((host) => ({ ...host, id: keyOf(host) }))}
+          items={hosts.map((host) => ({ ...host, id: getHostKey(host) }))}
           columns={columns}
           isDense={false}
         />
@@ -122,33 +123,36 @@ const Checked = ({ id }: { id: string }) => {
 
 export default () => {
   const [search] = useSearchParams();
-  const open = useDialog();
-  const whyNot = usePermission()('host:preflight');
+  const openDialog = useDialog();
+  const permissionError = usePermission()('host:preflight');
   const { data, errors, loading, reload } = useLiveQuery(
     PreflightsDocument,
     { first: 10 },
     { topics: ['operation'] },
   );
   const checks = data?.operations.edges.map(({ node }) => node) ?? [];
-  const shown = search.get('operation') ?? checks[0]?.id ?? null;
+  const selectedId = search.get('operation') ?? checks[0]?.id ?? null;
   return (
     <Page
       title="Readiness"
       text="Whether hosts can form or join a swarm: ports, clocks, versions."
       actions={
-        <Button whyNot={whyNot} onClick={() => open((close) => <PreflightDialog onClose={close} />)}>
+        <Button
+          whyNot={permissionError}
+          onClick={() => openDialog((close) => <PreflightDialog onClose={close} />)}
+        >
           Check hosts
         </Button>
       }
     >
       <Errors errors={errors} onRetry={reload} />
       {loading && <Loading what="checks" />}
-      {!loading && shown === null && errors.length === 0 && (
+      {!loading && selectedId === null && errors.length === 0 && (
         <Empty title="No checks yet">
           <p>Check hosts before you create or join a swarm.</p>
         </Empty>
       )}
-      {shown !== null && <Checked key={shown} id={shown} />}
+      {selectedId !== null && <PreflightResult key={selectedId} id={selectedId} />}
       {checks.length > 0 && (
         <Section title="Past checks" end={<Link href="/activity?action=preflight">All</Link>}>
           <ul className="lately">
@@ -159,7 +163,7 @@ export default () => {
                 reason={reason}
                 end={
                   <Link href={`/readiness?operation=${id}`}>
-                    {id === shown ? 'Shown above' : words(state)}
+                    {id === selectedId ? 'Shown above' : words(state)}
                   </Link>
                 }
               >

@@ -1,78 +1,88 @@
-// Creating a secret or config, and replacing its value.
+// Dialogs that create a secret or config and rotate its value.
 import { useState } from 'react';
 import { ActionDialog } from '../actions/action-dialog.tsx';
 import { useRequest } from '../live/live.tsx';
 import { Check, Field, TextField } from '../ui/field.tsx';
 import { RowsField } from '../ui/rows-field.tsx';
 import { bytes } from '../ui/words.ts';
-import { createAny, type Kind, kinds, replaceAny, type SecretOrConfig } from './kinds.ts';
-import { type Given, sizeOf } from './value-action.ts';
+import {
+  createSecretOrConfigAction,
+  kindSettings,
+  rotateSecretOrConfigAction,
+  type SecretOrConfig,
+  type SecretOrConfigKind,
+} from './kinds.ts';
+import { getByteLength, type ValueDraft } from './value-action.ts';
 
-const nothing: Given = { value: '', edits: 0 };
+const emptyValue: ValueDraft = { value: '', edits: 0 };
 
 const ValueField = ({
   label,
   kind,
-  given,
+  draft,
   onChange,
 }: {
   label: string;
-  kind: Kind;
-  given: Given;
-  onChange: (given: Given) => void;
+  kind: SecretOrConfigKind;
+  draft: ValueDraft;
+  onChange: (draft: ValueDraft) => void;
 }) => {
-  const [isShown, setShown] = useState(kind === 'config');
-  const size = sizeOf(given.value);
-  const most = kinds[kind].mostBytes;
+  const [isRevealed, setRevealed] = useState(kind === 'config');
+  const size = getByteLength(draft.value);
+  const maxBytes = kindSettings[kind].maxBytes;
   return (
     <>
       <Field
         label={label}
         hint={`Skep does not show it again. Line breaks are part of it. ${bytes(size)}`}
-        error={size > most ? `Too large: at most ${bytes(most)}` : null}
+        error={size > maxBytes ? `Too large: at most ${bytes(maxBytes)}` : null}
       >
         <textarea
-          className={isShown ? 'mono' : 'mono masked'}
+          className={isRevealed ? 'mono' : 'mono masked'}
           rows={4}
           autoComplete="off"
           spellCheck={false}
-          value={given.value}
-          onChange={({ currentTarget: { value } }) => onChange({ value, edits: given.edits + 1 })}
+          value={draft.value}
+          onChange={({ currentTarget: { value } }) => onChange({ value, edits: draft.edits + 1 })}
           required
         />
       </Field>
-      <Check label="Show what I type" isOn={isShown} onChange={setShown} />
+      <Check label="Show what I type" isOn={isRevealed} onChange={setRevealed} />
     </>
   );
 };
 
-const fits = (kind: Kind, { value }: Given): boolean => {
-  const size = sizeOf(value);
-  return size > 0 && size <= kinds[kind].mostBytes;
+const hasValidSize = (kind: SecretOrConfigKind, { value }: ValueDraft): boolean => {
+  const size = getByteLength(value);
+  return size > 0 && size <= kindSettings[kind].maxBytes;
 };
 
-type Label = { id: number; key: string; value: string };
+type LabelRow = { id: number; key: string; value: string };
 
-export const CreateDialog = ({
+export const CreateSecretOrConfigDialog = ({
   kind,
   cluster,
   onClose,
 }: {
-  kind: Kind;
+  kind: SecretOrConfigKind;
   cluster: string;
   onClose: () => void;
 }) => {
   const [name, setName] = useState('');
-  const [labels, setLabels] = useState<Label[]>([]);
-  const [given, setGiven] = useState(nothing);
+  const [labels, setLabels] = useState<LabelRow[]>([]);
+  const [draft, setDraft] = useState(emptyValue);
   const input = {
     cluster,
     name: name.trim(),
     labels: labels.flatMap(({ key, value }) => (key.trim() === '' ? [] : [{ key: key.trim(), value }])),
   };
-  const action = createAny(useRequest(), kind, input, given, () => setGiven(nothing));
+  const action = createSecretOrConfigAction(useRequest(), kind, input, draft, () => setDraft(emptyValue));
   return (
-    <ActionDialog action={action} isComplete={input.name !== '' && fits(kind, given)} onClose={onClose}>
+    <ActionDialog
+      action={action}
+      isComplete={input.name !== '' && hasValidSize(kind, draft)}
+      onClose={onClose}
+    >
       <TextField
         label="Name"
         value={name}
@@ -82,7 +92,7 @@ export const CreateDialog = ({
         required
         data-focus
       />
-      <ValueField label="Value" kind={kind} given={given} onChange={setGiven} />
+      <ValueField label="Value" kind={kind} draft={draft} onChange={setDraft} />
       <details className="past">
         <summary>Labels</summary>
         <RowsField
@@ -112,29 +122,31 @@ export const CreateDialog = ({
   );
 };
 
-export const ReplaceDialog = ({
+export const RotateSecretOrConfigDialog = ({
   kind,
-  of,
+  target,
   onClose,
 }: {
-  kind: Kind;
-  of: SecretOrConfig;
+  kind: SecretOrConfigKind;
+  target: SecretOrConfig;
   onClose: () => void;
 }) => {
   const [name, setName] = useState('');
-  /** In the order that they are updated in; none: all. */
+  /** The services to update, in order. If empty, all are updated. */
   const [services, setServices] = useState<readonly string[]>([]);
   const [removeOld, setRemoveOld] = useState(false);
-  const [given, setGiven] = useState(nothing);
+  const [draft, setDraft] = useState(emptyValue);
   const rotation = {
     name: name.trim() || null,
     services: services.length > 0 ? [...services] : null,
     removeOld,
   };
-  const action = replaceAny(useRequest(), kind, of, rotation, given, () => setGiven(nothing));
+  const action = rotateSecretOrConfigAction(useRequest(), kind, target, rotation, draft, () =>
+    setDraft(emptyValue),
+  );
   return (
-    <ActionDialog action={action} isComplete={fits(kind, given)} onClose={onClose}>
-      <ValueField label="New value" kind={kind} given={given} onChange={setGiven} />
+    <ActionDialog action={action} isComplete={hasValidSize(kind, draft)} onClose={onClose}>
+      <ValueField label="New value" kind={kind} draft={draft} onChange={setDraft} />
       <Check
         label="Remove the old version afterwards"
         text="Services can then no longer roll back to it."
@@ -146,22 +158,22 @@ export const ReplaceDialog = ({
         <div className="group">
           <TextField
             label="Name of the new version"
-            placeholder={`${of.name}-v2`}
+            placeholder={`${target.name}-v2`}
             value={name}
             onChange={setName}
             maxLength={64}
             spellCheck={false}
           />
-          {of.services.length > 1 && (
+          {target.services.length > 1 && (
             <fieldset className="group">
               <legend>Only these services</legend>
-              {of.services.map(({ id, name: service }) => (
+              {target.services.map(({ id, name: service }) => (
                 <Check
                   key={id}
                   label={service}
                   isOn={services.includes(id)}
                   onChange={(isOn) =>
-                    setServices(isOn ? [...services, id] : services.filter((each) => each !== id))
+                    setServices(isOn ? [...services, id] : services.filter((other) => other !== id))
                   }
                 />
               ))}

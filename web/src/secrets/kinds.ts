@@ -1,4 +1,5 @@
-// Secrets and configs differ in words, permissions and documents. Their pages are the same.
+// Secrets and configs share their pages. This file holds what differs: wording, permissions, size limits and
+// mutations.
 import {
   type ConfigPartsFragment,
   CreateConfigDocument,
@@ -11,80 +12,84 @@ import {
 } from '../../generated/documents.ts';
 import { type Action, createAction } from '../actions/action.ts';
 import type { RequestFn } from '../live/transport.ts';
-import { createValueAction, type Given } from './value-action.ts';
+import { createValueAction, type ValueDraft } from './value-action.ts';
 
-export type Kind = 'secret' | 'config';
+export type SecretOrConfigKind = 'secret' | 'config';
 export type SecretOrConfig = SecretPartsFragment | ConfigPartsFragment;
 
-type Fresh = { cluster: string; name: string; labels: { key: string; value: string }[] };
-type Rotation = { name: string | null; services: string[] | null; removeOld: boolean };
+type CreateInput = { cluster: string; name: string; labels: { key: string; value: string }[] };
+type RotationOptions = { name: string | null; services: string[] | null; removeOld: boolean };
 
-export const kinds = {
-  secret: { many: 'Secrets', permission: 'secret:write', mostBytes: 511_999 },
-  config: { many: 'Configs', permission: 'config:write', mostBytes: 1_023_999 },
+export const kindSettings = {
+  secret: { pluralTitle: 'Secrets', permission: 'secret:write', maxBytes: 511_999 },
+  config: { pluralTitle: 'Configs', permission: 'config:write', maxBytes: 1_023_999 },
 } as const;
 
-export const createAny = (
+export const createSecretOrConfigAction = (
   request: RequestFn,
-  kind: Kind,
-  input: Fresh,
-  given: Given,
+  kind: SecretOrConfigKind,
+  input: CreateInput,
+  draft: ValueDraft,
   onSent: () => void,
 ): Action => {
-  const about = {
+  const details = {
     title: `Create ${kind}`,
     subject: input.name || 'new',
     meaning: `You cannot change a ${kind} later. To use a new value, rotate it.`,
-    permission: kinds[kind].permission,
+    permission: kindSettings[kind].permission,
   };
   return kind === 'secret'
-    ? createValueAction(request, CreateSecretDocument, input, given, onSent, about)
-    : createValueAction(request, CreateConfigDocument, input, given, onSent, about);
+    ? createValueAction(request, CreateSecretDocument, input, draft, onSent, details)
+    : createValueAction(request, CreateConfigDocument, input, draft, onSent, details);
 };
 
-export const replaceAny = (
+export const rotateSecretOrConfigAction = (
   request: RequestFn,
-  kind: Kind,
+  kind: SecretOrConfigKind,
   { id, name, cluster }: SecretOrConfig,
-  rotation: Rotation,
-  given: Given,
+  rotation: RotationOptions,
+  draft: ValueDraft,
   onSent: () => void,
 ): Action => {
-  const about = {
+  const details = {
     title: 'Replace',
     subject: name,
     meaning:
       'Creates a new version and updates the services that use it, one by one. Files in the containers keep their names. Skep stops at the first failure.',
-    permission: kinds[kind].permission,
+    permission: kindSettings[kind].permission,
   };
   return kind === 'secret'
     ? createValueAction(
         request,
         RotateSecretDocument,
         { cluster: cluster.id, secret: id, ...rotation },
-        given,
+        draft,
         onSent,
-        about,
+        details,
       )
     : createValueAction(
         request,
         RotateConfigDocument,
         { cluster: cluster.id, config: id, ...rotation },
-        given,
+        draft,
         onSent,
-        about,
+        details,
       );
 };
 
-export const removeAny = (request: RequestFn, kind: Kind, { id, name, cluster }: SecretOrConfig): Action => {
-  const about = {
+export const removeSecretOrConfigAction = (
+  request: RequestFn,
+  kind: SecretOrConfigKind,
+  { id, name, cluster }: SecretOrConfig,
+): Action => {
+  const details = {
     title: 'Remove',
     subject: name,
     meaning: `Deletes the ${kind} and its value from the swarm. You cannot undo this.`,
-    permission: kinds[kind].permission,
+    permission: kindSettings[kind].permission,
     confirm: name,
   };
   return kind === 'secret'
-    ? createAction(request, RemoveSecretDocument, { cluster: cluster.id, secret: id }, about)
-    : createAction(request, RemoveConfigDocument, { cluster: cluster.id, config: id }, about);
+    ? createAction(request, RemoveSecretDocument, { cluster: cluster.id, secret: id }, details)
+    : createAction(request, RemoveConfigDocument, { cluster: cluster.id, config: id }, details);
 };

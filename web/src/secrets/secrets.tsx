@@ -1,4 +1,4 @@
-// The secrets and configs of a cluster: by name, never by value.
+// Lists a cluster's secrets and configs. Their values are never shown.
 import { useMemo } from 'react';
 import { Link } from 'wouter';
 import { ConfigsDocument, SecretsDocument } from '../../generated/documents.ts';
@@ -15,17 +15,22 @@ import { Empty, Errors, Loading } from '../ui/notice.tsx';
 import { Page } from '../ui/page.tsx';
 import { type Column, Table } from '../ui/table.tsx';
 import { When } from '../ui/time.tsx';
-import { CreateDialog, ReplaceDialog } from './dialogs.tsx';
-import { type Kind, kinds, removeAny, type SecretOrConfig } from './kinds.ts';
+import { CreateSecretOrConfigDialog, RotateSecretOrConfigDialog } from './dialogs.tsx';
+import {
+  kindSettings,
+  removeSecretOrConfigAction,
+  type SecretOrConfig,
+  type SecretOrConfigKind,
+} from './kinds.ts';
 
-type Row = SecretOrConfig & { kind: Kind };
+type Row = SecretOrConfig & { kind: SecretOrConfigKind };
 
 const RowMenu = ({ row }: { row: Row }) => {
   const request = useRequest();
-  const open = useDialog();
-  const permission = usePermission();
+  const openDialog = useDialog();
+  const checkPermission = usePermission();
   const { kind, name, services } = row;
-  const whyNot = permission(kinds[kind].permission);
+  const permissionError = checkPermission(kindSettings[kind].permission);
   return (
     <Menu
       label={`Actions for ${name}`}
@@ -33,17 +38,20 @@ const RowMenu = ({ row }: { row: Row }) => {
         {
           title: 'Replace the value',
           text: 'And update the services that use it',
-          whyNot: whyNot ?? permission('service:write'),
-          onChoose: () => open((close) => <ReplaceDialog kind={kind} of={row} onClose={close} />),
+          whyNot: permissionError ?? checkPermission('service:write'),
+          onChoose: () =>
+            openDialog((close) => <RotateSecretOrConfigDialog kind={kind} target={row} onClose={close} />),
         },
         {
           title: 'Remove',
           isRisky: true,
           whyNot:
-            whyNot ??
+            permissionError ??
             (services.length > 0 ? `In use by ${services.map((service) => service.name).join(', ')}` : null),
           onChoose: () =>
-            open((close) => <ActionDialog action={removeAny(request, kind, row)} onClose={close} />),
+            openDialog((close) => (
+              <ActionDialog action={removeSecretOrConfigAction(request, kind, row)} onClose={close} />
+            )),
         },
       ]}
     />
@@ -91,7 +99,7 @@ const groups: readonly Group<Row>[] = [
   { id: 'unused', title: 'Not used', has: ({ services }) => services.length === 0 },
 ];
 
-const textOf = ({ name, kind, services, labels }: Row): string =>
+const getSearchText = ({ name, kind, services, labels }: Row): string =>
   [
     ...[name, kind],
     ...services.map((service) => service.name),
@@ -100,15 +108,15 @@ const textOf = ({ name, kind, services, labels }: Row): string =>
 
 export default () => {
   const cluster = useCluster();
-  const open = useDialog();
-  const permission = usePermission();
-  const of = { cluster: cluster?.id ?? '' };
+  const openDialog = useDialog();
+  const checkPermission = usePermission();
+  const variables = { cluster: cluster?.id ?? '' };
   const options = { pause: !cluster };
-  const secrets = useLiveList(SecretsDocument, of, (data) => data.secrets, {
+  const secrets = useLiveList(SecretsDocument, variables, (data) => data.secrets, {
     ...options,
     topics: ['secret', 'service'],
   });
-  const configs = useLiveList(ConfigsDocument, of, (data) => data.configs, {
+  const configs = useLiveList(ConfigsDocument, variables, (data) => data.configs, {
     ...options,
     topics: ['config', 'service'],
   });
@@ -120,7 +128,12 @@ export default () => {
       ].sort((a, b) => compareNames(a.name, b.name)),
     [secrets.items, configs.items],
   );
-  const { shown, filter } = useFilter({ items: rows, textOf, groups, placeholder: 'Name, service or label' });
+  const { shown, filter } = useFilter({
+    items: rows,
+    textOf: getSearchText,
+    groups,
+    placeholder: 'Name, service or label',
+  });
   if (!cluster)
     return (
       <Page title="Secrets and configs">
@@ -139,9 +152,11 @@ export default () => {
           icon="plus"
           items={(['secret', 'config'] as const).map((kind) => ({
             title: `Create ${kind}`,
-            whyNot: permission(kinds[kind].permission),
+            whyNot: checkPermission(kindSettings[kind].permission),
             onChoose: () =>
-              open((close) => <CreateDialog kind={kind} cluster={cluster.id} onClose={close} />),
+              openDialog((close) => (
+                <CreateSecretOrConfigDialog kind={kind} cluster={cluster.id} onClose={close} />
+              )),
           }))}
         >
           Create

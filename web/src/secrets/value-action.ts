@@ -1,29 +1,30 @@
-// Actions with a value that is kept nowhere. The dry run gets as many zeros instead.
+// Creates actions that send a value which Skep never stores. The dry run receives the same number of zeros
+// instead.
 import type { Action, ActionMutation } from '../actions/action.ts';
 import type { RequestFn } from '../live/transport.ts';
 
-/** As the server counts it: in bytes. */
-export const sizeOf = (value: string): number => new TextEncoder().encode(value).length;
+/** Measures the value in bytes, as the server does. */
+export const getByteLength = (value: string): number => new TextEncoder().encode(value).length;
 
-/** A value, and how often it was edited: the action’s key has only the second. */
-export type Given = { value: string; edits: number };
+/** A value and its edit count. The action’s key includes only the count, never the value. */
+export type ValueDraft = { value: string; edits: number };
 
-/** @param onSent the value is not needed any longer */
+/** @param onSent called once the value has been sent and can be discarded. */
 export const createValueAction = <Input extends object>(
   request: RequestFn,
   document: ActionMutation<Input & { value: string }>,
   input: Input,
-  { value, edits }: Given,
+  { value, edits }: ValueDraft,
   onSent: () => void,
-  about: Pick<Action, 'title' | 'subject' | 'meaning' | 'permission'>,
+  details: Pick<Action, 'title' | 'subject' | 'meaning' | 'permission'>,
 ): Action => ({
-  ...about,
+  ...details,
   key: JSON.stringify([input, edits]),
-  run: async (asked) => {
-    // The dry run checks the size. The value is sent once, when it counts.
-    const sent = asked.dryRun ? '0'.repeat(sizeOf(value)) : value;
-    const { act } = await request(document, { input: { ...input, value: sent, ...asked } });
-    if (!asked.dryRun) onSent();
+  run: async (args) => {
+    // The dry run only checks the size, so the value is sent once, with the real request.
+    const payload = args.dryRun ? '0'.repeat(getByteLength(value)) : value;
+    const { act } = await request(document, { input: { ...input, value: payload, ...args } });
+    if (!args.dryRun) onSent();
     return act;
   },
 });

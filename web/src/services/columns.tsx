@@ -1,4 +1,4 @@
-// The columns of services, the same in the list of all and on the page of a stack.
+// The table columns for services, shared by the Services page and the page of a stack.
 import { Link } from 'wouter';
 import { capitalize } from '../activity/verbs.ts';
 import { completedText, type ListedService, stateOf, tasksText, versionOf } from '../stacks/state.ts';
@@ -7,37 +7,37 @@ import type { Column } from '../ui/table.tsx';
 import { Span } from '../ui/time.tsx';
 import { bytes } from '../ui/words.ts';
 
-const unknown = <span className="quiet">–</span>;
+const placeholder = <span className="quiet">–</span>;
 
 /** Other columns already show the name and the number of tasks. */
-const shownStateOf = (service: ListedService): readonly [StateName, string] => {
+const getDisplayedState = (service: ListedService): readonly [StateName, string] => {
   const [is, text] = stateOf(service);
   return [is, capitalize(service.problem?.summary ?? text)];
 };
 
-export const urgencyOf = (service: ListedService): number => urgency[stateOf(service)[0]];
+export const getServiceUrgency = (service: ListedService): number => urgency[stateOf(service)[0]];
 
-export const portsOf = ({ ports }: Pick<ListedService, 'ports'>): string =>
+export const formatPublishedPorts = ({ ports }: Pick<ListedService, 'ports'>): string =>
   ports.flatMap(({ published }) => published ?? []).join(', ');
 
-/** `0.9 cores`. Null: not known. */
-export const Cores = ({ percent }: { percent: number | null | undefined }) =>
+/** Renders CPU usage as `0.9 cores`, or a dash if it is unknown. */
+export const CpuCores = ({ percent }: { percent: number | null | undefined }) =>
   percent == null
-    ? unknown
+    ? placeholder
     : percent > 0 && percent < 5
       ? '< 0.1 cores'
       : `${(percent / 100).toFixed(1)} cores`;
 
-export const Memory = ({ used }: { used: number | null | undefined }) =>
-  used == null ? unknown : bytes(used);
+export const MemoryUsage = ({ used }: { used: number | null | undefined }) =>
+  used == null ? placeholder : bytes(used);
 
-/** `shop_web`, with the name of its stack in grey. */
+/** Renders a name such as `shop_web` with the stack prefix in grey. */
 export const ServiceName = ({ name, stack }: Pick<ListedService, 'name' | 'stack'>) => {
-  const start = stack !== null && name.startsWith(`${stack}_`) ? stack.length + 1 : 0;
+  const prefixLength = stack !== null && name.startsWith(`${stack}_`) ? stack.length + 1 : 0;
   return (
     <>
-      {start > 0 && <span className="prefix">{name.slice(0, start)}</span>}
-      {name.slice(start)}
+      {prefixLength > 0 && <span className="prefix">{name.slice(0, prefixLength)}</span>}
+      {name.slice(prefixLength)}
     </>
   );
 };
@@ -71,25 +71,25 @@ export const serviceColumns: readonly Column<ListedService>[] = [
   {
     title: 'State',
     cell: (service) => {
-      const [is, text] = shownStateOf(service);
+      const [is, text] = getDisplayedState(service);
       return (
         <span title={service.problem?.cause}>
           <State is={is}>{text}</State>
         </span>
       );
     },
-    order: (service) => `${urgencyOf(service)} ${shownStateOf(service)[1]}`,
+    order: (service) => `${getServiceUrgency(service)} ${getDisplayedState(service)[1]}`,
   },
   {
     title: 'CPU',
-    cell: ({ usage }) => <Cores percent={usage?.cpuPercent} />,
+    cell: ({ usage }) => <CpuCores percent={usage?.cpuPercent} />,
     order: ({ usage }) => usage?.cpuPercent ?? -1,
     isNumber: true,
     from: 'm',
   },
   {
     title: 'Memory',
-    cell: ({ usage }) => <Memory used={usage?.memoryUsedBytes} />,
+    cell: ({ usage }) => <MemoryUsage used={usage?.memoryUsedBytes} />,
     order: ({ usage }) => usage?.memoryUsedBytes ?? -1,
     isNumber: true,
     from: 'm',
@@ -106,8 +106,8 @@ export const serviceColumns: readonly Column<ListedService>[] = [
   },
   {
     title: 'Port',
-    cell: (service) => portsOf(service) || unknown,
-    order: portsOf,
+    cell: (service) => formatPublishedPorts(service) || placeholder,
+    order: formatPublishedPorts,
     isNumber: true,
     from: 'ww',
   },

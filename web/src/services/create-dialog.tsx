@@ -1,12 +1,12 @@
-// A new service.
+// The dialog that creates a service.
 import { useState } from 'react';
 import { CreateServiceDocument, type CreateServiceInput } from '../../generated/documents.ts';
 import { createAction } from '../actions/action.ts';
 import { ActionDialog } from '../actions/action-dialog.tsx';
 import { useRequest } from '../live/live.tsx';
 import { Choice, TextField } from '../ui/field.tsx';
-import { Difference } from './difference.tsx';
-import { changesOf, type Draft, emptyDraft } from './draft.ts';
+import { ChangePreview } from './difference.tsx';
+import { diffDrafts, emptyDraft, type ServiceDraft } from './draft.ts';
 import { OptionFields } from './option-fields.tsx';
 import { useNetworkNames } from './use-network-names.ts';
 
@@ -16,10 +16,10 @@ export const CreateServiceDialog = ({ cluster, onClose }: { cluster: string; onC
   const { names } = useNetworkNames(cluster);
   const [name, setName] = useState('');
   const [mode, setMode] = useState<Mode>('REPLICATED');
-  const [draft, setDraft] = useState<Draft>({ ...emptyDraft, texts: { replicas: '1' } });
+  const [draft, setDraft] = useState<ServiceDraft>({ ...emptyDraft, texts: { replicas: '1' } });
   const hidden = mode === 'GLOBAL' ? ['replicas'] : [];
-  const texts = Object.fromEntries(Object.entries(draft.texts).filter(([at]) => !hidden.includes(at)));
-  const { input, changes, errors } = changesOf(emptyDraft, { ...draft, texts });
+  const texts = Object.fromEntries(Object.entries(draft.texts).filter(([path]) => !hidden.includes(path)));
+  const { input, changes, errors } = diffDrafts(emptyDraft, { ...draft, texts });
   const action = createAction(
     useRequest(),
     CreateServiceDocument,
@@ -36,7 +36,7 @@ export const CreateServiceDialog = ({ cluster, onClose }: { cluster: string; onC
   return (
     <ActionDialog
       action={action}
-      aside={<Difference title="What you set" changes={changes} />}
+      aside={<ChangePreview title="What you set" changes={changes} />}
       isComplete={isComplete}
       onClose={onClose}
     >

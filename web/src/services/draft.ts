@@ -1,109 +1,125 @@
-// What somebody typed about a service: the input that it makes, and what differs from before.
+// The state of the service form. Converts a service to a draft, and an edited draft to mutation input and a
+// list of changes.
 import { getAtPath } from '../../../shared/json.ts';
 import type { ServiceOptionsQuery } from '../../generated/documents.ts';
-import type { Changed } from './difference.tsx';
-import { type Kind, kinds, linesOf } from './kinds.ts';
-import { groups, type Option } from './options.ts';
+import type { OptionChange } from './difference.tsx';
+import { type FieldCodec, fieldCodecs, splitLines } from './kinds.ts';
+import { optionGroups, type ServiceOption } from './options.ts';
 
 export type ServiceOptions = NonNullable<ServiceOptionsQuery['service']>;
-export type Variable = { id: number; name: string; value: string };
-export type Draft = { texts: Readonly<Record<string, string>>; env: readonly Variable[] };
+export type EnvVariable = { id: number; name: string; value: string };
+export type ServiceDraft = { texts: Readonly<Record<string, string>>; env: readonly EnvVariable[] };
 
-export const emptyDraft: Draft = { texts: {}, env: [] };
+export const emptyDraft: ServiceDraft = { texts: {}, env: [] };
 
-const textOf = (service: ServiceOptions, { at, kind, choices }: Option): string => {
-  const value = getAtPath(service, at);
+const formatOption = (service: ServiceOptions, { path, kind, choices }: ServiceOption): string => {
+  const value = getAtPath(service, path);
   if (value === null || value === undefined) return '';
-  const text = (kinds[kind] as Kind).write(value as never);
+  const text = (fieldCodecs[kind] as FieldCodec).format(value as never);
   return choices ? text.toUpperCase().replaceAll('-', '_') : text;
 };
 
 type DockerPort = { PublishedPort?: number; TargetPort: number; Protocol?: string; PublishMode?: string };
 
-/** As they were asked for: a port that Docker chose stays open. Where that was not read, as they are. */
-const portsOf = ({ docker, ports }: ServiceOptions): ServiceOptions['ports'] => {
+/**
+ * Returns the ports as the spec requests them, so a port that Docker assigned stays unspecified. If the spec
+ * was not fetched, returns the actual ports.
+ */
+const getRequestedPorts = ({ docker, ports }: ServiceOptions): ServiceOptions['ports'] => {
   if (!docker) return ports;
-  const asked = getAtPath(docker, 'Spec.EndpointSpec.Ports') as readonly DockerPort[] | null | undefined;
-  return (asked ?? []).map(({ PublishedPort, TargetPort, Protocol = 'tcp', PublishMode = 'ingress' }) => ({
-    published: PublishedPort || null,
-    target: TargetPort,
-    protocol: Protocol,
-    mode: PublishMode,
-  }));
+  const specPorts = getAtPath(docker, 'Spec.EndpointSpec.Ports') as readonly DockerPort[] | null | undefined;
+  return (specPorts ?? []).map(
+    ({ PublishedPort, TargetPort, Protocol = 'tcp', PublishMode = 'ingress' }) => ({
+      published: PublishedPort || null,
+      target: TargetPort,
+      protocol: Protocol,
+      mode: PublishMode,
+    }),
+  );
 };
 
-/** @param nameOf of a network */
-export const draftOf = (service: ServiceOptions, nameOf: (id: string) => string): Draft => {
-  const seen = { ...service, ports: portsOf(service), networks: service.networks.map(nameOf) };
+/** @param getNetworkName resolves a network id to its name. */
+export const toServiceDraft = (
+  service: ServiceOptions,
+  getNetworkName: (id: string) => string,
+): ServiceDraft => {
+  const resolved = {
+    ...service,
+    ports: getRequestedPorts(service),
+    networks: service.networks.map(getNetworkName),
+  };
   return {
     texts: Object.fromEntries(
-      groups.flatMap(({ options }) => options).map((option) => [option.at, textOf(seen, option)]),
+      optionGroups
+        .flatMap(({ options }) => options)
+        .map((option) => [option.path, formatOption(resolved, option)]),
     ),
     env: service.env.map(({ name, value }, id) => ({ id, name, value: value ?? '' })),
   };
 };
 
-/** Undefined: it is not understood, or cannot be empty. */
-const readValue = (text: string, { kind, isLimit }: Option): unknown => {
-  const { read, isList } = kinds[kind] as Kind;
+/** Returns undefined if the text is invalid, or is empty where a value is required. */
+const parseOption = (text: string, { kind, isLimit }: ServiceOption): unknown => {
+  const { parse, isList } = fieldCodecs[kind] as FieldCodec;
   if (text.trim() === '' && !isList) return isLimit ? 0 : undefined;
-  return read(text);
+  return parse(text);
 };
 
-const errorOf = (text: string, { kind }: Option): string => {
+const describeParseError = (text: string, { kind }: ServiceOption): string => {
   if (text.trim() === '') return 'This cannot be emptied here. Use “Edit the specification”.';
-  const { example } = kinds[kind] as Kind;
+  const { example } = fieldCodecs[kind] as FieldCodec;
   return example ? `This is not understood. Write it like ${example}.` : 'This is not understood.';
 };
 
-const given = (env: readonly Variable[]): { name: string; value: string }[] =>
+const toEnvInput = (env: readonly EnvVariable[]): { name: string; value: string }[] =>
   env.filter(({ name }) => name.trim() !== '').map(({ name, value }) => ({ name: name.trim(), value }));
 
-/** Names alone: values may be secret. */
-const envChange = (before: Draft, after: Draft): Changed | null => {
-  const [old, now] = [given(before.env), given(after.env)];
-  if (JSON.stringify(old) === JSON.stringify(now)) return null;
-  const values = new Map(old.map(({ name, value }) => [name, value]));
+/** Lists only names, because values may be secret. */
+const diffEnv = (before: ServiceDraft, after: ServiceDraft): OptionChange | null => {
+  const [oldValue, newValue] = [toEnvInput(before.env), toEnvInput(after.env)];
+  if (JSON.stringify(oldValue) === JSON.stringify(newValue)) return null;
+  const values = new Map(oldValue.map(({ name, value }) => [name, value]));
   return {
     label: 'Variable',
-    before: old.map(({ name }) => name),
-    after: now.map(({ name, value }) =>
+    before: oldValue.map(({ name }) => name),
+    after: newValue.map(({ name, value }) =>
       values.has(name) && values.get(name) !== value ? `${name}, with another value` : name,
     ),
   };
 };
 
-export type Changes = {
-  /** Only what differs. */
+export type DraftDiff = {
+  /** Contains only the fields that changed. */
   input: Record<string, unknown>;
-  changes: readonly Changed[];
-  /** By `at`. */
+  changes: readonly OptionChange[];
+  /** Error messages by option path. */
   errors: Readonly<Record<string, string>>;
 };
 
-export const changesOf = (before: Draft, after: Draft): Changes => {
+export const diffDrafts = (before: ServiceDraft, after: ServiceDraft): DraftDiff => {
   const input: Record<string, unknown> = {};
-  const changes: Changed[] = [];
+  const changes: OptionChange[] = [];
   const errors: Record<string, string> = {};
-  for (const { title, options, hasSharedLabels } of groups)
+  for (const { title, options, hasSharedLabels } of optionGroups)
     for (const option of options) {
-      const { at, label, choices } = option;
-      const [old, now] = [before.texts[at] ?? '', after.texts[at] ?? ''];
-      if (old.trim() === now.trim()) continue;
-      const value = readValue(now, option);
+      const { path, label, choices } = option;
+      const [oldValue, newValue] = [before.texts[path] ?? '', after.texts[path] ?? ''];
+      if (oldValue.trim() === newValue.trim()) continue;
+      const value = parseOption(newValue, option);
       if (value === undefined) {
-        errors[at] = errorOf(now, option);
+        errors[path] = describeParseError(newValue, option);
         continue;
       }
-      const [key = '', inner] = at.split('.');
-      input[key] = inner ? { ...(input[key] as object), [inner]: value } : value;
-      const shown = (text: string): string[] => linesOf(text).map((line) => choices?.[line] ?? line);
+      const [key = '', nestedKey] = path.split('.');
+      input[key] = nestedKey ? { ...(input[key] as object), [nestedKey]: value } : value;
+      const toDisplayLines = (text: string): string[] =>
+        splitLines(text).map((line) => choices?.[line] ?? line);
       const name = hasSharedLabels ? `${title}, ${label.toLowerCase()}` : label;
-      changes.push({ label: name, before: shown(old), after: shown(now) });
+      changes.push({ label: name, before: toDisplayLines(oldValue), after: toDisplayLines(newValue) });
     }
-  const env = envChange(before, after);
+  const env = diffEnv(before, after);
   if (env) {
-    input.env = given(after.env);
+    input.env = toEnvInput(after.env);
     changes.push(env);
   }
   return { input, changes, errors };

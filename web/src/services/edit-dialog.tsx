@@ -1,4 +1,4 @@
-// Editing a service. It shows the difference, and sends nothing else.
+// The dialog that edits a service. It previews the changes and sends only those.
 import { useRef, useState } from 'react';
 import {
   ServiceOptionsDocument,
@@ -11,30 +11,30 @@ import { useLiveQuery, useRequest } from '../live/live.tsx';
 import { Button } from '../ui/button.tsx';
 import { Dialog } from '../ui/dialog.tsx';
 import { Errors, Loading } from '../ui/notice.tsx';
-import { Difference } from './difference.tsx';
-import { changesOf, draftOf, type ServiceOptions } from './draft.ts';
-import { onTopOf } from './on-top-of.ts';
+import { ChangePreview } from './difference.tsx';
+import { diffDrafts, type ServiceOptions, toServiceDraft } from './draft.ts';
+import { mergeDrafts } from './on-top-of.ts';
 import { OptionFields } from './option-fields.tsx';
-import type { ServiceSeen } from './service-actions.ts';
+import type { ServiceSummary } from './service-actions.ts';
 import { useNetworkNames } from './use-network-names.ts';
 
-const Form = ({
+const EditServiceForm = ({
   service,
-  nameOf,
+  getNetworkName,
   networks,
   onClose,
 }: {
   service: ServiceOptions;
-  nameOf: (id: string) => string;
+  getNetworkName: (id: string) => string;
   networks: readonly string[];
   onClose: () => void;
 }) => {
-  const now = draftOf(service, nameOf);
-  const [{ before, draft }, setForm] = useState({ before: now, draft: now });
-  // Lists are sent whole, so what others change meanwhile comes into the form.
-  if (JSON.stringify(now) !== JSON.stringify(before))
-    setForm({ before: now, draft: onTopOf({ before, mine: draft, now }) });
-  const { input, changes, errors } = changesOf(before, draft);
+  const current = toServiceDraft(service, getNetworkName);
+  const [{ before, draft }, setForm] = useState({ before: current, draft: current });
+  // Lists are sent in full, so concurrent changes by others must be merged into the form.
+  if (JSON.stringify(current) !== JSON.stringify(before))
+    setForm({ before: current, draft: mergeDrafts({ base: before, local: draft, remote: current }) });
+  const { input, changes, errors } = diffDrafts(before, draft);
   const action = createAction(
     useRequest(),
     UpdateServiceDocument,
@@ -49,7 +49,7 @@ const Form = ({
   return (
     <ActionDialog
       action={action}
-      aside={<Difference title="What changes" changes={changes} />}
+      aside={<ChangePreview title="What changes" changes={changes} />}
       isComplete={changes.length > 0 && Object.keys(errors).length === 0}
       onClose={onClose}
     >
@@ -58,29 +58,37 @@ const Form = ({
         errors={errors}
         hidden={service.mode === 'REPLICATED' ? [] : ['replicas']}
         networks={networks}
-        onChange={(typed) => setForm({ before, draft: typed })}
+        onChange={(edited) => setForm({ before, draft: edited })}
       />
     </ActionDialog>
   );
 };
 
-export const EditServiceDialog = ({ service, onClose }: { service: ServiceSeen; onClose: () => void }) => {
+export const EditServiceDialog = ({ service, onClose }: { service: ServiceSummary; onClose: () => void }) => {
   const { clusterId: cluster, id, name } = service;
-  // What was typed stays when a later read fails, or the service is gone: the dry run says so.
-  const last = useRef<ServiceOptions>(undefined);
+  // The form keeps the user's input if a refetch fails or the service is removed. The dry run reports the
+  // problem.
+  const lastLoaded = useRef<ServiceOptions>(undefined);
   const { data, errors, loading, reload } = useLiveQuery(
     ServiceOptionsDocument,
     { cluster, id, toEdit: true },
     { topics: ['service'], onlyIds: [id] },
   );
-  const { nameOf, names, isLoaded } = useNetworkNames(cluster);
-  if (data?.service?.docker) last.current = data.service;
-  if (last.current && isLoaded)
-    return <Form service={last.current} nameOf={nameOf} networks={names} onClose={onClose} />;
-  const rest = loading || !isLoaded ? <Loading what="the service" /> : <p>It was removed.</p>;
+  const { getNetworkName, names, isLoaded } = useNetworkNames(cluster);
+  if (data?.service?.docker) lastLoaded.current = data.service;
+  if (lastLoaded.current && isLoaded)
+    return (
+      <EditServiceForm
+        service={lastLoaded.current}
+        getNetworkName={getNetworkName}
+        networks={names}
+        onClose={onClose}
+      />
+    );
+  const fallback = loading || !isLoaded ? <Loading what="the service" /> : <p>It was removed.</p>;
   return (
     <Dialog title={`Edit ${name}`} onClose={onClose} foot={<Button onClick={onClose}>Cancel</Button>}>
-      {errors.length > 0 ? <Errors errors={errors} onRetry={reload} /> : rest}
+      {errors.length > 0 ? <Errors errors={errors} onRetry={reload} /> : fallback}
     </Dialog>
   );
 };

@@ -1,80 +1,80 @@
-// How values of a service are written in fields of a form. A list has one item on each line.
+// Parses and formats service options as the text of form fields. A list has one item per line.
 import type { ServiceOptionsQuery } from '../../generated/documents.ts';
 
 type Service = NonNullable<ServiceOptionsQuery['service']>;
 
-export type Kind = {
-  /** Undefined: it is not understood. */
-  read: (text: string) => unknown;
-  write: (value: never) => string;
-  /** Such as. */
+export type FieldCodec = {
+  /** Returns undefined if the text is invalid. */
+  parse: (text: string) => unknown;
+  format: (value: never) => string;
+  /** Sample input for hints and error messages. */
   example?: string;
   isList?: boolean;
 };
 
-const lines = <Item>(
-  read: (line: string) => unknown,
-  write: (item: Item) => string,
+const createListCodec = <Item>(
+  parseLine: (line: string) => unknown,
+  formatItem: (item: Item) => string,
   example?: string,
-): Kind => ({
-  read: (text) => {
-    const items = linesOf(text).map(read);
+): FieldCodec => ({
+  parse: (text) => {
+    const items = splitLines(text).map(parseLine);
     return items.includes(undefined) ? undefined : items;
   },
-  write: (items: readonly Item[]) => items.map(write).join('\n'),
+  format: (items: readonly Item[]) => items.map(formatItem).join('\n'),
   isList: true,
   ...(example !== undefined && { example }),
 });
 
-export const linesOf = (text: string): string[] =>
+export const splitLines = (text: string): string[] =>
   text
     .split('\n')
     .map((line) => line.trim())
     .filter(Boolean);
 
-const numberOf = (text: string): number | undefined =>
+const parseNumber = (text: string): number | undefined =>
   /^\d+(\.\d+)?$/.test(text.trim()) ? Number(text) : undefined;
 
 const mebibyte = 1_048_576;
 
-/** `443:8443/tcp host`. */
-const port = /^(?:(\d+):)?(\d+)(?:\/(tcp|udp|sctp))?(?:\s+(host))?$/i;
-/** `cache:/var/cache:ro`, or a host folder in the place of the volume. */
-const mount = /^(?:(.+?):)?(\/[^:]*)(:ro)?$/;
-/** `key`, `key /run/key`, or with owner and mode. */
-const file = /^(\S+)(?:\s+(\S+))?(?:\s+(\d+):(\d+)\s+([0-7]{3,4}))?$/;
+/** Matches a port such as `443:8443/tcp host`. */
+const portPattern = /^(?:(\d+):)?(\d+)(?:\/(tcp|udp|sctp))?(?:\s+(host))?$/i;
+/** Matches a mount such as `cache:/var/cache:ro`. The source can be a volume or a host directory. */
+const mountPattern = /^(?:(.+?):)?(\/[^:]*)(:ro)?$/;
+/** Matches a secret or config such as `key` or `key /run/key`, optionally followed by owner and mode. */
+const filePattern = /^(\S+)(?:\s+(\S+))?(?:\s+(\d+):(\d+)\s+([0-7]{3,4}))?$/;
 
-export const portText = ({ published, target, protocol, mode }: Service['ports'][number]): string =>
+export const formatPort = ({ published, target, protocol, mode }: Service['ports'][number]): string =>
   `${published === null ? '' : `${published}:`}${target}${protocol.toUpperCase() === 'TCP' ? '' : `/${protocol.toLowerCase()}`}${mode.toUpperCase() === 'HOST' ? ' host' : ''}`;
 
-export const mountText = ({ type, source, target, readOnly }: Service['mounts'][number]): string =>
+export const formatMount = ({ type, source, target, readOnly }: Service['mounts'][number]): string =>
   `${type.toUpperCase() === 'TMPFS' ? 'tmpfs:' : source ? `${source}:` : ''}${target}${readOnly ? ':ro' : ''}`;
 
-export const fileText = ({ name, fileName, uid, gid, mode }: Service['secrets'][number]): string =>
+export const formatFileReference = ({ name, fileName, uid, gid, mode }: Service['secrets'][number]): string =>
   `${name} ${fileName ?? name}${mode === null ? '' : ` ${uid ?? 0}:${gid ?? 0} ${mode.toString(8).padStart(4, '0')}`}`;
 
-export const labelText = ({ key, value }: Service['labels'][number]): string =>
+export const formatLabel = ({ key, value }: Service['labels'][number]): string =>
   value === '' ? key : `${key}=${value}`;
 
-export const kinds = {
-  text: { read: (text) => text.trim(), write: String },
-  number: { read: numberOf, write: String, example: '2' },
+export const fieldCodecs = {
+  text: { parse: (text) => text.trim(), format: String },
+  number: { parse: parseNumber, format: String, example: '2' },
   mebibytes: {
-    read: (text) => {
-      const count = numberOf(text);
+    parse: (text) => {
+      const count = parseNumber(text);
       return count === undefined ? undefined : Math.round(count * mebibyte);
     },
-    write: (count: number) => String(count / mebibyte),
+    format: (count: number) => String(count / mebibyte),
     example: '256',
   },
-  lines: lines<string>((line) => line, String),
-  labels: lines((line) => {
+  lines: createListCodec<string>((line) => line, String),
+  labels: createListCodec((line) => {
     const [key = '', ...value] = line.split('=');
     return key === '' ? undefined : { key, value: value.join('=') };
-  }, labelText),
-  ports: lines(
+  }, formatLabel),
+  ports: createListCodec(
     (line) => {
-      const [, published, target, protocol = 'tcp', host] = port.exec(line) ?? [];
+      const [, published, target, protocol = 'tcp', host] = portPattern.exec(line) ?? [];
       if (!target) return undefined;
       return {
         published: published ? Number(published) : null,
@@ -83,12 +83,12 @@ export const kinds = {
         mode: host ? 'HOST' : 'INGRESS',
       };
     },
-    portText,
+    formatPort,
     '443:8443, 53:53/udp, 8080 for a port that Docker chooses, or 80:80 host for nodes with a task alone',
   ),
-  mounts: lines(
+  mounts: createListCodec(
     (line) => {
-      const [, source, target, readOnly] = mount.exec(line) ?? [];
+      const [, source, target, readOnly] = mountPattern.exec(line) ?? [];
       if (!target) return undefined;
       const type = source === 'tmpfs' ? 'TMPFS' : source?.startsWith('/') ? 'BIND' : 'VOLUME';
       return {
@@ -98,16 +98,16 @@ export const kinds = {
         source: type === 'TMPFS' ? null : (source ?? null),
       };
     },
-    mountText,
+    formatMount,
     'cache:/var/cache, /srv/data:/data:ro, or tmpfs:/tmp',
   ),
-  files: lines(
+  files: createListCodec(
     (line) => {
-      const [, ref, fileName = null, uid = null, gid = null, mode] = file.exec(line) ?? [];
+      const [, ref, fileName = null, uid = null, gid = null, mode] = filePattern.exec(line) ?? [];
       if (!ref) return undefined;
       return { ref, fileName, uid, gid, mode: mode ? Number.parseInt(mode, 8) : null };
     },
-    fileText,
+    formatFileReference,
     'card-key, card-key key.pem, or card-key key.pem 1000:1000 0400',
   ),
-} satisfies Record<string, Kind>;
+} satisfies Record<string, FieldCodec>;

@@ -1,58 +1,64 @@
-// What was typed about a service, on top of what others have changed since: neither is lost.
-import type { Draft, Variable } from './draft.ts';
-import { type Kind, kinds, linesOf } from './kinds.ts';
-import { groups, type Option } from './options.ts';
+// A three-way merge of the user's edits to a service with concurrent changes by others, so that neither is
+// lost.
+import type { EnvVariable, ServiceDraft } from './draft.ts';
+import { type FieldCodec, fieldCodecs, splitLines } from './kinds.ts';
+import { optionGroups, type ServiceOption } from './options.ts';
 
-/** `before`: what the form began with. */
-type Three<Value> = { before: Value; mine: Value; now: Value };
+/**
+ * `base` is the value that the form started with, `local` the user's edit, and `remote` the server's current
+ * value.
+ */
+type MergeInput<Value> = { base: Value; local: Value; remote: Value };
 
-/** @param keyOf what there is one of: a line typed for the same key stays */
-const itemsOf = <Item>(
-  { before, mine, now }: Three<readonly Item[]>,
-  keyOf: (item: Item) => string,
-  textOf: (item: Item) => string,
+/** @param getKey identifies an item. If both sides have an item with the same key, the user's edit wins. */
+const mergeItems = <Item>(
+  { base, local, remote }: MergeInput<readonly Item[]>,
+  getKey: (item: Item) => string,
+  toText: (item: Item) => string,
 ): Item[] => {
   const without = (items: readonly Item[], others: readonly Item[]): Item[] => {
-    const texts = new Set(others.map(textOf));
-    return items.filter((item) => !texts.has(textOf(item)));
+    const texts = new Set(others.map(toText));
+    return items.filter((item) => !texts.has(toText(item)));
   };
-  const typed = new Map(without(mine, before).map((item) => [keyOf(item), item]));
-  const removed = new Set(without(before, mine).map(textOf));
-  const kept = now.flatMap((item) => {
-    const own = typed.get(keyOf(item));
-    typed.delete(keyOf(item));
-    return own ?? (removed.has(textOf(item)) ? [] : item);
+  const edited = new Map(without(local, base).map((item) => [getKey(item), item]));
+  const removed = new Set(without(base, local).map(toText));
+  const merged = remote.flatMap((item) => {
+    const editedItem = edited.get(getKey(item));
+    edited.delete(getKey(item));
+    return editedItem ?? (removed.has(toText(item)) ? [] : item);
   });
-  return [...kept, ...typed.values()];
+  return [...merged, ...edited.values()];
 };
 
-const textOf = ({ before, mine, now }: Three<string>, { kind, isOrdered }: Option): string => {
-  if (mine === before) return now;
-  if (now === before || isOrdered || !(kinds[kind] as Kind).isList) return mine;
-  const keyOf = (line: string): string => (kind === 'labels' ? (line.split('=')[0] ?? line) : line);
-  const lines = { before: linesOf(before), mine: linesOf(mine), now: linesOf(now) };
-  return itemsOf(lines, keyOf, String).join('\n');
+const textOf = ({ base, local, remote }: MergeInput<string>, { kind, isOrdered }: ServiceOption): string => {
+  if (local === base) return remote;
+  if (remote === base || isOrdered || !(fieldCodecs[kind] as FieldCodec).isList) return local;
+  const getKey = (line: string): string => (kind === 'labels' ? (line.split('=')[0] ?? line) : line);
+  const lines = { before: splitLines(base), mine: splitLines(local), now: splitLines(remote) };
+  return mergeItems(lines, getKey, String).join('\n');
 };
 
-/** Rows keep their ids, and with them the cursor. */
-const envOf = (env: Three<readonly Variable[]>): Variable[] => {
-  const keyOf = ({ id, name }: Variable): string => name.trim() || `row ${id}`;
-  const ids = new Map(env.mine.map((row) => [keyOf(row), row.id]));
-  const next = Math.max(-1, ...ids.values()) + 1;
-  return itemsOf(env, keyOf, ({ name, value }) => `${name}=${value}`).map((row, index) => ({
+/** Rows keep their ids, so the focused input keeps its cursor. */
+const mergeEnv = (env: MergeInput<readonly EnvVariable[]>): EnvVariable[] => {
+  const getKey = ({ id, name }: EnvVariable): string => name.trim() || `row ${id}`;
+  const ids = new Map(env.local.map((row) => [getKey(row), row.id]));
+  const nextId = Math.max(-1, ...ids.values()) + 1;
+  return mergeItems(env, getKey, ({ name, value }) => `${name}=${value}`).map((row, index) => ({
     ...row,
-    id: ids.get(keyOf(row)) ?? next + index,
+    id: ids.get(getKey(row)) ?? nextId + index,
   }));
 };
 
-export const onTopOf = ({ before, mine, now }: Three<Draft>): Draft => ({
+export const mergeDrafts = ({ base, local, remote }: MergeInput<ServiceDraft>): ServiceDraft => ({
   texts: Object.fromEntries(
-    groups.flatMap(({ options }) =>
+    optionGroups.flatMap(({ options }) =>
       options.map((option) => {
-        const [old = '', own = '', present = ''] = [before, mine, now].map(({ texts }) => texts[option.at]);
-        return [option.at, textOf({ before: old, mine: own, now: present }, option)];
+        const [baseText = '', localText = '', currentText = ''] = [base, local, remote].map(
+          ({ texts }) => texts[option.path],
+        );
+        return [option.path, textOf({ base: baseText, local: localText, remote: currentText }, option)];
       }),
     ),
   ),
-  env: envOf({ before: before.env, mine: mine.env, now: now.env }),
+  env: mergeEnv({ base: base.env, local: local.env, remote: remote.env }),
 });

@@ -1,11 +1,11 @@
-// The form of a service. What few need is folded.
+// The fields of the service form. Less common options are in collapsed sections.
 import '../style/form.css';
 import type { ReactNode } from 'react';
 import { Field, TextField } from '../ui/field.tsx';
 import { RowsField } from '../ui/rows-field.tsx';
-import type { Draft, Variable } from './draft.ts';
-import { type Kind, kinds } from './kinds.ts';
-import { groups, type Option } from './options.ts';
+import type { EnvVariable, ServiceDraft } from './draft.ts';
+import { type FieldCodec, fieldCodecs } from './kinds.ts';
+import { optionGroups, type ServiceOption } from './options.ts';
 
 const OptionField = ({
   option,
@@ -13,13 +13,13 @@ const OptionField = ({
   error,
   onChange,
 }: {
-  option: Option;
+  option: ServiceOption;
   text: string;
   error: string | undefined;
   onChange: (text: string) => void;
 }) => {
   const { label, kind, choices, isLimit } = option;
-  const { example, isList } = kinds[kind] as Kind;
+  const { example, isList } = fieldCodecs[kind] as FieldCodec;
   const hint =
     option.hint ?? (isLimit ? 'Empty: no limit' : isList && example ? `For example ${example}` : undefined);
   if (choices)
@@ -60,7 +60,13 @@ const OptionField = ({
   );
 };
 
-const Variables = ({ env, onChange }: { env: readonly Variable[]; onChange: (env: Variable[]) => void }) => (
+const EnvFields = ({
+  env,
+  onChange,
+}: {
+  env: readonly EnvVariable[];
+  onChange: (env: EnvVariable[]) => void;
+}) => (
   <RowsField label="Variables" one="variable" rows={env} blank={{ name: '', value: '' }} onChange={onChange}>
     {({ name, value }, change) => (
       <>
@@ -91,39 +97,39 @@ export const OptionFields = ({
   networks,
   onChange,
 }: {
-  draft: Draft;
+  draft: ServiceDraft;
   errors: Readonly<Record<string, string>>;
-  /** Options that this service does not have. */
+  /** The paths of options that do not apply to this service. */
   hidden?: readonly string[];
-  /** Names to choose from. */
+  /** The names of the available networks. */
   networks: readonly string[];
-  onChange: (draft: Draft) => void;
+  onChange: (draft: ServiceDraft) => void;
 }) => {
-  const fieldsOf = (options: readonly Option[]): ReactNode =>
+  const renderFields = (options: readonly ServiceOption[]): ReactNode =>
     options
-      .filter(({ at }) => !hidden.includes(at))
+      .filter(({ path }) => !hidden.includes(path))
       .map((option) => (
         <OptionField
-          key={option.at}
+          key={option.path}
           option={
-            option.at === 'networks' && networks.length > 0
+            option.path === 'networks' && networks.length > 0
               ? { ...option, hint: `There are ${networks.slice(0, 12).join(', ')}` }
               : option
           }
-          text={draft.texts[option.at] ?? ''}
-          error={errors[option.at]}
-          onChange={(text) => onChange({ ...draft, texts: { ...draft.texts, [option.at]: text } })}
+          text={draft.texts[option.path] ?? ''}
+          error={errors[option.path]}
+          onChange={(text) => onChange({ ...draft, texts: { ...draft.texts, [option.path]: text } })}
         />
       ));
-  const [first, ...rest] = groups;
+  const [first, ...rest] = optionGroups;
   return (
     <>
-      {fieldsOf(first?.options ?? [])}
-      <Variables env={draft.env} onChange={(env) => onChange({ ...draft, env })} />
+      {renderFields(first?.options ?? [])}
+      <EnvFields env={draft.env} onChange={(env) => onChange({ ...draft, env })} />
       {rest.map(({ title, options }) => (
         <details key={title} className="part">
           <summary>{title}</summary>
-          <div>{fieldsOf(options)}</div>
+          <div>{renderFields(options)}</div>
         </details>
       ))}
     </>

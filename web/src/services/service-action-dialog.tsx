@@ -1,13 +1,18 @@
-// The dialog of an action on services. Scaling asks for numbers.
+// The dialog for an action on services. For scaling, it has a replica count field per service.
 import { useState } from 'react';
 import { ActionDialog } from '../actions/action-dialog.tsx';
 import { useRequest } from '../live/live.tsx';
 import { TextField } from '../ui/field.tsx';
 import { showMessage } from '../ui/message.tsx';
 import { plural } from '../ui/words.ts';
-import { type ServiceActionName, type ServiceSeen, serviceAction } from './service-actions.ts';
+import { buildServiceAction, type ServiceActionName, type ServiceSummary } from './service-actions.ts';
 
-const done = { scale: 'Scaled', restart: 'Restarted', rollBack: 'Rolled back', remove: 'Removed' } as const;
+const pastTense = {
+  scale: 'Scaled',
+  restart: 'Restarted',
+  rollBack: 'Rolled back',
+  remove: 'Removed',
+} as const;
 
 export const ServiceActionDialog = ({
   name,
@@ -15,27 +20,28 @@ export const ServiceActionDialog = ({
   onClose,
 }: {
   name: ServiceActionName;
-  services: readonly ServiceSeen[];
+  services: readonly ServiceSummary[];
   onClose: () => void;
 }) => {
   const request = useRequest();
-  const [wanted, setWanted] = useState<ReadonlyMap<string, string>>(
+  const [replicaTexts, setReplicaTexts] = useState<ReadonlyMap<string, string>>(
     new Map(services.map(({ id, replicas }) => [id, String(replicas ?? 1)])),
   );
   const replicas = new Map(
-    [...wanted].filter(([, text]) => /^\d+$/.test(text)).map(([id, text]) => [id, Number(text)]),
+    [...replicaTexts].filter(([, text]) => /^\d+$/.test(text)).map(([id, text]) => [id, Number(text)]),
   );
   const isComplete =
     name !== 'scale' ||
-    (replicas.size === services.length && services.some(({ id, replicas: now }) => replicas.get(id) !== now));
+    (replicas.size === services.length &&
+      services.some(({ id, replicas: current }) => replicas.get(id) !== current));
   return (
     <ActionDialog
-      action={serviceAction(name, { request, services, replicas })}
+      action={buildServiceAction(name, { request, services, replicas })}
       isComplete={isComplete}
       onStart={({ state }) => {
-        // Otherwise the message follows the one operation that has not succeeded.
+        // In the other cases the default message stays, which tracks the operation that has not succeeded.
         if (name !== 'scale' && services.length > 1 && state === 'SUCCEEDED')
-          showMessage(`${done[name]} ${plural(services.length, 'service')}.`);
+          showMessage(`${pastTense[name]} ${plural(services.length, 'service')}.`);
       }}
       onClose={onClose}
     >
@@ -47,8 +53,8 @@ export const ServiceActionDialog = ({
             hint={`${service.runningTasks ?? 'An unknown number'} of ${service.replicas} run now`}
             type="number"
             min={0}
-            value={wanted.get(service.id) ?? ''}
-            onChange={(text) => setWanted(new Map(wanted).set(service.id, text))}
+            value={replicaTexts.get(service.id) ?? ''}
+            onChange={(text) => setReplicaTexts(new Map(replicaTexts).set(service.id, text))}
             required
             data-focus
           />

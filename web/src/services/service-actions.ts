@@ -1,4 +1,4 @@
-// What can be done with services that are there.
+// Actions on existing services.
 import {
   RemoveServiceDocument,
   RollbackServiceDocument,
@@ -11,7 +11,7 @@ import { combineActions } from '../actions/several.ts';
 import type { RequestFn } from '../live/transport.ts';
 import { names, plural } from '../ui/words.ts';
 
-export type ServiceSeen = ServiceSummaryFragment;
+export type ServiceSummary = ServiceSummaryFragment;
 export type ServiceActionName = 'scale' | 'restart' | 'rollBack' | 'remove';
 
 export const serviceActions: Record<ServiceActionName, { title: string; text?: string; isRisky?: boolean }> =
@@ -22,16 +22,22 @@ export const serviceActions: Record<ServiceActionName, { title: string; text?: s
     remove: { title: 'Remove', isRisky: true },
   };
 
-/** Each is asked for by itself. */
-const maxAtOnce = 20;
+/** The selection is limited because each service needs its own request. */
+const maxSelectedServices = 20;
 
-/** Why it cannot be asked for at all. Null: the server is to say. */
-export const whyNotOf = (name: ServiceActionName, services: readonly ServiceSeen[]): string | null => {
-  if (services.length > maxAtOnce) return `Select at most ${maxAtOnce} services`;
-  const others = services.filter(({ mode }) => mode !== 'REPLICATED');
-  if (name === 'scale' && others.length > 0)
+/**
+ * Returns why the action does not apply to these services. If null, the server decides whether it is
+ * possible.
+ */
+export const findServiceActionBlocker = (
+  name: ServiceActionName,
+  services: readonly ServiceSummary[],
+): string | null => {
+  if (services.length > maxSelectedServices) return `Select at most ${maxSelectedServices} services`;
+  const nonReplicated = services.filter(({ mode }) => mode !== 'REPLICATED');
+  if (name === 'scale' && nonReplicated.length > 0)
     return `One task for each node: ${names(
-      others.map((service) => service.name),
+      nonReplicated.map((service) => service.name),
       'service',
     )}`;
   if (name === 'rollBack' && services.some(({ canRollBack }) => !canRollBack))
@@ -39,20 +45,20 @@ export const whyNotOf = (name: ServiceActionName, services: readonly ServiceSeen
   return null;
 };
 
-export const serviceAction = (
+export const buildServiceAction = (
   name: ServiceActionName,
   {
     request,
     services,
     replicas = new Map(),
-  }: { request: RequestFn; services: readonly ServiceSeen[]; replicas?: ReadonlyMap<string, number> },
+  }: { request: RequestFn; services: readonly ServiceSummary[]; replicas?: ReadonlyMap<string, number> },
 ): Action => {
   const subject = names(
     services.map((service) => service.name),
     'service',
   );
   const { title } = serviceActions[name];
-  const about = { title, subject, permission: 'service:write' };
+  const common = { title, subject, permission: 'service:write' };
   const inputs = services.map(({ clusterId, id }) => ({ cluster: clusterId, service: id }));
   if (name === 'scale')
     return createAction(
@@ -60,36 +66,36 @@ export const serviceAction = (
       ScaleServiceDocument,
       {
         cluster: services[0]?.clusterId ?? '',
-        services: services.map(({ id, replicas: now }) => ({
+        services: services.map(({ id, replicas: current }) => ({
           service: id,
-          replicas: replicas.get(id) ?? now ?? 1,
+          replicas: replicas.get(id) ?? current ?? 1,
         })),
       },
-      { ...about, meaning: 'Starts or stops tasks to reach this number.' },
+      { ...common, meaning: 'Starts or stops tasks to reach this number.' },
     );
   if (name === 'restart') {
-    const all = { ...about, meaning: 'Replaces all tasks, as the update policy says.' };
+    const details = { ...common, meaning: 'Replaces all tasks, as the update policy says.' };
     return combineActions(
       inputs.map((input) =>
-        createAction(request, UpdateServiceDocument, { ...input, forceUpdate: true }, all),
+        createAction(request, UpdateServiceDocument, { ...input, forceUpdate: true }, details),
       ),
-      all,
+      details,
     );
   }
   if (name === 'rollBack') {
-    const all = { ...about, meaning: 'Brings the version before this one back. Docker keeps only one.' };
+    const details = { ...common, meaning: 'Brings the version before this one back. Docker keeps only one.' };
     return combineActions(
-      inputs.map((input) => createAction(request, RollbackServiceDocument, input, all)),
-      all,
+      inputs.map((input) => createAction(request, RollbackServiceDocument, input, details)),
+      details,
     );
   }
-  const all = {
-    ...about,
+  const details = {
+    ...common,
     meaning: 'Stops all its tasks. Volumes, networks, secrets and configs stay.',
     confirm: services.length === 1 ? subject : plural(services.length, 'service'),
   };
   return combineActions(
-    inputs.map((input) => createAction(request, RemoveServiceDocument, input, all)),
-    all,
+    inputs.map((input) => createAction(request, RemoveServiceDocument, input, details)),
+    details,
   );
 };

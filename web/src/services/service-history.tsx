@@ -1,4 +1,4 @@
-// What was done to a service. Each change can be undone.
+// Lists the changes made to a service. Each can be undone.
 import '../style/activity.css';
 import { Link } from 'wouter';
 import { RunningDocument, ServiceHistoryDocument } from '../../generated/documents.ts';
@@ -17,21 +17,23 @@ export const ServiceHistory = ({ cluster, id }: { cluster: string; id: string })
   const records = (data?.service?.history ?? []).filter(
     ({ phase }) => phase === 'OUTCOME' || phase === 'OBSERVED',
   );
-  const open = (running.data?.operations.edges ?? [])
+  const activeOperations = (running.data?.operations.edges ?? [])
     .map(({ node }) => node)
     .filter(({ targets }) => targets.some((target) => target.id === id));
   return (
     <>
       <Errors errors={errors} onRetry={reload} />
       <div className="history">
-        {open.map((operation) => (
+        {activeOperations.map((operation) => (
           <ActiveOperationRow key={operation.id} running={operation} />
         ))}
         {records.map((record) => (
           <AuditRecordRow key={record.seq} record={record} />
         ))}
       </div>
-      {records.length + open.length === 0 && <p className="quiet">Nothing was done to it through Skep.</p>}
+      {records.length + activeOperations.length === 0 && (
+        <p className="quiet">Nothing was done to it through Skep.</p>
+      )}
       <p className="small">
         <Link href={`/activity?target=${id}`}>All of its history</Link>
       </p>

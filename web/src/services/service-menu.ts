@@ -1,4 +1,4 @@
-// The menu of actions on services. What is not possible says why.
+// The menu of actions on services. Disabled items show the reason.
 import { createElement } from 'react';
 import { findActionRefusal } from '../actions/judge.ts';
 import { useRequest } from '../live/live.tsx';
@@ -7,39 +7,39 @@ import { useDialog } from '../ui/dialog.tsx';
 import type { MenuItem } from '../ui/menu.tsx';
 import { ServiceActionDialog } from './service-action-dialog.tsx';
 import {
+  buildServiceAction,
+  findServiceActionBlocker,
   type ServiceActionName,
-  type ServiceSeen,
-  serviceAction,
+  type ServiceSummary,
   serviceActions,
-  whyNotOf,
 } from './service-actions.ts';
 import { SpecDialog } from './spec-dialog.tsx';
 
-export const useServiceMenu = (services: readonly ServiceSeen[]): (MenuItem | null)[] => {
+export const useServiceMenu = (services: readonly ServiceSummary[]): (MenuItem | null)[] => {
   const request = useRequest();
-  const open = useDialog();
-  const whyNot = usePermission()('service:write');
-  const item = (name: ServiceActionName): MenuItem => ({
+  const openDialog = useDialog();
+  const permissionError = usePermission()('service:write');
+  const createItem = (name: ServiceActionName): MenuItem => ({
     ...serviceActions[name],
     whyNot:
-      whyNot ??
-      whyNotOf(name, services) ??
-      (name === 'scale' ? null : () => findActionRefusal(serviceAction(name, { request, services }))),
-    onChoose: () => open((onClose) => createElement(ServiceActionDialog, { name, services, onClose })),
+      permissionError ??
+      findServiceActionBlocker(name, services) ??
+      (name === 'scale' ? null : () => findActionRefusal(buildServiceAction(name, { request, services }))),
+    onChoose: () => openDialog((onClose) => createElement(ServiceActionDialog, { name, services, onClose })),
   });
   const [service] = services;
-  const spec: MenuItem = {
+  const editSpecItem: MenuItem = {
     title: 'Edit the specification',
     text: 'Every option that Docker has, as JSON',
-    whyNot,
-    onChoose: () => service && open((onClose) => createElement(SpecDialog, { service, onClose })),
+    whyNot: permissionError,
+    onChoose: () => service && openDialog((onClose) => createElement(SpecDialog, { service, onClose })),
   };
   return [
-    item('scale'),
-    item('restart'),
-    item('rollBack'),
-    ...(services.length === 1 ? [spec] : []),
+    createItem('scale'),
+    createItem('restart'),
+    createItem('rollBack'),
+    ...(services.length === 1 ? [editSpecItem] : []),
     null,
-    item('remove'),
+    createItem('remove'),
   ];
 };

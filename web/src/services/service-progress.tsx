@@ -10,7 +10,7 @@ import { useDialog } from '../ui/dialog.tsx';
 import { Strip } from '../ui/notice.tsx';
 import { Progress } from '../ui/progress.tsx';
 import { ServiceActionDialog } from './service-action-dialog.tsx';
-import { type ServiceSeen, whyNotOf } from './service-actions.ts';
+import { findServiceActionBlocker, type ServiceSummary } from './service-actions.ts';
 import { isPresent } from './task-state.ts';
 
 const titles: Readonly<Record<string, string>> = {
@@ -21,7 +21,7 @@ const titles: Readonly<Record<string, string>> = {
 };
 
 /** Tasks that were made since the update began, and run. */
-const useDone = ({ clusterId, id, desiredTasks }: ServiceSeen, pause: boolean) => {
+const useDone = ({ clusterId, id, desiredTasks }: ServiceSummary, pause: boolean) => {
   const { data } = useLiveQuery(
     ServiceProgressDocument,
     { cluster: clusterId, id },
@@ -40,7 +40,7 @@ export const ServiceProgress = ({
   service,
   hasProblems,
 }: {
-  service: ServiceSeen;
+  service: ServiceSummary;
   /** They say it if an update has stopped. */
   hasProblems: boolean;
 }) => {
@@ -50,7 +50,7 @@ export const ServiceProgress = ({
   const isStopped = state.endsWith('PAUSED');
   const { progress, message } = useDone(service, title === undefined);
   const operation = useActiveOperation(service.clusterId, ({ id }) => id === service.id);
-  const whyNot = usePermission()('service:write') ?? whyNotOf('rollBack', [service]);
+  const whyNot = usePermission()('service:write') ?? findServiceActionBlocker('rollBack', [service]);
   if ((!title && !operation) || (isStopped && hasProblems)) return null;
   const shown = title ? progress : (operation?.progress ?? null);
   const what = title

@@ -16,10 +16,10 @@ import { Errors, Loading } from '../ui/notice.tsx';
 import { Page } from '../ui/page.tsx';
 import { Tabs } from '../ui/tabs.tsx';
 import { list } from '../ui/words.ts';
-import { Configuration } from './configuration.tsx';
+import { ServiceConfiguration } from './configuration.tsx';
 import { EditServiceDialog } from './edit-dialog.tsx';
 import { ServiceActionDialog } from './service-action-dialog.tsx';
-import { type ServiceSeen, serviceActions, whyNotOf } from './service-actions.ts';
+import { findServiceActionBlocker, type ServiceSummary, serviceActions } from './service-actions.ts';
 import { ServiceHistory } from './service-history.tsx';
 import { useServiceMenu } from './service-menu.ts';
 import { ServiceProgress } from './service-progress.tsx';
@@ -27,14 +27,14 @@ import { ServiceTasks } from './service-tasks.tsx';
 import { Unreadable } from './unreadable.tsx';
 
 /** `6 tasks are running, version 2.42.0, on port 443.` */
-const summary = (service: ServiceSeen): string => {
+const summary = (service: ServiceSummary): string => {
   const ports = service.ports.flatMap(({ published }) => published ?? []).map(String);
   const where = ports.length > 0 ? `, on port ${list(ports)}` : '';
   const many = service.mode === 'GLOBAL' ? ' One for each node.' : '';
   return `${completedText(service) ?? runningText([service])}, version ${versionOf(service.image)}${where}.${many}`;
 };
 
-const Found = ({ service }: { service: ServiceSeen }) => {
+const Found = ({ service }: { service: ServiceSummary }) => {
   const { clusterId: cluster, id, name, stack } = service;
   const { problems } = useSituation();
   const open = useDialog();
@@ -60,7 +60,7 @@ const Found = ({ service }: { service: ServiceSeen }) => {
       actions={
         <>
           <Button
-            whyNot={whyNot ?? whyNotOf('scale', [service])}
+            whyNot={whyNot ?? findServiceActionBlocker('scale', [service])}
             onClick={() =>
               open((close) => <ServiceActionDialog name="scale" services={[service]} onClose={close} />)
             }
@@ -88,7 +88,7 @@ const Found = ({ service }: { service: ServiceSeen }) => {
           {
             id: 'configuration',
             title: 'Configuration',
-            content: () => <Configuration cluster={cluster} id={id} />,
+            content: () => <ServiceConfiguration cluster={cluster} id={id} />,
           },
           { id: 'history', title: 'History', content: () => <ServiceHistory cluster={cluster} id={id} /> },
         ]}

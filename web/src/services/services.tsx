@@ -14,23 +14,30 @@ import { SelectionBar } from '../ui/selection.tsx';
 import { Table } from '../ui/table.tsx';
 import { Tabs } from '../ui/tabs.tsx';
 import { plural } from '../ui/words.ts';
-import { portsOf, serviceColumns, urgencyOf } from './columns.tsx';
+import { formatPublishedPorts, getServiceUrgency, serviceColumns } from './columns.tsx';
 import { CreateServiceDialog } from './create-dialog.tsx';
 import { ServiceActionDialog } from './service-action-dialog.tsx';
-import { type ServiceActionName, whyNotOf } from './service-actions.ts';
+import { findServiceActionBlocker, type ServiceActionName } from './service-actions.ts';
 import { useServiceMenu } from './service-menu.ts';
 import { TasksByNode } from './tasks-by-node.tsx';
 import { Unreadable } from './unreadable.tsx';
 import { useServices } from './use-services.ts';
 
 const groups: readonly Group<ListedService>[] = [
-  { id: 'problems', title: 'Problems', has: (service) => urgencyOf(service) < 2 },
+  { id: 'problems', title: 'Problems', has: (service) => getServiceUrgency(service) < 2 },
   { id: 'busy', title: 'Changing', has: (service) => stateOf(service)[0] === 'busy' },
 ];
 
 const textOf = (service: ListedService): string =>
   [
-    ...[service.name, service.stack, service.image, service.id, stateOf(service)[1], portsOf(service)],
+    ...[
+      service.name,
+      service.stack,
+      service.image,
+      service.id,
+      stateOf(service)[1],
+      formatPublishedPorts(service),
+    ],
     ...[service.mode, service.problem?.cause],
   ].join(' ');
 
@@ -48,7 +55,7 @@ const List = ({ rows }: { rows: readonly ListedService[] }) => {
   const whyNot = usePermission()('service:write');
   const button = (name: ServiceActionName, title: string) => (
     <Button
-      whyNot={whyNot ?? whyNotOf(name, chosen)}
+      whyNot={whyNot ?? findServiceActionBlocker(name, chosen)}
       onClick={() => open((close) => <ServiceActionDialog name={name} services={chosen} onClose={close} />)}
     >
       {title}

@@ -9,8 +9,8 @@ import { useRequest } from '../live/live.tsx';
 import { type ApiError, RequestError } from '../live/transport.ts';
 import { Field } from '../ui/field.tsx';
 import { Errors } from '../ui/notice.tsx';
-import { type Changed, Difference } from './difference.tsx';
-import type { ServiceSeen } from './service-actions.ts';
+import { ChangePreview, type OptionChange } from './difference.tsx';
+import type { ServiceSummary } from './service-actions.ts';
 
 const parseSpec = (text: string): Json | null => {
   const value = parseJson(text);
@@ -23,7 +23,7 @@ const leaves = (value: unknown, path = ''): [string, string][] =>
     ? Object.entries(value).flatMap(([key, inner]) => leaves(inner, path ? `${path}.${key}` : key))
     : [[path, JSON.stringify(value)]];
 
-const changesOf = (before: Json, after: Json): Changed[] => {
+const changesOf = (before: Json, after: Json): OptionChange[] => {
   const [old, now] = [new Map(leaves(before)), new Map(leaves(after))];
   const at = (all: Map<string, string>, path: string): string[] => [all.get(path) ?? []].flat();
   return [...new Set([...old.keys(), ...now.keys()])]
@@ -39,7 +39,7 @@ const withoutEnv = (docker: unknown): Json => {
   return spec;
 };
 
-export const SpecDialog = ({ service, onClose }: { service: ServiceSeen; onClose: () => void }) => {
+export const SpecDialog = ({ service, onClose }: { service: ServiceSummary; onClose: () => void }) => {
   const request = useRequest();
   const { clusterId, id, name } = service;
   const [from, setFrom] = useState<Json | null>(null);
@@ -74,7 +74,7 @@ export const SpecDialog = ({ service, onClose }: { service: ServiceSeen; onClose
   return (
     <ActionDialog
       action={action}
-      aside={<Difference title="What changes" changes={changes} />}
+      aside={<ChangePreview title="What changes" changes={changes} />}
       isComplete={changes.length > 0}
       onClose={onClose}
     >

@@ -5,11 +5,11 @@ import { useLiveQuery } from '../live/live.tsx';
 /** `nameOf` an id; while it is not known, the beginning of the id. */
 export const useNetworkNames = (
   cluster: string,
-): { nameOf: (id: string) => string; names: string[]; isLoaded: boolean } => {
+): { getNetworkName: (id: string) => string; names: string[]; isLoaded: boolean } => {
   const { data, errors } = useLiveQuery(NetworkNamesDocument, { cluster }, { topics: ['network'] });
   const names = new Map(data?.networks.edges.map(({ node }) => [node.id, node.name]));
   return {
-    nameOf: (id) => names.get(id) ?? id.slice(0, 12),
+    getNetworkName: (id) => names.get(id) ?? id.slice(0, 12),
     names: [...names.values()],
     isLoaded: data !== undefined || errors.length > 0,
   };

@@ -5,7 +5,7 @@ import { useSituation } from '../frame/situation.tsx';
 import { type LiveQueryResult, useLiveList } from '../live/live.tsx';
 import { type ListedService, withProblems } from '../stacks/state.ts';
 import { compareNames } from '../ui/columns.ts';
-import { urgencyOf } from './columns.tsx';
+import { getServiceUrgency } from './columns.tsx';
 
 /** Docker’s label for the services of a stack. */
 const stackLabel = 'com.docker.stack.namespace';
@@ -26,7 +26,7 @@ export const useServices = (
     () =>
       items &&
       withProblems(items, problems).sort(
-        (a, b) => urgencyOf(a) - urgencyOf(b) || compareNames(a.name, b.name),
+        (a, b) => getServiceUrgency(a) - getServiceUrgency(b) || compareNames(a.name, b.name),
       ),
     [items, problems],
   );

@@ -3,7 +3,7 @@ import { useMemo } from 'react';
 import { Link } from 'wouter';
 import { useCluster } from '../frame/cluster.ts';
 import { NoSwarm } from '../overview/no-swarm.tsx';
-import { Cores, Memory } from '../services/columns.tsx';
+import { CpuCores, MemoryUsage } from '../services/columns.tsx';
 import { Unreadable } from '../services/unreadable.tsx';
 import { useServices } from '../services/use-services.ts';
 import { LinkButton } from '../ui/button.tsx';
@@ -90,14 +90,14 @@ const columns: readonly Column<Row>[] = [
   },
   {
     title: 'CPU',
-    cell: ({ cpuPercent }) => <Cores percent={cpuPercent} />,
+    cell: ({ cpuPercent }) => <CpuCores percent={cpuPercent} />,
     order: ({ cpuPercent }) => cpuPercent ?? -1,
     isNumber: true,
     from: 'm',
   },
   {
     title: 'Memory',
-    cell: ({ memoryBytes }) => <Memory used={memoryBytes} />,
+    cell: ({ memoryBytes }) => <MemoryUsage used={memoryBytes} />,
     order: ({ memoryBytes }) => memoryBytes ?? -1,
     isNumber: true,
     from: 'm',
