@@ -5,7 +5,7 @@ import { ApiError } from './api-error.ts';
 import { predictExitCode } from './exit-code.ts';
 import { generateId } from './identifiers.ts';
 import { getObject, getString, type JsonObject } from './json-fields.ts';
-import { type Cluster, type Engine, engineOf, type Task, type World } from './model.ts';
+import { type Cluster, type Engine, findNodeEngine, type Task, type World } from './model.ts';
 import { parseFilters, parseFlag } from './query.ts';
 
 /** The task states in which the container has exited but still exists. */
@@ -38,7 +38,7 @@ export const emitContainerEvent = (
   task: Task,
   action: 'start' | 'die',
 ): void => {
-  const engine = engineOf(world, cluster, task.nodeId ?? '');
+  const engine = findNodeEngine(world, cluster, task.nodeId ?? '');
   const attributes = getContainerLabels(cluster, task);
   const emit = (name: string, extraAttributes: Record<string, string> = {}): void =>
     engine?.feed.push({

@@ -2,7 +2,7 @@
 // and how long the request waits for one.
 import { ApiError, ERROR_MESSAGES, grpcError } from './api-error.ts';
 import type { Cluster, Engine, World } from './model.ts';
-import { STEP_DOWN_MS, seesLeader } from './quorum.ts';
+import { canReachLeader, STEP_DOWN_MS } from './quorum.ts';
 
 /** moby's timeout for a request to swarmkit. */
 const REQUEST_TIMEOUT_MS = 20_000;
@@ -54,9 +54,9 @@ export const accessCluster = async (
     const now = world.clock.nowMs();
     if (now < membership.handoverUntilMs) throw createClosedSocketError(engine);
     const waitMs = access === 'write' ? cluster.writesWaitUntilMs - now : 0;
-    if (seesLeader(world, cluster, engine) && waitMs <= 0) return cluster;
+    if (canReachLeader(world, cluster, engine) && waitMs <= 0) return cluster;
     const lostForMs = now - (membership.leaderLostAtMs ?? now);
-    const graceMs = membership.ledBefore ? STEP_DOWN_MS : 0;
+    const graceMs = membership.wasLeader ? STEP_DOWN_MS : 0;
     if (access === 'read' && lostForMs < graceMs) return cluster;
     if (lostForMs > graceMs + REQUEST_TIMEOUT_MS) throw grpcError('Unknown', ERROR_MESSAGES.noLeader);
     if (now >= deadlineMs) throw grpcError('DeadlineExceeded', 'context deadline exceeded');

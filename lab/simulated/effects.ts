@@ -1,9 +1,9 @@
 // The simulation's journal. It records every change that took effect and the engine that made it, regardless
 // of what the client received.
 import type { Effect, QuorumEffect } from './effect.ts';
-import { type Cluster, canTalk, type Engine, type SwarmNode, type World } from './model.ts';
+import { type Cluster, canReach, type Engine, type SwarmNode, type World } from './model.ts';
 import { isReachable } from './nodes.ts';
-import { hasMajority, memberEngine } from './quorum.ts';
+import { findMemberEngine, hasMajority } from './quorum.ts';
 
 const maxEffects = 200_000;
 
@@ -44,8 +44,8 @@ export const recordSpecChanges = (
 /** Checks whether more than half of the raft members can currently reach each other. */
 const isQuorate = (world: World, cluster: Cluster): boolean =>
   [...cluster.members].some((id) => {
-    const engine = memberEngine(world, cluster, id);
-    return engine !== undefined && canTalk(engine, engine) && hasMajority(world, cluster, engine);
+    const engine = findMemberEngine(world, cluster, id);
+    return engine !== undefined && canReach(engine, engine) && hasMajority(world, cluster, engine);
   });
 
 /** Applies a change and returns its effect on the quorum. */

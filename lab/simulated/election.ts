@@ -1,25 +1,25 @@
 // Simulates leader elections: when one starts, who wins, and what each manager observes.
-import { settleAllNodes } from './liveness.ts';
-import { type Cluster, canTalk, engineOf, type World } from './model.ts';
-import { hasMajority, memberEngine, STEP_DOWN_MS, seesLeader, workingLeader } from './quorum.ts';
+import { resetNodeLiveness } from './liveness.ts';
+import { type Cluster, canReach, findNodeEngine, type World } from './model.ts';
+import { canReachLeader, findMemberEngine, findWorkingLeader, hasMajority, STEP_DOWN_MS } from './quorum.ts';
 
 /** Election durations in model time, based on measurements. Real elections take 10 to 27 s after a crash. */
 const ELECTION_MS = { stopped: 10_000, unresponsive: 20_000, repeated: 300 };
 
 const electLeader = (world: World, cluster: Cluster, excludedNodeId?: string): void => {
   cluster.cancelElection = undefined;
-  if (cluster.leader !== excludedNodeId && workingLeader(world, cluster)) return;
+  if (cluster.leader !== excludedNodeId && findWorkingLeader(world, cluster)) return;
   const candidate = [...cluster.members].find((nodeId) => {
-    const engine = memberEngine(world, cluster, nodeId);
+    const engine = findMemberEngine(world, cluster, nodeId);
     return (
-      nodeId !== excludedNodeId && engine && canTalk(engine, engine) && hasMajority(world, cluster, engine)
+      nodeId !== excludedNodeId && engine && canReach(engine, engine) && hasMajority(world, cluster, engine)
     );
   });
   if (candidate === undefined) return;
   cluster.leader = candidate;
   world.log('leader elected', { cluster: cluster.id, node: candidate });
   updateLeadership(world, cluster);
-  settleAllNodes(world, cluster);
+  resetNodeLiveness(world, cluster);
 };
 
 /** Transfers leadership before a node leaves the raft group. Does nothing if the node is not the leader. */
@@ -30,7 +30,7 @@ export const transferLeadership = (world: World, cluster: Cluster, nodeId: strin
 const getLeaderlessDurationMs = (world: World, cluster: Cluster): number => {
   const now = world.clock.nowMs();
   const lostAtMs = [...cluster.members].map(
-    (id) => memberEngine(world, cluster, id)?.membership?.leaderLostAtMs ?? now,
+    (id) => findMemberEngine(world, cluster, id)?.membership?.leaderLostAtMs ?? now,
   );
   return now - Math.min(now, ...lostAtMs);
 };
@@ -42,11 +42,11 @@ const getLeaderlessDurationMs = (world: World, cluster: Cluster): number => {
  */
 export const updateLeadership = (world: World, cluster: Cluster): void => {
   const now = world.clock.nowMs();
-  if (workingLeader(world, cluster)) {
+  if (findWorkingLeader(world, cluster)) {
     cluster.cancelElection?.();
     cluster.cancelElection = undefined;
   } else if (!cluster.cancelElection && cluster.leader !== undefined) {
-    const oldLeader = engineOf(world, cluster, cluster.leader);
+    const oldLeader = findNodeEngine(world, cluster, cluster.leader);
     const isUnresponsive = oldLeader !== undefined && oldLeader.process !== 'stopped';
     const firstElectionMs = isUnresponsive ? ELECTION_MS.unresponsive : ELECTION_MS.stopped;
     const delayMs =
@@ -54,13 +54,13 @@ export const updateLeadership = (world: World, cluster: Cluster): void => {
     cluster.cancelElection = world.clock.after(delayMs, () => electLeader(world, cluster));
   }
   for (const nodeId of cluster.members) {
-    const engine = memberEngine(world, cluster, nodeId);
+    const engine = findMemberEngine(world, cluster, nodeId);
     if (!engine?.membership) continue;
-    if (seesLeader(world, cluster, engine)) {
+    if (canReachLeader(world, cluster, engine)) {
       engine.membership.leaderLostAtMs = undefined;
     } else if (engine.membership.leaderLostAtMs === undefined) {
       engine.membership.leaderLostAtMs = now;
-      engine.membership.ledBefore = cluster.leader === nodeId;
+      engine.membership.wasLeader = cluster.leader === nodeId;
     }
   }
   for (const wake of [...world.waiters]) wake();

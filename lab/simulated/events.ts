@@ -1,6 +1,6 @@
 // Publishes the swarm's events on its managers and formats them for the wire.
 import { eventBufferSize, type SwarmEvent } from './event-feed.ts';
-import { type Cluster, type Engine, engineOf, type World } from './model.ts';
+import { type Cluster, type Engine, findNodeEngine, type World } from './model.ts';
 
 /** The number of old events that a promoted worker replays. */
 const REPLAYED_EVENT_COUNT = 12;
@@ -10,7 +10,7 @@ export const publishSwarmEvent = (world: World, cluster: Cluster, event: SwarmEv
   cluster.log.push(event);
   if (cluster.log.length > eventBufferSize) cluster.log.shift();
   for (const nodeId of cluster.members) {
-    const engine = engineOf(world, cluster, nodeId);
+    const engine = findNodeEngine(world, cluster, nodeId);
     // A stopped engine remains in the raft group, but later learns of this change from the log, without an
     // event.
     if (engine?.membership?.controlAvailable && engine.process !== 'stopped') engine.feed.push(event);

@@ -2,7 +2,7 @@
 // commands that run out of memory, and one that fails because of a file that it reads.
 import { getObject, getStrings, type JsonObject } from './json-fields.ts';
 import type { Cluster } from './model.ts';
-import { endsByWhatItReads } from './read-files.ts';
+import { failsOnMountedFile } from './read-files.ts';
 
 const EXIT_CODES: Readonly<Record<string, number>> = {
   true: 0,
@@ -17,5 +17,5 @@ const EXIT_CODES: Readonly<Record<string, number>> = {
 export const predictExitCode = (cluster: Cluster, spec: JsonObject): number | null => {
   const container = getObject(spec, 'ContainerSpec');
   const command = [...getStrings(container, 'Command'), ...getStrings(container, 'Args')].join(' ');
-  return endsByWhatItReads(cluster, spec) ? 1 : (EXIT_CODES[command] ?? null);
+  return failsOnMountedFile(cluster, spec) ? 1 : (EXIT_CODES[command] ?? null);
 };

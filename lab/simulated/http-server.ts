@@ -156,7 +156,7 @@ export const createEngineServer = ({
     if (!found) throw new ApiError(404, 'page not found');
     const { bodyType } = found.route;
     const body = bodyType === undefined ? {} : parseBody(profile, text, bodyType);
-    const result = await found.route.answer({
+    const result = await found.route.handle({
       registryAuth: String(request.headers['x-registry-auth'] ?? ''),
       world,
       engine,

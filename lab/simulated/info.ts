@@ -2,9 +2,9 @@
 import { ApiError, ERROR_MESSAGES } from './api-error.ts';
 import { accessCluster } from './control.ts';
 import type { JsonObject } from './json-fields.ts';
-import { type Engine, engineOf, type World } from './model.ts';
-import { managerAddress } from './nodes.ts';
-import { clusterInfoJson } from './swarm-spec.ts';
+import { type Engine, findNodeEngine, type World } from './model.ts';
+import { getManagerAddress } from './nodes.ts';
+import { toClusterInfoJson } from './swarm-spec.ts';
 
 const KERNEL_VERSION = '6.1.0-simulated';
 
@@ -22,7 +22,7 @@ const listRemoteManagers = (world: World, engine: Engine): JsonObject[] | null =
     const node = cluster.nodes.get(nodeId);
     return {
       NodeID: nodeId,
-      Addr: node ? managerAddress(node) : `${engineOf(world, cluster, nodeId)?.address}:2377`,
+      Addr: node ? getManagerAddress(node) : `${findNodeEngine(world, cluster, nodeId)?.address}:2377`,
     };
   });
 };
@@ -69,7 +69,7 @@ const getSwarmInfo = async (world: World, engine: Engine): Promise<JsonObject> =
     Nodes: cluster.nodes.size,
     Managers: cluster.members.size,
     ...(cluster.members.size === 2 ? { Warnings: [TWO_MANAGERS_WARNING] } : {}),
-    Cluster: clusterInfoJson(cluster),
+    Cluster: toClusterInfoJson(cluster),
   };
 };
 
@@ -103,8 +103,8 @@ export const getInfoJson = async (world: World, engine: Engine): Promise<JsonObj
   ExperimentalBuild: false,
   ServerVersion: engine.profile.version,
   Swarm: await getSwarmInfo(world, engine),
-  LiveRestoreEnabled: engine.setting === 'live-restore',
-  ...(engine.setting?.endsWith('nftables') ? { FirewallBackend: { Driver: 'nftables' } } : {}),
+  LiveRestoreEnabled: engine.daemonSetting === 'live-restore',
+  ...(engine.daemonSetting?.endsWith('nftables') ? { FirewallBackend: { Driver: 'nftables' } } : {}),
   Warnings: null,
 });
 

@@ -6,11 +6,18 @@ import { changeRaftMembership } from './effects.ts';
 import { updateLeadership } from './election.ts';
 import { formatGoTime, generateId, generateTokenSecret, generateUnlockKey } from './identifiers.ts';
 import { getNumber, getObject, getString, getStrings, type JsonObject } from './json-fields.ts';
-import { type Availability, type Cluster, type Engine, type Membership, touch, type World } from './model.ts';
+import {
+  type Availability,
+  bumpVersion,
+  type Cluster,
+  type Engine,
+  type Membership,
+  type World,
+} from './model.ts';
 import { createIngress } from './network-routes.ts';
-import { beginAnew } from './new-beginning.ts';
+import { forceNewCluster } from './new-beginning.ts';
 import { addNode } from './nodes.ts';
-import { assertSwarmSpec, mergedSwarmSpec } from './swarm-spec.ts';
+import { assertSwarmSpec, mergeSwarmSpec } from './swarm-spec.ts';
 
 const INIT_MS = 500;
 
@@ -31,7 +38,7 @@ export const createMembership = (cluster: Cluster, nodeId: string, listenAddr: s
   role: 'worker',
   controlAvailable: false,
   leaderLostAtMs: undefined,
-  ledBefore: false,
+  wasLeader: false,
   lockedWith: '',
   unlocking: false,
   stranded: false,
@@ -62,16 +69,16 @@ const parseAddressPool = (body: JsonObject): string[] => {
  * Mirrors IsSwarmCompatible in moby daemon/config. nftables is rejected since 29.0, and allowed with the
  * feature swarm-nftables since 29.6.
  */
-export const assertSwarmCompatible = ({ setting }: Engine): void => {
-  if (setting === undefined || setting === 'swarm-nftables') return;
+export const assertSwarmCompatible = ({ daemonSetting }: Engine): void => {
+  if (daemonSetting === undefined || daemonSetting === 'swarm-nftables') return;
   const option =
-    setting === 'nftables' ? '--firewall-backend=nftables' : '--live-restore daemon configuration';
+    daemonSetting === 'nftables' ? '--firewall-backend=nftables' : '--live-restore daemon configuration';
   throw new ApiError(500, `${option} is incompatible with swarm mode`);
 };
 
 const createCluster = (world: World, body: JsonObject): Cluster => {
   const now = formatGoTime(world.nano());
-  const spec = mergedSwarmSpec(getObject(body, 'Spec'));
+  const spec = mergeSwarmSpec(getObject(body, 'Spec'));
   // Either field enables autolock, because moby sets the first and then merges the second.
   const autolock =
     body.AutoLockManagers === true ||
@@ -84,7 +91,7 @@ const createCluster = (world: World, body: JsonObject): Cluster => {
     versionIndex: 10,
     index: 10,
     spec,
-    secrets: { worker: generateTokenSecret(), manager: generateTokenSecret() },
+    tokenSecrets: { worker: generateTokenSecret(), manager: generateTokenSecret() },
     ca: createCertificateAuthority(),
     nextCa: undefined,
     cancelRotation: undefined,
@@ -95,8 +102,8 @@ const createCluster = (world: World, body: JsonObject): Cluster => {
     nodes: new Map(),
     services: new Map(),
     networks: new Map(),
-    keptSecrets: new Map(),
-    keptConfigs: new Map(),
+    secretsById: new Map(),
+    configsById: new Map(),
     tasks: new Map(),
     members: new Set(),
     leader: undefined,
@@ -118,8 +125,8 @@ export const initSwarm = async (world: World, engine: Engine, body: JsonObject):
     throw new ApiError(503, ERROR_MESSAGES.notManager);
   const listenAddr = parseListenAddress(engine, getString(body, 'ListenAddr'));
   const address = parseAdvertiseAddress(engine, getString(body, 'AdvertiseAddr'));
-  if (engine.membership) return beginAnew(world, engine, engine.membership, body, listenAddr);
-  engine.dropped = undefined;
+  if (engine.membership) return forceNewCluster(world, engine, engine.membership, body, listenAddr);
+  engine.droppedMembership = undefined;
   assertSwarmSpec(getObject(body, 'Spec'));
   const availability = parseAvailability(body);
   const cluster = createCluster(world, body);
@@ -135,6 +142,6 @@ export const initSwarm = async (world: World, engine: Engine, body: JsonObject):
   const spec = { Labels: {}, Role: 'manager' as const, Availability: availability };
   addNode(world, cluster, engine, { id: membership.nodeId, address, spec });
   updateLeadership(world, cluster);
-  touch(world, cluster, cluster);
+  bumpVersion(world, cluster, cluster);
   return membership.nodeId;
 };

@@ -5,9 +5,9 @@ import { recordEffect } from './effects.ts';
 import { generateId, parseJoinToken, toHexDigest } from './identifiers.ts';
 import { assertSwarmCompatible, createMembership, parseAvailability } from './init.ts';
 import { getString, getStrings, type JsonObject } from './json-fields.ts';
-import { type Availability, type Cluster, canTalk, type Engine, type Role, type World } from './model.ts';
+import { type Availability, type Cluster, canReach, type Engine, type Role, type World } from './model.ts';
 import { addNode } from './nodes.ts';
-import { seesLeader } from './quorum.ts';
+import { canReachLeader } from './quorum.ts';
 import { joinRaft } from './roles.ts';
 
 const WORKER_JOIN_MS = 90;
@@ -58,7 +58,7 @@ const connectToManager = (world: World, engine: Engine, remote: string): Cluster
   const listenPort = membership ? getListenPort(membership.listenAddr) : '';
   if (target.process === 'stopped' || port !== listenPort) return 'closed';
   if (membership?.state !== 'active' || membership.role !== 'manager') return 'closed';
-  const isResponsive = seesLeader(world, membership.cluster, target) && canTalk(engine, target);
+  const isResponsive = canReachLeader(world, membership.cluster, target) && canReach(engine, target);
   return isResponsive ? membership.cluster : 'silent';
 };
 
@@ -76,7 +76,7 @@ const findTokenError = (cluster: Cluster, token: JoinRequest['token']): ApiError
   if (digest !== undefined && digest !== Buffer.from(cluster.ca.digest).toString('hex')) {
     return new ApiError(500, `remote CA does not match fingerprint. Expected: ${digest}`);
   }
-  if (token && Object.values(cluster.secrets).includes(token.secret)) return undefined;
+  if (token && Object.values(cluster.tokenSecrets).includes(token.secret)) return undefined;
   return grpcError('InvalidArgument', 'A valid join token is necessary to join this cluster');
 };
 
@@ -86,7 +86,7 @@ const addToCluster = async (
   cluster: Cluster,
   request: JoinRequest,
 ): Promise<void> => {
-  const role: Role = request.token?.secret === cluster.secrets.manager ? 'manager' : 'worker';
+  const role: Role = request.token?.secret === cluster.tokenSecrets.manager ? 'manager' : 'worker';
   await world.clock.wait(role === 'worker' ? WORKER_JOIN_MS : MANAGER_JOIN_MS);
   const membership = createMembership(cluster, generateId(), request.listenAddr);
   engine.membership = membership;
@@ -127,7 +127,7 @@ export const joinSwarm = async (world: World, engine: Engine, body: JsonObject):
   if (engine.membership || engine.pendingJoin) throw new ApiError(503, ERROR_MESSAGES.alreadyInSwarm);
   assertSwarmCompatible(engine);
   const request = parseRequest(engine, body);
-  engine.dropped = undefined;
+  engine.droppedMembership = undefined;
   let isStopped = false;
   const pending = {
     remote: request.remote,

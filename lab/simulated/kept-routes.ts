@@ -1,82 +1,93 @@
-// Secrets and configs: the same calls under two names, and of secrets no value ever comes back.
+// The routes of secrets and configs. Both have the same endpoints, but the data of a secret is never
+// returned.
 import { ApiError, grpcError } from './api-error.ts';
 import { accessCluster } from './control.ts';
 import { publishSwarmEvent } from './events.ts';
 import { formatGoTime, generateId } from './identifiers.ts';
 import { getObject, getString, type JsonObject } from './json-fields.ts';
-import type { Cluster, Engine, KeptObject, World } from './model.ts';
+import type { Cluster, Engine, SecretOrConfig, World } from './model.ts';
 import { parseFilters, parseVersion } from './query.ts';
 
-type Kind = 'secrets' | 'configs';
+type ObjectKind = 'secrets' | 'configs';
 
-const WORDS = {
-  secrets: { one: 'secret', most: 512_000, list: 'Secrets', id: 'SecretID' },
-  configs: { one: 'config', most: 1_024_000, list: 'Configs', id: 'ConfigID' },
+const KIND_DETAILS = {
+  secrets: { singular: 'secret', most: 512_000, specField: 'Secrets', id: 'SecretID' },
+  configs: { singular: 'config', most: 1_024_000, specField: 'Configs', id: 'ConfigID' },
 } as const;
 
-const keptOf = (cluster: Cluster, kind: Kind): Map<string, KeptObject> =>
-  kind === 'secrets' ? cluster.keptSecrets : cluster.keptConfigs;
+const getStore = (cluster: Cluster, kind: ObjectKind): Map<string, SecretOrConfig> =>
+  kind === 'secrets' ? cluster.secretsById : cluster.configsById;
 
-const keptJson = (kind: Kind, { id, versionIndex, createdAt, spec }: KeptObject): JsonObject => {
-  const { Data, ...open } = spec;
+const toSecretOrConfigJson = (
+  kind: ObjectKind,
+  { id, versionIndex, createdAt, spec }: SecretOrConfig,
+): JsonObject => {
+  const { Data, ...specWithoutData } = spec;
   return {
     ID: id,
     Version: { Index: versionIndex },
     CreatedAt: createdAt,
     UpdatedAt: createdAt,
-    Spec: kind === 'secrets' ? open : { ...open, Data },
+    Spec: kind === 'secrets' ? specWithoutData : { ...specWithoutData, Data },
   };
 };
 
-const emit = (world: World, cluster: Cluster, kind: Kind, { id, spec }: KeptObject, action: string): void =>
+const emit = (
+  world: World,
+  cluster: Cluster,
+  kind: ObjectKind,
+  { id, spec }: SecretOrConfig,
+  action: string,
+): void =>
   publishSwarmEvent(world, cluster, {
-    type: WORDS[kind].one,
+    type: KIND_DETAILS[kind].singular,
     action,
     id,
     attributes: { name: getString(spec, 'Name') },
     timeNano: world.nano(),
   });
 
-const findKept = (cluster: Cluster, kind: Kind, ref: string): KeptObject => {
-  const kept = keptOf(cluster, kind);
+const requireSecretOrConfig = (cluster: Cluster, kind: ObjectKind, ref: string): SecretOrConfig => {
+  const kept = getStore(cluster, kind);
   const found = kept.get(ref) ?? [...kept.values()].find(({ spec }) => getString(spec, 'Name') === ref);
-  if (!found) throw new ApiError(404, `${WORDS[kind].one} ${ref} not found`);
+  if (!found) throw new ApiError(404, `${KIND_DETAILS[kind].singular} ${ref} not found`);
   return found;
 };
 
 /** GET /secrets, GET /configs. */
-export const listKept = async (
+export const listSecretsOrConfigs = async (
   world: World,
   engine: Engine,
-  kind: Kind,
+  kind: ObjectKind,
   query: URLSearchParams,
 ): Promise<JsonObject[]> => {
   const filters = parseFilters(engine.profile, query, ['id', 'label', 'name', 'names']);
   const cluster = await accessCluster(world, engine, 'read');
-  return [...keptOf(cluster, kind).values()]
+  return [...getStore(cluster, kind).values()]
     .filter(({ spec }) =>
       (filters.get('name') ?? ['']).some((name) => getString(spec, 'Name').startsWith(name)),
     )
-    .map((kept) => keptJson(kind, kept));
+    .map((item) => toSecretOrConfigJson(kind, item));
 };
 
 /** GET /secrets/{id}, GET /configs/{id}. */
-export const inspectKept = async (
+export const inspectSecretOrConfig = async (
   world: World,
   engine: Engine,
-  kind: Kind,
+  kind: ObjectKind,
   ref: string,
-): Promise<JsonObject> => keptJson(kind, findKept(await accessCluster(world, engine, 'read'), kind, ref));
+): Promise<JsonObject> =>
+  toSecretOrConfigJson(kind, requireSecretOrConfig(await accessCluster(world, engine, 'read'), kind, ref));
 
 /** POST /secrets/create, POST /configs/create. */
-export const createKept = async (
+export const createSecretOrConfig = async (
   world: World,
   engine: Engine,
-  kind: Kind,
+  kind: ObjectKind,
   body: JsonObject,
 ): Promise<JsonObject> => {
   const cluster = await accessCluster(world, engine, 'write');
-  const { one, most } = WORDS[kind];
+  const { singular, most } = KIND_DETAILS[kind];
   const name = getString(body, 'Name');
   if (name.length > 64 || !/^[a-zA-Z0-9]+(?:[a-zA-Z0-9-_.]*[a-zA-Z0-9])?$/.test(name))
     throw grpcError(
@@ -85,61 +96,66 @@ export const createKept = async (
     );
   const bytes = Buffer.from(getString(body, 'Data'), 'base64').length;
   if (bytes === 0 || bytes >= most)
-    throw grpcError('InvalidArgument', `${one} data must be larger than 0 and less than ${most} bytes`);
-  const kept = keptOf(cluster, kind);
+    throw grpcError('InvalidArgument', `${singular} data must be larger than 0 and less than ${most} bytes`);
+  const kept = getStore(cluster, kind);
   if ([...kept.values()].some(({ spec }) => getString(spec, 'Name') === name))
-    throw grpcError('AlreadyExists', `${one} ${name} already exists`);
+    throw grpcError('AlreadyExists', `${singular} ${name} already exists`);
   cluster.index += 1;
-  const made = {
+  const created = {
     id: generateId(),
     versionIndex: cluster.index,
     createdAt: formatGoTime(world.nano()),
     spec: { ...body, Labels: getObject(body, 'Labels') },
   };
-  kept.set(made.id, made);
-  emit(world, cluster, kind, made, 'create');
-  return { ID: made.id };
+  kept.set(created.id, created);
+  emit(world, cluster, kind, created, 'create');
+  return { ID: created.id };
 };
 
-/** POST /secrets/{id}/update, POST /configs/{id}/update: of labels alone. */
-export const updateKept = async (
+/** POST /secrets/{id}/update, POST /configs/{id}/update. Only labels can be changed. */
+export const updateSecretOrConfig = async (
   world: World,
   engine: Engine,
-  kind: Kind,
+  kind: ObjectKind,
   ref: string,
   query: URLSearchParams,
   body: JsonObject,
 ): Promise<void> => {
-  const version = parseVersion(query, WORDS[kind].one);
+  const version = parseVersion(query, KIND_DETAILS[kind].singular);
   const cluster = await accessCluster(world, engine, 'write');
-  const found = findKept(cluster, kind, ref);
+  const found = requireSecretOrConfig(cluster, kind, ref);
   const { Name, Data } = found.spec;
   if (body.Name !== Name || (body.Data !== undefined && body.Data !== Data))
     throw grpcError('InvalidArgument', 'only updates to Labels are allowed');
   if (version !== found.versionIndex) throw grpcError('Unknown', 'update out of sequence');
   cluster.index += 1;
   const spec = { ...found.spec, Labels: getObject(body, 'Labels') };
-  keptOf(cluster, kind).set(found.id, { ...found, versionIndex: cluster.index, spec });
+  getStore(cluster, kind).set(found.id, { ...found, versionIndex: cluster.index, spec });
   emit(world, cluster, kind, found, 'update');
 };
 
 /** DELETE /secrets/{id}, DELETE /configs/{id}. */
-export const deleteKept = async (world: World, engine: Engine, kind: Kind, ref: string): Promise<void> => {
+export const deleteSecretOrConfig = async (
+  world: World,
+  engine: Engine,
+  kind: ObjectKind,
+  ref: string,
+): Promise<void> => {
   const cluster = await accessCluster(world, engine, 'write');
-  const { one, list, id } = WORDS[kind];
-  const found = findKept(cluster, kind, ref);
-  const users = [...cluster.services.values()].filter((service) => {
-    const used = getObject(getObject(service.spec, 'TaskTemplate'), 'ContainerSpec')[list];
-    return Array.isArray(used) && used.some((each) => each[id] === found.id);
+  const { singular, specField, id } = KIND_DETAILS[kind];
+  const found = requireSecretOrConfig(cluster, kind, ref);
+  const dependentServices = [...cluster.services.values()].filter((service) => {
+    const references = getObject(getObject(service.spec, 'TaskTemplate'), 'ContainerSpec')[specField];
+    return Array.isArray(references) && references.some((reference) => reference[id] === found.id);
   });
-  if (users.length > 0) {
-    const names = users.map(({ spec }) => getString(spec, 'Name')).join(', ');
+  if (dependentServices.length > 0) {
+    const names = dependentServices.map(({ spec }) => getString(spec, 'Name')).join(', ');
     throw grpcError(
       'InvalidArgument',
-      `${one} '${getString(found.spec, 'Name')}' is in use by the following service${users.length > 1 ? 's' : ''}: ${names}`,
+      `${singular} '${getString(found.spec, 'Name')}' is in use by the following service${dependentServices.length > 1 ? 's' : ''}: ${names}`,
     );
   }
   cluster.index += 1;
-  keptOf(cluster, kind).delete(found.id);
+  getStore(cluster, kind).delete(found.id);
   emit(world, cluster, kind, found, 'remove');
 };

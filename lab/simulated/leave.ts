@@ -1,15 +1,15 @@
-// POST /swarm/leave and the unlocking of a manager.
+// Implements POST /swarm/leave and the unlocking of a manager.
 import { ApiError, ERROR_MESSAGES } from './api-error.ts';
 import { accessCluster } from './control.ts';
 import { recordEffect, trackQuorum } from './effects.ts';
 import { getString, type JsonObject } from './json-fields.ts';
-import { settleReturn, settleSilence } from './machine.ts';
-import { type Cluster, type Engine, engineOf, type World } from './model.ts';
+import { handleNodeOffline, handleNodeOnline } from './machine.ts';
+import { type Cluster, type Engine, findNodeEngine, type World } from './model.ts';
 import { isReachable } from './nodes.ts';
-import { seesLeader } from './quorum.ts';
+import { canReachLeader } from './quorum.ts';
 
-const WORKER_MS = 900;
-const MANAGER_MS = 400;
+const WORKER_LEAVE_MS = 900;
+const MANAGER_LEAVE_MS = 400;
 const PENDING_MS = 3;
 const UNLOCK_MS = 1_000;
 const LEADER_POLL_MS = 100;
@@ -17,28 +17,36 @@ const LEADER_POLL_MS = 100;
 const FORCE_HINT =
   'The only way to restore a swarm that has lost consensus is to reinitialize it with `--force-new-cluster`. Use `--force` to suppress this message.';
 
-/** What moby says to a manager that wants to leave (daemon/cluster/swarm.go). */
-const managerRefusal = (world: World, engine: Engine, cluster: Cluster, nodeId: string): ApiError => {
-  const start = 'You are attempting to leave the swarm on a node that is participating as a manager. ';
-  // Without a leader the managers cannot be counted, and the engine says nothing of them.
-  if (!seesLeader(world, cluster, engine) || !cluster.members.has(nodeId))
-    return new ApiError(503, start + FORCE_HINT);
-  const all = cluster.members.size;
+/** Returns moby's error for a manager that tries to leave (daemon/cluster/swarm.go). */
+const createManagerLeaveError = (
+  world: World,
+  engine: Engine,
+  cluster: Cluster,
+  nodeId: string,
+): ApiError => {
+  const prefix = 'You are attempting to leave the swarm on a node that is participating as a manager. ';
+  // Without a leader the engine cannot count the managers, so the message omits them.
+  if (!canReachLeader(world, cluster, engine) || !cluster.members.has(nodeId))
+    return new ApiError(503, prefix + FORCE_HINT);
+  const managerCount = cluster.members.size;
   const reachable = [...cluster.members].filter((id) => isReachable(world, cluster, id)).length;
-  if (reachable - 1 > all / 2) return new ApiError(503, start + FORCE_HINT);
-  if (all === 1) {
+  if (reachable - 1 > managerCount / 2) return new ApiError(503, prefix + FORCE_HINT);
+  if (managerCount === 1) {
     return new ApiError(
       503,
-      `${start}Removing the last manager erases all current state of the swarm. Use \`--force\` to ignore this message. `,
+      `${prefix}Removing the last manager erases all current state of the swarm. Use \`--force\` to ignore this message. `,
     );
   }
   return new ApiError(
     503,
-    `${start}Removing this node leaves ${reachable - 1} managers out of ${all}. Without a Raft quorum your swarm will be inaccessible. ${FORCE_HINT}`,
+    `${prefix}Removing this node leaves ${reachable - 1} managers out of ${managerCount}. Without a Raft quorum your swarm will be inaccessible. ${FORCE_HINT}`,
   );
 };
 
-/** @throws ApiError 503 when the engine is in no swarm, or a manager or locked and `force` is not given */
+/**
+ * @throws ApiError 503 if the engine is not in a swarm, or if it is a manager or locked and `force` is not
+ * set.
+ */
 export const leaveSwarm = async (world: World, engine: Engine, force: boolean): Promise<void> => {
   if (engine.pendingJoin) {
     engine.pendingJoin.stop();
@@ -48,11 +56,12 @@ export const leaveSwarm = async (world: World, engine: Engine, force: boolean): 
   if (!membership) throw new ApiError(503, ERROR_MESSAGES.notPartOfSwarm);
   if (membership.state === 'locked' && !force) throw new ApiError(503, ERROR_MESSAGES.leaveLocked);
   const hasExpired = engine.startError === ERROR_MESSAGES.certificateExpired;
-  // Its node does not run, so it manages nothing (moby daemon/cluster/swarm.go, Leave: IsActiveManager).
+  // A node with an expired certificate does not run, so it is not an active manager (moby
+  // daemon/cluster/swarm.go, Leave: IsActiveManager).
   if (membership.role === 'manager' && !force && !hasExpired) {
-    throw managerRefusal(world, engine, membership.cluster, membership.nodeId);
+    throw createManagerLeaveError(world, engine, membership.cluster, membership.nodeId);
   }
-  await world.clock.wait(membership.role === 'manager' ? MANAGER_MS : WORKER_MS);
+  await world.clock.wait(membership.role === 'manager' ? MANAGER_LEAVE_MS : WORKER_LEAVE_MS);
   if (engine.membership !== membership) return;
   const quorum = trackQuorum(world, membership.cluster, () => {
     engine.membership = undefined;
@@ -61,21 +70,24 @@ export const leaveSwarm = async (world: World, engine: Engine, force: boolean): 
     engine.startError = '';
     engine.cable = 'in';
   }
-  const about = { through: engine.hostname, cluster: membership.cluster.id, subject: membership.nodeId };
-  recordEffect(world, { ...about, path: 'left', old: false, new: true, quorum });
+  const source = { through: engine.hostname, cluster: membership.cluster.id, subject: membership.nodeId };
+  recordEffect(world, { ...source, path: 'left', old: false, new: true, quorum });
   engine.changedAtMs = world.clock.nowMs();
-  // The last member of a swarm takes all of it away.
-  if (![...membership.cluster.nodes.keys()].some((id) => engineOf(world, membership.cluster, id))) {
+  // The swarm ceases to exist when its last member leaves.
+  if (![...membership.cluster.nodes.keys()].some((id) => findNodeEngine(world, membership.cluster, id))) {
     world.clusters.delete(membership.cluster);
   }
-  settleSilence(world, membership);
+  handleNodeOffline(world, membership);
 };
 
 /** GET /swarm/unlockkey. */
-export const unlockKey = async (world: World, engine: Engine): Promise<string> =>
+export const getUnlockKey = async (world: World, engine: Engine): Promise<string> =>
   (await accessCluster(world, engine, 'read')).unlockKey;
 
-/** @throws ApiError 409 when not locked, 400 for a malformed key, 401 for a wrong one, 503 outside of a swarm */
+/**
+ * @throws ApiError 409 if the swarm is not locked, 400 for a malformed key, 401 for a wrong key, or 503
+ * outside a swarm.
+ */
 export const unlockSwarm = async (world: World, engine: Engine, body: JsonObject): Promise<void> => {
   const { membership } = engine;
   if (!membership) throw new ApiError(503, ERROR_MESSAGES.notInSwarm);
@@ -90,12 +102,12 @@ export const unlockSwarm = async (world: World, engine: Engine, body: JsonObject
   membership.state = 'active';
   membership.controlAvailable = true;
   membership.unlocking = true;
-  settleReturn(world, engine, 'resume');
-  // The answer comes when there is a leader, however long that takes; until then the engine is pending.
+  handleNodeOnline(world, engine, 'resume');
+  // The response waits for a leader without a timeout. Until then, the engine's state is pending.
   while (
     membership.state === 'active' &&
     engine.membership === membership &&
-    !seesLeader(world, membership.cluster, engine)
+    !canReachLeader(world, membership.cluster, engine)
   )
     await world.clock.wait(LEADER_POLL_MS);
   membership.unlocking = false;

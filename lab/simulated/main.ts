@@ -1,5 +1,6 @@
-// Runs a simulated world as a process of its own: for the demo without root, and for trying things by hand.
-// Usage: node --import tsx lab/simulated/main.ts --dir FOLDER [--engines 3] [--prefix sim] [--version 28.5] [--speed 1]
+// Runs the simulation as a standalone process, for the demo without root and for manual testing.
+// Usage: node --import tsx lab/simulated/main.ts --dir FOLDER [--engines 3] [--prefix sim] [--version 28.5]
+// [--speed 1]
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';

@@ -1,4 +1,5 @@
-// What exists in a simulated world: engines, swarms, nodes. Plain data; the rules live in the neighbouring files.
+// The data model of the simulation: engines, swarms and nodes. The behaviour is implemented in the other
+// files of this folder.
 import type { CertificateAuthority } from './certificate-authority.ts';
 import type { WorldClock } from './clock.ts';
 import type { Effect } from './effect.ts';
@@ -9,7 +10,7 @@ import type { JsonObject } from './json-fields.ts';
 
 /** A role, desired or observed. */
 export type Role = 'worker' | 'manager';
-/** Whether a node takes tasks. */
+/** Whether a node accepts tasks. */
 export type Availability = 'active' | 'pause' | 'drain';
 /** `Status.State` of a node. */
 export type NodeState = 'unknown' | 'down' | 'ready';
@@ -22,36 +23,35 @@ export type NodeSpec = {
   Availability: Availability;
 };
 
-/** A member of a swarm, as the managers know it. */
+/** A member of a swarm, as stored by the managers. */
 export type SwarmNode = {
   readonly id: string;
   readonly createdAt: string;
   updatedAt: string;
   versionIndex: number;
   spec: NodeSpec;
-  /** Set by the leader once the change of role is done (swarmkit's Node.Role). */
+  /** The leader sets this when the role change is complete (swarmkit's Node.Role). */
   observedRole: Role;
-  /** Membership falls to `pending` with any update by the API: moby does not send the field. */
+  /** Any update through the API resets the membership to `pending`, because moby does not send that field. */
   membershipPending: boolean;
   hostname: string;
   readonly address: string;
-  /** What it listens on as a manager. */
+  /** The port on which the node listens as a manager. */
   readonly managerPort: string;
   readonly profile: EngineProfile;
   readonly engineLabels: Readonly<Record<string, string>>;
-  /** Whose certificate it has. */
+  /** The CA that issued the node's certificate. */
   ca: CertificateAuthority;
   state: NodeState;
   message: string;
-  /** Model time of the last demotion; a promotion soon after is slow. */
+  /** The model time of the last demotion. A promotion soon after it is slow. */
   demotedAtMs: number;
-  /** The change of state that is due. */
+  /** The scheduled state change. */
   stateChange: { readonly to: NodeState; cancel(): void } | undefined;
-  /** Cancels the role change that is due. */
+  /** Cancels the scheduled role change. */
   cancelRoleChange: (() => void) | undefined;
 };
 
-/** A task of a service. */
 export type Task = {
   readonly id: string;
   readonly createdAt: string;
@@ -67,11 +67,13 @@ export type Task = {
   error: string;
   stateAt: string;
   desiredState: 'running' | 'shutdown' | 'remove';
-  /** It waits for the delay of its restart policy: told as the desired state `ready`. */
+  /**
+   * Whether the task is waiting for the delay of its restart policy. The API reports this as the desired
+   * state `ready`.
+   */
   isDelayed: boolean;
 };
 
-/** A service. */
 export type Service = {
   readonly id: string;
   readonly createdAt: string;
@@ -79,47 +81,48 @@ export type Service = {
   versionIndex: number;
   spec: JsonObject;
   previousSpec: JsonObject | undefined;
-  /** With which nodes pull its image, and that of the spec before. */
+  /** The credentials with which nodes pull the image. `previousAuth` belongs to the previous spec. */
   registryAuth: string;
   previousAuth: string;
   updateStatus: JsonObject | undefined;
-  /** Counts the updates: what followed an earlier one ends. */
+  /** Incremented by each update, which stops the monitoring of the previous one. */
   updateStep: number;
-  /** An update failed, and its tasks stay as they are. */
+  /** True after an update has failed. The tasks are then left unchanged. */
   isPaused: boolean;
 };
 
-/** A secret or a config. */
-export type KeptObject = {
+export type SecretOrConfig = {
   readonly id: string;
   readonly versionIndex: number;
   readonly createdAt: string;
   readonly spec: JsonObject;
 };
 
-/** A network of a swarm. */
 export type SwarmNetwork = {
   readonly id: string;
   readonly name: string;
   readonly createdAt: string;
-  /** As it was asked for. */
+  /** The body of the create request. */
   readonly body: JsonObject;
-  /** None until addresses were given out, and for ever where they overlap others. */
+  /** Undefined until addresses are allocated, which never happens if the subnets overlap with others. */
   subnets: readonly { readonly Subnet: string; readonly Gateway: string }[] | undefined;
 };
 
-/** One swarm: the state that its managers agree on. A fork (`ForceNewCluster`) is another one with the same id. */
+/**
+ * The state that the managers of a swarm agree on. A fork (`ForceNewCluster`) is a separate object with the
+ * same id.
+ */
 export type Cluster = {
   readonly id: string;
   readonly createdAt: string;
   updatedAt: string;
   versionIndex: number;
-  /** The last raft index handed out. */
+  /** The last raft index that was assigned. */
   index: number;
   spec: JsonObject;
-  secrets: Record<Role, string>;
+  tokenSecrets: Record<Role, string>;
   ca: CertificateAuthority;
-  /** While the root is rotated, the new one: it signs already, the old one still is trusted. */
+  /** The new root during a rotation. It already signs certificates, while the old root is still trusted. */
   nextCa: CertificateAuthority | undefined;
   cancelRotation: (() => void) | undefined;
   /** Empty while autolock is off. */
@@ -131,48 +134,56 @@ export type Cluster = {
   readonly services: Map<string, Service>;
   readonly tasks: Map<string, Task>;
   readonly networks: Map<string, SwarmNetwork>;
-  readonly keptSecrets: Map<string, KeptObject>;
-  readonly keptConfigs: Map<string, KeptObject>;
+  readonly secretsById: Map<string, SecretOrConfig>;
+  readonly configsById: Map<string, SecretOrConfig>;
   /** Node ids of the raft members. */
   readonly members: Set<string>;
   /** Node id of the leader. */
   leader: string | undefined;
   cancelElection: (() => void) | undefined;
-  /** Until then writes wait: the second raft member catches up. */
+  /** Writes block until this model time, while the second raft member catches up. */
   writesWaitUntilMs: number;
   secondMemberAtMs: number;
-  /** The latest events: a new manager replays the tail of the raft log. */
+  /** The latest events, which a new manager replays as the tail of the raft log. */
   readonly log: SwarmEvent[];
   /** The fork that superseded this state. */
   successor: Cluster | undefined;
 };
 
-/** What an engine knows of its own swarm. */
+/** An engine's local view of its swarm membership. */
 export type Membership = {
   state: 'pending' | 'active' | 'locked';
-  /** What it was locked with: a key that was rotated while it was away does not open it. */
+  /**
+   * The key that the engine was locked with. A key that was rotated while it was offline does not unlock it.
+   */
   lockedWith: string;
-  /** Unlocked, and it has not met a leader since. */
+  /** True if the engine has been unlocked but has not reached a leader since. */
   unlocking: boolean;
   readonly nodeId: string;
   cluster: Cluster;
   /** The role of the node's own certificate. */
   role: Role;
   controlAvailable: boolean;
-  /** Model time since when this manager has had no leader. */
+  /** The model time at which this manager lost its leader. */
   leaderLostAtMs: number | undefined;
-  /** It led when the leader was lost: such a one still answers reads for a while. */
-  ledBefore: boolean;
-  /** A demoted and removed manager that came back: it never recovers. */
+  /**
+   * Whether this manager was the leader when leadership was lost. A former leader still serves reads for a
+   * while.
+   */
+  wasLeader: boolean;
+  /** True for a manager that returned after it was demoted and removed. It never recovers. */
   stranded: boolean;
-  /** Was a manager of the state before a `ForceNewCluster`: the new one takes it as a worker and leaves it at that. */
+  /**
+   * True for a manager of the swarm before a `ForceNewCluster`. The new swarm accepts it as a worker and does
+   * not promote it.
+   */
   superseded: boolean;
   listenAddr: string;
-  /** Until then cluster calls fail: a demoted leader's control socket is being replaced. */
+  /** Cluster requests fail until this model time, while a demoted leader's control socket is replaced. */
   handoverUntilMs: number;
 };
 
-/** A join that the engine goes on trying. */
+/** A join that the engine is still retrying. */
 export type PendingJoin = { readonly remote: string; stop: () => void };
 
 /** One machine with its engine. */
@@ -188,69 +199,69 @@ export type Engine = {
   process: 'running' | 'paused' | 'stopped';
   powered: boolean;
   cable: 'in' | 'cut';
-  /** Model time of the last change of process or cable. */
+  /** The model time of the last change of `process` or `cable`. */
   changedAtMs: number;
-  /** From this model time on the leader counts it as reachable again. */
+  /** The model time from which the leader considers the engine reachable again. */
   reachableFromMs: number;
-  /** Counts the crashes: what a call was about to do dies with the process. */
+  /** Incremented whenever the process stops, so that pending requests are aborted with it. */
   epoch: number;
   membership: Membership | undefined;
-  /** A swarm that it forgot, and whose files it still has: it is in it again after its next start. */
-  dropped: Membership | undefined;
+  /** A membership that the engine has dropped but still has on disk. It is restored on the next start. */
+  droppedMembership: Membership | undefined;
   pendingJoin: PendingJoin | undefined;
-  /** A fault: the one address through which it enters a raft group. */
-  onlyWayIn: string | undefined;
-  /** A fault: for how long the managers put its demotions off. */
-  putOffMs: number;
-  /** Why its last start as a manager failed; it goes on trying. */
+  /** An injected fault: the only address through which the engine can join a raft group. */
+  onlyRaftAddress: string | undefined;
+  /** An injected fault: how long the managers delay the demotions of this node. */
+  demotionDelayMs: number;
+  /** The error of the last attempt to start as a manager. The engine keeps retrying. */
   startError: string;
   readonly feed: EventFeed;
-  /** How it is set up, where that does not go with swarm mode. */
-  setting: 'live-restore' | 'nftables' | 'swarm-nftables' | undefined;
+  /** A daemon setting that affects compatibility with swarm mode. */
+  daemonSetting: 'live-restore' | 'nftables' | 'swarm-nftables' | undefined;
   /** Names of running containers that belong to no task. */
   readonly containers: Set<string>;
-  /** What lies on its disk. */
+  /** The contents of the machine's disk. */
   readonly disk: {
-    /** By id. */
+    /** The images by id. */
     readonly images: Map<string, { tags: string[]; digests: string[]; bytes: number }>;
-    /** Bytes by name. */
+    /** The size of each volume in bytes, by name. */
     readonly volumes: Map<string, number>;
-    /** Ids of containers that ended and were removed. */
+    /** The ids of exited containers that were removed. */
     readonly deleted: Set<string>;
     cacheBytes: number;
   };
 };
 
-/** What the rules act on. */
+/** The complete state of the simulation. */
 export type World = {
   readonly clock: WorldClock;
   readonly nano: () => bigint;
   readonly engines: Set<Engine>;
-  readonly engineOfNode: Map<string, Engine>;
+  readonly enginesByNodeId: Map<string, Engine>;
   readonly clusters: Set<Cluster>;
-  /** What took effect, oldest first. */
+  /** The changes that took effect, oldest first. */
   readonly effects: Effect[];
-  /** Called back once at the next change of who can reach whom or who leads. */
+  /** Callbacks that run once at the next change of connectivity or leadership. */
   readonly waiters: Set<() => void>;
   /** The transitions that a test postpones. */
   readonly held: Set<Transition>;
   readonly log: (message: string, fields: JsonObject) => void;
 };
 
-/** The engine that runs this node now, in this very state of the swarm. */
-export const engineOf = (world: World, cluster: Cluster, nodeId: string): Engine | undefined => {
-  const engine = world.engineOfNode.get(nodeId);
+/** Returns the engine that currently runs this node, provided that it belongs to this fork of the swarm. */
+export const findNodeEngine = (world: World, cluster: Cluster, nodeId: string): Engine | undefined => {
+  const engine = world.enginesByNodeId.get(nodeId);
   return engine?.membership?.nodeId === nodeId && engine.membership.cluster === cluster ? engine : undefined;
 };
 
-/** True when packets pass between two machines with a running engine. */
-export const canTalk = (one: Engine, other: Engine): boolean =>
-  one.process === 'running' &&
-  other.process === 'running' &&
-  (one === other || (one.cable === 'in' && other.cable === 'in'));
+/** Checks whether both engines are running and can exchange packets. */
+export const canReach = (from: Engine, to: Engine): boolean =>
+  from.process === 'running' &&
+  to.process === 'running' &&
+  (from === to || (from.cable === 'in' && to.cable === 'in'));
 
-/** Marks an object as written: the next raft index and the time. */
-export const touch = (
+/** Marks an object as written by assigning it the next raft index and the current time. */
+export const bumpVersion = (
   world: World,
   cluster: Cluster,
   item: { versionIndex: number; updatedAt: string },

@@ -1,4 +1,5 @@
-// GET /networks and the calls that make and remove a swarm's network; addresses are given out a moment later.
+// The routes that list, create and remove swarm networks. Addresses are allocated shortly after a network is
+// created.
 import { ApiError, ERROR_MESSAGES, grpcError } from './api-error.ts';
 import { accessCluster } from './control.ts';
 import { publishSwarmEvent } from './events.ts';
@@ -7,10 +8,10 @@ import { getObject, getString, type JsonObject } from './json-fields.ts';
 import type { Cluster, Engine, SwarmNetwork, Task, World } from './model.ts';
 import { parseFilters } from './query.ts';
 
-/** Measured: within some milliseconds. */
+/** Real engines were measured to allocate within milliseconds. */
 const ALLOCATION_MS = 20;
 
-const networkJson = (engine: Engine, network: SwarmNetwork): JsonObject => ({
+const toNetworkJson = (engine: Engine, network: SwarmNetwork): JsonObject => ({
   Name: network.name,
   Id: network.id,
   Created: network.createdAt,
@@ -31,11 +32,11 @@ const networkJson = (engine: Engine, network: SwarmNetwork): JsonObject => ({
   Labels: network.body.Labels ?? null,
 });
 
-const isTaken = (cluster: Cluster, subnet: string): boolean =>
+const isSubnetInUse = (cluster: Cluster, subnet: string): boolean =>
   [...cluster.networks.values()].some((other) => other.subnets?.some(({ Subnet }) => Subnet === subnet));
 
-/** libnetwork's pool of a subnet is the network address of it, in Go's way of writing (netip.Prefix, Masked). */
-const masked = (subnet: string): string => {
+/** libnetwork uses a subnet's network address as its pool, in Go's notation (netip.Prefix, Masked). */
+const maskSubnet = (subnet: string): string => {
   const [address = '', length = ''] = subnet.toLowerCase().split('/');
   if (address.includes(':')) return `${address}/${length}`;
   const size = 2 ** (32 - Number(length));
@@ -44,19 +45,19 @@ const masked = (subnet: string): string => {
   return `${[24, 16, 8, 0].map((shift) => Math.floor(network / 2 ** shift) % 256).join('.')}/${length}`;
 };
 
-const allocate = (cluster: Cluster, network: SwarmNetwork): void => {
+const allocateSubnets = (cluster: Cluster, network: SwarmNetwork): void => {
   const configs = getObject(network.body, 'IPAM').Config;
-  const asked: JsonObject[] = Array.isArray(configs) ? configs : [];
-  if (asked.some((config) => isTaken(cluster, getString(config, 'Subnet')))) return;
-  const next = `10.0.${cluster.networks.size}`;
+  const requested: JsonObject[] = Array.isArray(configs) ? configs : [];
+  if (requested.some((config) => isSubnetInUse(cluster, getString(config, 'Subnet')))) return;
+  const nextPrefix = `10.0.${cluster.networks.size}`;
   network.subnets =
-    asked.length > 0
-      ? asked.map((config) => ({
+    requested.length > 0
+      ? requested.map((config) => ({
           Gateway: getString(config, 'Subnet').replace(/\d+\/\d+$/, '1'),
           ...config,
-          Subnet: masked(getString(config, 'Subnet')),
+          Subnet: maskSubnet(getString(config, 'Subnet')),
         }))
-      : [{ Subnet: `${next}.0/24`, Gateway: `${next}.1` }];
+      : [{ Subnet: `${nextPrefix}.0/24`, Gateway: `${nextPrefix}.1` }];
 };
 
 const findNetwork = (networks: readonly SwarmNetwork[], ref: string): SwarmNetwork => {
@@ -66,8 +67,8 @@ const findNetwork = (networks: readonly SwarmNetwork[], ref: string): SwarmNetwo
 };
 
 /**
- * A service's spec with its networks by id: the engine looks each up before it takes the service (moby
- * daemon/cluster/networks.go, populateNetworkID). `host` is of every engine itself.
+ * Returns a service spec with its networks resolved to ids, as the engine does before it accepts a service
+ * (moby daemon/cluster/networks.go, populateNetworkID). `host` is local to every engine and is not resolved.
  */
 export const withNetworkIds = (cluster: Cluster, spec: JsonObject): JsonObject => {
   const task = getObject(spec, 'TaskTemplate');
@@ -82,8 +83,11 @@ export const withNetworkIds = (cluster: Cluster, spec: JsonObject): JsonObject =
   return { ...spec, TaskTemplate: { ...task, Networks } };
 };
 
-/** What the engine has without its managers: the ingress network, and those that its own tasks are attached to. */
-const localNetworks = ({ membership }: Engine): SwarmNetwork[] => {
+/**
+ * Lists the networks that the engine has without its managers: the ingress network, and those attached to its
+ * own tasks.
+ */
+const listLocalNetworks = ({ membership }: Engine): SwarmNetwork[] => {
   if (!membership) return [];
   const { cluster, nodeId } = membership;
   const attached = [...cluster.tasks.values()]
@@ -94,38 +98,44 @@ const localNetworks = ({ membership }: Engine): SwarmNetwork[] => {
 };
 
 /**
- * Those of the managers; where they do not answer, the local ones alone, and no word about it (moby
+ * Lists the managers' networks. If the managers do not respond, it silently returns only the local ones (moby
  * daemon/server/router/network/network_routes.go).
  */
-const networksSeenBy = async (world: World, engine: Engine): Promise<SwarmNetwork[]> => {
+const listVisibleNetworks = async (world: World, engine: Engine): Promise<SwarmNetwork[]> => {
   try {
     return [...(await accessCluster(world, engine, 'read')).networks.values()];
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;
-    return localNetworks(engine);
+    return listLocalNetworks(engine);
   }
 };
 
-/** Whether each network of the task has an address left: those of its gateway and its services count, too. */
+/**
+ * Checks whether each network of the task has a free address. The gateway and the services also use
+ * addresses.
+ */
 export const hasAddressFor = (cluster: Cluster, { id, spec }: Task): boolean =>
   (Array.isArray(spec.Networks) ? spec.Networks : []).every((network: JsonObject) => {
     const target = getString(network, 'Target');
     const [first] = cluster.networks.get(target)?.subnets ?? [];
     if (!first) return true;
-    const uses = ({ Networks }: JsonObject): boolean =>
+    const usesNetwork = ({ Networks }: JsonObject): boolean =>
       Array.isArray(Networks) && Networks.some(({ Target }) => Target === target);
     const tasks = [...cluster.tasks.values()].filter(
       (task) =>
-        task.id !== id && task.nodeId !== undefined && task.desiredState === 'running' && uses(task.spec),
+        task.id !== id &&
+        task.nodeId !== undefined &&
+        task.desiredState === 'running' &&
+        usesNetwork(task.spec),
     );
     const services = [...cluster.services.values()].filter((service) =>
-      uses(getObject(service.spec, 'TaskTemplate')),
+      usesNetwork(getObject(service.spec, 'TaskTemplate')),
     );
     const addresses = 2 ** (32 - Number(first.Subnet.split('/')[1])) - 2;
     return tasks.length + services.length + 1 < addresses;
   });
 
-/** Each swarm has one from its beginning. */
+/** Creates the ingress network that every new swarm has. */
 export const createIngress = (world: World, cluster: Cluster): void => {
   const id = generateId();
   const network = {
@@ -147,7 +157,10 @@ const emit = (world: World, cluster: Cluster, { id, name }: SwarmNetwork, action
     timeNano: world.nano(),
   });
 
-/** POST /networks/prune: those that no service uses, of a filter by label none here. */
+/**
+ * POST /networks/prune. Removes the networks that no service uses and that have every label key in the
+ * filter.
+ */
 export const pruneNetworks = async (
   world: World,
   engine: Engine,
@@ -155,7 +168,7 @@ export const pruneNetworks = async (
 ): Promise<JsonObject> => {
   const filters = parseFilters(engine.profile, query, ['label', 'label!', 'until']);
   const removed: string[] = [];
-  for (const { id, name, body } of await networksSeenBy(world, engine)) {
+  for (const { id, name, body } of await listVisibleNetworks(world, engine)) {
     const labels = Object.keys(getObject(body, 'Labels'));
     if (body.Ingress || !(filters.get('label') ?? labels).every((label) => labels.includes(label))) continue;
     await deleteNetwork(world, engine, id).then(
@@ -170,20 +183,22 @@ export const pruneNetworks = async (
 export const inspectNetwork = async (world: World, engine: Engine, ref: string): Promise<JsonObject> =>
   ref === 'host'
     ? { Name: ref, Id: engine.id, Scope: 'local', Driver: ref }
-    : networkJson(engine, findNetwork(await networksSeenBy(world, engine), ref));
+    : toNetworkJson(engine, findNetwork(await listVisibleNetworks(world, engine), ref));
 
-/** GET /networks: with the scope swarm; a worker, or an engine outside of a swarm, has none. */
+/**
+ * GET /networks. Only swarm-scoped networks are listed, so a worker or an engine outside a swarm has none.
+ */
 export const listNetworks = async (
   world: World,
   engine: Engine,
   query: URLSearchParams,
 ): Promise<JsonObject[]> => {
-  const known = ['driver', 'type', 'name', 'id', 'label', 'scope', 'dangling'];
-  const filters = parseFilters(engine.profile, query, known);
+  const validFilters = ['driver', 'type', 'name', 'id', 'label', 'scope', 'dangling'];
+  const filters = parseFilters(engine.profile, query, validFilters);
   if (!engine.membership?.controlAvailable) return [];
-  return (await networksSeenBy(world, engine))
+  return (await listVisibleNetworks(world, engine))
     .filter(({ name }) => (filters.get('name') ?? ['']).some((part) => name.includes(part)))
-    .map((network) => networkJson(engine, network));
+    .map((network) => toNetworkJson(engine, network));
 };
 
 /** POST /networks/create. */
@@ -194,7 +209,7 @@ export const createNetwork = async (world: World, engine: Engine, body: JsonObje
   const name = getString(body, 'Name');
   if (
     ['bridge', 'host', 'none'].includes(name) ||
-    [...cluster.networks.values()].some((n) => n.name === name)
+    [...cluster.networks.values()].some((other) => other.name === name)
   )
     throw new ApiError(409, `network with name ${name} already exists`);
   if (!/^[a-zA-Z0-9](?:[\w-]*[a-zA-Z0-9])?$/.test(name))
@@ -209,13 +224,13 @@ export const createNetwork = async (world: World, engine: Engine, body: JsonObje
   cluster.index += 1;
   cluster.networks.set(network.id, network);
   emit(world, cluster, network, 'create');
-  world.clock.after(ALLOCATION_MS, () => allocate(cluster, network));
+  world.clock.after(ALLOCATION_MS, () => allocateSubnets(cluster, network));
   return { Id: network.id, Warning: '' };
 };
 
 /** DELETE /networks/{id}. */
 export const deleteNetwork = async (world: World, engine: Engine, ref: string): Promise<void> => {
-  const network = findNetwork(await networksSeenBy(world, engine), ref);
+  const network = findNetwork(await listVisibleNetworks(world, engine), ref);
   const cluster = await accessCluster(world, engine, 'write');
   for (const service of cluster.services.values()) {
     const lists = [service.spec.Networks, getObject(service.spec, 'TaskTemplate').Networks];

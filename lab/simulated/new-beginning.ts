@@ -1,21 +1,22 @@
-// POST /swarm/init with ForceNewCluster: one manager goes on alone, with the swarm's id, tokens and nodes.
+// Implements POST /swarm/init with ForceNewCluster: one manager continues alone, with the swarm's id, tokens
+// and nodes.
 import { ApiError, ERROR_MESSAGES } from './api-error.ts';
 import { updateLeadership } from './election.ts';
 import { getNumber, getObject, type JsonObject } from './json-fields.ts';
-import { settleAllNodes } from './liveness.ts';
-import { lock, locksAtStart, settleSilence } from './machine.ts';
-import { type Cluster, canTalk, type Engine, type Membership, touch, type World } from './model.ts';
-import { workingLeader } from './quorum.ts';
-import { mergedSwarmSpec } from './swarm-spec.ts';
+import { resetNodeLiveness } from './liveness.ts';
+import { handleNodeOffline, isLockedAfterRestart, lockMembership } from './machine.ts';
+import { bumpVersion, type Cluster, canReach, type Engine, type Membership, type World } from './model.ts';
+import { findWorkingLeader } from './quorum.ts';
+import { mergeSwarmSpec } from './swarm-spec.ts';
 import { rotateRoot } from './swarm-update.ts';
 
 const FORCE_NEW_MS = 400;
 const WORKERS_MOVE_MS = 5_000;
 
-/** The raft log keeps the address that others were told, whatever it listens on now. */
-const copyOf = (old: Cluster, nodeId: string): Cluster => ({
+/** The raft log retains the previously advertised address, regardless of where the manager listens now. */
+const forkCluster = (old: Cluster, nodeId: string): Cluster => ({
   ...old,
-  secrets: { ...old.secrets },
+  tokenSecrets: { ...old.tokenSecrets },
   nodes: new Map(
     [...old.nodes].map(([id, node]) => [
       id,
@@ -24,8 +25,8 @@ const copyOf = (old: Cluster, nodeId: string): Cluster => ({
   ),
   services: new Map(old.services),
   networks: new Map(old.networks),
-  keptSecrets: new Map(old.keptSecrets),
-  keptConfigs: new Map(old.keptConfigs),
+  secretsById: new Map(old.secretsById),
+  configsById: new Map(old.configsById),
   tasks: new Map(old.tasks),
   members: new Set([nodeId]),
   leader: nodeId,
@@ -35,49 +36,52 @@ const copyOf = (old: Cluster, nodeId: string): Cluster => ({
   successor: undefined,
 });
 
-const moveWorkers = (world: World, old: Cluster, fresh: Cluster, leader: Engine): void => {
+const moveWorkers = (world: World, old: Cluster, fork: Cluster, leader: Engine): void => {
   for (const engine of world.engines) {
     const { membership } = engine;
-    if (membership?.cluster !== old || membership.role !== 'worker' || !canTalk(engine, leader)) continue;
-    membership.cluster = fresh;
+    if (membership?.cluster !== old || membership.role !== 'worker' || !canReach(engine, leader)) continue;
+    membership.cluster = fork;
   }
-  settleAllNodes(world, fresh);
+  resetNodeLiveness(world, fork);
 };
 
-const rotationsOf = (spec: JsonObject): number => getNumber(getObject(spec, 'CAConfig'), 'ForceRotate');
+const getForceRotate = (spec: JsonObject): number => getNumber(getObject(spec, 'CAConfig'), 'ForceRotate');
 
 /**
- * What is left out of the spec stays, but for two values that are taken as they come (moby daemon/cluster/convert/swarm.go,
- * MergeSwarmSpecToGRPC): autolock, and the count of rotations. Another count renews the root.
+ * Fields that the spec omits are preserved, except for autolock and the rotation counter, which are always
+ * overwritten (moby daemon/cluster/convert/swarm.go, MergeSwarmSpecToGRPC). A changed counter rotates the
+ * root CA.
  */
-const writeSpec = (world: World, cluster: Cluster, given: JsonObject): void => {
-  const before = rotationsOf(cluster.spec);
-  const spec = mergedSwarmSpec(given, cluster.spec);
+const writeSpec = (world: World, cluster: Cluster, requestedSpec: JsonObject): void => {
+  const currentRotations = getForceRotate(cluster.spec);
+  const spec = mergeSwarmSpec(requestedSpec, cluster.spec);
   const { ForceRotate: _, ...caConfig } = getObject(spec, 'CAConfig');
-  const wanted = rotationsOf(given);
+  const requestedRotations = getForceRotate(requestedSpec);
   cluster.spec = {
     ...spec,
-    CAConfig: wanted === 0 ? caConfig : { ...caConfig, ForceRotate: wanted },
-    EncryptionConfig: { AutoLockManagers: getObject(given, 'EncryptionConfig').AutoLockManagers === true },
+    CAConfig: requestedRotations === 0 ? caConfig : { ...caConfig, ForceRotate: requestedRotations },
+    EncryptionConfig: {
+      AutoLockManagers: getObject(requestedSpec, 'EncryptionConfig').AutoLockManagers === true,
+    },
   };
-  if (wanted !== before) rotateRoot(world, cluster);
+  if (requestedRotations !== currentRotations) rotateRoot(world, cluster);
   else if (cluster.nextCa) rotateRoot(world, cluster, cluster.nextCa);
 };
 
 /**
- * The engine starts its node anew without the key that its files are locked with, and then takes itself for an engine in
- * no swarm, until it is started again (moby daemon/cluster/swarm.go, Init; moby#36852).
+ * The engine restarts its node without the key that encrypts its files. It then considers itself outside any
+ * swarm until the daemon restarts (moby daemon/cluster/swarm.go, Init; moby#36852).
  */
-const drop = (world: World, engine: Engine, membership: Membership): never => {
+const dropMembership = (world: World, engine: Engine, membership: Membership): never => {
   engine.membership = undefined;
-  lock(membership);
-  engine.dropped = membership;
-  settleSilence(world, membership);
+  lockMembership(membership);
+  engine.droppedMembership = membership;
+  handleNodeOffline(world, membership);
   throw new ApiError(503, ERROR_MESSAGES.locked);
 };
 
 /** @returns the node id */
-export const beginAnew = async (
+export const forceNewCluster = async (
   world: World,
   engine: Engine,
   membership: Membership,
@@ -86,21 +90,21 @@ export const beginAnew = async (
 ): Promise<string> => {
   if (membership.role !== 'manager') throw new ApiError(503, ERROR_MESSAGES.notManager);
   await world.clock.wait(FORCE_NEW_MS);
-  if (locksAtStart(membership)) drop(world, engine, membership);
+  if (isLockedAfterRestart(membership)) dropMembership(world, engine, membership);
   const old = membership.cluster;
-  const fresh = copyOf(old, membership.nodeId);
-  old.successor = fresh;
-  world.clusters.add(fresh);
-  membership.cluster = fresh;
+  const fork = forkCluster(old, membership.nodeId);
+  old.successor = fork;
+  world.clusters.add(fork);
+  membership.cluster = fork;
   membership.listenAddr = listenAddr;
   membership.leaderLostAtMs = undefined;
-  writeSpec(world, fresh, getObject(body, 'Spec'));
-  touch(world, fresh, fresh);
+  writeSpec(world, fork, getObject(body, 'Spec'));
+  bumpVersion(world, fork, fork);
   updateLeadership(world, old);
-  updateLeadership(world, fresh);
-  settleAllNodes(world, fresh);
+  updateLeadership(world, fork);
+  resetNodeLiveness(world, fork);
   world.clock.after(WORKERS_MOVE_MS, () => {
-    if (!workingLeader(world, old) && membership.cluster === fresh) moveWorkers(world, old, fresh, engine);
+    if (!findWorkingLeader(world, old) && membership.cluster === fork) moveWorkers(world, old, fork, engine);
   });
   return membership.nodeId;
 };

@@ -1,19 +1,19 @@
-// GET /nodes, GET, POST update and DELETE of one node.
+// The routes that list, inspect, update and delete nodes.
 import { ApiError, grpcError } from './api-error.ts';
 import { accessCluster } from './control.ts';
 import { recordEffect, recordSpecChanges } from './effects.ts';
 import { getString, isJsonObject, type JsonObject } from './json-fields.ts';
 import type { Availability, Cluster, Engine, NodeSpec, Role, SwarmNode, World } from './model.ts';
-import { nodeJson, removeNode, writeNode } from './nodes.ts';
+import { removeNode, toNodeJson, writeNode } from './nodes.ts';
 import { type Filters, parseFilters, parseFlag, parseVersion } from './query.ts';
-import { assertDemotable, demote, noteWrite, promote } from './roles.ts';
+import { assertDemotable, delayWriteIfSettling, demote, promote } from './roles.ts';
 import { reschedule } from './schedule.ts';
 
 const LIST_FILTERS = ['id', 'name', 'role', 'membership', 'label', 'node.label'];
 
 /**
- * Docker's order: full id, exact hostname, unique prefix of the id.
- * @throws ApiError 404, or 400 when a name or prefix fits several
+ * Resolves a reference in Docker's order: full id, exact hostname, unique id prefix.
+ * @throws ApiError 404 if nothing matches, or 400 if several nodes do.
  */
 export const findNode = (cluster: Cluster, ref: string): SwarmNode => {
   const exact = cluster.nodes.get(ref);
@@ -28,27 +28,27 @@ export const findNode = (cluster: Cluster, ref: string): SwarmNode => {
   return first;
 };
 
-const hasLabel = (labels: Readonly<Record<string, string>>, wanted: string): boolean => {
-  const at = wanted.indexOf('=');
-  const key = at < 0 ? wanted : wanted.slice(0, at);
-  return Object.hasOwn(labels, key) && (at < 0 || labels[key] === wanted.slice(at + 1));
+const hasLabel = (labels: Readonly<Record<string, string>>, filter: string): boolean => {
+  const separator = filter.indexOf('=');
+  const key = separator < 0 ? filter : filter.slice(0, separator);
+  return Object.hasOwn(labels, key) && (separator < 0 || labels[key] === filter.slice(separator + 1));
 };
 
-const oneOf = (kind: string, values: readonly string[], allowed: readonly string[]): void => {
-  const bad = values.find((value) => !allowed.includes(value));
-  if (bad !== undefined) throw new ApiError(500, `Invalid ${kind} filter: '${bad}'`);
+const assertFilterValues = (kind: string, values: readonly string[], allowed: readonly string[]): void => {
+  const invalid = values.find((value) => !allowed.includes(value));
+  if (invalid !== undefined) throw new ApiError(500, `Invalid ${kind} filter: '${invalid}'`);
 };
 
-const fits = (node: SwarmNode, filters: Filters): boolean => {
-  const any = (name: string, test: (value: string) => boolean): boolean => {
+const matchesFilters = (node: SwarmNode, filters: Filters): boolean => {
+  const matchesAny = (name: string, test: (value: string) => boolean): boolean => {
     const values = filters.get(name);
     return values === undefined || values.length === 0 || values.some(test);
   };
   return (
-    any('id', (value) => node.id.startsWith(value)) &&
-    any('name', (value) => node.hostname.startsWith(value)) &&
-    any('role', (value) => node.spec.Role === value) &&
-    any('membership', (value) => (node.membershipPending ? 'pending' : 'accepted') === value) &&
+    matchesAny('id', (value) => node.id.startsWith(value)) &&
+    matchesAny('name', (value) => node.hostname.startsWith(value)) &&
+    matchesAny('role', (value) => node.spec.Role === value) &&
+    matchesAny('membership', (value) => (node.membershipPending ? 'pending' : 'accepted') === value) &&
     (filters.get('label') ?? []).every((value) => hasLabel(node.engineLabels, value)) &&
     (filters.get('node.label') ?? []).every((value) => hasLabel(node.spec.Labels, value))
   );
@@ -61,34 +61,34 @@ export const listNodes = async (
   query: URLSearchParams,
 ): Promise<JsonObject[]> => {
   const filters = parseFilters(engine.profile, query, LIST_FILTERS);
-  oneOf('role', filters.get('role') ?? [], ['worker', 'manager']);
-  oneOf('membership', filters.get('membership') ?? [], ['accepted', 'pending']);
+  assertFilterValues('role', filters.get('role') ?? [], ['worker', 'manager']);
+  assertFilterValues('membership', filters.get('membership') ?? [], ['accepted', 'pending']);
   const cluster = await accessCluster(world, engine, 'read');
   return [...cluster.nodes.values()]
-    .filter((node) => fits(node, filters))
-    .sort((one, other) => (one.id < other.id ? -1 : 1))
-    .map((node) => nodeJson(world, cluster, node));
+    .filter((node) => matchesFilters(node, filters))
+    .sort((a, b) => (a.id < b.id ? -1 : 1))
+    .map((node) => toNodeJson(world, cluster, node));
 };
 
 /** GET /nodes/{id}. */
 export const inspectNode = async (world: World, engine: Engine, ref: string): Promise<JsonObject> => {
   const cluster = await accessCluster(world, engine, 'read');
-  return nodeJson(world, cluster, findNode(cluster, ref));
+  return toNodeJson(world, cluster, findNode(cluster, ref));
 };
 
-const roleFrom = (text: string): Role => {
+const parseRole = (text: string): Role => {
   const role = text.toLowerCase();
   if (role === 'worker' || role === 'manager') return role;
   throw new ApiError(400, `invalid Role: ${JSON.stringify(text)}`);
 };
 
-const availabilityFrom = (text: string): Availability => {
+const parseNodeAvailability = (text: string): Availability => {
   const availability = text.toLowerCase();
   if (availability === 'active' || availability === 'pause' || availability === 'drain') return availability;
   throw new ApiError(400, `invalid Availability: ${JSON.stringify(text)}`);
 };
 
-const wrongType = (engine: Engine, value: unknown, field: string, type: string): ApiError => {
+const createUnmarshalError = (engine: Engine, value: unknown, field: string, type: string): ApiError => {
   const kind = Array.isArray(value) ? 'array' : typeof value === 'boolean' ? 'bool' : typeof value;
   const prefix = engine.profile.strictBody ? 'invalid JSON: ' : '';
   return new ApiError(
@@ -97,39 +97,45 @@ const wrongType = (engine: Engine, value: unknown, field: string, type: string):
   );
 };
 
-const labelsFrom = (engine: Engine, body: JsonObject): Record<string, string> => {
+const parseLabels = (engine: Engine, body: JsonObject): Record<string, string> => {
   const { labelsField, namesLabelKey } = engine.profile;
-  const given = body.Labels ?? {};
-  if (!isJsonObject(given)) throw wrongType(engine, given, labelsField, 'map[string]string');
+  const rawLabels = body.Labels ?? {};
+  if (!isJsonObject(rawLabels))
+    throw createUnmarshalError(engine, rawLabels, labelsField, 'map[string]string');
   const labels: Record<string, string> = {};
-  for (const [key, value] of Object.entries(given)) {
+  for (const [key, value] of Object.entries(rawLabels)) {
     if (value !== null && typeof value !== 'string') {
-      throw wrongType(engine, value, namesLabelKey ? `${labelsField}.${key}` : labelsField, 'string');
+      throw createUnmarshalError(
+        engine,
+        value,
+        namesLabelKey ? `${labelsField}.${key}` : labelsField,
+        'string',
+      );
     }
     labels[key] = value ?? '';
   }
   return labels;
 };
 
-const assertTexts = (engine: Engine, body: JsonObject): void => {
+const assertStringFields = (engine: Engine, body: JsonObject): void => {
   const types = { Role: 'swarm.NodeRole', Availability: 'swarm.NodeAvailability', Name: 'string' };
   for (const [field, type] of Object.entries(types)) {
     const value = body[field] ?? '';
-    if (typeof value !== 'string') throw wrongType(engine, value, `NodeSpec.${field}`, type);
+    if (typeof value !== 'string') throw createUnmarshalError(engine, value, `NodeSpec.${field}`, type);
   }
 };
 
-const specFrom = (labels: Record<string, string>, body: JsonObject): NodeSpec => {
+const parseNodeSpec = (labels: Record<string, string>, body: JsonObject): NodeSpec => {
   const name = getString(body, 'Name');
   return {
     ...(name ? { Name: name } : {}),
     Labels: labels,
-    Role: roleFrom(getString(body, 'Role')),
-    Availability: availabilityFrom(getString(body, 'Availability')),
+    Role: parseRole(getString(body, 'Role')),
+    Availability: parseNodeAvailability(getString(body, 'Availability')),
   };
 };
 
-/** Raft and gRPC limits, in bytes of the node's spec. */
+/** Enforces the raft and gRPC size limits on the node's spec, in bytes. */
 const assertSize = (spec: NodeSpec): void => {
   const size = Buffer.byteLength(JSON.stringify(spec));
   if (size > 4_194_304) {
@@ -144,8 +150,9 @@ const assertSize = (spec: NodeSpec): void => {
 };
 
 /**
- * POST /nodes/{id}/update: the body replaces the whole spec.
- * @throws ApiError see swarm-facts: bad role or availability 400, stale version 500, demotion rules 400 and 404
+ * POST /nodes/{id}/update. The body replaces the entire spec.
+ * @throws ApiError 400 for an invalid role or availability, 500 for a stale version, and 400 or 404 for a
+ * refused demotion.
  */
 export const updateNode = async (
   world: World,
@@ -154,12 +161,12 @@ export const updateNode = async (
   query: URLSearchParams,
   body: JsonObject,
 ): Promise<void> => {
-  const labels = labelsFrom(engine, body);
-  assertTexts(engine, body);
+  const labels = parseLabels(engine, body);
+  assertStringFields(engine, body);
   const version = parseVersion(query, 'node');
-  if (engine.membership) noteWrite(world, engine.membership.cluster);
+  if (engine.membership) delayWriteIfSettling(world, engine.membership.cluster);
   const cluster = await accessCluster(world, engine, 'write');
-  const spec = specFrom(labels, body);
+  const spec = parseNodeSpec(labels, body);
   const node = findNode(cluster, ref);
   assertSize(spec);
   const old = node.spec;
@@ -168,12 +175,14 @@ export const updateNode = async (
   node.spec = spec;
   node.membershipPending = true;
   recordSpecChanges(world, engine, cluster, old, node);
-  const moved = old.Availability !== spec.Availability;
+  const isAvailabilityChanged = old.Availability !== spec.Availability;
   writeNode(
     world,
     cluster,
     node,
-    moved ? { 'availability.new': spec.Availability, 'availability.old': old.Availability } : {},
+    isAvailabilityChanged
+      ? { 'availability.new': spec.Availability, 'availability.old': old.Availability }
+      : {},
   );
   if (old.Role !== spec.Role) (spec.Role === 'manager' ? promote : demote)(world, cluster, node);
   reschedule(world, cluster);
@@ -186,7 +195,7 @@ export const deleteNode = async (
   ref: string,
   query: URLSearchParams,
 ): Promise<void> => {
-  if (engine.membership) noteWrite(world, engine.membership.cluster);
+  if (engine.membership) delayWriteIfSettling(world, engine.membership.cluster);
   const cluster = await accessCluster(world, engine, 'write');
   const node = findNode(cluster, ref);
   if (node.spec.Role === 'manager' && cluster.members.has(node.id)) {
@@ -199,7 +208,7 @@ export const deleteNode = async (
     throw grpcError('FailedPrecondition', `node ${node.id} is not down and can't be removed`);
   }
   removeNode(world, cluster, node);
-  const about = { through: engine.hostname, cluster: cluster.id, subject: node.id };
-  recordEffect(world, { ...about, path: 'listed', old: true, new: false });
+  const source = { through: engine.hostname, cluster: cluster.id, subject: node.id };
+  recordEffect(world, { ...source, path: 'listed', old: true, new: false });
   reschedule(world, cluster);
 };

@@ -1,39 +1,42 @@
-// The nodes of a swarm as objects: creating them, changing them with the events that follow, and their JSON.
+// Creates, updates and serializes the nodes of a swarm, and emits their events.
 import { getListenPort } from './addresses.ts';
 import { publishSwarmEvent } from './events.ts';
 import { formatGoTime } from './identifiers.ts';
 import type { JsonObject } from './json-fields.ts';
 import {
+  bumpVersion,
   type Cluster,
   type Engine,
-  engineOf,
+  findNodeEngine,
   type NodeSpec,
   type NodeState,
   type SwarmNode,
-  touch,
   type World,
 } from './model.ts';
 import { reschedule } from './schedule.ts';
 
-/** Model time after which the leader counts a silent manager as unreachable: killed, or frozen or cut off. */
-const UNREACHABLE_MS = { stopped: 500, silent: 2_400 };
+/**
+ * The model time after which the leader considers a manager unreachable. `stopped` applies to a killed
+ * engine, and `unresponsive` to a frozen or disconnected one.
+ */
+const UNREACHABLE_MS = { stopped: 500, unresponsive: 2_400 };
 
-/** `name` of a node's events: the free-text name of the spec, else the hostname. */
-const eventName = (node: SwarmNode): string => node.spec.Name || node.hostname;
+/** Returns the `name` attribute of a node's events: the name in its spec, or else the hostname. */
+const getEventName = (node: SwarmNode): string => node.spec.Name || node.hostname;
 
-/** Writes a change of a node: raises its version and emits `update`. */
+/** Commits a change of a node: increments its version and emits `update`. */
 export const writeNode = (
   world: World,
   cluster: Cluster,
   node: SwarmNode,
   attributes: Readonly<Record<string, string>> = {},
 ): void => {
-  const timeNano = touch(world, cluster, node);
+  const timeNano = bumpVersion(world, cluster, node);
   publishSwarmEvent(world, cluster, {
     type: 'node',
     action: 'update',
     id: node.id,
-    attributes: { name: eventName(node), ...attributes },
+    attributes: { name: getEventName(node), ...attributes },
     timeNano,
   });
 };
@@ -56,7 +59,7 @@ export const setNodeState = (
   reschedule(world, cluster);
 };
 
-/** Adds a node for an engine; its events come in the order that a real join shows, the name last. */
+/** Adds a node for an engine. The events have the order of a real join, in which the name appears last. */
 export const addNode = (
   world: World,
   cluster: Cluster,
@@ -85,7 +88,7 @@ export const addNode = (
     cancelRoleChange: undefined,
   };
   cluster.nodes.set(id, node);
-  world.engineOfNode.set(id, engine);
+  world.enginesByNodeId.set(id, engine);
   publishSwarmEvent(world, cluster, {
     type: 'node',
     action: 'create',
@@ -99,7 +102,7 @@ export const addNode = (
   return node;
 };
 
-/** Takes a node out of the swarm's list. Its engine does not notice. */
+/** Removes a node from the swarm's list. Its engine is not notified. */
 export const removeNode = (world: World, cluster: Cluster, node: SwarmNode): void => {
   node.stateChange?.cancel();
   node.cancelRoleChange?.();
@@ -108,30 +111,31 @@ export const removeNode = (world: World, cluster: Cluster, node: SwarmNode): voi
     type: 'node',
     action: 'remove',
     id: node.id,
-    attributes: { name: eventName(node) },
+    attributes: { name: getEventName(node) },
     timeNano: world.nano(),
   });
 };
 
-/** True while the leader hears this raft member. */
+/** Checks whether the leader considers this raft member reachable. */
 export const isReachable = (world: World, cluster: Cluster, nodeId: string): boolean => {
-  const engine = engineOf(world, cluster, nodeId);
+  const engine = findNodeEngine(world, cluster, nodeId);
   if (!engine?.membership || engine.membership.state === 'locked') return false;
   const now = world.clock.nowMs();
-  // A raft group of one needs no cable.
+  // A raft group with one member needs no network.
   if (engine.process === 'running' && cluster.members.size === 1) return cluster.members.has(nodeId);
   if (engine.process === 'running' && engine.cable === 'in') return now >= engine.reachableFromMs;
   if (now < engine.reachableFromMs) return false;
   return (
-    now < engine.changedAtMs + (engine.process === 'stopped' ? UNREACHABLE_MS.stopped : UNREACHABLE_MS.silent)
+    now <
+    engine.changedAtMs + (engine.process === 'stopped' ? UNREACHABLE_MS.stopped : UNREACHABLE_MS.unresponsive)
   );
 };
 
-/** Where other managers reach it. */
-export const managerAddress = ({ address, managerPort }: SwarmNode): string => `${address}:${managerPort}`;
+/** Returns the address at which other managers reach this node. */
+export const getManagerAddress = ({ address, managerPort }: SwarmNode): string => `${address}:${managerPort}`;
 
-/** GET /nodes/{id}. */
-export const nodeJson = (world: World, cluster: Cluster, node: SwarmNode): JsonObject => ({
+/** Serializes a node as GET /nodes/{id} returns it. */
+export const toNodeJson = (world: World, cluster: Cluster, node: SwarmNode): JsonObject => ({
   ID: node.id,
   Version: { Index: node.versionIndex },
   CreatedAt: node.createdAt,
@@ -170,7 +174,7 @@ export const nodeJson = (world: World, cluster: Cluster, node: SwarmNode): JsonO
         ManagerStatus: {
           ...(cluster.leader === node.id ? { Leader: true } : {}),
           Reachability: isReachable(world, cluster, node.id) ? 'reachable' : 'unreachable',
-          Addr: managerAddress(node),
+          Addr: getManagerAddress(node),
         },
       }
     : {}),

@@ -1,9 +1,9 @@
-// Query parameters as the engine reads them: versions, booleans, filters.
+// Parses query parameters as the engine does: versions, booleans and filters.
 import { ApiError } from './api-error.ts';
 import type { EngineProfile } from './engine-versions.ts';
 import { isJsonObject } from './json-fields.ts';
 
-/** @throws ApiError 400 in Go's words when `version` is no unsigned number */
+/** @throws ApiError 400 with Go's message if `version` is not an unsigned integer. */
 export const parseVersion = (query: URLSearchParams, kind: string): number => {
   const text = query.get('version') ?? '';
   if (/^\d{1,20}$/.test(text)) return Number(text);
@@ -13,26 +13,26 @@ export const parseVersion = (query: URLSearchParams, kind: string): number => {
   );
 };
 
-/** moby's rule for booleans in a query: any text but these is true. */
+/** Follows moby's rule for booleans in a query: every value except these is true. */
 export const parseFlag = (query: URLSearchParams, name: string): boolean =>
   !['', '0', 'no', 'false', 'none'].includes((query.get(name) ?? '').trim().toLowerCase());
 
-/** Filters of a list: each name with its values (any of them may match). */
+/** The filters of a list request, by name. Any of a filter's values may match. */
 export type Filters = ReadonlyMap<string, readonly string[]>;
 
-const invalidJson = (profile: EngineProfile, text: string): ApiError =>
+const createInvalidFilterError = (profile: EngineProfile, text: string): ApiError =>
   profile.strictBody
     ? new ApiError(400, 'invalid filter')
     : new ApiError(500, `invalid character '${text.charAt(0)}' looking for beginning of value`);
 
 /**
- * Reads `filters`, both as `{"name":["v"]}` and as the old `{"name":{"v":true}}`.
- * @throws ApiError when it is not JSON, or has a name that is not among `known`
+ * Parses `filters`, either as `{"name":["v"]}` or in the legacy form `{"name":{"v":true}}`.
+ * @throws ApiError if it is not JSON or has a name that is not in `validNames`.
  */
 export const parseFilters = (
   profile: EngineProfile,
   query: URLSearchParams,
-  known: readonly string[] | 'any',
+  validNames: readonly string[] | 'any',
 ): Filters => {
   const text = query.get('filters') ?? '';
   const filters = new Map<string, string[]>();
@@ -41,11 +41,11 @@ export const parseFilters = (
   try {
     parsed = JSON.parse(text);
   } catch {
-    throw invalidJson(profile, text);
+    throw createInvalidFilterError(profile, text);
   }
-  if (!isJsonObject(parsed)) throw invalidJson(profile, text);
+  if (!isJsonObject(parsed)) throw createInvalidFilterError(profile, text);
   for (const [name, values] of Object.entries(parsed)) {
-    if (known !== 'any' && !known.includes(name)) {
+    if (validNames !== 'any' && !validNames.includes(name)) {
       throw new ApiError(400, `${profile.strictBody ? 'invalid' : 'Invalid'} filter '${name}'`);
     }
     const list = Array.isArray(values) ? values : isJsonObject(values) ? Object.keys(values) : [];

@@ -1,33 +1,35 @@
-// Who leads and who has a majority behind it, as a question to the world as it stands.
-import { type Cluster, canTalk, type Engine, engineOf, type World } from './model.ts';
+// Determines the leader and the quorum from the current state of the simulation.
+import { type Cluster, canReach, type Engine, findNodeEngine, type World } from './model.ts';
 
-/** How long a leader without a majority still believes in itself, and answers reads. */
+/** How long a leader that has lost its majority still acts as the leader and serves reads. */
 export const STEP_DOWN_MS = 15_000;
 
-/** The engine of a raft member that takes part: it runs as a manager and is not locked. */
-export const memberEngine = (world: World, cluster: Cluster, nodeId: string): Engine | undefined => {
-  const engine = engineOf(world, cluster, nodeId);
+/**
+ * Returns the engine of a raft member if it participates, which means that it is a manager and is not locked.
+ */
+export const findMemberEngine = (world: World, cluster: Cluster, nodeId: string): Engine | undefined => {
+  const engine = findNodeEngine(world, cluster, nodeId);
   return engine?.membership?.state === 'active' && engine.membership.role === 'manager' ? engine : undefined;
 };
 
-/** True when this engine and the raft members that it hears are more than half of all. */
+/** Checks whether this engine can reach more than half of the raft members, including itself. */
 export const hasMajority = (world: World, cluster: Cluster, viewer: Engine): boolean => {
-  let heard = 0;
+  let reachable = 0;
   for (const nodeId of cluster.members) {
-    const engine = memberEngine(world, cluster, nodeId);
-    if (engine && canTalk(viewer, engine)) heard += 1;
+    const engine = findMemberEngine(world, cluster, nodeId);
+    if (engine && canReach(viewer, engine)) reachable += 1;
   }
-  return heard * 2 > cluster.members.size;
+  return reachable * 2 > cluster.members.size;
 };
 
-/** The engine that leads with a majority behind it. */
-export const workingLeader = (world: World, cluster: Cluster): Engine | undefined => {
-  const leader = cluster.leader === undefined ? undefined : memberEngine(world, cluster, cluster.leader);
-  return leader && canTalk(leader, leader) && hasMajority(world, cluster, leader) ? leader : undefined;
+/** Returns the leader's engine if it has a majority. */
+export const findWorkingLeader = (world: World, cluster: Cluster): Engine | undefined => {
+  const leader = cluster.leader === undefined ? undefined : findMemberEngine(world, cluster, cluster.leader);
+  return leader && canReach(leader, leader) && hasMajority(world, cluster, leader) ? leader : undefined;
 };
 
-/** True when this engine reaches a working leader. */
-export const seesLeader = (world: World, cluster: Cluster, viewer: Engine): boolean => {
-  const leader = workingLeader(world, cluster);
-  return leader !== undefined && canTalk(viewer, leader);
+/** Checks whether this engine can reach a leader that has a majority. */
+export const canReachLeader = (world: World, cluster: Cluster, viewer: Engine): boolean => {
+  const leader = findWorkingLeader(world, cluster);
+  return leader !== undefined && canReach(viewer, leader);
 };

@@ -1,18 +1,28 @@
-// What a container finds in its secrets and configs, as far as tests need it: one that looks for a word and then ends.
+// Simulates the only way in which tests read secrets and configs in a container: a command that searches for
+// a word and then exits.
 import { getObject, getString, getStrings, isJsonObject, type JsonObject } from './json-fields.ts';
-import type { Cluster, KeptObject } from './model.ts';
+import type { Cluster, SecretOrConfig } from './model.ts';
 
-const keptFor = (kept: ReadonlyMap<string, KeptObject>, uses: unknown, id: string): KeptObject[] =>
-  (Array.isArray(uses) ? uses : []).filter(isJsonObject).flatMap((use) => kept.get(getString(use, id)) ?? []);
+const resolveReferences = (
+  store: ReadonlyMap<string, SecretOrConfig>,
+  references: unknown,
+  idField: string,
+): SecretOrConfig[] =>
+  (Array.isArray(references) ? references : [])
+    .filter(isJsonObject)
+    .flatMap((reference) => store.get(getString(reference, idField)) ?? []);
 
-/** Whether its command is `grep -q WORD FILE && exit 1`, whatever follows, and a file that the swarm gives it has the word. */
-export const endsByWhatItReads = (cluster: Cluster, spec: JsonObject): boolean => {
+/**
+ * Checks whether the command contains `grep -q WORD FILE && exit 1`, and one of the task's secrets or configs
+ * contains the word.
+ */
+export const failsOnMountedFile = (cluster: Cluster, spec: JsonObject): boolean => {
   const container = getObject(spec, 'ContainerSpec');
   const [, word] = /grep -q (\w+) \S+ && exit 1/.exec(getStrings(container, 'Command').join(' ')) ?? [];
   if (word === undefined) return false;
   const files = [
-    ...keptFor(cluster.keptSecrets, container.Secrets, 'SecretID'),
-    ...keptFor(cluster.keptConfigs, container.Configs, 'ConfigID'),
+    ...resolveReferences(cluster.secretsById, container.Secrets, 'SecretID'),
+    ...resolveReferences(cluster.configsById, container.Configs, 'ConfigID'),
   ];
-  return files.some((kept) => Buffer.from(getString(kept.spec, 'Data'), 'base64').includes(word));
+  return files.some((file) => Buffer.from(getString(file.spec, 'Data'), 'base64').includes(word));
 };

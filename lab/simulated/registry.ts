@@ -1,13 +1,13 @@
-// The registries that simulated engines ask: they know the digest of images whose name begins with `known`, and private.test
-// lets only its user ci with the password right in.
+// The registries of the simulated engines. They resolve the digest of images whose name starts with `known`.
+// The registry private.test accepts only the user `ci` with the password `right`.
 import { ApiError } from './api-error.ts';
 import { getString, type JsonObject } from './json-fields.ts';
 
 const isPrivate = (image: string): boolean => image.startsWith('private.test/');
-const isUser = (login: JsonObject): boolean =>
+const isValidLogin = (login: JsonObject): boolean =>
   getString(login, 'username') === 'ci' && getString(login, 'password') === 'right';
 
-const loginOf = (registryAuth: string): JsonObject => {
+const parseRegistryAuth = (registryAuth: string): JsonObject => {
   try {
     return JSON.parse(Buffer.from(registryAuth, 'base64url').toString());
   } catch {
@@ -15,18 +15,18 @@ const loginOf = (registryAuth: string): JsonObject => {
   }
 };
 
-/** @param registryAuth the header X-Registry-Auth; empty: none */
-export const mayPull = (image: string, registryAuth: string): boolean =>
-  !image.startsWith('nosuch') && (!isPrivate(image) || isUser(loginOf(registryAuth)));
+/** @param registryAuth the X-Registry-Auth header, or an empty string if there is none. */
+export const canPull = (image: string, registryAuth: string): boolean =>
+  !image.startsWith('nosuch') && (!isPrivate(image) || isValidLogin(parseRegistryAuth(registryAuth)));
 
-const unreachable = (registry: string): ApiError =>
+const createUnreachableError = (registry: string): ApiError =>
   new ApiError(500, `Get "https://${registry}/v2/": dial tcp ${registry}: connect: connection refused`);
 
 /** GET /distribution/{name}/json. */
 export const readDistribution = (image: string, registryAuth: string): JsonObject => {
   const [, registry] = /^([^/]*[.:][^/]*)\//.exec(image) ?? [];
-  if (registry !== undefined && !isPrivate(image)) throw unreachable(registry);
-  if (!mayPull(image, registryAuth) || !/^(?:private\.test\/)?known/.test(image))
+  if (registry !== undefined && !isPrivate(image)) throw createUnreachableError(registry);
+  if (!canPull(image, registryAuth) || !/^(?:private\.test\/)?known/.test(image))
     throw new ApiError(403, 'errors: denied: requested access to the resource is denied');
   return {
     Descriptor: { digest: `sha256:${'ab'.repeat(32)}` },
@@ -37,8 +37,8 @@ export const readDistribution = (image: string, registryAuth: string): JsonObjec
 /** POST /auth. */
 export const logIn = (login: JsonObject): JsonObject => {
   const server = getString(login, 'serveraddress');
-  if (server !== 'private.test') throw unreachable(server);
-  if (!isUser(login))
+  if (server !== 'private.test') throw createUnreachableError(server);
+  if (!isValidLogin(login))
     throw new ApiError(401, 'Get "https://private.test/v2/": unauthorized: incorrect username or password');
   return { IdentityToken: '', Status: 'Login Succeeded' };
 };

@@ -1,34 +1,34 @@
-// Reading a JSON body the way each engine version does, with Go's words for what is wrong with it.
+// Parses a JSON request body as each engine version does, with Go's error messages.
 import { ApiError } from './api-error.ts';
 import type { EngineProfile } from './engine-versions.ts';
 import { isJsonObject, type JsonObject } from './json-fields.ts';
 
-/** Where the first JSON value of a text ends; the text's length when it never closes. */
-const endOfObject = (text: string): number => {
+/** Returns the index after the first JSON object, or the length of the text if the object is never closed. */
+const findObjectEnd = (text: string): number => {
   let depth = 0;
-  let quoted = false;
-  for (let at = 0; at < text.length; at += 1) {
-    const letter = text[at];
-    if (quoted && letter === '\\') at += 1;
-    else if (letter === '"') quoted = !quoted;
-    else if (!quoted && letter === '{') depth += 1;
-    else if (!quoted && letter === '}') {
+  let isInString = false;
+  for (let index = 0; index < text.length; index += 1) {
+    const char = text[index];
+    if (isInString && char === '\\') index += 1;
+    else if (char === '"') isInString = !isInString;
+    else if (!isInString && char === '{') depth += 1;
+    else if (!isInString && char === '}') {
       depth -= 1;
-      if (depth === 0) return at + 1;
+      if (depth === 0) return index + 1;
     }
   }
   return text.length;
 };
 
-const invalidCharacter = (text: string): string => {
+const formatSyntaxError = (text: string): string => {
   if (!text.startsWith('{')) return `invalid character '${text.charAt(0)}' looking for beginning of value`;
   return `invalid character '${text.slice(1).trim().charAt(0)}' looking for beginning of object key string`;
 };
 
 /**
- * The object of a body.
- * @param goType - how Go calls what the endpoint expects, for its message on something else than an object
- * @throws ApiError 400
+ * Parses a body that must be a JSON object.
+ * @param goType the Go type that the endpoint expects, for the error message about any other value.
+ * @throws ApiError 400 if the body is invalid.
  */
 export const parseBody = (profile: EngineProfile, body: string, goType: string): JsonObject => {
   const prefix = profile.strictBody ? 'invalid JSON: ' : '';
@@ -37,12 +37,12 @@ export const parseBody = (profile: EngineProfile, body: string, goType: string):
     if (profile.strictBody) return {};
     throw new ApiError(400, 'got EOF while reading request body');
   }
-  const end = text.startsWith('{') ? endOfObject(text) : text.length;
+  const end = text.startsWith('{') ? findObjectEnd(text) : text.length;
   let parsed: unknown;
   try {
     parsed = JSON.parse(text.slice(0, end));
   } catch {
-    throw new ApiError(400, prefix + invalidCharacter(text));
+    throw new ApiError(400, prefix + formatSyntaxError(text));
   }
   if (end < text.length && profile.strictBody) throw new ApiError(400, 'unexpected content after JSON');
   if (isJsonObject(parsed)) return parsed;

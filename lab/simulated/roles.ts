@@ -1,32 +1,45 @@
-// Promotion and demotion: the steps between the wish (Spec.Role) and the raft group, with their measured pace.
+// Simulates promotion and demotion: the steps from the desired role (Spec.Role) to raft membership, with
+// measured timings.
 
 import { grpcError } from './api-error.ts';
 import { changeRaftMembership } from './effects.ts';
 import { transferLeadership, updateLeadership } from './election.ts';
 import { replayRaftEvents } from './events.ts';
 import { scheduleTransition } from './hold.ts';
-import { type Cluster, type Engine, engineOf, type Membership, type SwarmNode, type World } from './model.ts';
+import {
+  type Cluster,
+  type Engine,
+  findNodeEngine,
+  type Membership,
+  type SwarmNode,
+  type World,
+} from './model.ts';
 import { isReachable, writeNode } from './nodes.ts';
-import { seesLeader } from './quorum.ts';
+import { canReachLeader } from './quorum.ts';
 
 const OBSERVED_MS = 7;
 const RAFT_JOIN_MS = 550;
 const CONTROL_MS = 480;
 const DEMOTED_MS = 20;
-/** An engine that does not become a manager tries again. */
+/** An engine that fails to become a manager retries at this interval. */
 const RETRY_MS = 1_000;
-/** The old leader's control socket is gone for a moment, then it forwards calls for a while. */
+/** The old leader's control socket is briefly unavailable, and then forwards requests for a while. */
 const HANDOVER_MS = 300;
 const OLD_LEADER_FORWARDS_MS = 5_000;
-/** A node that was demoted this short a time ago becomes a manager only `SLOW_AGAIN_MS` after that demotion. */
+/**
+ * A node that is promoted within this time of its demotion becomes a manager only `SLOW_PROMOTION_MS` after
+ * that demotion.
+ */
 const SLOW_WINDOW_MS = 8_000;
-const SLOW_AGAIN_MS = 32_000;
+const SLOW_PROMOTION_MS = 32_000;
 /** A write within this time after the second manager joined waits until the raft group of two has settled. */
 const SECOND_MEMBER_WINDOW_MS = 500;
 const SECOND_MEMBER_WAIT_MS = 5_000;
 
-/** Opens the manager's own socket to cluster calls; its event stream begins with what the raft log holds. */
-const openControl = (cluster: Cluster, engine: Engine, membership: Membership): void => {
+/**
+ * Opens the manager's control socket for cluster requests. Its event stream starts by replaying the raft log.
+ */
+const openControlSocket = (cluster: Cluster, engine: Engine, membership: Membership): void => {
   membership.controlAvailable = true;
   replayRaftEvents(cluster, engine);
 };
@@ -37,32 +50,38 @@ const addMember = (world: World, cluster: Cluster, node: SwarmNode, membership: 
   if (cluster.members.size === 2) cluster.secondMemberAtMs = world.clock.nowMs();
 };
 
-/** Takes a node that joined with the manager's token into the raft group: its socket is open at once. */
+/** Adds a node that joined with the manager token to the raft group. Its control socket opens immediately. */
 export const joinRaft = (world: World, cluster: Cluster, node: SwarmNode): void => {
-  const engine = engineOf(world, cluster, node.id);
+  const engine = findNodeEngine(world, cluster, node.id);
   if (!engine?.membership) return;
   addMember(world, cluster, node, engine.membership);
-  openControl(cluster, engine, engine.membership);
+  openControlSocket(cluster, engine, engine.membership);
   updateLeadership(world, cluster);
 };
 
-/** Takes a promoted node into the raft group: at once the leader counts it, its own socket follows a moment later. */
+/**
+ * Adds a promoted node to the raft group. The leader counts it immediately, but its control socket opens a
+ * moment later.
+ */
 const enterRaft = (world: World, cluster: Cluster, node: SwarmNode): void => {
-  const membership = engineOf(world, cluster, node.id)?.membership;
+  const membership = findNodeEngine(world, cluster, node.id)?.membership;
   if (!membership) return;
   addMember(world, cluster, node, membership);
   writeNode(world, cluster, node);
   writeNode(world, cluster, node);
   updateLeadership(world, cluster);
   world.clock.after(CONTROL_MS, () => {
-    const engine = engineOf(world, cluster, node.id);
+    const engine = findNodeEngine(world, cluster, node.id);
     if (engine?.membership === membership && membership.role === 'manager')
-      openControl(cluster, engine, membership);
+      openControlSocket(cluster, engine, membership);
   });
 };
 
-/** To be called before a write: the first one right after 1 → 2 managers blocks for some seconds. */
-export const noteWrite = (world: World, cluster: Cluster): void => {
+/**
+ * Must be called before a write. The first write right after the second manager has joined blocks for several
+ * seconds.
+ */
+export const delayWriteIfSettling = (world: World, cluster: Cluster): void => {
   const now = world.clock.nowMs();
   if (now - cluster.secondMemberAtMs < SECOND_MEMBER_WINDOW_MS && cluster.writesWaitUntilMs < now) {
     cluster.writesWaitUntilMs = cluster.secondMemberAtMs + SECOND_MEMBER_WAIT_MS;
@@ -70,22 +89,22 @@ export const noteWrite = (world: World, cluster: Cluster): void => {
     world.held.has('secondManagerSettling') &&
     cluster.writesWaitUntilMs < cluster.secondMemberAtMs
   ) {
-    // The test holds the short window open until a write has met it.
+    // The test keeps this short window open until a write has hit it.
     cluster.writesWaitUntilMs = now + SECOND_MEMBER_WAIT_MS;
   }
 };
 
-const hasWayIn = (cluster: Cluster, engine: Engine): boolean =>
-  engine.onlyWayIn === undefined ||
-  [...cluster.members].some((id) => cluster.nodes.get(id)?.address === engine.onlyWayIn);
+const canJoinRaft = (cluster: Cluster, engine: Engine): boolean =>
+  engine.onlyRaftAddress === undefined ||
+  [...cluster.members].some((id) => cluster.nodes.get(id)?.address === engine.onlyRaftAddress);
 
-const noWayIn = ({ onlyWayIn }: Engine): string =>
-  `manager stopped: can't initialize raft node: rpc error: code = Unavailable desc = connection error: desc = "transport: Error while dialing dial tcp ${onlyWayIn}:2377: connect: connection refused"`;
+const formatRaftJoinError = ({ onlyRaftAddress }: Engine): string =>
+  `manager stopped: can't initialize raft node: rpc error: code = Unavailable desc = connection error: desc = "transport: Error while dialing dial tcp ${onlyRaftAddress}:2377: connect: connection refused"`;
 
-/** Carries out a promotion that was written; a node that is not there is taken in when it comes back. */
+/** Executes a promotion after the spec was updated. An offline node joins the raft group when it returns. */
 export const promote = (world: World, cluster: Cluster, node: SwarmNode): void => {
   const sinceDemotionMs = world.clock.nowMs() - node.demotedAtMs;
-  const joinMs = sinceDemotionMs < SLOW_WINDOW_MS ? SLOW_AGAIN_MS - sinceDemotionMs : RAFT_JOIN_MS;
+  const joinMs = sinceDemotionMs < SLOW_WINDOW_MS ? SLOW_PROMOTION_MS - sinceDemotionMs : RAFT_JOIN_MS;
   node.cancelRoleChange?.();
   const cancelObserved = world.clock.after(OBSERVED_MS, () => {
     if (node.observedRole === 'manager') return;
@@ -95,10 +114,10 @@ export const promote = (world: World, cluster: Cluster, node: SwarmNode): void =
   let cancelJoin = (): void => {};
   const join = (): void => {
     node.cancelRoleChange = undefined;
-    const engine = engineOf(world, cluster, node.id);
-    if (node.spec.Role !== 'manager' || !engine || !seesLeader(world, cluster, engine)) return;
-    if (!hasWayIn(cluster, engine)) {
-      engine.startError = noWayIn(engine);
+    const engine = findNodeEngine(world, cluster, node.id);
+    if (node.spec.Role !== 'manager' || !engine || !canReachLeader(world, cluster, engine)) return;
+    if (!canJoinRaft(cluster, engine)) {
+      engine.startError = formatRaftJoinError(engine);
       cancelJoin = world.clock.after(RETRY_MS, join);
       return;
     }
@@ -113,8 +132,9 @@ export const promote = (world: World, cluster: Cluster, node: SwarmNode): void =
 };
 
 /**
- * The rules before a demotion, in swarmkit's order (manager/controlapi/node.go).
- * @throws ApiError 400 for the last manager or a loss of quorum, 404 for a manager that is not in the raft group yet
+ * Checks the preconditions of a demotion, in swarmkit's order (manager/controlapi/node.go).
+ * @throws ApiError 400 for the last manager or a loss of quorum, or 404 for a manager that is not in the raft
+ * group yet.
  */
 export const assertDemotable = (world: World, cluster: Cluster, node: SwarmNode): void => {
   const managers = [...cluster.nodes.values()].filter((other) => other.spec.Role === 'manager');
@@ -131,9 +151,9 @@ export const assertDemotable = (world: World, cluster: Cluster, node: SwarmNode)
   }
 };
 
-/** What a demoted node's own engine does once it has heard of it. */
+/** Switches a node's own engine to the worker role after it has learned of its demotion. */
 export const becomeWorker = (world: World, cluster: Cluster, node: SwarmNode, afterMs: number): void => {
-  const membership = engineOf(world, cluster, node.id)?.membership;
+  const membership = findNodeEngine(world, cluster, node.id)?.membership;
   if (!membership) return;
   membership.role = 'worker';
   membership.handoverUntilMs = afterMs > 0 ? world.clock.nowMs() + HANDOVER_MS : 0;
@@ -142,21 +162,21 @@ export const becomeWorker = (world: World, cluster: Cluster, node: SwarmNode, af
   });
 };
 
-/** Carries out a demotion that was written. */
+/** Executes a demotion after the spec was updated. */
 export const demote = (world: World, cluster: Cluster, node: SwarmNode): void => {
   node.demotedAtMs = world.clock.nowMs();
   node.cancelRoleChange?.();
-  const putOffMs = engineOf(world, cluster, node.id)?.putOffMs ?? 0;
+  const putOffMs = findNodeEngine(world, cluster, node.id)?.demotionDelayMs ?? 0;
   node.cancelRoleChange = scheduleTransition(world, 'demotion', DEMOTED_MS + putOffMs, () => {
     node.cancelRoleChange = undefined;
-    const led = cluster.leader === node.id;
+    const wasLeader = cluster.leader === node.id;
     writeNode(world, cluster, node);
     writeNode(world, cluster, node);
     transferLeadership(world, cluster, node.id);
     changeRaftMembership(world, cluster, node.id, 'leave');
-    const engine = engineOf(world, cluster, node.id);
-    if (engine && seesLeader(world, cluster, engine))
-      becomeWorker(world, cluster, node, led ? OLD_LEADER_FORWARDS_MS : 0);
+    const engine = findNodeEngine(world, cluster, node.id);
+    if (engine && canReachLeader(world, cluster, engine))
+      becomeWorker(world, cluster, node, wasLeader ? OLD_LEADER_FORWARDS_MS : 0);
     updateLeadership(world, cluster);
     node.observedRole = 'worker';
     writeNode(world, cluster, node, { 'role.new': 'worker', 'role.old': 'manager' });

@@ -1,4 +1,5 @@
-// The orchestrator and the scheduler in small: enough that services spread, drains move tasks and constraints hold.
+// A simplified orchestrator and scheduler. It spreads services over nodes, moves tasks off drained nodes and
+// enforces constraints.
 
 import { emitContainerEvent, requireRunningTask } from './containers.ts';
 import { predictExitCode } from './exit-code.ts';
@@ -6,44 +7,44 @@ import { scheduleTransition } from './hold.ts';
 import { formatGoTime, generateId } from './identifiers.ts';
 import { getNumber, getObject, getString, getStrings, isJsonObject, type JsonObject } from './json-fields.ts';
 import {
+  bumpVersion,
   type Cluster,
   type Engine,
-  engineOf,
+  findNodeEngine,
   type Service,
   type SwarmNode,
   type Task,
-  touch,
   type World,
 } from './model.ts';
 import { hasAddressFor } from './network-routes.ts';
-import { mayPull } from './registry.ts';
-import { isUpToDate, slotsOf, tasksByService } from './service-update.ts';
+import { canPull } from './registry.ts';
+import { getServiceSlots, groupTasksByService, isUpToDate } from './service-update.ts';
 
 const START_MS = 700;
-const OBEYS_MS = 400;
+const GRACEFUL_STOP_MS = 400;
 const DEFAULT_GRACE_MS = 10_000;
 const RESTART_DELAY_MS = 1_000;
-/** `RestartPolicy.Delay` where the spec says nothing. */
-const DEFAULT_DELAY_MS = 5_000;
-const ENDED_BY_ITSELF = new Set(['complete', 'failed', 'rejected']);
-/** Observed states that a task does not leave again. */
-const FINAL = new Set(['complete', 'shutdown', 'failed', 'rejected', 'remove', 'orphaned']);
+/** The default of `RestartPolicy.Delay`. */
+const DEFAULT_POLICY_DELAY_MS = 5_000;
+const SELF_EXITED_STATES = new Set(['complete', 'failed', 'rejected']);
+/** The observed states that a task never leaves. */
+const TERMINAL_STATES = new Set(['complete', 'shutdown', 'failed', 'rejected', 'remove', 'orphaned']);
 
-const container = (service: Service): JsonObject =>
+const getContainerSpec = (service: Service): JsonObject =>
   getObject(getObject(service.spec, 'TaskTemplate'), 'ContainerSpec');
 
-/** `sleep` as first process of a container has no handler for SIGTERM: it dies when the grace period is over. */
-const stopMs = (service: Service | undefined): number => {
-  if (!service) return OBEYS_MS;
-  const spec = container(service);
-  if (getStrings(spec, 'Command')[0] !== 'sleep' || spec.Init === true) return OBEYS_MS;
+/** As pid 1 of a container, `sleep` has no SIGTERM handler, so it runs until the grace period is over. */
+const getStopDurationMs = (service: Service | undefined): number => {
+  if (!service) return GRACEFUL_STOP_MS;
+  const spec = getContainerSpec(service);
+  if (getStrings(spec, 'Command')[0] !== 'sleep' || spec.Init === true) return GRACEFUL_STOP_MS;
   return (
-    OBEYS_MS +
+    GRACEFUL_STOP_MS +
     (spec.StopGracePeriod === undefined ? DEFAULT_GRACE_MS : getNumber(spec, 'StopGracePeriod') / 1e6)
   );
 };
 
-const attribute = (node: SwarmNode, key: string): string | undefined => {
+const getNodeAttribute = (node: SwarmNode, key: string): string | undefined => {
   if (key.startsWith('node.labels.')) return node.spec.Labels[key.slice(12)] ?? '';
   if (key.startsWith('engine.labels.')) return node.engineLabels[key.slice(14)] ?? '';
   return {
@@ -60,19 +61,19 @@ const meetsConstraints = (service: Service, node: SwarmNode): boolean =>
   getStrings(getObject(getObject(service.spec, 'TaskTemplate'), 'Placement'), 'Constraints').every(
     (constraint) => {
       const [, key = '', operator, value] = /^\s*(\S+?)\s*(==|!=)\s*(.*?)\s*$/.exec(constraint) ?? [];
-      const actual = attribute(node, key);
-      // swarmkit manager/constraint: the case of the value does not count.
+      const actual = getNodeAttribute(node, key);
+      // Values are compared case-insensitively, as in swarmkit manager/constraint.
       return actual !== undefined && (actual.toLowerCase() === value?.toLowerCase()) === (operator === '==');
     },
   );
 
-const mayStay = (service: Service, node: SwarmNode): boolean =>
+const canKeepRunningOn = (service: Service, node: SwarmNode): boolean =>
   node.state === 'ready' && node.spec.Availability !== 'drain' && meetsConstraints(service, node);
 
-const mayStart = (service: Service, node: SwarmNode): boolean =>
-  mayStay(service, node) && node.spec.Availability === 'active';
+const canStartOn = (service: Service, node: SwarmNode): boolean =>
+  canKeepRunningOn(service, node) && node.spec.Availability === 'active';
 
-const setTask = (
+const setTaskState = (
   world: World,
   cluster: Cluster,
   task: Task,
@@ -84,34 +85,39 @@ const setTask = (
   task.state = state;
   task.message = message;
   task.error = error;
-  task.stateAt = formatGoTime(touch(world, cluster, task));
+  task.stateAt = formatGoTime(bumpVersion(world, cluster, task));
   if (state === 'running') emitContainerEvent(world, cluster, task, 'start');
   else if (wasRunning && state !== 'orphaned') emitContainerEvent(world, cluster, task, 'die');
 };
 
 const stopTask = (world: World, cluster: Cluster, task: Task): void => {
   task.desiredState = 'shutdown';
-  touch(world, cluster, task);
-  const engine = task.nodeId === undefined ? undefined : engineOf(world, cluster, task.nodeId);
+  bumpVersion(world, cluster, task);
+  const engine = task.nodeId === undefined ? undefined : findNodeEngine(world, cluster, task.nodeId);
   if (task.nodeId === undefined || !engine) {
-    setTask(world, cluster, task, task.nodeId === undefined ? 'shutdown' : 'orphaned', 'shutdown');
+    setTaskState(world, cluster, task, task.nodeId === undefined ? 'shutdown' : 'orphaned', 'shutdown');
     return;
   }
-  const end = (): void => {
-    if (FINAL.has(task.state) || !cluster.tasks.has(task.id)) return;
-    // An engine that is away does it when it is back.
+  const finishShutdown = (): void => {
+    if (TERMINAL_STATES.has(task.state) || !cluster.tasks.has(task.id)) return;
+    // An offline engine stops the task when it returns.
     if (engine.process !== 'running') {
-      world.clock.after(stopMs(cluster.services.get(task.serviceId)), end);
+      world.clock.after(getStopDurationMs(cluster.services.get(task.serviceId)), finishShutdown);
       return;
     }
-    setTask(world, cluster, task, 'shutdown', 'shutdown');
+    setTaskState(world, cluster, task, 'shutdown', 'shutdown');
     world.clock.after(RESTART_DELAY_MS, () => reschedule(world, cluster));
     if (!cluster.services.has(task.serviceId)) cluster.tasks.delete(task.id);
   };
-  scheduleTransition(world, 'taskShutdown', stopMs(cluster.services.get(task.serviceId)), end);
+  scheduleTransition(
+    world,
+    'taskShutdown',
+    getStopDurationMs(cluster.services.get(task.serviceId)),
+    finishShutdown,
+  );
 };
 
-/** It ended by itself: what follows is what the restart policy says. */
+/** Handles a task that exited by itself. The restart policy decides what happens next. */
 const endTask = (
   world: World,
   cluster: Cluster,
@@ -120,7 +126,7 @@ const endTask = (
   message: string,
   error?: string,
 ): void => {
-  setTask(world, cluster, task, state, message, error);
+  setTaskState(world, cluster, task, state, message, error);
   task.desiredState = 'shutdown';
   world.clock.after(0, () => reschedule(world, cluster));
 };
@@ -132,28 +138,28 @@ export const killContainer = (world: World, engine: Engine, id: string): void =>
   if (cluster) endTask(world, cluster, task, 'failed', 'started', 'task: non-zero exit (137)');
 };
 
-/** `delayMs`: of the restart policy. The task waits for it on its node. */
+/** @param delayMs the delay of the restart policy, which the task spends waiting on its node. */
 const startTask = (world: World, cluster: Cluster, task: Task, node: SwarmNode, delayMs = 0): void => {
   task.nodeId = node.id;
-  const waiting = delayMs > 0 ? 'ready' : 'assigned';
-  const isStillMeant = (state: string): boolean => task.state === state && task.desiredState === 'running';
+  const waitingState = delayMs > 0 ? 'ready' : 'assigned';
+  const isStillDesired = (state: string): boolean => task.state === state && task.desiredState === 'running';
   task.isDelayed = delayMs > 0;
-  setTask(world, cluster, task, waiting, 'scheduler assigned task to node');
+  setTaskState(world, cluster, task, waitingState, 'scheduler assigned task to node');
   world.clock.after(START_MS, () => {
     const image = getString(getObject(task.spec, 'ContainerSpec'), 'Image');
     const auth = cluster.services.get(task.serviceId)?.registryAuth ?? '';
-    // The image is looked for before the delay is over.
-    if (isStillMeant(waiting) && !mayPull(image, auth))
-      setTask(world, cluster, task, 'rejected', 'preparing', `No such image: ${image}`);
+    // The image is pulled before the delay is over.
+    if (isStillDesired(waitingState) && !canPull(image, auth))
+      setTaskState(world, cluster, task, 'rejected', 'preparing', `No such image: ${image}`);
   });
   world.clock.after(START_MS + delayMs, () => {
     task.isDelayed = false;
-    if (isStillMeant('rejected')) {
+    if (isStillDesired('rejected')) {
       task.desiredState = 'shutdown';
       reschedule(world, cluster);
     }
-    if (!isStillMeant(waiting)) return;
-    setTask(world, cluster, task, 'running', 'started');
+    if (!isStillDesired(waitingState)) return;
+    setTaskState(world, cluster, task, 'running', 'started');
     const code = predictExitCode(cluster, task.spec);
     if (code === null) return;
     if (code === 0) endTask(world, cluster, task, 'complete', 'finished');
@@ -161,43 +167,49 @@ const startTask = (world: World, cluster: Cluster, task: Task, node: SwarmNode, 
   });
 };
 
-const load = (cluster: Cluster, nodeId: string): number => {
+const countNodeTasks = (cluster: Cluster, nodeId: string): number => {
   let count = 0;
   for (const task of cluster.tasks.values())
     if (task.nodeId === nodeId && task.desiredState === 'running') count += 1;
   return count;
 };
 
-const countOf = (count: number): string => `${count} node${count === 1 ? '' : 's'}`;
+const formatNodeCount = (count: number): string => `${count} node${count === 1 ? '' : 's'}`;
 
-const whyNowhere = (cluster: Cluster): string => {
+const formatSchedulingError = (cluster: Cluster): string => {
   const nodes = [...cluster.nodes.values()];
-  const open = nodes.filter((node) => node.state === 'ready' && node.spec.Availability === 'active').length;
+  const availableCount = nodes.filter(
+    (node) => node.state === 'ready' && node.spec.Availability === 'active',
+  ).length;
   const reasons = [
-    ...(nodes.length > open ? [`${countOf(nodes.length - open)} not available for new tasks`] : []),
-    ...(open > 0 ? [`scheduling constraints not satisfied on ${countOf(open)}`] : []),
+    ...(nodes.length > availableCount
+      ? [`${formatNodeCount(nodes.length - availableCount)} not available for new tasks`]
+      : []),
+    ...(availableCount > 0
+      ? [`scheduling constraints not satisfied on ${formatNodeCount(availableCount)}`]
+      : []),
   ];
   return `no suitable node (${reasons.join('; ')})`;
 };
 
-const place = (world: World, cluster: Cluster, service: Service, task: Task, delayMs = 0): void => {
-  // The allocator comes before the scheduler, and says nothing.
+const placeTask = (world: World, cluster: Cluster, service: Service, task: Task, delayMs = 0): void => {
+  // The allocator runs before the scheduler and reports no error.
   if (!hasAddressFor(cluster, task)) {
-    setTask(world, cluster, task, 'new', 'created');
+    setTaskState(world, cluster, task, 'new', 'created');
     return;
   }
-  const free = [...cluster.nodes.values()]
-    .filter((node) => mayStart(service, node))
-    .map((node) => ({ node, tasks: load(cluster, node.id) }))
-    .sort((one, other) => one.tasks - other.tasks || (one.node.id < other.node.id ? -1 : 1));
-  const [best] = free;
+  const candidates = [...cluster.nodes.values()]
+    .filter((node) => canStartOn(service, node))
+    .map((node) => ({ node, tasks: countNodeTasks(cluster, node.id) }))
+    .sort((a, b) => a.tasks - b.tasks || (a.node.id < b.node.id ? -1 : 1));
+  const [best] = candidates;
   if (best) startTask(world, cluster, task, best.node, delayMs);
   else if (task.error === '') {
-    setTask(world, cluster, task, 'pending', 'pending task scheduling', whyNowhere(cluster));
+    setTaskState(world, cluster, task, 'pending', 'pending task scheduling', formatSchedulingError(cluster));
   }
 };
 
-const newTask = (world: World, cluster: Cluster, service: Service, slot: number): Task => {
+const createTask = (world: World, cluster: Cluster, service: Service, slot: number): Task => {
   const nano = world.nano();
   const task: Task = {
     id: generateId(),
@@ -221,66 +233,70 @@ const newTask = (world: World, cluster: Cluster, service: Service, slot: number)
 
 const isStopping = (cluster: Cluster, task: Task): boolean =>
   task.desiredState !== 'running' &&
-  !FINAL.has(task.state) &&
+  !TERMINAL_STATES.has(task.state) &&
   cluster.nodes.get(task.nodeId ?? '')?.state === 'ready';
 
-/** Until the next task of a slot or node may start; null: none follows (swarmkit orchestrator/restart/restart.go). */
-const restartDelayMs = (service: Service, own: readonly Task[]): number | null => {
-  const last = own.at(-1);
-  const ended = own.filter((task) => ENDED_BY_ITSELF.has(task.state) && isUpToDate(service, task));
-  if (last === undefined || !ended.includes(last)) return 0;
+/**
+ * Returns the delay until the next task of a slot or node may start, or null if there is no restart (swarmkit
+ * orchestrator/restart/restart.go).
+ */
+const getRestartDelayMs = (service: Service, history: readonly Task[]): number | null => {
+  const last = history.at(-1);
+  const exited = history.filter((task) => SELF_EXITED_STATES.has(task.state) && isUpToDate(service, task));
+  if (last === undefined || !exited.includes(last)) return 0;
   const policy = getObject(getObject(service.spec, 'TaskTemplate'), 'RestartPolicy');
   const condition = getString(policy, 'Condition') || 'any';
-  const isDone = last.state === 'complete' && (condition === 'on-failure' || slotsOf(service).isJob);
+  const isDone = last.state === 'complete' && (condition === 'on-failure' || getServiceSlots(service).isJob);
   if (condition === 'none' || isDone) return null;
-  const most = getNumber(policy, 'MaxAttempts');
-  if (most > 0 && ended.length > most) return null;
-  return policy.Delay === undefined ? DEFAULT_DELAY_MS : getNumber(policy, 'Delay') / 1e6;
+  const maxAttempts = getNumber(policy, 'MaxAttempts');
+  if (maxAttempts > 0 && exited.length > maxAttempts) return null;
+  return policy.Delay === undefined ? DEFAULT_POLICY_DELAY_MS : getNumber(policy, 'Delay') / 1e6;
 };
 
 const fillSlots = (world: World, cluster: Cluster, service: Service, tasks: readonly Task[]): void => {
-  const { wanted } = slotsOf(service);
+  const { total } = getServiceSlots(service);
   for (const task of tasks)
-    if (task.slot > wanted && task.desiredState === 'running') stopTask(world, cluster, task);
-  for (let slot = 1; slot <= wanted; slot += 1) {
-    const own = tasks.filter((task) => task.slot === slot);
-    const running = own.find((task) => task.desiredState === 'running');
-    if (running?.state === 'pending' || running?.state === 'new') place(world, cluster, service, running);
-    // The replacement starts only after the old one has stopped, but for a node that is lost.
-    if (running || own.some((task) => isStopping(cluster, task))) continue;
-    const delayMs = restartDelayMs(service, own);
-    if (delayMs !== null) place(world, cluster, service, newTask(world, cluster, service, slot), delayMs);
+    if (task.slot > total && task.desiredState === 'running') stopTask(world, cluster, task);
+  for (let slot = 1; slot <= total; slot += 1) {
+    const history = tasks.filter((task) => task.slot === slot);
+    const running = history.find((task) => task.desiredState === 'running');
+    if (running?.state === 'pending' || running?.state === 'new') placeTask(world, cluster, service, running);
+    // The replacement starts only after the old task has stopped, unless its node is lost.
+    if (running || history.some((task) => isStopping(cluster, task))) continue;
+    const delayMs = getRestartDelayMs(service, history);
+    if (delayMs !== null)
+      placeTask(world, cluster, service, createTask(world, cluster, service, slot), delayMs);
   }
 };
 
 const fillNodes = (world: World, cluster: Cluster, service: Service, tasks: readonly Task[]): void => {
   for (const node of cluster.nodes.values()) {
-    if (!mayStart(service, node)) continue;
-    const own = tasks.filter((task) => task.nodeId === node.id);
-    if (own.some((task) => task.desiredState === 'running' || isStopping(cluster, task))) continue;
-    const delayMs = restartDelayMs(service, own);
-    if (delayMs !== null) startTask(world, cluster, newTask(world, cluster, service, 0), node, delayMs);
+    if (!canStartOn(service, node)) continue;
+    const history = tasks.filter((task) => task.nodeId === node.id);
+    if (history.some((task) => task.desiredState === 'running' || isStopping(cluster, task))) continue;
+    const delayMs = getRestartDelayMs(service, history);
+    if (delayMs !== null) startTask(world, cluster, createTask(world, cluster, service, 0), node, delayMs);
   }
 };
 
 /**
- * Brings the tasks in line with services and nodes; to be called after every change of either.
- * @param only the service that changed, where nothing else did.
+ * Reconciles the tasks with the services and nodes. Must be called after every change of either.
+ * @param changedService limits the work to this service if nothing else has changed.
  */
-export const reschedule = (world: World, cluster: Cluster, only?: Service): void => {
+export const reschedule = (world: World, cluster: Cluster, changedService?: Service): void => {
   if (cluster.services.size === 0 && cluster.tasks.size === 0) return;
-  const all = tasksByService(cluster);
-  for (const service of only ? [only] : cluster.services.values()) {
-    const tasks = all.get(service.id) ?? [];
+  const tasksByServiceId = groupTasksByService(cluster);
+  for (const service of changedService ? [changedService] : cluster.services.values()) {
+    const tasks = tasksByServiceId.get(service.id) ?? [];
     for (const task of tasks) {
       if (task.desiredState !== 'running') continue;
-      const isOld = !service.isPaused && !isUpToDate(service, task);
+      const isOutdated = !service.isPaused && !isUpToDate(service, task);
       if (task.nodeId === undefined) {
-        if (isOld) stopTask(world, cluster, task);
+        if (isOutdated) stopTask(world, cluster, task);
         continue;
       }
       const node = cluster.nodes.get(task.nodeId);
-      if (!node || !mayStay(service, node) || isOld) stopTask(world, cluster, task);
+      if (!node || !canKeepRunningOn(service, node) || isOutdated) stopTask(world, cluster, task);
     }
     if (isJsonObject(getObject(service.spec, 'Mode').Global)) fillNodes(world, cluster, service, tasks);
     else fillSlots(world, cluster, service, tasks);
@@ -291,7 +307,7 @@ export const reschedule = (world: World, cluster: Cluster, only?: Service): void
 export const stopService = (world: World, cluster: Cluster, serviceId: string): void => {
   for (const task of cluster.tasks.values()) {
     if (task.serviceId !== serviceId) continue;
-    if (FINAL.has(task.state) || task.nodeId === undefined) cluster.tasks.delete(task.id);
+    if (TERMINAL_STATES.has(task.state) || task.nodeId === undefined) cluster.tasks.delete(task.id);
     else stopTask(world, cluster, task);
   }
 };

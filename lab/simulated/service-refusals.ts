@@ -1,12 +1,12 @@
-// What the managers refuse of a service: a name and published ports that another one has.
-// swarmkit manager/controlapi/service.go.
+// Rejects a service whose name or published ports are already in use, like swarmkit
+// manager/controlapi/service.go.
 import { grpcError } from './api-error.ts';
 import { getNumber, getObject, getString, type JsonObject } from './json-fields.ts';
 import type { Cluster } from './model.ts';
 
 type Port = { port: number; protocol: string; isIngress: boolean };
 
-const portsOf = (spec: JsonObject): Port[] => {
+const getPublishedPorts = (spec: JsonObject): Port[] => {
   const { Ports } = getObject(spec, 'EndpointSpec');
   return (Array.isArray(Ports) ? Ports : [])
     .map((port: JsonObject) => ({
@@ -17,21 +17,24 @@ const portsOf = (spec: JsonObject): Port[] => {
     .filter(({ port }) => port !== 0);
 };
 
-/** @param id - of the service that is updated. @throws ApiError */
-export const assertAcceptable = (cluster: Cluster, spec: JsonObject, id?: string): void => {
+/**
+ * @param id the id of the service that is being updated.
+ * @throws ApiError if there is a conflict.
+ */
+export const assertNoServiceConflicts = (cluster: Cluster, spec: JsonObject, id?: string): void => {
   const name = getString(spec, 'Name');
   const others = [...cluster.services.values()].filter((service) => service.id !== id);
-  const ports = portsOf(spec);
+  const ports = getPublishedPorts(spec);
   if (new Set(ports.map(({ port, protocol }) => `${port}/${protocol}`)).size < ports.length)
     throw grpcError('InvalidArgument', 'EndpointSpec: duplicate published ports provided');
   for (const other of others)
-    for (const taken of portsOf(other.spec)) {
-      const isSame = ({ port, protocol, isIngress }: Port): boolean =>
-        port === taken.port && protocol === taken.protocol && (isIngress || taken.isIngress);
-      if (ports.some(isSame))
+    for (const usedPort of getPublishedPorts(other.spec)) {
+      const conflicts = ({ port, protocol, isIngress }: Port): boolean =>
+        port === usedPort.port && protocol === usedPort.protocol && (isIngress || usedPort.isIngress);
+      if (ports.some(conflicts))
         throw grpcError(
           'InvalidArgument',
-          `port '${taken.port}' is already in use by service '${getString(other.spec, 'Name')}' (${other.id}) as ${taken.isIngress ? 'an ingress' : 'a host-published'} port`,
+          `port '${usedPort.port}' is already in use by service '${getString(other.spec, 'Name')}' (${other.id}) as ${usedPort.isIngress ? 'an ingress' : 'a host-published'} port`,
         );
     }
   if (others.some((other) => getString(other.spec, 'Name').toLowerCase() === name.toLowerCase()))

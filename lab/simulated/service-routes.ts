@@ -1,4 +1,4 @@
-// GET /services, /tasks and the few service calls that give a drain something to move.
+// The routes of services and tasks.
 import { withDockerDefaults } from '../../cli/service/with-defaults.ts';
 import { ApiError, grpcError } from './api-error.ts';
 import { getContainerId, getTaskExitCode } from './containers.ts';
@@ -6,39 +6,39 @@ import { accessCluster } from './control.ts';
 import { publishSwarmEvent } from './events.ts';
 import { formatGoTime, generateId } from './identifiers.ts';
 import { getObject, getString, type JsonObject } from './json-fields.ts';
-import { type Cluster, type Engine, type Service, type Task, touch, type World } from './model.ts';
+import { bumpVersion, type Cluster, type Engine, type Service, type Task, type World } from './model.ts';
 import { withNetworkIds } from './network-routes.ts';
-import { endpointOf, portStatusOf } from './published-ports.ts';
+import { getPortStatus, getServiceEndpoint } from './published-ports.ts';
 import { parseFilters, parseVersion } from './query.ts';
 import { reschedule, stopService } from './schedule.ts';
-import { assertAcceptable } from './service-refusals.ts';
-import { beginUpdate, isUpToDate, statusOf, tasksByService } from './service-update.ts';
+import { assertNoServiceConflicts } from './service-refusals.ts';
+import { getServiceStatus, groupTasksByService, isUpToDate, startServiceUpdate } from './service-update.ts';
 
-/** An engine stores 1 where a replicated service says nothing. */
-const withReplicas = (spec: JsonObject): JsonObject => {
+/** The engine stores 1 replica for a replicated service that does not specify a count. */
+const withDefaultReplicas = (spec: JsonObject): JsonObject => {
   const mode = getObject(spec, 'Mode');
-  const isStored =
+  const isComplete =
     Object.keys(mode).some((key) => key !== 'Replicated') || getObject(mode, 'Replicated').Replicas != null;
-  return isStored ? spec : { ...spec, Mode: { Replicated: { Replicas: 1 } } };
+  return isComplete ? spec : { ...spec, Mode: { Replicated: { Replicas: 1 } } };
 };
 
-const nameOf = (service: Service): string => getString(service.spec, 'Name');
+const getServiceName = (service: Service): string => getString(service.spec, 'Name');
 
-const serviceJson = (cluster: Cluster, service: Service): JsonObject => ({
+const toServiceJson = (cluster: Cluster, service: Service): JsonObject => ({
   ID: service.id,
   Version: { Index: service.versionIndex },
   CreatedAt: service.createdAt,
   UpdatedAt: service.updatedAt,
   Spec: service.spec,
   ...(service.previousSpec ? { PreviousSpec: service.previousSpec } : {}),
-  Endpoint: endpointOf(cluster, service),
+  Endpoint: getServiceEndpoint(cluster, service),
   ...(service.updateStatus ? { UpdateStatus: service.updateStatus } : {}),
 });
 
-const desiredStateOf = ({ desiredState, isDelayed }: Task): string =>
+const getDesiredState = ({ desiredState, isDelayed }: Task): string =>
   isDelayed && desiredState === 'running' ? 'ready' : desiredState;
 
-const taskJson = (cluster: Cluster, task: Task): JsonObject => ({
+const toTaskJson = (cluster: Cluster, task: Task): JsonObject => ({
   ID: task.id,
   Version: { Index: task.versionIndex },
   CreatedAt: task.createdAt,
@@ -53,20 +53,20 @@ const taskJson = (cluster: Cluster, task: Task): JsonObject => ({
     State: task.state,
     Message: task.message,
     ...(task.error ? { Err: task.error } : {}),
-    ...(hadContainer.has(task.state)
+    ...(statesWithContainer.has(task.state)
       ? { ContainerStatus: { ContainerID: getContainerId(task), PID: 0, ExitCode: getTaskExitCode(task) } }
       : {}),
-    PortStatus: task.state === 'running' ? portStatusOf(cluster.services.get(task.serviceId)) : {},
+    PortStatus: task.state === 'running' ? getPortStatus(cluster.services.get(task.serviceId)) : {},
   },
-  DesiredState: desiredStateOf(task),
+  DesiredState: getDesiredState(task),
 });
 
-/** States of a task in which it has a container, or had one. */
-const hadContainer: ReadonlySet<string> = new Set(['running', 'complete', 'shutdown', 'failed']);
+/** The states in which a task has or had a container. */
+const statesWithContainer: ReadonlySet<string> = new Set(['running', 'complete', 'shutdown', 'failed']);
 
 const findService = (cluster: Cluster, ref: string): Service => {
   const services = [...cluster.services.values()];
-  const found = cluster.services.get(ref) ?? services.find((service) => nameOf(service) === ref);
+  const found = cluster.services.get(ref) ?? services.find((service) => getServiceName(service) === ref);
   if (!found) throw new ApiError(404, `service ${ref} not found`);
   return found;
 };
@@ -76,7 +76,7 @@ const emit = (world: World, cluster: Cluster, service: Service, action: string):
     type: 'service',
     action,
     id: service.id,
-    attributes: { name: nameOf(service) },
+    attributes: { name: getServiceName(service) },
     timeNano: world.nano(),
   });
 
@@ -88,15 +88,17 @@ export const listServices = async (
 ): Promise<JsonObject[]> => {
   const filters = parseFilters(engine.profile, query, ['name', 'id', 'label', 'mode', 'runtime']);
   const cluster = await accessCluster(world, engine, 'read');
-  const tasks = query.get('status') === 'true' ? tasksByService(cluster) : null;
+  const tasks = query.get('status') === 'true' ? groupTasksByService(cluster) : null;
   return [...cluster.services.values()]
     .filter((service) =>
-      (filters.get('name') ?? [nameOf(service)]).some((name) => nameOf(service).startsWith(name)),
+      (filters.get('name') ?? [getServiceName(service)]).some((name) =>
+        getServiceName(service).startsWith(name),
+      ),
     )
     .filter((service) => (filters.get('id') ?? [service.id]).some((id) => service.id.startsWith(id)))
     .map((service) => ({
-      ...serviceJson(cluster, service),
-      ...(tasks ? { ServiceStatus: statusOf(cluster, service, tasks.get(service.id) ?? []) } : {}),
+      ...toServiceJson(cluster, service),
+      ...(tasks ? { ServiceStatus: getServiceStatus(cluster, service, tasks.get(service.id) ?? []) } : {}),
     }));
 };
 
@@ -105,11 +107,11 @@ export const inspectService = async (
   world: World,
   engine: Engine,
   ref: string,
-  hasDefaults: boolean,
+  insertDefaults: boolean,
 ): Promise<JsonObject> => {
   const cluster = await accessCluster(world, engine, 'read');
-  const service = serviceJson(cluster, findService(cluster, ref));
-  return hasDefaults ? withDockerDefaults(service) : service;
+  const service = toServiceJson(cluster, findService(cluster, ref));
+  return insertDefaults ? withDockerDefaults(service) : service;
 };
 
 /** POST /services/create. */
@@ -120,13 +122,13 @@ export const createService = async (
   registryAuth: string,
 ): Promise<JsonObject> => {
   const cluster = await accessCluster(world, engine, 'write');
-  const spec = withReplicas(withNetworkIds(cluster, body));
-  assertAcceptable(cluster, spec);
-  const at = formatGoTime(world.nano());
+  const spec = withDefaultReplicas(withNetworkIds(cluster, body));
+  assertNoServiceConflicts(cluster, spec);
+  const now = formatGoTime(world.nano());
   const service: Service = {
     id: generateId(),
-    createdAt: at,
-    updatedAt: at,
+    createdAt: now,
+    updatedAt: now,
     versionIndex: ++cluster.index,
     spec,
     previousSpec: undefined,
@@ -142,7 +144,10 @@ export const createService = async (
   return { ID: service.id, ...(engine.profile.strictBody ? { Warnings: null } : {}) };
 };
 
-/** POST /services/{id}/update: the tasks are replaced by those of the new spec, or with `rollback` of the one before. */
+/**
+ * POST /services/{id}/update. Replaces the tasks according to the new spec, or with `rollback` according to
+ * the previous one.
+ */
 export const updateService = async (
   world: World,
   engine: Engine,
@@ -156,20 +161,20 @@ export const updateService = async (
   const service = findService(cluster, ref);
   if (version !== service.versionIndex) throw grpcError('Unknown', 'update out of sequence');
   const isRollback = query.get('rollback') === 'previous';
-  const spec = isRollback ? body : withReplicas(withNetworkIds(cluster, body));
-  if (!isRollback) assertAcceptable(cluster, spec, service.id);
+  const spec = isRollback ? body : withDefaultReplicas(withNetworkIds(cluster, body));
+  if (!isRollback) assertNoServiceConflicts(cluster, spec, service.id);
   const before = service.spec;
   if (isRollback && !service.previousSpec)
     throw grpcError('FailedPrecondition', `service ${service.id} does not have a previous spec`);
   service.spec = isRollback && service.previousSpec ? service.previousSpec : spec;
   service.previousSpec = before;
-  // An update without credentials keeps those that it has (moby daemon/cluster/services.go).
+  // An update without credentials keeps the existing ones (moby daemon/cluster/services.go).
   const auth = isRollback ? service.previousAuth : registryAuth || service.registryAuth;
   service.previousAuth = service.registryAuth;
   service.registryAuth = auth;
-  touch(world, cluster, service);
+  bumpVersion(world, cluster, service);
   emit(world, cluster, service, 'update');
-  beginUpdate(world, cluster, service, isRollback, () => reschedule(world, cluster, service));
+  startServiceUpdate(world, cluster, service, isRollback, () => reschedule(world, cluster, service));
   return { Warnings: null };
 };
 
@@ -199,26 +204,26 @@ export const listTasks = async (
     'runtime',
   ]);
   const cluster = await accessCluster(world, engine, 'read');
-  // Each is looked up first, and one that is missing ends the request (moby daemon/cluster/tasks.go).
+  // Each service is resolved first, and a missing one fails the request (moby daemon/cluster/tasks.go).
   for (const service of filters.get('service') ?? []) findService(cluster, service);
-  const any = (name: string, test: (value: string) => boolean): boolean =>
+  const matchesAny = (name: string, test: (value: string) => boolean): boolean =>
     filters.get(name)?.some(test) ?? true;
   return [...cluster.tasks.values()]
     .filter((task) => {
       const node = cluster.nodes.get(task.nodeId ?? '');
       const service = cluster.services.get(task.serviceId);
       return (
-        any('id', (value) => task.id.startsWith(value)) &&
-        any('node', (value) => task.nodeId === value || node?.hostname === value) &&
-        any(
+        matchesAny('id', (value) => task.id.startsWith(value)) &&
+        matchesAny('node', (value) => task.nodeId === value || node?.hostname === value) &&
+        matchesAny(
           'service',
-          (value) => task.serviceId === value || (service && nameOf(service) === value) === true,
+          (value) => task.serviceId === value || (service && getServiceName(service) === value) === true,
         ) &&
-        any('desired-state', (value) => desiredStateOf(task) === value) &&
+        matchesAny('desired-state', (value) => getDesiredState(task) === value) &&
         (!filters.has('_up-to-date') || (service !== undefined && isUpToDate(service, task)))
       );
     })
-    .map((task) => taskJson(cluster, task));
+    .map((task) => toTaskJson(cluster, task));
 };
 
 /** GET /tasks/{id}. */
@@ -226,5 +231,5 @@ export const inspectTask = async (world: World, engine: Engine, id: string): Pro
   const cluster = await accessCluster(world, engine, 'read');
   const task = cluster.tasks.get(id);
   if (!task) throw new ApiError(404, `task ${id} not found`);
-  return taskJson(cluster, task);
+  return toTaskJson(cluster, task);
 };

@@ -1,77 +1,93 @@
-// What becomes of a service that is changed: its tasks are replaced, the update ends, is paused or rolled back.
+// Simulates a service update: the tasks are replaced, and the update completes, pauses or rolls back.
 import { formatGoTime } from './identifiers.ts';
 import { getNumber, getObject, getString, isJsonObject, type JsonObject } from './json-fields.ts';
 import type { Cluster, Service, Task, World } from './model.ts';
 
 const CHECK_MS = 200;
-/** `Monitor` where the spec says nothing (swarmkit api/defaults/service.go). */
+/** The default of `Monitor` (swarmkit api/defaults/service.go). */
 const MONITOR_MS = 5_000;
 
-const configOf = (service: Service, name: 'UpdateConfig' | 'RollbackConfig'): JsonObject =>
+const getUpdateConfig = (service: Service, name: 'UpdateConfig' | 'RollbackConfig'): JsonObject =>
   getObject(service.spec, name);
-const monitorMs = (service: Service, name: 'UpdateConfig' | 'RollbackConfig'): number => {
-  const monitor = getNumber(configOf(service, name), 'Monitor');
+const getMonitorMs = (service: Service, name: 'UpdateConfig' | 'RollbackConfig'): number => {
+  const monitor = getNumber(getUpdateConfig(service, name), 'Monitor');
   return monitor === 0 ? MONITOR_MS : monitor / 1e6;
 };
 
-/** Where a task may run and what is set aside for it: of these a task that stands where it may is not replaced here. */
-const ofPlacement = new Set(['Placement', 'Resources']);
-const compared = (template: JsonObject): string =>
-  JSON.stringify(Object.entries(template).filter(([name]) => !ofPlacement.has(name)));
+/** In the simulation, a change of these fields does not replace a task that may still run on its node. */
+const placementFields = new Set(['Placement', 'Resources']);
+const toComparisonKey = (template: JsonObject): string =>
+  JSON.stringify(Object.entries(template).filter(([name]) => !placementFields.has(name)));
 
 /**
- * Whether the present spec would make the task as it is (swarmkit orchestrator.IsTaskDirty, which lets constraints alone
- * change, and no other part of placement and resources).
+ * Checks whether a task matches the service's current spec. This approximates swarmkit's
+ * orchestrator.IsTaskDirty, which tolerates only changed constraints and no other change of placement or
+ * resources.
  */
 export const isUpToDate = (service: Service, task: Task): boolean =>
-  compared(task.spec) === compared(getObject(service.spec, 'TaskTemplate'));
+  toComparisonKey(task.spec) === toComparisonKey(getObject(service.spec, 'TaskTemplate'));
 
-export const tasksByService = (cluster: Cluster): Map<string, Task[]> => {
-  const all = new Map<string, Task[]>();
+export const groupTasksByService = (cluster: Cluster): Map<string, Task[]> => {
+  const groups = new Map<string, Task[]>();
   for (const task of cluster.tasks.values()) {
-    const own = all.get(task.serviceId);
-    if (own) own.push(task);
-    else all.set(task.serviceId, [task]);
+    const group = groups.get(task.serviceId);
+    if (group) group.push(task);
+    else groups.set(task.serviceId, [task]);
   }
-  return all;
+  return groups;
 };
-const tasksOf = (cluster: Cluster, service: Service): Task[] => tasksByService(cluster).get(service.id) ?? [];
+const listServiceTasks = (cluster: Cluster, service: Service): Task[] =>
+  groupTasksByService(cluster).get(service.id) ?? [];
 
-const setStatus = (world: World, service: Service, state: string, message: string, isEnd: boolean): void => {
-  const at = formatGoTime(world.nano());
+const setUpdateStatus = (
+  world: World,
+  service: Service,
+  state: string,
+  message: string,
+  isCompleted: boolean,
+): void => {
+  const now = formatGoTime(world.nano());
   service.updateStatus = {
-    StartedAt: at,
+    StartedAt: now,
     ...service.updateStatus,
     State: state,
     Message: message,
-    ...(isEnd ? { CompletedAt: at } : {}),
+    ...(isCompleted ? { CompletedAt: now } : {}),
   };
 };
 
-/** What ends an update: all new tasks have run for as long as they are watched, or one has failed. */
-const follow = (world: World, cluster: Cluster, service: Service, step: number, tick: () => void): void => {
+/** Watches an update until all new tasks have run for the monitoring period, or one of them has failed. */
+const monitorUpdate = (
+  world: World,
+  cluster: Cluster,
+  service: Service,
+  step: number,
+  reconcile: () => void,
+): void => {
   let runningSince: number | undefined;
-  const look = (): void => {
+  const poll = (): void => {
     if (service.updateStep !== step || !cluster.services.has(service.id)) return;
     const isRollback = getString(service.updateStatus ?? {}, 'State') === 'rollback_started';
-    const fresh = tasksOf(cluster, service).filter((task) => isUpToDate(service, task));
-    const failed = fresh.find(({ state }) => state === 'rejected' || state === 'failed');
+    const updatedTasks = listServiceTasks(cluster, service).filter((task) => isUpToDate(service, task));
+    const failed = updatedTasks.find(({ state }) => state === 'rejected' || state === 'failed');
     if (failed) {
-      fail(world, cluster, service, failed, isRollback, tick);
+      handleUpdateFailure(world, cluster, service, failed, isRollback, reconcile);
       return;
     }
-    const meant = tasksOf(cluster, service).filter(({ desiredState }) => desiredState === 'running');
+    const desiredTasks = listServiceTasks(cluster, service).filter(
+      ({ desiredState }) => desiredState === 'running',
+    );
     const isDone =
-      meant.length >= getNumber(statusOf(cluster, service), 'DesiredTasks') &&
-      meant.every((task) => isUpToDate(service, task) && task.state === 'running');
+      desiredTasks.length >= getNumber(getServiceStatus(cluster, service), 'DesiredTasks') &&
+      desiredTasks.every((task) => isUpToDate(service, task) && task.state === 'running');
     const now = world.clock.nowMs();
     if (!isDone) runningSince = undefined;
     else runningSince ??= now;
     if (
       runningSince !== undefined &&
-      now - runningSince >= monitorMs(service, isRollback ? 'RollbackConfig' : 'UpdateConfig')
+      now - runningSince >= getMonitorMs(service, isRollback ? 'RollbackConfig' : 'UpdateConfig')
     ) {
-      setStatus(
+      setUpdateStatus(
         world,
         service,
         isRollback ? 'rollback_completed' : 'completed',
@@ -80,26 +96,26 @@ const follow = (world: World, cluster: Cluster, service: Service, step: number, 
       );
       return;
     }
-    world.clock.after(CHECK_MS, look);
+    world.clock.after(CHECK_MS, poll);
   };
-  world.clock.after(CHECK_MS, look);
+  world.clock.after(CHECK_MS, poll);
 };
 
-const fail = (
+const handleUpdateFailure = (
   world: World,
   cluster: Cluster,
   service: Service,
   task: Task,
   isRollback: boolean,
-  tick: () => void,
+  reconcile: () => void,
 ): void => {
-  const config = configOf(service, isRollback ? 'RollbackConfig' : 'UpdateConfig');
+  const config = getUpdateConfig(service, isRollback ? 'RollbackConfig' : 'UpdateConfig');
   const action = getString(config, 'FailureAction') || 'pause';
   if (action === 'continue') return;
   if (action === 'rollback' && !isRollback && service.previousSpec) {
     service.spec = service.previousSpec;
     service.previousSpec = undefined;
-    setStatus(
+    setUpdateStatus(
       world,
       service,
       'rollback_started',
@@ -107,12 +123,12 @@ const fail = (
       false,
     );
     service.updateStep += 1;
-    tick();
-    follow(world, cluster, service, service.updateStep, tick);
+    reconcile();
+    monitorUpdate(world, cluster, service, service.updateStep, reconcile);
     return;
   }
   service.isPaused = true;
-  setStatus(
+  setUpdateStatus(
     world,
     service,
     isRollback ? 'rollback_paused' : 'paused',
@@ -122,50 +138,55 @@ const fail = (
 };
 
 /**
- * After the service has another spec.
- * @param tick brings its tasks in line.
+ * Must be called after the service's spec has changed.
+ * @param reconcile reconciles the tasks with the spec.
  */
-export const beginUpdate = (
+export const startServiceUpdate = (
   world: World,
   cluster: Cluster,
   service: Service,
   isRollback: boolean,
-  tick: () => void,
+  reconcile: () => void,
 ): void => {
   service.updateStep += 1;
   service.isPaused = false;
   service.updateStatus = undefined;
-  const dirty = tasksOf(cluster, service).some(
+  const dirty = listServiceTasks(cluster, service).some(
     (task) => task.desiredState === 'running' && !isUpToDate(service, task),
   );
-  if (isRollback) setStatus(world, service, 'rollback_started', 'manually requested rollback', false);
-  else if (dirty) setStatus(world, service, 'updating', 'update in progress', false);
-  tick();
-  if (isRollback || dirty) follow(world, cluster, service, service.updateStep, tick);
+  if (isRollback) setUpdateStatus(world, service, 'rollback_started', 'manually requested rollback', false);
+  else if (dirty) setUpdateStatus(world, service, 'updating', 'update in progress', false);
+  reconcile();
+  if (isRollback || dirty) monitorUpdate(world, cluster, service, service.updateStep, reconcile);
 };
 
-/** How many tasks one after another fill, of which so many run at once. Not of global services. */
-export const slotsOf = ({ spec }: Service): { wanted: number; atOnce: number; isJob: boolean } => {
+/**
+ * Returns the total number of slots of a service and how many of them run concurrently. It does not apply to
+ * global services.
+ */
+export const getServiceSlots = ({ spec }: Service): { total: number; concurrent: number; isJob: boolean } => {
   const { Replicated, ReplicatedJob } = getObject(spec, 'Mode');
   const isJob = isJsonObject(ReplicatedJob);
   const mode = isJob ? ReplicatedJob : isJsonObject(Replicated) ? Replicated : {};
-  const numberOr1 = (name: string): number => (mode[name] === undefined ? 1 : getNumber(mode, name));
-  const wanted = numberOr1(isJob ? 'TotalCompletions' : 'Replicas');
-  return { wanted, atOnce: isJob ? numberOr1('MaxConcurrent') : wanted, isJob };
+  const getNumberOrOne = (name: string): number => (mode[name] === undefined ? 1 : getNumber(mode, name));
+  const total = getNumberOrOne(isJob ? 'TotalCompletions' : 'Replicas');
+  return { total, concurrent: isJob ? getNumberOrOne('MaxConcurrent') : total, isJob };
 };
 
-/** GET /services?status=true. */
-export const statusOf = (
+/** Returns the `ServiceStatus` of GET /services?status=true. */
+export const getServiceStatus = (
   cluster: Cluster,
   service: Service,
-  tasks: readonly Task[] = tasksOf(cluster, service),
+  tasks: readonly Task[] = listServiceTasks(cluster, service),
 ): JsonObject => {
   const isGlobal = isJsonObject(getObject(service.spec, 'Mode').Global);
   return {
     RunningTasks: tasks.filter(({ state }) => state === 'running').length,
     DesiredTasks: isGlobal
       ? tasks.filter(({ desiredState }) => desiredState === 'running').length
-      : slotsOf(service).atOnce,
-    CompletedTasks: slotsOf(service).isJob ? tasks.filter(({ state }) => state === 'complete').length : 0,
+      : getServiceSlots(service).concurrent,
+    CompletedTasks: getServiceSlots(service).isJob
+      ? tasks.filter(({ state }) => state === 'complete').length
+      : 0,
   };
 };

@@ -1,4 +1,4 @@
-// The swarm's own object: its spec with defaults, its JSON, and the rules of POST /swarm/update.
+// The swarm object: the defaults and validation of its spec, and its JSON form.
 import { ApiError, grpcError } from './api-error.ts';
 import { formatJoinToken } from './identifiers.ts';
 import { getNumber, getObject, getString, isJsonObject, type JsonObject } from './json-fields.ts';
@@ -6,8 +6,8 @@ import type { Cluster } from './model.ts';
 
 const HOUR_NS = 3_600e9;
 
-/** swarmkit's defaults (manager.go, api/defaults), as GET /swarm shows them after an init. */
-export const defaultSwarmSpec = (): JsonObject => ({
+/** Returns swarmkit's defaults (manager.go, api/defaults), as GET /swarm shows them after an init. */
+export const createDefaultSwarmSpec = (): JsonObject => ({
   Name: 'default',
   Labels: {},
   Orchestration: { TaskHistoryRetentionLimit: 5 },
@@ -24,8 +24,8 @@ export const defaultSwarmSpec = (): JsonObject => ({
   EncryptionConfig: { AutoLockManagers: false },
 });
 
-/** The spec that an update stores: what the body leaves out is gone, there is no merging. */
-export const swarmSpecFrom = (body: JsonObject): JsonObject => {
+/** Returns the spec that an update stores. Nothing is merged, so omitted fields are lost. */
+export const parseSwarmSpec = (body: JsonObject): JsonObject => {
   const raft = getObject(body, 'Raft');
   return {
     Name: 'default',
@@ -46,7 +46,10 @@ export const swarmSpecFrom = (body: JsonObject): JsonObject => {
   };
 };
 
-/** @throws ApiError 400 for a name other than `default`, a short certificate expiry, a negative heartbeat */
+/**
+ * @throws ApiError 400 for a name other than `default`, a certificate expiry below one hour, or a negative
+ * heartbeat period.
+ */
 export const assertSwarmSpec = (body: JsonObject): void => {
   const name = getString(body, 'Name');
   if (name !== '' && name !== 'default') throw new ApiError(400, 'swarm spec must be named "default"');
@@ -58,15 +61,17 @@ export const assertSwarmSpec = (body: JsonObject): void => {
   }
 };
 
-/** What the spec of an init adds to the one that is there: zero values change nothing. */
-export const mergedSwarmSpec = (given: JsonObject, there = defaultSwarmSpec()): JsonObject => {
-  const spec = { ...there };
-  for (const [key, value] of Object.entries(given)) {
+/** Merges the spec of an init request into an existing one. Zero values are ignored. */
+export const mergeSwarmSpec = (input: JsonObject, base = createDefaultSwarmSpec()): JsonObject => {
+  const spec = { ...base };
+  for (const [key, value] of Object.entries(input)) {
     const old = spec[key];
     if (isJsonObject(value) && isJsonObject(old)) {
       spec[key] = {
         ...old,
-        ...Object.fromEntries(Object.entries(value).filter(([, part]) => part !== 0 && part !== null)),
+        ...Object.fromEntries(
+          Object.entries(value).filter(([, fieldValue]) => fieldValue !== 0 && fieldValue !== null),
+        ),
       };
     }
   }
@@ -74,7 +79,7 @@ export const mergedSwarmSpec = (given: JsonObject, there = defaultSwarmSpec()): 
 };
 
 /** `Swarm.Cluster` of GET /info. */
-export const clusterInfoJson = (cluster: Cluster): JsonObject => ({
+export const toClusterInfoJson = (cluster: Cluster): JsonObject => ({
   ID: cluster.id,
   Version: { Index: cluster.versionIndex },
   CreatedAt: cluster.createdAt,
@@ -92,10 +97,10 @@ export const clusterInfoJson = (cluster: Cluster): JsonObject => ({
 });
 
 /** GET /swarm. */
-export const swarmJson = (cluster: Cluster): JsonObject => ({
-  ...clusterInfoJson(cluster),
+export const toSwarmJson = (cluster: Cluster): JsonObject => ({
+  ...toClusterInfoJson(cluster),
   JoinTokens: {
-    Worker: formatJoinToken(cluster.ca.digest, cluster.secrets.worker),
-    Manager: formatJoinToken(cluster.ca.digest, cluster.secrets.manager),
+    Worker: formatJoinToken(cluster.ca.digest, cluster.tokenSecrets.worker),
+    Manager: formatJoinToken(cluster.ca.digest, cluster.tokenSecrets.manager),
   },
 });

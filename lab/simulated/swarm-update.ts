@@ -1,4 +1,4 @@
-// POST /swarm/update: spec, join tokens, unlock key, CA rotation.
+// Implements POST /swarm/update: the spec, the join tokens, the unlock key and CA rotation.
 
 import { ApiError, grpcError } from './api-error.ts';
 import { type CertificateAuthority, createCertificateAuthority } from './certificate-authority.ts';
@@ -7,51 +7,57 @@ import { recordEffect } from './effects.ts';
 import { scheduleTransition } from './hold.ts';
 import { generateTokenSecret, generateUnlockKey } from './identifiers.ts';
 import { getNumber, getObject, type JsonObject } from './json-fields.ts';
-import { type Cluster, type Engine, touch, type World } from './model.ts';
+import { bumpVersion, type Cluster, type Engine, type World } from './model.ts';
 import { writeNode } from './nodes.ts';
 import { parseVersion } from './query.ts';
-import { noteWrite } from './roles.ts';
-import { assertSwarmSpec, swarmSpecFrom } from './swarm-spec.ts';
+import { delayWriteIfSettling } from './roles.ts';
+import { assertSwarmSpec, parseSwarmSpec } from './swarm-spec.ts';
 
-/** Until the Ready nodes have their new certificates, and from then until the root is the new one (measured: 1 and 2 s). */
+/**
+ * The time until the Ready nodes have new certificates, and from then until the new root is active (measured:
+ * 1 s and 2 s).
+ */
 const CERTIFICATES_MS = 1_000;
 const ROTATION_RETRY_MS = 1_600;
 
-const giveCertificates = (world: World, cluster: Cluster): void => {
+const issueCertificates = (world: World, cluster: Cluster): void => {
   const { nextCa } = cluster;
   if (!nextCa) return;
-  let waitsFor = 0;
+  let pendingNodes = 0;
   for (const node of cluster.nodes.values()) {
     if (node.ca === nextCa) continue;
-    waitsFor += 1;
-    // One node that is Down keeps its old certificate, and with it the rotation open, until it is removed.
+    pendingNodes += 1;
+    // A node that is Down keeps its old certificate, which blocks the rotation until the node is removed.
     if (node.state !== 'ready') continue;
     node.ca = nextCa;
     writeNode(world, cluster, node);
   }
-  if (waitsFor === 0) finishRotation(world, cluster, nextCa);
-  else cluster.cancelRotation = world.clock.after(ROTATION_RETRY_MS, () => giveCertificates(world, cluster));
+  if (pendingNodes === 0) finishRotation(world, cluster, nextCa);
+  else cluster.cancelRotation = world.clock.after(ROTATION_RETRY_MS, () => issueCertificates(world, cluster));
 };
 
 const finishRotation = (world: World, cluster: Cluster, ca: CertificateAuthority): void => {
   cluster.cancelRotation = undefined;
   cluster.ca = ca;
   cluster.nextCa = undefined;
-  cluster.secrets = { worker: generateTokenSecret(), manager: generateTokenSecret() };
-  touch(world, cluster, cluster);
+  cluster.tokenSecrets = { worker: generateTokenSecret(), manager: generateTokenSecret() };
+  bumpVersion(world, cluster, cluster);
   for (const node of cluster.nodes.values()) writeNode(world, cluster, node);
 };
 
-/** Begins a rotation of the root, or goes on with one. */
+/** Starts or resumes a rotation of the root CA. */
 export const rotateRoot = (world: World, cluster: Cluster, ca = createCertificateAuthority()): void => {
   cluster.nextCa = ca;
   cluster.cancelRotation?.();
   cluster.cancelRotation = scheduleTransition(world, 'caRotation', CERTIFICATES_MS, () =>
-    giveCertificates(world, cluster),
+    issueCertificates(world, cluster),
   );
 };
 
-/** Each manager gets a new certificate when autolock is switched on: two events that say nothing. */
+/**
+ * Each manager gets a new certificate when autolock is enabled, which emits two events without a visible
+ * change.
+ */
 const renewCertificates = (world: World, cluster: Cluster): void => {
   for (const nodeId of cluster.members) {
     const node = cluster.nodes.get(nodeId);
@@ -61,7 +67,7 @@ const renewCertificates = (world: World, cluster: Cluster): void => {
   }
 };
 
-const flag = (query: URLSearchParams, name: string): boolean => {
+const parseStrictFlag = (query: URLSearchParams, name: string): boolean => {
   const value = query.get(name) ?? '';
   if (value === '') return false;
   if (/^(?:1|t|T|true|TRUE|True)$/.test(value)) return true;
@@ -69,7 +75,7 @@ const flag = (query: URLSearchParams, name: string): boolean => {
   throw new ApiError(400, `invalid value for ${name}: ${value}`);
 };
 
-/** @throws ApiError 400 for a bad version, flag or spec; 500 `update out of sequence` */
+/** @throws ApiError 400 for an invalid version, flag or spec, or 500 for `update out of sequence`. */
 export const updateSwarm = async (
   world: World,
   engine: Engine,
@@ -78,28 +84,29 @@ export const updateSwarm = async (
 ): Promise<void> => {
   const version = parseVersion(query, 'swarm');
   const rotate = {
-    worker: flag(query, 'rotateWorkerToken'),
-    manager: flag(query, 'rotateManagerToken'),
-    unlockKey: flag(query, 'rotateManagerUnlockKey'),
+    worker: parseStrictFlag(query, 'rotateWorkerToken'),
+    manager: parseStrictFlag(query, 'rotateManagerToken'),
+    unlockKey: parseStrictFlag(query, 'rotateManagerUnlockKey'),
   };
-  if (engine.membership) noteWrite(world, engine.membership.cluster);
+  if (engine.membership) delayWriteIfSettling(world, engine.membership.cluster);
   const cluster = await accessCluster(world, engine, 'write');
   assertSwarmSpec(body);
   if (version !== cluster.versionIndex) throw grpcError('Unknown', 'update out of sequence');
-  const before = getNumber(getObject(cluster.spec, 'CAConfig'), 'ForceRotate');
-  const about = { through: engine.hostname, cluster: cluster.id, subject: cluster.id, old: null, new: null };
+  const previousRotations = getNumber(getObject(cluster.spec, 'CAConfig'), 'ForceRotate');
+  const source = { through: engine.hostname, cluster: cluster.id, subject: cluster.id, old: null, new: null };
   const oldSpec = JSON.stringify(cluster.spec);
-  cluster.spec = swarmSpecFrom(body);
-  if (JSON.stringify(cluster.spec) !== oldSpec) recordEffect(world, { ...about, path: 'spec' });
+  cluster.spec = parseSwarmSpec(body);
+  if (JSON.stringify(cluster.spec) !== oldSpec) recordEffect(world, { ...source, path: 'spec' });
   for (const role of ['worker', 'manager'] as const)
-    if (rotate[role]) recordEffect(world, { ...about, path: `token.${role}` });
-  const locked = cluster.unlockKey !== '';
+    if (rotate[role]) recordEffect(world, { ...source, path: `token.${role}` });
+  const wasAutolocked = cluster.unlockKey !== '';
   const autolock = getObject(cluster.spec, 'EncryptionConfig').AutoLockManagers === true;
   if (!autolock) cluster.unlockKey = '';
   else if (cluster.unlockKey === '' || rotate.unlockKey) cluster.unlockKey = generateUnlockKey();
-  if (rotate.worker) cluster.secrets.worker = generateTokenSecret();
-  if (rotate.manager) cluster.secrets.manager = generateTokenSecret();
-  if (getNumber(getObject(cluster.spec, 'CAConfig'), 'ForceRotate') !== before) rotateRoot(world, cluster);
-  touch(world, cluster, cluster);
-  if (autolock && !locked) renewCertificates(world, cluster);
+  if (rotate.worker) cluster.tokenSecrets.worker = generateTokenSecret();
+  if (rotate.manager) cluster.tokenSecrets.manager = generateTokenSecret();
+  if (getNumber(getObject(cluster.spec, 'CAConfig'), 'ForceRotate') !== previousRotations)
+    rotateRoot(world, cluster);
+  bumpVersion(world, cluster, cluster);
+  if (autolock && !wasAutolocked) renewCertificates(world, cluster);
 };

@@ -1,4 +1,5 @@
-// A world of simulated machines: create it, add engines, break them. The entry of this folder.
+// The entry point of the simulation. It creates a world of simulated machines, adds engines and injects
+// failures.
 import { randomUUID } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { LabHost } from '../host.ts';
@@ -12,47 +13,50 @@ import { createFaults, type FaultRule } from './faults.ts';
 import { type CallRecord, createEngineServer } from './http-server.ts';
 import { createNanoClock } from './identifiers.ts';
 import type { JsonObject } from './json-fields.ts';
-import { lock, locksAtStart, settleReturn, settleSilence } from './machine.ts';
+import { handleNodeOffline, handleNodeOnline, isLockedAfterRestart, lockMembership } from './machine.ts';
 import type { Availability, Engine, NodeState, Role, Transition, World } from './model.ts';
 import { isReachable } from './nodes.ts';
 
-const KEPT_CALLS = 1_000;
-/** Between an engine's end and its next start; real ones take longer. */
-const awayMs = 200;
+const MAX_RECORDED_CALLS = 1_000;
+/** The minimum time between the stop of an engine and its next start. Real engines take longer. */
+const minDowntimeMs = 200;
 
-/** A simulated machine: a `LabHost` that also takes faults by name. */
+/** A simulated machine: a `LabHost` that also supports fault injection. */
 export type SimulatedEngine = LabHost & {
   readonly version: EngineVersion;
-  /** Puts a fault on calls of this engine; several add up, the first that fits counts. */
+  /** Adds a fault rule for requests to this engine. If several rules match, the first one applies. */
   fault(rule: FaultRule): void;
-  /** Also lets the calls go on that a `hold` fault has stopped. */
+  /** Removes all rules and resumes the requests that a `hold` fault has blocked. */
   clearFaults(): void;
-  /** How many calls the faults with `times` will still hit. */
+  /** Returns how many more requests the rules with `times` will affect. */
   faultsLeft(): number;
-  /** From now on it enters a raft group through this address alone, as real engines do at times (20.10). */
-  knowOneWayIn(address: string): void;
-  /** From now on the managers take its demotions and carry them out that much later, as when a majority is at stake. */
-  putOffDemotions(ms: number): void;
-  /** The certificate of its node has expired: its part of the swarm has ended, and it reaches no other node. */
+  /** Makes the engine join a raft group only through this address, as real 20.10 engines sometimes do. */
+  restrictRaftJoinTo(address: string): void;
+  /**
+   * Makes the managers accept demotions of this node but execute them `ms` later, as when the majority is at
+   * risk.
+   */
+  delayDemotions(ms: number): void;
+  /** Expires the node's certificate, so that its swarm component stops and it cannot reach other nodes. */
   expireCertificate(): void;
-  /** Restarts it with a setting that decides whether swarm mode works. */
-  setUp(setting: Engine['setting']): void;
-  /** Its event stream tells nothing of what happens, until `false`. */
-  loseEvents(isLosing: boolean): void;
-  /** Emits so many events at once that say nothing: updates of a node of its swarm. */
-  stormEvents(count: number): void;
+  /** Simulates a restart with a daemon setting that affects compatibility with swarm mode. */
+  setDaemonSetting(setting: Engine['daemonSetting']): void;
+  /** Drops all events of the engine until it is called with `false`. */
+  dropEvents(shouldDrop: boolean): void;
+  /** Emits `count` events at once that carry no change. They are updates of the engine's own node. */
+  emitEventStorm(count: number): void;
   /** Runs a container that belongs to no task, as `docker run` does. */
   runContainer(name: string): void;
-  /** What lies on its disk, to be changed by a test. */
+  /** The contents of the machine's disk, which a test may modify. */
   readonly disk: Engine['disk'];
-  /** The latest 1,000 answered calls, oldest first. */
+  /** Returns the latest 1,000 completed requests, oldest first. */
   calls(): readonly CallRecord[];
 };
 
-/** One swarm as it really is, whatever any engine says of it. */
-export type TrueCluster = {
+/** The actual state of a swarm, regardless of what any engine reports. */
+export type ActualCluster = {
   readonly id: string;
-  /** Node id; undefined before the first. */
+  /** The node id of the leader, or undefined before the first one is chosen. */
   readonly leader: string | undefined;
   readonly nodes: readonly {
     readonly id: string;
@@ -66,7 +70,6 @@ export type TrueCluster = {
   }[];
 };
 
-/** What `addEngine` needs. */
 export type EngineOptions = {
   readonly hostname: string;
   /** IPv4 address, unique in this world. */
@@ -77,19 +80,22 @@ export type EngineOptions = {
   readonly labels?: Readonly<Record<string, string>>;
 };
 
-/** A running world. */
+/** A running simulation. */
 export type SimulatedWorld = {
-  /** Settles when the socket listens. */
+  /** Resolves when the engine's socket is listening. */
   addEngine(options: EngineOptions): Promise<SimulatedEngine>;
   engines(): readonly SimulatedEngine[];
-  clusters(): readonly TrueCluster[];
-  /** Every change that took effect, oldest first; the latest 200,000. */
+  clusters(): readonly ActualCluster[];
+  /** Returns the latest 200,000 changes that took effect, oldest first. */
   effects(): readonly Effect[];
-  /** Its date, which runs as fast as all else. */
+  /** Returns the simulated date, which runs at the speed of the simulation. */
   now(): Date;
-  /** Postpones a transition, for a test that must act before it. @returns a function that lets it happen. */
+  /**
+   * Postpones a transition, for a test that must act first.
+   * @returns a function that releases it.
+   */
   hold(transition: Transition): () => void;
-  /** Closes all sockets and stops time. */
+  /** Closes all sockets and stops the clock. */
   close(): Promise<void>;
 };
 
@@ -109,18 +115,18 @@ const createEngine = (options: EngineOptions, index: number, version: EngineVers
   reachableFromMs: 0,
   epoch: 0,
   membership: undefined,
-  dropped: undefined,
+  droppedMembership: undefined,
   pendingJoin: undefined,
-  onlyWayIn: undefined,
-  putOffMs: 0,
+  onlyRaftAddress: undefined,
+  demotionDelayMs: 0,
   startError: '',
-  setting: undefined,
+  daemonSetting: undefined,
   feed: createEventFeed(),
   containers: new Set(),
   disk: createDisk(),
 });
 
-const createHost = (world: World, engine: Engine, forget: () => void): SimulatedEngine => {
+const createHost = (world: World, engine: Engine, onRemove: () => void): SimulatedEngine => {
   const faults = createFaults();
   const calls: CallRecord[] = [];
   const server = createEngineServer({
@@ -129,27 +135,27 @@ const createHost = (world: World, engine: Engine, forget: () => void): Simulated
     faults,
     onResponse: (call) => {
       calls.push(call);
-      if (calls.length > KEPT_CALLS) calls.shift();
+      if (calls.length > MAX_RECORDED_CALLS) calls.shift();
     },
   });
-  const fallSilent = (change: () => void): void => {
+  const goOffline = (change: () => void): void => {
     change();
     engine.changedAtMs = world.clock.nowMs();
-    if (engine.membership) settleSilence(world, engine.membership);
+    if (engine.membership) handleNodeOffline(world, engine.membership);
   };
-  const stop = async (how: 'crash' | 'clean'): Promise<void> => {
+  const stop = async (mode: 'crash' | 'clean'): Promise<void> => {
     if (engine.process === 'stopped') return;
-    fallSilent(() => {
+    goOffline(() => {
       engine.process = 'stopped';
       engine.epoch += 1;
       engine.feed.clear();
-      if (engine.membership && locksAtStart(engine.membership)) lock(engine.membership);
-      engine.membership ??= engine.dropped;
-      engine.dropped = undefined;
+      if (engine.membership && isLockedAfterRestart(engine.membership)) lockMembership(engine.membership);
+      engine.membership ??= engine.droppedMembership;
+      engine.droppedMembership = undefined;
     });
-    await server.close(how);
+    await server.close(mode);
     // No engine is back at once: whoever looks meanwhile finds none.
-    await delay(awayMs);
+    await delay(minDowntimeMs);
   };
   return {
     index: engine.index,
@@ -168,12 +174,12 @@ const createHost = (world: World, engine: Engine, forget: () => void): Simulated
       await server.listen();
       engine.process = 'running';
       engine.powered = true;
-      settleReturn(world, engine, 'start');
+      handleNodeOnline(world, engine, 'start');
     },
     pause: async () => {
       if (engine.process !== 'running') return;
       engine.feed.hold();
-      fallSilent(() => {
+      goOffline(() => {
         engine.process = 'paused';
       });
     },
@@ -181,13 +187,13 @@ const createHost = (world: World, engine: Engine, forget: () => void): Simulated
       if (engine.process !== 'paused') return;
       engine.process = 'running';
       if (engine.cable === 'in') engine.feed.release();
-      settleReturn(world, engine, 'resume');
+      handleNodeOnline(world, engine, 'resume');
       server.thaw();
     },
     cut: async () => {
       if (engine.cable === 'cut') return;
       engine.feed.hold();
-      fallSilent(() => {
+      goOffline(() => {
         engine.cable = 'cut';
       });
     },
@@ -195,7 +201,7 @@ const createHost = (world: World, engine: Engine, forget: () => void): Simulated
       if (engine.cable === 'in') return;
       engine.cable = 'in';
       if (engine.process !== 'paused') engine.feed.release();
-      settleReturn(world, engine, 'heal');
+      handleNodeOnline(world, engine, 'heal');
     },
     ready: async () => {
       if (engine.process !== 'running')
@@ -203,28 +209,28 @@ const createHost = (world: World, engine: Engine, forget: () => void): Simulated
     },
     down: async () => {
       await stop('clean');
-      forget();
+      onRemove();
     },
     fault: faults.add,
     clearFaults: faults.clear,
     faultsLeft: faults.remaining,
-    knowOneWayIn: (address) => {
-      engine.onlyWayIn = address;
+    restrictRaftJoinTo: (address) => {
+      engine.onlyRaftAddress = address;
     },
-    putOffDemotions: (ms) => {
-      engine.putOffMs = ms;
+    delayDemotions: (ms) => {
+      engine.demotionDelayMs = ms;
     },
     expireCertificate: () => {
       engine.startError = ERROR_MESSAGES.certificateExpired;
-      fallSilent(() => {
+      goOffline(() => {
         engine.cable = 'cut';
       });
     },
-    setUp: (setting) => {
-      engine.setting = setting;
+    setDaemonSetting: (setting) => {
+      engine.daemonSetting = setting;
     },
-    loseEvents: (isLosing) => engine.feed.setDropping(isLosing),
-    stormEvents: (count) => {
+    dropEvents: (shouldDrop) => engine.feed.setDropping(shouldDrop),
+    emitEventStorm: (count) => {
       const node = engine.membership?.cluster.nodes.get(engine.membership.nodeId);
       if (!node || engine.process !== 'running') return;
       const event = { type: 'node', action: 'update', id: node.id, attributes: { name: node.hostname } };
@@ -237,10 +243,10 @@ const createHost = (world: World, engine: Engine, forget: () => void): Simulated
 };
 
 /**
- * Begins an empty world.
- * @param options.version - of engines that name none; default `28.5`
- * @param options.speed - divides all durations of the model; default 1, the pace of real engines
- * @param options.since - when its dates began to run so fast; default now
+ * Creates an empty simulation.
+ * @param options.version the default engine version; `28.5` if omitted.
+ * @param options.speed divides all model durations; the default 1 is the speed of real engines.
+ * @param options.since the time from which the clock runs at that speed; now by default.
  */
 export const createWorld = ({
   version = '28.5',
@@ -258,7 +264,7 @@ export const createWorld = ({
     clock,
     nano: createNanoClock(() => clock.now().getTime()),
     engines: new Set(),
-    engineOfNode: new Map(),
+    enginesByNodeId: new Map(),
     clusters: new Set(),
     effects: [],
     waiters: new Set(),
@@ -266,11 +272,11 @@ export const createWorld = ({
     log,
   };
   const hosts = new Set<SimulatedEngine>();
-  let added = 0;
+  let lastIndex = 0;
   return {
     addEngine: async (options) => {
-      added += 1;
-      const engine = createEngine(options, added, options.version ?? version);
+      lastIndex += 1;
+      const engine = createEngine(options, lastIndex, options.version ?? version);
       world.engines.add(engine);
       const host = createHost(world, engine, () => {
         world.engines.delete(engine);

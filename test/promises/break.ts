@@ -72,8 +72,10 @@ const todo = [
   ...beside.map(({ shown }, index) => ({ what: `beside ${index + 1}`, key: `b${index + 1}`, shown })),
 ]
   .filter(({ key }) => only === undefined || only.includes(key))
-  .flatMap(({ what, shown }) => shown.map((one) => ({ what, one })))
-  .filter(({ one }) => [one.name, one.test, one.broken.file].some((text) => text.includes(values.name)));
+  .flatMap(({ what, shown }) => shown.map((singular) => ({ what, singular })))
+  .filter(({ singular }) =>
+    [singular.name, singular.test, singular.broken.file].some((text) => text.includes(values.name)),
+  );
 if (todo.length === 0) {
   console.error('No break matches --only and --name. The breaks are listed in test/promises/list.ts.');
   process.exit(64);
@@ -85,23 +87,23 @@ const work = async (): Promise<void> => {
   const copy = copyCheckout();
   try {
     for (let next = todo.shift(); next; next = todo.shift()) {
-      const { what, one } = next;
-      const { file, find, replace } = one.broken;
+      const { what, singular } = next;
+      const { file, find, replace } = singular.broken;
       const path = join(copy, file);
       const text = readFileSync(path, 'utf8');
-      const before = values.unbroken ? await resultOf(copy, one) : null;
+      const before = values.unbroken ? await resultOf(copy, singular) : null;
       // A function: nothing in the replacement is a pattern.
       writeFileSync(
         path,
         text.replace(find, () => replace),
       );
-      const after = await resultOf(copy, one);
+      const after = await resultOf(copy, singular);
       writeFileSync(path, text);
       const isNoticed = after === 'failed' && (before === null || before === 'passed');
       made += 1;
       if (!isNoticed) wrong += 1;
       console.log(
-        `${what}: ${file} broken, ${before === null ? '' : `${before} before, `}${after} after${isNoticed ? '' : '  ← NOT NOTICED'}  (${one.test})`,
+        `${what}: ${file} broken, ${before === null ? '' : `${before} before, `}${after} after${isNoticed ? '' : '  ← NOT NOTICED'}  (${singular.test})`,
       );
     }
   } finally {

@@ -92,7 +92,7 @@ const ensureSecretOrConfig = async (
   { name, spec, data, replaces }: DesiredSecretOrConfig,
 ): Promise<void> => {
   const kind = target.kind as 'SECRET' | 'CONFIG';
-  const { listKey, one: runningTarget } = fileKinds[kind];
+  const { listKey, singular: runningTarget } = fileKinds[kind];
   const value = Buffer.from(data ?? []).toString('base64');
   if (target.id === null) {
     const body = { kind: `Create${runningTarget}` as const, name, value, labels: [], spec };
@@ -175,7 +175,7 @@ const deployService = async (
     );
   }
   target.id = found.id;
-  const before = plan.detach ? null : await deps.services.one(clusterId, found.id);
+  const before = plan.detach ? null : await deps.services.singular(clusterId, found.id);
   // Credentials cannot be compared and may have been renewed, so the service is sent again. Sending also
   // resumes a paused update.
   const isResent = changes.length === 0 && (registryAuth !== null || found.isPaused);

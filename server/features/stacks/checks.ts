@@ -139,7 +139,7 @@ export const checkUpdateCanProgress = async (
 ): Promise<Failure | null> => {
   const { updateConfig, ports, constraints } = seenOf(spec, 'updateConfig', 'ports', 'constraints');
   if (updateConfig?.order !== 'start-first' || !ports.some(({ mode }) => mode === 'host')) return null;
-  const found = await services.one(clusterId, id);
+  const found = await services.singular(clusterId, id);
   const desired = { ...nothingGiven, updateConfig, ports, constraints } as Given;
   const failure = found && whyNeverReplaced(requireCluster(clusters, clusterId), found, desired);
   return failure && new Failure(failure.code, failure.message, 'write order: stop-first in update_config');

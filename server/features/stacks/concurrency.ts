@@ -13,7 +13,7 @@ export const withConcurrencyLimits = (deps: StacksDeps): StacksDeps & LimitedCha
   const { services } = deps;
   return {
     ...deps,
-    services: { ...services, one: (...args) => limitReads(() => services.one(...args)) },
+    services: { ...services, singular: (...args) => limitReads(() => services.singular(...args)) },
     limitChanges: createConcurrencyLimit(maxOpenCommands),
   };
 };

@@ -17,7 +17,7 @@ import { restoreStack } from './stacks.ts';
 export type UndoDeps = {
   db: Database;
   change: Pick<ChangeNode, 'readForChange' | 'reachable'>;
-  services: Pick<ReadServices, 'one'>;
+  services: Pick<ReadServices, 'singular'>;
 };
 
 const maxEvents = 200;

@@ -49,7 +49,7 @@ const isPreviousSpec = (service: Service, changes: readonly Change[]): boolean =
 
 export const restoreService = async (
   { id, name, clusterId, changes, operations }: Recorded,
-  services: Pick<ReadServices, 'one'>,
+  services: Pick<ReadServices, 'singular'>,
   describe: Describe,
   changedSince: (id: string, after: Date) => Promise<boolean>,
 ): Promise<Restoring> => {
@@ -59,7 +59,7 @@ export const restoreService = async (
     return leave(`${name} was removed, and its specification is not stored: create it again`);
   if (first === 'createService')
     return leave(`${name} was created: to remove it, run skep service rm ${name}`);
-  const service = (await services.one(clusterId, id))?.service;
+  const service = (await services.singular(clusterId, id))?.service;
   if (!service) return leave(`${name} is no longer a service of the cluster`);
   const after = operations.at(-1)?.endedAt ?? new Date(0);
   const common = { kind: 'SERVICE' as const, things: [{ id, name }] };

@@ -36,7 +36,7 @@ export const createFindNodes = ({
     return `${id} (${[...facts, status.address].filter(Boolean).join(', ')})`;
   };
 
-  const one = (
+  const singular = (
     ref: string,
     clusterId: string | null,
     requester: Requester,
@@ -83,7 +83,7 @@ export const createFindNodes = ({
   };
   return {
     /** @throws Failure NOT_FOUND, AMBIGUOUS_REFERENCE (with the candidates in the caller's scope) */
-    one,
+    singular,
     /** All of one cluster, each once, in the order asked. @throws Failure as `one`, BAD_USER_INPUT for several clusters. */
     all: (
       refs: readonly string[],
@@ -91,7 +91,7 @@ export const createFindNodes = ({
       requester: Requester,
       options?: { allowPrefix?: boolean },
     ): { cluster: Cluster; nodes: ObservedNode[] } => {
-      const found = refs.map((ref) => one(ref, clusterId, requester, options));
+      const found = refs.map((ref) => singular(ref, clusterId, requester, options));
       const [first] = found;
       if (!first) throw new Failure('BAD_USER_INPUT', 'input.nodes is empty', 'name at least one node');
       if (found.some(({ cluster }) => cluster.id !== first.cluster.id))

@@ -22,10 +22,10 @@ const fields = z.object({
 });
 
 export const createKeptAction = (deps: ObjectDeps, kind: KeptKind) => {
-  const { one, most } = keptKinds[kind];
+  const { singular, most } = keptKinds[kind];
   return defineAction({
-    name: `create${one.charAt(0).toUpperCase()}${one.slice(1)}`,
-    permission: `${one}:write`,
+    name: `create${singular.charAt(0).toUpperCase()}${singular.slice(1)}`,
+    permission: `${singular}:write`,
     input: withValue(fields, most),
     secrets: ['value'],
     namedTargets: ({ name }) => [{ kind, name }],
@@ -35,7 +35,7 @@ export const createKeptAction = (deps: ObjectDeps, kind: KeptKind) => {
         clusterId: cluster,
         plan: { cluster, name, labels, driver, templateDriver },
         targets: [{ kind, id: null, name }],
-        locks: [`${one}:${cluster}:${name}`],
+        locks: [`${singular}:${cluster}:${name}`],
       };
     },
     isReachable: ({ cluster }) => canQueryManager(deps, cluster),
@@ -45,7 +45,7 @@ export const createKeptAction = (deps: ObjectDeps, kind: KeptKind) => {
       if (kept.some((each) => each.name === name))
         throw new Failure(
           'NAME_TAKEN',
-          `the name ${name} is taken by another ${one}`,
+          `the name ${name} is taken by another ${singular}`,
           'choose another name; a value cannot be changed',
         );
     },

@@ -28,7 +28,7 @@ const observe = async (
   { cluster, name, labels }: Making,
   id: string | null,
 ): Promise<Kept> => {
-  const { one, all } = keptKinds[kind];
+  const { singular, all } = keptKinds[kind];
   const seen = await waitUntilObserved(
     run,
     async () =>
@@ -38,7 +38,7 @@ const observe = async (
     () =>
       new Failure(
         id === null ? 'OUTCOME_UNKNOWN' : 'NOT_OBSERVED',
-        `the ${one} did not appear in time`,
+        `the ${singular} did not appear in time`,
         `list ${all}, then decide`,
       ),
   );
@@ -74,7 +74,7 @@ const send = async (
   } catch (error) {
     if (value === undefined && error instanceof Failure && error.code === 'INVALID_ARGUMENT')
       throw interrupted(
-        `the server restarted before it created the ${keptKinds[kind].one}, and does not store the value`,
+        `the server restarted before it created the ${keptKinds[kind].singular}, and does not store the value`,
       );
     throw error;
   }

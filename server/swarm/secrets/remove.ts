@@ -26,7 +26,7 @@ export const dropKept = async (
   cluster: string,
   id: string,
 ): Promise<void> => {
-  const { one, all } = keptKinds[kind];
+  const { singular, all } = keptKinds[kind];
   const body: CommandBody =
     kind === 'SECRET' ? { kind: 'RemoveSecret', secret: id } : { kind: 'RemoveConfig', config: id };
   await run.step('remove', id, (tell) =>
@@ -36,18 +36,18 @@ export const dropKept = async (
     await waitUntilObserved(
       run,
       async () => !(await readKept(deps, kind, cluster, true)).kept.some((each) => each.id === id),
-      () => new Failure('OUTCOME_UNKNOWN', `the ${one} still exists`, `list ${all}, then decide`),
+      () => new Failure('OUTCOME_UNKNOWN', `the ${singular} still exists`, `list ${all}, then decide`),
     );
     run.changed(id, [{ path: 'listed', old: true, new: false }]);
   });
 };
 
 export const removeKeptAction = (deps: ObjectDeps, kind: KeptKind) => {
-  const { one, all } = keptKinds[kind];
-  const refOf = (input: Input): string => input[one] ?? '';
+  const { singular, all } = keptKinds[kind];
+  const refOf = (input: Input): string => input[singular] ?? '';
   return defineAction({
-    name: `remove${one.charAt(0).toUpperCase()}${one.slice(1)}`,
-    permission: `${one}:write`,
+    name: `remove${singular.charAt(0).toUpperCase()}${singular.slice(1)}`,
+    permission: `${singular}:write`,
     input: inputs[kind] as z.ZodType<Input>,
     namedTargets: (input) => [{ kind, name: refOf(input) }],
     resolve: async (input, requester) => {
@@ -58,7 +58,7 @@ export const removeKeptAction = (deps: ObjectDeps, kind: KeptKind) => {
         clusterId: cluster,
         plan: { cluster, id, name },
         targets: [{ kind, id, name }],
-        locks: [`${one}:${cluster}:${name}`],
+        locks: [`${singular}:${cluster}:${name}`],
       };
     },
     isReachable: ({ cluster }) => canQueryManager(deps, cluster),
@@ -66,12 +66,12 @@ export const removeKeptAction = (deps: ObjectDeps, kind: KeptKind) => {
       getWritableCluster(deps, cluster);
       const { kept, services } = await readKept(deps, kind, cluster);
       if (!kept.some((each) => each.id === id))
-        throw new Failure('NOT_FOUND', `${one} ${name} no longer exists`, `list ${all}`);
+        throw new Failure('NOT_FOUND', `${singular} ${name} no longer exists`, `list ${all}`);
       const users = usersOf(services, id);
       if (users.length > 0)
         throw new Failure(
           'IN_USE',
-          `${one} ${name} is in use by ${listServiceNames(deps, operation, users)}`,
+          `${singular} ${name} is in use by ${listServiceNames(deps, operation, users)}`,
           'remove it from these services, or remove the services',
         );
     },

@@ -10,8 +10,8 @@ import { type ManagerDeps, queryManager } from '../clusters/managers/query-manag
  * 1,000 kB). swarmkit manager/controlapi/secret.go and config.go.
  */
 export const keptKinds = {
-  SECRET: { one: 'secret', all: 'secrets', most: 511_999, read: 'ReadSecrets' },
-  CONFIG: { one: 'config', all: 'configs', most: 1_023_999, read: 'ReadConfigs' },
+  SECRET: { singular: 'secret', all: 'secrets', most: 511_999, read: 'ReadSecrets' },
+  CONFIG: { singular: 'config', all: 'configs', most: 1_023_999, read: 'ReadConfigs' },
 } as const;
 export type KeptKind = keyof typeof keptKinds;
 
@@ -50,6 +50,6 @@ export const usersOf = (services: readonly UsingService[], id: string): UsingSer
 export const findKept = (kind: KeptKind, all: readonly Kept[], ref: string): Kept => {
   const found = all.find(({ id }) => id === ref) ?? all.find(({ name }) => name === ref);
   if (!found)
-    throw new Failure('NOT_FOUND', `no ${keptKinds[kind].one} ${ref}`, `list ${keptKinds[kind].all}`);
+    throw new Failure('NOT_FOUND', `no ${keptKinds[kind].singular} ${ref}`, `list ${keptKinds[kind].all}`);
   return found;
 };

@@ -61,9 +61,9 @@ const chosen = (
 };
 
 export const rotateKeptAction = (deps: ServicesDeps, kind: KeptKind) => {
-  const { one, all, most } = keptKinds[kind];
-  const name = `rotate${one.charAt(0).toUpperCase()}${one.slice(1)}`;
-  const refOf = (input: Input): string => input[one] ?? '';
+  const { singular, all, most } = keptKinds[kind];
+  const name = `rotate${singular.charAt(0).toUpperCase()}${singular.slice(1)}`;
+  const refOf = (input: Input): string => input[singular] ?? '';
 
   const validate = async (plan: RotationPlan, operation: Operation): Promise<ValidationResult> => {
     const namesOf = (services: readonly { name: string }[]): string =>
@@ -73,8 +73,8 @@ export const rotateKeptAction = (deps: ServicesDeps, kind: KeptKind) => {
     findSuitableManagers(deps.managers, cluster, [createCommands[kind]]);
     const { kept, services: using } = await readKept(deps, kind, clusterId);
     if (!kept.some(({ id }) => id === old.id))
-      throw new Failure('NOT_FOUND', `${one} ${old.name} no longer exists`, `list ${all}`);
-    if (kept.some((each) => each.name === plan.name)) throw nameTaken(plan.name, one);
+      throw new Failure('NOT_FOUND', `${singular} ${old.name} no longer exists`, `list ${all}`);
+    if (kept.some((each) => each.name === plan.name)) throw nameTaken(plan.name, singular);
     const moved = new Set(plan.services.map(({ id }) => id));
     const staying = usersOf(using, old.id).filter(({ id }) => !moved.has(id));
     if (removeOld && staying.length > 0)
@@ -88,7 +88,7 @@ export const rotateKeptAction = (deps: ServicesDeps, kind: KeptKind) => {
     if (other.length > 0)
       throw new Failure(
         'INVALID_ARGUMENT',
-        `${namesOf(other)} uses a ${one} in another way than as a file`,
+        `${namesOf(other)} uses a ${singular} in another way than as a file`,
         'leave it out, and update it with Docker’s CLI',
       );
     const reaching = services.filter(({ privileged }) => privileged.length > 0);
@@ -118,7 +118,7 @@ export const rotateKeptAction = (deps: ServicesDeps, kind: KeptKind) => {
 
   return defineAction({
     name,
-    permission: `${one}:write`,
+    permission: `${singular}:write`,
     input: withValue(inputs[kind] as typeof inputs.SECRET, most),
     secrets: ['value'],
     namedTargets: (input) => [{ kind, name: refOf(input) }],
@@ -158,7 +158,7 @@ export const rotateKeptAction = (deps: ServicesDeps, kind: KeptKind) => {
           ...(input.removeOld ? [{ kind, id: old.id, name: old.name }] : []),
         ],
         locks: [
-          ...new Set([old.name, newName].map((each) => `${one}:${clusterId}:${each}`)),
+          ...new Set([old.name, newName].map((each) => `${singular}:${clusterId}:${each}`)),
           ...moved.map(({ id }) => lockOf(id)),
         ],
       };

@@ -85,7 +85,7 @@ const whyNoNetworks = async (deps: ManagerDeps, { clusterId, given: { networks }
 };
 
 const whyNoFiles = async (deps: ManagerDeps, { clusterId, given: wanted }: Wanted, kind: KeptKind) => {
-  const { one, all } = keptKinds[kind];
+  const { singular, all } = keptKinds[kind];
   const files = wanted[all];
   if (!files || files.length === 0) return null;
   const same = findDuplicate(files.map(({ ref, fileName }) => fileName ?? ref));
@@ -93,7 +93,7 @@ const whyNoFiles = async (deps: ManagerDeps, { clusterId, given: wanted }: Wante
   const read = await readKept(deps, kind, clusterId).catch(ignoreFailure);
   const missing =
     read && files.find(({ ref }) => !read.kept.some(({ id, name }) => ref === id || ref === name));
-  return missing ? `the cluster has no ${one} ${missing.ref}; see: skep ${one} ls` : null;
+  return missing ? `the cluster has no ${singular} ${missing.ref}; see: skep ${singular} ls` : null;
 };
 
 /** @returns null: the managers take it, as far as is known. */

@@ -331,14 +331,14 @@ const onSimulated: readonly Fault[] = [
     })),
   ),
   fault('events lost', 2, async (arena) => {
-    for (const { host } of arena.system.members) arena.simulated(host)?.loseEvents(true);
+    for (const { host } of arena.system.members) arena.simulated(host)?.dropEvents(true);
     await delay(someMs(arena, 1_000, 5_000));
-    for (const { host } of arena.system.members) arena.simulated(host)?.loseEvents(false);
+    for (const { host } of arena.system.members) arena.simulated(host)?.dropEvents(false);
   }),
   fault('event storm', 1, async (arena) => {
     const engine = arena.simulated(memberOf(arena).host);
     for (let turn = 0; turn < 10; turn += 1) {
-      engine?.stormEvents(2_000);
+      engine?.emitEventStorm(2_000);
       await delay(100);
     }
   }),

@@ -23,7 +23,7 @@ afterAll(() => system?.stop());
 it('a queued demotion of the manager that is the last one by its turn is refused, and waits for no other agent', async () => {
   const [stays, goes] = system.members.map(({ host }) => host.hostname);
   const engine = at(system.machines.world?.engines() ?? [], 1);
-  engine.putOffDemotions(60_000);
+  engine.delayDemotions(60_000);
   const { id: first } = await startOperation(system.graphql, 'demoteNodes', {
     cluster,
     nodes: [goes],
@@ -52,7 +52,7 @@ it('a queued demotion of the manager that is the last one by its turn is refused
   await system.server.kill9();
   await patient;
   await system.server.start();
-  engine.putOffDemotions(0);
+  engine.delayDemotions(0);
   expect(await waitForOperation(system.graphql, first, 60_000)).toMatchObject({
     state: 'SUCCEEDED',
     failure: null,

@@ -17,8 +17,8 @@ import { type System, startSystem } from '../../support/system.ts';
 import { until } from '../../support/until.ts';
 
 const kinds = [
-  { one: 'secret', all: 'secrets', list: 'Secrets', nameOf: 'SecretName', rotate: 'rotateSecret' },
-  { one: 'config', all: 'configs', list: 'Configs', nameOf: 'ConfigName', rotate: 'rotateConfig' },
+  { singular: 'secret', all: 'secrets', list: 'Secrets', nameOf: 'SecretName', rotate: 'rotateSecret' },
+  { singular: 'config', all: 'configs', list: 'Configs', nameOf: 'ConfigName', rotate: 'rotateConfig' },
 ] as const;
 
 const afterFirstService = ['the first service was changed', 'command.beforeResult@2'];
@@ -156,9 +156,9 @@ describe(`a server that is killed while it changes services, on ${enginesLabel}`
     );
   });
 
-  describe.each(kinds)('$rotate', ({ one, all, list, nameOf, rotate }) => {
-    const old = `${one}-pass`;
-    const value = `hush-hush-${one}-value`;
+  describe.each(kinds)('$rotate', ({ singular, all, list, nameOf, rotate }) => {
+    const old = `${singular}-pass`;
+    const value = `hush-hush-${singular}-value`;
     let ids: string[];
     let current = old;
 
@@ -166,12 +166,14 @@ describe(`a server that is killed while it changes services, on ${enginesLabel}`
       const create = rotate.replace('rotate', 'create');
       expect(await perform(create, { name: old, value })).toMatchObject({ state: 'SUCCEEDED' });
       const files = { [all]: [{ ref: old, fileName: '/etc/pass' }] };
-      ids = [await make(`a${one}`, files), await make(`b${one}`, files)];
+      ids = [await make(`a${singular}`, files), await make(`b${singular}`, files)];
     });
 
     const used = async (): Promise<string[]> =>
-      Promise.all([`a${one}`, `b${one}`].map(async (name) => (await container(name))[list][0][nameOf]));
-    const asked = () => ({ cluster, [one]: current, value });
+      Promise.all(
+        [`a${singular}`, `b${singular}`].map(async (name) => (await container(name))[list][0][nameOf]),
+      );
+    const asked = () => ({ cluster, [singular]: current, value });
 
     it('killed before the new one was sent: nothing is done, and it has to be asked again', async () => {
       const operation = await runKilledAtFailpoint(system, env, 'command.beforeSend', rotate, asked());
@@ -181,7 +183,7 @@ describe(`a server that is killed while it changes services, on ${enginesLabel}`
       expect((await api.get(`/${all}`)).map(({ Spec }: any) => Spec.Name)).toEqual([old]);
     });
 
-    it.each(one === 'secret' ? placesOfRotation : [afterFirstService])(
+    it.each(singular === 'secret' ? placesOfRotation : [afterFirstService])(
       'killed when %s: it goes on',
       async (_, place) => {
         const counts = ids.map((id) => updates(id).length);

@@ -22,9 +22,9 @@ describeContract('secrets and configs', (lab) => {
   });
 
   test.each([
-    { kind: 'secrets', one: 'secret', most: 512_000, tells: false },
-    { kind: 'configs', one: 'config', most: 1_024_000, tells: true },
-  ])('$kind', async ({ kind, one, most, tells }) => {
+    { kind: 'secrets', singular: 'secret', most: 512_000, tells: false },
+    { kind: 'configs', singular: 'config', most: 1_024_000, tells: true },
+  ])('$kind', async ({ kind, singular, most, tells }) => {
     const { api } = lab.member(1);
     const create = (body: object) => api.call('POST', `/${kind}/create`, body);
     const made = await create({ Name: 'kept', Data: base64(5), Labels: { team: 'web' } });
@@ -32,7 +32,7 @@ describeContract('secrets and configs', (lab) => {
     const { ID } = z.object({ ID: z.string() }).parse(JSON.parse(made.text));
     expect(await create({ Name: 'kept', Data: base64(5) })).toMatchObject({
       status: 409,
-      message: `rpc error: code = AlreadyExists desc = ${one} kept already exists`,
+      message: `rpc error: code = AlreadyExists desc = ${singular} kept already exists`,
     });
     for (const name of ['two words', 'x'.repeat(65), '-a'])
       expect(await create({ Name: name, Data: base64(5) })).toMatchObject({
@@ -42,7 +42,7 @@ describeContract('secrets and configs', (lab) => {
     for (const size of [0, most])
       expect(await create({ Name: 'size', Data: base64(size) })).toMatchObject({
         status: 400,
-        message: `rpc error: code = InvalidArgument desc = ${one} data must be larger than 0 and less than ${most} bytes`,
+        message: `rpc error: code = InvalidArgument desc = ${singular} data must be larger than 0 and less than ${most} bytes`,
       });
     expect((await create({ Name: 'size', Data: base64(most - 1) })).status).toBe(201);
     const list = keptShape.array().parse(JSON.parse((await api.call('GET', `/${kind}`)).text));
@@ -54,7 +54,7 @@ describeContract('secrets and configs', (lab) => {
     }
     expect(await api.call('GET', `/${kind}/nosuch`)).toMatchObject({
       status: 404,
-      message: `${one} nosuch not found`,
+      message: `${singular} nosuch not found`,
     });
     expect(kept?.Spec.Data).toBe(tells ? base64(5) : undefined);
     const version = JSON.parse((await api.call('GET', `/${kind}/${ID}`)).text).Version.Index;
@@ -83,20 +83,20 @@ describeContract('secrets and configs', (lab) => {
         ? { Secrets: [{ ...reference, SecretID: ID, SecretName: 'kept' }] }
         : { Configs: [{ ...reference, ConfigID: ID, ConfigName: 'kept' }] };
     const service = await api.call('POST', '/services/create', {
-      Name: `uses${one}`,
+      Name: `uses${singular}`,
       TaskTemplate: { ContainerSpec: { Image: 'bb:1', ...used } },
       Mode: { Replicated: { Replicas: 0 } },
     });
     expect(service.status).toBe(201);
     expect(await api.call('DELETE', `/${kind}/${ID}`)).toMatchObject({
       status: 400,
-      message: `rpc error: code = InvalidArgument desc = ${one} 'kept' is in use by the following service: uses${one}`,
+      message: `rpc error: code = InvalidArgument desc = ${singular} 'kept' is in use by the following service: uses${singular}`,
     });
-    expect((await api.call('DELETE', `/services/uses${one}`)).status).toBe(200);
+    expect((await api.call('DELETE', `/services/uses${singular}`)).status).toBe(200);
     expect((await api.call('DELETE', `/${kind}/${ID}`)).status).toBe(204);
     expect(await api.call('DELETE', `/${kind}/${ID}`)).toMatchObject({
       status: 404,
-      message: `${one} ${ID} not found`,
+      message: `${singular} ${ID} not found`,
     });
   });
 });

@@ -267,7 +267,7 @@ describe(`what a key for one cluster sees (${enginesLabel})`, () => {
         o: cursorOf('operations'),
         a: cursorOf('auditLog'),
         c: [theirs],
-        one: theirs,
+        singular: theirs,
       },
     );
     expect(found(beyond)).toEqual([]);

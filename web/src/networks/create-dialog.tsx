@@ -65,7 +65,7 @@ export const CreateNetworkDialog = ({ cluster, onClose }: { cluster: string; onC
         <summary>Subnets</summary>
         <RowsField
           label="Default: from the address pool of the swarm"
-          one="subnet"
+          singular="subnet"
           rows={subnets}
           blank={{ subnet: '', gateway: '', ipRange: '' }}
           onChange={setSubnets}

@@ -97,7 +97,7 @@ export const CreateSecretOrConfigDialog = ({
         <summary>Labels</summary>
         <RowsField
           label="Labels, which are not secret"
-          one="label"
+          singular="label"
           rows={labels}
           blank={{ key: '', value: '' }}
           onChange={setLabels}

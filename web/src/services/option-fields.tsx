@@ -67,7 +67,13 @@ const EnvFields = ({
   env: readonly EnvVariable[];
   onChange: (env: EnvVariable[]) => void;
 }) => (
-  <RowsField label="Variables" one="variable" rows={env} blank={{ name: '', value: '' }} onChange={onChange}>
+  <RowsField
+    label="Variables"
+    singular="variable"
+    rows={env}
+    blank={{ name: '', value: '' }}
+    onChange={onChange}
+  >
     {({ name, value }, change) => (
       <>
         <input

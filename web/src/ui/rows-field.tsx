@@ -6,7 +6,7 @@ import { Button } from './button.tsx';
 /** @param blank what a new row begins as; its `id` is set here */
 export const RowsField = <Row extends { id: number }>({
   label,
-  one,
+  singular,
   rows,
   blank,
   onChange,
@@ -14,7 +14,7 @@ export const RowsField = <Row extends { id: number }>({
 }: {
   label: string;
   /** Of one row: `subnet`. */
-  one: string;
+  singular: string;
   rows: readonly Row[];
   blank: Omit<Row, 'id'>;
   onChange: (rows: Row[]) => void;
@@ -30,7 +30,7 @@ export const RowsField = <Row extends { id: number }>({
         <Button
           look="bare"
           icon="close"
-          label={`Remove ${one} ${index + 1}`}
+          label={`Remove ${singular} ${index + 1}`}
           onClick={() => onChange(rows.filter(({ id }) => id !== row.id))}
         />
       </div>
@@ -43,7 +43,7 @@ export const RowsField = <Row extends { id: number }>({
           onChange([...rows, { ...blank, id: Math.max(-1, ...rows.map(({ id }) => id)) + 1 } as Row])
         }
       >
-        Add {one}
+        Add {singular}
       </Button>
     </div>
   </fieldset>

@@ -66,7 +66,7 @@ it('an expired certificate: the list says so, a join says to leave, and leaving 
 
 it('an engine with live-restore joins no swarm: preflight, init and join say so with the setting', async () => {
   const setting = 'live-restore';
-  engine(2).setUp(setting);
+  engine(2).setDaemonSetting(setting);
   await until(async () => (await swarmOf(2)).error?.includes(setting), 'the agent reports it');
   const { payload } = await perform('preflight', { hosts: [{ host: member(2).hostId }] });
   expect(payload.readiness).toMatchObject({ ready: false });
@@ -85,7 +85,7 @@ it('an engine with live-restore joins no swarm: preflight, init and join say so 
     expect(refused).toMatchObject({ state: 'REFUSED', failure: { code: 'ENGINE_UNSUPPORTED' } });
     expect(refused.failure.message).toContain(setting);
   }
-  engine(2).setUp(undefined);
+  engine(2).setDaemonSetting(undefined);
   await until(async () => (await swarmOf(2)).error === null, 'it is taken out');
 });
 
@@ -177,7 +177,7 @@ it('an engine with nftables gets a warning, and decides itself whether it takes 
   const added = engine((system.machines.world?.engines().length ?? 0) - 1);
   const hosts = [{ host: hostId }];
   const warning = expect.objectContaining({ code: 'FIREWALL_NFTABLES' });
-  added.setUp('nftables');
+  added.setDaemonSetting('nftables');
   const readiness = await until(async () => {
     const { payload } = await perform('preflight', { hosts });
     return JSON.stringify(payload?.readiness ?? null).includes('nftables') && payload.readiness;
@@ -191,7 +191,7 @@ it('an engine with nftables gets a warning, and decides itself whether it takes 
     expect(refused.warnings).toContainEqual(warning);
   }
 
-  added.setUp('swarm-nftables');
+  added.setDaemonSetting('swarm-nftables');
   expect(await perform('initCluster', { host: hostId, name: 'second' })).toMatchObject({
     state: 'SUCCEEDED',
   });

@@ -33,7 +33,7 @@ describe('a promotion without the manager that its host joined by, on SIMULATED 
 
   it('is refused before the node is Down, and a demotion warns of it', async () => {
     const { address } = at(system.members, 0).host;
-    at(system.machines.world?.engines() ?? [], 1).knowOneWayIn(address);
+    at(system.machines.world?.engines() ?? [], 1).restrictRaftJoinTo(address);
     const first = await act('demoteNodes', 0);
     expect(first).toMatchObject({ state: 'SUCCEEDED' });
     const warned = first.warnings.find(({ code }: { code: string }) => code === 'OTHERS_JOINED_BY_IT');

@@ -184,7 +184,7 @@ describe('steps of role changes, on SIMULATED engines', () => {
 
   it('a demotion that is put off for longer than anybody waits ends as DEMOTION_PUT_OFF, and can be taken back', async () => {
     expect(await promote(3)).toMatchObject({ state: 'SUCCEEDED' });
-    simulated(3).putOffDemotions(3_600_000);
+    simulated(3).delayDemotions(3_600_000);
     const { id } = await demote([3], override);
     expect((await told(id, 'observe', 'Docker delays the demotion')).state).toBe('RUNNING');
     const done = await waitForOperation(system.graphql, id);
@@ -192,7 +192,7 @@ describe('steps of role changes, on SIMULATED engines', () => {
     // While it hangs it counts as gone, too: without it and that one none but 0 would be left, and without both of them nobody.
     const all = await perform('demoteNodes', { nodes: [name(0), name(second)], cluster, ...override });
     expect(all).toMatchObject({ state: 'REFUSED', failure: { code: 'LAST_MANAGER' } });
-    simulated(3).putOffDemotions(0);
+    simulated(3).delayDemotions(0);
     expect(await promote(3)).toMatchObject({ state: 'SUCCEEDED' });
     expect(await reachability(0, 3)).toBe('reachable');
   });

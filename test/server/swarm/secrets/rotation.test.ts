@@ -9,12 +9,19 @@ import { type Member, type System, startSystem } from '../../../support/system.t
 import { until } from '../../../support/until.ts';
 
 const kinds = [
-  { one: 'secret', all: 'secrets', list: 'Secrets', kind: 'SECRET', path: '/run/secrets/pw', file: 'pw' },
-  { one: 'config', all: 'configs', list: 'Configs', kind: 'CONFIG', path: '/etc/pw', file: '/etc/pw' },
+  {
+    singular: 'secret',
+    all: 'secrets',
+    list: 'Secrets',
+    kind: 'SECRET',
+    path: '/run/secrets/pw',
+    file: 'pw',
+  },
+  { singular: 'config', all: 'configs', list: 'Configs', kind: 'CONFIG', path: '/etc/pw', file: '/etc/pw' },
 ] as const;
 type Kind = (typeof kinds)[number];
-const mutationOf = (verb: string, { one }: Kind): string =>
-  `${verb}${one.charAt(0).toUpperCase()}${one.slice(1)}`;
+const mutationOf = (verb: string, { singular }: Kind): string =>
+  `${verb}${singular.charAt(0).toUpperCase()}${singular.slice(1)}`;
 
 describe(`rotation, on ${enginesLabel}`, () => {
   let system: System;
@@ -94,21 +101,24 @@ describe(`rotation, on ${enginesLabel}`, () => {
   };
 
   describe.each(kinds)('of a $one', (kind) => {
-    const { one } = kind;
+    const { singular } = kind;
     const rotate = mutationOf('rotate', kind);
     const input = { value: 'second' };
 
     it('is refused where it could not end, or the caller may not', async () => {
-      const old = await make(kind, `${one}.r`, { [`user${one}`]: {}, [`other${one}`]: { [kind.all]: null } });
-      const asked = { cluster, [one]: `${one}.r`, ...input };
-      const half = await keyOf('VIEWER', [`${one}:write`]);
+      const old = await make(kind, `${singular}.r`, {
+        [`user${singular}`]: {},
+        [`other${singular}`]: { [kind.all]: null },
+      });
+      const asked = { cluster, [singular]: `${singular}.r`, ...input };
+      const half = await keyOf('VIEWER', [`${singular}:write`]);
       for (const dryRun of [true, false]) {
         for (const [more, code, words] of [
-          [{ [one]: 'nosuch' }, 'NOT_FOUND', 'nosuch'],
-          [{ name: `${one}.r` }, 'NAME_TAKEN', `${one}.r`],
+          [{ [singular]: 'nosuch' }, 'NOT_FOUND', 'nosuch'],
+          [{ name: `${singular}.r` }, 'NAME_TAKEN', `${singular}.r`],
           [{ services: ['nosuch'] }, 'NOT_FOUND', 'nosuch'],
-          [{ services: [`other${one}`] }, 'INVALID_ARGUMENT', `other${one} does not use`],
-          [{ services: [], removeOld: true }, 'IN_USE', `user${one}`],
+          [{ services: [`other${singular}`] }, 'INVALID_ARGUMENT', `other${singular} does not use`],
+          [{ services: [], removeOld: true }, 'IN_USE', `user${singular}`],
         ] as const) {
           const refused = await perform(rotate, { ...asked, dryRun, ...more });
           expect(refused).toMatchObject({ state: 'REFUSED', failure: { code } });
@@ -121,38 +131,40 @@ describe(`rotation, on ${enginesLabel}`, () => {
       }
       const long = 'x'.repeat(63);
       await perform(mutationOf('create', kind), { cluster, name: long, value: 'v' });
-      expect(await perform.error(rotate, { ...asked, [one]: long })).toMatchObject({
+      expect(await perform.error(rotate, { ...asked, [singular]: long })).toMatchObject({
         code: 'BAD_USER_INPUT',
         message: expect.stringContaining('longer than 64'),
       });
       expect(await perform.error(rotate, { ...asked, value: '' })).toMatchObject({ code: 'BAD_USER_INPUT' });
-      expect(await listed(kind, `${one}.r`)).toMatchObject([{ id: old, services: [{ name: `user${one}` }] }]);
-      await removeAll(`user${one}`, `other${one}`);
+      expect(await listed(kind, `${singular}.r`)).toMatchObject([
+        { id: old, services: [{ name: `user${singular}` }] },
+      ]);
+      await removeAll(`user${singular}`, `other${singular}`);
     });
 
     it('moves all that use it over, one after the other, and removes the old one if asked', async () => {
-      const name = `${one}-password`;
-      const old = await make(kind, name, { [`b${one}`]: {}, [`a${one}`]: {} });
-      const asked = { cluster, [one]: name, ...input, removeOld: true };
+      const name = `${singular}-password`;
+      const old = await make(kind, name, { [`b${singular}`]: {}, [`a${singular}`]: {} });
+      const asked = { cluster, [singular]: name, ...input, removeOld: true };
       const shown = await perform(rotate, { ...asked, dryRun: true });
       expect(shown.targets.map((target: any) => target.name)).toEqual([
         `${name}-v2`,
-        `a${one}`,
-        `b${one}`,
+        `a${singular}`,
+        `b${singular}`,
         name,
       ]);
       const done = await perform(rotate, { ...asked, waitSeconds: 100 });
       expect(done).toMatchObject({ state: 'SUCCEEDED', failure: null, warnings: [] });
       expect(done.targets).toMatchObject([
         { kind: kind.kind, name: `${name}-v2`, state: 'SUCCEEDED' },
-        { kind: 'SERVICE', name: `a${one}`, state: 'SUCCEEDED' },
-        { kind: 'SERVICE', name: `b${one}`, state: 'SUCCEEDED' },
+        { kind: 'SERVICE', name: `a${singular}`, state: 'SUCCEEDED' },
+        { kind: 'SERVICE', name: `b${singular}`, state: 'SUCCEEDED' },
         { kind: kind.kind, id: old, name, state: 'SUCCEEDED' },
       ]);
       const [made] = done.targets;
       const File = { Name: kind.file, UID: '7', GID: '8', Mode: 0o440 };
-      const word = kind.one === 'secret' ? 'Secret' : 'Config';
-      for (const service of [`a${one}`, `b${one}`])
+      const word = kind.singular === 'secret' ? 'Secret' : 'Config';
+      for (const service of [`a${singular}`, `b${singular}`])
         expect(await filesOf(service, kind)).toEqual([
           { File, [`${word}ID`]: made.id, [`${word}Name`]: `${name}-v2` },
         ]);
@@ -168,50 +180,50 @@ describe(`rotation, on ${enginesLabel}`, () => {
             { key: 'skep.rotation-of', value: name },
           ]),
           services: [
-            { name: `a${one}`, files: [kind.file] },
-            { name: `b${one}`, files: [kind.file] },
+            { name: `a${singular}`, files: [kind.file] },
+            { name: `b${singular}`, files: [kind.file] },
           ],
         },
       ]);
-      if (engines.kind === 'real') expect(await reads(`a${one}`, kind.path)).toBe('second');
+      if (engines.kind === 'real') expect(await reads(`a${singular}`, kind.path)).toBe('second');
     });
 
     it('moves only those that are named, says who stays, and counts the version up', async () => {
-      const name = `${one}-password-v2`;
+      const name = `${singular}-password-v2`;
       const shown = await perform(rotate, {
         cluster,
-        [one]: name,
+        [singular]: name,
         value: 'third',
-        services: [`b${one}`],
+        services: [`b${singular}`],
       });
       expect(shown).toMatchObject({
         state: 'SUCCEEDED',
-        warnings: [{ code: 'STILL_USED', message: expect.stringContaining(`a${one}`) }],
-        targets: [{ name: `${one}-password-v3` }, { name: `b${one}` }],
+        warnings: [{ code: 'STILL_USED', message: expect.stringContaining(`a${singular}`) }],
+        targets: [{ name: `${singular}-password-v3` }, { name: `b${singular}` }],
       });
-      expect(await listed(kind, `${one}-password`)).toMatchObject([
-        { name, services: [{ name: `a${one}` }] },
-        { name: `${one}-password-v3`, rotationOf: name, services: [{ name: `b${one}` }] },
+      expect(await listed(kind, `${singular}-password`)).toMatchObject([
+        { name, services: [{ name: `a${singular}` }] },
+        { name: `${singular}-password-v3`, rotationOf: name, services: [{ name: `b${singular}` }] },
       ]);
       if (engines.kind === 'real')
-        expect([await reads(`a${one}`, kind.path), await reads(`b${one}`, kind.path)]).toEqual([
+        expect([await reads(`a${singular}`, kind.path), await reads(`b${singular}`, kind.path)]).toEqual([
           'second',
           'third',
         ]);
-      await removeAll(`a${one}`, `b${one}`);
+      await removeAll(`a${singular}`, `b${singular}`);
     });
 
     it('stops at a service that does not bear the new value, which has the old one again', async () => {
-      const name = `${one}.spoilt`;
+      const name = `${singular}.spoilt`;
       const command = ['sh', '-c', `grep -q spoilt ${kind.path} && exit 1; ${gracefulCommand[2]}`];
       const old = await make(kind, name, {
-        [`one${one}`]: {},
-        [`two${one}`]: { command },
-        [`xyz${one}`]: {},
+        [`one${singular}`]: {},
+        [`two${singular}`]: { command },
+        [`xyz${singular}`]: {},
       });
       const failed = await perform(rotate, {
         cluster,
-        [one]: old,
+        [singular]: old,
         value: 'spoilt',
         removeOld: true,
         waitSeconds: 100,
@@ -219,27 +231,27 @@ describe(`rotation, on ${enginesLabel}`, () => {
       expect(failed).toMatchObject({ state: 'FAILED', failure: { code: 'PARTIAL' } });
       expect(failed.targets).toMatchObject([
         { name: `${name}-v2`, state: 'SUCCEEDED' },
-        { name: `one${one}`, state: 'SUCCEEDED' },
-        { name: `two${one}`, state: 'FAILED', failure: { code: 'ROLLED_BACK' } },
-        { name: `xyz${one}`, state: 'SKIPPED', failure: { code: 'NOT_BEGUN' } },
+        { name: `one${singular}`, state: 'SUCCEEDED' },
+        { name: `two${singular}`, state: 'FAILED', failure: { code: 'ROLLED_BACK' } },
+        { name: `xyz${singular}`, state: 'SKIPPED', failure: { code: 'NOT_BEGUN' } },
         { name, state: 'SKIPPED', failure: { code: 'NOT_BEGUN', message: expect.stringContaining('kept') } },
       ]);
       expect(failed.failure.message).toContain(
-        `${name} is used by two${one}, xyz${one}, ${name}-v2 is used by one${one}`,
+        `${name} is used by two${singular}, xyz${singular}, ${name}-v2 is used by one${singular}`,
       );
       expect(await listed(kind, name)).toMatchObject([
-        { id: old, services: [{ name: `two${one}` }, { name: `xyz${one}` }] },
-        { name: `${name}-v2`, services: [{ name: `one${one}` }] },
+        { id: old, services: [{ name: `two${singular}` }, { name: `xyz${singular}` }] },
+        { name: `${name}-v2`, services: [{ name: `one${singular}` }] },
       ]);
       if (engines.kind === 'real')
-        await until(async () => (await reads(`two${one}`, kind.path)) === 'first', 'it runs as before');
-      await removeAll(`one${one}`, `two${one}`, `xyz${one}`);
+        await until(async () => (await reads(`two${singular}`, kind.path)) === 'first', 'it runs as before');
+      await removeAll(`one${singular}`, `two${singular}`, `xyz${singular}`);
     });
 
     it('of what a privileged service uses needs the right to change it', async () => {
       const mounts = [{ type: 'BIND', source: '/srv', target: '/srv' }];
-      await make(kind, `${one}.bound`, { [`bound${one}`]: { mounts } });
-      const asked = { cluster, [one]: `${one}.bound`, ...input };
+      await make(kind, `${singular}.bound`, { [`bound${singular}`]: { mounts } });
+      const asked = { cluster, [singular]: `${singular}.bound`, ...input };
       const plain = await keyOf('ADMIN');
       expect(await plain(rotate, asked)).toMatchObject({
         state: 'REFUSED',
@@ -247,7 +259,7 @@ describe(`rotation, on ${enginesLabel}`, () => {
       });
       const may = await keyOf('ADMIN', ['service:privileged']);
       expect(await may(rotate, asked)).toMatchObject({ state: 'SUCCEEDED' });
-      await removeAll(`bound${one}`);
+      await removeAll(`bound${singular}`);
     });
   });
 });

@@ -13,12 +13,12 @@ import { readAuditRecords } from '../../../support/transcript.ts';
 import { until } from '../../../support/until.ts';
 
 const kinds = [
-  { one: 'secret', all: 'secrets', kind: 'SECRET', most: 511_999 },
-  { one: 'config', all: 'configs', kind: 'CONFIG', most: 1_023_999 },
+  { singular: 'secret', all: 'secrets', kind: 'SECRET', most: 511_999 },
+  { singular: 'config', all: 'configs', kind: 'CONFIG', most: 1_023_999 },
 ] as const;
 type Kind = (typeof kinds)[number];
-const mutationOf = (verb: string, { one }: Kind): string =>
-  `${verb}${one.charAt(0).toUpperCase()}${one.slice(1)}`;
+const mutationOf = (verb: string, { singular }: Kind): string =>
+  `${verb}${singular.charAt(0).toUpperCase()}${singular.slice(1)}`;
 
 /** Every value that was given, as text. */
 const given: string[] = [];
@@ -103,7 +103,7 @@ describe(`secrets and configs (${enginesLabel})`, () => {
         ID: done.targets[0].id,
         Spec: { Name: 'password', Labels: { team: 'web' } },
       });
-      if (kind.one === 'config') expect(Buffer.from(theirs.Spec.Data, 'base64').toString()).toBe(value);
+      if (kind.singular === 'config') expect(Buffer.from(theirs.Spec.Data, 'base64').toString()).toBe(value);
       expect(await listed(kind)).toEqual([
         {
           id: theirs.ID,
@@ -132,8 +132,10 @@ describe(`secrets and configs (${enginesLabel})`, () => {
       });
       expect(done.state).toBe('SUCCEEDED');
       const found = (await api.get(`/${kind.all}`)).find(({ Spec }: any) => Spec.Name === 'large');
-      if (kind.one === 'config') expect(found.Spec.Data).toBe(bytes.toString('base64'));
-      expect(await perform(remove, { cluster, [kind.one]: found.ID })).toMatchObject({ state: 'SUCCEEDED' });
+      if (kind.singular === 'config') expect(found.Spec.Data).toBe(bytes.toString('base64'));
+      expect(await perform(remove, { cluster, [kind.singular]: found.ID })).toMatchObject({
+        state: 'SUCCEEDED',
+      });
     });
 
     it('is not made over another of its name', async () => {
@@ -160,15 +162,15 @@ describe(`secrets and configs (${enginesLabel})`, () => {
 
     it('in use tells by whom, and is not removed before', async () => {
       const { id } = (await listed(kind, 'pass'))[0];
-      const file = { Name: kind.one === 'secret' ? 'pw' : '/etc/pw', UID: '0', GID: '0', Mode: 0o444 };
+      const file = { Name: kind.singular === 'secret' ? 'pw' : '/etc/pw', UID: '0', GID: '0', Mode: 0o444 };
       const used =
-        kind.one === 'secret'
+        kind.singular === 'secret'
           ? { Secrets: [{ SecretID: id, SecretName: 'password', File: file }] }
           : { Configs: [{ ConfigID: id, ConfigName: 'password', File: file }] };
-      const name = `uses${kind.one}`;
+      const name = `uses${kind.singular}`;
       const service = await createService(member.host, { name, container: used });
       expect((await listed(kind, 'pass'))[0].services).toEqual([{ id: service, name, files: [file.Name] }]);
-      const refused = await perform(remove, { cluster, [kind.one]: 'password' });
+      const refused = await perform(remove, { cluster, [kind.singular]: 'password' });
       expect(refused).toMatchObject({ state: 'REFUSED', failure: { code: 'IN_USE' } });
       expect(refused.failure.message).toContain(name);
       if (engines.kind === 'real') {
@@ -182,11 +184,11 @@ describe(`secrets and configs (${enginesLabel})`, () => {
             )[0],
           'its task runs',
         );
-        const path = kind.one === 'secret' ? '/run/secrets/pw' : '/etc/pw';
+        const path = kind.singular === 'secret' ? '/run/secrets/pw' : '/etc/pw';
         expect(given).toContain((await docker(member.host, 'exec', container.Id, 'cat', path)).trim());
       }
       await callDocker(member.host, 'DELETE', `/services/${service}`);
-      const done = await perform(remove, { cluster, [kind.one]: 'password' });
+      const done = await perform(remove, { cluster, [kind.singular]: 'password' });
       expect(done).toMatchObject({ state: 'SUCCEEDED', targets: [{ kind: kind.kind, id }] });
       expect((await api.get(`/${kind.all}`)).map(({ ID }: any) => ID)).not.toContain(id);
     });
