@@ -5,8 +5,8 @@ import { EventCursorDocument, ViewerDocument } from '../generated/documents.ts';
 import { Console } from './console.tsx';
 import { RequestError, request } from './live/transport.ts';
 import { claimBrowserStorage, clearBrowserStorage } from './session/browser-storage.ts';
-import { takeRefusal } from './session/provider.ts';
-import { type Refusal, signIn, takeTicket } from './session/session.ts';
+import { takeSignInError } from './session/provider.ts';
+import { type SignInError, signIn, takeTicket } from './session/session.ts';
 import type { Viewer } from './session/viewer.tsx';
 import { Errors, Loading } from './ui/notice.tsx';
 
@@ -14,19 +14,19 @@ const SignIn = lazy(() => import('./session/sign-in.tsx'));
 
 type AppState =
   | { status: 'start' }
-  | { status: 'sign-in'; refusal: Refusal | null }
+  | { status: 'sign-in'; refusal: SignInError | null }
   | { status: 'unreachable'; error: RequestError }
   | { status: 'console'; viewer: Viewer; after: string };
 
 // This runs once at page load, because React may run an effect twice and a ticket is single-use.
 const ticket = takeTicket();
-const redirectRefusal = takeRefusal();
-let firstSignIn: Promise<Refusal | null> | null =
+const redirectRefusal = takeSignInError();
+let firstSignIn: Promise<SignInError | null> | null =
   ticket === null ? redirectRefusal && Promise.resolve(redirectRefusal) : signIn({ ticket });
 
 export const App = () => {
   const [state, setState] = useState<AppState>({ status: 'start' });
-  const loadViewer = useCallback(async (refusal: Refusal | null = null): Promise<void> => {
+  const loadViewer = useCallback(async (refusal: SignInError | null = null): Promise<void> => {
     try {
       const [{ viewer }, { eventCursor: after }] = await Promise.all([
         request(ViewerDocument, {}),
@@ -46,7 +46,7 @@ export const App = () => {
     firstSignIn = null;
     void (async () => loadViewer(pendingSignIn ? await pendingSignIn : null))();
   }, [loadViewer]);
-  const showSignIn = useCallback((refusal: Refusal | null) => {
+  const showSignIn = useCallback((refusal: SignInError | null) => {
     clearBrowserStorage();
     setState({ status: 'sign-in', refusal });
   }, []);

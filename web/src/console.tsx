@@ -9,12 +9,12 @@ import { createQueryCache } from './live/reads.ts';
 import { createLiveStore } from './live/store.ts';
 import { createSocket, request } from './live/transport.ts';
 import { Routes } from './routes.tsx';
-import { type Refusal, signOut } from './session/session.ts';
+import { type SignInError, signOut } from './session/session.ts';
 import { type Viewer, ViewerProvider } from './session/viewer.tsx';
 import { DialogProvider } from './ui/dialog.tsx';
 import { Message } from './ui/message.tsx';
 
-const sessionEnded: Refusal = {
+const sessionEnded: SignInError = {
   code: 'SESSION_ENDED',
   message: 'Your session has ended. Sign in again to return to this page.',
   hint: null,
@@ -28,7 +28,7 @@ export const Console = ({
 }: {
   viewer: Viewer;
   after: string;
-  onEnd: (refusal: Refusal | null) => void;
+  onEnd: (refusal: SignInError | null) => void;
 }) => {
   const { shared, start } = useMemo(() => {
     const store = createLiveStore();

@@ -25,14 +25,14 @@ export const OneTimeResultDialog = <Result,>({
   submitLabel: string;
   permission: string;
   isReasonRequired?: boolean;
-  run: (reason: string | null) => Promise<{ shown: Result | null; failure: ApiError | null }>;
+  run: (reason: string | null) => Promise<{ result: Result | null; failure: ApiError | null }>;
   /** The form fields. Mandatory ones must have the `required` attribute. */
   children?: ReactNode;
-  renderResult: (shown: Result) => ReactNode;
+  renderResult: (result: Result) => ReactNode;
   onClose: () => void;
 }) => {
   const [reason, setReason] = useState('');
-  const [shown, setShown] = useState<Result | null>(null);
+  const [result, setResult] = useState<Result | null>(null);
   const [errors, setErrors] = useState<readonly ApiError[]>([]);
   const [isBusy, setBusy] = useState(false);
   const permissionError = usePermission()(permission);
@@ -43,7 +43,7 @@ export const OneTimeResultDialog = <Result,>({
     try {
       const response = await run(reason.trim() || null);
       setErrors(response.failure ? [response.failure] : []);
-      setShown(response.shown);
+      setResult(response.result);
     } catch (error) {
       if (!(error instanceof RequestError)) throw error;
       setErrors(error.errors);
@@ -51,7 +51,7 @@ export const OneTimeResultDialog = <Result,>({
       setBusy(false);
     }
   };
-  if (shown !== null)
+  if (result !== null)
     return (
       <Dialog
         key="shown"
@@ -63,7 +63,7 @@ export const OneTimeResultDialog = <Result,>({
           </Button>
         }
       >
-        {renderResult(shown)}
+        {renderResult(result)}
       </Dialog>
     );
   return (

@@ -4,7 +4,7 @@ import { NodeTasksDocument, type NodeTasksQuery } from '../../generated/document
 import { capitalize } from '../activity/verbs.ts';
 import { useLiveQuery } from '../live/live.tsx';
 import { ServiceName } from '../services/columns.tsx';
-import { isPresent, markOf } from '../services/task-state.ts';
+import { getTaskMark, isCurrentTask } from '../services/task-state.ts';
 import { useServiceNames } from '../services/use-service-names.ts';
 import { ShellLink } from '../shell/link.tsx';
 import { versionOf } from '../stacks/state.ts';
@@ -40,7 +40,7 @@ const columns: readonly Column<TaskRow>[] = [
     title: 'State',
     cell: (task) => (
       <>
-        <State is={task.isLost ? 'off' : markOf(task)}>
+        <State is={task.isLost ? 'off' : getTaskMark(task)}>
           {task.isLost ? 'Not known' : capitalize(words(task.state))}
         </State>
         {task.error && <small>{task.error}</small>}
@@ -94,7 +94,7 @@ export const NodeTasks = ({ id, cluster, isDown }: { id: string; cluster: string
     { id },
     { topics: ['service'], pollSeconds: 10 },
   );
-  const tasks = (data?.node?.tasks ?? []).filter((task) => isPresent(task) || task.state === 'RUNNING');
+  const tasks = (data?.node?.tasks ?? []).filter((task) => isCurrentTask(task) || task.state === 'RUNNING');
   const getService = useServiceNames(
     cluster,
     tasks.map(({ serviceId }) => serviceId),

@@ -30,11 +30,14 @@ const mergeItems = <Item>(
   return [...merged, ...edited.values()];
 };
 
-const textOf = ({ base, local, remote }: MergeInput<string>, { kind, isOrdered }: ServiceOption): string => {
+const mergeOptionText = (
+  { base, local, remote }: MergeInput<string>,
+  { kind, isOrdered }: ServiceOption,
+): string => {
   if (local === base) return remote;
   if (remote === base || isOrdered || !(fieldCodecs[kind] as FieldCodec).isList) return local;
   const getKey = (line: string): string => (kind === 'labels' ? (line.split('=')[0] ?? line) : line);
-  const lines = { before: splitLines(base), mine: splitLines(local), now: splitLines(remote) };
+  const lines = { base: splitLines(base), local: splitLines(local), remote: splitLines(remote) };
   return mergeItems(lines, getKey, String).join('\n');
 };
 
@@ -53,10 +56,13 @@ export const mergeDrafts = ({ base, local, remote }: MergeInput<ServiceDraft>): 
   texts: Object.fromEntries(
     optionGroups.flatMap(({ options }) =>
       options.map((option) => {
-        const [baseText = '', localText = '', currentText = ''] = [base, local, remote].map(
+        const [baseText = '', localText = '', remoteText = ''] = [base, local, remote].map(
           ({ texts }) => texts[option.path],
         );
-        return [option.path, textOf({ base: baseText, local: localText, remote: currentText }, option)];
+        return [
+          option.path,
+          mergeOptionText({ base: baseText, local: localText, remote: remoteText }, option),
+        ];
       }),
     ),
   ),

@@ -1,4 +1,5 @@
-// What changes at a service right now, and how far it is. Also an update that stopped.
+// A banner with the progress of a service's current update or operation. It also reports an update that has
+// paused.
 import { ServiceProgressDocument } from '../../generated/documents.ts';
 import { formatStartedBy, useActiveOperation } from '../activity/in-progress.tsx';
 import { capitalize, describeAction } from '../activity/verbs.ts';
@@ -11,17 +12,17 @@ import { Strip } from '../ui/notice.tsx';
 import { Progress } from '../ui/progress.tsx';
 import { ServiceActionDialog } from './service-action-dialog.tsx';
 import { findServiceActionBlocker, type ServiceSummary } from './service-actions.ts';
-import { isPresent } from './task-state.ts';
+import { isCurrentTask } from './task-state.ts';
 
-const titles: Readonly<Record<string, string>> = {
+const updateTitles: Readonly<Record<string, string>> = {
   UPDATING: 'Updating to',
   ROLLBACK_STARTED: 'Rolling back to',
   PAUSED: 'Stopped while updating to',
   ROLLBACK_PAUSED: 'Stopped while rolling back to',
 };
 
-/** Tasks that were made since the update began, and run. */
-const useDone = ({ clusterId, id, desiredTasks }: ServiceSummary, pause: boolean) => {
+/** Counts the running tasks that were created after the update started. */
+const useUpdateProgress = ({ clusterId, id, desiredTasks }: ServiceSummary, pause: boolean) => {
   const { data } = useLiveQuery(
     ServiceProgressDocument,
     { cluster: clusterId, id },
@@ -30,7 +31,10 @@ const useDone = ({ clusterId, id, desiredTasks }: ServiceSummary, pause: boolean
   const update = data?.service?.updateStatus;
   const done = (data?.service?.tasks ?? []).filter(
     (task) =>
-      isPresent(task) && task.state === 'RUNNING' && update?.startedAt && task.createdAt >= update.startedAt,
+      isCurrentTask(task) &&
+      task.state === 'RUNNING' &&
+      update?.startedAt &&
+      task.createdAt >= update.startedAt,
   ).length;
   const total = desiredTasks ?? 0;
   return { progress: { done: Math.min(done, total), total, unit: 'tasks' }, message: update?.message };
@@ -41,34 +45,41 @@ export const ServiceProgress = ({
   hasProblems,
 }: {
   service: ServiceSummary;
-  /** They say it if an update has stopped. */
+  /** If the service has problems, they already report a paused update. */
   hasProblems: boolean;
 }) => {
-  const open = useDialog();
+  const openDialog = useDialog();
   const state = service.updateStatus?.state ?? '';
-  const title = titles[state];
+  const title = updateTitles[state];
   const isStopped = state.endsWith('PAUSED');
-  const { progress, message } = useDone(service, title === undefined);
+  const { progress, message } = useUpdateProgress(service, title === undefined);
   const operation = useActiveOperation(service.clusterId, ({ id }) => id === service.id);
-  const whyNot = usePermission()('service:write') ?? findServiceActionBlocker('rollBack', [service]);
+  const rollbackDisabledReason =
+    usePermission()('service:write') ?? findServiceActionBlocker('rollBack', [service]);
   if ((!title && !operation) || (isStopped && hasProblems)) return null;
-  const shown = title ? progress : (operation?.progress ?? null);
-  const what = title
+  const displayedProgress = title ? progress : (operation?.progress ?? null);
+  const summary = title
     ? `${title} ${versionOf(service.image)}`
     : capitalize(describeAction(operation?.action ?? '', operation?.targets ?? [], 'doing'));
   return (
     <Strip
       is={isStopped ? 'bad' : 'busy'}
-      title={shown ? `${what}: ${shown.done} of ${shown.total} ${shown.unit}` : what}
+      title={
+        displayedProgress
+          ? `${summary}: ${displayedProgress.done} of ${displayedProgress.total} ${displayedProgress.unit}`
+          : summary
+      }
       actions={
         <>
           {operation && <LinkButton href={`/activity/${operation.id}`}>Details</LinkButton>}
           {title && !state.startsWith('ROLLBACK') && (
             <Button
               icon="undo"
-              whyNot={whyNot}
+              whyNot={rollbackDisabledReason}
               onClick={() =>
-                open((close) => <ServiceActionDialog name="rollBack" services={[service]} onClose={close} />)
+                openDialog((close) => (
+                  <ServiceActionDialog name="rollBack" services={[service]} onClose={close} />
+                ))
               }
             >
               Roll back
@@ -76,7 +87,7 @@ export const ServiceProgress = ({
           )}
         </>
       }
-      below={<Progress progress={shown} isOpen={!isStopped} />}
+      below={<Progress progress={displayedProgress} isOpen={!isStopped} />}
     >
       {isStopped ? message : operation && formatStartedBy(operation)}
     </Strip>

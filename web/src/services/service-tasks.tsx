@@ -1,4 +1,4 @@
-// The tasks of a service, one row for each that should run, and what happened to those before it.
+// Lists a service's tasks: one row per desired task, with the tasks that it replaced.
 import { useMemo } from 'react';
 import { Link } from 'wouter';
 import { ServiceTasksDocument, type ServiceTasksQuery } from '../../generated/documents.ts';
@@ -13,26 +13,26 @@ import { State } from '../ui/state.tsx';
 import { type Column, Table } from '../ui/table.tsx';
 import { Span, When } from '../ui/time.tsx';
 import { bytes, plural, words } from '../ui/words.ts';
-import { isPresent, markOf } from './task-state.ts';
+import { getTaskMark, isCurrentTask } from './task-state.ts';
 
 type Task = NonNullable<NonNullable<ServiceTasksQuery['service']>['tasks']>[number];
-/** `past`: those that it replaced, newest first. */
-type Row = Task & { name: string; href: string; past: readonly Task[] };
+/** `past` holds the tasks that this one replaced, newest first. */
+type TaskRow = Task & { name: string; href: string; past: readonly Task[] };
 
-const rowsOf = (tasks: readonly Task[], service: string, href: string): Row[] => {
-  const places = new Map<string, Task[]>();
+const toTaskRows = (tasks: readonly Task[], service: string, href: string): TaskRow[] => {
+  const tasksBySlot = new Map<string, Task[]>();
   for (const task of tasks) {
-    const place = String(task.slot ?? task.nodeId ?? task.id);
-    places.set(place, [...(places.get(place) ?? []), task]);
+    const slotKey = String(task.slot ?? task.nodeId ?? task.id);
+    tasksBySlot.set(slotKey, [...(tasksBySlot.get(slotKey) ?? []), task]);
   }
-  return [...places.values()]
-    .flatMap((own) => {
-      const sorted = own.toSorted((a, b) => Date.parse(b.createdAt) - Date.parse(a.createdAt));
-      const present = sorted.filter(isPresent);
-      const past = sorted.filter((task) => !isPresent(task));
-      // Two while one replaces the other.
-      const shown = present.length > 0 ? present : past.slice(0, 1);
-      return shown.map((task, index) => ({
+  return [...tasksBySlot.values()]
+    .flatMap((slotTasks) => {
+      const sorted = slotTasks.toSorted((a, b) => Date.parse(b.createdAt) - Date.parse(a.createdAt));
+      const current = sorted.filter(isCurrentTask);
+      const past = sorted.filter((task) => !isCurrentTask(task));
+      // A slot has two current tasks while one is replacing the other.
+      const displayed = current.length > 0 ? current : past.slice(0, 1);
+      return displayed.map((task, index) => ({
         ...task,
         href,
         name: task.slot === null ? service : `${service}.${task.slot}`,
@@ -41,31 +41,31 @@ const rowsOf = (tasks: readonly Task[], service: string, href: string): Row[] =>
     })
     .sort(
       (a, b) =>
-        Number(isPresent(b)) - Number(isPresent(a)) ||
+        Number(isCurrentTask(b)) - Number(isCurrentTask(a)) ||
         compareNames(`${a.name} ${a.hostname}`, `${b.name} ${b.hostname}`),
     );
 };
 
-const hasFailed = (task: Task): boolean => markOf(task) === 'bad';
+const hasFailed = (task: Task): boolean => getTaskMark(task) === 'bad';
 
-const whyOf = ({ cause, error, outOfMemory, exitCode, message }: Task): string => {
+const describeTaskCause = ({ cause, error, outOfMemory, exitCode, message }: Task): string => {
   if (cause) return capitalize(localizeTimes(cause.text));
   if (outOfMemory) return 'It ran out of memory';
   return capitalize(error ?? (exitCode ? `It ended with code ${exitCode}` : (message ?? '')));
 };
 
-const times = (count: number): string => (count === 1 ? 'once' : plural(count, 'time'));
+const formatTimes = (count: number): string => (count === 1 ? 'once' : plural(count, 'time'));
 
-/** @param known a reason that is shown already */
-const Past = ({ past, known }: { past: readonly Task[]; known: string }) => {
+/** @param displayedCause a cause that the row already shows, which is not repeated. */
+const PreviousTasks = ({ past, displayedCause }: { past: readonly Task[]; displayedCause: string }) => {
   const failed = past.filter(hasFailed);
-  const why = failed[0] ? whyOf(failed[0]) : '';
+  const cause = failed[0] ? describeTaskCause(failed[0]) : '';
   return (
     <details className="past">
       <summary>
         {failed.length === 0
-          ? `Replaced ${times(past.length)}`
-          : `Failed ${times(failed.length)} before${why === known ? '' : `: ${why}`}`}
+          ? `Replaced ${formatTimes(past.length)}`
+          : `Failed ${formatTimes(failed.length)} before${cause === displayedCause ? '' : `: ${cause}`}`}
       </summary>
       <ul>
         {past.map((task) => (
@@ -73,7 +73,7 @@ const Past = ({ past, known }: { past: readonly Task[]; known: string }) => {
             <When at={task.updatedAt} />
             <span>
               {`${words(task.state)} on ${task.hostname ?? 'no node'}, ${versionOf(task.image)}`}
-              {hasFailed(task) && `: ${whyOf(task)}`}
+              {hasFailed(task) && `: ${describeTaskCause(task)}`}
             </span>
           </li>
         ))}
@@ -82,12 +82,12 @@ const Past = ({ past, known }: { past: readonly Task[]; known: string }) => {
   );
 };
 
-const columns: readonly Column<Row>[] = [
+const columns: readonly Column<TaskRow>[] = [
   {
     title: 'Task',
     cell: ({ id, name, slot }) => (
       <b title={`Id ${id}`} data-task={id}>
-        {/* The page has the name of the service above. */}
+        {/* The page heading already shows the service's name. */}
         {slot === null ? (
           <span className="m">{name}</span>
         ) : (
@@ -103,7 +103,7 @@ const columns: readonly Column<Row>[] = [
   {
     title: 'State',
     cell: (task) => (
-      <State is={markOf(task)}>
+      <State is={getTaskMark(task)}>
         <span className="nowrap">
           {capitalize(words(task.state))} <span className="m quiet">{versionOf(task.image)}</span>
         </span>
@@ -144,10 +144,13 @@ const columns: readonly Column<Row>[] = [
             Started <Span at={task.createdAt} /> ago{task.past.length === 0 && ', no failures'}
           </>
         ) : (
-          whyOf(task)
+          describeTaskCause(task)
         )}
         {task.past.length > 0 && (
-          <Past past={task.past} known={task.state === 'RUNNING' ? '' : whyOf(task)} />
+          <PreviousTasks
+            past={task.past}
+            displayedCause={task.state === 'RUNNING' ? '' : describeTaskCause(task)}
+          />
         )}
       </span>
     ),
@@ -168,12 +171,12 @@ export const ServiceTasks = ({
   const { data, errors, loading, reload } = useLiveQuery(
     ServiceTasksDocument,
     { cluster: clusterId, id },
-    // No event tells of a task that moved within its service.
+    // The query polls because no event is emitted when a task moves within its service.
     { topics: ['service'], onlyIds: [id], pollSeconds: 5 },
   );
   const tasks = data?.service?.tasks;
   const href = `/services/${clusterId}/${encodeURIComponent(name)}`;
-  const rows = useMemo(() => rowsOf(tasks ?? [], name, href), [tasks, name, href]);
+  const rows = useMemo(() => toTaskRows(tasks ?? [], name, href), [tasks, name, href]);
   if (loading) return <Loading what="tasks" />;
   return (
     <>

@@ -1,4 +1,5 @@
-// One service: does it run, what is wrong, what changes now; then its tasks, logs, configuration and history.
+// The page of a service: its state, problems and current update, with tabs for tasks, logs, configuration and
+// history.
 import { useRef } from 'react';
 import { Link } from 'wouter';
 import { ServicePageDocument } from '../../generated/documents.ts';
@@ -24,28 +25,28 @@ import { ServiceHistory } from './service-history.tsx';
 import { useServiceMenu } from './service-menu.ts';
 import { ServiceProgress } from './service-progress.tsx';
 import { ServiceTasks } from './service-tasks.tsx';
-import { Unreadable } from './unreadable.tsx';
+import { ServicesUnavailable } from './unreadable.tsx';
 
-/** `6 tasks are running, version 2.42.0, on port 443.` */
-const summary = (service: ServiceSummary): string => {
+/** Returns text such as `6 tasks are running, version 2.42.0, on port 443.` */
+const describeService = (service: ServiceSummary): string => {
   const ports = service.ports.flatMap(({ published }) => published ?? []).map(String);
-  const where = ports.length > 0 ? `, on port ${list(ports)}` : '';
-  const many = service.mode === 'GLOBAL' ? ' One for each node.' : '';
-  return `${completedText(service) ?? runningText([service])}, version ${versionOf(service.image)}${where}.${many}`;
+  const portsText = ports.length > 0 ? `, on port ${list(ports)}` : '';
+  const modeText = service.mode === 'GLOBAL' ? ' One for each node.' : '';
+  return `${completedText(service) ?? runningText([service])}, version ${versionOf(service.image)}${portsText}.${modeText}`;
 };
 
-const Found = ({ service }: { service: ServiceSummary }) => {
+const ServiceDetails = ({ service }: { service: ServiceSummary }) => {
   const { clusterId: cluster, id, name, stack } = service;
   const { problems } = useSituation();
-  const open = useDialog();
-  const whyNot = usePermission()('service:write');
+  const openDialog = useDialog();
+  const permissionError = usePermission()('service:write');
   const menu = useServiceMenu([service]);
   useActionFromUrl(serviceActions, {
     isTargetLoaded: true,
     start: (action) =>
-      open((close) => <ServiceActionDialog name={action} services={[service]} onClose={close} />),
+      openDialog((close) => <ServiceActionDialog name={action} services={[service]} onClose={close} />),
   });
-  const mine = problems.filter(({ subject }) => subject.id === id);
+  const serviceProblems = problems.filter(({ subject }) => subject.id === id);
   const path = stack
     ? [
         { title: 'Stacks', href: '/stacks' },
@@ -56,21 +57,21 @@ const Found = ({ service }: { service: ServiceSummary }) => {
     <Page
       title={name}
       path={path}
-      text={summary(service)}
+      text={describeService(service)}
       actions={
         <>
           <Button
-            whyNot={whyNot ?? findServiceActionBlocker('scale', [service])}
+            whyNot={permissionError ?? findServiceActionBlocker('scale', [service])}
             onClick={() =>
-              open((close) => <ServiceActionDialog name="scale" services={[service]} onClose={close} />)
+              openDialog((close) => <ServiceActionDialog name="scale" services={[service]} onClose={close} />)
             }
           >
             Scale
           </Button>
           <Button
             icon="edit"
-            whyNot={whyNot}
-            onClick={() => open((close) => <EditServiceDialog service={service} onClose={close} />)}
+            whyNot={permissionError}
+            onClick={() => openDialog((close) => <EditServiceDialog service={service} onClose={close} />)}
           >
             Edit
           </Button>
@@ -78,8 +79,8 @@ const Found = ({ service }: { service: ServiceSummary }) => {
         </>
       }
     >
-      <ServiceProgress service={service} hasProblems={mine.length > 0} />
-      <ProblemsSection problems={mine} />
+      <ServiceProgress service={service} hasProblems={serviceProblems.length > 0} />
+      <ProblemsSection problems={serviceProblems} />
       <Tabs
         label={`About ${name}`}
         tabs={[
@@ -98,20 +99,20 @@ const Found = ({ service }: { service: ServiceSummary }) => {
 };
 
 export default ({ cluster, id }: { cluster: string; id: string }) => {
-  // The address may have its name, events have its id.
-  const known = useRef<string>(undefined);
+  // The URL may contain the service's name, but events carry its id.
+  const serviceId = useRef<string>(undefined);
   const { data, errors, loading, reload } = useLiveQuery(
     ServicePageDocument,
     { cluster, id },
-    { topics: ['service'], onlyIds: known.current ? [known.current] : undefined, pollSeconds: 5 },
+    { topics: ['service'], onlyIds: serviceId.current ? [serviceId.current] : undefined, pollSeconds: 5 },
   );
-  known.current = data?.service?.id;
+  serviceId.current = data?.service?.id;
   if (loading) return <Loading what="the service" />;
   if (data?.service)
     return (
       <>
         <Errors errors={errors} onRetry={reload} />
-        <Found service={data.service} />
+        <ServiceDetails service={data.service} />
       </>
     );
   return (
@@ -120,7 +121,7 @@ export default ({ cluster, id }: { cluster: string; id: string }) => {
       path={[{ title: 'Services', href: '/services' }]}
       text={errors.length > 0 ? undefined : 'It was removed, or you cannot see its cluster.'}
     >
-      {errors.length > 0 && <Unreadable errors={errors} onRetry={reload} />}
+      {errors.length > 0 && <ServicesUnavailable errors={errors} onRetry={reload} />}
       <Link className="b" href={`/activity?target=${id}`}>
         Show its history
       </Link>

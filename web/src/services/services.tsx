@@ -1,4 +1,5 @@
-// All services of a cluster in one dense table. Several can be selected and changed at once.
+// The Services page. It lists a cluster's services in a dense table, where several can be selected and
+// changed at once.
 import { useState } from 'react';
 import { useCluster } from '../frame/cluster.ts';
 import { NoSwarm } from '../overview/no-swarm.tsx';
@@ -20,7 +21,7 @@ import { ServiceActionDialog } from './service-action-dialog.tsx';
 import { findServiceActionBlocker, type ServiceActionName } from './service-actions.ts';
 import { useServiceMenu } from './service-menu.ts';
 import { TasksByNode } from './tasks-by-node.tsx';
-import { Unreadable } from './unreadable.tsx';
+import { ServicesUnavailable } from './unreadable.tsx';
 import { useServices } from './use-services.ts';
 
 const groups: readonly Group<ListedService>[] = [
@@ -28,7 +29,7 @@ const groups: readonly Group<ListedService>[] = [
   { id: 'busy', title: 'Changing', has: (service) => stateOf(service)[0] === 'busy' },
 ];
 
-const textOf = (service: ListedService): string =>
+const getSearchText = (service: ListedService): string =>
   [
     ...[
       service.name,
@@ -41,22 +42,24 @@ const textOf = (service: ListedService): string =>
     ...[service.mode, service.problem?.cause],
   ].join(' ');
 
-const List = ({ rows }: { rows: readonly ListedService[] }) => {
+const ServiceList = ({ rows }: { rows: readonly ListedService[] }) => {
   const { shown, filter } = useFilter({
     items: rows,
-    textOf,
+    textOf: getSearchText,
     groups,
     placeholder: 'Name, stack, image or state',
   });
   const [selected, setSelected] = useState<ReadonlySet<string>>(new Set());
-  const chosen = rows.filter(({ id }) => selected.has(id));
-  const open = useDialog();
-  const menu = useServiceMenu(chosen);
-  const whyNot = usePermission()('service:write');
-  const button = (name: ServiceActionName, title: string) => (
+  const selectedServices = rows.filter(({ id }) => selected.has(id));
+  const openDialog = useDialog();
+  const menu = useServiceMenu(selectedServices);
+  const permissionError = usePermission()('service:write');
+  const renderActionButton = (name: ServiceActionName, title: string) => (
     <Button
-      whyNot={whyNot ?? findServiceActionBlocker(name, chosen)}
-      onClick={() => open((close) => <ServiceActionDialog name={name} services={chosen} onClose={close} />)}
+      whyNot={permissionError ?? findServiceActionBlocker(name, selectedServices)}
+      onClick={() =>
+        openDialog((close) => <ServiceActionDialog name={name} services={selectedServices} onClose={close} />)
+      }
     >
       {title}
     </Button>
@@ -73,24 +76,24 @@ const List = ({ rows }: { rows: readonly ListedService[] }) => {
         nameOf={({ name }) => name}
         hasKeys
       />
-      <SelectionBar count={chosen.length} onClear={() => setSelected(new Set())}>
-        {button('scale', 'Scale')}
-        {button('remove', 'Remove')}
+      <SelectionBar count={selectedServices.length} onClear={() => setSelected(new Set())}>
+        {renderActionButton('scale', 'Scale')}
+        {renderActionButton('remove', 'Remove')}
         <Menu label="More actions" items={menu} />
       </SelectionBar>
     </>
   );
 };
 
-/** `14 services, 209 of 212 tasks are running.` */
-const summary = (rows: readonly ListedService[]): string | undefined =>
+/** Returns text such as `14 services, 209 of 212 tasks are running.` */
+const summarizeServices = (rows: readonly ListedService[]): string | undefined =>
   rows.length === 0 ? undefined : `${plural(rows.length, 'service')}, ${runningText(rows)}.`;
 
 export default () => {
   const cluster = useCluster();
   const { services: rows = [], errors, loading, reload } = useServices(cluster?.id);
-  const open = useDialog();
-  const whyNot = usePermission()('service:write');
+  const openDialog = useDialog();
+  const permissionError = usePermission()('service:write');
   if (!cluster)
     return (
       <Page title="Services">
@@ -100,18 +103,18 @@ export default () => {
   return (
     <Page
       title="Services"
-      text={summary(rows)}
+      text={summarizeServices(rows)}
       actions={
         <Button
           icon="plus"
-          whyNot={whyNot}
-          onClick={() => open((close) => <CreateServiceDialog cluster={cluster.id} onClose={close} />)}
+          whyNot={permissionError}
+          onClick={() => openDialog((close) => <CreateServiceDialog cluster={cluster.id} onClose={close} />)}
         >
           Create service
         </Button>
       }
     >
-      {errors.length > 0 && <Unreadable errors={errors} onRetry={reload} />}
+      {errors.length > 0 && <ServicesUnavailable errors={errors} onRetry={reload} />}
       {loading && <Loading what="services" />}
       {!loading && rows.length === 0 && errors.length === 0 && (
         <Empty title="No services yet">
@@ -122,7 +125,7 @@ export default () => {
         <Tabs
           label="View"
           tabs={[
-            { id: 'services', title: 'Services', content: () => <List rows={rows} /> },
+            { id: 'services', title: 'Services', content: () => <ServiceList rows={rows} /> },
             { id: 'tasks', title: 'Tasks by node', content: () => <TasksByNode cluster={cluster.id} /> },
           ]}
         />

@@ -1,4 +1,4 @@
-// Docker's own specification of a service as JSON: for options that have no field.
+// The dialog that edits a service's Docker spec as JSON, for options that the form has no field for.
 
 import { useEffect, useState } from 'react';
 import { isObject, type Json, parseJson } from '../../../shared/json.ts';
@@ -17,21 +17,21 @@ const parseSpec = (text: string): Json | null => {
   return isObject(value) ? value : null;
 };
 
-/** `TaskTemplate.RestartPolicy.Delay` and its value. */
-const leaves = (value: unknown, path = ''): [string, string][] =>
+/** Returns pairs of a dotted path, such as `TaskTemplate.RestartPolicy.Delay`, and its value as JSON. */
+const flattenSpec = (value: unknown, path = ''): [string, string][] =>
   isObject(value)
-    ? Object.entries(value).flatMap(([key, inner]) => leaves(inner, path ? `${path}.${key}` : key))
+    ? Object.entries(value).flatMap(([key, child]) => flattenSpec(child, path ? `${path}.${key}` : key))
     : [[path, JSON.stringify(value)]];
 
-const changesOf = (before: Json, after: Json): OptionChange[] => {
-  const [old, now] = [new Map(leaves(before)), new Map(leaves(after))];
-  const at = (all: Map<string, string>, path: string): string[] => [all.get(path) ?? []].flat();
-  return [...new Set([...old.keys(), ...now.keys()])]
-    .filter((path) => old.get(path) !== now.get(path))
-    .map((path) => ({ label: path, before: at(old, path), after: at(now, path) }));
+const diffSpecs = (before: Json, after: Json): OptionChange[] => {
+  const [oldValues, newValues] = [new Map(flattenSpec(before)), new Map(flattenSpec(after))];
+  const getLines = (values: Map<string, string>, path: string): string[] => [values.get(path) ?? []].flat();
+  return [...new Set([...oldValues.keys(), ...newValues.keys()])]
+    .filter((path) => oldValues.get(path) !== newValues.get(path))
+    .map((path) => ({ label: path, before: getLines(oldValues, path), after: getLines(newValues, path) }));
 };
 
-/** The environment is set by the form: it may hold secrets. */
+/** The environment is omitted because it may contain secrets. It is edited in the form instead. */
 const withoutEnv = (docker: unknown): Json => {
   const spec = structuredClone((docker as { Spec?: Json } | null)?.Spec ?? {});
   const { ContainerSpec } = (spec.TaskTemplate ?? {}) as { ContainerSpec?: { Env?: unknown } };
@@ -47,8 +47,8 @@ export const SpecDialog = ({ service, onClose }: { service: ServiceSummary; onCl
   const [errors, setErrors] = useState<readonly ApiError[]>([]);
   useEffect(() => {
     request(ServiceSpecDocument, { cluster: clusterId, id }).then(
-      (answer) => {
-        const spec = withoutEnv(answer.service?.docker);
+      (response) => {
+        const spec = withoutEnv(response.service?.docker);
         setFrom(spec);
         setText(JSON.stringify(spec, null, 2));
       },
@@ -59,7 +59,7 @@ export const SpecDialog = ({ service, onClose }: { service: ServiceSummary; onCl
     );
   }, [request, clusterId, id]);
   const spec = parseSpec(text);
-  const changes = from && spec ? changesOf(from, spec) : [];
+  const changes = from && spec ? diffSpecs(from, spec) : [];
   const action = createAction(
     request,
     UpdateServiceDocument,

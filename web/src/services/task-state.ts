@@ -1,14 +1,14 @@
-// How a task stands: its state in a word, and whether it is one that should run.
+// Derives a task's display state and whether it is meant to be running.
 import type { StateName } from '../ui/state.tsx';
 
 type Task = { state: string; desiredState: string };
 
-/** Not one that was replaced or ended. */
-export const isPresent = ({ desiredState }: Pick<Task, 'desiredState'>): boolean =>
+/** Whether the task is meant to run, as opposed to having been replaced or ended. */
+export const isCurrentTask = ({ desiredState }: Pick<Task, 'desiredState'>): boolean =>
   ['running', 'ready', 'accepted'].includes(desiredState.toLowerCase());
 
-export const markOf = ({ state, desiredState }: Task): StateName => {
+export const getTaskMark = ({ state, desiredState }: Task): StateName => {
   if (state === 'RUNNING') return 'ok';
   if (['FAILED', 'REJECTED', 'ORPHANED'].includes(state)) return 'bad';
-  return isPresent({ desiredState }) ? 'busy' : 'off';
+  return isCurrentTask({ desiredState }) ? 'busy' : 'off';
 };

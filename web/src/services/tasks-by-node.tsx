@@ -1,4 +1,4 @@
-// Nodes as rows, each with the tasks that are meant to run on it.
+// A table of nodes, each with the tasks that are assigned to it.
 import { useMemo } from 'react';
 import { Link } from 'wouter';
 import { NodeListDocument, TasksByNodeDocument, type TasksByNodeQuery } from '../../generated/documents.ts';
@@ -10,11 +10,11 @@ import { Errors, Loading } from '../ui/notice.tsx';
 import { Mark, State, type StateName } from '../ui/state.tsx';
 import { type Column, Table } from '../ui/table.tsx';
 import { words } from '../ui/words.ts';
-import { isPresent, markOf } from './task-state.ts';
+import { getTaskMark, isCurrentTask } from './task-state.ts';
 
 type Service = NonNullable<TasksByNodeQuery['services']>['edges'][number]['node'];
 type Task = { id: string; name: string; href: string; mark: StateName; state: string };
-type Row = {
+type NodeRow = {
   id: string;
   name: string;
   href: string | null;
@@ -22,31 +22,31 @@ type Row = {
   tasks: readonly Task[];
 };
 
-/** In the place of a node. */
-const nowhere = '';
+/** Used in place of a node id for tasks that have no node yet. */
+const unassignedKey = '';
 
-const tasksOf = (services: readonly Service[], cluster: string): Map<string, Task[]> => {
+const groupTasksByNode = (services: readonly Service[], cluster: string): Map<string, Task[]> => {
   const tasks = new Map<string, Task[]>();
-  for (const { name: service, tasks: own } of services)
-    for (const task of own ?? []) {
-      if (!isPresent(task)) continue;
-      const at = task.nodeId ?? nowhere;
-      const all = tasks.get(at) ?? [];
-      all.push({
+  for (const { name: service, tasks: serviceTasks } of services)
+    for (const task of serviceTasks ?? []) {
+      if (!isCurrentTask(task)) continue;
+      const nodeKey = task.nodeId ?? unassignedKey;
+      const nodeTasks = tasks.get(nodeKey) ?? [];
+      nodeTasks.push({
         id: task.id,
         name: task.slot === null ? service : `${service}.${task.slot}`,
         href: `/services/${cluster}/${encodeURIComponent(service)}`,
-        mark: markOf(task),
+        mark: getTaskMark(task),
         state: words(task.state),
       });
-      tasks.set(at, all);
+      tasks.set(nodeKey, nodeTasks);
     }
   return tasks;
 };
 
-const runningOf = ({ tasks }: Row): number => tasks.filter(({ mark }) => mark === 'ok').length;
+const countRunning = ({ tasks }: NodeRow): number => tasks.filter(({ mark }) => mark === 'ok').length;
 
-const columns: readonly Column<Row>[] = [
+const columns: readonly Column<NodeRow>[] = [
   {
     title: 'Node',
     cell: ({ name, href }) => (href ? <Link href={href}>{name}</Link> : name),
@@ -56,8 +56,10 @@ const columns: readonly Column<Row>[] = [
   {
     title: 'Running',
     cell: (row) =>
-      runningOf(row) === row.tasks.length ? runningOf(row) : `${runningOf(row)} of ${row.tasks.length}`,
-    order: runningOf,
+      countRunning(row) === row.tasks.length
+        ? countRunning(row)
+        : `${countRunning(row)} of ${row.tasks.length}`,
+    order: countRunning,
     isNumber: true,
   },
   {
@@ -74,7 +76,8 @@ const columns: readonly Column<Row>[] = [
   },
 ];
 
-const textOf = ({ name, tasks }: Row): string => [name, ...tasks.map((task) => task.name)].join(' ');
+const getSearchText = ({ name, tasks }: NodeRow): string =>
+  [name, ...tasks.map((task) => task.name)].join(' ');
 
 export const TasksByNode = ({ cluster }: { cluster: string }) => {
   const nodes = useLiveList(NodeListDocument, { cluster }, (data) => data.nodes, {
@@ -85,30 +88,34 @@ export const TasksByNode = ({ cluster }: { cluster: string }) => {
     TasksByNodeDocument,
     { cluster },
     (data) => data.services,
-    // No event tells of a task that moved within its service.
+    // The query polls because no event is emitted when a task moves within its service.
     { topics: ['service', 'node'], pollSeconds: 5 },
   );
   const rows = useMemo(() => {
-    const tasks = tasksOf(services.items ?? [], cluster);
-    const waiting = tasks.get(nowhere);
-    const mine: Row[] = (nodes.items ?? []).map((node) => ({
+    const tasks = groupTasksByNode(services.items ?? [], cluster);
+    const unassigned = tasks.get(unassignedKey);
+    const nodeRows: NodeRow[] = (nodes.items ?? []).map((node) => ({
       id: node.id,
       name: node.hostname,
       href: `/nodes/${node.id}`,
       state: getNodeState(node),
       tasks: tasks.get(node.id) ?? [],
     }));
-    mine.sort((a, b) => compareNames(a.name, b.name));
-    const first: Row = {
+    nodeRows.sort((a, b) => compareNames(a.name, b.name));
+    const unassignedRow: NodeRow = {
       id: 'none',
       name: 'Waiting for a node',
       href: null,
       state: null,
-      tasks: waiting ?? [],
+      tasks: unassigned ?? [],
     };
-    return waiting ? [first, ...mine] : mine;
+    return unassigned ? [unassignedRow, ...nodeRows] : nodeRows;
   }, [services.items, nodes.items, cluster]);
-  const { shown, filter } = useFilter({ items: rows, textOf, placeholder: 'Name of a node or service' });
+  const { shown, filter } = useFilter({
+    items: rows,
+    textOf: getSearchText,
+    placeholder: 'Name of a node or service',
+  });
   if (services.loading || nodes.loading) return <Loading what="tasks" />;
   return (
     <>

@@ -1,9 +1,16 @@
-// Why services are not shown, and what lets them be: an agent carries nothing out on services until it is told to.
+// Explains why services cannot be loaded and how to fix it. An agent runs service commands only if it is
+// configured to allow them.
 import type { ApiError } from '../live/transport.ts';
 import { Empty, Errors } from '../ui/notice.tsx';
 import { Paste } from '../ui/paste.tsx';
 
-export const Unreadable = ({ errors, onRetry }: { errors: readonly ApiError[]; onRetry: () => void }) => {
+export const ServicesUnavailable = ({
+  errors,
+  onRetry,
+}: {
+  errors: readonly ApiError[];
+  onRetry: () => void;
+}) => {
   if (!errors.some(({ code }) => code === 'NOT_ALLOWED')) return <Errors errors={errors} onRetry={onRetry} />;
   return (
     <Empty title="No agent on a manager allows services">

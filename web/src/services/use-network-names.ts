@@ -1,8 +1,8 @@
-// The names of a cluster's networks: services tell ids alone.
+// Resolves the names of a cluster's networks, because services refer to them only by id.
 import { NetworkNamesDocument } from '../../generated/documents.ts';
 import { useLiveQuery } from '../live/live.tsx';
 
-/** `nameOf` an id; while it is not known, the beginning of the id. */
+/** `getNetworkName` returns a shortened id while the name is unknown. */
 export const useNetworkNames = (
   cluster: string,
 ): { getNetworkName: (id: string) => string; names: string[]; isLoaded: boolean } => {

@@ -1,23 +1,23 @@
-// The names of services: tasks tell ids alone.
+// Resolves the names of services, because tasks refer to them only by id.
 import { useRef } from 'react';
 import { ServiceNamesDocument } from '../../generated/documents.ts';
 import { useLiveQuery } from '../live/live.tsx';
 
-type Named = { name: string; stack: string | null };
+type ServiceNameInfo = { name: string; stack: string | null };
 
-/** @returns what an id is called; while it is not known, the beginning of the id. */
+/** @returns a function that looks up a service by id. It uses a shortened id while the name is unknown. */
 export const useServiceNames = (
   cluster: string,
   ids: readonly (string | null)[],
-): ((id: string) => Named) => {
-  const asked = [...new Set(ids.filter((id) => id !== null))].sort();
+): ((id: string) => ServiceNameInfo) => {
+  const uniqueIds = [...new Set(ids.filter((id) => id !== null))].sort();
   const { data } = useLiveQuery(
     ServiceNamesDocument,
-    { cluster, ids: asked },
-    { topics: [], pause: asked.length === 0 },
+    { cluster, ids: uniqueIds },
+    { topics: [], pause: uniqueIds.length === 0 },
   );
-  // Those of before stay while others are asked for.
-  const { current: known } = useRef(new Map<string, Named>());
-  for (const { node } of data?.services?.edges ?? []) known.set(node.id, node);
-  return (id) => known.get(id) ?? { name: id.slice(0, 12), stack: null };
+  // Names that were already resolved stay available while others are being fetched.
+  const { current: cache } = useRef(new Map<string, ServiceNameInfo>());
+  for (const { node } of data?.services?.edges ?? []) cache.set(node.id, node);
+  return (id) => cache.get(id) ?? { name: id.slice(0, 12), stack: null };
 };

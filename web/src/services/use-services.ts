@@ -1,4 +1,4 @@
-// The services of a cluster or of one stack, each with what is wrong with it.
+// Loads the services of a cluster or stack, each with its current problem.
 import { useMemo } from 'react';
 import { ServiceListDocument } from '../../generated/documents.ts';
 import { useSituation } from '../frame/situation.tsx';
@@ -7,10 +7,13 @@ import { type ListedService, withProblems } from '../stacks/state.ts';
 import { compareNames } from '../ui/columns.ts';
 import { getServiceUrgency } from './columns.tsx';
 
-/** Docker’s label for the services of a stack. */
+/** The label that Docker sets on the services of a stack. */
 const stackLabel = 'com.docker.stack.namespace';
 
-/** The worst first, then by name. @param cluster undefined: not known yet */
+/**
+ * Sorts the services by urgency, then by name.
+ * @param cluster undefined while the cluster is still loading.
+ */
 export const useServices = (
   cluster: string | undefined,
   stack?: string,

@@ -1,10 +1,10 @@
-// What the console keeps in the browser belongs to one user: a draft of a stack file can contain passwords.
+// Ties the console's browser storage to one user, because a stack file draft can contain passwords.
 
 const ownerKey = 'skep-user';
 
 /** Removes all drafts and settings. Keys of other programs on the same origin stay. */
 export const clearBrowserStorage = (): void => {
-  for (const storage of [sessionStorage, localStorage]) clear(storage);
+  for (const storage of [sessionStorage, localStorage]) removeSkepKeys(storage);
 };
 
 /**
@@ -14,12 +14,12 @@ export const clearBrowserStorage = (): void => {
 export const claimBrowserStorage = (userId: string): void => {
   for (const storage of [sessionStorage, localStorage]) {
     const owner = storage.getItem(ownerKey);
-    // Settings without an owner were made by an earlier version, and contain nothing that the user typed.
-    if (owner !== userId && (owner !== null || storage === sessionStorage)) clear(storage);
+    // Settings without an owner were written by an earlier version, and contain nothing that the user typed.
+    if (owner !== userId && (owner !== null || storage === sessionStorage)) removeSkepKeys(storage);
     storage.setItem(ownerKey, userId);
   }
 };
 
-const clear = (storage: Storage): void => {
+const removeSkepKeys = (storage: Storage): void => {
   for (const key of Object.keys(storage)) if (key.startsWith('skep')) storage.removeItem(key);
 };

@@ -1,28 +1,28 @@
-// Signing in at an OpenID provider: where that is, and why it did not come about (docs/access.md).
-import { type Refusal, takeOfAddress } from './session.ts';
+// Sign-in through an OpenID provider: its URL, and the errors that it can end with (docs/access.md).
+import { type SignInError, takeFromUrlFragment } from './session.ts';
 
-/** Where persons sign in. */
-export type Provider = { name: string; start: string };
+/** The provider's display name, and the URL that starts the sign-in. */
+export type OidcProvider = { name: string; start: string };
 
-/** Beside API keys. */
-export type SignInWays = { oidc: Provider | null; passwords: boolean };
+/** The sign-in methods that are available in addition to API keys. */
+export type SignInMethods = { oidc: OidcProvider | null; passwords: boolean };
 
-export const readSignInWays = async (): Promise<SignInWays> => {
-  const none = { oidc: null, passwords: false };
+export const fetchSignInMethods = async (): Promise<SignInMethods> => {
+  const noMethods = { oidc: null, passwords: false };
   try {
     const response = await fetch('/session');
-    return response.ok ? ((await response.json()) as SignInWays) : none;
+    return response.ok ? ((await response.json()) as SignInMethods) : noMethods;
   } catch {
-    return none;
+    return noMethods;
   }
 };
 
-/** The way to the provider, and back to the page that is open now. */
-export const startOf = ({ start }: Provider): string =>
+/** Returns the URL that signs in at the provider and then returns to the current page. */
+export const getProviderSignInUrl = ({ start }: OidcProvider): string =>
   `${start}?${new URLSearchParams({ return: location.pathname + location.search })}`;
 
-/** The server sends a code alone: a text in an address would be whatever somebody else wrote there. */
-const words: Readonly<Record<string, readonly [message: string, hint: string]>> = {
+/** The server sends only an error code, because anyone could forge a message in a URL. */
+const errorTexts: Readonly<Record<string, readonly [message: string, hint: string]>> = {
   NO_GROUP_FITS: [
     'You are signed in at the provider, but none of your groups has access to Skep.',
     'Ask your Skep administrator for access, then sign in again.',
@@ -47,10 +47,13 @@ const words: Readonly<Record<string, readonly [message: string, hint: string]>> 
   ],
 };
 
-/** Why the sign-in that the browser is back from did not come about; null: there was none. */
-export const takeRefusal = (): Refusal | null => {
-  const code = takeOfAddress('sign-in');
+/**
+ * Returns the error of the provider sign-in that redirected here and removes it from the URL, or null if
+ * there is none.
+ */
+export const takeSignInError = (): SignInError | null => {
+  const code = takeFromUrlFragment('sign-in');
   if (code === null) return null;
-  const [message, hint] = words[code] ?? ['The sign-in failed.', 'See the server log for the reason.'];
-  return { code: code in words ? code : 'INTERNAL', message, hint };
+  const [message, hint] = errorTexts[code] ?? ['The sign-in failed.', 'See the server log for the reason.'];
+  return { code: code in errorTexts ? code : 'INTERNAL', message, hint };
 };

@@ -1,10 +1,10 @@
-// Signing in and out: a key or a ticket is exchanged for a cookie that no script can read (docs/console.md).
+// Signs in and out. Credentials are exchanged for a cookie that scripts cannot read (docs/console.md).
 import { clearBrowserStorage } from './browser-storage.ts';
 
-/** What a refusal of the server says. */
-export type Refusal = { code: string; message: string; hint: string | null };
+/** The reason why a sign-in failed or a session ended. */
+export type SignInError = { code: string; message: string; hint: string | null };
 
-const refusalOf = async (response: Response): Promise<Refusal> => {
+const toSignInError = async (response: Response): Promise<SignInError> => {
   try {
     const { errors } = (await response.json()) as {
       errors: { message: string; extensions?: { code?: string; hint?: string } }[];
@@ -20,18 +20,18 @@ const refusalOf = async (response: Response): Promise<Refusal> => {
   }
 };
 
-/** @returns null when signed in. */
+/** @returns null on success. */
 export const signIn = async (
-  presented: { key: string } | { ticket: string } | { name: string; password: string },
-): Promise<Refusal | null> => {
+  credentials: { key: string } | { ticket: string } | { name: string; password: string },
+): Promise<SignInError | null> => {
   try {
     const response = await fetch('/session', {
       method: 'POST',
       headers: { 'content-type': 'application/json' },
-      body: JSON.stringify(presented),
+      body: JSON.stringify(credentials),
     });
-    if (!response.ok) return await refusalOf(response);
-    // Read, or the request would count as open.
+    if (!response.ok) return await toSignInError(response);
+    // The body must be consumed, or the request would remain open.
     await response.json();
     return null;
   } catch {
@@ -40,23 +40,26 @@ export const signIn = async (
 };
 
 export const signOut = async (): Promise<void> => {
-  // First, so that nothing is left when the server does not answer.
+  // Storage is cleared first, so that nothing is left behind if the server does not respond.
   clearBrowserStorage();
   await fetch('/session', { method: 'DELETE' });
 };
 
-/** Also at the provider, which else would let the next one in who asks. */
+/** Also signs out at the provider, which would otherwise sign in the browser's next user automatically. */
 export const signOutEverywhere = async (): Promise<void> => {
   await signOut();
   location.assign('/session/oidc/end');
 };
 
-/** What stands in the address’ fragment by that name, taken out at once so that it stays in no history. */
-export const takeOfAddress = (name: string): string | null => {
+/**
+ * Reads a parameter from the URL fragment and removes the fragment immediately, so that it does not stay in
+ * the browser history.
+ */
+export const takeFromUrlFragment = (name: string): string | null => {
   const value = new URLSearchParams(location.hash.slice(1)).get(name);
   if (value !== null) history.replaceState(null, '', location.pathname + location.search);
   return value;
 };
 
-/** The ticket of a sign-in link. */
-export const takeTicket = (): string | null => takeOfAddress('ticket');
+/** Takes the ticket of a sign-in link from the URL. */
+export const takeTicket = (): string | null => takeFromUrlFragment('ticket');

@@ -1,4 +1,4 @@
-// The page before all others. After it, the browser is where it was.
+// The sign-in page. It keeps the URL, so the user lands on the requested page afterwards.
 import { type ReactNode, useEffect, useState } from 'react';
 import { toggleTheme } from '../frame/theme.ts';
 import { Button } from '../ui/button.tsx';
@@ -6,10 +6,10 @@ import { TextField } from '../ui/field.tsx';
 import { Hive } from '../ui/icon.tsx';
 import { Paste } from '../ui/paste.tsx';
 import '../style/door.css';
-import { readSignInWays, type SignInWays, startOf } from './provider.ts';
-import { type Refusal, signIn } from './session.ts';
+import { fetchSignInMethods, getProviderSignInUrl, type SignInMethods } from './provider.ts';
+import { type SignInError, signIn } from './session.ts';
 
-type Enter = (presented: Parameters<typeof signIn>[0]) => void;
+type SubmitCredentials = (credentials: Parameters<typeof signIn>[0]) => void;
 
 const Form = ({ onSubmit, children }: { onSubmit: () => void; children: ReactNode }) => (
   <form
@@ -22,11 +22,17 @@ const Form = ({ onSubmit, children }: { onSubmit: () => void; children: ReactNod
   </form>
 );
 
-const PasswordForm = ({ enter, isBusy }: { enter: Enter; isBusy: boolean }) => {
+const PasswordForm = ({
+  onSignIn: submitCredentials,
+  isBusy,
+}: {
+  onSignIn: SubmitCredentials;
+  isBusy: boolean;
+}) => {
   const [name, setName] = useState('');
   const [password, setPassword] = useState('');
   return (
-    <Form onSubmit={() => enter({ name, password })}>
+    <Form onSubmit={() => submitCredentials({ name, password })}>
       <TextField label="Name" value={name} onChange={setName} autoComplete="username" required />
       <TextField
         label="Password"
@@ -43,11 +49,19 @@ const PasswordForm = ({ enter, isBusy }: { enter: Enter; isBusy: boolean }) => {
   );
 };
 
-/** @param isAlone there is no other way to sign in. */
-const KeyForm = ({ enter, isBusy, isAlone }: { enter: Enter; isBusy: boolean; isAlone: boolean }) => {
+/** @param isOnlyMethod whether an API key is the only way to sign in. */
+const KeyForm = ({
+  onSignIn: submitCredentials,
+  isBusy,
+  isOnlyMethod,
+}: {
+  onSignIn: SubmitCredentials;
+  isBusy: boolean;
+  isOnlyMethod: boolean;
+}) => {
   const [key, setKey] = useState('');
   return (
-    <Form onSubmit={() => enter({ key: key.trim() })}>
+    <Form onSubmit={() => submitCredentials({ key: key.trim() })}>
       <TextField
         label="API key"
         hint="The browser does not store this key."
@@ -57,36 +71,36 @@ const KeyForm = ({ enter, isBusy, isAlone }: { enter: Enter; isBusy: boolean; is
         onChange={setKey}
         required
       />
-      <Button type="submit" look={isAlone ? 'main' : undefined} isBusy={isBusy}>
-        {isAlone ? 'Sign in' : 'Sign in with the key'}
+      <Button type="submit" look={isOnlyMethod ? 'main' : undefined} isBusy={isBusy}>
+        {isOnlyMethod ? 'Sign in' : 'Sign in with the key'}
       </Button>
     </Form>
   );
 };
 
-const Or = ({ children }: { children: string }) => (
+const Divider = ({ children }: { children: string }) => (
   <p className="or">
     <span>{children}</span>
   </p>
 );
 
-/** @param refusal of a sign-in link, or of a sign-in elsewhere, that was tried before. */
-export default ({ refusal: earlier, onDone }: { refusal: Refusal | null; onDone: () => void }) => {
-  const [refusal, setRefusal] = useState(earlier);
+/** @param refusal the error of an earlier attempt with a sign-in link or a provider. */
+export default ({ refusal: initialError, onDone }: { refusal: SignInError | null; onDone: () => void }) => {
+  const [refusal, setRefusal] = useState(initialError);
   const [isBusy, setBusy] = useState(false);
-  const [{ oidc, passwords }, setWays] = useState<SignInWays>({ oidc: null, passwords: false });
-  useEffect(() => void readSignInWays().then(setWays), []);
+  const [{ oidc, passwords }, setMethods] = useState<SignInMethods>({ oidc: null, passwords: false });
+  useEffect(() => void fetchSignInMethods().then(setMethods), []);
   useEffect(() => {
     document.title = 'Sign in · Skep';
   }, []);
-  const enter: Enter = async (presented) => {
+  const submitCredentials: SubmitCredentials = async (credentials) => {
     setBusy(true);
-    const refused = await signIn(presented);
+    const signInError = await signIn(credentials);
     setBusy(false);
-    setRefusal(refused);
-    if (!refused) onDone();
+    setRefusal(signInError);
+    if (!signInError) onDone();
   };
-  const isAlone = oidc === null && !passwords;
+  const isOnlyMethod = oidc === null && !passwords;
   return (
     <main className="door">
       <header>
@@ -104,14 +118,14 @@ export default ({ refusal: earlier, onDone }: { refusal: Refusal | null; onDone:
           </div>
         )}
         {oidc && (
-          <a className="b main" href={startOf(oidc)}>
+          <a className="b main" href={getProviderSignInUrl(oidc)}>
             Sign in with {oidc.name}
           </a>
         )}
-        {oidc && passwords && <Or>or with a password</Or>}
-        {passwords && <PasswordForm enter={enter} isBusy={isBusy} />}
-        {!isAlone && <Or>or with a key</Or>}
-        <KeyForm enter={enter} isBusy={isBusy} isAlone={isAlone} />
+        {oidc && passwords && <Divider>or with a password</Divider>}
+        {passwords && <PasswordForm onSignIn={submitCredentials} isBusy={isBusy} />}
+        {!isOnlyMethod && <Divider>or with a key</Divider>}
+        <KeyForm onSignIn={submitCredentials} isBusy={isBusy} isOnlyMethod={isOnlyMethod} />
         <details className="past">
           <summary>Sign in from a terminal instead</summary>
           <Paste text="skep-server sign-in-link" label="command" />

@@ -1,4 +1,4 @@
-// Who is signed in, a person or an API key, and what that may do.
+// Provides the signed-in principal, a user or an API key, and its permissions.
 import { createContext, type ReactNode, useContext } from 'react';
 import type { ViewerQuery } from '../../generated/documents.ts';
 
@@ -16,12 +16,15 @@ export const useViewer = (): Viewer => {
   return viewer;
 };
 
-/** Why the viewer may not, in words; null: it holds the permission. */
+/**
+ * Returns a function that checks a permission. It returns a message if the viewer lacks the permission, and
+ * otherwise null.
+ */
 export const usePermission = (): ((permission: string | null) => string | null) => {
   const { kind, permissions, role } = useViewer();
-  const whose = kind === 'PERSON' ? 'You' : 'Your key';
+  const subject = kind === 'PERSON' ? 'You' : 'Your key';
   return (permission) =>
     permission === null || permissions.includes(permission)
       ? null
-      : `${whose} (${role.toLowerCase()}) ${kind === 'PERSON' ? 'do' : 'does'} not have ${permission}`;
+      : `${subject} (${role.toLowerCase()}) ${kind === 'PERSON' ? 'do' : 'does'} not have ${permission}`;
 };

@@ -1,4 +1,4 @@
-// The tabs of the settings. They are the same for all clusters.
+// The layout and tabs of the settings pages. Settings apply to all clusters.
 import type { ReactNode } from 'react';
 import { Page } from '../ui/page.tsx';
 import { PageTabs } from '../ui/tabs.tsx';
@@ -10,7 +10,7 @@ const pages = [
   { title: 'Registries', href: '/settings/registries' },
 ];
 
-export const Settings = ({ children }: { children: ReactNode }) => (
+export const SettingsLayout = ({ children }: { children: ReactNode }) => (
   <Page title="Settings" text="The same for all clusters.">
     <PageTabs label="Settings" pages={pages} />
     {children}

@@ -1,4 +1,4 @@
-// What somebody may do, and where: a role, more permissions by name, and clusters.
+// Form fields for a grant: a role, additional permissions, and the clusters that it applies to.
 import '../style/guide.css';
 import '../style/form.css';
 import { PermissionsDocument, type Role } from '../../generated/documents.ts';
@@ -9,10 +9,10 @@ import { Check } from '../ui/field.tsx';
 
 export type Grant = { role: Role; permissions: readonly string[]; clusters: readonly string[] };
 
-export const leastGrant: Grant = { role: 'VIEWER', permissions: [], clusters: [] };
+export const defaultGrant: Grant = { role: 'VIEWER', permissions: [], clusters: [] };
 
-/** As mutations take it. */
-export const grantInput = ({ role, permissions, clusters }: Grant) => ({
+/** Converts a grant to mutation input. */
+export const toGrantInput = ({ role, permissions, clusters }: Grant) => ({
   role,
   permissions: permissions.length > 0 ? [...permissions] : null,
   clusters: clusters.length > 0 ? [...clusters] : null,
@@ -24,33 +24,35 @@ export const roleNames: Readonly<Record<Role, string>> = {
   ADMIN: 'Everything',
 };
 
-const roles: readonly (readonly [Role, string])[] = [
+const roleDescriptions: readonly (readonly [Role, string])[] = [
   ['VIEWER', 'Sees everything, except secrets'],
   ['OPERATOR', 'Also changes nodes, services, networks and configs'],
   ['ADMIN', 'Also decides who may do what'],
 ];
 
-/** `production, staging`. */
+/** Returns a function that formats cluster ids as names, such as `production, staging`. */
 export const useClusterNames = (): ((ids: readonly string[] | null) => string) => {
   const { clusters } = useSituation();
   return (ids) =>
-    ids === null ? 'All' : ids.map((id) => clusters.find((each) => each.id === id)?.name ?? id).join(', ');
+    ids === null ? 'All' : ids.map((id) => clusters.find((other) => other.id === id)?.name ?? id).join(', ');
 };
 
-const toggled = (all: readonly string[], one: string, isOn: boolean): string[] =>
-  isOn ? [...all, one] : all.filter((each) => each !== one);
+const toggleItem = (items: readonly string[], item: string, isOn: boolean): string[] =>
+  isOn ? [...items, item] : items.filter((other) => other !== item);
 
 export const GrantFields = ({ grant, onChange }: { grant: Grant; onChange: (grant: Grant) => void }) => {
   const viewer = useViewer();
   const { clusters } = useSituation();
   const { data } = useLiveQuery(PermissionsDocument, {}, { topics: [] });
-  const more = (data?.permissions ?? []).filter(({ roles: of }) => !of.includes(grant.role));
+  const extraPermissions = (data?.permissions ?? []).filter(
+    ({ roles: grantingRoles }) => !grantingRoles.includes(grant.role),
+  );
   return (
     <>
       <fieldset>
         <legend>May</legend>
         <div className="choices">
-          {roles.map(([role, text]) => (
+          {roleDescriptions.map(([role, text]) => (
             <label key={role}>
               <input
                 type="radio"
@@ -73,7 +75,7 @@ export const GrantFields = ({ grant, onChange }: { grant: Grant; onChange: (gran
                 key={id}
                 label={name}
                 isOn={grant.clusters.includes(id)}
-                onChange={(isOn) => onChange({ ...grant, clusters: toggled(grant.clusters, id, isOn) })}
+                onChange={(isOn) => onChange({ ...grant, clusters: toggleItem(grant.clusters, id, isOn) })}
               />
             ))}
           </div>
@@ -85,7 +87,7 @@ export const GrantFields = ({ grant, onChange }: { grant: Grant; onChange: (gran
           {grant.permissions.length > 0 ? `${grant.permissions.length} more permissions` : 'More permissions'}
         </summary>
         <div className="group">
-          {more.map(({ name, description }) => (
+          {extraPermissions.map(({ name, description }) => (
             <Check
               key={name}
               label={<code>{name}</code>}
@@ -93,7 +95,7 @@ export const GrantFields = ({ grant, onChange }: { grant: Grant; onChange: (gran
               isOn={grant.permissions.includes(name)}
               onChange={(isOn) =>
                 viewer.permissions.includes(name) &&
-                onChange({ ...grant, permissions: toggled(grant.permissions, name, isOn) })
+                onChange({ ...grant, permissions: toggleItem(grant.permissions, name, isOn) })
               }
             />
           ))}

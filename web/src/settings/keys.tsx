@@ -1,4 +1,4 @@
-// API keys, for scripts and pipelines.
+// The settings page for API keys, which scripts and pipelines use.
 import { useState } from 'react';
 import {
   ApiKeysDocument,
@@ -19,13 +19,13 @@ import { Section } from '../ui/page.tsx';
 import { Paste } from '../ui/paste.tsx';
 import { type Column, Table } from '../ui/table.tsx';
 import { Span, When } from '../ui/time.tsx';
-import { Settings } from './frame.tsx';
-import { type Grant, GrantFields, grantInput, leastGrant, roleNames, useClusterNames } from './grant.tsx';
+import { SettingsLayout } from './frame.tsx';
+import { defaultGrant, type Grant, GrantFields, roleNames, toGrantInput, useClusterNames } from './grant.tsx';
 
-type Key = ApiKeysQuery['apiKeys'][number];
+type ApiKey = ApiKeysQuery['apiKeys'][number];
 
 const dayMs = 86_400_000;
-const soonMs = 14 * dayMs;
+const expiryWarningMs = 14 * dayMs;
 const lifetimes = [
   ['1', '1 day'],
   ['30', '30 days'],
@@ -37,7 +37,7 @@ const CreateKeyDialog = ({ onClose }: { onClose: () => void }) => {
   const request = useRequest();
   const [name, setName] = useState('');
   const [days, setDays] = useState('90');
-  const [grant, setGrant] = useState<Grant>(leastGrant);
+  const [grant, setGrant] = useState<Grant>(defaultGrant);
   return (
     <OneTimeResultDialog<string>
       title="Create an API key"
@@ -46,11 +46,11 @@ const CreateKeyDialog = ({ onClose }: { onClose: () => void }) => {
       permission="key:admin"
       isReasonRequired
       run={async (reason) => {
-        // A minute less than the longest that the server allows.
+        // One minute is subtracted to stay below the maximum lifetime that the server allows.
         const expiresAt = new Date(Date.now() + Number(days) * dayMs - 60_000).toISOString();
-        const input = { name: name.trim(), ...grantInput(grant), expiresAt, reason };
+        const input = { name: name.trim(), ...toGrantInput(grant), expiresAt, reason };
         const { key, operation } = (await request(CreateApiKeyDocument, { input })).createApiKey;
-        return { shown: key, failure: operation.failure };
+        return { result: key, failure: operation.failure };
       }}
       renderResult={(key) => (
         <>
@@ -86,8 +86,8 @@ const CreateKeyDialog = ({ onClose }: { onClose: () => void }) => {
   );
 };
 
-const RevokeButton = ({ apiKey: { id, name, lastUsedAt } }: { apiKey: Key }) => {
-  const open = useDialog();
+const RevokeButton = ({ apiKey: { id, name, lastUsedAt } }: { apiKey: ApiKey }) => {
+  const openDialog = useDialog();
   const action = createAction(
     useRequest(),
     RevokeApiKeyDocument,
@@ -100,7 +100,7 @@ const RevokeButton = ({ apiKey: { id, name, lastUsedAt } }: { apiKey: Key }) => 
       confirm: name,
     },
   );
-  const dialog = (close: () => void) => (
+  const renderDialog = (close: () => void) => (
     <ActionDialog action={action} onClose={close}>
       {lastUsedAt && (
         <p>
@@ -110,41 +110,41 @@ const RevokeButton = ({ apiKey: { id, name, lastUsedAt } }: { apiKey: Key }) => 
     </ActionDialog>
   );
   return (
-    <Button look="bare" label={`Revoke ${name}`} onClick={() => open(dialog)}>
+    <Button look="bare" label={`Revoke ${name}`} onClick={() => openDialog(renderDialog)}>
       Revoke
     </Button>
   );
 };
 
-const Ends = ({ at }: { at: string | null }) => {
+const Expiry = ({ at }: { at: string | null }) => {
   if (at === null) return 'Never';
-  const leftMs = Date.parse(at) - Date.now();
+  const remainingMs = Date.parse(at) - Date.now();
   return (
-    <span className={leftMs < soonMs ? 'warn' : undefined}>
-      {leftMs < 0 ? 'Ended' : 'In'} {leftMs >= 0 && <Span at={at} />}
+    <span className={remainingMs < expiryWarningMs ? 'warn' : undefined}>
+      {remainingMs < 0 ? 'Ended' : 'In'} {remainingMs >= 0 && <Span at={at} />}
     </span>
   );
 };
 
 export default () => {
-  const open = useDialog();
-  const whyNot = usePermission()('key:admin');
-  const clusterNames = useClusterNames();
+  const openDialog = useDialog();
+  const permissionError = usePermission()('key:admin');
+  const formatClusters = useClusterNames();
   const { data, errors, loading, reload } = useLiveQuery(
     ApiKeysDocument,
     {},
-    { topics: ['operation'], pollSeconds: 60, pause: whyNot !== null },
+    { topics: ['operation'], pollSeconds: 60, pause: permissionError !== null },
   );
-  const isOver = ({ revokedAt, expiresAt }: Key): boolean =>
+  const isInactive = ({ revokedAt, expiresAt }: ApiKey): boolean =>
     revokedAt !== null || (expiresAt !== null && Date.parse(expiresAt) < Date.now());
   const keys = data?.apiKeys ?? [];
-  const columns: readonly Column<Key>[] = [
+  const columns: readonly Column<ApiKey>[] = [
     { title: 'Name', cell: ({ name }) => <b>{name}</b>, order: ({ name }) => name },
     { title: 'May', cell: ({ role }) => roleNames[role], order: ({ role }) => role, from: 'm' },
-    { title: 'Clusters', cell: ({ clusters }) => clusterNames(clusters), from: 'm' },
+    { title: 'Clusters', cell: ({ clusters }) => formatClusters(clusters), from: 'm' },
     {
       title: 'Ends',
-      cell: ({ expiresAt }) => <Ends at={expiresAt} />,
+      cell: ({ expiresAt }) => <Expiry at={expiresAt} />,
       order: ({ expiresAt }) => expiresAt ?? '9',
     },
     {
@@ -155,40 +155,40 @@ export default () => {
     },
     { title: '', cell: (key) => <RevokeButton apiKey={key} />, isNumber: true },
   ];
-  const over = keys.filter(isOver);
+  const inactiveKeys = keys.filter(isInactive);
   return (
-    <Settings>
+    <SettingsLayout>
       <Section
         title="API keys"
         text="For scripts and pipelines"
         end={
           <Button
             look="bare"
-            whyNot={whyNot}
-            onClick={() => open((close) => <CreateKeyDialog onClose={close} />)}
+            whyNot={permissionError}
+            onClick={() => openDialog((close) => <CreateKeyDialog onClose={close} />)}
           >
             Create a key
           </Button>
         }
       >
         <Errors errors={errors} onRetry={reload} />
-        {whyNot ? (
-          <p className="quiet">{whyNot}, so you cannot see the keys.</p>
+        {permissionError ? (
+          <p className="quiet">{permissionError}, so you cannot see the keys.</p>
         ) : loading ? (
           <Loading what="keys" />
         ) : (
           <Table
             label="API keys"
-            items={keys.filter((key) => !isOver(key))}
+            items={keys.filter((key) => !isInactive(key))}
             columns={columns}
             isDense={false}
           />
         )}
-        {over.length > 0 && (
+        {inactiveKeys.length > 0 && (
           <details className="past after">
-            <summary>{over.length} that no longer work</summary>
+            <summary>{inactiveKeys.length} that no longer work</summary>
             <ul>
-              {over.map(({ id, name, revokedAt, expiresAt }) => (
+              {inactiveKeys.map(({ id, name, revokedAt, expiresAt }) => (
                 <li key={id}>
                   <When at={revokedAt ?? expiresAt ?? 0} />
                   <span>
@@ -200,6 +200,6 @@ export default () => {
           </details>
         )}
       </Section>
-    </Settings>
+    </SettingsLayout>
   );
 };

@@ -1,19 +1,25 @@
-// Setting a password. It goes to the server only.
+// The field and dialog for setting a password. The password is sent only to the server.
 import { useState } from 'react';
 import { SetPasswordDocument } from '../../generated/documents.ts';
 import { OneTimeResultDialog } from '../actions/once-dialog.tsx';
 import { useRequest } from '../live/live.tsx';
 import { TextField } from '../ui/field.tsx';
 
-const shortest = 12;
+const minPasswordLength = 12;
 
-export const NewPassword = ({ value, onChange }: { value: string; onChange: (value: string) => void }) => (
+export const NewPasswordField = ({
+  value,
+  onChange,
+}: {
+  value: string;
+  onChange: (value: string) => void;
+}) => (
   <TextField
     label="New password"
-    hint={`At least ${shortest} characters.`}
+    hint={`At least ${minPasswordLength} characters.`}
     type="password"
     autoComplete="new-password"
-    minLength={shortest}
+    minLength={minPasswordLength}
     maxLength={200}
     value={value}
     onChange={onChange}
@@ -21,7 +27,9 @@ export const NewPassword = ({ value, onChange }: { value: string; onChange: (val
   />
 );
 
-/** @param account of somebody else; null: your own, which needs the current password */
+/**
+ * @param account another user's account, or null for the viewer's own, which requires the current password.
+ */
 export const PasswordDialog = ({ account, onClose }: { account: string | null; onClose: () => void }) => {
   const request = useRequest();
   const [current, setCurrent] = useState('');
@@ -35,7 +43,7 @@ export const PasswordDialog = ({ account, onClose }: { account: string | null; o
       run={async (reason) => {
         const input = { account, password, currentPassword: current || null, reason };
         const { state, failure } = (await request(SetPasswordDocument, { input })).act;
-        return { shown: state === 'SUCCEEDED' ? true : null, failure };
+        return { result: state === 'SUCCEEDED' ? true : null, failure };
       }}
       renderResult={() => <p>The new password is valid now.</p>}
       onClose={onClose}
@@ -51,7 +59,7 @@ export const PasswordDialog = ({ account, onClose }: { account: string | null; o
           data-focus
         />
       )}
-      <NewPassword value={password} onChange={setPassword} />
+      <NewPasswordField value={password} onChange={setPassword} />
     </OneTimeResultDialog>
   );
 };

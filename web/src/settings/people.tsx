@@ -1,4 +1,4 @@
-// Who may sign in, who is signed in, and you.
+// The settings page for users: the viewer's profile, the accounts and the active sessions.
 import { useState } from 'react';
 import {
   AccountsDocument,
@@ -23,9 +23,9 @@ import { Errors } from '../ui/notice.tsx';
 import { Section } from '../ui/page.tsx';
 import { type Column, Table } from '../ui/table.tsx';
 import { When } from '../ui/time.tsx';
-import { Settings } from './frame.tsx';
-import { type Grant, GrantFields, grantInput, leastGrant, roleNames, useClusterNames } from './grant.tsx';
-import { NewPassword, PasswordDialog } from './password.tsx';
+import { SettingsLayout } from './frame.tsx';
+import { defaultGrant, type Grant, GrantFields, roleNames, toGrantInput, useClusterNames } from './grant.tsx';
+import { NewPasswordField, PasswordDialog } from './password.tsx';
 import { You } from './you.tsx';
 
 type Account = AccountsQuery['accounts'][number];
@@ -35,7 +35,7 @@ const CreateAccountDialog = ({ onClose }: { onClose: () => void }) => {
   const request = useRequest();
   const [name, setName] = useState('');
   const [password, setPassword] = useState('');
-  const [grant, setGrant] = useState<Grant>(leastGrant);
+  const [grant, setGrant] = useState<Grant>(defaultGrant);
   return (
     <OneTimeResultDialog<string>
       title="Add an account"
@@ -43,15 +43,17 @@ const CreateAccountDialog = ({ onClose }: { onClose: () => void }) => {
       submitLabel="Add the account"
       permission="key:admin"
       run={async (reason) => {
-        const input = { name: name.trim(), password, ...grantInput(grant), reason };
+        const input = { name: name.trim(), password, ...toGrantInput(grant), reason };
         const { state, failure } = (await request(CreateAccountDocument, { input })).act;
-        return { shown: state === 'SUCCEEDED' ? name : null, failure };
+        return { result: state === 'SUCCEEDED' ? name : null, failure };
       }}
-      renderResult={(who) => <p>{who} can sign in now, with the name and the password that you chose.</p>}
+      renderResult={(accountName) => (
+        <p>{accountName} can sign in now, with the name and the password that you chose.</p>
+      )}
       onClose={onClose}
     >
       <TextField label="Name" value={name} onChange={setName} maxLength={100} required data-focus />
-      <NewPassword value={password} onChange={setPassword} />
+      <NewPasswordField value={password} onChange={setPassword} />
       <GrantFields grant={grant} onChange={setGrant} />
     </OneTimeResultDialog>
   );
@@ -59,7 +61,7 @@ const CreateAccountDialog = ({ onClose }: { onClose: () => void }) => {
 
 const GrantDialog = ({ account, onClose }: { account: Account; onClose: () => void }) => {
   const [grant, setGrant] = useState<Grant>({ ...account, clusters: account.clusters ?? [] });
-  const { clusters, permissions, role } = grantInput(grant);
+  const { clusters, permissions, role } = toGrantInput(grant);
   const action = createAction(
     useRequest(),
     UpdateAccountDocument,
@@ -80,16 +82,16 @@ const GrantDialog = ({ account, onClose }: { account: Account; onClose: () => vo
 
 const AccountMenu = ({ account }: { account: Account }) => {
   const request = useRequest();
-  const open = useDialog();
+  const openDialog = useDialog();
   const isOwn = useViewer().id === account.id;
   const { id, name, disabledAt } = account;
-  const about = { subject: name, permission: 'key:admin' };
-  const block = createAction(
+  const common = { subject: name, permission: 'key:admin' };
+  const toggleBlockAction = createAction(
     request,
     UpdateAccountDocument,
     { account: id, disabled: disabledAt === null },
     {
-      ...about,
+      ...common,
       title: disabledAt === null ? 'Block' : 'Unblock',
       meaning:
         disabledAt === null
@@ -97,12 +99,12 @@ const AccountMenu = ({ account }: { account: Account }) => {
           : 'They can sign in again.',
     },
   );
-  const remove = createAction(
+  const deleteAction = createAction(
     request,
     DeleteAccountDocument,
     { account: id },
     {
-      ...about,
+      ...common,
       title: 'Delete',
       meaning: 'They are signed out. API keys that they created stay valid.',
       confirm: name,
@@ -115,21 +117,22 @@ const AccountMenu = ({ account }: { account: Account }) => {
         {
           title: 'Change what they may do',
           whyNot: isOwn ? 'Not your own' : null,
-          onChoose: () => open((close) => <GrantDialog account={account} onClose={close} />),
+          onChoose: () => openDialog((close) => <GrantDialog account={account} onClose={close} />),
         },
         {
           title: 'Set a new password',
-          onChoose: () => open((close) => <PasswordDialog account={isOwn ? null : name} onClose={close} />),
+          onChoose: () =>
+            openDialog((close) => <PasswordDialog account={isOwn ? null : name} onClose={close} />),
         },
         null,
         {
-          title: block.title,
-          onChoose: () => open((close) => <ActionDialog action={block} onClose={close} />),
+          title: toggleBlockAction.title,
+          onChoose: () => openDialog((close) => <ActionDialog action={toggleBlockAction} onClose={close} />),
         },
         {
           title: 'Delete',
           isRisky: true,
-          onChoose: () => open((close) => <ActionDialog action={remove} onClose={close} />),
+          onChoose: () => openDialog((close) => <ActionDialog action={deleteAction} onClose={close} />),
         },
       ]}
     />
@@ -137,8 +140,8 @@ const AccountMenu = ({ account }: { account: Account }) => {
 };
 
 const Accounts = () => {
-  const open = useDialog();
-  const clusterNames = useClusterNames();
+  const openDialog = useDialog();
+  const formatClusters = useClusterNames();
   const { data, errors, reload } = useLiveQuery(AccountsDocument, {}, { topics: ['operation'] });
   const accounts = data?.accounts ?? [];
   const columns: readonly Column<Account>[] = [
@@ -157,7 +160,7 @@ const Accounts = () => {
         `${roleNames[role]}${permissions.length > 0 ? ` and ${permissions.length} more` : ''}`,
       order: ({ role }) => role,
     },
-    { title: 'Clusters', cell: ({ clusters }) => clusterNames(clusters), from: 'm' },
+    { title: 'Clusters', cell: ({ clusters }) => formatClusters(clusters), from: 'm' },
     { title: 'Password set', cell: ({ passwordSetAt }) => <When at={passwordSetAt} />, from: 'm' },
     { title: '', cell: (account) => <AccountMenu account={account} />, isNumber: true },
   ];
@@ -166,7 +169,7 @@ const Accounts = () => {
       title="Accounts"
       text="For people who sign in with a name and a password"
       end={
-        <Button look="bare" onClick={() => open((close) => <CreateAccountDialog onClose={close} />)}>
+        <Button look="bare" onClick={() => openDialog((close) => <CreateAccountDialog onClose={close} />)}>
           Add an account
         </Button>
       }
@@ -181,20 +184,20 @@ const Accounts = () => {
   );
 };
 
-/** Your own first. */
-const newestFirst = (a: Session, b: Session): number =>
+/** Sorts the current session first, then the newest. */
+const compareSessions = (a: Session, b: Session): number =>
   Number(b.isCurrent) - Number(a.isCurrent) || Date.parse(b.createdAt) - Date.parse(a.createdAt);
 
-const nameOf = ({ actor }: Session): string => actor?.name ?? 'Deleted';
+const getActorName = ({ actor }: Session): string => actor?.name ?? 'Deleted';
 
-const SignOutButton = ({ session, open }: { session: Session; open: OpenDialog }) => {
+const SignOutButton = ({ session, openDialog }: { session: Session; openDialog: OpenDialog }) => {
   const action = createAction(
     useRequest(),
     RevokeSessionDocument,
     { id: session.id },
     {
       title: 'Sign out',
-      subject: nameOf(session),
+      subject: getActorName(session),
       meaning: session.isCurrent
         ? 'This is your own session: you will be signed out.'
         : 'The browser is signed out at once.',
@@ -204,8 +207,8 @@ const SignOutButton = ({ session, open }: { session: Session; open: OpenDialog }
   return (
     <Button
       look="bare"
-      label={`Sign out ${nameOf(session)}`}
-      onClick={() => open((close) => <ActionDialog action={action} onClose={close} />)}
+      label={`Sign out ${getActorName(session)}`}
+      onClick={() => openDialog((close) => <ActionDialog action={action} onClose={close} />)}
     >
       Sign out
     </Button>
@@ -213,26 +216,30 @@ const SignOutButton = ({ session, open }: { session: Session; open: OpenDialog }
 };
 
 const Sessions = () => {
-  const open = useDialog();
+  const openDialog = useDialog();
   const { data, errors, reload } = useLiveQuery(
     SessionsDocument,
     {},
-    // No event says that somebody signed in, if you may not read the history.
+    // The query polls because a viewer who cannot read the audit log receives no event for a sign-in.
     { topics: ['operation', 'audit'], pollSeconds: 30 },
   );
   const columns: readonly Column<Session>[] = [
     {
       title: 'Who',
       cell: (session) => (
-        <span data-session={nameOf(session)}>
-          <b>{nameOf(session)}</b> {session.isCurrent && <span className="tag">this browser</span>}
+        <span data-session={getActorName(session)}>
+          <b>{getActorName(session)}</b> {session.isCurrent && <span className="tag">this browser</span>}
         </span>
       ),
     },
     { title: 'From', cell: ({ sourceAddress }) => sourceAddress ?? 'not known' },
     { title: 'Since', cell: ({ createdAt }) => <When at={createdAt} />, from: 'm' },
     { title: 'Ends', cell: ({ expiresAt }) => <When at={expiresAt} />, from: 'm' },
-    { title: '', cell: (session) => <SignOutButton session={session} open={open} />, isNumber: true },
+    {
+      title: '',
+      cell: (session) => <SignOutButton session={session} openDialog={openDialog} />,
+      isNumber: true,
+    },
   ];
   return (
     <Section title="Signed in now" text={data?.sessions.length}>
@@ -240,7 +247,7 @@ const Sessions = () => {
       {data && (
         <Table
           label="Signed in now"
-          items={[...data.sessions].sort(newestFirst)}
+          items={[...data.sessions].sort(compareSessions)}
           columns={columns}
           isDense={false}
         />
@@ -252,10 +259,10 @@ const Sessions = () => {
 export default () => {
   const isAdmin = usePermission()('key:admin') === null;
   return (
-    <Settings>
+    <SettingsLayout>
       <You />
       {isAdmin && <Accounts />}
       <Sessions />
-    </Settings>
+    </SettingsLayout>
   );
 };

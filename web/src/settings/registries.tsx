@@ -1,4 +1,4 @@
-// Credentials for private registries: which are saved, and which clusters use them.
+// The settings page for private registries: the saved credentials and the clusters that use them.
 import { useMemo } from 'react';
 import { RegistriesDocument, type RegistriesQuery } from '../../generated/documents.ts';
 import { useLiveQuery } from '../live/live.tsx';
@@ -10,25 +10,25 @@ import { Errors, Loading } from '../ui/notice.tsx';
 import { Section } from '../ui/page.tsx';
 import { type Column, Table } from '../ui/table.tsx';
 import { When } from '../ui/time.tsx';
-import { Settings } from './frame.tsx';
+import { SettingsLayout } from './frame.tsx';
 import { useClusterNames } from './grant.tsx';
 import { type Registry, RemoveDialog, SaveDialog } from './registry-dialogs.tsx';
 
-/** The server has one for each cluster. */
-const byRegistry = (saved: RegistriesQuery['registryCredentials']): Registry[] =>
-  [...new Set(saved.map(({ registry }) => registry))].map((id) => {
-    const own = saved.filter(({ registry }) => registry === id);
+/** The server stores one entry per registry and cluster. */
+const groupByRegistry = (credentials: RegistriesQuery['registryCredentials']): Registry[] =>
+  [...new Set(credentials.map(({ registry }) => registry))].map((id) => {
+    const entries = credentials.filter(({ registry }) => registry === id);
     return {
       id,
-      usernames: [...new Set(own.map(({ username }) => username))],
-      clusters: own.map(({ cluster }) => cluster.id),
-      savedAt: own.reduce((latest, { savedAt }) => (savedAt > latest ? savedAt : latest), ''),
+      usernames: [...new Set(entries.map(({ username }) => username))],
+      clusters: entries.map(({ cluster }) => cluster.id),
+      savedAt: entries.reduce((latest, { savedAt }) => (savedAt > latest ? savedAt : latest), ''),
     };
   });
 
 const RegistryMenu = ({ registry }: { registry: Registry }) => {
-  const open = useDialog();
-  const whyNot = usePermission()('registry:write');
+  const openDialog = useDialog();
+  const permissionError = usePermission()('registry:write');
   return (
     <Menu
       label={`Actions for ${registry.id}`}
@@ -36,15 +36,15 @@ const RegistryMenu = ({ registry }: { registry: Registry }) => {
         {
           title: 'Save a new password',
           text: 'Or use it in other clusters',
-          whyNot,
-          onChoose: () => open((close) => <SaveDialog of={registry} onClose={close} />),
+          whyNot: permissionError,
+          onChoose: () => openDialog((close) => <SaveDialog of={registry} onClose={close} />),
         },
         null,
         {
           title: 'Remove',
           isRisky: true,
-          whyNot,
-          onChoose: () => open((close) => <RemoveDialog of={registry} onClose={close} />),
+          whyNot: permissionError,
+          onChoose: () => openDialog((close) => <RemoveDialog of={registry} onClose={close} />),
         },
       ]}
     />
@@ -52,15 +52,15 @@ const RegistryMenu = ({ registry }: { registry: Registry }) => {
 };
 
 export default () => {
-  const open = useDialog();
-  const whyNot = usePermission()('registry:write');
-  const clusterNames = useClusterNames();
+  const openDialog = useDialog();
+  const permissionError = usePermission()('registry:write');
+  const formatClusters = useClusterNames();
   const { data, errors, loading, reload } = useLiveQuery(RegistriesDocument, {}, { topics: ['operation'] });
-  const registries = useMemo(() => byRegistry(data?.registryCredentials ?? []), [data]);
+  const registries = useMemo(() => groupByRegistry(data?.registryCredentials ?? []), [data]);
   const columns: readonly Column<Registry>[] = [
     { title: 'Registry', cell: ({ id }) => <b>{id}</b>, order: ({ id }) => id },
     { title: 'User name', cell: ({ usernames }) => usernames.join(', ') },
-    { title: 'Clusters', cell: ({ clusters }) => clusterNames(clusters), from: 'm' },
+    { title: 'Clusters', cell: ({ clusters }) => formatClusters(clusters), from: 'm' },
     {
       title: 'Saved',
       cell: ({ savedAt }) => <When at={savedAt} />,
@@ -70,15 +70,15 @@ export default () => {
     { title: '', cell: (registry) => <RegistryMenu registry={registry} />, isNumber: true },
   ];
   return (
-    <Settings>
+    <SettingsLayout>
       <Section
         title="Registries"
         text="Credentials that nodes get images with"
         end={
           <Button
             look="bare"
-            whyNot={whyNot}
-            onClick={() => open((close) => <SaveDialog of={null} onClose={close} />)}
+            whyNot={permissionError}
+            onClick={() => openDialog((close) => <SaveDialog of={null} onClose={close} />)}
           >
             Add a registry
           </Button>
@@ -93,6 +93,6 @@ export default () => {
           <Table label="Registries" items={registries} columns={columns} isDense={false} />
         )}
       </Section>
-    </Settings>
+    </SettingsLayout>
   );
 };

@@ -27,7 +27,7 @@ import { Paste } from '../ui/paste.tsx';
 import { State } from '../ui/state.tsx';
 import { type Column, Table } from '../ui/table.tsx';
 import { Span, When } from '../ui/time.tsx';
-import { Settings } from './frame.tsx';
+import { SettingsLayout } from './frame.tsx';
 import { useClusterNames } from './grant.tsx';
 
 type Webhook = WebhooksQuery['webhooks'][number];
@@ -88,7 +88,7 @@ const CreateDialog = ({ onClose }: { onClose: () => void }) => {
       run={async (reason) => {
         const input = { name: name.trim(), url: url.trim(), alarms: [...chosen], reason };
         const { secret, operation } = (await request(CreateWebhookDocument, { input })).createWebhook;
-        return { shown: secret, failure: operation.failure };
+        return { result: secret, failure: operation.failure };
       }}
       renderResult={(secret) => <Secret secret={secret} />}
       onClose={onClose}
@@ -140,7 +140,7 @@ const RotateDialog = ({ webhook: { id, name }, onClose }: { webhook: Webhook; on
       run={async (reason) => {
         const { secret, operation } = (await request(RotateWebhookSecretDocument, { input: { id, reason } }))
           .rotateWebhookSecret;
-        return { shown: secret, failure: operation.failure };
+        return { result: secret, failure: operation.failure };
       }}
       renderResult={(secret) => <Secret secret={secret} />}
       onClose={onClose}
@@ -269,7 +269,7 @@ export default () => {
     { title: '', cell: (webhook) => <WebhookMenu webhook={webhook} />, isNumber: true },
   ];
   return (
-    <Settings>
+    <SettingsLayout>
       <Section
         title="Webhooks"
         text="Messages when something goes wrong"
@@ -290,6 +290,6 @@ export default () => {
           <Table label="Webhooks" items={data.webhooks} columns={columns} isDense={false} />
         )}
       </Section>
-    </Settings>
+    </SettingsLayout>
   );
 };

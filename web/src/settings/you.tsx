@@ -26,7 +26,7 @@ const LinkDialog = ({ onClose }: { onClose: () => void }) => {
         const { link, expiresAt, operation } = (
           await request(CreateSignInLinkDocument, { input: { reason } })
         ).createSignInLink;
-        return { shown: link && expiresAt ? { link, expiresAt } : null, failure: operation.failure };
+        return { result: link && expiresAt ? { link, expiresAt } : null, failure: operation.failure };
       }}
       renderResult={({ link, expiresAt }) => (
         <>

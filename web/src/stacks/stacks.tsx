@@ -4,7 +4,7 @@ import { Link } from 'wouter';
 import { useCluster } from '../frame/cluster.ts';
 import { NoSwarm } from '../overview/no-swarm.tsx';
 import { CpuCores, MemoryUsage } from '../services/columns.tsx';
-import { Unreadable } from '../services/unreadable.tsx';
+import { ServicesUnavailable } from '../services/unreadable.tsx';
 import { useServices } from '../services/use-services.ts';
 import { LinkButton } from '../ui/button.tsx';
 import { compareNames } from '../ui/columns.ts';
@@ -137,7 +137,7 @@ export default () => {
         </LinkButton>
       }
     >
-      {errors.length > 0 && <Unreadable errors={errors} onRetry={reload} />}
+      {errors.length > 0 && <ServicesUnavailable errors={errors} onRetry={reload} />}
       {loading && <Loading what="stacks" />}
       {services && rows.length === 0 && errors.length === 0 && (
         <Empty title="No stacks yet">
