@@ -33,7 +33,7 @@ export type Deps = Access &
     | 'registries'
     | 'services'
     | 'state'
-    | 'whyTask'
+    | 'explainTask'
   > &
   Pick<Features, 'planFleet' | 'declarations' | 'hooks' | 'webhooks' | 'deliveries' | 'usage' | 'problems'> &
   Pick<ClusterDeps, 'db' | 'events' | 'clock' | 'hosts' | 'links' | 'commands'> & {

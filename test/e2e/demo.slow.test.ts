@@ -123,8 +123,8 @@ describe(`npm run demo on ${enginesLabel}`, () => {
     const listed = await asUser(commands.query);
     const names = ['web-1', 'web-2', 'web-3'];
     expect(listed.data.nodes.edges.map(({ node }: any) => node.hostname).sort()).toEqual(names);
-    const ask = createRequester(() => demo.json().url, demo.json().adminKey);
-    const { hosts } = await ask('{ hosts { edges { node { name } } } }');
+    const graphql = createRequester(() => demo.json().url, demo.json().adminKey);
+    const { hosts } = await graphql('{ hosts { edges { node { name } } } }');
     expect(hosts.edges.map(({ node }: any) => node.name).sort()).toEqual(names);
     expect((await asUser(commands.mutation)).data.updateNodeLabels).toEqual({
       state: 'SUCCEEDED',
@@ -185,23 +185,26 @@ describe(`npm run demo on ${enginesLabel}`, () => {
     expect(Object.keys(json).sort()).toEqual(['adminKey', 'console', 'engines', 'hosts', 'url']);
     expect(json.engines).toBe(engines.kind);
     expect(json.hosts).toHaveLength(3);
-    const ask = createRequester(() => json.url, json.adminKey);
+    const graphql = createRequester(() => json.url, json.adminKey);
     for (const host of json.hosts) {
       expect(Object.keys(host).sort()).toEqual(['dockerHost', 'hostname', 'id']);
       expect(host.dockerHost).toMatch(/^unix:\/\/\//);
       const socket = host.dockerHost.replace('unix://', '');
       const info = await callEngine(socket, { path: '/info', timeoutMs: 10_000 });
       expect(info.text).toContain(`"${host.hostname}"`);
-      const known = await ask('query($id: ID!) { host(id: $id) { hostname status swarm { localState } } }', {
-        id: host.id,
-      });
+      const known = await graphql(
+        'query($id: ID!) { host(id: $id) { hostname status swarm { localState } } }',
+        {
+          id: host.id,
+        },
+      );
       expect(known.host).toEqual({
         hostname: host.hostname,
         status: 'CONNECTED',
         swarm: { localState: 'INACTIVE' },
       });
     }
-    const { viewer } = await ask('{ viewer { permissions } }');
+    const { viewer } = await graphql('{ viewer { permissions } }');
     expect([...viewer.permissions].sort()).toEqual(Object.keys(permissions).sort());
 
     const second = start(['--idle']);
@@ -278,8 +281,8 @@ describe('npm run demo on simulated engines (SKEP_ENGINES=simulated)', () => {
     const second = start(['--idle', '--hosts', '1', '--keep'], simulated);
     await second.ready();
     expect(second.json().adminKey).toBe(adminKey);
-    const ask = createRequester(() => second.json().url, adminKey);
-    expect((await ask('{ hosts { totalCount } }')).hosts.totalCount).toBe(2);
+    const graphql = createRequester(() => second.json().url, adminKey);
+    expect((await graphql('{ hosts { totalCount } }')).hosts.totalCount).toBe(2);
   });
 
   it.each([

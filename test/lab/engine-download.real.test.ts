@@ -64,7 +64,7 @@ describe.skipIf(findRealEngineBlocker() !== null)('a mirror without Debian’s s
     expect(existsSync(join(dir, 'roots', stableVersion))).toBe(false);
   });
 
-  it('makes npm test say why, and count the tests on real engines as skipped', async () => {
+  it('makes npm test print why, and count the tests on real engines as skipped', async () => {
     const { code, output } = await runTests('');
     expect(output).toMatch(/SKIPPED\. Docker Engine \S+ could not be prepared: .*is not signed/);
     expect(output).toMatch(/\n0 passed, 0 failed, [1-9]\d* skipped\n$/);

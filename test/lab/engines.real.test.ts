@@ -1,4 +1,4 @@
-// The lab of real engines: three come up, live through what happens to machines, and leave nothing behind.
+// The lab of real engines: three start, survive typical machine failures, and leave nothing behind.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, readdirSync, readFileSync, readlinkSync, statSync } from 'node:fs';
@@ -76,7 +76,7 @@ describe.skipIf(reason !== null && !isCI)(title, () => {
 
   afterAll(() => lab.down());
 
-  it('answers on three sockets, each engine with an id of its own', async () => {
+  it('responds on three sockets, each engine with its own id', async () => {
     const answers = await Promise.all(hosts.map((host) => callEngine(host.socketPath, { path: '/_ping' })));
     expect(answers).toEqual(Array(3).fill({ status: 200, text: 'OK' }));
     const ids = await Promise.all(hosts.map(async (host) => (await readInfo(host)).ID));
@@ -155,7 +155,7 @@ describe.skipIf(reason !== null && !isCI)(title, () => {
     await Promise.all(hosts.map((host) => host.ready(1_000)));
   });
 
-  it('tells why an engine does not start', async () => {
+  it('reports why an engine does not start', async () => {
     await expect(lab.addHost({ dockerdFlags: ['--no-such-flag'] })).rejects.toThrow(
       'unknown flag: --no-such-flag',
     );
@@ -169,7 +169,7 @@ describe.skipIf(reason !== null && !isCI)(title, () => {
     expect(traces(prefix, networks)).toEqual(nothing);
   });
 
-  it('sweeps what a killed run left, and nothing of a living one', async () => {
+  it('cleans up after a killed run, and leaves a running one alone', async () => {
     const doomed = createProcessPrefix('tf');
     const script = `
       import { createLab } from './lab/engines/lab.ts';

@@ -14,7 +14,7 @@ describe('the nine promises', () => {
   });
 
   it.each([...pledges, ...beside].flatMap(({ shown }) => shown))(
-    '$test has «$name», and the break can be made',
+    '$test has «$name», and the break applies',
     (one) => {
       const titles =
         read(one.test).match(

@@ -13,7 +13,7 @@ import { createPerform, type Perform } from '../support/perform.ts';
 import { type System, startSystem } from '../support/system.ts';
 import { until } from '../support/until.ts';
 
-describe('the record comes first, on SIMULATED engines (which tell what they heard)', () => {
+describe('the record comes first, on SIMULATED engines (which log the calls that they receive)', () => {
   let system: System;
   let cluster: string;
   let perform: Perform;
@@ -40,7 +40,7 @@ describe('the record comes first, on SIMULATED engines (which tell what they hea
     set: [{ key: 'l', value }],
   });
 
-  it('no record, no act: the engine hears nothing, reads go on, and it works again by itself', async () => {
+  it('no record, no action: the engine receives nothing, reads continue, and it recovers by itself', async () => {
     const input = await label('unrecorded');
     const heard = written().length;
     const recordAgain = await blockAuditWrites(system.dir);
@@ -60,7 +60,7 @@ describe('the record comes first, on SIMULATED engines (which tell what they hea
     expect(written().length).toBeGreaterThan(heard);
   });
 
-  it('an intent is on the disk before the engine hears of it, also when the server dies right then', async () => {
+  it('an intent is on disk before the engine is called, even if the server dies right then', async () => {
     engine().fault({ match: 'POST /nodes/*/update', times: 1, kind: 'hold', when: 'before' });
     const { id } = await startOperation(system.graphql, 'updateNodeLabels', await label('first recorded'));
     await until(() => engine().faultsLeft() === 0, 'the engine has heard it');
@@ -77,7 +77,7 @@ describe('the record comes first, on SIMULATED engines (which tell what they hea
   });
 });
 
-it('no record, no secret: a token is not read while the database takes no record, on a SIMULATED engine', async () => {
+it('no record, no secret: a token is not read while the database rejects records, on a SIMULATED engine', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'skep-failpoints-'));
   const failpoints = join(folder, 'failpoints');
   const system = await startSystem({

@@ -73,7 +73,7 @@ describe('npm run schema:diff', () => {
     expect(diff('older').output).toMatch(/schema\.graphql since older: /);
   });
 
-  it('says what it does not find', () => {
+  it('reports what it cannot find', () => {
     const { status, output } = diff('no-such-revision');
     expect(output).toMatch(/no-such-revision is neither a release nor a git revision/);
     expect(status).toBe(64);

@@ -1,4 +1,4 @@
-// Settings as people mistype them: the server says what to write instead, and never repeats a value.
+// Mistyped settings: the server suggests a correction, and never echoes a value.
 import { expect, it } from 'vitest';
 import { mistyped, readConfig } from '../../server/config/config.ts';
 
@@ -14,7 +14,7 @@ it.each([
   expect(() => readConfig({ [name]: value })).toThrow(`${name}: ${told}`);
 });
 
-it('the path of the address for agents can be left out', () => {
+it('the path of the agent URL can be omitted', () => {
   const agentUrl = (url: string) => readConfig({ SKEP_AGENT_URL: url }).agentUrl;
   expect(agentUrl('wss://10.0.0.1:4000')).toBe('wss://10.0.0.1:4000/agent');
   expect(agentUrl('wss://10.0.0.1/skep/agent')).toBe('wss://10.0.0.1/skep/agent');
@@ -29,7 +29,7 @@ it('two servers can share one list of addresses, and each finds its own', () => 
   expect(read({ SKEP_HOST: 'b.example', SKEP_TLS: 'self-signed' }).agentUrl).toBe(urls[1]);
 });
 
-it('a mistyped name is not ignored without a word, and settings of other programs are left alone', () => {
+it('a mistyped name is not silently ignored, and settings of other programs are left alone', () => {
   expect(mistyped({ SKEP_HSOT: '0.0.0.0', SKEP_HOST: '::1', SKEP_SERVER: 'x', SKEP_KEY: 'x' })).toEqual([
     'SKEP_HSOT is not a setting and was ignored. Did you mean SKEP_HOST?',
   ]);

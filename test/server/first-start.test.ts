@@ -1,4 +1,5 @@
-// The first start: the key is shown once the server listens, and the link signs in. Later a command makes another link.
+// On the first start, the key is shown once the server listens, and the link signs in. Later a command
+// creates another link.
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, statSync } from 'node:fs';
 import { createServer } from 'node:net';
@@ -67,7 +68,7 @@ describe('the first start', () => {
     expect(viewer.role).toBe('ADMIN');
   });
 
-  it('a command on the server makes another link', async () => {
+  it('a command on the server creates another link', async () => {
     // A synchronous spawn would keep fetch from noticing that the server has closed an idle connection.
     const run = () => runServerCommand(['sign-in-link', '--data', data]);
     const { code, stdout, text } = await run();
@@ -85,9 +86,9 @@ describe('the first start', () => {
   });
 });
 
-describe('the address that others reach the server at', () => {
+describe('the server’s public address', () => {
   const unset = { consoleUrl: null, agentUrl: null, behindProxy: false };
-  it('is a real one where the server listens on all', () => {
+  it('is a real address when the server listens on all interfaces', () => {
     const address = machineAddress();
     const host = address.includes(':') ? `[${address}]` : address;
     for (const all of ['0.0.0.0', '[::]'])
@@ -98,7 +99,7 @@ describe('the address that others reach the server at', () => {
     expect(host).not.toMatch(/^(0\.0\.0\.0|\[::\])$/);
   });
 
-  it('is the one that is set', () => {
+  it('is the configured one', () => {
     const set = {
       consoleUrl: 'https://skep.example/',
       agentUrl: 'wss://agents.example/agent',

@@ -99,7 +99,7 @@ export const connectFakeAgent = async (
       else pending?.resolve(message.answer);
     });
   });
-  const ask: FakeAgent['request'] = (name, input = {}) =>
+  const request: FakeAgent['request'] = (name, input = {}) =>
     new Promise((resolve, reject) => {
       lastRequestId += 1;
       pendingRequests.set(lastRequestId, { resolve, reject });
@@ -108,9 +108,9 @@ export const connectFakeAgent = async (
   const handshake = { welcome, channel, nonce };
   return {
     ...handshake,
-    request: ask,
+    request,
     attach: ({ bootId = 'boot-1', engineId = 'engine-1', signature } = {}) =>
-      ask('attach', {
+      request('attach', {
         signature:
           signature ??
           sign(
@@ -122,7 +122,7 @@ export const connectFakeAgent = async (
         engineId,
       }),
     listen: () => {
-      ask('listen').catch(() => undefined);
+      request('listen').catch(() => undefined);
       return commands;
     },
     socket,

@@ -20,13 +20,13 @@ const recordFields =
 
 /** Pages through all matching records and returns them oldest first. */
 export const readAudit = async (
-  ask: GraphQLRequester,
+  graphql: GraphQLRequester,
   filter: Record<string, unknown> = {},
 ): Promise<AuditRecord[]> => {
   const records: AuditRecord[] = [];
   let after: string | null = null;
   do {
-    const { auditLog }: Record<string, any> = await ask(
+    const { auditLog }: Record<string, any> = await graphql(
       `query($filter: AuditFilter, $after: String) { auditLog(filter: $filter, first: 100, after: $after) { edges { node { ${recordFields} } } pageInfo { hasNextPage endCursor } } }`,
       { filter, after },
     );
@@ -37,23 +37,24 @@ export const readAudit = async (
 };
 
 /** Returns the changes that were made outside Skep, oldest first. */
-export const readExternalChanges = async (ask: GraphQLRequester, afterSeq = 0): Promise<AuditRecord[]> =>
-  (await readAudit(ask, { phase: ['OBSERVED'] })).filter(
+export const readExternalChanges = async (graphql: GraphQLRequester, afterSeq = 0): Promise<AuditRecord[]> =>
+  (await readAudit(graphql, { phase: ['OBSERVED'] })).filter(
     ({ actor, action, seq }) => actor.kind === 'EXTERNAL' && action !== 'clusterDiscovered' && seq > afterSeq,
   );
 
 /** Returns the sequence number of the newest record. */
-export const readAuditHead = async (ask: GraphQLRequester): Promise<number> =>
-  (await ask('{ verifyAudit { ok checked head { seq } fault { seq message } } }')).verifyAudit.head?.seq ?? 0;
+export const readAuditHead = async (graphql: GraphQLRequester): Promise<number> =>
+  (await graphql('{ verifyAudit { ok checked head { seq } fault { seq message } } }')).verifyAudit.head
+    ?.seq ?? 0;
 
 /**
  * Describes each inconsistency in the audit log. An empty list means that the chain is intact and that each
  * intent has exactly one outcome, which equals its operation's final state.
  */
-export const findAuditFaults = async (ask: GraphQLRequester): Promise<string[]> => {
-  const { verifyAudit } = await ask('{ verifyAudit { ok checked fault { seq message } } }');
+export const findAuditFaults = async (graphql: GraphQLRequester): Promise<string[]> => {
+  const { verifyAudit } = await graphql('{ verifyAudit { ok checked fault { seq message } } }');
   const faults: string[] = verifyAudit.ok ? [] : [`the chain breaks: ${JSON.stringify(verifyAudit.fault)}`];
-  const records = await readAudit(ask);
+  const records = await readAudit(graphql);
   records.forEach(({ seq }, index) => {
     if (seq !== index + 1) faults.push(`record ${index + 1} has number ${seq}`);
   });
@@ -62,7 +63,7 @@ export const findAuditFaults = async (ask: GraphQLRequester): Promise<string[]> 
   for (const { operationId, action } of intents) {
     const matching = outcomes.filter((outcome) => outcome.operationId === operationId);
     if (matching.length !== 1) faults.push(`${action} ${operationId} has ${matching.length} outcomes`);
-    const { operation } = await ask('query($id: ID!) { operation(id: $id) { state endedAt } }', {
+    const { operation } = await graphql('query($id: ID!) { operation(id: $id) { state endedAt } }', {
       id: operationId,
     });
     if (operation.state !== matching[0]?.outcome)

@@ -12,8 +12,8 @@ export type LabelChange = {
  * @returns the operation's id.
  * @throws Error unless it succeeded.
  */
-export const changeLabels = async (ask: GraphQLRequester, input: LabelChange): Promise<string> => {
-  const { updateNodeLabels } = await ask(
+export const changeLabels = async (graphql: GraphQLRequester, input: LabelChange): Promise<string> => {
+  const { updateNodeLabels } = await graphql(
     'mutation($input: UpdateNodeLabelsInput!) { updateNodeLabels(input: $input) { id state failure { code message } } }',
     { input: { waitSeconds: 120, ...input } },
   );

@@ -30,7 +30,7 @@ export const createHeadlessBrowser = (): HeadlessBrowser => {
   };
   const cookies = (url: string): string =>
     [...getCookieJar(url)].map(([name, value]) => `${name}=${value}`).join('; ');
-  const ask: HeadlessBrowser['request'] = async (url, body) => {
+  const request: HeadlessBrowser['request'] = async (url, body) => {
     const response = await fetch(url, {
       redirect: 'manual',
       method: body ? 'POST' : 'GET',
@@ -54,12 +54,12 @@ export const createHeadlessBrowser = (): HeadlessBrowser => {
     };
   };
   return {
-    request: ask,
+    request,
     follow: async (url, stopAt, body) => {
-      let hop = await ask(url, body);
+      let hop = await request(url, body);
       for (let hops = 0; hop.location !== null && !stopAt(hop.location); hops += 1) {
         if (hops > 10) throw new Error(`sent on and on: ${hop.location}`);
-        hop = await ask(hop.location);
+        hop = await request(hop.location);
       }
       return hop;
     },

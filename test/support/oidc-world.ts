@@ -35,21 +35,21 @@ export const createUserFromCookie = (server: Server, cookie: string): SignedInUs
       body: JSON.stringify({ query, variables }),
       headers: { cookie, origin: getOrigin(server) },
     });
-  const ask: SignedInUser['graphql'] = async (query, variables) => {
+  const graphql: SignedInUser['graphql'] = async (query, variables) => {
     const { data, codes, text } = await post(query, variables);
     if (codes.length > 0 || !data) throw new Error(`${codes.join(', ')}: ${text}`);
     return data;
   };
   return {
     cookie,
-    graphql: ask,
+    graphql,
     expectRefusal: async (query, variables) => {
       const { codes, text } = await post(query, variables);
       if (codes.length === 0) throw new Error(`it was answered: ${text}`);
       return codes;
     },
     perform: async (mutation, input) => {
-      const result = (await ask(buildMutationDocument(mutation), { input }))[mutation];
+      const result = (await graphql(buildMutationDocument(mutation), { input }))[mutation];
       const { operation, ...payload } = 'operation' in result ? result : { operation: result };
       return { ...operation, payload };
     },

@@ -5,32 +5,34 @@ import { until } from './until.ts';
 
 /** Starts an operation and returns its current state. `waitSeconds` defaults to 0. */
 export const startOperation = async (
-  ask: GraphQLRequester,
+  graphql: GraphQLRequester,
   mutation: string,
   input: Record<string, unknown>,
 ): Promise<Record<string, any>> => {
   const name = `${mutation[0]?.toUpperCase()}${mutation.slice(1)}`;
-  const data = await ask(
+  const data = await graphql(
     `mutation($input: ${name}Input!) { ${mutation}(input: $input) { ${operationFields} } }`,
     { input: { waitSeconds: 0, ...input } },
   );
   return data[mutation];
 };
 
-export const readOperation = async (ask: GraphQLRequester, id: string): Promise<Record<string, any>> => {
-  const { operation } = await ask(`query($id: ID!) { operation(id: $id) { ${operationFields} } }`, { id });
+export const readOperation = async (graphql: GraphQLRequester, id: string): Promise<Record<string, any>> => {
+  const { operation } = await graphql(`query($id: ID!) { operation(id: $id) { ${operationFields} } }`, {
+    id,
+  });
   return operation;
 };
 
 /** Waits until the operation is final and returns it. */
 export const waitForOperation = (
-  ask: GraphQLRequester,
+  graphql: GraphQLRequester,
   id: string,
   timeoutMs = 120_000,
 ): Promise<Record<string, any>> =>
   until(
     async () => {
-      const operation = await readOperation(ask, id);
+      const operation = await readOperation(graphql, id);
       return operation.endedAt === null ? null : operation;
     },
     `operation ${id} ends`,
@@ -56,10 +58,10 @@ export const runIntoDeadline = async (
 };
 
 /** Waits until every agent is connected and the clusters have been read again. */
-export const waitForAgents = (ask: GraphQLRequester): Promise<true> =>
+export const waitForAgents = (graphql: GraphQLRequester): Promise<true> =>
   until(
     async () => {
-      const { clusters, hosts } = await ask(
+      const { clusters, hosts } = await graphql(
         '{ clusters { watcher { stale } } hosts { edges { node { status } } } }',
       );
       return (

@@ -56,7 +56,7 @@ export const startSecureApp = async (
   const adminKey = server.adminKey || existingAdminKey;
   const certificate = (): string =>
     readFileSync(env.SKEP_TLS_CERT ?? join(dir, 'data/tls-certificate.pem'), 'utf8');
-  const ask = async (query: string): Promise<Record<string, any>> => {
+  const graphql = async (query: string): Promise<Record<string, any>> => {
     const { data, errors } = await securePost(app.url, certificate(), adminKey, query);
     if (errors || !data) throw new Error(JSON.stringify(errors));
     return data;
@@ -65,9 +65,9 @@ export const startSecureApp = async (
     app,
     adminKey,
     certificate,
-    graphql: ask,
+    graphql,
     createEnrolment: async () => {
-      const { createEnrolment } = await ask('mutation { createEnrolment(input: {}) { secret } }');
+      const { createEnrolment } = await graphql('mutation { createEnrolment(input: {}) { secret } }');
       return createEnrolment.secret as string;
     },
   };

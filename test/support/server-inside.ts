@@ -30,16 +30,17 @@ export const connectToLabServer = async (
   process.env.NODE_TLS_REJECT_UNAUTHORIZED = '0';
   const forward = await forwardIntoNetns(lab.netns, host.address, 4000);
   const url = `https://127.0.0.1:${forward.port}/graphql`;
-  const ask = createRequester(() => url, key);
+  const graphql = createRequester(() => url, key);
   return {
     url: `https://127.0.0.1:${forward.port}/`,
-    graphql: ask,
+    graphql,
     perform: createPerform(url, key),
-    waitUntilReady: () => until(async () => (await ask('{ eventCursor }')).eventCursor, 'the server answers'),
+    waitUntilReady: () =>
+      until(async () => (await graphql('{ eventCursor }')).eventCursor, 'the server answers'),
     waitForHost: (name) =>
       until(
         async () => {
-          const { hosts } = await ask('{ hosts { edges { node { id name engine { id } } } } }');
+          const { hosts } = await graphql('{ hosts { edges { node { id name engine { id } } } } }');
           return hosts.edges.find(
             ({ node }: { node: { name: string; engine: unknown } }) =>
               node.name === name && node.engine !== null,

@@ -104,12 +104,12 @@ export const startSystem = async ({
     dir,
     env: Object.assign(env, { ...unlimited, ...env, ...clockEnv, ...freezableClock?.env }),
   });
-  const ask = createRequester(() => server.url, server.adminKey);
+  const graphql = createRequester(() => server.url, server.adminKey);
   const members: Member[] = [];
   const agents: AgentProcess[] = [];
 
   const startMember = async (host: LabHost): Promise<Member> => {
-    const { createEnrolment } = await ask(
+    const { createEnrolment } = await graphql(
       'mutation($name: String) { createEnrolment(input: { name: $name }) { secret } }',
       { name: host.hostname },
     );
@@ -126,7 +126,7 @@ export const startSystem = async ({
     agents.push(agent);
     const hostId = await until(
       async () => {
-        const { hosts: page } = await ask(
+        const { hosts: page } = await graphql(
           'query($text: String) { hosts(filter: { text: $text }, first: 1000) { edges { node { id name engine { id } } } } }',
           { text: host.hostname },
         );
@@ -160,7 +160,7 @@ export const startSystem = async ({
         release?.();
       }
     },
-    graphql: ask,
+    graphql,
     as: (key) => createRequester(() => server.url, key),
     enrol: async (host) => {
       const member = await startMember(host);
@@ -170,7 +170,7 @@ export const startSystem = async ({
     formSwarm: async ({ managers = 1, listenAddr } = {}) => {
       const [first, ...others] = members;
       if (!first) throw new Error('no host');
-      const { initCluster } = await ask(
+      const { initCluster } = await graphql(
         `mutation($input: InitClusterInput!) { initCluster(input: $input) { ${operationFields} } }`,
         { input: { host: first.hostId, name: 'test', advertiseAddr: first.host.address, listenAddr } },
       );
@@ -178,7 +178,7 @@ export const startSystem = async ({
       const cluster: string = initCluster.clusterId.id;
       const join = async (joining: readonly Member[], role: string): Promise<void> => {
         if (joining.length === 0) return;
-        const { joinHosts } = await ask(
+        const { joinHosts } = await graphql(
           `mutation($input: JoinHostsInput!) { joinHosts(input: $input) { ${operationFields} } }`,
           {
             input: {

@@ -41,13 +41,13 @@ const recordFields =
 
 /** Returns the matching audit records, oldest first; at most 10,000. */
 export const readAuditRecords = async (
-  ask: GraphQLRequester,
+  graphql: GraphQLRequester,
   filter: Record<string, unknown> = {},
 ): Promise<Record<string, any>[]> => {
   const records: Record<string, any>[] = [];
   let after: string | null = null;
   for (let page = 0; page < 100; page += 1) {
-    const { auditLog }: Record<string, any> = await ask(
+    const { auditLog }: Record<string, any> = await graphql(
       `query($filter: AuditFilter, $after: String) { auditLog(filter: $filter, first: 100, after: $after) { edges { node { ${recordFields} } } pageInfo { hasNextPage endCursor } } }`,
       { filter, after },
     );

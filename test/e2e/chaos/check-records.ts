@@ -7,11 +7,11 @@ const finals = new Set(['SUCCEEDED', 'FAILED', 'REFUSED', 'CANCELLED', 'UNRESOLV
 
 /** The chain holds, without a gap; each intent has one outcome, which is its operation's state (promises 1, 2 and 8). */
 export const checkAudit = async (
-  ask: GraphQLRequester,
+  graphql: GraphQLRequester,
   { records, operations }: Stored,
 ): Promise<string[]> => {
   const faults: string[] = [];
-  const { verifyAudit } = await ask('{ verifyAudit { ok fault { seq message } } }');
+  const { verifyAudit } = await graphql('{ verifyAudit { ok fault { seq message } } }');
   if (!verifyAudit.ok) faults.push(`the audit chain breaks: ${JSON.stringify(verifyAudit.fault)}`);
   records.forEach(({ seq }, index) => {
     if (seq !== index + 1) faults.push(`audit record ${index + 1} has number ${seq}`);

@@ -15,12 +15,12 @@ import { readSnippets, snippet } from '../../support/snippets.ts';
 describe('access as documented, on no engines', () => {
   let dir: string;
   let server: ServerProcess;
-  let ask: GraphQLRequester;
+  let graphql: GraphQLRequester;
 
   beforeAll(async () => {
     dir = mkdtempSync(join(tmpdir(), 'skep-'));
     server = await startServer({ dir });
-    ask = createRequester(() => server.url, server.adminKey);
+    graphql = createRequester(() => server.url, server.adminKey);
   });
   afterAll(async () => {
     await server?.stop();
@@ -28,7 +28,7 @@ describe('access as documented, on no engines', () => {
   });
 
   it('docs/console.md and docs/access.md: a link signs in once, until its session is revoked', async () => {
-    const { createSignInLink } = await ask(snippet('docs/console.md', 'SignIn'));
+    const { createSignInLink } = await graphql(snippet('docs/console.md', 'SignIn'));
     expect(createSignInLink.operation).toEqual({ state: 'SUCCEEDED', failure: null });
     const link = new URL(createSignInLink.link);
     expect(link.origin).toBe(getOrigin(server));
@@ -45,12 +45,12 @@ describe('access as documented, on no engines', () => {
         headers: { cookie, origin: getOrigin(server) },
       });
     expect((await query()).status).toBe(200);
-    const { sessions } = await ask('{ sessions { id } }');
+    const { sessions } = await graphql('{ sessions { id } }');
     expect(sessions).toHaveLength(1);
-    const { revokeSession } = await ask(snippet('docs/access.md', 'Revoke'), sessions[0]);
+    const { revokeSession } = await graphql(snippet('docs/access.md', 'Revoke'), sessions[0]);
     expect(revokeSession).toEqual({ state: 'SUCCEEDED', failure: null });
     expect((await query()).status).toBe(401);
-    expect((await ask('{ sessions { id } }')).sessions).toEqual([]);
+    expect((await graphql('{ sessions { id } }')).sessions).toEqual([]);
   });
 
   it('docs/access.md: accounts and keys, as typed', async () => {

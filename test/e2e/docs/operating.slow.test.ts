@@ -98,12 +98,12 @@ const types = async (...texts: string[]): Promise<string> => {
   return all;
 };
 const about = readReleaseInfo(newestRelease);
-const ask = createRequester(() => `http://127.0.0.1:${port}/graphql`, about.adminKey);
-const restores = async (): Promise<number> => (await readAudit(ask, { action: 'restored' })).length;
+const graphql = createRequester(() => `http://127.0.0.1:${port}/graphql`, about.adminKey);
+const restores = async (): Promise<number> => (await readAudit(graphql, { action: 'restored' })).length;
 const generationNow = (): string =>
   JSON.parse(readFileSync(join(data(), 'generation.json'), 'utf8')).generation;
 const isWhole = async (): Promise<void> =>
-  expect((await ask('{ verifyAudit { ok } }')).verifyAudit).toEqual({ ok: true });
+  expect((await graphql('{ verifyAudit { ok } }')).verifyAudit).toEqual({ ok: true });
 
 it('upgrade and rollback', async () => {
   unpackRelease(newestRelease, data());
@@ -113,7 +113,7 @@ it('upgrade and rollback', async () => {
   expect(await types(...snippets('## Upgrade'))).toContain(version);
   expect(await restores()).toBe(0);
   await isWhole();
-  await ask('mutation { createEnrolment(input: { name: "lost" }) { secret } }');
+  await graphql('mutation { createEnrolment(input: { name: "lost" }) { secret } }');
   program = old;
   await types(...snippets('### Going back'));
   expect(await restores()).toBe(1);

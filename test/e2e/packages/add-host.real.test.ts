@@ -1,5 +1,5 @@
-// One line on real hosts: with systemd over an agent of an earlier release, in a container over one in a container, and
-// in a container on a host that has Docker, a shell and curl.
+// Runs the install command on real hosts: with systemd over an agent of an earlier release, in a container
+// over a containerized agent, and in a container on a host that has only Docker, a shell and curl.
 import { execFileSync, spawn } from 'node:child_process';
 import { copyFileSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -30,7 +30,7 @@ const [addOne = '', addMany = ''] = readShellBlocks('docs/install.md', '## Add h
 const [uninstall = '', uninstallContainer = ''] = readShellBlocks('docs/install.md', '## Uninstall');
 const [addUpdate = ''] = readShellBlocks('docs/install.md', '### Update agents');
 
-describe.skipIf(getSystemdSkipReason() !== null)('one line a host, on real engines 20.10', () => {
+describe.skipIf(getSystemdSkipReason() !== null)('the install command, on real engines 20.10', () => {
   let lab: Lab;
   let hosts: LabHost[];
   let folder: string;
@@ -86,7 +86,7 @@ describe.skipIf(getSystemdSkipReason() !== null)('one line a host, on real engin
     rmSync(folder, { recursive: true, force: true });
   });
 
-  it('an agent of the last release under systemd becomes this one, and stays the same host', async () => {
+  it('upgrades an agent of the last release under systemd, which stays the same host', async () => {
     const secret = type('skep host enrol booted');
     extractReleaseProgram(newestRelease, 'agent.cjs', machine.folder);
     await machine.type(`
@@ -127,7 +127,7 @@ END
     await isConnected('booted');
   });
 
-  it('a host without systemd and without Node runs it in a container, which starts again', async () => {
+  it('runs the agent in a restarting container on a host without systemd and Node', async () => {
     const line = type(`${addMany.trim()} plain`);
     const used = line.replace(/skep_enr_\w+/, 'skep_enr_000000000000');
     // Twenty slow readers take all the downloads of Node that the server allows at a time.
@@ -162,7 +162,7 @@ END
     expect((await server.graphql('{ hosts { totalCount } }')).hosts.totalCount).toBe(2);
   });
 
-  it('both tell how full their hosts are, and the one in a container tells of tasks too', async () => {
+  it('both agents report host usage, and the one in a container also reports task usage', async () => {
     const usageOf = async (name: string): Promise<Record<string, number | null>> => {
       const { hosts: page } = await server.graphql(
         '{ hosts { edges { node { name usage { cpuPercent memoryUsedBytes receivedBytesPerSecond diskUsedBytes } } } } }',
@@ -194,7 +194,7 @@ END
     );
   });
 
-  it('an agent of the last release in a container becomes this one, and stays the same host', async () => {
+  it('upgrades an agent of the last release in a container, which stays the same host', async () => {
     const old = join(folder, 'old');
     mkdirSync(old);
     extractReleaseProgram(newestRelease, 'agent.cjs', old);
@@ -227,7 +227,7 @@ END
     expect(await runScriptOn(host(2), `tail -n 1 ${hostDataDir}/agent/bin/agent.cjs`)).not.toContain('older');
   });
 
-  it('behind a proxy, the line names a certificate that the agent does not trust, and passes curl’s CA on', async () => {
+  it('behind a proxy, names a certificate that the agent does not trust, and passes on curl’s CA', async () => {
     const restartServer = async (env: NodeJS.ProcessEnv): Promise<void> => {
       await running.stop();
       const { netns, address } = host(0);
@@ -251,14 +251,14 @@ END
     expect((await agentOf('plain')).status).toBe('CONNECTED');
   });
 
-  it('the line says when the agent does not run in its container', async () => {
+  it('reports when the agent does not run in its container', async () => {
     await runScriptOn(host(1), `echo SKEP_AGENT_LOG_LEVEL=loud >> ${hostDataDir}/etc/agent.env`);
     expect(await pasteOnHost(host(1), `${type(addOne)} || echo "exit $?"`)).toMatch(
       /skep-agent: SKEP_AGENT_LOG_LEVEL.*\nskep: The agent does not run.*\nexit 1\n$/,
     );
   });
 
-  it('is uninstalled as the manual says', async () => {
+  it('the agent can be uninstalled as documented', async () => {
     await machine.type(uninstall);
     expect(await machine.type('ls /var/lib /var/lib/private /etc/skep')).not.toMatch(/skep-agent|agent.env/);
     const here = uninstallContainer

@@ -1,5 +1,5 @@
-// What docs/install.md and docs/operating.md say about containers is true: their boxes are typed as they stand, in the
-// order of a reader, on one host that has a Docker Engine and the checkout.
+// Runs the container examples of docs/install.md and docs/operating.md verbatim and in order, on one host
+// that has a Docker Engine and the checkout.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { LabHost } from '../../../lab/engines/host.ts';
 import { createLab, createProcessPrefix, getLabFolder, type Lab } from '../../../lab/engines/lab.ts';
@@ -28,11 +28,11 @@ const [startService = '', ...moreOfServices] = readShellBlocks(
   '## The server as a service of its own swarm',
 );
 
-it('knows each box', () => {
+it('covers each code block', () => {
   expect([...moreOfInstalling, ...moreOfOperating, ...moreOfServices]).toEqual([]);
 });
 
-describe.skipIf(whyNoRealEngines() !== null)('the boxes about containers, on a real engine 20.10', () => {
+describe.skipIf(whyNoRealEngines() !== null)('the container examples, on a real engine 20.10', () => {
   let lab: Lab;
   let host: LabHost;
   let images: ImageBuildContext;
@@ -68,7 +68,7 @@ describe.skipIf(whyNoRealEngines() !== null)('the boxes about containers, on a r
     images?.remove();
   });
 
-  it('builds both images, of the packages', async () => {
+  it('builds both images from the packages', async () => {
     const checkout = await images.copyTo(host);
     const told = await type(linesOf(`${startServer}${startAgent}`, isBuild), checkout);
     for (const name of ['skep-server', 'skep-agent'])

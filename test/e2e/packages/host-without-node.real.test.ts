@@ -1,5 +1,5 @@
-// The host line on a machine with systemd and without Node, pasted by a user with sudo.
-// SKEP_BOOT_ROOT runs it on another distribution (see CONTRIBUTING.md).
+// Runs the install command as a user with sudo on a machine with systemd and without Node. SKEP_BOOT_ROOT
+// runs it on another distribution (see CONTRIBUTING.md).
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -29,7 +29,7 @@ fi
 echo "127.0.0.1 $(uname -n)" >> /etc/hosts
 `;
 
-describe.skipIf(getSystemdSkipReason() !== null)('the host line with systemd and without Node', () => {
+describe.skipIf(getSystemdSkipReason() !== null)('the install command with systemd and without Node', () => {
   const folder = mkdtempSync(join(tmpdir(), 'skep-no-node-'));
   let lab: Lab;
   let machine: BootedMachine;
@@ -103,7 +103,7 @@ describe.skipIf(getSystemdSkipReason() !== null)('the host line with systemd and
     expect(await machine.type(`nsenter --target ${pid} --mount ls /home`)).toContain('operator-1');
   });
 
-  it('says when the unit does not run, and repairs the host once the cause is gone', async () => {
+  it('reports when the unit does not run, and repairs the host once the cause is gone', async () => {
     await machine.type('echo SKEP_AGENT_LOG_LEVEL=loud >> /etc/skep/agent.env');
     expect(await pasteLine()).toMatch(
       /skep-agent: SKEP_AGENT_LOG_LEVEL.*skep: The agent does not run.*\nexit 1\n$/s,

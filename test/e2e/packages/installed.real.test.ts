@@ -1,5 +1,5 @@
-// The programs as people install them, outside the checkout: by the README's line from a git URL, and from the packed
-// packages. Each installation adds real hosts, forms a swarm and drains a node.
+// Installs the programs outside the checkout as users do: with the README's command from a git URL, and from
+// the packed packages. Each installation adds real hosts, forms a swarm and drains a node.
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { lstatSync, mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:fs';

@@ -1,4 +1,4 @@
-// The npm packages, as people have them: packed, installed into an empty folder by npm, and at work.
+// Packs the npm packages, installs them into an empty directory with npm, and runs them.
 import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -50,7 +50,7 @@ beforeAll(() => {
 }, 300_000);
 
 describe('each package', () => {
-  it('is there, with the version of all, the licence and a README', () => {
+  it('exists, with the common version, the licence and a README', () => {
     expect([...installed.keys()].sort()).toEqual(['@skep/client', 'skep', 'skep-agent', 'skep-server']);
     for (const [name, into] of installed) {
       const own = join(into, 'node_modules', name);
@@ -65,19 +65,19 @@ describe('each package', () => {
     }
   });
 
-  it.each(['skep', 'skep-agent', 'skep-server'])('%s brings no other along', (name) => {
+  it.each(['skep', 'skep-agent', 'skep-server'])('%s installs no other package', (name) => {
     const beside = readdirSync(join(whereIs(name), 'node_modules')).filter((each) => !each.startsWith('.'));
     expect(beside).toEqual([name]);
   });
 
-  it.each(['skep', 'skep-agent', 'skep-server'])('%s is a program that says its version', (name) => {
+  it.each(['skep', 'skep-agent', 'skep-server'])('%s prints its version', (name) => {
     expect(statSync(join(whereIs(name), 'node_modules/.bin', name)).mode & 0o111).toBe(0o111);
     const { status, stdout, stderr } = run(whereIs(name), name, '--version');
     expect({ status, stderr }).toEqual({ status: 0, stderr: '' });
     expect(stdout).toContain(manifest.version);
   });
 
-  it.each(['skep', 'skep-agent', 'skep-server'])('%s is a program that says how it is used', (name) => {
+  it.each(['skep', 'skep-agent', 'skep-server'])('%s prints its usage', (name) => {
     const { status, stdout } = run(whereIs(name), name, '--help');
     expect(status).toBe(0);
     expect(stdout).toContain(name);
@@ -89,7 +89,7 @@ describe('each package', () => {
     expect(unit).toBe(readFileSync(join(root, `packages/systemd/${name}.service`), 'utf8'));
   });
 
-  it('skep-agent refuses to start without a server, and says what is missing', () => {
+  it('skep-agent refuses to start without a server, and names what is missing', () => {
     const { status, stderr } = run(whereIs('skep-agent'), 'skep-agent');
     expect(status).toBe(2);
     expect(stderr).toContain('SKEP_AGENT_SERVER: is missing');

@@ -18,7 +18,7 @@ const dist = fileURLToPath(new URL('../../../dist', import.meta.url));
 const binary = `prebuilds/linux-${process.arch}/@photostructure+sqlite.glibc.node`;
 const hasGlibc = spawnSync('getconf', ['GNU_LIBC_VERSION']).status === 0;
 
-it.skipIf(!hasGlibc)('says at its start that the system is too old, and what to do', () => {
+it.skipIf(!hasGlibc)('reports at startup that the system is too old, and what to do', () => {
   const folder = mkdtempSync(join(tmpdir(), 'skep-glibc-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   copyFileSync(join(dist, 'server.cjs'), join(folder, 'server.cjs'));

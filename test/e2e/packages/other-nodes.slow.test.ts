@@ -1,5 +1,5 @@
-// What this Node built, at work on another: the server on the oldest one that there may be, and on both an agent that is
-// alone in its folder, on SIMULATED engines. npm's registry has the Nodes.
+// Runs the build with other Node versions from the npm registry, on SIMULATED engines: the server with the
+// oldest supported one, and a single-file agent with both.
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { copyFileSync, mkdtempSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -22,7 +22,7 @@ const fetchNode = async (version: string): Promise<string> => {
   return stdout.trim();
 };
 
-describe('what was built', () => {
+describe('the build', () => {
   let system: System;
   const children: ChildProcess[] = [];
 
@@ -34,7 +34,7 @@ describe('what was built', () => {
     await system?.stop();
   });
 
-  it.each([oldest, '24'])('runs an agent alone in its folder by Node %s', async (version) => {
+  it.each([oldest, '24'])('runs a single-file agent with Node %s', async (version) => {
     const node = await fetchNode(version);
     const folder = mkdtempSync(join(system.dir, `alone-${version}-`));
     copyFileSync(join(dist, 'agent.cjs'), join(folder, 'agent.cjs'));
@@ -66,7 +66,7 @@ describe('what was built', () => {
     }, `the agent on Node ${version} has reported`);
   });
 
-  it.each([oldest, '24'])('runs the server by Node %s', async (version) => {
+  it.each([oldest, '24'])('runs the server with Node %s', async (version) => {
     const child = spawn(await fetchNode(version), [join(dist, 'server.cjs')], {
       stdio: ['ignore', 'pipe', 'pipe'],
       env: { SKEP_DATA_DIR: join(system.dir, `data-${version}`), SKEP_PORT: '0' },
@@ -88,7 +88,7 @@ describe('what was built', () => {
     expect(await answer.json()).toEqual({ data: { verifyAudit: { ok: true } } });
   });
 
-  it('says in package.json which Node it needs at least', () => {
+  it('declares its minimum Node version in package.json', () => {
     const { engines } = JSON.parse(readFileSync(join(dist, '../package.json'), 'utf8'));
     expect(`>=${oldest}`.startsWith(engines.node)).toBe(true);
   });

@@ -1,4 +1,4 @@
-// Packing into a folder that has other things in it: whoever names one of his own must not lose what he keeps there.
+// Packing into a directory that has other files must not delete them.
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -10,7 +10,7 @@ const script = fileURLToPath(new URL('../../../scripts/pack.mjs', import.meta.ur
 const folder = mkdtempSync(join(tmpdir(), 'skep-pack-to-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-it('takes away older packages of Skep and nothing else', () => {
+it('removes older Skep packages and nothing else', () => {
   mkdirSync(join(folder, 'backup'));
   for (const name of ['keep.txt', 'skep-notes.tgz', 'backup/skep-server-0.0.1.tgz', 'skep-server-0.0.1.tgz'])
     writeFileSync(join(folder, name), name);

@@ -1,6 +1,6 @@
-// Skep on the swarm that it manages: the server as a service pinned to a labelled node, an agent in a plain container on
-// each host, by the commands of docs/install.md. By hand is only what has to be there before: a swarm of two, the label,
-// the images.
+// Runs Skep on the swarm that it manages, with the commands of docs/install.md: the server as a service
+// pinned to a labelled node, and an agent in a plain container on each host. Only the prerequisites are set
+// up manually: a swarm of two, the label and the images.
 import { randomUUID } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -37,7 +37,7 @@ describe.skipIf(whyNoRealEngines() !== null)('Skep on its own swarm, on real eng
   let hosts: LabHost[];
   let images: ImageBuildContext;
   let server: LabServerClient;
-  let ask: GraphQLRequester;
+  let graphql: GraphQLRequester;
   let perform: Perform;
   let cluster: string;
   const [home, manager, third] = [0, 1, 2];
@@ -96,7 +96,7 @@ describe.skipIf(whyNoRealEngines() !== null)('Skep on its own swarm, on real eng
     await runScriptOn(host(manager), create.replace('10.0.0.1', host(home).address));
     const key = findFirstAdminKey(await docker(host(home), 'logs', await serverContainer()));
     server = await connectToLabServer(lab, host(home), key);
-    ({ graphql: ask, perform } = server);
+    ({ graphql, perform } = server);
     await server.waitUntilReady();
     for (const index of [home, manager, third]) await startAgent(index);
   }, 300_000);
@@ -111,7 +111,7 @@ describe.skipIf(whyNoRealEngines() !== null)('Skep on its own swarm, on real eng
   const isWhole = (): Promise<unknown> =>
     until(
       async () => {
-        const { clusters, nodes, hosts } = await ask(
+        const { clusters, nodes, hosts } = await graphql(
           '{ clusters { state watcher { stale } } nodes { edges { node { status { state } } } } hosts { edges { node { status engine { id } } } } }',
         );
         return (
@@ -124,7 +124,7 @@ describe.skipIf(whyNoRealEngines() !== null)('Skep on its own swarm, on real eng
       90_000,
     );
 
-  it('runs as nobody special, and is healthy', async () => {
+  it('runs as an unprivileged user, and is healthy', async () => {
     const id = await serverContainer();
     expect((await docker(host(home), 'exec', id, 'id', '-u')).trim()).toBe('1000');
     await until(
@@ -143,9 +143,9 @@ describe.skipIf(whyNoRealEngines() !== null)('Skep on its own swarm, on real eng
     expect(await run('--verify', '/tmp/skep.tar.gz')).toContain('is a valid backup');
   });
 
-  it('adopts the swarm that it runs on, and brings a third host in as a manager', async () => {
+  it('adopts the swarm that it runs on, and adds a third host as a manager', async () => {
     cluster = await until(
-      async () => (await ask('{ clusters { id } }')).clusters[0]?.id as string | undefined,
+      async () => (await graphql('{ clusters { id } }')).clusters[0]?.id as string | undefined,
       'the swarm was found',
       60_000,
     );
@@ -175,7 +175,7 @@ describe.skipIf(whyNoRealEngines() !== null)('Skep on its own swarm, on real eng
       failure ? `${state} ${failure.code}: ${failure.message}` : state,
     );
 
-  it('is killed in the midst of operations, started again by the swarm, and goes on with its history whole', async () => {
+  it('is killed during operations, restarted by the swarm, and continues with an intact audit log', async () => {
     await isWhole();
     // Another time of this test asks for other operations.
     const keys = randomUUID();
@@ -198,13 +198,13 @@ describe.skipIf(whyNoRealEngines() !== null)('Skep on its own swarm, on real eng
     const after = await until(
       async () => {
         const id = await serverContainer();
-        return id !== '' && id !== before && (await ask('{ eventCursor }')).eventCursor ? id : null;
+        return id !== '' && id !== before && (await graphql('{ eventCursor }')).eventCursor ? id : null;
       },
       'the swarm has started another server, and it answers',
       60_000,
     );
     expect(after).not.toBe(before);
-    await waitForAgents(ask);
+    await waitForAgents(graphql);
     // Asked again: those that were on record are the same ones.
     const again = await until(
       async () => {
@@ -227,7 +227,7 @@ describe.skipIf(whyNoRealEngines() !== null)('Skep on its own swarm, on real eng
     );
     expect(endings(again)).toEqual(again.map(() => 'SUCCEEDED'));
     expect(new Set(again.map(({ id }) => id)).size).toBe(30);
-    const { auditLog, verifyAudit } = await ask(
+    const { auditLog, verifyAudit } = await graphql(
       'query ($filter: AuditFilter) { auditLog(filter: $filter, first: 100) { edges { node { phase operation { id } } } } verifyAudit { ok } }',
       { filter: { action: 'updateNodeLabels', phase: ['OUTCOME'] } },
     );
@@ -240,7 +240,7 @@ describe.skipIf(whyNoRealEngines() !== null)('Skep on its own swarm, on real eng
     expect(verifyAudit).toEqual({ ok: true });
   }, 300_000);
 
-  it('goes on managing when every manager is drained: the agents are no tasks', async () => {
+  it('keeps managing when every manager is drained, because the agents are not tasks', async () => {
     await isWhole();
     const nodes = [await nodeId(manager), await nodeId(third)];
     const drained = await perform('drainNodes', { cluster, nodes, parallel: true, waitSeconds: 120 });

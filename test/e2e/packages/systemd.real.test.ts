@@ -1,5 +1,5 @@
-// The units at work on a machine that systemd has booted: what docs/install.md says about systemd is typed there, then
-// upgrade, backup, restore and moving of docs/operating.md.
+// Runs the units on a machine booted by systemd: first the systemd commands of docs/install.md, then upgrade,
+// backup, restore and moving from docs/operating.md.
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -21,7 +21,7 @@ const [agent = ''] = readShellBlocks('docs/install.md', '## Agents without the l
 const [installAgent = ''] = agent.split('\n');
 
 describe.skipIf(getSystemdSkipReason() !== null)(
-  'server and agent as units of systemd, on a real engine 20.10',
+  'server and agent as systemd units, on a real engine 20.10',
   () => {
     let lab: Lab;
     let host: LabHost;
@@ -80,7 +80,7 @@ describe.skipIf(getSystemdSkipReason() !== null)(
     `);
     });
 
-    it('the server starts as nobody special, and its first key is kept', async () => {
+    it('the server starts as an unprivileged user, and its first key is retained', async () => {
       const key = findFirstAdminKey(await type(server));
       writeFileSync(join(machine.folder, 'admin.key'), key, { mode: 0o600 });
       await type(connect);
@@ -104,7 +104,7 @@ describe.skipIf(getSystemdSkipReason() !== null)(
       await type('rm -r /run/systemd/system/skep-server.service.d; systemctl daemon-reload');
     });
 
-    it('the agent starts as nobody special, enrols itself and reports the engine', async () => {
+    it('the agent starts as an unprivileged user, enrols itself and reports the engine', async () => {
       const told = await type("skep host enrol booted --reason 'the first host'");
       const [secret = ''] = /skep_enr_\S+/.exec(told) ?? [];
       await type(agent.replace(installAgent, '').replace(/skep_enr_.*/, secret));
@@ -141,7 +141,7 @@ describe.skipIf(getSystemdSkipReason() !== null)(
       expect(await audit()).toContain('after the kills');
     });
 
-    it('reload reads the certificate anew, stop ends it well', async () => {
+    it('reload rereads the certificate, and stop shuts down cleanly', async () => {
       const before = await show('skep-server', 'MainPID');
       await type('systemctl reload skep-server');
       expect(await show('skep-server', 'MainPID')).toBe(before);
@@ -152,7 +152,7 @@ describe.skipIf(getSystemdSkipReason() !== null)(
       await type('systemctl start skep-server');
     });
 
-    it('upgrade, backup, restore and moving, by root, leave the unit what it needs', async () => {
+    it('upgrade, backup, restore and moving as root leave the unit able to run', async () => {
       await isConnected();
       const answers = async (): Promise<void> => {
         await until(() => type('skep node ls'), 'the server answers', 60_000);

@@ -1,5 +1,5 @@
-// The systemd units, looked at by systemd's own program where there is one: whether it understands them, and how much of
-// the host a process in them could still reach. At work: systemd.real.test.ts.
+// Checks the units with systemd's own tools, if installed: whether they are valid, and how much of the host
+// they expose. systemd.real.test.ts runs them.
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
@@ -22,23 +22,26 @@ const most = [
 ] as const;
 
 describe('the systemd units', () => {
-  it.each(most)('%s runs as its own user, who can gain nothing, and says where it keeps its data', (name) => {
-    const unit = readFileSync(pathOf(name), 'utf8');
-    for (const line of [
-      'DynamicUser=yes',
-      'NoNewPrivileges=yes',
-      'CapabilityBoundingSet=',
-      'ProtectSystem=strict',
-    ])
-      expect(unit.split('\n')).toContain(line);
-    expect(unit).toMatch(/^StateDirectory=skep/m);
-  });
+  it.each(most)(
+    '%s runs as its own user, cannot gain privileges, and declares its data directory',
+    (name) => {
+      const unit = readFileSync(pathOf(name), 'utf8');
+      for (const line of [
+        'DynamicUser=yes',
+        'NoNewPrivileges=yes',
+        'CapabilityBoundingSet=',
+        'ProtectSystem=strict',
+      ])
+        expect(unit.split('\n')).toContain(line);
+      expect(unit).toMatch(/^StateDirectory=skep/m);
+    },
+  );
 
-  it.skipIf(!isHere).each(most)('%s is understood by systemd', (name) => {
+  it.skipIf(!isHere).each(most)('%s is valid for systemd', (name) => {
     expect(analyze('verify', pathOf(name))).toEqual({ status: 0, stderr: '', stdout: '' });
   });
 
-  it.skipIf(!isHere).each(most)('%s is exposed no more than %i tenths', (name, threshold) => {
+  it.skipIf(!isHere).each(most)('%s has an exposure of at most %i tenths', (name, threshold) => {
     const { status, stdout } = analyze(
       'security',
       '--offline=true',

@@ -1,4 +1,5 @@
-// The server is killed right after it changed an account, a key or a webhook: what it says of that afterwards is true.
+// The server is killed right after it changed an account, a key or a webhook, and must report the true
+// outcome afterwards.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { requestSession, signIn } from '../../support/console.ts';
 import { findAuditFaults, readAudit } from '../../support/history.ts';
@@ -36,7 +37,7 @@ describe('a server that is killed after a change of its own data', () => {
     ['createApiKey', { name: 'lost', role: 'VIEWER' }],
     ['createSignInLink', {}],
     ['createEnrolment', { name: 'web-1' }],
-  ])('%s: a secret that its caller did not get has to be made again', async (mutation, input) => {
+  ])('%s: a secret that its caller did not receive must be created again', async (mutation, input) => {
     expect(await killed(mutation, input)).toMatchObject({
       state: 'FAILED',
       failure: { code: 'INTERRUPTED', message: expect.stringContaining('before it could return') },
@@ -45,7 +46,7 @@ describe('a server that is killed after a change of its own data', () => {
     for (const { name, revokedAt } of apiKeys) if (name === 'lost') expect(revokedAt).not.toBeNull();
   });
 
-  it('createWebhook and updateWebhook: the history has the old and the new address', async () => {
+  it('createWebhook and updateWebhook: the audit log has the old and the new address', async () => {
     const webhook = { name: 'pager', url: 'http://127.0.0.1:9/', alarms: ['NODE_DOWN'] };
     const changesOf = async ({ id }: Record<string, any>) =>
       (await readAudit(system.graphql, { operation: id, phase: ['OUTCOME'] }))[0]?.changes;
@@ -58,7 +59,7 @@ describe('a server that is killed after a change of its own data', () => {
     ]);
   });
 
-  it('leaves a history without a fault', async () => {
+  it('leaves a consistent audit log', async () => {
     expect(await findAuditFaults(system.graphql)).toEqual([]);
   });
 });

@@ -1,4 +1,5 @@
-// Agents and engines are killed (SIGKILL) while nodes change: what is said is what the engines show, and all come back by themselves.
+// Agents and engines are killed (SIGKILL) while nodes change. The reported state matches the engines, and all
+// recover by themselves.
 import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../support/at.ts';
@@ -56,7 +57,7 @@ describe(`agents and engines that are killed, on ${enginesLabel}`, () => {
     }
   };
 
-  it('tells the truth when the manager’s agent is killed, which comes back as the same host', {
+  it('reports the true state when the manager’s agent is killed, which returns as the same host', {
     timeout: 240_000,
   }, async () => {
     const { agent } = at(system.members, 0);
@@ -74,7 +75,7 @@ describe(`agents and engines that are killed, on ${enginesLabel}`, () => {
     expect((await system.graphql('{ hosts { edges { node { id name } } } }')).hosts).toEqual(known);
   });
 
-  it('tells the truth when the manager’s engine is killed', { timeout: 300_000 }, async () => {
+  it('reports the true state when the manager’s engine is killed', { timeout: 300_000 }, async () => {
     const { host } = at(system.members, 0);
     for (const round of Array(4).keys()) {
       const value = `engine ${round}`;
@@ -87,7 +88,7 @@ describe(`agents and engines that are killed, on ${enginesLabel}`, () => {
     }
   });
 
-  it('lets a subscriber go on by its cursor, also across servers that are killed', async () => {
+  it('lets a subscriber resume from its cursor, also across server kills', async () => {
     const query =
       'subscription($after: String) { nodeChanged(after: $after) { cursor node { id } changes { path old new } } }';
     // What is judged while an engine is still told to be away is refused, and nothing comes of it.
@@ -132,7 +133,7 @@ describe(`agents and engines that are killed, on ${enginesLabel}`, () => {
     whole.stop();
   });
 
-  it('leaves a history without a fault', async () => {
+  it('leaves a consistent audit log', async () => {
     expect(findCommandsStartedTwice(system.members)).toEqual([]);
     expect(await readExternalChanges(system.graphql)).toEqual([]);
     expect(await findAuditFaults(system.graphql)).toEqual([]);

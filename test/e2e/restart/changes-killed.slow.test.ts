@@ -1,4 +1,4 @@
-// The server is killed after a command took effect: what it changed is still in the history, and can be undone.
+// The server is killed after a command took effect. The change is still in the audit log and can be undone.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../support/at.ts';
 import { listNodes } from '../../support/docker.ts';
@@ -35,7 +35,7 @@ describe(`a server that is killed after a change, on ${enginesLabel}`, () => {
     ['rollbackService', null, 'replicas', 2, 1],
   ] as const;
 
-  it.each(cases)('%s: its history says what it changed, and undo knows it', async (...given) => {
+  it.each(cases)('%s: the audit log has the change, and undo can use it', async (...given) => {
     const [mutation, more, path, old, now] = given;
     const services = { scaleService: { services: [{ service, replicas: 2 }] }, rollbackService: { service } };
     const input = more ? { nodes: [node], ...more } : services[mutation as keyof typeof services];

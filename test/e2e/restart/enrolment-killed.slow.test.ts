@@ -39,7 +39,7 @@ describe('enrolment, on SIMULATED engines', () => {
     ['the agent', 'link.beforeEnrol'],
     ['the agent', 'link.enrolled'],
     ['the agent', 'link.identityKept'],
-  ])('outlives that %s is killed at %s', async (who, point) => {
+  ])('survives when %s is killed at %s', async (who, point) => {
     const host = await system.machines.addHost();
     if (who === 'the server') {
       env.SKEP_FAILPOINTS = `${point}=kill`;
@@ -77,7 +77,7 @@ describe('enrolment, on SIMULATED engines', () => {
     expect(records.filter(({ targets }) => targets.some(({ id }) => id === found[0]?.id))).toHaveLength(1);
   });
 
-  it('leaves a history without a fault', async () => {
+  it('leaves a consistent audit log', async () => {
     expect(await findAuditFaults(system.graphql)).toEqual([]);
   });
 });

@@ -1,4 +1,5 @@
-// An engine takes a call and its answer is lost, or the agent dies before it hears: what is said is what was observed.
+// An engine accepts a call but its response is lost, or the agent dies before receiving it. The reported
+// outcome is the observed one.
 
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -14,7 +15,7 @@ import { readOperation, startOperation, waitForAgents, waitForOperation } from '
 import { type System, startSystem } from '../../support/system.ts';
 import { until } from '../../support/until.ts';
 
-describe('answers that are lost, on SIMULATED engines (which lose them when told)', () => {
+describe('lost responses, on SIMULATED engines (which drop them on request)', () => {
   let system: System;
   let cluster: string;
   let id: string;
@@ -51,7 +52,7 @@ describe('answers that are lost, on SIMULATED engines (which lose them when told
   const ofLabel = (value: string) =>
     listJournaledCommands(system.members).filter(({ args }) => args?.setLabels?.[0]?.value === value);
 
-  it('says SUCCEEDED when the change is seen though its answer was lost', async () => {
+  it('reports SUCCEEDED when the change is observed although its response was lost', async () => {
     fault({ kind: 'die', when: 'after' });
     expect(await waitForOperation(system.graphql, await label('taken'))).toMatchObject({
       state: 'SUCCEEDED',
@@ -74,7 +75,7 @@ describe('answers that are lost, on SIMULATED engines (which lose them when told
     expect((await system.graphql('{ hosts { edges { node { id name } } } }')).hosts).toEqual(known);
   });
 
-  it('never says SUCCEEDED, nor tries again, when nothing was taken and nobody knows', async () => {
+  it('neither reports SUCCEEDED nor retries when the call had no effect and its outcome is unknown', async () => {
     const { agent } = at(system.members, 0);
     // On two nodes, so that both can be waited for at once.
     fault({ kind: 'die', when: 'before' });
@@ -97,7 +98,7 @@ describe('answers that are lost, on SIMULATED engines (which lose them when told
     expect(findCommandsStartedTwice(system.members)).toEqual([]);
   });
 
-  it('brings the result of a command after a restart of the server meanwhile', async () => {
+  it('delivers the result of a command after a server restart', async () => {
     fault({ kind: 'hold', when: 'after' });
     const operation = await label('slow');
     await until(async () => (await labelOf()) === 'slow', 'the engine has taken the change');
@@ -109,7 +110,7 @@ describe('answers that are lost, on SIMULATED engines (which lose them when told
   });
 
   it.skipIf(postgresLacks('a file that another program can lock'))(
-    'goes on observing when another program held the database’s lock meanwhile',
+    'keeps observing after another program held the database lock',
     async () => {
       const db = openSqlite(join(system.dir, 'data', 'skep.db'), { timeoutMs: 5_000 });
       try {
@@ -130,7 +131,7 @@ describe('answers that are lost, on SIMULATED engines (which lose them when told
     },
   );
 
-  it('leaves a history without a fault', async () => {
+  it('leaves a consistent audit log', async () => {
     expect(await readExternalChanges(system.graphql)).toEqual([]);
     expect(await findAuditFaults(system.graphql)).toEqual([]);
   });

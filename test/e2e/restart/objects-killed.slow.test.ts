@@ -1,4 +1,5 @@
-// The server is killed while a network, a secret or a config is made: it is made once or not at all, and that is what is said.
+// The server is killed while it creates a network, a secret or a config. The object is created at most once,
+// and the reported outcome matches.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../support/at.ts';
 import { findCommandsStartedTwice } from '../../support/commands.ts';
@@ -8,7 +9,7 @@ import { findAuditFaults } from '../../support/history.ts';
 import { runKilledAtFailpoint } from '../../support/killed.ts';
 import { type System, startSystem } from '../../support/system.ts';
 
-describe(`a server that is killed while it makes something, on ${enginesLabel}`, () => {
+describe(`a server that is killed while it creates an object, on ${enginesLabel}`, () => {
   const env: NodeJS.ProcessEnv = {};
   let system: System;
   let cluster: string;
@@ -30,23 +31,20 @@ describe(`a server that is killed while it makes something, on ${enginesLabel}`,
     { mutation: 'createConfig', path: '/configs', extra: { value: 'hush' } },
   ];
 
-  it.each(made)(
-    '$mutation: the result that was on its way is found again',
-    async ({ mutation, path, extra }) => {
-      const operation = await runKilledAtFailpoint(system, env, 'command.beforeResult', mutation, {
-        cluster,
-        name: 'found',
-        ...extra,
-      });
-      expect(operation).toMatchObject({
-        state: 'SUCCEEDED',
-        targets: [{ name: 'found', state: 'SUCCEEDED' }],
-      });
-      expect(await named(path, 'found')).toBe(1);
-    },
-  );
+  it.each(made)('$mutation: an in-flight result is recovered', async ({ mutation, path, extra }) => {
+    const operation = await runKilledAtFailpoint(system, env, 'command.beforeResult', mutation, {
+      cluster,
+      name: 'found',
+      ...extra,
+    });
+    expect(operation).toMatchObject({
+      state: 'SUCCEEDED',
+      targets: [{ name: 'found', state: 'SUCCEEDED' }],
+    });
+    expect(await named(path, 'found')).toBe(1);
+  });
 
-  it('createNetwork: what was not sent is sent', async () => {
+  it('createNetwork: an unsent command is sent', async () => {
     const operation = await runKilledAtFailpoint(system, env, 'command.beforeSend', 'createNetwork', {
       cluster,
       name: 'later',
@@ -55,17 +53,20 @@ describe(`a server that is killed while it makes something, on ${enginesLabel}`,
     expect(await named('/networks', 'later')).toBe(1);
   });
 
-  it.each(made.slice(1))('$mutation: what was not sent cannot be, since no value is kept', async (each) => {
-    const operation = await runKilledAtFailpoint(system, env, 'command.beforeSend', each.mutation, {
-      cluster,
-      name: 'later',
-      ...each.extra,
-    });
-    expect(operation).toMatchObject({ state: 'FAILED', failure: { code: 'INTERRUPTED' } });
-    expect(await named(each.path, 'later')).toBe(0);
-  });
+  it.each(made.slice(1))(
+    '$mutation: an unsent command cannot be sent, because no value is stored',
+    async (each) => {
+      const operation = await runKilledAtFailpoint(system, env, 'command.beforeSend', each.mutation, {
+        cluster,
+        name: 'later',
+        ...each.extra,
+      });
+      expect(operation).toMatchObject({ state: 'FAILED', failure: { code: 'INTERRUPTED' } });
+      expect(await named(each.path, 'later')).toBe(0);
+    },
+  );
 
-  it('leaves a history without a fault', async () => {
+  it('leaves a consistent audit log', async () => {
     expect(findCommandsStartedTwice(system.members)).toEqual([]);
     expect(await findAuditFaults(system.graphql)).toEqual([]);
   });

@@ -1,4 +1,4 @@
-// Operations that outlive what asked for them: idempotency keys, cancellation, a server that is asked to stop under load.
+// Operations that outlive their request: idempotency keys, cancellation, and a server shutdown under load.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../support/at.ts';
 import { findCommandsStartedTwice, listJournaledCommands } from '../../support/commands.ts';
@@ -64,7 +64,7 @@ describe(`operations, on ${enginesLabel}`, () => {
     ]);
   });
 
-  it('are the same for an idempotency key that is asked again while it runs on after a kill', async () => {
+  it('are the same for an idempotency key that is reused while the operation resumes after a kill', async () => {
     const input = { cluster, nodes: [at(workers, 0)], idempotencyKey: 'key 2', reason: 'test' };
     const { id } = await startOperation(system.graphql, 'promoteNodes', input);
     await system.server.kill9();
@@ -79,7 +79,7 @@ describe(`operations, on ${enginesLabel}`, () => {
     expect(back).toMatchObject({ state: 'SUCCEEDED' });
   });
 
-  it('can be cancelled: what runs is finished, what is not begun is left, what is queued never begins', async () => {
+  it('can be cancelled: running work finishes, pending work is skipped, and queued operations never start', async () => {
     await waitForAgents(system.graphql);
     // A frozen engine takes no new role, so the first promotion goes on for as long as the test wants.
     const frozen = await memberOf(at(workers, 0));
@@ -137,7 +137,7 @@ describe(`operations, on ${enginesLabel}`, () => {
     await startOperation(system.graphql, 'demoteNodes', { cluster, nodes: workers, waitSeconds: 90 });
   });
 
-  it('are ended by the next start when the server is asked to stop under load', async () => {
+  it('are finished by the next start when the server is stopped under load', async () => {
     await waitForAgents(system.graphql);
     const answers: Record<string, any>[] = [];
     const broken: unknown[] = [];
@@ -175,7 +175,7 @@ describe(`operations, on ${enginesLabel}`, () => {
     expect(stopMs).toBeLessThan(10_000);
   });
 
-  it('leave a history without a fault', async () => {
+  it('leave a consistent audit log', async () => {
     expect(findCommandsStartedTwice(system.members)).toEqual([]);
     expect(await readExternalChanges(system.graphql)).toEqual([]);
     expect(await findAuditFaults(system.graphql)).toEqual([]);

@@ -1,4 +1,5 @@
-// What a restart finds queued may have been made hopeless by what ran before it: it is told so at once.
+// An operation that is still queued after a restart may have been made impossible by an earlier one. It is
+// refused immediately.
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { at } from '../../support/at.ts';
 import { readOperation, startOperation, waitForOperation } from '../../support/operations.ts';
@@ -20,7 +21,7 @@ beforeAll(async () => {
 });
 afterAll(() => system?.stop());
 
-it('a queued demotion of the manager that is the last one by its turn is refused, and waits for no other agent', async () => {
+it('a queued demotion of what has become the last manager is refused without waiting for other agents', async () => {
   const [stays, goes] = system.members.map(({ host }) => host.hostname);
   const engine = at(system.machines.world?.engines() ?? [], 1);
   engine.delayDemotions(60_000);

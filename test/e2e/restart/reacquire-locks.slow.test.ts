@@ -1,4 +1,5 @@
-// After a restart another operation may take a lock first. One that had begun waits for it, and never says that it did nothing.
+// After a restart another operation may acquire a lock first. An operation that had started waits for it, and
+// never reports that it did nothing.
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { at } from '../../support/at.ts';
 import { listNodes } from '../../support/docker.ts';
@@ -22,7 +23,7 @@ beforeAll(async () => {
 });
 afterAll(() => system?.stop());
 
-it('a change that was under way goes on when a drain that came after it has ended', async () => {
+it('a change that was in progress resumes when a later drain has ended', async () => {
   const { host } = at(system.members, 0);
   const nodes = (await listNodes(host)).map(({ ID }) => ID).sort();
   const last = at(nodes, 2);

@@ -1,4 +1,5 @@
-// The server, then the agent, is killed in the middle of recoverCluster: it ends truthfully, and the command is sent once.
+// The server, then the agent, is killed during recoverCluster. Its outcome is accurate, and the command is
+// sent once.
 import { describe, expect, it } from 'vitest';
 import type { EngineKind } from '../../../lab/machines.ts';
 import { clusterIs, readCluster } from '../../server/swarm/membership/recovery-steps.ts';
@@ -41,7 +42,7 @@ const expectRecoveredOnce = async (system: System, cluster: string): Promise<voi
 };
 
 describe.concurrent(`recoverCluster, killed (${enginesLabel})`, () => {
-  it('goes on after the server was killed while the agent carried out the command', {
+  it('resumes after the server was killed while the agent executed the command', {
     timeout: 240_000,
   }, async () => {
     const { system, cluster } = await startWithoutQuorum();
@@ -65,7 +66,7 @@ describe.concurrent(`recoverCluster, killed (${enginesLabel})`, () => {
     }
   });
 
-  it('is observed when the agent was killed before it could tell the engine’s answer', {
+  it('is resolved by observation when the agent was killed before it reported the engine’s response', {
     timeout: 240_000,
   }, async () => {
     const agentEnv: NodeJS.ProcessEnv = {};

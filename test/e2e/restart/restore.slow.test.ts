@@ -1,5 +1,5 @@
-// A restored backup is a new server generation: cursors of the lost time are refused, nothing of it is sent again, and
-// what was carried out in it is on record.
+// A restored backup is a new server generation: cursors from the lost period are refused, none of its
+// commands are resent, and those that were executed are recorded.
 
 import { copyFileSync, existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -98,7 +98,7 @@ describe.skipIf(postgresLacks('a file to copy and to put back'))(
     let first: string;
     let second: string;
 
-    it('begins a new generation when the database is older than the folder knows', async () => {
+    it('starts a new generation when the database is older than the data directory indicates', async () => {
       first = await generation();
       await label('kept', 'yes');
       // Open in the backup: its manager's agent does not answer while the copy is made.
@@ -164,7 +164,7 @@ describe.skipIf(postgresLacks('a file to copy and to put back'))(
       expect((await system.graphql('{ verifyAudit { ok } }')).verifyAudit).toEqual({ ok: true });
     });
 
-    it('is not begun by an ordinary start', async () => {
+    it('an ordinary start does not create a new generation', async () => {
       await system.server.stop();
       await system.server.start();
       expect(await generation()).toBe(second);
@@ -174,7 +174,7 @@ describe.skipIf(postgresLacks('a file to copy and to put back'))(
       expect(await readAudit(system.graphql, { action: 'restored' })).toHaveLength(1);
     });
 
-    it('with an old copy of the whole folder, agents of the later generation refuse to go back, until told', async () => {
+    it('with an old copy of the whole directory, agents of the later generation refuse to go back without an override', async () => {
       await waitForAgents(system.graphql);
       await witnessed();
       const later = await backUp();
@@ -219,7 +219,7 @@ describe.skipIf(postgresLacks('a file to copy and to put back'))(
       expect(await generation()).toBe(third);
     });
 
-    it('is found out by the agents when the whole folder was copied back', async () => {
+    it('is detected by the agents when the whole directory was copied back', async () => {
       await waitForAgents(system.graphql);
       await witnessed();
       const before = await generation();
@@ -243,7 +243,7 @@ describe.skipIf(postgresLacks('a file to copy and to put back'))(
       expect(await label('fifth', 'yes')).toMatchObject({ state: 'SUCCEEDED' });
     });
 
-    it('a database without the file beside it was moved or restored', async () => {
+    it('a database without its generation file counts as moved or restored', async () => {
       const before = await generation();
       await system.server.stop();
       rmSync(data('generation.json'));

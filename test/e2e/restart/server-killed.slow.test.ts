@@ -1,4 +1,5 @@
-// The server is killed (SIGKILL) in the middle of operations and started again: each ends, truthfully, exactly once.
+// The server is killed (SIGKILL) during operations and restarted. Each operation ends exactly once, with an
+// accurate outcome.
 import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { at } from '../../support/at.ts';
@@ -115,7 +116,7 @@ describe(`a server that is killed, on ${enginesLabel}`, () => {
     }
   });
 
-  it('leaves a history without a fault: no command begun twice, nothing EXTERNAL, one outcome each', async () => {
+  it('leaves a consistent audit log: no command started twice, nothing EXTERNAL, one outcome each', async () => {
     expect(findCommandsStartedTwice(system.members)).toEqual([]);
     expect(await readExternalChanges(system.graphql)).toEqual([]);
     expect(await findAuditFaults(system.graphql)).toEqual([]);

@@ -1,5 +1,5 @@
-// The server is killed while it changes services, or moves them over to a new secret: each change is made once, and what
-// came of it is said.
+// The server is killed while it changes services or moves them to a new secret. Each change is made once, and
+// its outcome is reported.
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -101,7 +101,7 @@ describe(`a server that is killed while it changes services, on ${enginesLabel}`
       expect(updates(id)).toHaveLength(before + 1);
     });
 
-    it('killed while a change that fails converges: it is told that the managers took it back', async () => {
+    it('killed while a failing change converges: reports that the managers rolled it back', async () => {
       await waitForAgents(system.graphql);
       const { id: operation } = await startOperation(system.graphql, 'updateService', {
         cluster,
@@ -120,7 +120,7 @@ describe(`a server that is killed while it changes services, on ${enginesLabel}`
       expect((await container('web')).Image).toBe('bb:1');
     });
 
-    it('with an environment: what was not sent cannot be, since none is kept', async () => {
+    it('with an environment: an unsent command cannot be sent, because the environment is not stored', async () => {
       const asked = { cluster, service: 'web', env: [{ name: 'PASS', value: 'hush-hush-env' }] };
       const queued = await runKilledAtFailpoint(system, env, 'operation.lockTaken', 'updateService', asked);
       expect(queued).toMatchObject({ state: 'FAILED', failure: { code: 'INTERRUPTED' } });
@@ -175,7 +175,7 @@ describe(`a server that is killed while it changes services, on ${enginesLabel}`
       );
     const asked = () => ({ cluster, [singular]: current, value });
 
-    it('killed before the new one was sent: nothing is done, and it has to be asked again', async () => {
+    it('killed before the new one was sent: nothing changes, and it must be requested again', async () => {
       const operation = await runKilledAtFailpoint(system, env, 'command.beforeSend', rotate, asked());
       expect(operation).toMatchObject({ state: 'FAILED', failure: { code: 'INTERRUPTED' } });
       expect(operation.failure.hint).toContain('run the command again');
@@ -184,7 +184,7 @@ describe(`a server that is killed while it changes services, on ${enginesLabel}`
     });
 
     it.each(singular === 'secret' ? placesOfRotation : [afterFirstService])(
-      'killed when %s: it goes on',
+      'killed when %s: it resumes',
       async (_, place) => {
         const counts = ids.map((id) => updates(id).length);
         const before = (await api.get(`/${all}`)).length;
@@ -199,7 +199,7 @@ describe(`a server that is killed while it changes services, on ${enginesLabel}`
       },
     );
 
-    it('killed while it removes the old one: it is gone, and so it is said', async () => {
+    it('killed while it removes the old one: it is removed and reported as such', async () => {
       const operation = await runKilledAtFailpoint(system, env, 'command.beforeResult@4', rotate, {
         ...asked(),
         removeOld: true,
@@ -239,7 +239,7 @@ describe(`a server that is killed while it changes services, on ${enginesLabel}`
     expect(steps.filter((step: any) => step.endedAt === null)).toEqual([]);
   });
 
-  it('leaves a history without a fault, and no value on a disk', async () => {
+  it('leaves a consistent audit log, and no value on disk', async () => {
     await waitForAgents(system.graphql);
     expect(findCommandsStartedTwice(system.members)).toEqual([]);
     expect(await findAuditFaults(system.graphql)).toEqual([]);

@@ -1,4 +1,5 @@
-// The machine with PostgreSQL no longer answers, and resets nothing: the server says so, ends, and goes on when it is back.
+// The PostgreSQL machine stops responding without resetting connections. The server reports this, exits, and
+// continues once it is back.
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -9,7 +10,7 @@ import { reservePort, startServer } from '../../../lab/processes.ts';
 import { startRelay } from '../../support/relay.ts';
 import { until } from '../../support/until.ts';
 
-it('a server whose PostgreSQL is silent refuses changes, ends, and goes on later', async () => {
+it('a server whose PostgreSQL is unresponsive refuses changes, exits, and continues later', async () => {
   const dir = mkdtempSync(join(tmpdir(), 'skep-'));
   const postgres = await startPostgres();
   const database = await postgres.createDatabase('skep');

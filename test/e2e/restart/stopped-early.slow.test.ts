@@ -1,4 +1,5 @@
-// A server that is told to end at a bad moment: it finishes what it is at, closes in time, and says that all went well.
+// A server that is stopped at an awkward moment finishes its current work, closes in time, and reports
+// success.
 
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -34,11 +35,11 @@ const toldDuringStart = async (signal: NodeJS.Signals, reached: () => boolean): 
 };
 const works = async (): Promise<void> => {
   await server.start();
-  const ask = createRequester(() => server.url, server.adminKey);
-  expect((await ask('{ verifyAudit { ok } }')).verifyAudit).toEqual({ ok: true });
+  const graphql = createRequester(() => server.url, server.adminKey);
+  expect((await graphql('{ verifyAudit { ok } }')).verifyAudit).toEqual({ ok: true });
 };
 
-it.each(['SIGTERM', 'SIGINT'] as const)('ends well by %s before it listens', async (signal) => {
+it.each(['SIGTERM', 'SIGINT'] as const)('exits cleanly on %s before it listens', async (signal) => {
   const env: NodeJS.ProcessEnv = {};
   server = await startServer({ dir, env });
   await server.stop();

@@ -1,5 +1,6 @@
-// Two servers and a PostgreSQL with a synchronous copy. The active server is killed together with its database, or frozen,
-// while changes are made: the other one goes on, and nothing that was confirmed is missing. SKEP_TAKEOVERS: how often.
+// Two servers and a PostgreSQL with a synchronous replica. During changes, the active server is frozen, or
+// killed together with its database. The other one takes over, and no confirmed change is lost.
+// SKEP_TAKEOVERS sets the number of rounds.
 import { copyFileSync, mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -191,8 +192,8 @@ describe('a second server', () => {
   it('has all that was confirmed, did nothing twice, and its subscribers missed nothing', async () => {
     isOver = true;
     await Promise.all(working);
-    const ask = createRequester(() => active.url, system.server.adminKey);
-    const { apiKeys } = await ask('{ apiKeys { name } }');
+    const graphql = createRequester(() => active.url, system.server.adminKey);
+    const { apiKeys } = await graphql('{ apiKeys { name } }');
     const names = apiKeys.map(({ name }: { name: string }) => name);
     expect(confirmed.filter((name) => !names.includes(name))).toEqual([]);
     expect(new Set(names).size).toBe(names.length);
@@ -201,19 +202,19 @@ describe('a second server', () => {
     const labels = listJournaledCommands(system.members).flatMap(({ args }) => args?.setLabels ?? []);
     expect(new Set(labels.map(({ value }) => value)).size).toBe(labels.length);
     // Agents refuse a server of an earlier term than they know (test/agent/link.test.ts).
-    await waitForAgents(ask);
+    await waitForAgents(graphql);
     for (const { agent } of system.members) {
       const { term } = JSON.parse(readFileSync(join(agent.stateDir, 'membership.json'), 'utf8'));
       expect(term).toBeGreaterThan(tookEachMs.length);
     }
     const open = '{ operations(filter: { open: true }, first: 1) { edges { node { id } } } }';
     await until(
-      async () => (await ask(open)).operations.edges.length === 0,
+      async () => (await graphql(open)).operations.edges.length === 0,
       'all operations have ended',
       60_000,
     );
-    expect(await findAuditFaults(ask)).toEqual([]);
-    const records = (await readAudit(ask)).length;
+    expect(await findAuditFaults(graphql)).toEqual([]);
+    const records = (await readAudit(graphql)).length;
     await until(() => seen.at(-1) === records || Number.isNaN(seen[0]), 'the subscriber has the last record');
     expect(seen).toEqual(Array.from({ length: records - firstSeen + 1 }, (_, index) => firstSeen + index));
     expect(Math.max(...tookEachMs)).toBeLessThan(withinMs);

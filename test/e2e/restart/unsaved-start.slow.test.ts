@@ -1,5 +1,5 @@
-// A server that is killed after a command has gone out, and before it was saved that its operation had begun: the command
-// on record says so. On SIMULATED engines.
+// The server is killed after it sent a command but before it saved that the operation had started. The stored
+// command shows that it had. On SIMULATED engines.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { readLog } from '../../../lab/processes.ts';
 import { at } from '../../support/at.ts';
@@ -13,7 +13,7 @@ import { createService, ignoreSigtermCommand } from '../../support/services.ts';
 import { type System, startSystem } from '../../support/system.ts';
 import { until } from '../../support/until.ts';
 
-describe('an operation whose beginning was not saved, on SIMULATED engines', () => {
+describe('an operation whose start was not saved, on SIMULATED engines', () => {
   let system: System;
   let cluster: string;
   /** Read at each start of the server. */
@@ -35,7 +35,7 @@ describe('an operation whose beginning was not saved, on SIMULATED engines', () 
   });
   afterAll(() => system?.stop());
 
-  it('it is gone on with, and its command is not sent anew', async () => {
+  it('is resumed without resending its command', async () => {
     env.SKEP_FAILPOINTS = 'operation.beforeSave=sleep(600000)';
     await restart();
     const { id } = await startOperation(system.graphql, 'updateCluster', { cluster, taskHistoryLimit: 7 });
@@ -49,7 +49,7 @@ describe('an operation whose beginning was not saved, on SIMULATED engines', () 
     expect(readLog(system.server.logPath)).not.toContain('unexpectedly');
   });
 
-  it('a drain knows what a node was before: cancelled after the kill, it is paused again', async () => {
+  it('a drain remembers the node’s previous availability: cancelled after the kill, it pauses the node again', async () => {
     const { host } = at(system.members, 0);
     const { hostname } = at(system.members, 1).host;
     const node = (await listNodes(host)).find(({ Description }) => Description.Hostname === hostname)?.ID;
@@ -84,7 +84,7 @@ describe('an operation whose beginning was not saved, on SIMULATED engines', () 
     expect(await availability()).toBe('pause');
   });
 
-  it('leaves a history without a fault', async () => {
+  it('leaves a consistent audit log', async () => {
     expect(findCommandsStartedTwice(system.members)).toEqual([]);
     expect(await findAuditFaults(system.graphql)).toEqual([]);
   });

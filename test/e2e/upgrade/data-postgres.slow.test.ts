@@ -1,4 +1,4 @@
-// Today's server on the PostgreSQL databases of earlier releases.
+// Runs the current server on the PostgreSQL databases of earlier releases.
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync } from 'node:fs';
 import { afterAll, beforeAll, describe } from 'vitest';
@@ -14,7 +14,7 @@ afterAll(() => postgres?.stop());
 
 const releasesWithPostgres = releases.filter((name) => existsSync(getReleaseFile(name, 'postgres')));
 
-describe.each(releasesWithPostgres)('today’s server on the PostgreSQL data of %s', (release) => {
+describe.each(releasesWithPostgres)('the current server on the PostgreSQL data of %s', (release) => {
   const name = `${release}/postgres`;
   testReleaseData(name, async (data) => {
     mkdirSync(data, { mode: 0o700 });

@@ -1,4 +1,4 @@
-// Today's server on the data of earlier releases, what happens when a migration fails, and the way back.
+// Runs the current server on the data of earlier releases, including failed migrations and rollback.
 
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -40,14 +40,14 @@ const lastMigrationIn = (file: string): string => {
 };
 const copiesIn = (data: string): string[] => readdirSync(data).filter((file) => file.includes('.before-'));
 
-describe.each(releases)('today’s server on the data of %s', (name) => {
+describe.each(releases)('the current server on the data of %s', (name) => {
   const about = readReleaseInfo(name);
   const running = testReleaseData(name, async (data) => {
     unpackRelease(name, data);
     return {};
   });
 
-  it('has made a copy if it had to migrate', () => {
+  it('has created a copy if it had to migrate', () => {
     const { data, server } = running();
     expect(lastMigrationIn(join(data, 'skep.db'))).toBe(migrations.at(-1));
     const pending = migrations.filter((migration) => migration > about.lastMigration);
@@ -57,10 +57,10 @@ describe.each(releases)('today’s server on the data of %s', (name) => {
   });
 });
 
-describe('today’s server on a restored backup of the last release', () => {
+describe('the current server on a restored backup of the last release', () => {
   const name = newestRelease;
   const about = readReleaseInfo(name);
-  const ask = createRequester(() => server?.url ?? '', about.adminKey);
+  const graphql = createRequester(() => server?.url ?? '', about.adminKey);
   let dir: string;
   let data: string;
   /** A later release. */
@@ -96,10 +96,10 @@ describe('today’s server on a restored backup of the last release', () => {
     );
     expect(lastMigrationIn(join(data, at(copiesIn(data), 0)))).toBe(about.lastMigration);
     await start();
-    await holdsHistory(ask, name);
-    expect(await readAudit(ask, { action: 'restored' })).toHaveLength(1);
+    await holdsHistory(graphql, name);
+    expect(await readAudit(graphql, { action: 'restored' })).toHaveLength(1);
     for (const id of [about.openOperation, about.openMaintenance])
-      expect(await readOperation(ask, id)).toMatchObject({ failure: { code: 'RESTORED' } });
+      expect(await readOperation(graphql, id)).toMatchObject({ failure: { code: 'RESTORED' } });
   });
 
   // The way back is typed by docs/operating.slow.test.ts.

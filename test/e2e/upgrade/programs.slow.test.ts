@@ -1,4 +1,5 @@
-// Agents and the command line of earlier releases with today's server, on SIMULATED engines; and what they keep, with today's.
+// Runs agents and the CLI of earlier releases against the current server, on SIMULATED engines, and the
+// current programs on their stored state.
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -13,7 +14,7 @@ import { type CliRunner, createAdminCli, createCliRunner } from '../../support/s
 import { type System, startSystem } from '../../support/system.ts';
 import { until } from '../../support/until.ts';
 
-describe.each(releases)('agents and skep of %s with today’s server', (name) => {
+describe.each(releases)('agents and skep of %s with the current server', (name) => {
   let dir: string;
   let system: System;
   let skep: CliRunner;
@@ -54,7 +55,7 @@ describe.each(releases)('agents and skep of %s with today’s server', (name) =>
   });
 
   if (name === 'fb85647')
-    it('says how to get what these agents do not have yet', async () => {
+    it('explains how to get features that these agents lack', async () => {
       const today = createAdminCli(system);
       await until(async () => / 1\/1 /.test(await type('service ls')), 'web runs');
       for (const line of ['service logs web', 'exec web.1 ps', `host df ${worker}`, `host prune ${worker}`])
@@ -68,7 +69,7 @@ describe.each(releases)('agents and skep of %s with today’s server', (name) =>
     expect(await labelsOfWorker()).toEqual({ zone: 'a' });
   });
 
-  it('makes, changes and scales services', async () => {
+  it('creates, changes and scales services', async () => {
     const read = async () => (await createEngineApi(at(system.members, 0).host).get('/services/api')).Spec;
     await type(
       'service create --name api --env A=secret --label a=1 --mount type=volume,source=data,target=/data --publish 8080:80 --update-delay 2s bb:1 sleep 1000',
@@ -119,7 +120,7 @@ describe.each(releases)('agents and skep of %s with today’s server', (name) =>
     });
 
   if (existsSync(getReleaseFile(name, 'client.js.br')))
-    it('serves its TypeScript client, whose exports today’s client still has', async () => {
+    it('serves its TypeScript client, whose exports the current client still has', async () => {
       const client = await import(extractReleaseProgram(name, 'client.js', dir));
       const documents = await import(extractReleaseProgram(name, 'documents.js', dir));
       expect(Object.keys(await import('../../../client/client.ts'))).toEqual(
@@ -138,14 +139,14 @@ describe.each(releases)('agents and skep of %s with today’s server', (name) =>
       await api.close();
     });
 
-  it('ends with the exit codes that scripts know', async () => {
+  it('exits with the codes that scripts rely on', async () => {
     await type('node inspect nowhere', 1);
     await type('node update --nonsense', 2);
     await type(`node demote ${at(system.members, 0).host.hostname}`, 3);
     expect((await skep('node ls', { env: { SKEP_KEY: 'skep_key_of_nobody' } })).code).toBe(5);
   });
 
-  it('leaves contexts that today’s skep reads', async () => {
+  it('leaves contexts that the current skep reads', async () => {
     const { SKEP_SERVER, SKEP_KEY, ...env } = skep.env;
     const { code } = await skep(`context create lab --server ${SKEP_SERVER} --key-file -`, {
       input: SKEP_KEY,
@@ -155,7 +156,7 @@ describe.each(releases)('agents and skep of %s with today’s server', (name) =>
     expect(today).toEqual({ code: 0, out: await type('node ls -q'), err: '' });
   });
 
-  it('leaves a state folder that today’s agent goes on with', async () => {
+  it('leaves a state directory that the current agent can use', async () => {
     // The only manager: each change of a node goes through it.
     const { host, hostId, agent } = at(system.members, 0);
     const isNow = (status: string) =>

@@ -20,9 +20,9 @@ import { subscribeSse } from '../../support/sse.ts';
 import { until } from '../../support/until.ts';
 
 /** Checks that the audit log verifies and still contains the last signed record of the release. */
-export const holdsHistory = async (ask: GraphQLRequester, name: string): Promise<void> => {
+export const holdsHistory = async (graphql: GraphQLRequester, name: string): Promise<void> => {
   const { head } = readReleaseInfo(name);
-  const { verifyAudit, auditLog } = await ask(
+  const { verifyAudit, auditLog } = await graphql(
     'query($filter: AuditFilter) { verifyAudit { ok fault { seq message } } auditLog(filter: $filter) { edges { node { hash } } } }',
     { filter: { fromSeq: head.seq, toSeq: head.seq + 1 } },
   );
@@ -77,13 +77,13 @@ export const testReleaseData = (
   const env = getReleaseClockEnv(name);
   let dir: string;
   let server: ServerProcess;
-  let ask: GraphQLRequester;
+  let graphql: GraphQLRequester;
 
   beforeAll(async () => {
     dir = mkdtempSync(join(tmpdir(), 'skep-'));
     Object.assign(env, await install(join(dir, 'data')));
     server = await startServer({ dir, env });
-    ask = createRequester(() => server.url, about.adminKey);
+    graphql = createRequester(() => server.url, about.adminKey);
   });
   afterAll(async () => {
     await server?.stop();
@@ -99,16 +99,16 @@ export const testReleaseData = (
       // The first comparison with a fleet document ends only after the server has waited for its agents.
       if (/\bdriftSince\b/.test(query))
         await until(async () => {
-          const { clusters } = await ask('{ clusters { fleet { failure { code } } } }');
+          const { clusters } = await graphql('{ clusters { fleet { failure { code } } } }');
           return clusters.every(({ fleet }: any) => fleet === null || fleet.failure !== null);
         }, 'the fleet documents were compared');
-      expect(promised(await ask(query, variables), permissions)).toEqual(promised(data, permissions));
+      expect(promised(await graphql(query, variables), permissions)).toEqual(promised(data, permissions));
     },
   );
 
   it('has the whole history', async () => {
-    await holdsHistory(ask, name);
-    expect(await readAudit(ask, { action: 'restored' })).toEqual([]);
+    await holdsHistory(graphql, name);
+    expect(await readAudit(graphql, { action: 'restored' })).toEqual([]);
   });
 
   it('verifies an export of the history that the release made', async () => {
@@ -139,7 +139,7 @@ export const testReleaseData = (
   const { stack } = about;
   if (stack)
     it('keeps the deployments of a stack, the key limited to it, and accounts', async () => {
-      expect(await readOperation(ask, stack.deployment)).toMatchObject({
+      expect(await readOperation(graphql, stack.deployment)).toMatchObject({
         action: 'deployStack',
         state: 'SUCCEEDED',
         targets: expect.arrayContaining([expect.objectContaining({ name: `${stack.name}_web` })]),
@@ -188,19 +188,19 @@ export const testReleaseData = (
 
   it('still has open operations open, and cancels one', async () => {
     const { openOperation, openMaintenance } = about;
-    expect(await readOperation(ask, openMaintenance)).toMatchObject({ endedAt: null });
-    expect(await readOperation(ask, openOperation)).toMatchObject({ endedAt: null });
-    await startOperation(ask, 'cancelOperation', { id: openOperation });
+    expect(await readOperation(graphql, openMaintenance)).toMatchObject({ endedAt: null });
+    expect(await readOperation(graphql, openOperation)).toMatchObject({ endedAt: null });
+    await startOperation(graphql, 'cancelOperation', { id: openOperation });
     await until(
-      async () => /^CANCELL/.test((await readOperation(ask, openOperation)).state),
+      async () => /^CANCELL/.test((await readOperation(graphql, openOperation)).state),
       'the cancellation is stored',
     );
     // An operation whose command was sent waits two minutes for its agent, which never connects here.
     await server.stop();
     env.SKEP_CLOCK_SPEED = '50';
     await server.start();
-    expect(await waitForOperation(ask, openOperation)).toMatchObject({ state: 'CANCELLED' });
-    expect(await readAudit(ask, { operation: openOperation, phase: ['OUTCOME'] })).toHaveLength(1);
+    expect(await waitForOperation(graphql, openOperation)).toMatchObject({ state: 'CANCELLED' });
+    expect(await readAudit(graphql, { operation: openOperation, phase: ['OUTCOME'] })).toHaveLength(1);
   });
 
   return () => ({ data: join(dir, 'data'), server });

@@ -1,4 +1,4 @@
-// The event stream: what it tells of a node, on which engines, and what it keeps to itself.
+// The event stream: what it reports about a node, on which engines, and what it omits.
 import { expect, test } from 'vitest';
 import { describeContract } from './describe-contract.ts';
 import type { EventStream } from './engine-client.ts';
@@ -8,7 +8,7 @@ const attributesOf = (stream: EventStream, id: string) =>
   stream.events.filter((event) => event.Actor.ID === id).map((event) => event.Actor.Attributes);
 
 describeContract('events', (lab) => {
-  test('tells of a join, the hostname last', async () => {
+  test('reports a join, with the hostname last', async () => {
     const manager = lab.member(1);
     await init(manager);
     const stream = await manager.api.watchNodes();
@@ -26,7 +26,7 @@ describeContract('events', (lab) => {
     stream.close();
   });
 
-  test('tells of availability what it was and is, of labels nothing but that something changed', async () => {
+  test('reports the old and new availability, but for labels only that something changed', async () => {
     const manager = lab.member(1);
     const id = await idOf(lab.member(2));
     const stream = await manager.api.watchNodes();
@@ -46,7 +46,7 @@ describeContract('events', (lab) => {
     stream.close();
   });
 
-  test('comes with the same time on every manager, and from no worker', async () => {
+  test('has the same timestamp on every manager, and comes from no worker', async () => {
     const [first, second, third] = [lab.member(1), lab.member(2), lab.member(3)];
     await promote(first, second);
     const streams = await Promise.all([first, second, third].map(({ api }) => api.watchNodes()));
@@ -63,7 +63,7 @@ describeContract('events', (lab) => {
     for (const stream of streams) stream.close();
   });
 
-  test('falls silent on a manager that was demoted, without an end', async () => {
+  test('goes silent on a demoted manager, without closing', async () => {
     const [first, second] = [lab.member(1), lab.member(2)];
     const id = await idOf(second);
     const onFirst = await first.api.watchNodes();
@@ -88,7 +88,7 @@ describeContract('events', (lab) => {
     onSecond.close();
   });
 
-  test('replays what the daemon remembers since a time, and goes on after a restart', async () => {
+  test('replays the events that the daemon retains since a time, and continues after a restart', async () => {
     const manager = lab.member(1);
     const id = await idOf(lab.member(3));
     const live = await manager.api.watchNodes();
@@ -117,7 +117,7 @@ describeContract('events', (lab) => {
     afterRestart.close();
   });
 
-  test('tells of a removal', async () => {
+  test('reports a removal', async () => {
     const manager = lab.member(1);
     const id = await idOf(lab.member(3));
     const stream = await manager.api.watchNodes();

@@ -1,4 +1,4 @@
-// POST /swarm/init with ForceNewCluster: what a swarm loses by it, and what keeps it.
+// POST /swarm/init with ForceNewCluster: what a swarm loses, and what prevents the loss.
 import { expect, test } from 'vitest';
 import { describeContract } from './describe-contract.ts';
 import { idOf, init, LISTEN, remoteOf, until } from './swarm-steps.ts';
@@ -19,7 +19,7 @@ describeContract('a new beginning', (lab) => {
       return swarm;
     });
 
-  test('renews the root certificate, unless it is told how often that was asked for', async () => {
+  test('renews the root certificate, unless the request passes the forced rotation count', async () => {
     await init(lab.member(1));
     const { Spec } = await lab.member(1).api.swarm();
     await update({ CAConfig: { ...Spec.CAConfig, ForceRotate: 3 } });
@@ -38,7 +38,7 @@ describeContract('a new beginning', (lab) => {
     expect(after.Spec.CAConfig.ForceRotate ?? 0).toBe(0);
   });
 
-  test('listens where it is told, while others are told the address of before', async () => {
+  test('listens on the requested address, but still advertises the previous one', async () => {
     const [first, second] = [lab.member(1), lab.member(2)];
     expect((await beginAnew({ ListenAddr: '0.0.0.0:2378' })).status).toBe(200);
     const { ManagerStatus } = await first.api.node(await idOf(first));

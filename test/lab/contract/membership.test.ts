@@ -1,4 +1,4 @@
-// Leaving, falling silent, removal and return: what becomes of a node when its engine goes.
+// What happens to a node when its engine leaves, goes silent, is removed or returns.
 import { expect, test } from 'vitest';
 import { describeContract } from './describe-contract.ts';
 import { change, idOf, init, join, until, untilState } from './swarm-steps.ts';
@@ -60,7 +60,7 @@ describeContract('membership', (lab) => {
     await untilState(manager, id, 'ready');
   });
 
-  test('a frozen worker is Down, and answers late what it was asked', async () => {
+  test('a frozen worker is Down, and responds late to pending requests', async () => {
     const manager = lab.member(1);
     const member = lab.member(2);
     const id = await idOf(member);
@@ -77,7 +77,7 @@ describeContract('membership', (lab) => {
     await untilState(manager, id, 'ready');
   });
 
-  test('a worker without its cable is Down and does not know it', async () => {
+  test('a disconnected worker is Down and does not know it', async () => {
     const manager = lab.member(1);
     const member = lab.member(2);
     const id = await idOf(member);

@@ -1,4 +1,4 @@
-// Overlay networks of a swarm: what is taken, what is refused, and when a network has its addresses.
+// Overlay networks of a swarm: what is accepted, what is refused, and when a network gets its addresses.
 import { expect, test } from 'vitest';
 import { z } from 'zod';
 import { describeContract, type Member } from './describe-contract.ts';
@@ -31,7 +31,7 @@ const create = ({ api }: Member, body: object) =>
   api.call('POST', '/networks/create', { Driver: 'overlay', CheckDuplicate: true, ...body });
 
 describeContract('networks', (lab) => {
-  test('are not made outside of a swarm', async () => {
+  test('cannot be created outside a swarm', async () => {
     const member = lab.member(1);
     expect(await networksOf(member)).toEqual([]);
     const refused = await create(member, { Name: 'early' });
@@ -39,7 +39,7 @@ describeContract('networks', (lab) => {
     expect(refused.message).toContain('This node is not a swarm manager. Use "docker swarm init"');
   });
 
-  test('begin with the ingress network', async () => {
+  test('start with the ingress network', async () => {
     const member = lab.member(1);
     await init(member);
     await until(async () => {
@@ -49,7 +49,7 @@ describeContract('networks', (lab) => {
     });
   });
 
-  test('get their addresses a moment after they were made', async () => {
+  test('get their addresses a moment after they are created', async () => {
     const member = lab.member(1);
     const config = { Subnet: '10.77.0.0/24', Gateway: '10.77.0.1', IPRange: '10.77.0.128/25' };
     const made = await create(member, {
@@ -76,7 +76,7 @@ describeContract('networks', (lab) => {
     });
   });
 
-  test('are refused with a name that is taken, or is none', async () => {
+  test('are refused with a name that is taken or invalid', async () => {
     const member = lab.member(1);
     for (const name of ['app', 'bridge', 'host'])
       expect(await create(member, { Name: name })).toMatchObject({
@@ -89,7 +89,7 @@ describeContract('networks', (lab) => {
     });
   });
 
-  test('with a subnet that is taken are made, and never get their addresses', async () => {
+  test('with a subnet that is taken are created, and never get their addresses', async () => {
     const member = lab.member(1);
     const made = await create(member, { Name: 'silent', IPAM: { Config: [{ Subnet: '10.77.0.0/24' }] } });
     expect(made.status).toBe(201);

@@ -31,7 +31,7 @@ describeContract('nodes', (lab) => {
     expect(info.Swarm.RemoteManagers).toEqual([{ NodeID: first, Addr: `${manager.host.address}:2377` }]);
   });
 
-  test('tells a worker that it may not see the cluster', async () => {
+  test('refuses to show the cluster to a worker', async () => {
     const message =
       "This node is not a swarm manager. Worker nodes can't be used to view or modify cluster state. Please run this command on a manager node or promote the current node to a manager.";
     const { api } = lab.member(2);
@@ -70,7 +70,7 @@ describeContract('nodes', (lab) => {
     expect((await api.node(id)).Version.Index).toBeGreaterThan(wiped.Version.Index);
   });
 
-  test('requires role and availability, in any case of letters', async () => {
+  test('requires role and availability, in any letter case', async () => {
     const { api } = lab.member(1);
     const id = await idOf(lab.member(2));
     const cases: [Record<string, unknown>, string][] = [
@@ -109,7 +109,7 @@ describeContract('nodes', (lab) => {
     }
   });
 
-  test('keeps any label key; a value that is no text is refused', async () => {
+  test('keeps any label key, and refuses a value that is not a string', async () => {
     const member = lab.member(1);
     const { api } = member;
     const id = await idOf(lab.member(2));

@@ -1,4 +1,4 @@
-// The raft group under loss: a new leader, no leader, a new beginning.
+// The Raft group when managers are lost: a new leader, no leader, and reinitialization.
 import { expect, test } from 'vitest';
 import { engineRefusal } from '../../../agent/engine/engine-failures.ts';
 import { describeContract } from './describe-contract.ts';
@@ -52,7 +52,7 @@ describeContract('quorum', (lab) => {
     }, PART_MS);
   });
 
-  test('lets a call wait, then says that there is no leader', async () => {
+  test('blocks a call, then reports that there is no leader', async () => {
     const [first, second, third] = [lab.member(1), lab.member(2), lab.member(3)];
     const id = await idOf(third);
     await Promise.all([first.host.kill9(), second.host.kill9()]);
@@ -92,7 +92,7 @@ describeContract('quorum', (lab) => {
     });
   });
 
-  test('begins anew from one manager, with its id and its tokens', async () => {
+  test('reinitializes from one manager, keeping its id and tokens', async () => {
     const [first, , third] = [lab.member(1), lab.member(2), lab.member(3)];
     const id = await idOf(third);
     const body = { ListenAddr: '0.0.0.0:2377', ForceNewCluster: true };

@@ -1,4 +1,4 @@
-// What an engine refuses before and around a membership, and in which words.
+// What an engine refuses before and during a membership, and with which messages.
 import { expect, test } from 'vitest';
 import { describeContract } from './describe-contract.ts';
 import { init, LISTEN, remoteOf, until } from './swarm-steps.ts';
@@ -9,7 +9,7 @@ const ALREADY_IN_SWARM =
   'This node is already part of a swarm. Use "docker swarm leave" to leave this swarm and join another one.';
 
 describeContract('refusals', (lab) => {
-  test('says its API version on every answer and its swarm state on a ping', async () => {
+  test('reports its API version in every response and its swarm state on a ping', async () => {
     const engine = lab.member(1);
     const answer = await engine.api.call('GET', '/_ping');
     expect(answer).toMatchObject({ status: 200, text: 'OK' });
@@ -105,7 +105,7 @@ describeContract('refusals', (lab) => {
     expect((await api.info()).Swarm.LocalNodeState).toBe('inactive');
   });
 
-  test('reads a body as its version does', async () => {
+  test('parses a body according to its version', async () => {
     const engine = lab.member(1);
     const strict = lab.isStrict(engine);
     const prefix = strict ? 'invalid JSON: ' : '';
@@ -179,7 +179,7 @@ describeContract('refusals', (lab) => {
     expect((await member.api.info()).Swarm.LocalNodeState).toBe('inactive');
   });
 
-  test('goes on trying to join a host that is silent, until it leaves', async () => {
+  test('keeps trying to join an unresponsive host, until it leaves', async () => {
     const member = lab.member(2);
     const manager = lab.member(1);
     const { JoinTokens } = await manager.api.swarm();

@@ -1,4 +1,4 @@
-// Promotion and demotion: what becomes true in which order, and what the raft group does not allow.
+// Promotion and demotion: the order of the state changes, and what the Raft group does not allow.
 import { expect, test } from 'vitest';
 import { describeContract } from './describe-contract.ts';
 import { change, idOf, init, join, promote, until, untilBack } from './swarm-steps.ts';
@@ -17,7 +17,7 @@ describeContract('roles', (lab) => {
     });
   });
 
-  test('makes a manager in steps: the wish, then the raft group, then its own socket', async () => {
+  test('promotes in steps: the desired role, then the Raft group, then its own socket', async () => {
     const manager = lab.member(1);
     const member = lab.member(2);
     const id = await idOf(member);
@@ -55,7 +55,7 @@ describeContract('roles', (lab) => {
     expect(await second.api.swarm()).toEqual(await first.api.swarm());
   });
 
-  test('tells a manager of two that leaving would cost the quorum', async () => {
+  test('warns a manager of two that leaving would lose the quorum', async () => {
     expect(await lab.member(2).api.call('POST', '/swarm/leave')).toMatchObject({
       status: 503,
       message:
@@ -91,7 +91,7 @@ describeContract('roles', (lab) => {
     });
   });
 
-  test('passes the lead on when the leader is demoted', async () => {
+  test('transfers leadership when the leader is demoted', async () => {
     const [first, second] = [lab.member(1), lab.member(2)];
     const old = await idOf(first);
     const next = await idOf(second);

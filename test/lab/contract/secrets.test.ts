@@ -1,4 +1,4 @@
-// Secrets and configs of a swarm: what is taken, what is refused, and what comes back.
+// Secrets and configs of a swarm: what is accepted, what is refused, and what is returned.
 import { expect, test } from 'vitest';
 import { z } from 'zod';
 import { describeContract } from './describe-contract.ts';

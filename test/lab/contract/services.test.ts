@@ -1,4 +1,4 @@
-// As much of services as a drain needs: tasks that run, are moved, and say where they are.
+// The service behaviour that a drain relies on: tasks run, move, and report where they are.
 import { expect, test } from 'vitest';
 import { gracefulCommand } from '../../support/services.ts';
 import { describeContract, type Member } from './describe-contract.ts';
@@ -48,7 +48,7 @@ describeContract('services', (lab) => {
     });
   });
 
-  test('refuses a published port that another service has, and a name in other letters', async () => {
+  test('refuses a published port that another service has, and a name that differs only in case', async () => {
     const { api } = lab.member(1);
     const published = (name: string, ...ports: number[]) => ({
       ...service(name, gracefulCommand),
@@ -77,7 +77,7 @@ describeContract('services', (lab) => {
     expect((await api.call('DELETE', '/services/door')).status).toBe(200);
   });
 
-  test('gives networks back by their ids, and keeps their aliases', async () => {
+  test('returns networks by their ids, and keeps their aliases', async () => {
     const { api } = lab.member(1);
     const made = await api.call('POST', '/networks/create', { Name: 'app', Driver: 'overlay' });
     const { Id } = JSON.parse(made.text);
@@ -90,7 +90,7 @@ describeContract('services', (lab) => {
     expect((await api.call('DELETE', '/networks/app')).status).toBe(204);
   });
 
-  test('starts no task again that ended well, when the policy says so', async () => {
+  test('does not restart a task that exited successfully, if the policy specifies that', async () => {
     const { api } = lab.member(1);
     const once = service('once', ['sh', '-c', 'exit 0'], { RestartPolicy: { Condition: 'none' } });
     expect((await api.call('POST', '/services/create', once)).status).toBe(201);
@@ -101,7 +101,7 @@ describeContract('services', (lab) => {
     expect((await api.call('DELETE', '/services/once')).status).toBe(200);
   });
 
-  test('refuses a network that is not there', async () => {
+  test('refuses a network that does not exist', async () => {
     const networks = { Networks: [{ Target: 'nosuch' }] };
     const lost = service('lost', ['sleep', '1'], networks);
     expect(await lab.member(1).api.call('POST', '/services/create', lost)).toMatchObject({
@@ -154,7 +154,7 @@ describeContract('services', (lab) => {
   const settled = (state: string) =>
     until(async () => expect((await specOf()).UpdateStatus).toMatchObject({ State: state }));
 
-  test('tells how many tasks run and should, and replaces them when the service is changed', async () => {
+  test('reports running and desired task counts, and replaces the tasks when the service changes', async () => {
     const listed = await lab.member(1).api.call('GET', '/services?status=true');
     expect(JSON.parse(listed.text)).toMatchObject([{ ServiceStatus: { RunningTasks: 2, DesiredTasks: 2 } }]);
     expect((await specOf()).UpdateStatus).toBeUndefined();
@@ -169,14 +169,14 @@ describeContract('services', (lab) => {
     expect((await tasksOf(lab.member(1), { service: ['web'] })).length).toBeGreaterThan(2);
   });
 
-  test('rolls back when it is asked to, and back again', async () => {
+  test('rolls back on request, and back again', async () => {
     expect((await update('&rollback=previous', () => undefined)).status).toBe(200);
     await settled('rollback_completed');
     expect((await specOf()).Spec.TaskTemplate.ContainerSpec.Dir).toBeUndefined();
     expect((await specOf()).PreviousSpec.TaskTemplate.ContainerSpec.Dir).toBe('/tmp');
   });
 
-  test('rolls back by itself when new tasks fail, and then knows no spec before', async () => {
+  test('rolls back automatically when new tasks fail, and then has no previous spec', async () => {
     expect((await update('', (template) => (template.ContainerSpec.Image = 'nosuch:9'))).status).toBe(200);
     await settled('rollback_completed');
     const { Spec, PreviousSpec } = await specOf();
@@ -203,7 +203,7 @@ describeContract('services', (lab) => {
     expect(await running({ node: [drained] })).toEqual([]);
   });
 
-  test('finds the container of a task that ended by its label, and says how it ended', async () => {
+  test('finds the container of a finished task by its label, and reports how it exited', async () => {
     const once = service('once', ['sh', '-c', 'exit 1'], { RestartPolicy: { Condition: 'none' } });
     expect((await lab.member(1).api.call('POST', '/services/create', once)).status).toBe(201);
     const task = await until(async () => {
@@ -257,7 +257,7 @@ describeContract('services', (lab) => {
     await until(async () => expect(await tasksOf(manager, {})).toEqual([]));
   });
 
-  test('need a registry, and the engine says when it cannot reach one', async () => {
+  test('need a registry, and the engine reports when it cannot reach one', async () => {
     const { api } = lab.member(1);
     const unreachable = { status: 500, message: expect.stringContaining('dial tcp 127.0.0.1:9') };
     expect(await api.call('GET', '/distribution/127.0.0.1:9/team/app:1/json')).toMatchObject(unreachable);

@@ -169,7 +169,7 @@ describeContract('the swarm spec', (lab) => {
     expect(JSON.parse(await keyOf()).UnlockKey).not.toBe(UnlockKey);
   });
 
-  test('opens a manager that was away at a rotation of the key with the key of before alone', async () => {
+  test('unlocks a manager that was offline during a key rotation only with the previous key', async () => {
     const [first, second] = [lab.member(1), lab.member(2)];
     const keyOf = async (): Promise<string> =>
       JSON.parse((await first.api.call('GET', '/swarm/unlockkey')).text).UnlockKey;

@@ -1,5 +1,5 @@
-// Accounts: people who sign in with a name and a password. Who may make them, what ends their sessions, and how often a
-// password may be tried.
+// Accounts are users who sign in with a name and a password. Tests who may create them, what ends their
+// sessions, and the limit on password attempts.
 import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -17,7 +17,7 @@ const dir = mkdtempSync(join(tmpdir(), 'skep-'));
 /** Read anew at each start. */
 const env: NodeJS.ProcessEnv = { SKEP_WRONG_KEYS_PER_MINUTE: '5' };
 let server: InProcessServer;
-let ask: GraphQLRequester;
+let graphql: GraphQLRequester;
 let admin: Perform;
 /** None of them is ever stored or recorded. */
 const passwords = ['correct horse battery', 'another long password', 'a third long password'] as const;
@@ -42,7 +42,7 @@ const changeOwn =
 
 beforeAll(async () => {
   server = await startInProcessServer({ dir, env });
-  ask = createRequester(() => server.url, server.adminKey);
+  graphql = createRequester(() => server.url, server.adminKey);
   admin = createPerform(server.url, server.adminKey);
 });
 afterAll(async () => {
@@ -51,7 +51,7 @@ afterAll(async () => {
 });
 
 describe('an account', () => {
-  it('signs in with its name and password, as a person with its rights', async () => {
+  it('signs in with its name and password, as a user with its permissions', async () => {
     expect((await requestSession(server, { method: 'GET' })).body.passwords).toBe(false);
     expect(await admin('createAccount', { name: 'Alice', password: first, role: 'OPERATOR' })).toMatchObject({
       state: 'SUCCEEDED',
@@ -60,18 +60,18 @@ describe('an account', () => {
     const cookie = await signIn(server, { name: 'ALICE', password: first });
     const { viewer } = (await asPerson(cookie)(who)).data;
     expect(viewer).toEqual({ kind: 'PERSON', name: 'alice', role: 'OPERATOR', hasPassword: true });
-    const [record] = (await readAuditRecords(ask, { action: 'signIn' })).slice(-1);
+    const [record] = (await readAuditRecords(graphql, { action: 'signIn' })).slice(-1);
     expect(record).toMatchObject({ actor: { kind: 'PERSON', name: 'alice' }, input: { with: 'PASSWORD' } });
   });
 
-  it('a wrong password and an unknown name are answered alike', async () => {
+  it('a wrong password and an unknown name get the same response', async () => {
     const wrong = await requestSession(server, { body: { name: 'alice', password: second } });
     const unknown = await requestSession(server, { body: { name: 'nobody', password: second } });
     expect([wrong.status, wrong.body]).toEqual([unknown.status, unknown.body]);
     expect(wrong.code).toBe('UNAUTHENTICATED');
   });
 
-  it('needs a name of its own and a long password, and gets no more rights than its maker has', async () => {
+  it('needs a unique name and a long password, and gets no more permissions than its creator has', async () => {
     const input = { name: 'alice', password: first, role: 'VIEWER' };
     expect(await admin('createAccount', input)).toMatchObject({ failure: { code: 'NAME_TAKEN' } });
     await expect(admin('createAccount', { ...input, name: 'b', password: 'short' })).rejects.toThrow(
@@ -113,7 +113,7 @@ describe('an account', () => {
     await signIn(server, { name: 'alice', password: second });
   });
 
-  it('loses its sessions when its rights change, when it is disabled, and when it is deleted', async () => {
+  it('loses its sessions when its permissions change, when it is disabled, and when it is deleted', async () => {
     const enter = () => signIn(server, { name: 'alice', password: second });
     const before = await enter();
     await admin('updateAccount', { account: 'alice', role: 'VIEWER' });
@@ -125,7 +125,7 @@ describe('an account', () => {
       code: 'FORBIDDEN',
     });
     await admin('updateAccount', { account: 'alice', disabled: false });
-    const { accounts } = await ask('{ accounts { name role disabledAt clusters permissions } }');
+    const { accounts } = await graphql('{ accounts { name role disabledAt clusters permissions } }');
     expect(accounts).toEqual([
       { name: 'alice', role: 'VIEWER', disabledAt: null, clusters: null, permissions: [] },
     ]);
@@ -139,7 +139,7 @@ describe('an account', () => {
     expect((await requestSession(server, { body: { name: 'alice', password: second } })).status).toBe(401);
   });
 
-  it('guesses are limited, and do not lock the person out where they signed in before', async () => {
+  it('guesses are limited, and do not lock the user out where they signed in before', async () => {
     await admin('createAccount', { name: 'bob', password: first, role: 'VIEWER' });
     const from = (address: string, password: string) =>
       requestSession(server, {
@@ -178,7 +178,7 @@ describe('an account', () => {
     expect(await admin('updateAccount', { account: 'bob', role: 'VIEWER' })).toMatchObject({
       state: 'SUCCEEDED',
     });
-    const records = await readAuditRecords(ask, { action: 'setPassword' });
+    const records = await readAuditRecords(graphql, { action: 'setPassword' });
     expect(records.at(-1)).toMatchObject({ actor: { kind: 'SYSTEM' }, targets: [{ name: 'bob' }] });
     expect(await runServerCommand(['reset-password', 'nobody', '--data', data])).toMatchObject({
       code: 2,
@@ -186,7 +186,7 @@ describe('an account', () => {
     });
   });
 
-  it('no password stands in a file of the server', async () => {
+  it('no password appears in a file of the server', async () => {
     const rows = await ensureRowsFile(dir);
     const files = readdirSync(dir, { recursive: true, encoding: 'utf8' })
       .map((name) => join(dir, name))

@@ -26,7 +26,7 @@ describe('a provider that answers what it should not', () => {
   let dir: string;
   let server: ServerProcess;
   let forger: ForgingProvider;
-  let ask: GraphQLRequester;
+  let graphql: GraphQLRequester;
   let own: string;
 
   beforeAll(async () => {
@@ -34,7 +34,7 @@ describe('a provider that answers what it should not', () => {
     forger = await startForgingProvider({ clientId: 'skep', secret: clientSecret });
     const env = writeOidcSettings(dir, forger.issuer, rules);
     server = await startServer({ dir, env: { SKEP_LOG_LEVEL: 'debug', ...env } });
-    ask = createRequester(() => server.url, server.adminKey);
+    graphql = createRequester(() => server.url, server.adminKey);
     own = getOrigin(server);
   });
   beforeEach(() => forger.set({}));
@@ -94,7 +94,7 @@ describe('a provider that answers what it should not', () => {
       cookie: null,
       code: 'SIGN_IN_INVALID',
     });
-    const { sessions } = await ask('{ sessions { id } }');
+    const { sessions } = await graphql('{ sessions { id } }');
     expect(sessions).toEqual([]);
   });
 
@@ -110,7 +110,7 @@ describe('a provider that answers what it should not', () => {
     forger.set({ claims: { aud: 'another' } });
     await signInWithOidc(server, 'somebody');
     const denied = await until(async () => {
-      const found = await readAuditRecords(ask, { phase: ['DENIED'], action: 'signIn' });
+      const found = await readAuditRecords(graphql, { phase: ['DENIED'], action: 'signIn' });
       return found.length > 0 ? found : null;
     }, 'it is on record');
     expect(denied[0]).toMatchObject({ actor: { kind: 'ANONYMOUS' }, failure: { code: 'SIGN_IN_INVALID' } });

@@ -22,7 +22,7 @@ const waiting = 'subscription { auditRecorded { cursor } }';
 let dir: string;
 let server: ServerProcess;
 let perform: Perform;
-let ask: GraphQLRequester;
+let graphql: GraphQLRequester;
 let own: string;
 let clock: ReturnType<typeof createFreezableProcessClock>;
 const opened: RawSocket[] = [];
@@ -35,7 +35,7 @@ beforeAll(async () => {
   clock = createFreezableProcessClock(dir);
   server = await startServer({ dir, env: { ...env, ...clock.env } });
   perform = createPerform(server.url, server.adminKey);
-  ask = createRequester(() => server.url, server.adminKey);
+  graphql = createRequester(() => server.url, server.adminKey);
   own = getOrigin(server);
 });
 afterAll(async () => {
@@ -139,7 +139,7 @@ describe('signing in is refused', () => {
         cookie: null,
       });
     const records = await until(async () => {
-      const denied = await readAuditRecords(ask, { phase: ['DENIED'], action: 'authenticate' });
+      const denied = await readAuditRecords(graphql, { phase: ['DENIED'], action: 'authenticate' });
       return denied.some(({ actor }) => actor.id === id) && denied.length >= 2 ? denied : null;
     }, 'they are on record');
     expect(records.map(({ actor }) => actor.name)).toEqual(
@@ -208,7 +208,7 @@ describe('a ticket', () => {
     expect(again.payload).toEqual({ ticket: null, link: null, expiresAt: null });
     const dry = await perform('createSignInLink', { dryRun: true });
     expect(dry.payload).toEqual({ ticket: null, link: null, expiresAt: null });
-    const phases = (await readAuditRecords(ask, { operation: operation.id })).map(({ phase }) => phase);
+    const phases = (await readAuditRecords(graphql, { operation: operation.id })).map(({ phase }) => phase);
     expect(phases).toEqual(['INTENT', 'OUTCOME']);
   });
 
@@ -253,7 +253,7 @@ describe('a session', () => {
     expect(await query(told.cookie ?? '')).toMatchObject({ status: 401, codes: ['UNAUTHENTICATED'] });
     // Again is as good as once.
     expect((await signOut(server, told.cookie ?? '')).status).toBe(204);
-    const records = await readAuditRecords(ask, { actor: id });
+    const records = await readAuditRecords(graphql, { actor: id });
     expect(records).toMatchObject([
       {
         phase: 'OBSERVED',
@@ -339,7 +339,7 @@ describe('the cookie', () => {
   it('misused by another page is on record, with whose it is', async () => {
     await query(cookie, { origin: 'https://evil.example' });
     const records = await until(async () => {
-      const denied = await readAuditRecords(ask, { phase: ['DENIED'], action: 'authenticate' });
+      const denied = await readAuditRecords(graphql, { phase: ['DENIED'], action: 'authenticate' });
       const mine = denied.filter(({ actor }) => actor.name === name);
       return mine.length > 0 ? mine : null;
     }, 'it is on record');
@@ -456,7 +456,7 @@ it('no secret of all this is in the database, the log or the history', async () 
   const files = readdirSync(dir, { withFileTypes: true, recursive: true })
     .filter((entry) => entry.isFile())
     .map((entry) => readFileSync(join(entry.parentPath, entry.name), 'latin1'));
-  const text = [...files, JSON.stringify(await readAuditRecords(ask))].join('\n');
+  const text = [...files, JSON.stringify(await readAuditRecords(graphql))].join('\n');
   expect(text).toContain('createSignInLink');
   expect(secrets.filter((secret) => text.includes(secret))).toEqual([]);
 });

@@ -30,9 +30,9 @@ describe.each(['development', 'production', 'test'])('with NODE_ENV=%s', (enviro
     rmSync(dir, { recursive: true, force: true });
   });
 
-  it.each(ways)('a query’s is masked over $way', async ({ ask }) => {
+  it.each(ways)('a query’s is masked over $way', async ({ ask: graphql }) => {
     await rename('Enrolment', 'Gone');
-    const { text, data } = await ask(server, '{ enrolments { id } }');
+    const { text, data } = await graphql(server, '{ enrolments { id } }');
     await rename('Gone', 'Enrolment');
     const answer = JSON.parse(text);
     const [error] = (answer.payload ?? answer).errors;
@@ -45,9 +45,9 @@ describe.each(['development', 'production', 'test'])('with NODE_ENV=%s', (enviro
   });
 
   it.each(transports)('a subscription’s is masked over $transport', async ({ listen }) => {
-    const ask = createRequester(() => server.url, server.adminKey);
-    const { eventCursor } = await ask('{ eventCursor }');
-    await ask('mutation { cancelOperation(input: { id: "none" }) { state } }');
+    const graphql = createRequester(() => server.url, server.adminKey);
+    const { eventCursor } = await graphql('{ eventCursor }');
+    await graphql('mutation { cancelOperation(input: { id: "none" }) { state } }');
     // Those that a server wrote itself it has in memory: another one reads them from the table.
     await server.stop();
     await queryDatabase(dir, `UPDATE "Event" SET "afterJson" = '{ no JSON: canary'`);

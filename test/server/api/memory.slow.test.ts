@@ -24,15 +24,15 @@ import { until } from '../../support/until.ts';
 
 const dir = mkdtempSync(join(tmpdir(), 'skep-'));
 let server: ServerProcess;
-let ask: GraphQLRequester;
+let graphql: GraphQLRequester;
 let url: string;
 let key: AgentKey;
 
 beforeAll(async () => {
   server = await startServer({ dir, env: { SKEP_MUTATIONS_PER_MINUTE: '1000' } });
-  ask = createRequester(() => server.url, server.adminKey);
+  graphql = createRequester(() => server.url, server.adminKey);
   url = server.socketUrl.replace('/graphql', '/agent');
-  const { createEnrolment } = await ask('mutation { createEnrolment(input: {}) { secret } }');
+  const { createEnrolment } = await graphql('mutation { createEnrolment(input: {}) { secret } }');
   key = await enrolFakeAgent(url, createAgentKey(), createEnrolment.secret);
 });
 afterAll(async () => {
@@ -129,7 +129,7 @@ describe('an agent that has proved who it is', () => {
       Array.from({ length: 300 }, () => 'x'.repeat(1_000)),
     );
     await expect(agent.request('report', tooMuch)).rejects.toThrow('BAD_USER_INPUT');
-    const { hosts } = await ask('{ hosts { edges { node { engine { labels } } } } }');
+    const { hosts } = await graphql('{ hosts { edges { node { engine { labels } } } } }');
     expect(JSON.stringify(hosts).length).toBeLessThan(100_000);
     agent.socket.terminate();
   });
@@ -148,7 +148,7 @@ describe('an agent that has proved who it is', () => {
           remoteManagers: [],
         }),
       );
-    const count = async (): Promise<number> => (await ask('{ clusters { id } }')).clusters.length;
+    const count = async (): Promise<number> => (await graphql('{ clusters { id } }')).clusters.length;
     for (let n = 0; n < 110; n += 1) await report(n);
     await until(async () => (await count()) === 100, 'a hundred are known');
     await report(1_000);

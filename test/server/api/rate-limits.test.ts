@@ -125,12 +125,12 @@ describe('mutations and secrets', () => {
   });
 
   it('are limited by caller, over both transports together; what is refused is not begun, and reads go on', async () => {
-    const ask = createRequester(() => server.url, server.adminKey);
-    const { createApiKey } = await ask(
+    const graphql = createRequester(() => server.url, server.adminKey);
+    const { createApiKey } = await graphql(
       'mutation { createApiKey(input: { name: "other", role: ADMIN }) { key } }',
     );
     const count = async () =>
-      (await ask('{ operations(first: 100) { edges { node { id } } } }')).operations.edges.length;
+      (await graphql('{ operations(first: 100) { edges { node { id } } } }')).operations.edges.length;
     for (const { ask: by } of ways)
       expect((await by(server, reveal)).data?.revealJoinToken).toEqual({ operation: { state: 'REFUSED' } });
     const before = await count();

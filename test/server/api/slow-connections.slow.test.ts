@@ -129,8 +129,8 @@ describe('an answer that nobody reads', () => {
     }).length;
 
   it('is cut off with its connection, over a WebSocket and SSE; who reads hears all', async () => {
-    const ask = createRequester(() => server.url, server.adminKey);
-    const { eventCursor: after } = await ask('{ eventCursor }');
+    const graphql = createRequester(() => server.url, server.adminKey);
+    const { eventCursor: after } = await graphql('{ eventCursor }');
     const sockets = Array.from({ length: 5 }, () => neverReads(after));
     const streams = Array.from({ length: 5 }, () => neverReadsStream(after));
     await until(() => sockets.every(({ isPaused }) => isPaused), 'all have subscribed and read no more');
@@ -142,7 +142,7 @@ describe('an answer that nobody reads', () => {
     await until(() => openConnections(ports) === 10, 'the server has all ten');
     const readers = transports.map(({ listen }) => listen({ server }, thin, { after }));
     await runConcurrently(8, 400, async () => {
-      await ask('mutation($input: CancelOperationInput!) { cancelOperation(input: $input) { state } }', {
+      await graphql('mutation($input: CancelOperationInput!) { cancelOperation(input: $input) { state } }', {
         input: { id: 'none', reason: 'x'.repeat(1_000) },
       });
     });
@@ -163,7 +163,7 @@ describe('an answer that nobody reads', () => {
   });
 
   it('a subscriber to whom nothing is said stays', async () => {
-    const ask = createRequester(() => server.url, server.adminKey);
+    const graphql = createRequester(() => server.url, server.adminKey);
     const quiet = transports.map(({ listen }) =>
       listen({ server }, 'subscription { nodeChanged { cursor } }'),
     );
@@ -171,7 +171,7 @@ describe('an answer that nobody reads', () => {
     // Longer than the two seconds that a peer is given, told by the clock of the server's own events.
     const begin = performance.now();
     await until(async () => {
-      await ask('mutation { cancelOperation(input: { id: "none" }) { state } }');
+      await graphql('mutation { cancelOperation(input: { id: "none" }) { state } }');
       return performance.now() - begin > 5_000;
     }, 'five seconds of events for another');
     for (const each of quiet) {

@@ -46,16 +46,16 @@ it('an export that is read slowly has all records, though they are sealed and de
   // More than sockets hold back for a reader that takes its time.
   await writeHistory(join(dir, 'data'), 2 * records);
   const server = await startServer({ dir });
-  const ask = createRequester(() => server.url, server.adminKey);
+  const graphql = createRequester(() => server.url, server.adminKey);
   const oldest = async (): Promise<number> => {
-    const { auditLog } = await ask('{ auditLog(first: 1) { edges { node { seq } } } }');
+    const { auditLog } = await graphql('{ auditLog(first: 1) { edges { node { seq } } } }');
     return auditLog.edges[0].node.seq;
   };
   try {
     const response = await fetch(server.url.replace('/graphql', '/audit/export'), {
       headers: { authorization: `Bearer ${server.adminKey}` },
     });
-    const sealed = await ask(
+    const sealed = await graphql(
       'mutation($before: DateTime!) { sealAudit(input: { before: $before, waitSeconds: 60 }) { state } }',
       { before: new Date().toISOString() },
     );

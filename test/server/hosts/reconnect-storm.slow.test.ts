@@ -18,7 +18,7 @@ const testFleet = test.skipIf(postgresLacks('a file to put hosts into'));
 
 let dir: string;
 let server: ServerProcess;
-let ask: GraphQLRequester;
+let graphql: GraphQLRequester;
 let fleet: FleetHost[];
 let links: FleetConnection[] = [];
 let beforeAnyCursor: string;
@@ -29,8 +29,8 @@ beforeAll(async () => {
   await server.stop();
   fleet = seedFleet(join(dir, 'data/skep.db'), many);
   await server.start();
-  ask = createRequester(() => server.url, server.adminKey);
-  beforeAnyCursor = (await ask('{ eventCursor }')).eventCursor;
+  graphql = createRequester(() => server.url, server.adminKey);
+  beforeAnyCursor = (await graphql('{ eventCursor }')).eventCursor;
 });
 
 afterAll(async () => {
@@ -40,16 +40,19 @@ afterAll(async () => {
 });
 
 const connected = async (): Promise<number> =>
-  (await ask('{ hosts(filter: { status: [CONNECTED] }, first: 1) { totalCount } }')).hosts.totalCount;
+  (await graphql('{ hosts(filter: { status: [CONNECTED] }, first: 1) { totalCount } }')).hosts.totalCount;
 
 /** What subscribers hear of hosts' statuses from a cursor until now, host by host. */
 const statusesSince = async (cursor: string): Promise<Map<string, [unknown, unknown][]>> => {
   // Events come in order: when this one is heard, so are all before it.
   const last = `last-${cursor}`;
-  await ask('mutation($id: ID!, $name: String!) { renameHost(input: { id: $id, name: $name }) { state } }', {
-    id: fleet[0]?.host,
-    name: last,
-  });
+  await graphql(
+    'mutation($id: ID!, $name: String!) { renameHost(input: { id: $id, name: $name }) { state } }',
+    {
+      id: fleet[0]?.host,
+      name: last,
+    },
+  );
   const feed = subscribeSse(
     server.url,
     server.adminKey,
@@ -79,7 +82,7 @@ testFleet(
     expect(told.size).toBe(many);
     for (const changes of told.values()) expect(changes).toEqual([['DISCONNECTED', 'CONNECTED']]);
     // One was renamed meanwhile: the order is by the names of now.
-    const { hosts } = await ask('{ hosts(first: 1000) { edges { node { name } } } }');
+    const { hosts } = await graphql('{ hosts(first: 1000) { edges { node { name } } } }');
     const names: string[] = hosts.edges.map(({ node }: { node: { name: string } }) => node.name);
     expect(names).toHaveLength(many);
     expect(names).toEqual([...names].sort());
@@ -104,7 +107,7 @@ testFleet('the log names each that came, in far fewer lines than they are', asyn
 testFleet(
   'when all links are cut at once, those that prove their keys come back and no others do',
   async () => {
-    const { eventCursor: cursor } = await ask('{ eventCursor }');
+    const { eventCursor: cursor } = await graphql('{ eventCursor }');
     const [forgedHost, copiedHost] = [fleet[150], fleet[151]] as [FleetHost, FleetHost];
     for (const link of links) link.cut();
 
@@ -112,7 +115,7 @@ testFleet(
     let isOver = false;
     const asking = (async () => {
       while (!isOver) {
-        const { hosts } = await ask('{ hosts(first: 20) { totalCount edges { node { id status } } } }');
+        const { hosts } = await graphql('{ hosts(first: 20) { totalCount edges { node { id status } } } }');
         expect(hosts.totalCount).toBe(many);
         answered += 1;
       }
@@ -142,7 +145,7 @@ testFleet(
       [copiedHost.host, 'HOST_QUARANTINED'],
     ]);
     await until(async () => (await connected()) === many - 2, 'all but the two are connected');
-    const { host: quarantined } = await ask('query($id: ID!) { host(id: $id) { status } }', {
+    const { host: quarantined } = await graphql('query($id: ID!) { host(id: $id) { status } }', {
       id: copiedHost.host,
     });
     expect(quarantined.status).toBe('QUARANTINED');

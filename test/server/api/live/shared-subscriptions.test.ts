@@ -23,11 +23,11 @@ describe('subscribers of one document', () => {
   const dir = mkdtempSync(join(tmpdir(), 'skep-'));
   const opened: RawSocket[] = [];
   let server: ServerProcess;
-  let ask: GraphQLRequester;
+  let graphql: GraphQLRequester;
 
   beforeAll(async () => {
     server = await startServer({ dir });
-    ask = createRequester(() => server.url, server.adminKey);
+    graphql = createRequester(() => server.url, server.adminKey);
   });
   afterAll(async () => {
     for (const each of opened) each.close();
@@ -35,11 +35,11 @@ describe('subscribers of one document', () => {
     rmSync(dir, { recursive: true, force: true });
   });
 
-  const now = async (): Promise<string> => (await ask('{ eventCursor }')).eventCursor;
+  const now = async (): Promise<string> => (await graphql('{ eventCursor }')).eventCursor;
   /** Refused operations: each is two records, without any engine. */
   const act = (count: number, reason = 'r'): Promise<void> =>
     runConcurrently(8, count, async () => {
-      await ask('mutation($input: CancelOperationInput!) { cancelOperation(input: $input) { state } }', {
+      await graphql('mutation($input: CancelOperationInput!) { cancelOperation(input: $input) { state } }', {
         input: { id: 'none', reason },
       });
     });
@@ -51,7 +51,7 @@ describe('subscribers of one document', () => {
     return socket;
   };
   const createKey = async (input: object): Promise<{ id: string; key: string }> => {
-    const { createApiKey } = await ask(
+    const { createApiKey } = await graphql(
       'mutation($input: CreateApiKeyInput!) { createApiKey(input: $input) { key apiKey { id } } }',
       { input },
     );
@@ -62,7 +62,7 @@ describe('subscribers of one document', () => {
   const seqsOf = (socket: RawSocket, id: string): number[] =>
     told(socket, id).map(({ payload }) => payload.data.auditRecorded.record.seq);
   const newest = async (): Promise<number> =>
-    (await ask('{ auditLog(first: 1) { edges { node { seq } } } }')).auditLog.edges[0].node.seq;
+    (await graphql('{ auditLog(first: 1) { edges { node { seq } } } }')).auditLog.edges[0].node.seq;
   /** All of them, once and in order. */
   const expectAllAfter = (seqs: readonly number[], first: number, last: number): void =>
     expect(seqs).toEqual(Array.from({ length: last - first }, (_, index) => first + index + 1));
@@ -185,7 +185,7 @@ describe('subscribers of one document', () => {
     leaves.subscribe('answer', '{ __typename }');
     await until(() => told(leaves, 'answer').length === 1, 'the server has heard of it');
     const until1 = told(leaves, '1').length;
-    await ask('mutation($input: RevokeApiKeyInput!) { revokeApiKey(input: $input) { state } }', {
+    await graphql('mutation($input: RevokeApiKeyInput!) { revokeApiKey(input: $input) { state } }', {
       input: { id: doomed.id },
     });
     expect(await ends.closed).toMatchObject({ code: 4403 });

@@ -23,24 +23,24 @@ describe('streams of a server without engines', () => {
   const dirs = [0, 1].map(() => mkdtempSync(join(tmpdir(), 'skep-')));
   const servers: ServerProcess[] = [];
   let server: ServerProcess;
-  let ask: GraphQLRequester;
+  let graphql: GraphQLRequester;
 
   beforeAll(async () => {
     for (const dir of dirs) servers.push(await startServer({ dir, env: { SKEP_EVENTS_KEPT: '1000' } }));
     server = at(servers, 0);
-    ask = createRequester(() => server.url, server.adminKey);
+    graphql = createRequester(() => server.url, server.adminKey);
   });
   afterAll(async () => {
     await Promise.all(servers.map((one) => one.stop()));
     for (const dir of dirs) rmSync(dir, { recursive: true, force: true });
   });
 
-  const now = async (of: GraphQLRequester = ask): Promise<string> =>
+  const now = async (of: GraphQLRequester = graphql): Promise<string> =>
     (await of('{ eventCursor }')).eventCursor;
   /** Refused operations: each is an operation, an intent and an outcome, without any engine. */
   const act = (count: number, reason = 'r'): Promise<void> =>
     runConcurrently(8, count, async () => {
-      await ask('mutation($input: CancelOperationInput!) { cancelOperation(input: $input) { state } }', {
+      await graphql('mutation($input: CancelOperationInput!) { cancelOperation(input: $input) { state } }', {
         input: { id: 'none', reason },
       });
     });

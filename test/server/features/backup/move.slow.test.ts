@@ -31,15 +31,15 @@ const type = (...args: string[]): Promise<Ended> =>
     ),
   );
 
-const addKey = (ask: GraphQLRequester, name: string) =>
-  ask(
+const addKey = (graphql: GraphQLRequester, name: string) =>
+  graphql(
     'mutation($name: String!) { createApiKey(input: { name: $name, role: VIEWER }) { operation { state } } }',
     {
       name,
     },
   );
-const stateOf = async (ask: GraphQLRequester) => {
-  const { apiKeys, verifyAudit, eventCursor } = await ask(
+const stateOf = async (graphql: GraphQLRequester) => {
+  const { apiKeys, verifyAudit, eventCursor } = await graphql(
     '{ apiKeys { name } verifyAudit { ok checked signedHeads } eventCursor }',
   );
   const [generation] = Buffer.from(eventCursor, 'base64url').toString().split(':');
@@ -51,16 +51,16 @@ it('moves a server to PostgreSQL and back, and backs it up there', { timeout: 24
   const url = await postgres.createDatabase('skep');
   const env: NodeJS.ProcessEnv = { SKEP_DATABASE: undefined };
   const server = await startInProcessServer({ dir, env, web: null });
-  const ask = createRequester(() => server.url, server.adminKey);
+  const graphql = createRequester(() => server.url, server.adminKey);
   const perform = createPerform(server.url, server.adminKey);
   const seal = () => perform('sealAudit', { before: new Date().toISOString() });
-  await addKey(ask, 'made on SQLite');
+  await addKey(graphql, 'made on SQLite');
   expect(await seal()).toMatchObject({ state: 'SUCCEEDED' });
   expect(await type('move', '--data', data, '--to', url)).toMatchObject({
     code: 2,
     told: expect.stringContaining('Another Skep server uses the database'),
   });
-  const first = await stateOf(ask);
+  const first = await stateOf(graphql);
   await server.stop();
 
   expect(await type('move', '--data', data, '--to', url)).toMatchObject({
@@ -70,12 +70,12 @@ it('moves a server to PostgreSQL and back, and backs it up there', { timeout: 24
   await expect(server.start()).rejects.toThrow('was moved to PostgreSQL');
   env.SKEP_DATABASE = url;
   await server.start();
-  const second = await stateOf(ask);
+  const second = await stateOf(graphql);
   expect(second.generation).toBe(first.generation);
   expect(second.names).toEqual(first.names);
   expect(second.verifyAudit).toMatchObject({ ok: true });
   expect(second.verifyAudit.checked).toBeGreaterThanOrEqual(first.verifyAudit.checked);
-  await addKey(ask, 'made on PostgreSQL');
+  await addKey(graphql, 'made on PostgreSQL');
   expect(await seal()).toMatchObject({ state: 'SUCCEEDED' });
 
   const backup = await type('backup', '--data', data, '--database', url, '--to', dir);
@@ -84,14 +84,14 @@ it('moves a server to PostgreSQL and back, and backs it up there', { timeout: 24
     code: 2,
     told: expect.stringContaining('a server uses this PostgreSQL database'),
   });
-  const third = await stateOf(ask);
+  const third = await stateOf(graphql);
   await server.stop();
 
   expect(await type('move', '--data', data, '--from', url)).toMatchObject({ code: 0 });
   await expect(server.start()).rejects.toThrow('was moved to SQLite');
   env.SKEP_DATABASE = undefined;
   await server.start();
-  const last = await stateOf(ask);
+  const last = await stateOf(graphql);
   expect(last).toMatchObject({ generation: first.generation, names: third.names });
   expect(last.verifyAudit).toMatchObject({ ok: true });
   expect(last.names).toContain('made on PostgreSQL');
@@ -110,7 +110,7 @@ it('moves a server to PostgreSQL and back, and backs it up there', { timeout: 24
   expect(await type('move', '--data', restored, '--to', other)).toMatchObject({ code: 0 });
   Object.assign(env, { SKEP_DATABASE: other, SKEP_DATA_DIR: restored });
   await server.start();
-  const again = await stateOf(ask);
+  const again = await stateOf(graphql);
   expect(again.names).toEqual(third.names);
   expect(again.generation).not.toBe(first.generation);
   await server.stop();

@@ -42,14 +42,16 @@ let good: string;
 beforeAll(async () => {
   dir = mkdtempSync(join(tmpdir(), 'skep-'));
   server = await startServer({ dir });
-  const ask = createRequester(() => server.url, server.adminKey);
+  const graphql = createRequester(() => server.url, server.adminKey);
   for (const name of ['a', 'b', 'c'])
-    await ask('mutation($name: String!) { createEnrolment(input: { name: $name }) { secret } }', { name });
-  const newest = await readAuditHead(ask);
+    await graphql('mutation($name: String!) { createEnrolment(input: { name: $name }) { secret } }', {
+      name,
+    });
+  const newest = await readAuditHead(graphql);
   expect(newest).toBeGreaterThan(3);
   // A backup of a moment before has no signature over these records, and nobody could miss one.
   await until(
-    async () => (await ask('{ auditHead { seq } }')).auditHead?.seq === newest,
+    async () => (await graphql('{ auditHead { seq } }')).auditHead?.seq === newest,
     'the newest record is signed for',
   );
   good = join(dir, 'good.tar.gz');
@@ -388,8 +390,8 @@ describeFile('skep-server restore', () => {
   const hostsOf = async (path: string): Promise<number> => {
     const started = await startsOn(path);
     try {
-      const ask = createRequester(() => started.url, server.adminKey);
-      return await readAuditHead(ask);
+      const graphql = createRequester(() => started.url, server.adminKey);
+      return await readAuditHead(graphql);
     } finally {
       await started.stop();
     }

@@ -3,8 +3,8 @@ import type { GraphQLRequester } from '../../../../lab/client.ts';
 import { until } from '../../../support/until.ts';
 
 /** The cluster as it is shown now. */
-export const readCluster = async (ask: GraphQLRequester, id: string): Promise<Record<string, any>> => {
-  const { cluster } = await ask(
+export const readCluster = async (graphql: GraphQLRequester, id: string): Promise<Record<string, any>> => {
+  const { cluster } = await graphql(
     `query($id: ID!) { cluster(id: $id) {
       id name state watcher { stale trouble }
       quorum { managers reachable needed tolerates advice }
@@ -17,7 +17,7 @@ export const readCluster = async (ask: GraphQLRequester, id: string): Promise<Re
 
 /** The cluster once it is in a state. */
 export const clusterIs = (
-  ask: GraphQLRequester,
+  graphql: GraphQLRequester,
   id: string,
   state: string,
   withinMs = 90_000,
@@ -25,7 +25,7 @@ export const clusterIs = (
   let last = '';
   return until(
     async () => {
-      const seen = await readCluster(ask, id);
+      const seen = await readCluster(graphql, id);
       last = JSON.stringify({ state: seen.state, quorum: seen.quorum, watcher: seen.watcher });
       return seen.state === state ? seen : null;
     },
